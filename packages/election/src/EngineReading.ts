@@ -79,7 +79,9 @@ export const ReplicaCopy = Schema.Struct({
   /** Where the engine chooses the next leader, it prefers the lowest rank. Absent for a copy that it would never choose. */
   rank: Schema.optional(Schema.Finite),
   /** It lives only in memory, so its member comes back without it. */
-  isVolatile: Schema.optional(Schema.Boolean)
+  isVolatile: Schema.optional(Schema.Boolean),
+  /** The reader could not find out whether it is saved; `unchecked` says why. */
+  mayBeVolatile: Schema.optional(Schema.Boolean)
 })
 /** One member's copy of a replica group. */
 export type ReplicaCopy = typeof ReplicaCopy.Type

@@ -27,6 +27,8 @@ export interface Run<R> {
   order: Order
   /** The last one. */
   view: View
+  /** By node, the last one in an earlier view. A node that is slow for a moment shows none. */
+  runIds?: Readonly<Record<string, string>>
   /** What the agents know. */
   progress: RestartProgress
 }
@@ -96,6 +98,10 @@ const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
 })
 
 const look = Effect.fnUntraced(function* <R>(run: Run<R>, reading: "fresh" | "thorough") {
+  const known = run.view.nodes.flatMap(({ name, runId }) =>
+    runId === undefined ? [] : [[name, runId] as const]
+  )
+  run.runIds = { ...run.runIds, ...Object.fromEntries(known) }
   run.view = yield* run.site.read(reading)
   const { ran } = run.order
   if (ran !== undefined)
@@ -132,6 +138,9 @@ const handOver = Effect.fnUntraced(function* <R>(run: Run<R>, move: Move) {
   }
   const { failure } = result
   if (failure._tag === "CliFailure") return yield* failure
+  // Such an engine may promote a replica while the old leader takes writes. The next reading would not show that loss.
+  if (failure.kind === "unknown" && run.view.chooserOf(move.group) === "engine")
+    return yield* new CliFailure({ code: exitCode.underWay, detail: printable(failure.detail) })
   if (failure.kind !== "refused") return failure.detail
   if (move.group.rule === "promotion")
     return yield* new CliFailure({ code: exitCode.refused, detail: failure.detail })
@@ -165,13 +174,18 @@ const beginTurn = Effect.fnUntraced(function* <R>(run: Run<R>, { members, nodes 
 const runCommands = Effect.fnUntraced(function* <R>(run: Run<R>, { nodes, notes }: PlannedTurn) {
   const { commands, limit, view } = run
   for (const text of notes) yield* note(printable(`  note: ${text}`))
-  const named = view.nodes.filter(({ name }) => nodes.includes(name))
+  const before = view.nodes.map((node) =>
+    nodes.includes(node.name) ? { ...node, runId: node.runId ?? run.runIds?.[node.name] } : node
+  )
+  const named = before.filter(({ name }) => nodes.includes(name))
+  for (const { name } of named.filter(({ answers, runId }) => !answers && runId === undefined))
+    yield* note(printable(`  note: ${name} does not answer, so it counts as restarted as soon as it does`))
   const first = named.find(({ name }) => name === nodes[0])
   const started = { node: nodes[0] ?? "", runId: first?.runId, agent: first?.agent?.id }
   // Only a quick answer will do: the reading must not grow old while the agents are waited for.
   const saved = yield* Effect.result(save(run, { started }, Duration.zero))
   if (Result.isFailure(saved)) return yield* save(run, {})
-  run.order = { ...run.order, ran: { before: view.nodes, seenDown: silentIn(view) } }
+  run.order = { ...run.order, ran: { before, groups: view.reading.groups, seenDown: silentIn(view) } }
   // An engine without run ids may go down and come back while the command runs.
   if (named.some(({ runId }) => runId === undefined))
     yield* Effect.forkScoped(Effect.forever(Effect.delay(Effect.ignore(look(run, "fresh")), "500 millis")))

@@ -27,9 +27,13 @@ export interface Order {
   readonly interrupted?: string | undefined
   /** The turn that has begun. */
   readonly turn?: Turn | undefined
-  /** Once the turn's command has succeeded: all nodes as they were before it, and those that were seen down since. */
+  /** Once the turn's command has succeeded: all nodes and groups as they were before it, and the nodes that were seen down since. */
   readonly ran?:
-    | { readonly before: ReadonlyArray<RestartNode>; readonly seenDown: ReadonlyArray<string> }
+    | {
+        readonly before: ReadonlyArray<RestartNode>
+        readonly groups?: ReadonlyArray<ReplicaGroup>
+        readonly seenDown: ReadonlyArray<string>
+      }
     | undefined
 }
 

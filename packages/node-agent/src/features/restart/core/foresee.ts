@@ -1,7 +1,7 @@
 /** Readings of the future, to plan with. No command runs on one of them. */
 import type { EngineReading, Finding, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
-import { votersOf } from "../../../runtime/engines/core/survival.ts"
+import { survives, votersOf } from "../../../runtime/engines/core/survival.ts"
 import type { View } from "./Order.ts"
 
 /** The reading once these members answer and have caught up. A restart is not expected to mend a fault of their data or settings. */
@@ -13,17 +13,26 @@ export const afterReturn = (reading: EngineReading, names: ReadonlyArray<string>
       group.rule === "quorum" ? votersOf(group).find(({ member }) => names.includes(member)) : undefined
     return { ...group, leader: group.leader ?? elected?.member, copies: group.copies.map(caughtUp) }
   }
+  const groups = reading.groups.map(groupAfter)
   return {
     ...reading,
     members: reading.members.map((member) =>
       names.includes(member.name) && member.isOutOfReach !== true ? { ...member, silence: undefined } : member
     ),
-    groups: reading.groups.map(groupAfter),
+    groups: !canFailOver(reading.groups) && canFailOver(groups) ? groups.map(withCandidates) : groups,
     findings: reading.findings.filter(
       (finding) => isLasting(finding) || !finding.members.some((name) => names.includes(name))
     )
   }
 }
+
+const canFailOver = (groups: ReadonlyArray<ReplicaGroup>): boolean =>
+  groups.every((group) => group.isForFailOver !== true || survives(group, new Set()))
+
+const withCandidates = (group: ReplicaGroup): ReplicaGroup => ({
+  ...group,
+  copies: group.copies.map((copy) => (copy.rank === undefined ? copy : { ...copy, canLead: true }))
+})
 
 /** The best that waiting could bring about. */
 export const atBest = (view: View): View => {

@@ -1,4 +1,6 @@
 /** The next step of a restart, from its order and a fresh view. It is the same with and without agents. */
+import type { ReplicaGroup } from "@coterie/election"
+
 import { fewOf } from "../../../core/listed.ts"
 import { lostFollowers, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
@@ -66,7 +68,11 @@ const unplaced = ({ by, left }: Order, { nodes }: View): ReadonlyArray<string> =
     : [`the ${by} of ${fewOf(unknown.map(({ name }) => name))} is not known; restart by node`]
 }
 
-const awaitReturn = (turn: Turn, { before, seenDown }: NonNullable<Order["ran"]>, { nodes }: View): Step => {
+const awaitReturn = (
+  turn: Turn,
+  { before, groups = [], seenDown }: NonNullable<Order["ran"]>,
+  { nodes, reading }: View
+): Step => {
   const pairs = before.map((was) => ({ was, now: nodes.find(({ name }) => name === was.name) }))
   const stray = pairs.find(
     ({ now, was }) =>
@@ -86,12 +92,29 @@ const awaitReturn = (turn: Turn, { before, seenDown }: NonNullable<Order["ran"]>
     if (isNamed && now.answers && !hasRestarted(runId, now, seenDown.includes(name)))
       return [`${name} has not restarted: the same process still answers`]
     if (now.trouble !== undefined) return [now.trouble]
+    const primary = primaryLeftBy(name, groups, reading.groups)
+    if (primary !== undefined)
+      return [`${name} no longer replicates ${primary}; check its configuration file`]
     if (agent === undefined || now.agent?.isSettled === true) return []
     return [
       `the agent ${agent.id} ${now.agent === undefined ? "does not answer" : "has just started, and does not vote yet"}`
     ]
   })
   return reasons.length === 0 ? { _tag: "EndTurn" } : wait(...reasons)
+}
+
+/** A replica that has forgotten its primary looks like a sound server of its own. One that was promoted still has it in its group. */
+const primaryLeftBy = (
+  name: string,
+  before: ReadonlyArray<ReplicaGroup>,
+  now: ReadonlyArray<ReplicaGroup>
+): string | undefined => {
+  const has = ({ copies }: ReplicaGroup, wanted?: string) => copies.some(({ member }) => member === wanted)
+  const { leader } = before.find((group) => group.rule === "promotion" && has(group, name)) ?? {}
+  const isBack = now.some(
+    (group) => group.rule === "promotion" && has(group, name) && (group.leader !== name || has(group, leader))
+  )
+  return isBack || leader === name ? undefined : leader
 }
 
 /** The hand-overs that would put the leaders back where they were. */

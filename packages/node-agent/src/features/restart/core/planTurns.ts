@@ -69,9 +69,13 @@ const planTurn = (order: Order, view: View, turn: Turn): PlannedTurn => {
   const after = afterHandOvers(view.reading, moves)
   const alone = after.groups.filter((group) => isAlone(group, members))
   const verdict = okToStop(after, members, alone)
-  const { away = [], lost = [] } = Object.groupBy(
+  const {
+    away = [],
+    doubtful = [],
+    lost = []
+  } = Object.groupBy(
     alone.filter(({ rule }) => rule !== "vote"),
-    (group) => (isVolatile(group) ? "lost" : "away")
+    fateOf
   )
   const reasons = [
     ...verdict.reasons,
@@ -85,13 +89,18 @@ const planTurn = (order: Order, view: View, turn: Turn): PlannedTurn => {
       order.acceptsLoss ? [] : lost,
       "would be lost, because the data is only in memory; --accept-loss accepts that"
     ),
-    ...(away.length + lost.length > 0 || order.allowsDowntime
+    ...about(
+      order.acceptsLoss ? [] : doubtful,
+      "may be lost, because it could not be checked whether the data is saved; --accept-loss accepts that"
+    ),
+    ...(away.length + doubtful.length + lost.length > 0 || order.allowsDowntime
       ? []
       : about(alone, "would stop, because no other member votes; --allow-downtime accepts that"))
   ]
   const notes = [
     ...verdict.notes,
     ...about(away, `will be unavailable until ${fewOf(members)} ${members.length === 1 ? "is" : "are"} back`),
+    ...about(doubtful, "may be lost"),
     ...about(lost, "will be lost")
   ]
   return { ...turn, moves, reasons: [...new Set(reasons)], notes: reasons.length === 0 ? notes : [] }
@@ -100,14 +109,18 @@ const planTurn = (order: Order, view: View, turn: Turn): PlannedTurn => {
 const about = (groups: ReadonlyArray<ReplicaGroup>, predicate: string): ReadonlyArray<string> =>
   groups.length === 0 ? [] : [`${groupNames(groups)} ${predicate}`]
 
-/** Whether the group's only copy that can lead stops in this turn. */
+/** Whether the group's only copy that can lead stops in this turn. A copy with a rank can lead again once the engine can fail over. */
 const isAlone = (group: ReplicaGroup, members: ReadonlyArray<string>): boolean => {
-  const [only, ...others] = votersOf(group)
+  const [only, ...others] = group.copies.filter(({ canLead, rank }) => canLead || rank !== undefined)
   return only !== undefined && others.length === 0 && members.includes(only.member)
 }
 
-const isVolatile = (group: ReplicaGroup): boolean =>
-  group.isVolatile === true || votersOf(group).every((copy) => copy.isVolatile === true)
+/** What becomes of the data while its only copy restarts. */
+const fateOf = (group: ReplicaGroup): "away" | "doubtful" | "lost" => {
+  if (group.isVolatile === true || votersOf(group).every(({ isVolatile }) => isVolatile === true))
+    return "lost"
+  return votersOf(group).some(({ mayBeVolatile }) => mayBeVolatile === true) ? "doubtful" : "away"
+}
 
 /** A successor for each group that the members lead, and a sentence for each that has none. */
 const chooseMoves = (

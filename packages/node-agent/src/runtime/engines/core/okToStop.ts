@@ -37,8 +37,11 @@ export const okToStop = (
   const gone = new Set(members)
   const affected = reading.groups.filter(({ copies }) => copies.some(({ member }) => gone.has(member)))
   const needed = reading.groups.filter((group) => !excused.includes(group))
-  // A vote that only fail-overs need is no outage when it is lost, so it stays a reason here.
-  const lost = lossOf(reading.groups, []).stopped.filter(({ isForFailOver }) => isForFailOver !== true)
+  // A vote that only fail-overs need is no outage when it is lost, so it stays a reason against stopping a voter that runs.
+  const lost = lossOf(reading.groups, []).stopped.filter(
+    ({ copies, isForFailOver }) =>
+      isForFailOver !== true || copies.every(({ member, state }) => !gone.has(member) || state === "down")
+  )
   const down = new Set([...lost, ...excused])
   const stopped = lossOf(affected, members).stopped.filter((group) => !down.has(group))
   const led = needed.filter(({ leader, rule }) => rule !== "vote" && leader !== undefined && gone.has(leader))

@@ -175,3 +175,61 @@ it("on any layout, either refuses before it acts, or restarts each node once, ha
   }
   assert.isAbove(Math.min(ends.Done, ends.Refuse), 100)
 })
+
+const copy = (member, more = {}) => ({ member, canLead: true, state: "current", ...more })
+const led = (name, ...copies) => ({
+  kind: "group",
+  name,
+  rule: "promotion",
+  leader: copies[0].member,
+  copies
+})
+
+const viewWith = (groups, runIds: Record<string, string> = {}) => {
+  const members = groups
+    .flatMap(({ copies }) => copies)
+    .map(({ member: name, state }) =>
+      state === "down"
+        ? { name, silence: { cause: "refused", detail: "refused" } }
+        : { name, runId: runIds[name] ?? "old" }
+    )
+  const reading = { members, groups, findings: [], unchecked: [] }
+  return { reading, nodes: nodesOf(reading), draining: [], chooserOf: () => "engine" as const }
+}
+
+const firstStep = (view, left, terms = {}) =>
+  nextStep(orderOf({ ...plainTerms, ...terms }, { done: [], left }, view), view)
+
+it("waits for the Sentinels' quorum, and does not take their primary for a single copy meanwhile", () => {
+  const view = viewWith([
+    led("main", copy("p", { isVolatile: true, rank: 100 }), copy("r", { canLead: false, rank: 100 })),
+    {
+      kind: "vote",
+      name: "on main",
+      rule: "vote",
+      isForFailOver: true,
+      copies: [copy("s1"), copy("s2", { state: "down" }), copy("s3", { state: "down" })]
+    }
+  ])
+  assert.strictEqual(firstStep(view, ["p"], { acceptsLoss: true, allowsDowntime: true })._tag, "Wait")
+  assert.deepStrictEqual(firstStep(view, ["p", "r", "s1", "s2", "s3"]).turn?.nodes, ["s2"])
+})
+
+it("takes --accept-loss for a single copy that is not known to be saved", () => {
+  const view = viewWith([led("main", copy("p", { mayBeVolatile: true }))])
+  assert.match(firstStep(view, ["p"], { allowsDowntime: true }).reasons?.[0], /may be lost.*--accept-loss/)
+  assert.strictEqual(firstStep(view, ["p"], { acceptsLoss: true })._tag, "Begin")
+})
+
+it("does not count a replica that comes back as a primary of its own", () => {
+  const before = viewWith([led("p", copy("p"), copy("r"))])
+  const order = {
+    ...orderOf(plainTerms, { done: [], left: ["r"] }, before),
+    turn: { nodes: ["r"], members: ["r"] },
+    ran: { before: before.nodes, groups: before.reading.groups, seenDown: [] }
+  }
+  const stepWith = (...groups) => nextStep(order, viewWith(groups, { r: "new" }))
+  assert.match(stepWith(led("p", copy("p")), led("r", copy("r"))).reasons?.[0], /r no longer replicates p/)
+  assert.strictEqual(stepWith(led("p", copy("p"), copy("r")))._tag, "EndTurn")
+  assert.strictEqual(stepWith(led("p", copy("r"), copy("p")))._tag, "EndTurn")
+})

@@ -5,7 +5,7 @@ import { applyRules } from "@coterie/election/rules"
 import { serverCommand } from "../../../core/valkeyCommands.ts"
 import { gapMillis } from "../../valkey/core/clusterReading.ts"
 import { quote } from "../../valkey/core/commandLine.ts"
-import { cannotWrite, replicasNeededBy, savesNothing } from "../../valkey/core/facts/limits.ts"
+import { cannotWrite, replicasNeededBy, volatilityOf } from "../../valkey/core/facts/limits.ts"
 import { replicaState } from "../../valkey/core/facts/replication.ts"
 import { answers, fieldOf, moment, refusalOf, silenceOf } from "../../valkey/core/facts/serverFacts.ts"
 import { uncheckedAtServers } from "../../valkey/core/unchecked.ts"
@@ -152,7 +152,7 @@ const replicaGroup = (facts: SentinelFacts, group: Group): ReplicaGroup => {
         (canFailOver && isCandidate && !(answers(server) && cannotWrite(server.answer))),
       state: copyState(facts, group, server),
       ...(isCandidate && { rank }),
-      ...(savesNothing(server.answer) && { isVolatile: true })
+      ...volatilityOf(server.answer)
     }
   }
   const copies = servers.map(copyOf)

@@ -7,7 +7,7 @@ import { mayRunElsewhere } from "./facts/addresses.ts"
 import { isCutOff, isReachedByPeers, isSuspected, lacksVoters } from "./facts/bus.ts"
 import type { ClusterFacts, ClusterServer, ClusterShard } from "./facts/ClusterFacts.ts"
 import { failoverOf } from "./facts/failover.ts"
-import { cannotWrite, replicasNeededBy, savesNothing } from "./facts/limits.ts"
+import { cannotWrite, replicasNeededBy, volatilityOf } from "./facts/limits.ts"
 import { readFacts } from "./facts/readFacts.ts"
 import { linkOf, replicaState } from "./facts/replication.ts"
 import { answers, fieldOf, moment, namesOf, refusalOf, silenceOf } from "./facts/serverFacts.ts"
@@ -147,7 +147,7 @@ const shardGroup = (
       !lacksVoters(facts, shard, replica) &&
       !(answers(replica) && cannotWrite(replica.answer)),
     state: replicaCopyState(facts, shard, replica, earlier),
-    ...volatility(replica)
+    ...volatilityOf(replica.answer)
   })
   const isFailingOver =
     leading.state === "down" && !answers(primary) && failoverOf(facts, shard)?.isUnderWay === true
@@ -156,11 +156,8 @@ const shardGroup = (
     name,
     rule: "promotion",
     leader: primary.name,
-    copies: [{ ...leading, ...volatility(primary) }, ...replicas.map(copyOf)],
+    copies: [{ ...leading, ...volatilityOf(primary.answer) }, ...replicas.map(copyOf)],
     ...(needed > 0 && { copiesMin: needed + 1 }),
     ...(isFailingOver && { isFailingOver })
   }
 }
-
-const volatility = ({ answer }: ClusterServer): Pick<ReplicaCopy, "isVolatile"> =>
-  savesNothing(answer) ? { isVolatile: true } : {}

@@ -49,3 +49,11 @@ export const replicasNeededBy = (answer: Answer): number =>
 /** Whether it is known to keep neither snapshots nor an append-only file. */
 export const savesNothing = (answer: Answer | undefined): boolean =>
   answer?.settings?.["save"] === "" && fieldOf(answer, "aof_enabled") === "0"
+
+/** Whether the server would come back without its data. Only its settings tell whether it takes snapshots. */
+export const volatilityOf = (answer: Answer | undefined): { isVolatile?: true; mayBeVolatile?: true } => {
+  if (savesNothing(answer)) return { isVolatile: true }
+  return answer?.settings === undefined && fieldOf(answer, "aof_enabled") === "0"
+    ? { mayBeVolatile: true }
+    : {}
+}

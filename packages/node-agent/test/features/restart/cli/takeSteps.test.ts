@@ -1,0 +1,55 @@
+import { assert, it } from "@effect/vitest"
+import { Duration, Effect } from "effect"
+
+import { takeSteps } from "../../../../src/features/restart/cli/takeSteps.ts"
+import { nodesOf } from "../../../../src/features/restart/core/nodesOf.ts"
+import { orderOf } from "../../../../src/features/restart/core/orderOf.ts"
+import { HandOverFailed } from "../../../../src/runtime/engines/HandOver.ts"
+import { plainTerms } from "../core/simulatedEngine.ts"
+
+/** `n1` restarts. It is silent without a run id. */
+const viewOf = (leader: string, runId?: string) => {
+  const copies = ["n1", "n2"].map((member) => ({ member, canLead: true, state: "current" }) as const)
+  const silence = { cause: "timedOut", detail: "timed out" } as const
+  const reading = {
+    members: [runId === undefined ? { name: "n1", silence } : { name: "n1", runId }, { name: "n2" }],
+    groups: [{ kind: "group", name: "main", rule: "promotion", leader, copies } as const],
+    findings: [],
+    unchecked: []
+  }
+  return { reading, nodes: nodesOf(reading), draining: [], chooserOf: () => "engine" as const }
+}
+
+/** Each reading gives the next view, and the last one stays. */
+const restart = (views, handOver = Effect.never) => {
+  const [view] = views
+  const progress = { done: [], left: ["n1"] }
+  return takeSteps({
+    site: {
+      read: () => Effect.sync(() => (views.length > 1 ? views.shift() : views[0])),
+      checkHandOver: () => Effect.succeed([]),
+      handOver: () => handOver,
+      howToGoOn: () => "go on"
+    },
+    commands: new Map([["n1", ["true"]]]),
+    limit: Duration.seconds(2),
+    order: orderOf(plainTerms, progress, view),
+    view,
+    progress
+  }).pipe(Effect.match({ onSuccess: (done) => `restarted ${done}`, onFailure: ({ detail }) => detail }))
+}
+
+it.live("stops after a hand-over that may have lost writes, although the leader has moved", () =>
+  Effect.gen(function* () {
+    const views = [viewOf("n1", "old"), viewOf("n1", "old"), viewOf("n2", "old"), viewOf("n2", "new")]
+    const lossy = Effect.fail(new HandOverFailed({ kind: "unknown", detail: "writes may be lost" }))
+    assert.match(yield* restart(views, lossy), /^writes may be lost\nstopped at n1; go on/)
+  })
+)
+
+it.live("does not take a node that was slow just before the command for restarted", () =>
+  Effect.gen(function* () {
+    const views = [viewOf("n2", "old"), viewOf("n2"), viewOf("n2", "old")]
+    assert.match(yield* restart(views), /n1 has not restarted/)
+  })
+)
