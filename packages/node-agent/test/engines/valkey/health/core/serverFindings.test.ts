@@ -53,6 +53,20 @@ it("tells the size and the limit of each server, and which would come back empty
   )
 })
 
+it("tells which server may come back empty, where the settings cannot be read", () => {
+  const { groups } = readingAfter((c) => {
+    c.says("a2", { aof_enabled: "0" })
+    for (const id of ["a", "a2"]) c.server(id).answer.settings = undefined
+  })
+  const doubtful = groups.flatMap(({ copies }) =>
+    copies.filter(({ mayBeVolatile }) => mayBeVolatile === true)
+  )
+  assert.deepStrictEqual(
+    doubtful.map(({ member }) => member),
+    ["a2:6379"]
+  )
+})
+
 it.each([
   [1, /its log says why/],
   [2, /for lack of a right/]
