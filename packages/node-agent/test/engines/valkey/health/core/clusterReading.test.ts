@@ -503,8 +503,8 @@ describe("the findings about a Valkey Cluster", () => {
         ({ needs }) => needs
       ),
       [
-        "the right +config|get",
         "coterie check with +cluster|slot-stats, on Valkey 8 or Redis 8.2",
+        "the right +config|get",
         "coterie check with +acl|users",
         "reading all of the data",
         "their own errors",
