@@ -44,23 +44,21 @@ const makeRestarter = Effect.map(Effect.scope, (scope) => {
     yield* Effect.forkIn(Effect.delay(resume, slowTime), scope)
   })
   return {
-    paused: paused as ReadonlySet<EngineNode>,
+    paused,
     /** Restarts these nodes at once. Returns when their ports are open again. */
     restart: (nodes: ReadonlyArray<EngineNode>, isSlow: boolean) =>
       Effect.forEach(nodes, (node) => restartOne(node, isSlow), { concurrency: "unbounded", discard: true })
   }
 })
 
-/** Everything ends with the scope. `program` is the bundled `coterie`; its commands ask the agent of n1, or else the engine. */
-export const startSite = Effect.fnUntraced(function* (
+/** Starts the agents, if any. `begin` starts a command. */
+const startCoterie = Effect.fnUntraced(function* (
   program: string,
-  scenario: Scenario,
+  kind: Kind,
+  cluster: Cluster,
   hasAgents: boolean
 ) {
-  const { by = "port", flags = [], kind } = scenario
-  const cluster = yield* startCluster(scenario)
-  const { directory, entries = cluster.nodes, nodes } = cluster
-  const spawn = yield* makeSpawner(directory)
+  const spawn = yield* makeSpawner(cluster.directory)
   const coterie = (name: string, words: ReadonlyArray<string>) =>
     spawn(name, [process.execPath, program, ...words])
   const { endpoint, files } = hasAgents
@@ -72,7 +70,19 @@ export const startSite = Effect.fnUntraced(function* (
   const access = hasAgents ? [`--endpoint=${endpoint}`] : engineFlags(kind, cluster)
   const begin = (...[name = "", ...words]: ReadonlyArray<string>) =>
     coterie("command", [name, ...access, ...words])
+  return { agents, begin }
+})
 
+/** Everything ends with the scope. `program` is the bundled `coterie`; its commands ask the agent of n1, or else the engine. */
+export const startSite = Effect.fnUntraced(function* (
+  program: string,
+  scenario: Scenario,
+  hasAgents: boolean
+) {
+  const { by = "port", flags = [], kind } = scenario
+  const cluster = yield* startCluster(scenario)
+  const { directory, entries = cluster.nodes, nodes } = cluster
+  const { agents, begin } = yield* startCoterie(program, kind, cluster, hasAgents)
   const requests = join(directory, "requests")
   mkdirSync(requests)
   /** Asks for a restart, and returns before the node has even stopped. Each run leaves a file of its own. */

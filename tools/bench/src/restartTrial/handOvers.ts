@@ -66,6 +66,8 @@ export const tryHandOvers = Effect.fnUntraced(function* (
   const server = `${engine.replace(/\d$/, "")} ${version(engine)}`
   const clients = sentinelClients()
   const ports = setup.sentinels.map(({ node }) => String(node.ports["client"]))
+  const coterie = (words: ReadonlyArray<string>) =>
+    spawn("command", [process.execPath, program, ...words]).ended
   let promotionsSeen = 0
 
   const round = Effect.fnUntraced(function* (how: HandOverReport["how"], condition: Condition) {
@@ -82,7 +84,7 @@ export const tryHandOvers = Effect.fnUntraced(function* (
     const said = yield* Effect.scoped(
       Effect.andThen(
         conditions[condition](setup, before),
-        how === "Coterie" ? transfer(before, condition) : failOver
+        how === "Coterie" ? transfer(coterie, before, condition) : failOver(setup)
       )
     )
     const isAsked = !said.startsWith("exit code 5")
@@ -105,33 +107,34 @@ export const tryHandOvers = Effect.fnUntraced(function* (
     return report
   })
 
-  /** The Sentinels need some seconds to see the last hand-over, so a refusal in a healthy cluster is tried again. */
-  const transfer = ({ primary, replicas }: Roles, condition: Condition) =>
-    Effect.suspend(() => {
-      const to = new URL(replicas.at(-1)?.node.url ?? "").host
-      const words = ["leader", "main", "--transfer", to, "--engine", primary.node.url]
-      return spawn("command", [process.execPath, program, ...words]).ended
-    }).pipe(
-      Effect.repeat({
-        while: (said) => condition === "healthy" && said.startsWith("exit code 5"),
-        schedule: Schedule.passthrough(
-          Schedule.upTo(Schedule.spaced("2 seconds"), { duration: "30 seconds" })
-        )
-      })
-    )
+  const ours = yield* Effect.forEach(schedule, (condition) => round("Coterie", condition))
+  return [...(yield* Effect.replicateEffect(round("`SENTINEL FAILOVER`", "healthy"), 3)), ...ours]
+}, Effect.scoped)
 
-  const failOver = Effect.forEach(setup.sentinels.slice(0, 1), ({ command }) =>
-    command("SENTINEL", "FAILOVER", "main")
-  ).pipe(
+/** The Sentinels need some seconds to see the last hand-over, so a refusal in a healthy cluster is tried again. */
+const transfer = (
+  coterie: (words: ReadonlyArray<string>) => Effect.Effect<string>,
+  { primary, replicas }: Roles,
+  condition: Condition
+) =>
+  Effect.suspend(() => {
+    const to = new URL(replicas.at(-1)?.node.url ?? "").host
+    const words = ["leader", "main", "--transfer", to, "--engine", primary.node.url]
+    return coterie(words)
+  }).pipe(
+    Effect.repeat({
+      while: (said) => condition === "healthy" && said.startsWith("exit code 5"),
+      schedule: Schedule.passthrough(Schedule.upTo(Schedule.spaced("2 seconds"), { duration: "30 seconds" }))
+    })
+  )
+
+const failOver = ({ sentinels }: RedisSetup) =>
+  Effect.forEach(sentinels.slice(0, 1), ({ command }) => command("SENTINEL", "FAILOVER", "main")).pipe(
     Effect.sandbox,
     Effect.retry(Schedule.upTo(Schedule.spaced("1 second"), { duration: "30 seconds" })),
     Effect.orDie,
     Effect.map(String)
   )
-
-  const ours = yield* Effect.forEach(schedule, (condition) => round("Coterie", condition))
-  return [...(yield* Effect.replicateEffect(round("`SENTINEL FAILOVER`", "healthy"), 3)), ...ours]
-}, Effect.scoped)
 
 /** Only the Sentinel that runs a fail-over logs this. */
 const promotionsIn = ({ sentinels }: RedisSetup): number =>
