@@ -103,13 +103,15 @@ const awaitReturn = (
   return reasons.length === 0 ? { _tag: "EndTurn" } : wait(...reasons)
 }
 
+const has = ({ copies }: ReplicaGroup, wanted?: string): boolean =>
+  copies.some(({ member }) => member === wanted)
+
 /** A replica that has forgotten its primary looks like a sound server of its own. One that was promoted still has it in its group. */
 const primaryLeftBy = (
   name: string,
   before: ReadonlyArray<ReplicaGroup>,
   now: ReadonlyArray<ReplicaGroup>
 ): string | undefined => {
-  const has = ({ copies }: ReplicaGroup, wanted?: string) => copies.some(({ member }) => member === wanted)
   const { leader } = before.find((group) => group.rule === "promotion" && has(group, name)) ?? {}
   const isBack = now.some(
     (group) => group.rule === "promotion" && has(group, name) && (group.leader !== name || has(group, leader))

@@ -36,7 +36,9 @@ const restart = (views, handOver = Effect.never) => {
     order: orderOf(plainTerms, progress, view),
     view,
     progress
-  }).pipe(Effect.match({ onSuccess: (done) => `restarted ${done}`, onFailure: ({ detail }) => detail }))
+  }).pipe(
+    Effect.match({ onSuccess: (done) => `restarted ${done.join()}`, onFailure: ({ detail }) => detail })
+  )
 }
 
 it.live("stops after a hand-over that may have lost writes, although the leader has moved", () =>
