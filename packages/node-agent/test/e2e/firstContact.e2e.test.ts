@@ -362,7 +362,7 @@ it.skipIf(lacks("redis"))(
             ({ code }) => code === 0
           )
 
-          const { agents } = await initAndStart([entry])
+          const { agents } = await initAndStart([entry, "--allow-replace"])
           const [{ coterie, shows }] = agents
           await shows(
             "/v1/status",
@@ -371,8 +371,11 @@ it.skipIf(lacks("redis"))(
           expect((await coterie("leader", "main", "--transfer", third)).stderr).toContain(
             `would promote ${preferred}`
           )
+          const removal = await coterie("decommission", third)
+          expect(removal.stdout + removal.stderr).toContain("neither replaces nor removes")
+          await shows("/metrics", /engine_findings\{.*host.singlePointOfFailure/)
           for (const { edit, hangUp } of agents) {
-            await edit((text) => `${text.replace("mode: advise", "mode: act")}  cooldown: 1s\n`)
+            await edit((text) => text.replace("mode: advise", "cooldown: 1s\n  mode: act"))
             hangUp()
           }
           await eventually(

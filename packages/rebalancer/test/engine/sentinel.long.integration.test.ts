@@ -51,45 +51,49 @@ const patiently = (attempt) =>
   )
 
 for (const engine of ["redis", "valkey"] as const)
-  describe.skipIf(requireVersions(engine, "hand-overs under Sentinel").length === 0)(engine, () => {
-    it.live(
-      "finds the Sentinels from a replica, and hands over to the best priority without losing a write",
-      () =>
-        Effect.gen(function* () {
-          const { driver, primary, replicas, sentinels } = yield* start(engine)
-          yield* replicas[0].command("CONFIG", "SET", "replica-priority", "0")
-          // Sentinels would take up to 10 s to notice the priority.
-          for (const { command } of sentinels) yield* command("SENTINEL", "DEBUG", "INFO-PERIOD", "500")
-          yield* until(
-            Effect.map(
-              driver.inspect(Duration.seconds(5)),
-              ({ sentinels: found }) =>
-                found.length === 3 &&
-                found.every(({ answer }) =>
-                  answer?.watches[0].replicas.some(({ priority }) => priority === 0)
-                )
+  describe.skipIf(requireVersions(engine, "hand-overs under Sentinel").length === 0)(
+    `${engine} under Sentinel`,
+    () => {
+      it.live(
+        "finds the Sentinels from a replica, and hands over to the best priority without losing a write",
+        () =>
+          Effect.gen(function* () {
+            const { driver, primary, replicas, sentinels } = yield* start(engine)
+            yield* replicas[0].command("CONFIG", "SET", "replica-priority", "0")
+            // Sentinels would take up to 10 s to notice the priority.
+            for (const { command } of sentinels) yield* command("SENTINEL", "DEBUG", "INFO-PERIOD", "500")
+            yield* until(
+              Effect.map(
+                driver.inspect(Duration.seconds(5)),
+                ({ sentinels: found }) =>
+                  found.length === 3 &&
+                  found.every(
+                    ({ answer }) =>
+                      answer?.watches[0].replicas.some(({ priority }) => priority === 0) === true
+                  )
+              )
             )
-          )
-          const acknowledged = yield* startWriter(sentinels)
+            const acknowledged = yield* startWriter(sentinels)
 
-          const done = yield* patiently(driver.handOver("main", addressOf(primary)))
+            const done = yield* patiently(driver.handOver("main", addressOf(primary)))
 
-          assert.deepStrictEqual(done, { leader: addressOf(replicas[1]), warnings: [] })
-          const before = acknowledged.length
-          yield* until(Effect.sync(() => acknowledged.length > before + 20))
-          const sent = [...acknowledged]
-          const kept = new Set((yield* replicas[1].command("SMEMBERS", "set")) as Array<string>)
-          assert.deepStrictEqual(
-            sent.filter((value) => !kept.has(value)),
-            []
-          )
-          assert.strictEqual((yield* primary.command("ROLE"))[0], "slave")
-          const [group] = sentinelReading(yield* driver.inspect(Duration.seconds(5))).groups
-          assert.strictEqual(group.leader, done.leader)
-        }),
-      120_000
-    )
-  })
+            assert.deepStrictEqual(done, { leader: addressOf(replicas[1]), warnings: [] })
+            const before = acknowledged.length
+            yield* until(Effect.sync(() => acknowledged.length > before + 20))
+            const sent = [...acknowledged]
+            const kept = new Set((yield* replicas[1].command("SMEMBERS", "set")) as Array<string>)
+            assert.deepStrictEqual(
+              sent.filter((value) => !kept.has(value)),
+              []
+            )
+            assert.strictEqual((yield* primary.command("ROLE"))[0], "slave")
+            const [group] = sentinelReading(yield* driver.inspect(Duration.seconds(5))).groups
+            assert.strictEqual(group.leader, done.leader)
+          }),
+        120_000
+      )
+    }
+  )
 
 describe.skipIf(requireVersions("redis", "refused hand-overs").length === 0)(
   "a hand-over that is not safe",

@@ -68,7 +68,7 @@ export const open = Effect.fnUntraced(function* (
       Effect.tap(requireLogin),
       Effect.map((reading) => nodesIn(reading, engine.url, address))
     ),
-    restartObstacle: Effect.catch(driver.unrest, ({ message }) => Effect.succeed(message)),
+    restartObstacle: driver.unrest.pipe(Effect.catch(({ message }) => Effect.succeed(message))),
     handOver: {
       choosesSuccessor: true,
       check: ({ group: { leader = "", name } }) =>

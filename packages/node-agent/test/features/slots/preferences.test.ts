@@ -8,7 +8,7 @@ const groupWith = (ranks, change = {}) => ({
   name: "main",
   rule: "promotion",
   leader: "a",
-  copies: Object.entries(ranks).map(([member, rank]) => ({
+  copies: Array.from(Object.entries(ranks), ([member, rank]) => ({
     member,
     rank,
     canLead: member === "a" || rank !== undefined,

@@ -77,7 +77,7 @@ export const chooseMethod = Effect.fnUntraced(function* (connections: Connection
 
 /** A Sentinel checks the right before it looks the name up, and no primary has an empty name. */
 const requireFailoverRight = ({ toSentinel }: Connections, { sentinel }: Plan) =>
-  Effect.catch(toSentinel(sentinel, "SENTINEL FAILOVER", ""), (failure) =>
+  Effect.catchTag(toSentinel(sentinel, "SENTINEL FAILOVER", ""), "ValkeyCommandFailed", (failure) =>
     failure.detail.startsWith("ERR No such")
       ? Effect.void
       : new HandOverError({

@@ -41,7 +41,7 @@ export const makeSurvey = (connections: Connections): TakeSurvey => {
     for (const { address } of last.servers) search.visitServer(address)
     yield* Effect.forEach(
       connections.options.nodes,
-      (address) => Effect.catch(enter(address), (failure) => Effect.sync(() => failures.push(failure))),
+      (address) => enter(address).pipe(Effect.catch((failure) => Effect.sync(() => failures.push(failure)))),
       { concurrency: "unbounded" }
     )
     const { asked, greeted, refusals } = yield* search.finish
@@ -54,61 +54,18 @@ export const makeSurvey = (connections: Connections): TakeSurvey => {
   }, Effect.scoped)
 }
 
-/** Asks each address once, as soon as an answer names it. */
+/** Visits each address as soon as an answer names it. */
 const makeSearch = Effect.fnUntraced(function* (
   { options, toSentinel, toServer }: Connections,
   timeout: Duration.Duration,
   isThorough: boolean
 ) {
-  const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(timeout)
-  const atMost = (millis: number) =>
-    Effect.map(Clock.currentTimeMillis, (now) => Math.min(millis, deadline - now))
-  const visits = yield* FiberSet.make()
-  const start = yield* FiberSet.runtime(visits)()
+  const { atMost, done, inTime, refusals, visitor } = yield* makeVisits(timeout)
   const servers = new Map<string, Surveyed<ServerStatus>>()
   const sentinels = new Map<string, Surveyed<SentinelStatus>>()
-  const [greeted, refusals] = [new Set<string>(), new Array<ValkeyCommandFailed>()]
+  const greeted = new Set<string>()
   const hasSentinel = Latch.makeUnsafe()
   let unheard: Survey["unheard"]
-
-  const inTime = Effect.fnUntraced(function* <A>(
-    address: string,
-    ask: Effect.Effect<A, ValkeyCommandFailed>
-  ) {
-    return yield* Effect.timeoutOrElse(Effect.catch(ask, withGreeting), {
-      duration: yield* atMost(answerMillis),
-      orElse: () =>
-        Effect.fail(
-          new ValkeyCommandFailed({ address, command: "INFO", isRefusal: false, detail: "timed out" })
-        )
-    })
-  })
-
-  const visitor =
-    <Answer>(
-      found: Map<string, Surveyed<Answer>>,
-      ask: (address: string) => Effect.Effect<Answer, ValkeyCommandFailed>,
-      goOn: (answer: Answer, address: string) => Effect.Effect<unknown>
-    ) =>
-    (address: string): void => {
-      if (found.has(address)) return
-      found.set(address, { address, aliases: [] })
-      start(
-        Effect.flatMap(Effect.result(inTime(address, ask(address))), (result) => {
-          if (Result.isSuccess(result)) {
-            found.set(address, { address, aliases: [], answer: result.success })
-            return goOn(result.success, address)
-          }
-          const { failure } = result
-          found.set(address, {
-            address,
-            aliases: [],
-            failure: { cause: causeOf(failure), detail: failure.detail }
-          })
-          return Effect.sync(() => refusals.push(failure))
-        })
-      )
-    }
 
   const onHello = (message: string) => {
     const sender = senderOf(message)
@@ -145,7 +102,7 @@ const makeSearch = Effect.fnUntraced(function* (
     }
   )
 
-  const finish = Effect.map(FiberSet.awaitEmpty(visits), () => {
+  const finish = Effect.map(done, () => {
     const asked: Survey = {
       servers: [...servers.values()],
       sentinels: [...sentinels.values()],
@@ -154,4 +111,55 @@ const makeSearch = Effect.fnUntraced(function* (
     return { asked, greeted, refusals }
   })
   return { finish, inTime, visitSentinel, visitServer }
+})
+
+/** Asks each address once and in the background, all under one deadline. */
+const makeVisits = Effect.fnUntraced(function* (timeout: Duration.Duration) {
+  const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(timeout)
+  const atMost = (millis: number) =>
+    Effect.map(Clock.currentTimeMillis, (now) => Math.min(millis, deadline - now))
+  const visits = yield* FiberSet.make()
+  const start = yield* FiberSet.runtime(visits)()
+  const refusals: Array<ValkeyCommandFailed> = []
+
+  const inTime = Effect.fnUntraced(function* <A>(
+    address: string,
+    ask: Effect.Effect<A, ValkeyCommandFailed>
+  ) {
+    return yield* Effect.timeoutOrElse(ask.pipe(Effect.catch(withGreeting)), {
+      duration: yield* atMost(answerMillis),
+      orElse: () =>
+        Effect.fail(
+          new ValkeyCommandFailed({ address, command: "INFO", isRefusal: false, detail: "timed out" })
+        )
+    })
+  })
+
+  const visitor =
+    <Answer>(
+      found: Map<string, Surveyed<Answer>>,
+      ask: (address: string) => Effect.Effect<Answer, ValkeyCommandFailed>,
+      goOn: (answer: Answer, address: string) => Effect.Effect<unknown>
+    ) =>
+    (address: string): void => {
+      if (found.has(address)) return
+      found.set(address, { address, aliases: [] })
+      start(
+        Effect.flatMap(Effect.result(inTime(address, ask(address))), (result) => {
+          if (Result.isSuccess(result)) {
+            found.set(address, { address, aliases: [], answer: result.success })
+            return goOn(result.success, address)
+          }
+          const { failure } = result
+          found.set(address, {
+            address,
+            aliases: [],
+            failure: { cause: causeOf(failure), detail: failure.detail }
+          })
+          return Effect.sync(() => refusals.push(failure))
+        })
+      )
+    }
+
+  return { atMost, done: Effect.suspend(() => FiberSet.awaitEmpty(visits)), inTime, refusals, visitor }
 })

@@ -38,8 +38,8 @@ export const makeContact = Effect.fnUntraced(function* (
     const contact = yield* contactAs(kind)
     const isIt = yield* variantOf.test(kind.address.configFor(contact.url, contact.access), limits.timeout)
     // A configuration that has only the variant decides what the server does not tell.
-    const configured = endpoints.defaults.map((one) => one.kind.name)
-    if (isIt ?? (configured.includes(kind.name) && !configured.includes(variantOf.kind))) return contact
+    const configured = new Set(endpoints.defaults.map((one) => one.kind.name))
+    if (isIt ?? (configured.has(kind.name) && !configured.has(variantOf.kind))) return contact
   }
   return yield* contactAs(server.kind)
 })

@@ -32,11 +32,12 @@ export const groupNamed = (reading: EngineReading, name: string): Effect.Effect<
 const refusalOf = ({ detail, kind }: HandOverFailed) =>
   kind === "notNow" ? new TransferConflict({ detail, reason: "blocked" }) : new MutationRefused({ detail })
 
+const count = (outcome: string) => Metric.update(Metric.withAttributes(failoversTotal, { outcome }), 1)
+
 /** `port` gives the engine's hand-over with the newest login. */
 export const makeHandOvers = Effect.fnUntraced(function* (port: () => HandOver, watch: LeaderWatch) {
   const [{ observer }, turn] = [yield* Groups, yield* Semaphore.make(1)]
   let askedAtMillis = -Infinity
-  const count = (outcome: string) => Metric.update(Metric.withAttributes(failoversTotal, { outcome }), 1)
 
   /** Returns the new primary. The servers go on when the caller gives up, so it records the outcome in any case. */
   const run = Effect.fnUntraced(function* (move: Move, cause: LeaderCause) {
@@ -80,20 +81,12 @@ export const makeHandOvers = Effect.fnUntraced(function* (port: () => HandOver, 
     const from = memberCalled(reading, node)
     const group = primariesIn(reading).find(({ leader }) => leader === from)
     if (group === undefined || from === undefined) return { moved: [] }
-    const [{ member: to } = {}] = successorsIn(group)
-    if (to === undefined)
-      return yield* new TransferConflict({
-        detail: `no replica can take over from ${node}`,
-        reason: "noTarget"
-      })
-    const [move, head] = [
-      { reading, group, to },
-      { group: group.name, from }
-    ]
+    const move = { reading, group, to: yield* anySuccessor(group) }
+    const head = { group: group.name, from, to: move.to }
     return yield* Effect.mapError(
       dryRun
         ? Effect.map(port().check?.(move) ?? Effect.succeed([]), (unchecked) => ({
-            moved: [{ ...head, to }],
+            moved: [head],
             unchecked
           }))
         : Effect.map(run(move, cause), ({ leader }) => ({ moved: [{ ...head, to: leader }], unchecked: [] })),
@@ -124,3 +117,11 @@ const requireSuccessor = Effect.fnUntraced(function* (group: ReplicaGroup, to: s
       : `the engine would promote ${listed(successors, "or")}, not ${to}: it takes the best priority among the replicas that are in sync`
   return yield* new TargetUnfit({ detail, reason: "notReady" })
 })
+
+const anySuccessor = (group: ReplicaGroup) => {
+  const [successor] = successorsIn(group)
+  const detail = `no replica can take over from ${group.leader}`
+  return successor === undefined
+    ? Effect.fail(new TransferConflict({ detail, reason: "noTarget" }))
+    : Effect.succeed(successor.member)
+}

@@ -71,7 +71,7 @@ export const makePlacer = Effect.fnUntraced(function* (
     return yield* Effect.forEach(wantedIn(reading), (wanted) =>
       Effect.map(waitsFor(wanted, reading), (hold) => ({
         ...wanted,
-        waitsFor: hold && hold + lastFailure
+        waitsFor: hold === undefined ? undefined : hold + lastFailure
       }))
     )
   })

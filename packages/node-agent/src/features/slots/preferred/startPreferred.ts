@@ -12,7 +12,7 @@ import type { HandOver } from "../../../runtime/engines/HandOver.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import { onReload } from "../../../runtime/reload/Reloader.ts"
 import { Status } from "../../../runtime/status/Status.ts"
-import { Workloads } from "../../drain/Workloads.ts"
+import { Workloads, type WorkloadSource } from "../../drain/Workloads.ts"
 import { Groups } from "../../groups/Groups.ts"
 import type { Primaries } from "../../groups/Primaries.ts"
 import { PrimariesReport } from "../../groups/responses.ts"
@@ -20,7 +20,7 @@ import type { SlotsConfig } from "../config.ts"
 import { successorsIn } from "./core/preferences.ts"
 import { groupNamed, makeHandOvers, memberCalled } from "./makeHandOvers.ts"
 import { makePlacer } from "./makePlacer.ts"
-import { primariesIn, watchLeaders } from "./watchLeaders.ts"
+import { type LeaderWatch, primariesIn, watchLeaders } from "./watchLeaders.ts"
 
 /** Only the elected agent knows its mode, its cooldown and its failures. */
 const explainCall = PeerCall.make({
@@ -56,9 +56,8 @@ export const startPreferred = Effect.fnUntraced(function* (
   const explain =
     election === undefined
       ? explainHere
-      : Effect.catch(
-          askLeader(explainCall, { calls, election, here: () => explainHere })(undefined),
-          () => explainHere
+      : askLeader(explainCall, { calls, election, here: () => explainHere })(undefined).pipe(
+          Effect.catch(() => explainHere)
         )
 
   const status = yield* Status
@@ -71,19 +70,7 @@ export const startPreferred = Effect.fnUntraced(function* (
       )
     }))
   })
-  yield* (yield* Workloads).register({
-    kind: "primary",
-    on: (node) =>
-      Effect.sync(() =>
-        primariesIn(watch.latest())
-          .filter(({ leader }) => leader === memberCalled(watch.latest(), node))
-          .map(({ name }) => ({
-            kind: "primary",
-            name,
-            stays: `move it with coterie leader ${name} --transfer NODE`
-          }))
-      )
-  })
+  yield* (yield* Workloads).register(primaryWorkloads(watch))
   const primaries: Primaries = {
     leaderOf: Effect.fnUntraced(function* (name) {
       const reading = yield* watch.fresh
@@ -100,6 +87,21 @@ export const startPreferred = Effect.fnUntraced(function* (
     stepDown: handOvers.stepDown
   }
   yield* Ref.set((yield* Groups).primaries, primaries)
+})
+
+/** A drain moves no primary, and says so. */
+const primaryWorkloads = (watch: LeaderWatch): WorkloadSource => ({
+  kind: "primary",
+  on: (node) =>
+    Effect.sync(() =>
+      primariesIn(watch.latest())
+        .filter(({ leader }) => leader === memberCalled(watch.latest(), node))
+        .map(({ name }) => ({
+          kind: "primary",
+          name,
+          stays: `move it with coterie leader ${name} --transfer NODE`
+        }))
+    )
 })
 
 /** Tells the other agents which member this one is beside, as soon as that is known. */

@@ -174,7 +174,7 @@ const isOutOfReach = (
   groups: ReadonlyArray<Group>
 ): boolean => {
   const silent = [...servers, ...sentinels].filter(({ answer }) => answer === undefined)
-  const [server] = servers.filter(answers)
+  const server = servers.find(answers)
   const isReported = (member: Addressed) =>
     server === undefined
       ? groups.some(({ views }) => views.some((view) => isUp(instanceIn(view, member))))

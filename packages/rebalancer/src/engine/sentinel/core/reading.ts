@@ -44,12 +44,13 @@ export const sentinelReading = (inspection: SentinelInspection): EngineReading =
   }
 }
 
+const lags = (group: Group) =>
+  answers(group.primary) &&
+  group.replicas.filter(answers).some((replica) => replicaState(group, replica) !== "current")
+
 /** Whether the survey shows a state that is normal for a moment, so that a second one must tell whether it lasts. */
 export const isInDoubt = (survey: Survey): boolean => {
   const facts = readFacts(survey)
-  const lags = (group: Group) =>
-    answers(group.primary) &&
-    group.replicas.filter(answers).some((replica) => replicaState(group, replica) !== "current")
   return (
     facts.shards.some(lags) ||
     applyRules(sentinelRules, facts).some(({ problemAfterMillis }) => problemAfterMillis === moment)

@@ -15,7 +15,7 @@ const inWatched = <Case>(
 ) =>
   shards
     .filter(({ views }) => views.length > 0 && !isOutOfReach)
-    .flatMap((group) => detect(group).map((found) => ({ ...found, group, subject: group.name })))
+    .flatMap((group) => detect(group).map((found) => Object.assign({ group, subject: group.name }, found)))
 
 const unwatched = rule({
   code: "sentinel.unwatched",
@@ -167,7 +167,7 @@ const tilt = rule({
   lasts: 45_000,
   detect: ({ sentinels }: SentinelFacts) =>
     sentinels
-      .filter(({ answer }) => answer?.isTilted)
+      .filter(({ answer }) => answer?.isTilted === true)
       .map(({ address }) => ({ members: [address], address })),
   summary: ({ address }) => `the Sentinel ${address} is in TILT mode, and takes no action`,
   remedy: "it ends 30 s after the last stall; if it persists, check the host's clock, processor and disk",
