@@ -168,13 +168,25 @@ const isUnderWay = ({ toSentinel }: Connections, { name, primary, sentinel }: Pl
     })
   )
 
+/** The primary that each Sentinel gives its clients; undefined where one does not answer. */
+const namedPrimaries = ({ toSentinel }: Connections, { name, sentinels }: Plan) =>
+  Effect.forEach(
+    sentinels,
+    (sentinel) =>
+      Effect.map(briefly(toSentinel(sentinel, "SENTINEL GET-MASTER-ADDR-BY-NAME", name)), (reply) => {
+        const [host, port] = listOf(reply).map(textOf)
+        return host === undefined ? undefined : formatAddress(host, Number(port))
+      }),
+    { concurrency: "unbounded" }
+  )
+
+/** Only a Sentinel's word counts. A replica that has crashed may come back as an empty primary, which nobody must follow. */
 const awaitPromotion = Effect.fnUntraced(function* (connections: Connections, plan: Plan) {
   const { candidates, name, primary, sentinel } = plan
-  const leads = ({ address }: Candidate) =>
-    Effect.map(replicationAt(connections, address), (its) => its?.["role"] === "master")
   const look = Effect.gen(function* () {
     const isGoingOn = yield* isUnderWay(connections, plan)
-    const [promoted] = yield* Effect.filter(candidates, leads, { concurrency: "unbounded" })
+    const named = yield* namedPrimaries(connections, plan)
+    const promoted = candidates.find((candidate) => named.some((address) => isAt(candidate, address)))
     return promoted ?? (isGoingOn === false ? ("givenUp" as const) : undefined)
   })
   const outcome = yield* within(promotionMillis, look)
@@ -194,19 +206,14 @@ const awaitPromotion = Effect.fnUntraced(function* (connections: Connections, pl
 
 /** Reads back whom the Sentinels give their clients. Returns a warning if some of them still name another server. */
 const awaitAgreement = Effect.fnUntraced(function* (
-  { toSentinel }: Connections,
-  { name, sentinels }: Plan,
+  connections: Connections,
+  plan: Plan,
   successor: Candidate
 ) {
-  const differs = (sentinel: string) =>
-    Effect.map(briefly(toSentinel(sentinel, "SENTINEL GET-MASTER-ADDR-BY-NAME", name)), (reply) => {
-      const [host, port] = listOf(reply).map(textOf)
-      return !isAt(successor, formatAddress(host ?? "", Number(port)))
-    })
-  const look = Effect.map(Effect.filter(sentinels, differs, { concurrency: "unbounded" }), ({ length }) =>
-    length === 0 ? true : undefined
+  const look = Effect.map(namedPrimaries(connections, plan), (named) =>
+    named.every((address) => isAt(successor, address)) ? true : undefined
   )
   return (yield* within(agreementMillis, look)) === true
     ? []
-    : [`not all Sentinels name ${successor.name} as the primary of ${name} yet; run coterie check`]
+    : [`not all Sentinels name ${successor.name} as the primary of ${plan.name} yet; run coterie check`]
 })
