@@ -105,8 +105,8 @@ const sources = {
 /** What only daemons import: the agent, the layers of its features, the demo, the SQL console with its tables, and `lead`. */
 const ofDaemons = /\/(runAgent|startAgent|dev|node|layer|(?!session)\w+Layer|runConsole|runLead|tables)\.ts$/
 
-/** What only `check`, `init` and commands with `--engine` import besides: the engines' drivers. */
-const ofDrivers = /\/(sessionLayer|runCheck|runInit)\.ts$/
+/** What only `check`, `explain`, `init` and commands with `--engine` import besides: the engines' drivers. */
+const ofDrivers = /\/(sessionLayer|runCheck|runExplain|runInit)\.ts$/
 
 /** The scripts of short commands, by what each leaves out. `launch` never starts from a script what it lacks. */
 const scripts = { commands: [ofDaemons, ofDrivers], check: [ofDaemons] }

@@ -21,7 +21,7 @@ export const launch = (): void => {
   const folder = mayBeDaemon ? undefined : cacheFolder()
   // The engines' drivers have a script of their own, so that other commands need not read them. Neither has the SQL console.
   const asksEngine =
-    (words[0] !== "config" && (words.includes("check") || words.includes("init"))) ||
+    (words[0] !== "config" && ["check", "explain", "init"].some((word) => words.includes(word))) ||
     process.argv.some((word) => word.startsWith("--engine"))
   const name = asksEngine ? "check" : "commands"
   // The build writes it beside this file. The sources have none.

@@ -240,3 +240,11 @@ it("a reader that has left does not turn a failure into a success", async () => 
   running.child.stdout?.destroy()
   expect((await running.ended).code).toBe(2)
 })
+
+it("explain prints the page of an engine's rule, and refuses an unknown code", async () => {
+  expect(await run(["explain", "etcd.noSpace"])).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/^etcd.noSpace: outage\n[^]*What to do\n/)
+  })
+  expect(await run(["explain", "etcd.nope"])).toMatchObject({ code: 2, stdout: "" })
+})

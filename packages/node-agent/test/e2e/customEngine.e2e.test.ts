@@ -133,8 +133,9 @@ it("a user's rule is found by check, and has its page in explain", { timeout: 12
   })
 })
 
+const read = (path: string) => readFile(join(import.meta.dirname, "../../../..", path), "utf8")
+
 it("the guide shows the example's code as it is", async () => {
-  const read = (path: string) => readFile(join(import.meta.dirname, "../../../..", path), "utf8")
   const example = await read("examples/custom-engine.ts")
   const blocks = [
     ...(await read("docs/developers/custom-engine.md")).matchAll(/^```typescript\n([^]*?)^```/gm)

@@ -66,7 +66,7 @@ describe("what hosts report", () => {
           bad: Effect.die("broken"),
           slow: Effect.never
         }
-        const run = () => ShardLease.use((lease) => lease.answer(({ key }) => handlers[key]))
+        const run = () => ShardLease.use((lease) => lease.answer(({ key }) => handlers[key] ?? Effect.never))
         const { directory, shards } = yield* cluster.start("a", { run })
         yield* finish(shards.ready)
         for (const key of ["good", "bad", "bad", "bad", "slow"])
@@ -94,7 +94,7 @@ describe("what hosts report", () => {
         throws: Stream.die("broken"),
         unsendable: Stream.make(() => 1)
       }
-      const run = () => ShardStreams.make<null, unknown>().stream(({ key }) => streams[key])
+      const run = () => ShardStreams.make<null, unknown>().stream(({ key }) => streams[key] ?? Stream.empty)
       const { directory, shards } = yield* cluster.start("a", { run })
       yield* finish(shards.ready)
       for (const key of Object.keys(streams)) {

@@ -66,31 +66,30 @@ export const rule = <Facts, Case extends Detection>({
   remedy,
   summary,
   ...info
-}: RuleDeclaration<Facts, Case>): Rule<Facts> => ({
-  ...info,
-  find: (facts) =>
-    detect(facts).map((found) => {
-      const lasts = found.lasts ?? info.lasts ?? 0
-      const level = found.level ?? info.level
-      return {
-        code: info.code,
-        level,
-        members: found.members,
-        summary: summary(found, facts),
-        explains: found.explains ?? info.explains ?? [],
-        ...withoutUndefined({
-          subject: found.subject,
-          remedy: typeof remedy === "function" ? remedy(found, facts) : remedy,
-          command: found.command ?? command?.(found, facts),
-          cause: found.cause,
-          impairs: "impairs" in found ? found.impairs : info.impairs,
-          blocksRejoin: found.blocksRejoin ?? info.blocksRejoin,
-          explainsAll: found.explainsAll ?? info.explainsAll,
-          problemAfterMillis: lasts > 0 && level !== "note" ? lasts : undefined
-        })
-      }
-    })
-})
+}: RuleDeclaration<Facts, Case>): Rule<Facts> => {
+  const findingOf = (found: Case, facts: Facts): Finding => {
+    const lasts = found.lasts ?? info.lasts ?? 0
+    const level = found.level ?? info.level
+    return {
+      code: info.code,
+      level,
+      members: found.members,
+      summary: summary(found, facts),
+      explains: found.explains ?? info.explains ?? [],
+      ...withoutUndefined({
+        subject: found.subject,
+        remedy: typeof remedy === "function" ? remedy(found, facts) : remedy,
+        command: found.command ?? command?.(found, facts),
+        cause: found.cause,
+        impairs: "impairs" in found ? found.impairs : info.impairs,
+        blocksRejoin: found.blocksRejoin ?? info.blocksRejoin,
+        explainsAll: found.explainsAll ?? info.explainsAll,
+        problemAfterMillis: lasts > 0 && level !== "note" ? lasts : undefined
+      })
+    }
+  }
+  return { ...info, find: (facts) => detect(facts).map((found) => findingOf(found, facts)) }
+}
 
 /** An earlier look at the same engine. */
 export interface EarlierLook<Facts> {

@@ -151,15 +151,13 @@ const readOrphans = (all: ReadonlyArray<ProcessEntry>) => {
     startedAt >= (lineage[0]?.startedAt ?? Infinity) &&
     (parent === 1 || lineage.some(({ pid }) => pid === parent)) &&
     lineage.every((own) => own.session !== session)
-  return all
-    .filter(isOrphan)
-    .map(({ group, name, pid, session }) => ({
-      group,
-      name,
-      pid,
-      session,
-      environ: readProc(`${pid}/environ`)
-    }))
+  return all.filter(isOrphan).map(({ group, name, pid, session }) => ({
+    group,
+    name,
+    pid,
+    session,
+    environ: readProc(`${pid}/environ`)
+  }))
 }
 
 /** All processes that `/proc` shows; none if it is missing or belongs to another namespace. */

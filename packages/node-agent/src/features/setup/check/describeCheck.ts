@@ -21,7 +21,7 @@ export interface CheckView {
 
 /** The verdict, the findings, and the tables. With `--without`, its answer is the verdict, and there is no table. */
 export const describeCheck = (report: CheckReport, view: CheckView, paint: Paint): ReadonlyArray<string> => {
-  const { findings, muted = [], notes, okToStop, problems, status, unchecked, unmeasured, url } = report
+  const { findings, muted = [], notes, okToStop, problems, status, unchecked, url } = report
   const { isVerbose, reading, section, title } = view
   const verdict = printable(
     `${title} at ${url}: ${(status === "ok" ? paint.good : paint.bad)(verdictOf(report, reading))}`
@@ -32,27 +32,32 @@ export const describeCheck = (report: CheckReport, view: CheckView, paint: Paint
     ...noteLines(isVerbose || muted.length === 0 ? notes : notes.slice(0, -1), paint, findings)
   ]
   if (okToStop !== undefined) return [...describeStop(okToStop, paint, isVerbose), "", verdict, ...found]
-  const isWhole = reading.members.every(({ isOutOfReach }) => isOutOfReach !== true)
   const caveats = uncheckedLines(unchecked, paint, isVerbose)
-  const isQuiet = found.length + caveats.length === 0
   const gain = status === "ok" ? (section?.gain ?? leaderGain(report.groups)) : undefined
   const next = `Next: coterie init ${url}, with the same login, writes the agents' files.`
+  const advice = gain ?? (found.length + caveats.length === 0 ? next : undefined)
   return [
     verdict,
     ...(found.length === 0 || isVerbose ? survivalLines(report, reading) : []),
     ...found,
     ...(problems.length === 0 ? [] : [""]),
-    ...(section !== undefined && isWhole
-      ? section.lines(paint)
-      : describeTables(reading, report.groups, paint, isVerbose)),
-    ...(isVerbose ? (section?.details?.(paint) ?? []) : []),
-    ...(gain === undefined ? (isQuiet ? [next] : []) : [gain]).map(printable),
+    ...tablesOf(report, view, paint),
+    ...(advice === undefined ? [] : [printable(advice)]),
     ...caveats,
-    ...(isVerbose ? unmeasured : []).map(
-      (sentence) => `${paint.weak("not measured:")} ${printable(sentence)}`
-    )
+    ...unmeasuredLines(report, view, paint)
   ]
 }
+
+/** The engine's own table, unless members are missing from it. */
+const tablesOf = ({ groups }: CheckReport, { isVerbose, reading, section }: CheckView, paint: Paint) => [
+  ...(section !== undefined && reading.members.every(({ isOutOfReach }) => isOutOfReach !== true)
+    ? section.lines(paint)
+    : describeTables(reading, groups, paint, isVerbose)),
+  ...(isVerbose ? (section?.details?.(paint) ?? []) : [])
+]
+
+const unmeasuredLines = ({ unmeasured }: CheckReport, { isVerbose }: CheckView, paint: Paint) =>
+  isVerbose ? unmeasured.map((sentence) => `${paint.weak("not measured:")} ${printable(sentence)}`) : []
 
 /** Such as "degraded, with an outage; 1 finding is muted". */
 export const verdictOf = ({ findings, muted = [], status }: CheckReport, { groups }: EngineReading): string =>

@@ -103,4 +103,9 @@ const completeLogin = (
 }
 
 /** A loaded configuration has both a secret and the name of its file, which its rules forbid in the file. */
-const withoutFiles = ({ password_file: _, token_file: __, system: ___, ...login }: Access): Access => login
+const withoutFiles = ({
+  password_file: _password,
+  token_file: _token,
+  system: _system,
+  ...login
+}: Access): Access => login
