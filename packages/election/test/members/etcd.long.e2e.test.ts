@@ -83,8 +83,12 @@ for (const { available, name, program } of requireVersions("etcd", "members with
             const view = yield* root.read("default")
             const next = nextRemovalStep({ old: present(old), replacement }, view.reading)
             if (next._tag === "Change") yield* view.send(next.change)
-            if (next._tag === "Start" && !cluster.nodes.has(replacement.name))
-              yield* cluster.start(replacement, view.startCommand(replacement).command)
+            if (next._tag === "Start" && !cluster.nodes.has(replacement.name)) {
+              const { command, notes } = view.startCommand(replacement)
+              // It has read a member's command line, so nothing is left to add.
+              assert.deepStrictEqual(notes, ["The data folder must be empty."])
+              yield* cluster.start(replacement, command)
+            }
             if (next._tag !== "Done") return yield* Effect.fail(said(next))
           })
           yield* Effect.retry(step, patiently)

@@ -10,7 +10,8 @@ import { commonFaults, describeFaults, type Operator, ownNameFault } from "../su
 const startWrongly = Effect.fnUntraced(function* ({ cluster, drive, plan }: Operator, flag: string) {
   const { removal, replacement } = yield* plan("follower")
   const { view: before } = yield* drive(removal, { until: /^start / })
-  const { command } = before.startCommand(replacement)
+  const { command, notes } = before.startCommand(replacement)
+  assert.notInclude(notes.join(" "), "Add their flags")
   yield* cluster.start(replacement, command.toSpliced(1, 0, flag))
   const isListed = ({ view }: { view: typeof before }) => view.reading.members.length === 4
   const look = Effect.delay(drive(removal, { until: /./ }), "100 millis")
