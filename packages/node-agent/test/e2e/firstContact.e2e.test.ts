@@ -358,6 +358,10 @@ it.skipIf(lacks("redis"))(
         yield* Effect.promise(async () => {
           await check([second], ({ status }) => status === "ok")
           await eventually(
+            () => run(["leader", "main", "--transfer", third, "--engine", entry, ...patient]),
+            ({ stderr }) => stderr.includes(`would promote ${second}`)
+          )
+          await eventually(
             () => run(["leader", "main", "--transfer", second, "--engine", entry, ...patient]),
             ({ code }) => code === 0
           )

@@ -74,7 +74,16 @@ export const makeSentinelDriver = Effect.fnUntraced(function* ({
     return { plan, ...(yield* chooseMethod(connections, plan)) }
   })
   return {
-    isCluster: (address) => Effect.map(connections.modeAt(address), (mode) => mode === "cluster"),
+    isCluster: (address) =>
+      Effect.matchEffect(connections.modeAt(address), {
+        onSuccess: (mode) => Effect.succeed(mode === "cluster"),
+        onFailure: (failure) =>
+          failure.isRefusal
+            ? Effect.flatMap(connections.lacksCluster(address), (lacks) =>
+                lacks ? Effect.succeed(false) : Effect.fail(failure)
+              )
+            : Effect.fail(failure)
+      }),
     inspect,
     unrest: Effect.map(take(lookTimeout, false), (survey) =>
       readFacts(survey)

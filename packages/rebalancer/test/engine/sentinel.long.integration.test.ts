@@ -1,4 +1,4 @@
-import { requireVersions, startRedisSetup } from "@coterie/tools-engines"
+import { type RedisSetup, requireVersions, startRedisSetup } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import { Redis } from "ioredis"
@@ -7,7 +7,7 @@ import { makeSentinelDriver, sentinelReading } from "../../src/engine/sentinel.t
 
 const addressOf = ({ node }) => `127.0.0.1:${node.ports["client"]}`
 
-const start = Effect.fnUntraced(function* (engine) {
+const start = Effect.fnUntraced(function* (engine: "redis" | "valkey") {
   const setup = yield* startRedisSetup({ engine, topology: "sentinel" })
   const setDownAfter = (millis) =>
     Effect.forEach(setup.sentinels, ({ command }) =>
@@ -20,7 +20,7 @@ const start = Effect.fnUntraced(function* (engine) {
 })
 
 /** Adds to a set until it is stopped, and gives the members that were acknowledged. */
-const startWriter = Effect.fnUntraced(function* (sentinels) {
+const startWriter = Effect.fnUntraced(function* (sentinels: RedisSetup["sentinels"]) {
   const client = new Redis({
     name: "main",
     sentinels: sentinels.map(({ node }) => ({ host: "127.0.0.1", port: node.ports["client"] }))
@@ -39,7 +39,7 @@ const startWriter = Effect.fnUntraced(function* (sentinels) {
   return acknowledged
 })
 
-const until = Effect.fnUntraced(function* (isDone) {
+const until = Effect.fnUntraced(function* (isDone: Effect.Effect<boolean, unknown>) {
   while (!(yield* isDone)) yield* Effect.sleep(50)
 })
 

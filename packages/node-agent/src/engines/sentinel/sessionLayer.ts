@@ -59,6 +59,10 @@ export const open = Effect.fnUntraced(function* (
   const inspect: EngineSession["inspect"] = Effect.fnUntraced(function* ({ onAnswers, readsData, timeout }) {
     const inspection = yield* Effect.mapError(driver.inspect(timeout, readsData), problemOf)
     onAnswers?.(Schema.encodeSync(Schema.toCodecJson(SentinelInspection))(inspection))
+    const { servers } = inspection
+    // A Sentinel may answer without the login that all its servers demand.
+    if (servers.length > 0 && servers.every(({ failure }) => failure?.detail.startsWith("NOAUTH") === true))
+      return yield* Effect.fail({ kind: "Unauthorized", detail: "the servers require a login" })
     return sentinelReading(inspection)
   })
   const session: EngineSession = {

@@ -24,7 +24,7 @@ export class HandOverFailed extends Data.TaggedError("HandOverFailed")<{
 
 /** Moves leadership without losing an acknowledged write. */
 export interface HandOver {
-  /** The engine chooses the successor among the copies that can lead. A restart then moves no leaders back, and stops at an `unknown` outcome. */
+  /** The engine chooses the successor among the copies that can lead. A restart then moves a leader back only to the best `rank`, and stops at an `unknown` outcome. */
   readonly choosesSuccessor?: boolean | undefined
   /** Fails if the move would be refused, and changes nothing. Returns a sentence for each thing that it could not check. */
   readonly check?: ((move: Move) => Effect.Effect<ReadonlyArray<string>, HandOverFailed>) | undefined

@@ -1,8 +1,8 @@
 /** The connections to servers and to Sentinels, which may each have a login of their own. */
 import { Effect, Struct } from "effect"
 
-import { causeOf } from "../valkey/core/refusals.ts"
 import { parseAddress, readInfo, textOf } from "../valkey/core/replies.ts"
+import { causeOf } from "../valkey/readGreeting.ts"
 import { connectionOptions, makeSend, type Send } from "../valkey/ValkeyClient.ts"
 import type { ValkeyOptions } from "../valkey/ValkeyOptions.ts"
 
@@ -26,6 +26,12 @@ export const makeConnections = Effect.fnUntraced(function* (options: ValkeyOptio
     options,
     toServer,
     toSentinel,
+    /** A Sentinel lacks the command `CLUSTER`, and says so before it asks for a login. */
+    lacksCluster: (address: string) =>
+      Effect.match(withoutLogin(address, "CLUSTER INFO"), {
+        onSuccess: () => false,
+        onFailure: ({ detail }) => detail.includes("unknown command")
+      }),
     /** "standalone", "cluster" or "sentinel". */
     modeAt: (address: string) =>
       Effect.map(orElse(withAnyLogin, toSentinel)(address, "INFO", "server"), (reply) =>

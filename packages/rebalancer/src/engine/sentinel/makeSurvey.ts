@@ -2,8 +2,7 @@
 import { Clock, Duration, Effect, FiberSet, Latch, Result } from "effect"
 
 import type { ServerStatus } from "../valkey/ClusterSurvey.ts"
-import { causeOf } from "../valkey/core/refusals.ts"
-import { withGreeting } from "../valkey/readGreeting.ts"
+import { causeOf, withGreeting } from "../valkey/readGreeting.ts"
 import { ValkeyCommandFailed } from "../valkey/ValkeyClient.ts"
 import { askSentinel, askServer, mayBeWatched } from "./ask.ts"
 import { type Connections, listenForSentinels } from "./connections.ts"

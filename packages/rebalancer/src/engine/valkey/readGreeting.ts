@@ -1,7 +1,7 @@
-/** Finds out why a server closes new connections at once. */
+/** Finds out why a server gives no answer, also if it closes new connections at once. */
 import { connect } from "node:net"
 
-import { silenceOf } from "@coterie/election"
+import { type SilenceCause, silenceOf } from "@coterie/election"
 import { Effect } from "effect"
 
 import { parseAddress } from "./core/replies.ts"
@@ -31,3 +31,10 @@ const readGreeting = (address: string): Effect.Effect<string | undefined> =>
       }).pipe(Effect.timeoutOrElse({ duration: "200 millis", orElse: () => Effect.undefined })),
     (socket) => Effect.sync(() => socket.destroy())
   )
+
+/** Why the server counts as silent. */
+export const causeOf = ({ detail, isRefusal }: ValkeyCommandFailed): SilenceCause => {
+  if (/^(NOAUTH|NOPERM|WRONGPASS|ERR AUTH)\b/.test(detail)) return "login"
+  if (detail.includes("cluster support disabled")) return "otherCluster"
+  return isRefusal ? "unknown" : silenceOf(detail).cause
+}

@@ -8,7 +8,13 @@ import { printable } from "../../../cli/print/table.ts"
 import { fewOf } from "../../../core/listed.ts"
 import type { Feature } from "../../../Feature.ts"
 import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
-import { driverIdOf, lostFollowers, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
+import {
+  driverIdOf,
+  lostFollowers,
+  preferredTo,
+  titleOf,
+  whyUnfit
+} from "../../../runtime/engines/core/leadership.ts"
 import type { EngineFlags } from "../../setup/commands.ts"
 import { openEngine } from "../../setup/contact/openEngine.ts"
 import { reportTransfer } from "./transferGroup.ts"
@@ -41,6 +47,9 @@ export const transferAtEngine = Effect.fnUntraced(
       ...lostFollowers(reading, group)
     ].concat((yield* obstacle) ?? [])
     if (reason !== undefined) return yield* refused(reason)
+    const better = preferredTo(group, to)
+    if (better.length > 0)
+      return yield* refused(`the engine would promote ${fewOf(better)}, not ${to}, because of its priority`)
     const move = { reading, group, to, warn: (sentence: string) => note(printable(`coterie: ${sentence}`)) }
     const leader = yield* Effect.mapError(
       Effect.andThen(handOver.check?.(move) ?? Effect.void, handOver.run(move)),

@@ -133,7 +133,8 @@ const handOver = Effect.fnUntraced(function* <R>(run: Run<R>, move: Move) {
     if (result.success === move.group.leader) return `${result.success} still leads ${title}`
     // Agents may prefer another place, so a group returns only once.
     const { [title]: home, ...homes } = run.order.homes
-    if (run.order.left.length === 0 && result.success === home) run.order = { ...run.order, homes }
+    const aim = run.view.chooserOf(move.group) === "engine" ? move.to : result.success
+    if (run.order.left.length === 0 && aim === home) run.order = { ...run.order, homes }
     return yield* Effect.as(note(printable(`  ${result.success} now leads ${title}`)), undefined)
   }
   const { failure } = result

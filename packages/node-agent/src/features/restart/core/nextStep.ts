@@ -2,7 +2,7 @@
 import type { ReplicaGroup } from "@coterie/election"
 
 import { fewOf } from "../../../core/listed.ts"
-import { lostFollowers, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
+import { lostFollowers, ranksFirst, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { atBest } from "./foresee.ts"
 import type { Order, Turn, View } from "./Order.ts"
@@ -123,7 +123,9 @@ const primaryLeftBy = (
 export const displaced = ({ homes, unmovable }: Order, { chooserOf, reading }: View): ReadonlyArray<Move> =>
   reading.groups.flatMap((group) => {
     const to = homes[titleOf(group)]
-    const isMovable = chooserOf(group) === "we" && !unmovable.includes(titleOf(group))
+    const chooser = chooserOf(group)
+    const wouldReturn = chooser === "we" || (chooser === "engine" && ranksFirst(group, to ?? ""))
+    const isMovable = wouldReturn && !unmovable.includes(titleOf(group))
     const canReturn = isMovable && group.copies.some(({ canLead, member }) => canLead && member === to)
     return to === undefined || to === group.leader || !canReturn ? [] : [{ reading, group, to }]
   })

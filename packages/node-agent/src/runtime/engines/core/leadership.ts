@@ -55,3 +55,19 @@ export const afterHandOvers = (
   }
   return { ...reading, groups: reading.groups.map(groupAfter), findings: reading.findings.map(findingAfter) }
 }
+
+/** The members that an engine which chooses by rank would take before this one. */
+export const preferredTo = ({ copies, leader }: ReplicaGroup, member: string): ReadonlyArray<string> => {
+  const own = copies.find((copy) => copy.member === member)?.rank ?? Infinity
+  return copies
+    .filter((copy) => copy.member !== leader && copy.canLead && copy.state !== "down")
+    .flatMap(({ member: other, rank = Infinity }) => (rank < own ? [other] : []))
+}
+
+/** Whether the member has a better rank than every other copy, so that an engine which chooses by rank takes it. */
+export const ranksFirst = ({ copies }: ReplicaGroup, member: string): boolean => {
+  const own = copies.find((copy) => copy.member === member)?.rank ?? Infinity
+  return (
+    own < Math.min(...copies.map((copy) => (copy.member === member ? Infinity : (copy.rank ?? Infinity))))
+  )
+}

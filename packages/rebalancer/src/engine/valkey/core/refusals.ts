@@ -1,5 +1,4 @@
 /** What a server's refusal of a command means for an operator. */
-import { type SilenceCause, silenceOf } from "@coterie/election"
 
 /** A command that failed. `command` is without its arguments, and `detail` is in the server's words. */
 interface FailedCommand {
@@ -20,10 +19,3 @@ export const explainCommandFailure = ({ address, command, detail, isRefusal }: F
 
 /** The right that allows a command, such as `+cluster|forget`. */
 export const rightFor = (command: string): string => `+${command.toLowerCase().replace(" ", "|")}`
-
-/** Why the server counts as silent. */
-export const causeOf = ({ detail, isRefusal }: FailedCommand): SilenceCause => {
-  if (/^(NOAUTH|NOPERM|WRONGPASS|ERR AUTH)\b/.test(detail)) return "login"
-  if (detail.includes("cluster support disabled")) return "otherCluster"
-  return isRefusal ? "unknown" : silenceOf(detail).cause
-}
