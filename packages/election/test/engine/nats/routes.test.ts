@@ -17,12 +17,12 @@ const literals = (source: string): ReadonlyArray<string> =>
     ([, quoted, template]) => (quoted ?? template ?? "").replaceAll(/\$\{[^}]*\}/g, "*")
   )
 
-it("the driver knows thirteen subjects of NATS: none changes a group's members", () => {
+it("the driver knows fifteen subjects of NATS: none changes a group's members", () => {
   const subjects = new Set(
     sources()
       .flatMap(literals)
-      // A list in braces names rights to the operator.
-      .filter((text) => /\$?(JS|SYS|KV|O)\./.test(text) && !text.includes("{"))
+      // A subject has no space. A list in braces, or a sentence, names rights to the operator.
+      .filter((text) => /\$?(JS|SYS|KV|O)\./.test(text) && !/[{ ]/.test(text))
   )
   assert.deepStrictEqual([...subjects].toSorted(), [
     "$JS.API.CONSUMER.INFO.*.*",
@@ -37,6 +37,8 @@ it("the driver knows thirteen subjects of NATS: none changes a group's members",
     "$SYS.REQ.SERVER.*.RAFTZ",
     "$SYS.REQ.SERVER.*.ROUTEZ",
     "$SYS.REQ.SERVER.PING.*",
+    "$SYS.REQ.SERVER.PING.HEALTHZ",
+    "$SYS.REQ.SERVER.PING.VARZ",
     "$SYS.REQ.USER.INFO"
   ])
 })

@@ -7,7 +7,7 @@ import { assert, it } from "@effect/vitest"
 const sources = () => {
   const folder = fileURLToPath(new URL("../../../src/engine/", import.meta.url))
   return readdirSync(folder, { recursive: true, encoding: "utf8" })
-    .filter((name) => /^rqlite.*\.ts$/.test(name) && !/member(s|Calls)\.ts$/.test(name))
+    .filter((name) => /^rqlite.*\.ts$/.test(name) && !/(members|memberCalls|startCommand)\.ts$/.test(name))
     .map((name) => readFileSync(`${folder}${name}`, "utf8"))
 }
 
@@ -42,6 +42,6 @@ it("the driver does not import the one that changes members", () => {
   assert.isFalse(
     sources()
       .flatMap(literals)
-      .some((text) => /member(s|Calls)\.ts$|\/members\//.test(text))
+      .some((text) => /(members|memberCalls|startCommand)\.ts$|\/members\//.test(text))
   )
 })

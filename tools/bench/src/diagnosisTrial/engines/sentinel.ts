@@ -87,7 +87,10 @@ const atSentinel = (
 const ownFaults: ReadonlyArray<Fault> = [
   { name: "Sentinel killed", pairs: "any", inject: ({ servers }) => killed(sentinelsOf(servers)[2]) },
   { name: "two Sentinels killed", inject: ({ servers }) => killed(...sentinelsOf(servers).slice(1)) },
-  atSentinel("Sentinel frozen", { causes: ["timedOut"] }, (sentinel) => sentinel.freeze()),
+  {
+    ...atSentinel("Sentinel frozen", { causes: ["timedOut"] }, (sentinel) => sentinel.freeze()),
+    pairs: "first"
+  },
   atSentinel("Sentinel cut from its peers", { words: "cannot reach" }, (sentinel) => sentinel.cutFromPeers()),
   atSentinel("Sentinel lacks rights at the servers", { words: "cannot reach" }, (sentinel) =>
     setOn([sentinel], "auth-user blind auth-pass old", "auth-user default")
