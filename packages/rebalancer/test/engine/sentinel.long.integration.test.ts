@@ -44,7 +44,7 @@ const until = Effect.fnUntraced(function* (isDone: Effect.Effect<boolean, unknow
 })
 
 /** A busy machine may make a replica lag, or a Sentinel tilt. */
-const patiently = (attempt) =>
+const patiently = <A, E extends { readonly kind: string }>(attempt: Effect.Effect<A, E>) =>
   Effect.retry(
     Effect.tapError(attempt, () => Effect.sleep(200)),
     { while: ({ kind }) => kind === "notNow" }

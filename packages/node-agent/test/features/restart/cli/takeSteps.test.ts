@@ -21,7 +21,7 @@ const viewOf = (leader: string, runId?: string) => {
 }
 
 /** Each reading gives the next view, and the last one stays. */
-const restart = (views, handOver = Effect.never) => {
+const restart = (views, handOver: Effect.Effect<string, HandOverFailed> = Effect.never) => {
   const [view] = views
   const progress = { done: [], left: ["n1"] }
   return takeSteps({
