@@ -14,6 +14,8 @@ export interface Written {
 /** Runs a program to its end; one that fails, or takes more than three minutes, throws with what it wrote. */
 export const run = (command: string, args: ReadonlyArray<string>, cwd: string): Written => {
   const { error, signal, status, stderr, stdout } = spawnSync(command, args, {
+    // `npm pack --json` lists thousands of files.
+    maxBuffer: 64 * 1024 * 1024,
     cwd,
     encoding: "utf8",
     timeout: 180_000
