@@ -97,8 +97,8 @@ describe.skipIf(!hasBrowser)("the showroom", { timeout: 300_000 }, () => {
     // The page has been reading from a.
     for (const button of ["Stop a", "Cut c"]) await click(page, button)
     await sees(page, "3 of 5 agents alive")
-    await sees(page, /\ba does not answer.*one more loss stops group demo.*\scheck .*the network to it/)
-    await sees(page, /\bc does not answer.*one more loss stops group demo.*\scheck .*the network to it/)
+    await sees(page, /\ba does not answer.*one more loss stops group demo.*check .*the network to it/)
+    await sees(page, /\bc does not answer.*one more loss stops group demo.*check .*the network to it/)
     for (const button of ["Stop a", "Cut c"]) await click(page, button)
     await sees(page, "5 of 5 agents alive")
     await click(page, "Kill e")
