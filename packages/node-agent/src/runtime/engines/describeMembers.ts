@@ -53,13 +53,14 @@ export const stateOf = ({ state }: Pick<ReplicaCopy, "state">): string =>
 /** How many of the groups each member leads, and its copies by state, such as "2 current, 1 behind". */
 export const groupCounts = (groups: ReadonlyArray<ReplicaGroup>): MemberColumns => {
   const led = Map.groupBy(groups, ({ leader }) => leader)
+  // A vote has no leader.
+  const count = groups.filter(({ rule }) => rule !== "vote").length
   const held = Map.groupBy(
     groups.flatMap(({ copies }) => copies),
     ({ member }) => member
   )
   return {
-    LEADS: ({ name }) =>
-      groups.length === 0 ? undefined : `${led.get(name)?.length ?? 0} of ${groups.length}`,
+    LEADS: ({ name }) => (count === 0 ? undefined : `${led.get(name)?.length ?? 0} of ${count}`),
     COPIES: ({ name }) =>
       [...Map.groupBy(held.get(name) ?? [], stateOf)]
         .map(([state, same]) => `${same.length} ${state}`)
