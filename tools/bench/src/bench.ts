@@ -4,9 +4,10 @@
  */
 import { parseArgs } from "node:util"
 
+import { CommandError } from "@coterie/tools-trials/harness/CommandError"
+import { wholeNumber } from "@coterie/tools-trials/harness/wholeNumber"
+
 import { benchmarks } from "./benchmarks.ts"
-import { CommandError } from "./CommandError.ts"
-import { wholeNumber } from "./wholeNumber.ts"
 
 const usage = `usage: npm run bench -- <${Object.keys(benchmarks).join(" | ")}> [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N]`
 

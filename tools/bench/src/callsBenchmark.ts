@@ -5,13 +5,13 @@ import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 
 import { freePorts, selfSigned, startPostgres } from "@coterie/tools-engines"
+import { CommandError } from "@coterie/tools-trials/harness/CommandError"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 
 import type { Burst, EndSettings, Order, Steady, Strain } from "./calls/callProcess.ts"
 import { callSystems, type SystemName } from "./calls/callSystems.ts"
-import { CommandError } from "./CommandError.ts"
-import { forkProgram } from "./trial/forkProgram.ts"
-import { markdownTable } from "./trial/table.ts"
+import { forkProgram } from "./forkProgram.ts"
 
 /** The median round of one system. */
 export interface CallsRow {

@@ -1,12 +1,12 @@
 /** Fail-over of our elections beside etcd's own Raft: three processes each on loopback, equal timing, one after the other. */
+import { type Exit, startContenders } from "@coterie/tools-trials/election/contenderCluster"
+import { failoverTiming } from "@coterie/tools-trials/election/settings"
+import { percentile } from "@coterie/tools-trials/harness/latencies"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 
-import { type Exit, startContenders } from "./failover/contenderCluster.ts"
 import { etcdFailovers } from "./failover/etcdFailover.ts"
-import { failoverTiming } from "./failover/settings.ts"
 import { type ElectionSystem, electionSystems } from "./failover/systems.ts"
-import { percentile } from "./trial/latencies.ts"
-import { markdownTable } from "./trial/table.ts"
 
 /** Fail-overs of one kind on one side. */
 export interface FailoverRow {

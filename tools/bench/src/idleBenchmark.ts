@@ -2,13 +2,13 @@
 import { setTimeout as delay } from "node:timers/promises"
 
 import { type EngineNode, startEtcdCluster } from "@coterie/tools-engines"
+import { startContenders } from "@coterie/tools-trials/election/contenderCluster"
+import { failoverTiming } from "@coterie/tools-trials/election/settings"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Duration, Effect } from "effect"
 
-import { startContenders } from "./failover/contenderCluster.ts"
 import { processCost, processTree } from "./failover/processCost.ts"
-import { failoverTiming } from "./failover/settings.ts"
 import { type ElectionSystem, electionSystems } from "./failover/systems.ts"
-import { markdownTable } from "./trial/table.ts"
 
 /** What one system costs; rates are means over its three processes. */
 export interface IdleRow {

@@ -1,6 +1,7 @@
 /** Every start of every set of regions, without noise: where leadership ends up under each policy, and what a write costs there. */
 import { commitCost } from "@coterie/locality/core/quorumCost"
 import { measuredDistance } from "@coterie/locality/core/QuorumView"
+import { percentile } from "@coterie/tools-trials/harness/latencies"
 import { seededRandom } from "@coterie/tools-wan/hub/seededRandom"
 
 import {
@@ -12,7 +13,6 @@ import {
   viewOf
 } from "./localityGroup.ts"
 import { allSets, type Regions, randomSets } from "./localityRegions.ts"
-import { percentile } from "./trial/latencies.ts"
 
 /** What a write costs in ms, over all starts. */
 interface Costs {

@@ -1,7 +1,8 @@
 /** What the locality benchmark found, as tables. */
+import { markdownTable } from "@coterie/tools-trials/harness/table"
+
 import type { LocalityReport } from "./localityBenchmark.ts"
 import { timingTable } from "./timingTable.ts"
-import { markdownTable } from "./trial/table.ts"
 
 /** The sweep, the noise runs and the decision times. */
 export const localityTables = ({

@@ -1,5 +1,6 @@
 /** `SwimMembership` beside hashicorp/memberlist: the same scenarios, nodes and protocol of the harness, in turns. */
-import { CommandError } from "./CommandError.ts"
+import { CommandError } from "@coterie/tools-trials/harness/CommandError"
+
 import { Cluster } from "./membership/Cluster.ts"
 import { machineLoad, machineName } from "./membership/kernel.ts"
 import type { Scenario } from "./membership/Scenario.ts"

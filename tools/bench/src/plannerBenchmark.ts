@@ -3,12 +3,12 @@ import { execFileSync } from "node:child_process"
 import { fileURLToPath } from "node:url"
 
 import { makeWarmPlanner, planShards } from "@coterie/rebalancer"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
 
 import { carryOut, fullestOf } from "./planner/clusterState.ts"
 import { median } from "./planner/median.ts"
 import { opponents } from "./planner/opponents.ts"
 import { type ClusterSize, skewedCluster } from "./planner/skewedCluster.ts"
-import { markdownTable } from "./trial/table.ts"
 
 /** One way to decide on one cluster. */
 export interface PlannerRow extends ClusterSize {

@@ -8,13 +8,13 @@ import { setTimeout as delay } from "node:timers/promises"
 import { fileURLToPath } from "node:url"
 
 import { freePorts, httpAnswer, pollUntil, startRqliteCluster } from "@coterie/tools-engines"
+import { boundToUs } from "@coterie/tools-trials/harness/boundToUs"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 
-import { boundToUs } from "./boundToUs.ts"
 import { processCost } from "./failover/processCost.ts"
 import { type CommandRow, commandTimes } from "./rest/commandTimes.ts"
 import { fleetSettings, type Membership } from "./rest/fleet.ts"
-import { markdownTable } from "./trial/table.ts"
 
 /** What a process costs while nothing happens. */
 export interface RestRow {

@@ -1,14 +1,14 @@
 /** Shards beside Effect's own cluster: how soon they run elsewhere when a process goes, and what owners cost to find and to keep. */
 import { shardOfKey } from "@coterie/rebalancer"
 import { emptyOwnerTable, ownerOf, takeChanges } from "@coterie/rebalancer/core/shards/ownerTable"
+import { percentile } from "@coterie/tools-trials/harness/latencies"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 
 import { coordinatorCost } from "./shards/coordinatorCost.ts"
 import type { Departure } from "./shards/ShardProcesses.ts"
 import { type ShardSystem, shardSystems } from "./shards/systems.ts"
 import { time } from "./stopwatch.ts"
-import { percentile } from "./trial/latencies.ts"
-import { markdownTable } from "./trial/table.ts"
 
 /** Departures of one kind in one system. */
 export interface DepartureRow {

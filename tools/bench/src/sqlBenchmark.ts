@@ -7,12 +7,12 @@ import type { Readable } from "node:stream"
 import { promisify } from "node:util"
 
 import { freePorts, pollUntil, startValkeyCluster } from "@coterie/tools-engines"
+import { bundleAgent } from "@coterie/tools-trials/harness/bundleAgent"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 import { Client } from "pg"
 
 import type { BenchmarkReport } from "./benchmarks.ts"
-import { markdownTable } from "./trial/table.ts"
-import { bundleAgent } from "./valkey/chaos/bundleAgent.ts"
 
 /** The promise for `coterie sql -c` after its first use. */
 const secondsMax = 3

@@ -4,17 +4,17 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 
 import { freePorts, startPostgres, startRedisCluster } from "@coterie/tools-engines"
+import { CommandError } from "@coterie/tools-trials/harness/CommandError"
+import { percentile } from "@coterie/tools-trials/harness/latencies"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 
-import { CommandError } from "./CommandError.ts"
+import { forkProgram } from "./forkProgram.ts"
 import type { ManyOrder, ManySettings, Strain } from "./streams/manyStreamsProcess.ts"
 import { httpClients, type HttpRow, measureHttp } from "./streams/measureHttp.ts"
 import type { EndSettings, Order, Received } from "./streams/streamProcess.ts"
 import { now } from "./streams/StreamSystem.ts"
 import { streamSystems, type SystemName } from "./streams/streamSystems.ts"
-import { forkProgram } from "./trial/forkProgram.ts"
-import { percentile } from "./trial/latencies.ts"
-import { markdownTable } from "./trial/table.ts"
 
 /** The medians of one system's rounds. */
 export interface StreamsRow {

@@ -1,6 +1,7 @@
 /** Timed operations as a table. */
+import { markdownTable } from "@coterie/tools-trials/harness/table"
+
 import type { BenchmarkRow } from "./stopwatch.ts"
-import { markdownTable } from "./trial/table.ts"
 
 /** One line per operation, with how often it fits into a second. */
 export const timingTable = (rows: ReadonlyArray<BenchmarkRow>): string =>

@@ -3,10 +3,10 @@ import { spawn } from "node:child_process"
 import { createInterface } from "node:readline"
 import { fileURLToPath } from "node:url"
 
+import { bundleAgent } from "@coterie/tools-trials/harness/bundleAgent"
 import { Effect } from "effect"
 
 import { launchBrowser } from "./ui/launchBrowser.ts"
-import { bundleAgent } from "./valkey/chaos/bundleAgent.ts"
 
 const path = fileURLToPath(new URL("../../../docs/images/page.png", import.meta.url))
 

@@ -3,11 +3,11 @@ import { readFileSync } from "node:fs"
 import { setTimeout } from "node:timers/promises"
 import { gzipSync } from "node:zlib"
 
+import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 import type { Browser, Page } from "playwright-core"
 
 import type { BenchmarkReport } from "./benchmarks.ts"
-import { markdownTable } from "./trial/table.ts"
 import { largeCluster } from "./ui/largeCluster.ts"
 import { launchBrowser } from "./ui/launchBrowser.ts"
 import { standIn } from "./ui/standIn.ts"

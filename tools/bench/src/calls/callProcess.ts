@@ -1,7 +1,8 @@
 /** One end of a system, as a process. It says `ready`, and then answers each `Order` of its parent. */
 import { monitorEventLoopDelay } from "node:perf_hooks"
 
-import { percentile } from "../trial/latencies.ts"
+import { percentile } from "@coterie/tools-trials/harness/latencies"
+
 import type { Call, Place } from "./CallSystem.ts"
 import { callSystems, type SystemName } from "./callSystems.ts"
 

@@ -1,9 +1,9 @@
 /** The data of every system: a counter per shard in PostgreSQL. A call raises it, and its value is the shard's position. */
 import { setTimeout as sleep } from "node:timers/promises"
 
+import { now } from "@coterie/tools-trials/shards/protocol"
 import { Pool } from "pg"
 
-import { now } from "../shardsTrial/protocol.ts"
 import { report, type ServiceSettings } from "./protocol.ts"
 
 /** One shard in memory. */

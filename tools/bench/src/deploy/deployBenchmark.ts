@@ -1,8 +1,8 @@
 /** Shards that take 7 s to load, through a deployment and its accidents: with standbys, without `state`, and on Effect's own cluster. */
+import { bundleProgram } from "@coterie/tools-trials/harness/bundleProgram"
+import { CommandError } from "@coterie/tools-trials/harness/CommandError"
 import { Effect } from "effect"
 
-import { bundleProgram } from "../bundleProgram.ts"
-import { CommandError } from "../CommandError.ts"
 import type { ScenarioName, SystemName } from "./core/missedGoals.ts"
 import { costAtRest } from "./costAtRest.ts"
 import type { DeployReport } from "./deployTables.ts"
@@ -52,8 +52,8 @@ export const deployBenchmark = (
   )
 
   return Effect.gen(function* () {
-    const coterie = yield* bundleProgram("deploy/coterieService")
-    const effect = yield* bundleProgram("deploy/effectService")
+    const coterie = yield* bundleProgram(new URL("coterieService.ts", import.meta.url))
+    const effect = yield* bundleProgram(new URL("effectService.ts", import.meta.url))
     const runSystem = Effect.fnUntraced(function* ([system, its]: Run) {
       const service = yield* startService({
         program: system === "effect" ? effect : coterie,

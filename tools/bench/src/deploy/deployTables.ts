@@ -1,5 +1,6 @@
 /** The report of the benchmark for people, in the form that docs/benchmarks.md has. */
-import { markdownTable } from "../trial/table.ts"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
+
 import type { DeployRow, ScenarioName, SystemName } from "./core/missedGoals.ts"
 import type { RestRow } from "./costAtRest.ts"
 

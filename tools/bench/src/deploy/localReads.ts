@@ -3,9 +3,9 @@ import { setImmediate as nextTurn } from "node:timers/promises"
 
 import { runShards } from "@coterie/rebalancer/runShards"
 import { startPostgres } from "@coterie/tools-engines"
+import { percentile } from "@coterie/tools-trials/harness/latencies"
 import { Effect } from "effect"
 
-import { percentile } from "../trial/latencies.ts"
 import { connectCounters, createCounters } from "./counters.ts"
 import { counterState } from "./counterState.ts"
 

@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from "node:timers/promises"
 
 import { PollTimeout } from "@coterie/tools-engines"
+import { now } from "@coterie/tools-trials/shards/protocol"
 import { Effect } from "effect"
 
-import { now } from "../shardsTrial/protocol.ts"
 import { figuresOf } from "./core/figures.ts"
 import type { DeployRow, ScenarioName, SystemName } from "./core/missedGoals.ts"
 import {

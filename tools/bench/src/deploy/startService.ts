@@ -1,9 +1,9 @@
 /** One system's service: its processes, its own PostgreSQL server, and what the processes report. */
 import { freePorts, pollUntil, type Postgres, startPostgres } from "@coterie/tools-engines"
+import { now } from "@coterie/tools-trials/shards/protocol"
 import { Effect } from "effect"
 
 import { ShardProcesses } from "../shards/ShardProcesses.ts"
-import { now } from "../shardsTrial/protocol.ts"
 import type { Request } from "./core/figures.ts"
 import { createCounters } from "./counters.ts"
 import type { Report, ServiceSettings } from "./protocol.ts"

@@ -1,9 +1,8 @@
 /** Fail-over of etcd's own Raft, measured as for our contenders: from the fault until another member says that it leads. */
 import { type EngineNode, httpAnswer, pollUntil, startEtcdCluster } from "@coterie/tools-engines"
+import type { Exit } from "@coterie/tools-trials/election/contenderCluster"
+import type { FailoverTiming } from "@coterie/tools-trials/election/settings"
 import { Duration, Effect } from "effect"
-
-import type { Exit } from "./contenderCluster.ts"
-import type { FailoverTiming } from "./settings.ts"
 
 const status = async (node: EngineNode): Promise<{ readonly member: string; readonly leader: string }> => {
   const { body } = await httpAnswer(`${node.url}/v3/maintenance/status`, {

@@ -11,9 +11,8 @@ import {
   startPostgres,
   startRqliteCluster
 } from "@coterie/tools-engines"
+import type { FailoverTiming, LeaseStorePlace } from "@coterie/tools-trials/election/settings"
 import { Duration, Effect, type Scope } from "effect"
-
-import type { FailoverTiming, LeaseStorePlace } from "./settings.ts"
 
 /** A running store. */
 export interface RunningStore {

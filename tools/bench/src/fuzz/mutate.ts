@@ -1,5 +1,5 @@
 /** Damages bytes as networks, other releases and attackers do. */
-import type { Draw } from "./randomNumbers.ts"
+import type { Draw } from "@coterie/tools-trials/harness/randomNumbers"
 
 const telling = [0x00, 0x01, 0x7f, 0x80, 0xff] as const
 

@@ -1,12 +1,13 @@
 /** Throws text at the SQL console's parser, and bytes at its listener's framing. */
 import { isDeepStrictEqual } from "node:util"
 
+import { type Draw, drawFrom } from "@coterie/tools-trials/harness/randomNumbers"
+
 import type * as Framing from "../../../../packages/node-agent/src/features/sql/core/framing.ts"
 import type * as Messages from "../../../../packages/node-agent/src/features/sql/core/messages.ts"
 import type * as Rewrite from "../../../../packages/node-agent/src/features/sql/core/rewrite.ts"
 import type * as Tokens from "../../../../packages/node-agent/src/features/sql/core/tokens.ts"
 import { mutate, noise } from "./mutate.ts"
-import { type Draw, drawFrom } from "./randomNumbers.ts"
 import type { FuzzOptions, FuzzReport } from "./swimFuzz.ts"
 
 /** The package does not export these cores. */

@@ -17,9 +17,9 @@ import {
 } from "@coterie/membership/core/swimWire/streamCodec"
 import type { Decoded, Malformed } from "@coterie/membership/core/swimWire/wireReader"
 import { written } from "@coterie/membership/core/swimWire/wireWriter"
+import { type Draw, drawFrom } from "@coterie/tools-trials/harness/randomNumbers"
 
 import { mutate, noise } from "./mutate.ts"
-import { type Draw, drawFrom } from "./randomNumbers.ts"
 import { anyPacket, anyStreamMessage } from "./swimMessages.ts"
 import { makeVictim, type Victim } from "./swimVictim.ts"
 

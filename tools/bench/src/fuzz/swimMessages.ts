@@ -6,8 +6,7 @@ import { callRefusals, type CallMessage } from "@coterie/membership/core/swimWir
 import { wireLimits } from "@coterie/membership/core/swimWire/limits"
 import type { PacketBody } from "@coterie/membership/core/swimWire/packetCodec"
 import type { StreamMessage } from "@coterie/membership/core/swimWire/streamCodec"
-
-import type { Draw } from "./randomNumbers.ts"
+import type { Draw } from "@coterie/tools-trials/harness/randomNumbers"
 
 const instances = [
   "0".repeat(32),

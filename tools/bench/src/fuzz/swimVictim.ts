@@ -5,8 +5,8 @@ import { nextDeadlineMillis, step } from "@coterie/membership/core/swim/swim"
 import type { SwimEffect, SwimEvent, SwimState } from "@coterie/membership/core/swim/swimState"
 import { isCallMessage, packetSizes, type PacketBody } from "@coterie/membership/core/swimWire/packetCodec"
 import type { StreamMessage } from "@coterie/membership/core/swimWire/streamCodec"
+import type { Draw } from "@coterie/tools-trials/harness/randomNumbers"
 
-import type { Draw } from "./randomNumbers.ts"
 import { anyId, victim } from "./swimMessages.ts"
 
 /** Small bounds, so that they are reached. */

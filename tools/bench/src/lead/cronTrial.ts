@@ -3,11 +3,11 @@ import { type ChildProcess, spawn } from "node:child_process"
 import { createInterface } from "node:readline"
 
 import { startEtcdCluster, startPostgres, startRedisSetup } from "@coterie/tools-engines"
+import { boundToUs } from "@coterie/tools-trials/harness/boundToUs"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
+import { waitFor } from "@coterie/tools-trials/shards/startCluster"
 import { Effect } from "effect"
 
-import { boundToUs } from "../boundToUs.ts"
-import { waitFor } from "../shardsTrial/startCluster.ts"
-import { markdownTable } from "../trial/table.ts"
 import { compileCronProgram, type CronProgram, lateClock } from "./cronPrograms.ts"
 
 const stores = {

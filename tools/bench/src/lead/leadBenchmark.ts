@@ -4,11 +4,10 @@ import { readFileSync } from "node:fs"
 import { join } from "node:path"
 
 import { locate, pollUntil, startEtcdCluster, startRedisSetup } from "@coterie/tools-engines"
+import { boundToUs } from "@coterie/tools-trials/harness/boundToUs"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { startWan, type Wan } from "@coterie/tools-wan"
 import { Effect } from "effect"
-
-import { boundToUs } from "../boundToUs.ts"
-import { markdownTable } from "../trial/table.ts"
 
 const nodeAgent = join(import.meta.dirname, "../../../../packages/node-agent")
 const bundle = join(nodeAgent, ".cache/lead")

@@ -5,9 +5,9 @@ import { join } from "node:path"
 import { createInterface } from "node:readline"
 import type { Readable, Writable } from "node:stream"
 
+import { boundToUs } from "@coterie/tools-trials/harness/boundToUs"
 import { Schema } from "effect"
 
-import { boundToUs } from "../boundToUs.ts"
 import { Events, type Request, type Sighting, Stats } from "./protocol.ts"
 
 /** Compiled modules that harnesses of one kind share: sixteen compilers at once would be the slowest part of a start. */

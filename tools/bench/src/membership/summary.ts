@@ -1,5 +1,6 @@
 /** Rounds of both systems drawn together: one row per figure, judged by its target. */
-import { markdownTable } from "../trial/table.ts"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
+
 import type { MachineLoad } from "./kernel.ts"
 import type { Figure, Figures, Scenario } from "./Scenario.ts"
 import type { System } from "./systems.ts"

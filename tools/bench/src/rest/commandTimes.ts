@@ -3,7 +3,7 @@ import { execFile } from "node:child_process"
 import { setTimeout as delay } from "node:timers/promises"
 import { promisify } from "node:util"
 
-import { markdownTable } from "../trial/table.ts"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
 
 /** Times of one command in ms. */
 export interface CommandRow {

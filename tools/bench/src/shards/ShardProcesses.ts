@@ -4,8 +4,8 @@ import { once } from "node:events"
 import { createInterface } from "node:readline"
 
 import { pollUntil } from "@coterie/tools-engines"
+import { boundToUs } from "@coterie/tools-trials/harness/boundToUs"
 
-import { boundToUs } from "../boundToUs.ts"
 import type { OwnedShards } from "./settings.ts"
 
 /** How a process goes. */

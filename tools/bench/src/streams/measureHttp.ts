@@ -3,10 +3,10 @@ import { once } from "node:events"
 import { Agent, get, type IncomingMessage } from "node:http"
 
 import { freePorts } from "@coterie/tools-engines"
+import { percentile } from "@coterie/tools-trials/harness/latencies"
 import { Effect } from "effect"
 
-import { forkProgram } from "../trial/forkProgram.ts"
-import { percentile } from "../trial/latencies.ts"
+import { forkProgram } from "../forkProgram.ts"
 import type { HttpSettings } from "./httpProcess.ts"
 import { now, rooms } from "./StreamSystem.ts"
 

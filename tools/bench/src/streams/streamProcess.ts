@@ -1,7 +1,8 @@
 /** The writer or a reader of a system, as a process. It says `ready`, and then answers each `Order` of its parent. */
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises"
 
-import { percentile } from "../trial/latencies.ts"
+import { percentile } from "@coterie/tools-trials/harness/latencies"
+
 import { type Message, now, type Place, rooms } from "./StreamSystem.ts"
 import { streamSystems, type SystemName } from "./streamSystems.ts"
 

@@ -1,8 +1,7 @@
 /** Debian's headless Chromium. */
 import { locate } from "@coterie/tools-engines"
+import { CommandError } from "@coterie/tools-trials/harness/CommandError"
 import { Effect } from "effect"
-
-import { CommandError } from "../CommandError.ts"
 
 /** A browser that is closed with the scope. */
 export const launchBrowser = Effect.acquireRelease(

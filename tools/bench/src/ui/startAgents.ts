@@ -5,9 +5,8 @@ import { writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 
 import { freePorts, pollUntil, startChangingCluster } from "@coterie/tools-engines"
+import { bundleAgent } from "@coterie/tools-trials/harness/bundleAgent"
 import { Effect } from "effect"
-
-import { bundleAgent } from "../valkey/chaos/bundleAgent.ts"
 
 /** Runs them until the scope closes. Returns the first agent, once it has measured its links. */
 export const startAgents = Effect.gen(function* () {

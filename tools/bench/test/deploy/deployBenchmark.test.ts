@@ -1,6 +1,6 @@
+import { CommandError } from "@coterie/tools-trials/harness/CommandError"
 import { assert, describe, it } from "vitest"
 
-import { CommandError } from "../../src/CommandError.ts"
 import { deployBenchmark } from "../../src/deploy/deployBenchmark.ts"
 
 describe("deployBenchmark", () => {

@@ -1,0 +1,181 @@
+/** One engine's trial: three nodes over the WAN, a writer at the two near ones, and every way to read at the far one. */
+import { readFileSync } from "node:fs"
+
+import { openReads, type ReadsOptionsInput } from "@coterie/locality"
+import { type EngineNode, startHaproxy } from "@coterie/tools-engines"
+import { startWan, type Wan } from "@coterie/tools-wan"
+import { Effect, Latch, Schedule } from "effect"
+
+import { startAgents } from "../placement/agents.ts"
+import type { ReadsEngine } from "./engines.ts"
+import { far, faultsOn, useReno } from "./faults.ts"
+import { type Acknowledged, judge } from "./judge.ts"
+import { keepReading, makeReaders, type Reader } from "./readers.ts"
+import { delayedMillis, describeSpeed, type ReadsReport, servedMin } from "./report.ts"
+import { measureSpeed } from "./speed.ts"
+
+const rttMillis = [
+  [0, 20, 256],
+  [20, 0, 256],
+  [256, 256, 0]
+]
+
+const say = (line: string) => Effect.sync(() => console.error(line))
+
+/** Takes about four minutes. */
+export const runReadsTrial = Effect.fnUntraced(function* (engine: ReadsEngine) {
+  const wan = yield* startWan({ nodes: 3, rttMillis })
+  useReno(wan)
+  const { nodes } = yield* engine.start(wan)
+  const [near, , farNode] = nodes
+  if (near === undefined || farNode === undefined) return yield* Effect.die("the trial needs three nodes")
+  const lead = (node: number) => Effect.asVoid(untilLeads(engine, nodes[node] ?? near, nodes))
+  yield* lead(0)
+  const { withoutWrites, writes } = yield* startWriter(engine, near.url)
+  const proxyUrl = yield* startProxy(engine, wan, farNode)
+  const store = `${engine.name}:${farNode.url}`
+  const reads = yield* scopedReads({ store })
+  const withVoter = yield* scopedReads({ store, voter: near.url })
+  const readers = makeReaders(engine, { reads, withVoter, farUrl: farNode.url, proxyUrl })
+  const [gate] = readers
+  const writeLarge = Effect.promise(() => engine.writeLarge(near.url))
+  const { writeLong: startLong } = engine
+  const writeLong = startLong && Effect.promise(() => startLong(near.url))
+  const recovered = Effect.all([lead(0), untilLocal(gate), Effect.sleep("3 seconds")])
+  yield* recovered
+
+  yield* say(`${engine.name}: timing reads`)
+  const speed = yield* Effect.promise(() => measureSpeed(engine, reads, farNode.url))
+  yield* say(describeSpeed(speed))
+  const faults: Array<Period> = []
+  const calmLocalShare = yield* Effect.gen(function* () {
+    yield* Effect.forEach(readers, keepReading)
+    yield* Effect.sleep("20 seconds")
+    const [asked, calmUntil] = [gate.asked, performance.now()]
+    for (const [name, fault] of faultsOn({ wan, farNode, lead, writeLarge, writeLong, withoutWrites })) {
+      yield* say(`${engine.name}: the far node is ${name}`)
+      const fromMillis = performance.now()
+      yield* Effect.andThen(fault, recovered)
+      faults.push({ name, fromMillis, toMillis: performance.now() })
+    }
+    yield* Effect.repeat(Effect.sleep("1 second"), {
+      until: () => gate.answers.length >= servedMin,
+      times: 300
+    })
+    return (
+      gate.answers.filter(({ beganMillis, isLocal }) => beganMillis <= calmUntil && isLocal === true).length /
+      asked
+    )
+  }).pipe(Effect.scoped)
+
+  return {
+    engine: engine.name,
+    ...judgeReaders(readers, writes, faults),
+    calmLocalShare,
+    speed,
+    speedUpMin: engine.speedUpMin
+  } satisfies ReadsReport
+})
+
+const judgeReaders = (
+  readers: ReturnType<typeof makeReaders>,
+  writes: ReadonlyArray<Acknowledged>,
+  faults: ReadonlyArray<Period>
+) => {
+  const plain = readers.find(({ name }) => name === "plain local read") ?? readers[0]
+  return {
+    writes: writes.length,
+    ways: readers.map((reader) => {
+      const { boundMillis, isPromised, name } = reader
+      return Object.assign(judge(writes, reader), { name, boundMillis, isPromised })
+    }),
+    faults: faults.map((fault) => ({
+      name: fault.name,
+      plainWorstMillis: judge(writes, { ...plain, answers: during(fault, plain.answers) }).worstMillis
+    })),
+    outlasted: faults.flatMap((fault) =>
+      readers.filter(({ outlasts }) => outlasts === fault.name).map((reader) => availability(fault, reader))
+    )
+  }
+}
+
+/** When a fault began, and when the far node had recovered. */
+interface Period {
+  readonly name: string
+  readonly fromMillis: number
+  readonly toMillis: number
+}
+
+const during = <Read extends { readonly beganMillis: number }>(
+  { fromMillis, toMillis }: Period,
+  reads: ReadonlyArray<Read>
+) => reads.filter(({ beganMillis }) => beganMillis >= fromMillis && beganMillis < toMillis)
+
+const availability = (fault: Period, { ended, name }: Reader) => {
+  const reads = during(fault, ended)
+  return {
+    fault: fault.name,
+    name,
+    asked: reads.length,
+    failed: reads.filter(({ hasFailed }) => hasFailed).length,
+    delayed: reads.filter(({ tookMillis }) => tookMillis > delayedMillis).length,
+    slowestMillis: Math.max(0, ...reads.map(({ tookMillis }) => tookMillis))
+  }
+}
+
+const scopedReads = (options: ReadsOptionsInput) =>
+  Effect.acquireRelease(
+    Effect.promise(() => openReads(options)),
+    ({ close }) => Effect.promise(close)
+  )
+
+const patiently = <A, E>(attempt: Effect.Effect<A, E>) =>
+  attempt.pipe(Effect.retry(Schedule.spaced("200 millis")), Effect.timeout("2 minutes"), Effect.orDie)
+
+const untilLocal = (gate: Reader) =>
+  patiently(Effect.filterOrFail(Effect.tryPromise(gate.read), ({ isLocal }) => isLocal === true))
+
+/** Returns once the node leads. */
+const untilLeads = (engine: ReadsEngine, node: EngineNode, nodes: ReadonlyArray<EngineNode>) =>
+  patiently(
+    Effect.filterOrFail(
+      Effect.tryPromise(() => engine.lead(node, nodes)),
+      (leads) => leads
+    )
+  )
+
+/** Writes about ten times a second until the scope closes. */
+const startWriter = Effect.fnUntraced(function* (engine: ReadsEngine, url: string) {
+  const writes: Array<Acknowledged> = []
+  const isWriting = Latch.makeUnsafe(true)
+  const write = Effect.tryPromise(async () => {
+    const value = await engine.write(url)
+    writes.push({ value, atMillis: performance.now() })
+  })
+  yield* isWriting
+    .whenOpen(Effect.ignore(write))
+    .pipe(Effect.delay("50 millis"), Effect.forever, Effect.forkScoped)
+  const withoutWrites = (effect: Effect.Effect<unknown>) =>
+    Effect.all([isWriting.close, effect, isWriting.open])
+  return { writes, withoutWrites }
+})
+
+/** An agent beside the far node, and HAProxy with the manual's configuration, without its backup servers. */
+const startProxy = Effect.fnUntraced(function* (engine: ReadsEngine, wan: Wan, farNode: EngineNode) {
+  const { host, port } = new URL(farNode.url)
+  const backend = { kind: engine.name, url: `http://127.0.0.1:${port}` }
+  const settings = {
+    backend,
+    reads: { enabled: true },
+    locality: { enabled: false },
+    election: { strategy: "none" }
+  }
+  yield* startAgents([{ ...wan.node(far), index: 0 }], settings)
+  const page = readFileSync(new URL("../../../../docs/reference/reads.md", import.meta.url), "utf8")
+  return yield* startHaproxy((address) =>
+    (/```haproxy\n([^`]*)/.exec(page)?.[1] ?? "")
+      .replace("127.0.0.1:4100", address)
+      .replace("127.0.0.1:4001", host)
+      .replaceAll(/^.* backup\n/gm, "")
+  )
+})

@@ -1,0 +1,37 @@
+/** `npm run trial:alerts [-- --job leaders|slots|shards] [--only PATTERN]`: the shipped alerts and dashboard against real faults; needs root and ip netns. */
+import { parseArgs } from "node:util"
+
+import { Effect } from "effect"
+
+import { bundleAgent } from "./alerts/Program.ts"
+import { clusters, runAlertsTrial } from "./alerts/runAlertsTrial.ts"
+import { alertNames, panelQueries } from "./alerts/shipped.ts"
+
+const { job, only } = parseArgs({ options: { job: { type: "string" }, only: { type: "string" } } }).values
+const chosen = Object.entries(clusters).filter(([name]) => (job ?? name) === name)
+if (chosen.length === 0) {
+  console.error(`--job is leaders, slots or shards, not "${job}"`)
+  process.exit(2)
+}
+
+const reports = await Effect.gen(function* () {
+  const bin = yield* bundleAgent
+  const trials = chosen.map(([, start]) =>
+    Effect.scoped(Effect.flatMap(start(bin), (cluster) => runAlertsTrial(cluster, new RegExp(only ?? ""))))
+  )
+  return yield* Effect.all(trials, { concurrency: "unbounded" })
+}).pipe(Effect.scoped, Effect.runPromise)
+const fired = new Set(reports.flatMap((report) => report.fired))
+const panels = new Set(reports.flatMap((report) => report.panels))
+console.log(`${fired.size} of ${alertNames.length} alerts fired for their faults`)
+console.log(`${panels.size} of the dashboard's ${panelQueries.length} queries returned data`)
+
+const untried = [
+  ...alertNames.filter((name) => !fired.has(name)).map((name) => `${name} has no fault`),
+  ...panelQueries.filter(({ name }) => !panels.has(name)).map(({ name }) => `no data for ${name}`)
+]
+const isWhole = job === undefined && only === undefined
+for (const line of [...reports.flatMap(({ broken }) => broken), ...(isWhole ? untried : [])]) {
+  console.error(`BROKEN: ${line}`)
+  process.exitCode = 1
+}

@@ -1,0 +1,76 @@
+/**
+ * `npm run trial:diagnosis -- --engine E --seed N`: a real cluster goes through the faults of a seed, and a checker compares what Coterie
+ * says with what a client meets. Needs root. Ends with 1 if a demand is broken. With `--record PATTERN`, it records the scenes whose names
+ * match for the tests of the diagnosis instead.
+ */
+import { resolve } from "node:path"
+import { parseArgs } from "node:util"
+
+import { locate, locateCompanion, missingFor } from "@coterie/tools-engines"
+import { Cause, Effect, Exit, Fiber } from "effect"
+
+import { type EngineName, engines } from "./diagnosis/engines/engines.ts"
+import { describeSeed, tableOf } from "./diagnosis/report.ts"
+import { runSeeds, serversOf, type TrialOptions } from "./diagnosis/runSeeds.ts"
+import { wholeNumber } from "./harness/wholeNumber.ts"
+
+const all = Object.keys(engines) as ReadonlyArray<EngineName>
+const usage = `usage: npm run trial:diagnosis -- [--engine ${all.join("|")}]... [--seed N | --seed FIRST-LAST]... [--parallel N] [--program FILE] [--record PATTERN]`
+
+const recordings = resolve(import.meta.dirname, "../../../packages/node-agent/test/diagnosis/testdata")
+
+const seedsOf = (range: string): ReadonlyArray<number> => {
+  const [first = 1, last = first, ...more] = range.split("-").map((text) => wholeNumber("seed", text))
+  if (last < first || more.length > 0)
+    throw new Error(`--seed is a number or a range such as 1-20, not "${range}"`)
+  return Array.from({ length: last - first + 1 }, (_, index) => first + index)
+}
+
+const engineOf = (given: string): EngineName => {
+  const engine = all.find((name) => name === given)
+  if (engine === undefined) throw new Error(`--engine is one of ${all.join(", ")}, not "${given}"`)
+  if (serversOf(engine).length === 0 || (engine === "etcd" && locate("etcdctl") === undefined))
+    throw new Error(`${engine} or its client is missing; run npm run engines:install`)
+  return engine
+}
+
+const readCommand = (): TrialOptions => {
+  try {
+    const { values } = parseArgs({
+      options: {
+        engine: { type: "string", multiple: true, default: [...all] },
+        seed: { type: "string", multiple: true, default: ["1"] },
+        parallel: { type: "string", default: "6" },
+        program: { type: "string" },
+        record: { type: "string" }
+      }
+    })
+    const missing = missingFor("network-namespaces")
+    if (missing !== undefined) throw new Error(`the trial needs network namespaces: ${missing}`)
+    return {
+      engines: values.engine.map(engineOf),
+      seeds: values.seed.flatMap(seedsOf),
+      parallel: wholeNumber("parallel", values.parallel),
+      program: values.program === undefined ? undefined : resolve(values.program),
+      record:
+        values.record === undefined ? undefined : { scenes: new RegExp(values.record), folder: recordings }
+    }
+  } catch (cause) {
+    console.error(`${cause instanceof Error ? cause.message : String(cause)}\n${usage}`)
+    return process.exit(2)
+  }
+}
+
+const options = readCommand()
+if (options.engines.includes("nats") && locateCompanion("nats", "nats") === undefined)
+  console.log("The program `nats` is not installed, so the own tool of NATS is only /healthz.")
+const fiber = Effect.runFork(
+  runSeeds({ ...options, onResult: (result) => console.log(describeSeed(result)) })
+)
+for (const signal of ["SIGINT", "SIGTERM"] as const)
+  process.once(signal, () => Effect.runFork(Fiber.interrupt(fiber)))
+const exit = await Effect.runPromise(Fiber.await(fiber))
+if (Exit.isFailure(exit))
+  console.error(Cause.hasInterruptsOnly(exit.cause) ? "interrupted" : Cause.pretty(exit.cause))
+else if (options.record === undefined) console.log(`\n${tableOf(exit.value)}`)
+process.exitCode = Exit.isSuccess(exit) && exit.value.every(({ broken }) => broken.length === 0) ? 0 : 1

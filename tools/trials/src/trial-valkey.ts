@@ -1,0 +1,49 @@
+/**
+ * `npm run trial:valkey [-- --server valkey|redis] [--scenario NAME ...] [--json]`: real servers on loopback, and an agent that balances by
+ * load while it or a server is killed; some four minutes. With `--scenario chaos [--seed N | --seed FIRST-LAST] [--jobs N]`: three agents
+ * under seeded faults. With `--scenario hosts`: two hosts fail one after the other, with and without agents.
+ * With `--scenario scale-out`: a fourth shard joins three, and the slots that move are counted; about a minute.
+ */
+import { Cause, Effect, Exit, Fiber } from "effect"
+
+import { markdownTable } from "./harness/table.ts"
+import { balanceTrial } from "./valkey/balanceTrial.ts"
+import { chaosTrial } from "./valkey/chaos/chaosTrial.ts"
+import { hostsTrial } from "./valkey/chaos/hostsTrial.ts"
+import { readTrialCommand, type TrialCommand } from "./valkey/readTrialCommand.ts"
+import { scaleOutTrial } from "./valkey/scaleOutTrial.ts"
+
+const trialOf = ({ server, trial }: TrialCommand) => {
+  if (trial._tag === "Balance") return balanceTrial(server, trial.scenarios)
+  if (trial._tag === "Chaos") return chaosTrial(server, trial.seeds, trial.jobs)
+  return trial._tag === "Hosts" ? hostsTrial(server) : scaleOutTrial(server)
+}
+
+const run = async (command: TrialCommand): Promise<void> => {
+  const { json } = command
+  const fiber = Effect.runFork(trialOf(command))
+  for (const signal of ["SIGINT", "SIGTERM"] as const)
+    process.once(signal, () => Effect.runFork(Fiber.interrupt(fiber)))
+  const exit = await Effect.runPromise(Fiber.await(fiber))
+  if (Exit.isFailure(exit)) {
+    console.error(Cause.hasInterruptsOnly(exit.cause) ? "interrupted" : Cause.pretty(exit.cause))
+    process.exit(1)
+  }
+  const { broken, header, reports, rows } = exit.value
+  for (const line of broken) console.error(`BROKEN: ${line}`)
+  // A pipe takes a long report in parts, and an exit would cut it off.
+  process.stdout.write(`${json ? JSON.stringify(reports, null, 2) : markdownTable(header, rows)}\n`, () =>
+    process.exit(broken.length === 0 ? 0 : 1)
+  )
+}
+
+const readCommand = (): TrialCommand => {
+  try {
+    return readTrialCommand(process.argv.slice(2))
+  } catch (cause) {
+    console.error(cause instanceof Error ? cause.message : String(cause))
+    return process.exit(2)
+  }
+}
+
+await run(readCommand())

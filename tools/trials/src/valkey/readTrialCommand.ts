@@ -1,0 +1,71 @@
+/** The command line of `trial:valkey`. */
+import { parseArgs } from "node:util"
+
+import { CommandError } from "../harness/CommandError.ts"
+import { wholeNumber } from "../harness/wholeNumber.ts"
+import { type Scenario, scenarios } from "./scenarios.ts"
+import type { Server } from "./Server.ts"
+
+/** What to run, on which server. */
+export interface TrialCommand {
+  readonly server: Server
+  readonly json: boolean
+  readonly trial:
+    | { readonly _tag: "Balance"; readonly scenarios: ReadonlyArray<Scenario> }
+    | { readonly _tag: "ScaleOut" }
+    | { readonly _tag: "Chaos"; readonly seeds: ReadonlyArray<number>; readonly jobs: number }
+    | { readonly _tag: "Hosts" }
+}
+
+/** Reads the arguments; throws a sentence on what is wrong with them. */
+export const readTrialCommand = (args: ReadonlyArray<string>): TrialCommand => {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      server: { type: "string", default: "valkey" },
+      scenario: { type: "string", multiple: true },
+      seed: { type: "string" },
+      jobs: { type: "string", default: "1" },
+      json: { type: "boolean", default: false }
+    }
+  })
+  const { json, scenario: names = scenarios.map(({ name }) => name), seed, server } = values
+  if (server !== "valkey" && server !== "redis")
+    throw new CommandError(`--server is valkey or redis, not "${server}"`)
+  if (names.includes("chaos")) {
+    if (names.length > 1) throw new CommandError("the scenario chaos runs alone; leave the others out")
+    return {
+      server,
+      json,
+      trial: {
+        _tag: "Chaos",
+        seeds: readSeeds(seed ?? "1"),
+        jobs: Math.max(1, wholeNumber("jobs", values.jobs))
+      }
+    }
+  }
+  if (seed !== undefined) throw new CommandError("--seed needs --scenario chaos")
+  if (names.join() === "hosts") return { server, json, trial: { _tag: "Hosts" } }
+  if (names.includes("scale-out")) {
+    if (names.length > 1) throw new CommandError("the scenario scale-out runs alone; leave the others out")
+    return { server, json, trial: { _tag: "ScaleOut" } }
+  }
+  const known = scenarios.map(({ name }) => name)
+  const unknown = names.find((name) => !known.includes(name))
+  if (unknown !== undefined)
+    throw new CommandError(
+      `no scenario "${unknown}"; there are ${[...known, "scale-out", "hosts", "chaos"].join("; ")}`
+    )
+  return {
+    server,
+    json,
+    trial: { _tag: "Balance", scenarios: scenarios.filter(({ name }) => names.includes(name)) }
+  }
+}
+
+const readSeeds = (text: string): ReadonlyArray<number> => {
+  const [, from = text, to = text] = /^(\d+)-(\d+)$/.exec(text) ?? []
+  const [first, last] = [wholeNumber("seed", from), wholeNumber("seed", to)]
+  if (first > last) throw new CommandError(`a range of seeds ascends, such as 1-20, and "${text}" does not`)
+  return Array.from({ length: last - first + 1 }, (_, index) => first + index)
+}
