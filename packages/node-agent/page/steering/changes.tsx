@@ -1,5 +1,6 @@
 /** The changes that the page offers. */
-import { listed } from "../../src/core/listed.ts"
+import { listed } from "@coterie/election/rules"
+
 import type { NodeDrainReport, Workload } from "../../src/features/drain/responses.ts"
 import type { GroupTransferReport } from "../../src/features/groups/responses.ts"
 import type { BalanceReport } from "../../src/features/rebalancer/responses.ts"

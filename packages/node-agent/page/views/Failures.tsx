@@ -1,5 +1,6 @@
 /** What the loss of each host and zone would do to the engine, as things are now. */
-import { fewOf } from "../../src/core/listed.ts"
+import { fewOf } from "@coterie/election/rules"
+
 import type { DomainLoss } from "../../src/runtime/engines/core/diagnose.ts"
 import type { useStore } from "../cluster/readings.ts"
 import { Card, Name, State, Table, whole } from "../kit.ts"

@@ -1,5 +1,6 @@
 /** Whether members may stop, as lines for people. */
-import { listed } from "../../core/listed.ts"
+import { listed } from "@coterie/election/rules"
+
 import type { StopAnswer } from "../../runtime/engines/core/answerStop.ts"
 import { noteLines, problemLines, uncheckedLines } from "./describeProblems.ts"
 import type { Paint } from "./output.ts"

@@ -1,10 +1,10 @@
 /** The drivers of NATS. */
 import { ConsensusGroups } from "@coterie/election"
 import { layerNats } from "@coterie/election/engine/nats"
+import { plural } from "@coterie/election/rules"
 import { Context, Duration, Effect, Layer, Redacted } from "effect"
 
 import type { Login } from "../../config/sections/engineKeys.ts"
-import { plural } from "../../core/listed.ts"
 import { readNamed, readTls, refuseUnread, userOf } from "../../runtime/engines/credentials.ts"
 import { engineProblemOf, type EngineSession } from "../../runtime/engines/EngineSession.ts"
 import type { NatsConfig } from "./config.ts"

@@ -1,9 +1,9 @@
 /** Finds out, once, what a name stands for in each engine. From then on an operation goes by the engines' own ids. */
+import { fewOf, listed } from "@coterie/election/rules"
 import { type Member, Membership } from "@coterie/membership"
 import { Effect, Result } from "effect"
 
 import { NotThere } from "../../api/problems.ts"
-import { fewOf, listed } from "../../core/listed.ts"
 import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
 import { versionLabel } from "../../runtime/cluster/memberLabels.ts"
 import type { Blocker } from "../../runtime/engines/MemberRemover.ts"

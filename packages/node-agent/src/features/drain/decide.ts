@@ -1,4 +1,5 @@
 /** Decides about the whole cluster in the name of who asks. */
+import { listed } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import type { Decided, Decision } from "@coterie/rebalancer"
 import { DateTime, Effect } from "effect"
@@ -7,7 +8,6 @@ import { Caller } from "../../api/Caller.ts"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { leaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
 import { asOf } from "../../api/responses.ts"
-import { listed } from "../../core/listed.ts"
 import { nameOfPin, type Pin } from "./core/pins.ts"
 import { describeDecision } from "./describeOverride.ts"
 import { Overrides } from "./Overrides.ts"

@@ -1,10 +1,10 @@
 /** The names under which a node can be drained. */
+import { listed } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import type { Decided } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
 import { NotThere } from "../../api/problems.ts"
-import { listed } from "../../core/listed.ts"
 import { Workloads } from "./Workloads.ts"
 
 /** The member of this name; undefined for another name that can be drained. Fails with `NotThere` for any other. */

@@ -1,7 +1,7 @@
 /** The overrides in the status. */
+import { listed } from "@coterie/election/rules"
 import { Schema } from "effect"
 
-import { listed } from "../../core/listed.ts"
 import { statusField } from "../../runtime/status/StatusField.ts"
 
 /** What operators overrode, as far as this node has heard; absent while no node is drained and nothing is paused. */

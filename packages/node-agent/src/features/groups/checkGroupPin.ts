@@ -1,10 +1,10 @@
 /** Checks the pin of a group's leader in a batch. */
+import { fewOf } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import type { Decided } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
 import { NotThere, TargetUnfit } from "../../api/problems.ts"
-import { fewOf } from "../../core/listed.ts"
 import type { CheckedPin } from "../drain/Workloads.ts"
 import { nodesOfReplica } from "./core/planNodes.ts"
 import { findTarget } from "./core/target.ts"

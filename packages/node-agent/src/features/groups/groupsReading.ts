@@ -7,9 +7,9 @@ import {
   silenceOf,
   type Unchecked
 } from "@coterie/election"
+import { fewOf } from "@coterie/election/rules"
 
 import { hostOf } from "../../core/hostOf.ts"
-import { fewOf } from "../../core/listed.ts"
 import type { GroupsSeen } from "../../runtime/engines/core/chooseReadings.ts"
 import { diagnose } from "../../runtime/engines/core/diagnose.ts"
 import { sentencesOf } from "../../runtime/engines/core/sentencesOf.ts"

@@ -1,8 +1,8 @@
 /** Discovery files that the driver could not use, for the status of this agent. */
 import type { ConsensusGroups, SkippedRecord } from "@coterie/election"
+import { plural } from "@coterie/election/rules"
 import { Effect } from "effect"
 
-import { plural } from "../../core/listed.ts"
 import type { ProblemSource } from "../../runtime/status/Status.ts"
 
 /** Files that are named at most; a new format breaks all of them alike. */

@@ -1,7 +1,7 @@
 /** The engine's groups in the status. */
+import { plural } from "@coterie/election/rules"
 import { Schema } from "effect"
 
-import { plural } from "../../core/listed.ts"
 import { statusField } from "../../runtime/status/StatusField.ts"
 
 /** The groups as the engine node beside this agent reports them. */

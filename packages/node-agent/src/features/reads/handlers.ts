@@ -1,4 +1,5 @@
 /** Serves `/replica` and `/near`, also to OPTIONS, which some load balancers send. The status code is the answer; the body says why. */
+import { fewOf } from "@coterie/election/rules"
 import { Duration, Effect, Option, Schema } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
 
@@ -6,7 +7,6 @@ import { NotThere } from "../../api/problems.ts"
 import { serve, servePlain } from "../../api/Routes.ts"
 import { proseMillis } from "../../cli/print/table.ts"
 import { durationBetween } from "../../config/configValues.ts"
-import { fewOf } from "../../core/listed.ts"
 import { Health } from "../../Health.ts"
 import { type NearProbeReport, ProbeInvalid, ReadsGroup, type ReplicaProbeReport } from "./api.ts"
 import type { TrackedGroup, TrackedGroups } from "./trackGroups.ts"

@@ -1,5 +1,6 @@
 /** What `coterie status` says about the replicas' ages. */
-import { fewOf } from "../../core/listed.ts"
+import { fewOf } from "@coterie/election/rules"
+
 import type { Findings } from "../../runtime/status/Status.ts"
 import { groupsMax } from "./config.ts"
 import type { TrackedGroup, TrackedGroups } from "./trackGroups.ts"

@@ -1,8 +1,8 @@
 /** The rebalancer in the status. */
+import { plural } from "@coterie/election/rules"
 import { Schema } from "effect"
 
 import { shortDuration } from "../../cli/print/table.ts"
-import { plural } from "../../core/listed.ts"
 import { statusField } from "../../runtime/status/StatusField.ts"
 import { Unit } from "./responses.ts"
 

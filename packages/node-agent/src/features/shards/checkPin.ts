@@ -1,9 +1,9 @@
 /** Refuses pins that would have no effect, so that a wrong name is reported at once. */
+import { listed } from "@coterie/election/rules"
 import type { ShardDirectory } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
 import { leaderUnavailable, NotThere } from "../../api/problems.ts"
-import { listed } from "../../core/listed.ts"
 
 interface Place {
   readonly space: string

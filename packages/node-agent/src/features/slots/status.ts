@@ -1,7 +1,7 @@
 /** The Valkey Cluster in the status. */
+import { fewOf } from "@coterie/election/rules"
 import { Schema } from "effect"
 
-import { fewOf } from "../../core/listed.ts"
 import { shortBytes } from "../../core/shortBytes.ts"
 import { rowsOf, type ShardRow } from "../../engines/valkey/health/core/clusterTable.ts"
 import { statusField } from "../../runtime/status/StatusField.ts"

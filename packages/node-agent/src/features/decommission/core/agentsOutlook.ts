@@ -1,5 +1,5 @@
 /** What a node's leaving means for the agents themselves: their voters, and the addresses of their lease store. */
-import { listed } from "../../../core/listed.ts"
+import { listed } from "@coterie/election/rules"
 
 /** The agents, and the node that leaves. */
 export interface AgentsFacts {

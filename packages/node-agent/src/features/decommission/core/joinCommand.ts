@@ -1,5 +1,6 @@
 /** The `coterie join` for a new agent: the settings of the agent that leads, with the addresses of the new one. */
-import { listed } from "../../../core/listed.ts"
+import { listed } from "@coterie/election/rules"
+
 import type { Peer } from "../../../runtime/agents/core/ownList.ts"
 import { hostIn } from "./replacementAddress.ts"
 

@@ -1,9 +1,9 @@
 /** Waits until a drained node is empty, and says how far it is. */
+import { fewOf } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
 import { makeProgressLine, toGo } from "../../../cli/print/progressLine.ts"
-import { fewOf } from "../../../core/listed.ts"
 import type { Workload, NodeDrainReport } from "../responses.ts"
 
 const pollInterval = Duration.millis(500)

@@ -1,11 +1,11 @@
 /** `coterie leader GROUP --transfer NODE --engine ADDRESS`. */
 import type { EngineReading } from "@coterie/election"
+import { fewOf } from "@coterie/election/rules"
 import { Effect, References } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
-import { fewOf } from "../../../core/listed.ts"
 import type { Feature } from "../../../Feature.ts"
 import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
 import {

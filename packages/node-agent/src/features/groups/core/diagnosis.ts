@@ -1,8 +1,8 @@
 /** What is wrong with the agents beside the engine: one sentence for each problem, with what to do. */
 import type { Finding } from "@coterie/election"
+import { listed } from "@coterie/election/rules"
 
 import { colocatedMember } from "../../../core/colocatedMember.ts"
-import { listed } from "../../../core/listed.ts"
 import { leaderless, type NoLeader } from "../../../runtime/election/core/leaderless.ts"
 import { fault, type Problem, type Diagnosis } from "../../../runtime/status/core/problemChanges.ts"
 import type { AgentObservation } from "../observe/Observation.ts"

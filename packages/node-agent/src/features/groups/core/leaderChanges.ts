@@ -1,5 +1,6 @@
 /** Who has begun to lead groups of the engine, and why. */
-import { fewOf } from "../../../core/listed.ts"
+import { fewOf } from "@coterie/election/rules"
+
 import type { HandOver, LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 import type { GroupView } from "./groupView.ts"

@@ -1,5 +1,6 @@
 /** How many of a group's voters answer, for the reports on groups and their leaders. */
-import { listed } from "../../../core/listed.ts"
+import { listed } from "@coterie/election/rules"
+
 import type { GroupView, ReplicaView } from "./groupView.ts"
 
 /** Whether fewer voters answer than the group needs. False for a group that no agent has ever seen. */

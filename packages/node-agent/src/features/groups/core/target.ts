@@ -1,5 +1,6 @@
 /** Which replica an operator means who names a node, and whether it may lead. */
-import { listed } from "../../../core/listed.ts"
+import { listed } from "@coterie/election/rules"
+
 import type { GroupView, ReplicaView } from "./groupView.ts"
 import { nodesOfReplica } from "./planNodes.ts"
 

@@ -1,10 +1,10 @@
 /** What all agents beside the engine know together, so that an answer is the same from every node. */
+import { listed } from "@coterie/election/rules"
 import { Effect, type Schema } from "effect"
 
 import { Caller } from "../../../api/Caller.ts"
 import { askFor } from "../../../api/forward.ts"
 import { arePeersProven } from "../../../config/peerTrust.ts"
-import { listed } from "../../../core/listed.ts"
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
 import { gather } from "../../../runtime/peers/gather.ts"
 import { Groups } from "../Groups.ts"

@@ -1,5 +1,5 @@
 /** When it is a problem which keys the agents encrypt with. */
-import { fewOf } from "../../../core/listed.ts"
+import { fewOf } from "@coterie/election/rules"
 
 /** What one agent holds; undefined if it did not answer. */
 interface Ring {

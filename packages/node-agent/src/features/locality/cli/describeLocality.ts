@@ -1,10 +1,10 @@
 /** Why a group is led from where it is, and what would be if, as lines for people. */
+import { listed } from "@coterie/election/rules"
 import type { GroupPlanReport, LocalityAction, PlacementReport, VoterExplanation } from "@coterie/locality"
 
 import { problemLines } from "../../../cli/print/describeProblems.ts"
 import type { Paint } from "../../../cli/print/output.ts"
 import { fieldLines, proseMillis, shortDuration, shortMillis, tableLines } from "../../../cli/print/table.ts"
-import { listed } from "../../../core/listed.ts"
 import type { ExplainGroupReport, LocalityPlanReport } from "../responses.ts"
 
 const none = "-"

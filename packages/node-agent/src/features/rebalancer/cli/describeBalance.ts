@@ -1,9 +1,10 @@
 /** Plans for slots or shards as lines for people. */
+import { plural } from "@coterie/election/rules"
+
 import { noteLines } from "../../../cli/print/describeProblems.ts"
 import type { Paint } from "../../../cli/print/output.ts"
 import { toGo } from "../../../cli/print/progressLine.ts"
 import { tableLines } from "../../../cli/print/table.ts"
-import { plural } from "../../../core/listed.ts"
 import { shortenSlots } from "../core/shortenSlots.ts"
 import type { BalanceReport, BalanceRunReport } from "../responses.ts"
 

@@ -1,4 +1,5 @@
 /** Commands about plans that move slots or shards. */
+import { fewOf } from "@coterie/election/rules"
 import { Console, Duration, Effect } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
@@ -6,7 +7,6 @@ import { afterChange, CliFailure, exitCode } from "../../../cli/exit.ts"
 import { Json } from "../../../cli/options.ts"
 import { note, plain, printReport } from "../../../cli/print/output.ts"
 import { StopSignal } from "../../../cli/StopSignal.ts"
-import { fewOf } from "../../../core/listed.ts"
 import { BalanceGroup } from "../api.ts"
 import { BalanceReport, BalanceRunReport, ExplainBalanceReport } from "../responses.ts"
 import { describeBalance, describeProgress, describeRun } from "./describeBalance.ts"

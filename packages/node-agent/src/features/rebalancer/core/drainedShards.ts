@@ -1,7 +1,6 @@
 /** What drains mean for a snapshot. */
+import { fewOf } from "@coterie/election/rules"
 import { type ClusterSnapshot, mustBeEmptied } from "@coterie/rebalancer/core/planner/snapshot"
-
-import { fewOf } from "../../../core/listed.ts"
 
 /** The snapshot with these nodes `draining`. A node that is dead or removed stays so. */
 export const withDrains = (snapshot: ClusterSnapshot, drained: ReadonlyArray<string>): ClusterSnapshot => ({

@@ -1,11 +1,11 @@
 /** A restart through the agents. */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
+import { fewOf } from "@coterie/election/rules"
 import { Duration, Effect, Hash } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
 import { note } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
-import { fewOf } from "../../../core/listed.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import { HandOverFailed, type Move } from "../../../runtime/engines/HandOver.ts"
 import { GroupTransferApi, StepDownApi } from "../../groups/api.ts"

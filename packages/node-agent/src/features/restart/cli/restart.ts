@@ -1,12 +1,12 @@
 /** `coterie restart`: from the command line to an order, with or without agents. */
 import { createHash } from "node:crypto"
 
+import { fewOf, listed } from "@coterie/election/rules"
 import { type Duration, Effect, Option, References, Schema, Stdio } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
-import { fewOf, listed } from "../../../core/listed.ts"
 import type { Feature } from "../../../Feature.ts"
 import { type EngineFlags, wantsEngine } from "../../setup/commands.ts"
 import { commandsFor, type Scope, scopeOf } from "../core/commandsFor.ts"

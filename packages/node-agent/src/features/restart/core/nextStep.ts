@@ -1,7 +1,7 @@
 /** The next step of a restart, from its order and a fresh view. It is the same with and without agents. */
 import type { ReplicaGroup } from "@coterie/election"
+import { fewOf } from "@coterie/election/rules"
 
-import { fewOf } from "../../../core/listed.ts"
 import { lostFollowers, ranksFirst, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { atBest } from "./foresee.ts"

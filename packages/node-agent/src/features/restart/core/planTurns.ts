@@ -1,7 +1,7 @@
 /** Plans the turns that are left, each on the reading as it would be after the earlier turns and its own hand-overs. */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
+import { fewOf } from "@coterie/election/rules"
 
-import { fewOf } from "../../../core/listed.ts"
 import { afterHandOvers, lostFollowers, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
 import { okToStop } from "../../../runtime/engines/core/okToStop.ts"
 import { groupNames, votersOf } from "../../../runtime/engines/core/survival.ts"

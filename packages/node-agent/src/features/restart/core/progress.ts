@@ -1,5 +1,6 @@
 /** Which nodes a restart takes, in which order, and when one has restarted. */
-import { fewOf } from "../../../core/listed.ts"
+import { fewOf } from "@coterie/election/rules"
+
 import type { RestartNode, RestartProgress } from "../responses.ts"
 
 /** Whether operators may mean the node by this name. */

@@ -1,8 +1,7 @@
 /** The groups of an engine as its nodes show them, and what another leader would gain. */
 import type { EngineReading, Finding } from "@coterie/election"
-import { applyRules } from "@coterie/election/rules"
+import { applyRules, fewOf } from "@coterie/election/rules"
 
-import { fewOf } from "../../../core/listed.ts"
 import { diagnose } from "../../../runtime/engines/core/diagnose.ts"
 import { unreadable } from "../../../runtime/engines/core/rules/reading.ts"
 import { isPartialView } from "../../../runtime/engines/core/survival.ts"

@@ -1,11 +1,11 @@
 /** The report of `coterie check` as lines for people. */
 import type { EngineReading } from "@coterie/election"
+import { listed, plural } from "@coterie/election/rules"
 
 import { noteLines, problemLines, uncheckedLines } from "../../../cli/print/describeProblems.ts"
 import { describeStop } from "../../../cli/print/describeStop.ts"
 import type { Paint } from "../../../cli/print/output.ts"
 import { printable, proseMillis } from "../../../cli/print/table.ts"
-import { listed, plural } from "../../../core/listed.ts"
 import { placeOf } from "../../../runtime/engines/core/survival.ts"
 import type { CheckSection } from "../../../runtime/engines/EngineSession.ts"
 import type { CheckedGroup, CheckReport } from "./CheckReport.ts"

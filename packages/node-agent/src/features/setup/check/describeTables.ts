@@ -1,9 +1,9 @@
 /** The tables of `coterie check`. Who answers, who leads and who keeps up come from the reading that the findings are made of. */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
+import { plural } from "@coterie/election/rules"
 
 import type { Paint } from "../../../cli/print/output.ts"
 import { shortMillis, tableLines } from "../../../cli/print/table.ts"
-import { plural } from "../../../core/listed.ts"
 import {
   describeMembers,
   groupCounts,

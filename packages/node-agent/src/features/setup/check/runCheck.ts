@@ -1,4 +1,5 @@
 /** `coterie check`. */
+import { fewOf, listed, plural } from "@coterie/election/rules"
 import { Console, Effect, Option, References, Result } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
@@ -6,7 +7,6 @@ import { Json } from "../../../cli/options.ts"
 import { note, plain, printReport } from "../../../cli/print/output.ts"
 import { printAgain } from "../../../cli/print/printAgain.ts"
 import { printable } from "../../../cli/print/table.ts"
-import { fewOf, listed, plural } from "../../../core/listed.ts"
 import type { Feature } from "../../../Feature.ts"
 import { unknownCodes } from "../../../runtime/engines/knownRules.ts"
 import type { CheckFlags } from "../commands.ts"

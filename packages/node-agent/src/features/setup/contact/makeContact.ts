@@ -1,10 +1,10 @@
 /** From an address to an engine of a known kind, with the login and the TLS that it gets. */
 import { createSecureContext } from "node:tls"
 
+import { listed } from "@coterie/election/rules"
 import { Effect, Redacted, Result, Struct } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { listed } from "../../../core/listed.ts"
 import { readTls } from "../../../runtime/engines/credentials.ts"
 import type { Access } from "../../../runtime/engines/EngineAddress.ts"
 import type { Server } from "../core/greeting.ts"

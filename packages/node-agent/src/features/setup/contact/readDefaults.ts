@@ -1,12 +1,12 @@
 /** What applies where the flags give nothing: the engines of a configuration, or else the variables of the engines' own tools. */
 import { resolve } from "node:path"
 
+import { listed } from "@coterie/election/rules"
 import { Effect, Predicate, Redacted, Struct } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { environment } from "../../../cli/process/environment.ts"
 import { type Engine, enginesOf } from "../../../config/sections/backendSchema.ts"
-import { listed } from "../../../core/listed.ts"
 import type { Feature } from "../../../Feature.ts"
 import type { Access } from "../../../runtime/engines/EngineAddress.ts"
 import { type FindableKind, splitAddresses } from "../core/target.ts"

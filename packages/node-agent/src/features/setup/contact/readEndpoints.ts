@@ -1,8 +1,8 @@
 /** From the command line to the addresses at which an engine may answer. It contacts nothing. */
+import { listed } from "@coterie/election/rules"
 import { Effect, Option, Redacted } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { listed } from "../../../core/listed.ts"
 import { builtInEngines } from "../../../engines/builtIn.ts"
 import type { Feature } from "../../../Feature.ts"
 import type { EngineKind } from "../../../runtime/engines/EngineKind.ts"

@@ -1,5 +1,6 @@
 /** What an operator typed as the address of an engine, and the URL that it stands for. */
-import { listed } from "../../../core/listed.ts"
+import { listed } from "@coterie/election/rules"
+
 import type { EngineAddress } from "../../../runtime/engines/EngineAddress.ts"
 import type { EngineKind } from "../../../runtime/engines/EngineKind.ts"
 

@@ -1,11 +1,10 @@
 /** `coterie explain`. */
-import type { RuleInfo } from "@coterie/election/rules"
+import { listed, type RuleInfo } from "@coterie/election/rules"
 import { Effect, Schema } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { printReport } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"
-import { listed } from "../../../core/listed.ts"
 import type { Feature } from "../../../Feature.ts"
 import { engineKindsOf } from "../../../runtime/engines/Engines.ts"
 import { rulesOf, sharedRules } from "../../../runtime/engines/knownRules.ts"

@@ -1,10 +1,10 @@
 /** The members of an engine, each with the addresses that its agent needs. */
+import { fewOf } from "@coterie/election/rules"
 import { isLoopback, isWildcard } from "@coterie/membership/hostPort"
 import { Duration, Effect } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { hostOf } from "../../../core/hostOf.ts"
-import { fewOf } from "../../../core/listed.ts"
 import type { EngineNodes, EngineProblem, EngineSession } from "../../../runtime/engines/EngineSession.ts"
 import { type Contact, explainProblem, inTime } from "../contact/Contact.ts"
 import type { NodeSurvey } from "../contact/NodeSurvey.ts"

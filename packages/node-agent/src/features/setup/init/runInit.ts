@@ -1,6 +1,7 @@
 /** `coterie init`. */
 import { join } from "node:path"
 
+import { listed, plural } from "@coterie/election/rules"
 import { Effect, Option, Redacted, References, Schema } from "effect"
 
 import { noteLines } from "../../../cli/print/describeProblems.ts"
@@ -9,7 +10,6 @@ import { tableLines } from "../../../cli/print/table.ts"
 import { configSchema } from "../../../config/configSchema.ts"
 import { jsonSchemaText } from "../../../config/jsonSchema.ts"
 import { newSwimKey } from "../../../config/sections/swimKey.ts"
-import { listed, plural } from "../../../core/listed.ts"
 import { shellLine } from "../../../core/shellLine.ts"
 import type { Feature } from "../../../Feature.ts"
 import type { Access, InitAdvice } from "../../../runtime/engines/EngineAddress.ts"

@@ -2,10 +2,10 @@
 import { lstat, mkdir, open, rm } from "node:fs/promises"
 import { dirname } from "node:path"
 
+import { fewOf } from "@coterie/election/rules"
 import { Effect } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { fewOf } from "../../../core/listed.ts"
 
 /** A file that must not exist yet. */
 export interface NewFile {

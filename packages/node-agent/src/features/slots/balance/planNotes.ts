@@ -1,8 +1,8 @@
 /** What clients will notice of a plan, and how far its figures can be trusted. */
+import { fewOf, plural } from "@coterie/election/rules"
 import type { ValkeyCluster, ValkeyServers } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
-import { fewOf, plural } from "../../../core/listed.ts"
 import { idleNotes } from "../core/idleNotes.ts"
 import { keySlot } from "../core/keySlot.ts"
 import type { SlotPlan } from "../SlotBalance.ts"

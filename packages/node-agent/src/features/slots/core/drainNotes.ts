@@ -1,8 +1,8 @@
 /** What a drain leads to in a Valkey Cluster, in sentences for the operator. */
+import { listed } from "@coterie/election/rules"
 import type { Decided } from "@coterie/rebalancer/core/decided"
 import { type Client, makePrimary } from "@coterie/rebalancer/core/valkeyCommands"
 
-import { listed } from "../../../core/listed.ts"
 import {
   primaryIn,
   type Server,

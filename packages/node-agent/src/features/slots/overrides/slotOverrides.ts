@@ -1,10 +1,10 @@
 /** Drains and pins, as far as they concern the slots of a Valkey Cluster. */
+import { fewOf } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import type { Decided } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
 import { BalanceRefused, EngineUnavailable, NotThere } from "../../../api/problems.ts"
-import { fewOf } from "../../../core/listed.ts"
 import { isFit } from "../../../engines/valkey/health/core/clusterTable.ts"
 import { ownerOf, primaryIn, type Topology } from "../../../engines/valkey/health/core/topology.ts"
 import type { Blocker } from "../../../runtime/engines/MemberRemover.ts"

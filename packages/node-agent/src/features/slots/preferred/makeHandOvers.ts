@@ -1,10 +1,10 @@
 /** Carries hand-overs out, one at a time, for operators and for placement. */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
+import { fewOf, listed } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Metric, Semaphore } from "effect"
 
 import { MutationRefused, NotThere, TargetUnfit, TransferConflict } from "../../../api/problems.ts"
-import { fewOf, listed } from "../../../core/listed.ts"
 import { namesOf } from "../../../runtime/engines/core/agentsBeside.ts"
 import type { HandOver, HandOverFailed, Move } from "../../../runtime/engines/HandOver.ts"
 import { Groups } from "../../groups/Groups.ts"

@@ -1,4 +1,5 @@
 /** The fail-overs that operators ask for. Neither a pause nor the cooldown holds them back. */
+import { fewOf } from "@coterie/election/rules"
 import type { FailoverFailed } from "@coterie/rebalancer/engine/valkey"
 import { Effect, Result, Schedule } from "effect"
 
@@ -9,7 +10,6 @@ import {
   TargetUnfit,
   TransferConflict
 } from "../../../api/problems.ts"
-import { fewOf } from "../../../core/listed.ts"
 import { judgeFailovers, placePrimaries } from "../../../engines/valkey/primaries/core/placePrimaries.ts"
 import { findShard, isNamed, type ShardRoles } from "../../../engines/valkey/primaries/core/shardRoles.ts"
 import type { FailoverRefusal, Primaries } from "../../groups/Primaries.ts"

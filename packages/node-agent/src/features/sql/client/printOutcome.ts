@@ -1,10 +1,10 @@
 /** Prints what became of a query: rows on the standard output, notices on the standard error output. */
+import { plural } from "@coterie/election/rules"
 import { Effect } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note } from "../../../cli/print/output.ts"
 import { printable, tableLines } from "../../../cli/print/table.ts"
-import { plural } from "../../../core/listed.ts"
 import { csvLinesOf, jsonLineOf, type StatementResult } from "../core/results.ts"
 import type { Piece } from "../core/script.ts"
 import { type SqlProblem, sqlState } from "../core/SqlProblem.ts"

@@ -1,5 +1,5 @@
 /** When it is a problem that the agents have no leader, and what to do then. */
-import { someOf } from "../../../core/listed.ts"
+import { listed } from "@coterie/election/rules"
 
 /** The agents' election may take this long: votes on loan expire, and then a bid needs a few heartbeats. */
 export const electionMillis = (times: {
@@ -16,6 +16,12 @@ export interface NoLeader {
   readonly electsByStore?: boolean
   /** Voters that are gone. */
   readonly missing: ReadonlyArray<string>
+}
+
+/** Any `count` of the names: "n2 or n3", "2 of n2, n3 and n4", or "n2 and n3" if all are needed. */
+const someOf = (names: ReadonlyArray<string>, count: number): string => {
+  if (count >= names.length) return listed(names)
+  return count === 1 ? listed(names, "or") : `${count} of ${listed(names)}`
 }
 
 /** The problem and its remedy. `running` are gone voters whose process runs: they need no start, and have a sentence of their own. */

@@ -1,7 +1,6 @@
 /** Why copies take no part, in words that claim no more than was seen. */
 import type { EngineMember, EngineReading, ReplicaCopy } from "@coterie/election"
-
-import { fewOf } from "../../../core/listed.ts"
+import { fewOf } from "@coterie/election/rules"
 
 /** Such as "n2 and n3 are down, and n1 is cut off". */
 export const absence = ({ members }: EngineReading, copies: ReadonlyArray<ReplicaCopy>): string => {

@@ -1,7 +1,7 @@
 /** From the nodes, hosts and zones that an operator names to the answer whether they may stop. */
 import type { EngineMember, EngineReading, Unchecked } from "@coterie/election"
+import { fewOf, listed } from "@coterie/election/rules"
 
-import { fewOf, listed } from "../../../core/listed.ts"
 import { findingsOf, okToStop, type StopVerdict } from "./okToStop.ts"
 import { failureDomains, placeOf } from "./survival.ts"
 

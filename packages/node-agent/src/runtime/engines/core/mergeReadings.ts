@@ -1,8 +1,6 @@
 /** Completes a reading with what other agents read: a firewall may let each agent reach only the engine node beside it. */
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
-import { findingKey } from "@coterie/election/rules"
-
-import { fewOf } from "../../../core/listed.ts"
+import { fewOf, findingKey } from "@coterie/election/rules"
 
 /** The members whose silence may be due to the way from here. One that loads, or is of another cluster, has answered. */
 export const unreachedMembers = ({ members }: EngineReading): ReadonlyArray<EngineMember> =>

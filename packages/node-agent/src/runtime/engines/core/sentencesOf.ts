@@ -1,7 +1,6 @@
 /** Findings as the lists of sentences that reports carry. */
 import type { Finding } from "@coterie/election"
-
-import { fewOf } from "../../../core/listed.ts"
+import { fewOf } from "@coterie/election/rules"
 
 /** A finding as one sentence of a report. */
 export const sentenceOf = ({ command, remedy, summary }: Finding): string =>

@@ -1,7 +1,7 @@
 /** Why members may not stop, one function for each kind of reason. */
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
+import { fewOf } from "@coterie/election/rules"
 
-import { fewOf } from "../../../core/listed.ts"
 import { absence } from "./absence.ts"
 import { groupNames, survives } from "./survival.ts"
 

@@ -1,8 +1,8 @@
 /** What a replica group needs in order to work, and what becomes of an engine's groups when some members stop. */
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
+import { fewOf } from "@coterie/election/rules"
 
 import { hostOf } from "../../../core/hostOf.ts"
-import { fewOf } from "../../../core/listed.ts"
 
 /** What the loss of some members would do. */
 export interface Loss {

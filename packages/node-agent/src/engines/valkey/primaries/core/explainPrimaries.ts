@@ -1,7 +1,7 @@
 /** Where the primaries sit and why, in sentences. */
 import type { Finding } from "@coterie/election"
+import { listed } from "@coterie/election/rules"
 
-import { listed } from "../../../../core/listed.ts"
 import { judgeFailovers, type Promotion } from "./placePrimaries.ts"
 import type { Replica, ShardRoles } from "./shardRoles.ts"
 

@@ -1,7 +1,6 @@
 /** The notes that only `coterie check` gives: they are about the address and the login that it was given. */
-import { type Rule, rule } from "@coterie/election/rules"
+import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
-import { fewOf } from "../../../../core/listed.ts"
 import type { GroupView } from "../../../groups/core/groupView.ts"
 
 /** What the nodes of an engine with groups have shown. */

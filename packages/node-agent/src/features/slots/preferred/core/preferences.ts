@@ -1,7 +1,7 @@
 /** Where the primary should be, in a group whose engine chooses the successor by rank. */
 import type { EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
+import { listed } from "@coterie/election/rules"
 
-import { listed } from "../../../../core/listed.ts"
 import type { LeaderChange } from "../../../groups/history/LeaderChange.ts"
 
 /** A hand-over that would bring the primary to a better server. */

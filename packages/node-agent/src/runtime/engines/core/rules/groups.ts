@@ -1,8 +1,7 @@
 /** Replica groups that do not work. Groups with the same fault share one finding. */
 import type { ReplicaCopy, ReplicaGroup } from "@coterie/election"
-import { rule } from "@coterie/election/rules"
+import { listed, rule } from "@coterie/election/rules"
 
-import { listed } from "../../../../core/listed.ts"
 import { absence } from "../absence.ts"
 import { groupsThat } from "../groupState.ts"
 import type { SharedFacts } from "../sharedFacts.ts"

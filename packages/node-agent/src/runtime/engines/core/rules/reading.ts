@@ -1,8 +1,7 @@
 /** What keeps Coterie from seeing the engine. */
 import type { Finding } from "@coterie/election"
-import { rule } from "@coterie/election/rules"
+import { fewOf, rule } from "@coterie/election/rules"
 
-import { fewOf } from "../../../../core/listed.ts"
 import type { SharedFacts } from "../sharedFacts.ts"
 
 /** A read that failed, in the words of the code that tried it. */
