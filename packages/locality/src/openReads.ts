@@ -9,6 +9,9 @@ import type { ReadTarget } from "./reads/openEngine.ts"
 import { ReadFailed } from "./reads/ReadFailed.ts"
 import type { ReadsOptionsInput } from "./ReadsOptions.ts"
 
+/** Which replica to read from, and how to reach it. `Reads.layer` takes the same options, except `logger`. */
+type OpenReadsOptions = ReadsOptionsInput & LoggerOption
+
 /** Where and how to read. */
 export interface AbortableTarget extends ReadTarget {
   /** Aborted when the read times out, or when its other run has ended first. */
@@ -46,10 +49,7 @@ export interface OpenReads extends AsyncDisposable {
  * Starts to track the replica that `store` names. Rejects with `OptionInvalid` for a wrong option. It does not wait for the store: until the first
  * round has ended, bounded reads are strong.
  */
-export const openReads = async ({
-  logger,
-  ...options
-}: ReadsOptionsInput & LoggerOption): Promise<OpenReads> => {
+export const openReads = async ({ logger, ...options }: OpenReadsOptions): Promise<OpenReads> => {
   checkLogger("reads", logger)
   const scope = Scope.makeUnsafe()
   const { runUntimed, service, watch } = await makeReads(options).pipe(

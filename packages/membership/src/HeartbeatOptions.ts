@@ -8,9 +8,9 @@ import { duration, wrongOption } from "./platform/options.ts"
 
 /** When beats go out and when silence means death, of every kind of heartbeats. */
 export const beatTiming = {
-  /** Time between beats to each peer, and the deadline of each; 10 ms to 1 minute. Default 1 second. */
+  /** Time between beats to each peer, and the deadline of each; 10 ms to 1 minute. Default 1 s. */
   interval: duration("1 second"),
-  /** Silence after which a peer is dead (strictly greater). Default 4 seconds. */
+  /** Silence after which a peer is dead (strictly greater). Default 4 s. */
   deadAfter: duration("4 seconds")
 }
 

@@ -57,11 +57,11 @@ const atLeast = (least: number) => Schema.Number.check(Schema.isGreaterThanOrEqu
 const Options = Schema.Struct({
   /** Failures in a row after which a peer is unreachable; at least 1. Default 5. */
   failuresMax: withDefault(atLeast(1), 5),
-  /** How long nobody calls an unreachable peer; then one call is let through. Default 10 seconds. */
+  /** How long nobody calls an unreachable peer; then one call is let through. Default 10 s. */
   rest: duration("10 seconds"),
-  /** Time between two rounds of trying unreachable peers. Default 30 seconds. */
+  /** Time between two rounds of trying unreachable peers. Default 30 s. */
   probeInterval: duration("30 seconds"),
-  /** Deadline of one try. Default 5 seconds. */
+  /** Deadline of one try. Default 5 s. */
   probeTimeout: duration("5 seconds"),
   /** Most peers tried in one round, those that waited longest first. Default 8. */
   probesMax: withDefault(atLeast(0), 8)

@@ -13,11 +13,12 @@ export interface ReadOptions {
 
 /** How fresh and how large a cache is. */
 export interface CacheLimits {
+  /** The maximum age of a value, in seconds. */
   readonly level: `bounded_staleness:${number}`
   /** Maximum number of entries. The least recently used goes first. Default 10,000. */
   readonly max?: number | undefined
-  /** Reads the value of one key. */
-  readonly load: unknown
+  /** Reads the value of one key. It gets the key, and then the same fields as the function of `run`. */
+  readonly load: (key: never, target: never) => unknown
 }
 
 /** The level in ms and the position as a number. */

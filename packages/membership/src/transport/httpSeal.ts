@@ -22,6 +22,7 @@ import { isSealed, openText, sealText } from "./sealedText.ts"
 
 /** What a node seals with. */
 export interface HttpSealOptions {
+  /** The name of the cluster. */
   readonly cluster: string
   /** This node's id. */
   readonly self: NodeId

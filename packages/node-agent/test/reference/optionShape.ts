@@ -1,0 +1,98 @@
+/** What the declaration of an option says besides its comment: its type in short, whether it is required, and its default. */
+import { Duration } from "effect"
+import type { Node } from "oxc-parser"
+
+import { lookUp, membersOf, referent, type Syntax, textOf } from "./declarations.ts"
+
+export interface Shape {
+  readonly type: string
+  readonly isOptional?: boolean
+  /** The expression of the default, where the schema has one. */
+  readonly fallback?: Syntax
+}
+
+const shortTypes: ReadonlyArray<readonly [RegExp, string]> = [
+  [/^(Time|Duration\.Input)$/, "time"],
+  [/^(string|NodeId|Schema\.(NonEmpty)?String)$/, "string"],
+  [/^(number|Schema\.(Int|Finite|Natural))$/, "number"],
+  [/^(boolean|Schema\.Boolean)$/, "boolean"],
+  [/^(bigint)$/, "bigint"],
+  [/^(Readonly<Record<|Schema\.Record\()/, "object"],
+  [/^(ReadonlyArray<|readonly \[|Schema\.(NonEmpty)?Array\()/, "array"],
+  [/^(\(.*\) =>|\w+Function<|On[A-Z]\w+$)/, "function"]
+]
+
+const oneOf = (shapes: ReadonlyArray<Shape>): Shape => ({
+  type: [...new Set(shapes.map(({ type }) => type))].filter((type) => type !== "`undefined`").join(", ")
+})
+
+/** The shape of a member of a type, or of a field of a schema. */
+export const shapeOf = ({ node, source }: Syntax): Shape => {
+  const at = (part: Node) => ({ source, node: part })
+  const of = (part: Node) => shapeOf(at(part))
+  const text = textOf(at(node))
+  if (node.type === "TSPropertySignature" && node.typeAnnotation)
+    return { ...of(node.typeAnnotation.typeAnnotation), isOptional: node.optional }
+  if (node.type === "TSUnionType") return oneOf(node.types.map(of))
+  if (node.type === "ArrowFunctionExpression") return of(node.body)
+  if (node.type === "TSTemplateLiteralType")
+    return { type: `\`"${text.slice(1, -1).replace("${number}", "N")}"\`` }
+  const short = shortTypes.find(([pattern]) => pattern.test(text))
+  if (short !== undefined) return { type: short[1] }
+  if (node.type === "ArrayExpression") return oneOf(node.elements.flatMap((part) => (part ? [of(part)] : [])))
+  if (/^TS(Intersection|TypeLiteral|Interface)/.test(node.type)) return { type: "object" }
+  if (node.type === "TSTypeReference") {
+    const name = textOf(at(node.typeName))
+    const alias = lookUp(source, name)
+    return alias && /^TS(Function|Union)Type$/.test(alias.node.type)
+      ? shapeOf(alias)
+      : { type: `\`${name}\`` }
+  }
+  if (node.type === "CallExpression") {
+    const { callee } = node
+    const [first, second] = node.arguments
+    const name = textOf(at(callee))
+    if (name === "duration") return { type: "time", isOptional: true, fallback: at(first) }
+    if (name === "withDefault") return { ...of(first), isOptional: true, fallback: at(second) }
+    if (/^Schema\.optional(Key)?$/.test(name)) return { ...of(first), isOptional: true }
+    if (/^Schema\.(Literals|Union|RedactedFromValue)$/.test(name)) return of(first)
+    if (name === "Schema.Redacted") return { type: "`Redacted`" }
+    if (name === "Schema.Struct") {
+      const names = membersOf(at(first)).map((member) => member.name)
+      return { type: names.length > 5 ? "object" : `\`{ ${names.join(", ")} }\`` }
+    }
+    if (name === "Schema.declare" && first.type === "ArrowFunctionExpression") {
+      const predicate = first.returnType?.typeAnnotation
+      if (predicate?.type === "TSTypePredicate" && predicate.typeAnnotation)
+        return of(predicate.typeAnnotation.typeAnnotation)
+    }
+    if (callee.type === "MemberExpression" && /\.(check|pipe|annotate)$/.test(name)) return of(callee.object)
+    // A function that makes a field takes its default first.
+    const made = of(callee)
+    return made.fallback ? { ...made, fallback: at(first) } : made
+  }
+  if (node.type === "TSSatisfiesExpression") return of(node.expression)
+  const found = referent(at(node))
+  return found ? shapeOf(found) : { type: `\`${text}\`` }
+}
+
+/** The value of a default: a number, a boolean or a text. A call of `Duration` becomes text; anything else is undefined. */
+const valueOf = (syntax: Syntax): unknown => {
+  if (syntax.node.type === "Literal") return syntax.node.value
+  const time = /^Duration\.(\w+)\(([\d_]+)\)$/.exec(textOf(syntax))
+  if (time) return `${time[2].replaceAll("_", "")} ${time[1]}`
+  const found = referent(syntax)
+  return found && valueOf(found)
+}
+
+const unitMillis: Readonly<Record<string, number>> = { ms: 1, s: 1000, min: 60_000, h: 3_600_000 }
+
+/** Whether the comment gives the default that the schema has, as in "Default 5 s." */
+export const statesDefault = (comment: string, { fallback, type }: Shape): boolean => {
+  const value = fallback && valueOf(fallback)
+  if (value === undefined) return true
+  const [, stated = "", unit = ""] = /\bdefault:? [`"]*([\w/.,-]*[\w/])[`"]*(?: (\w+))?/i.exec(comment) ?? []
+  const amount = Number(stated.replaceAll(",", ""))
+  if (type === "time") return amount * unitMillis[unit] === Duration.toMillis(value as Duration.Input)
+  return typeof value === "number" ? amount === value : stated === String(value as string | boolean)
+}

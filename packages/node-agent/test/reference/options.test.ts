@@ -1,0 +1,89 @@
+/** The tables of docs/reference/options.md come from the libraries' declarations and their doc comments. */
+import { expect, it } from "@effect/vitest"
+
+import { declaration, membersOf } from "./declarations.ts"
+import { referencePage, table, withGeneratedPart } from "./generatedPart.ts"
+import { shapeOf, statesDefault } from "./optionShape.ts"
+
+/** A table for each line: its heading, the file below `packages/`, and the name of the type or schema. */
+const listed = [
+  ["`lead` and `joinElection`", "election/src/lead/electionAt.ts", "LeadOptions"],
+  ["`runOnce`", "election/src/jobs/scheduledJobs.ts", "JobOptions"],
+
+  ["`runShards`", "rebalancer/src/runShards.ts", "RunShardsOptions"],
+  ["`state`", "rebalancer/src/standbys/promiseState.ts", "StateOptions"],
+  ["`call`", "rebalancer/src/calls/promiseApi.ts", "CallOptions"],
+  ["`answer`", "rebalancer/src/ShardLease.ts", "AnswerOptions"],
+  ["`subscribe`", "rebalancer/src/streams/subscribe.ts", "SubscribeOptions"],
+  ["`read`", "rebalancer/src/standbys/promiseState.ts", "ReadOptions"],
+  ["`testShards`", "rebalancer/src/testShards.ts", "TestShardsOptions"],
+  ["`Shards`", "rebalancer/src/ShardsOptions.ts", "ShardsOptionsInput"],
+
+  ["`openReads`", "locality/src/openReads.ts", "OpenReadsOptions"],
+  ["`reads.run`", "locality/src/reads/checkRead.ts", "ReadOptions"],
+  ["`reads.cache`", "locality/src/openReads.ts", "CacheLimits"],
+
+  ["`LeasedQuorumElection`", "election/src/LeasedQuorumOptions.ts", "LeasedQuorumOptions"],
+  ["`LeaseElection`", "election/src/LeaseElectionOptions.ts", "LeaseElectionOptions"],
+  ["`layerRedis`", "election/src/store/redis.ts", "RedisLeaseOptions"],
+  ["`layerPostgres`", "election/src/store/postgres.ts", "PostgresLeaseOptions"],
+  ["`layerEtcd`", "election/src/store/etcd.ts", "EtcdLeaseOptions"],
+  ["`layerRqlite`", "election/src/store/rqlite.ts", "RqliteLeaseOptions"],
+  ["`layerKubernetes`", "election/src/store/kubernetes.ts", "KubernetesLeaseOptions"],
+  ["`layerSqlite`", "election/src/store/sqlite.ts", "SqliteLeaseOptions"],
+  ["`postgresFence`", "election/src/fence/postgres.ts", "PostgresFenceOptions"],
+  ["`sqliteFence`", "election/src/fence/sqlite.ts", "SqliteFenceOptions"],
+
+  ["`SwimMembership`", "membership/src/SwimOptions.ts", "SwimOptions"],
+  ["`UdpTransport`", "membership/src/transport/udp.ts", "UdpTransportOptions"],
+  ["`SwimHeartbeats`", "membership/src/SwimHeartbeats.ts", "SwimHeartbeatsOptions"],
+  ["`HeartbeatMembership`", "membership/src/HeartbeatOptions.ts", "HeartbeatOptions"],
+  ["`HttpTransport`", "membership/src/transport/httpClient.ts", "HttpClientOptions"],
+  ["`listen` of `HttpTransport`", "membership/src/transport/HttpListener.ts", "HttpListenerOptions"],
+  ["`makeHttpSeal`", "membership/src/transport/httpSeal.ts", "HttpSealOptions"],
+  ["`Reachability`", "membership/src/Reachability.ts", "ReachabilityOptions"],
+
+  ["`LeaderLocality`", "locality/src/LocalityOptions.ts", "LocalityOptions"],
+
+  ["`Rebalancer`", "rebalancer/src/RebalancerOptions.ts", "RebalancerOptions"],
+  ["`weights` of `Rebalancer`", "rebalancer/src/RebalancerOptions.ts", "LoadWeights"],
+  ["The planner", "rebalancer/src/PlannerOptions.ts", "PlannerOptions"]
+]
+
+const sections = listed.map(([heading, path, name]) => {
+  const declared = declaration(path, name)
+  const options = membersOf(declared).map((member) => ({
+    name: member.name,
+    comment: member.comment,
+    shape: shapeOf(member)
+  }))
+  return { heading, comment: declared.comment, options }
+})
+
+const optionsWhere = (isWrong: (option: (typeof sections)[0]["options"][0]) => boolean) =>
+  sections.flatMap(({ heading, options }) => options.filter(isWrong).map(({ name }) => `${heading}: ${name}`))
+
+it("every option has a doc comment", () => {
+  expect(optionsWhere(({ comment }) => comment === "")).toEqual([])
+})
+
+it("every comment gives the default of its schema, with times in ms, s, min or h", () => {
+  expect(optionsWhere(({ comment, shape }) => !statesDefault(comment, shape))).toEqual([])
+})
+
+it("the page of options says what the doc comments say", async () => {
+  const page = referencePage("options.md")
+  const paragraphs = sections.flatMap(({ comment, heading, options }) => [
+    `## ${heading}`,
+    ...(comment === "" ? [] : [comment]),
+    table(
+      ["option", "type", "meaning"],
+      options.map(({ comment, name, shape }) => [
+        `\`${name}\`${shape.isOptional === true ? "" : " (required)"}`,
+        shape.type,
+        comment
+      ])
+    )
+  ])
+  await expect(withGeneratedPart(page, paragraphs)).toMatchFileSnapshot(page)
+})
