@@ -23,30 +23,34 @@ import type { FeatureTables } from "./tables/Table.ts"
 
 /** What a feature brings. Every part but the name is optional. */
 export interface Feature {
+  /** The name of the feature, which must be unique in an agent. */
   readonly name: string
-  /** Its keys in coterie.yaml, by section. */
+  /** Its configuration keys, by section. They work in the file, in `COTERIE_` variables, and in `config check` and `config show`. */
   readonly config?: Sections
-  /** Rules that relate several keys. They run once each key is valid by itself. */
+  /** Checks rules that relate several keys, once each key is valid. Returns `{ path, issue }` for each broken rule. */
   check?(config: RuntimeConfig, engines: Engines["Service"]): ReadonlyArray<Schema.FilterIssue>
-  /** Keys that a reload may change, such as `locality.mode`, or whole sections. Its layer applies them with `onReload`. All others need a restart. */
+  /** The keys or sections that a reload may change, such as `locality.mode`. The layer applies them with `onReload`. Other keys need a restart. */
   readonly reloadable?: ReadonlyArray<string>
   /** Further values of `backend.kind`. */
   readonly engines?: Readonly<Record<string, EngineKind>>
   /** Further values of `election.strategy`. */
   readonly elections?: Readonly<Record<string, ElectionStrategy>>
-  /** A command replaces an earlier one of the same name. */
+  /**
+   * Commands of `effect/cli`. They reach the agent with `askAgent`, and `printReport` gives them `--json`. A command replaces an earlier one of the
+   * same name.
+   */
   readonly commands?: ReadonlyArray<Command.Command.Any>
-  /** More commands, which need to know all features of the program. */
+  /** Returns further commands, which depend on all features of the agent. */
   commandsFor?(features: ReadonlyArray<Feature>): ReadonlyArray<Command.Command.Any>
-  /** Subcommands of commands that several features share, such as `why`. */
+  /** Additions to commands that several features share, such as `{ why: [...] }`. */
   readonly subcommands?: Readonly<Record<string, ReadonlyArray<Command.Command.Any>>>
-  /** Its fields of `/v1/status`, each with its line in `coterie status`. */
+  /** Its fields of `/v1/status`. `statusField` makes each field, with its line in `coterie status`. */
   readonly status?: ReadonlyArray<StatusField>
-  /** Loads its own kinds of event. Most features record a `notice` and need none. */
+  /** Loads its own kinds of event, each with a `schema` and a `describe`. For plain text, record a `notice` instead. */
   readonly events?: () => Promise<ReadonlyArray<EventKind>>
   /** Loads its tables for `coterie sql`. */
   readonly tables?: (features: ReadonlyArray<Feature>) => Promise<FeatureTables>
-  /** What runs in the agent. Import the code here, so that commands and agents that don't need it never load it. */
+  /** Returns what runs in the agent. It may be `async`: `import()` large code here, so that commands start fast. */
   layer?(config: RuntimeConfig, parts: object): FeatureLayer<never, unknown>
 }
 

@@ -20,12 +20,15 @@ export interface CustomAgent<F> {
   loadConfig(
     sources: ConfigSources
   ): Effect.Effect<LoadedConfig<ConfigOf<F>>, ConfigInvalid, FileSystem.FileSystem>
-  /** The running agent. `parts` replace what the configuration would choose. Fails with `AgentFailed`, which names the key to change. */
+  /** Runs the agent inside your program. `parts` replace what the configuration would choose. Fails with `AgentFailed`, which names the key to change. */
   layer(
     config: ConfigOf<F>,
     parts?: GivenTransports & Types.UnionToIntersection<TypesOf<F>["parts"]>
   ): Layer.Layer<ApiServer | Runtime | TypesOf<F>["provides"], AgentFailed>
-  /** Runs the command line, whose `agent` command is the daemon, and ends the process. `program` is what `--help` shows. */
+  /**
+   * Runs the command line, with `agent` as the daemon, and then ends the process. It has the flags and exit codes of `coterie`. Pass `{ name,
+   * description }` for `--help`.
+   */
   main(program?: Program): void
 }
 

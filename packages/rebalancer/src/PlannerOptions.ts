@@ -11,15 +11,15 @@ const countBetween = (minimum: number, maximum: number) =>
 
 /** When the planner acts, how far it goes, and how much it may move at a time. */
 export const PlannerOptions = Schema.Struct({
-  /** Balancing starts when a node carries this part more than its fair share. 0.01 to 10, default 0.10. */
+  /** Balancing starts when a node exceeds its fair share by this fraction, or falls short of it by twice as much. 0.01 to 10, default 0.10. */
   start: withDefault(between(0.01, 10), defaultSettings.start),
-  /** Once started, it goes on until no node carries this part more than its fair share. Below `start`. 0.005 to 10, default 0.05. */
+  /** Balancing continues until no node exceeds its fair share by this fraction. It must be below `start`. 0.005 to 10, default 0.05. */
   settle: withDefault(between(0.005, 10), defaultSettings.settle),
-  /** Most moves of one plan, 1 to 1,000,000. Default: a tenth of the shards, at least 10 and at most 10,000. */
+  /** Maximum number of moves in one plan, 1 to 1,000,000. Default: a tenth of the shards, at least 10 and at most 10,000. */
   maxMoves: Schema.optionalKey(countBetween(1, 1_000_000)),
-  /** Moves that may enter, and that may leave, one node at a time, 1 to 100,000. Default 256. */
+  /** How many moves may enter one node at a time, and how many may leave it, 1 to 100,000. Default 256. */
   movesPerNode: withDefault(countBetween(1, 100_000), defaultSettings.movesPerNode),
-  /** Chooses between equals: equal snapshots, options and seeds give equal plans on every machine. Default 1. */
+  /** Breaks ties. The same snapshot, options and seed give the same plan on every machine. Default 1. */
   seed: withDefault(Schema.Int, defaultSettings.seed)
 }).check(
   Schema.makeFilter(({ settle, start }) =>

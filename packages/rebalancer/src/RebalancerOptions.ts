@@ -33,23 +33,26 @@ const LoadWeights = Schema.Struct({
 
 /** When the rebalancer sweeps, what holds it back, and how much it moves at a time. Defaults are those of the `nodedbCompat` policy. */
 export const RebalancerOptions = Schema.Struct({
-  /** Time between two sweeps; the first starts one interval after the start. 10 ms to 1 day, default 30 s. */
+  /** Time between two sweeps. The first sweep comes one interval after the start. 10 ms to 1 day, default 30 s. */
   interval: withDefault(durationBetween(Duration.millis(10), Duration.days(1)), Duration.seconds(30)),
-  /** No sweep moves anything while a node's cpu is above this (strictly), 0 to 1. Default 0.80. */
+  /**
+   * While a node's load in the dimension `cpu`, divided by its capacity, is above this, `layerPlacement` starts only moves that empty a node, and
+   * `nodedbCompat` starts none. 0 to 1. Default: none, and 0.80 with `nodedbCompat`.
+   */
   backpressureCpu: withDefault(between(0, 1), 0.8),
-  /** Spread of the nodes' scores, in percent of their mean, that is still balanced; 0 to 255. Default 20. */
+  /** Only for `nodedbCompat`: the spread of the nodes' scores that counts as balanced, in percent of their mean. 0 to 255, default 20. */
   imbalanceThresholdPercent: withDefault(countBetween(0, 255), 20),
-  /** Moves of one group in one sweep, 0 to 1000. Default 1. */
+  /** Maximum number of moves of one shard's copies in one sweep, 0 to 1000. Default: no limit, and 1 with `nodedbCompat`. */
   maxMovesPerGroup: withDefault(countBetween(0, 1000), 1),
-  /** Moves in one sweep, 0 to 1000. Default 10. */
+  /** Maximum number of moves in one sweep, 0 to 1000. Default: no limit, and 10 with `nodedbCompat`. */
   maxMovesTotal: withDefault(countBetween(0, 1000), 10),
-  /** What each kind of load adds to a node's score; each at least 0. */
+  /** Only for `nodedbCompat`: what each kind of load adds to a node's score. Each weight is at least 0. */
   weights: withDefault(LoadWeights, LoadWeights.make({})),
-  /** How long a sweep waits for each of the election gate, the load metrics and the control store. 10 ms to 1 hour, default 10 s. */
+  /** How long a sweep waits for each of its sources, such as the placement. 10 ms to 1 hour, default 10 s. */
   readTimeout: withDefault(durationBetween(Duration.millis(10), Duration.hours(1)), Duration.seconds(10)),
-  /** Moves that may be under way at a time; more are refused and counted, 1 to 100 000. Default 256. */
+  /** Maximum number of moves under way. Further moves are refused and counted. 1 to 100,000, default 256. */
   maxMovesPending: withDefault(countBetween(1, 100_000), 256),
-  /** Decisions kept for `recent` and for a slow reader of `decisions`, 1 to 100 000. Default 1000. */
+  /** How many decisions are kept for `recent` and for a slow reader of `decisions`. 1 to 100,000, default 1000. */
   history: withDefault(countBetween(1, 100_000), 1000)
 })
 /** The options with every default filled in. */

@@ -25,7 +25,7 @@ export class ShardLost extends Schema.TaggedError<ShardLost>()("ShardLost", {
 
 /** A question as a handler of `runShards` gets it. */
 export interface ShardCall<Question = Schema.Json> extends ShardQuestion<Question> {
-  /** Aborted when nobody waits for the answer any more: the caller gave up or died, or the shard has left. */
+  /** Fires when the caller has given up or died, or the shard has left. */
   readonly signal: AbortSignal
 }
 
@@ -33,7 +33,10 @@ export interface ShardCall<Question = Schema.Json> extends ShardQuestion<Questio
 export interface AnswerOptions {
   /** A Standard Schema that every question must pass. The handler gets its output; an invalid question is not run. */
   readonly schema?: StandardSchemaV1 | undefined
-  /** Runs the calls of each key one after another. A handler's call to its own key is then refused. Default false. */
+  /**
+   * Runs the calls of each key one after another. A handler's call to its own key is refused, and handlers that call each other's keys time out.
+   * Streams and connections are not queued. Default false.
+   */
   readonly oneAtATime?: boolean | undefined
 }
 

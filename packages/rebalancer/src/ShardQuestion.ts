@@ -6,8 +6,9 @@ import type { Duration, Schema } from "effect"
 export interface ShardQuestion<Question = Schema.Json> {
   /** The key that led to this shard. */
   readonly key: string
+  /** What the caller passed. */
   readonly question: Question
-  /** The node that asks. */
+  /** The name of the calling process. */
   readonly from: NodeId
 }
 
@@ -16,19 +17,19 @@ export interface ShardSubscription<
   Question = Schema.Json,
   Item = Schema.Json
 > extends ShardQuestion<Question> {
-  /** The last item that the reader took from an earlier owner; undefined if it took none. */
+  /** The last item that the reader took from an earlier owner, or `undefined` if it took none. */
   readonly last: Item | undefined
   /**
-   * Declares that the stream resumes without a gap, so that its reader is not told of reopenings. Call it before the first item, with the position
-   * at which a new stream starts. Returns the position at which this subscription started, at whichever owner.
+   * Declares that the stream continues without a gap, so `onReopen` is not called. Call it before the first item, with the position at which a new
+   * stream starts. Returns the position at which this subscription first started.
    */
   readonly resume: <Position>(start: Position) => Position
 }
 
 /** How to subscribe to a key. `OnReopen` is a function for `runShards`, and an effect for `Shards`. */
 export interface ShardStreamOptions<OnReopen> {
-  /** How long each opening may wait for an owner. By default the first waits 5 s, and each reopening 1 min. */
+  /** How long each opening may wait for an owner. Without it, the first waits 5 s, and each reopening 1 min. */
   readonly timeout?: Duration.Input | undefined
-  /** Runs before the first item of each later owner, unless the stream resumes: items may have been missed. */
+  /** Runs before the first item from each later owner, unless the generator calls `resume`. Reload there what you may have missed. */
   readonly onReopen?: OnReopen | undefined
 }

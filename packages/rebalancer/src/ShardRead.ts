@@ -5,7 +5,7 @@ import { type Duration, Schema } from "effect"
 
 /** How fresh the answer must be, and how long it may take. */
 export interface ShardReadOptions {
-  /** Default `"strong"`. A read fails rather than lower its level. */
+  /** How fresh the answer must be: `"strong"`, `"bounded_staleness:N"` with N in seconds, or `"eventual"`. Default `"strong"`. */
   readonly level?: ReadLevel | undefined
   /** A position that the copy must have applied, such as that of your own write. */
   readonly after?: number | undefined
@@ -15,10 +15,11 @@ export interface ShardReadOptions {
 
 /** The answer of a copy. */
 export interface ShardRead<Answer = Schema.Json> {
+  /** What `read` of the option `state` returned. */
   readonly answer: Answer
   /** The copy had applied at least this position. */
   readonly position: number
-  /** In seconds, like the bound of a level: the answer holds every write that was acknowledged this long before the read began. */
+  /** In seconds. The answer holds every write that was acknowledged this long before the read began. */
   readonly age: number
   /** The process that answered. */
   readonly servedBy: NodeId

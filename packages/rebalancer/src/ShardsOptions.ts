@@ -8,13 +8,16 @@ import type { RunWithState } from "./standbys/promote.ts"
 
 /** What the shards are called, and how many there are. */
 export const shardSetOptions = {
-  /** What these shards are called: 1 to 32 lower-case letters, digits and `._-`, the same in every process. */
+  /**
+   * The name of this kind of shards: 1 to 32 lower-case letters, digits and `._-`. It must be the same in every process, and `lead` cannot use it in
+   * the same store.
+   */
   name: Schema.String.check(
     Schema.isPattern(/^[a-z][a-z0-9._-]{0,31}$/, {
       message: "must be 1 to 32 lower-case letters, digits and ._- and begin with a letter"
     })
   ),
-  /** How many shards the keys are spread over, 1 to 1,000,000; the same in every process. Ten per process is a good start. */
+  /** The number of shards, 1 to 1,000,000. It must be the same in every process. Ten shards for each process is a good start. */
   shards: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 1_000_000 }))
 }
 
@@ -30,33 +33,40 @@ const Load = Schema.declare(
 /** What this process takes part with, and how long things take. */
 export const ShardsOptions = Schema.Struct({
   ...shardSetOptions,
-  /** How much this process can carry compared with others, above 0 and up to 1000. Default 1. */
+  /** How much this process can carry compared with the others, above 0 and up to 1000. Default 1. */
   capacity: withDefault(Schema.Finite.check(Schema.isGreaterThan(0), Schema.isLessThanOrEqualTo(1000)), 1),
   /**
-   * What makes a shard hot, so that it leaves an overloaded process: `"calls"`, their number and the time that handlers compute; a function, which
-   * is called for each shard here once per interval; or `"count"` for placement by number alone. Default `"calls"`.
+   * How a shard's load is measured. `"calls"` counts calls and the processor time of their handlers, and also open streams and connections once the
+   * cluster has 100. `"count"` ignores load. A function of the shard returns one number, or several such as `{ users: 120, bytes: 4e6 }`; it moves
+   * shards even off an idle processor. Default `"calls"`.
    */
   load: withDefault(Load, "calls"),
-  /** No shard comes here for its load while the event loop is busy for more than this part of the time, 0 to 1. Default 0.8. */
+  /** This process takes no hot shard while its event loop is busier than this, 0 to 1. Default 0.8. */
   backpressureCpu: withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })), 0.8),
-  /** How long finalizers may take before the shard goes elsewhere all the same. Default 10 s. */
+  /** How long a shard's calls, and then its work, may take to end when the shard leaves. Default 10 s. */
   handOver: duration("10 seconds"),
-  /** How many processes the first placement waits for; without it, it waits for two intervals. */
+  /** How many processes the first placement waits for. Without it, the placement waits for two renewals of the shards' leases. */
   expect: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThan(0))),
-  /** How often a process renews its leases, the same in all of them. Leases last as long as the election's fail-over and two intervals. Default 1 s. */
+  /**
+   * How often a process renews its shards' leases. It must be the same in every process. A lease lasts for the election's fail-over time plus two
+   * intervals. Default 1 s.
+   */
   interval: duration("1 second"),
   /**
-   * How long a silent process keeps its shards. Default: as long as leases last. Before you change how long they last, restart all processes with
-   * `wait` at the longer of both times.
+   * How long a silent process keeps its shards. Before you change the length of the leases, restart all processes with `wait` set to the longer
+   * length. Default: the length of a lease.
    */
   wait: Schema.optionalKey(Time),
-  /** With `state`: how many other processes keep a warm copy of each shard, 0 to 10. Default 0: shards move warm, and are loaded anew after a crash. */
+  /** With `state`: how many other processes keep a copy of each shard, 0 to 10. The largest number among the processes counts. Default 0. */
   standbys: withDefault(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 10 })), 0),
-  /** The failure domain of this process, 1 to 64 characters. Standbys go to other zones, and reads stay in this one. */
+  /** The failure domain of this process, 1 to 64 characters. Standbys go to other zones if possible, and reads prefer this zone. */
   zone: Schema.optionalKey(Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(64))),
-  /** With `state`: how long a move or `ready` waits for a copy to get warm, and how long `open`, `catchUp` and `fence` may take. Default 5 min. */
+  /**
+   * With `state`: how long a move or `ready` waits for a warm copy, and how long `open`, `catchUp` and `fence` may take. After a timeout, the state
+   * is opened again with twice the time. Default 5 min.
+   */
   warmUp: duration("5 minutes"),
-  /** With `state`: how many copies this process loads at a time for moves and as standbys, 1 to 100. Shards that it owns load at once. Default 2. */
+  /** With `state`: how many copies this process loads at a time, 1 to 100. Owned and orphaned shards load immediately. Default 2. */
   loadsAtOnce: withDefault(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 100 })), 2)
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 /** The options with every default filled in. */
@@ -65,8 +75,8 @@ export type ShardsOptions = typeof ShardsOptions.Type
 /** Options of `Shards.layer`. */
 export type ShardsOptionsInput<R = ShardOwn> = (typeof ShardsOptions)["~type.make.in"] & {
   /**
-   * The work of one shard. It starts once this process owns the shard and is interrupted when the shard leaves; a failure starts it again. It may
-   * end early: its scope stays open while the shard is owned. Without `run` a process owns nothing, knows the owners and calls them.
+   * The work of one shard. It is interrupted when the shard leaves, and restarted when it fails. It may end early: its scope stays open while the
+   * shard is owned. Without `run`, this process owns no shards, but can call their owners.
    */
   readonly run?: RunShard<R>
 }

@@ -30,7 +30,10 @@ export interface ShardAccount {
 
 /** How to ask the owner of a key. */
 export interface ShardCallOptions {
-  /** How long the whole call may take, of any length. By default it waits 5 s for an owner, and then 5 s for the answer. */
+  /**
+   * How long the whole call may take; it may be `Infinity`. To outlast a crash, allow over three times `lease`. Without it, a call waits 5 s for an
+   * owner, and then 5 s for the answer.
+   */
   readonly timeout?: Duration.Input | undefined
 }
 

@@ -45,16 +45,16 @@ export type RunShardsOptions<
   Answers = never
 > = OptionsInput<typeof RunOptions> &
   ProgramOptions<Question, Asked> & {
-    /** The types of questions, answers and failures, in place of type arguments. Its value is not read. */
+    /** The types of questions, answers and failures, in place of type arguments. Its value is ignored. */
     readonly types?: ShardTypes<Question, Answer, Failure, Answers> | undefined
-    /** State that each shard keeps in memory. With it, shards move warm, and copies answer `read`. At most 4,096 shards. */
+    /** State that each shard keeps in memory. It allows at most 4,096 shards. In TypeScript, write it before `run`. */
     readonly state?: StateOptions<State, ReadQuestion, ReadAnswer> | undefined
     /**
-     * The work of one shard. It may return early: the shard stays here, and `answer` goes on. When it throws, the error is logged and the work
-     * starts again after a moment. Without `run` this process owns nothing, knows the owners and calls them.
+     * The work of one shard. It may return early: the shard stays, and its handlers go on answering. If it throws, it starts again after a pause that
+     * grows from 1 s to 1 min. Without `run`, this process owns no shards, but can call their owners.
      */
     readonly run?: RunFunction<Question, Answer, State, Answers> | undefined
-    /** Hands all shards over when aborted. Without it SIGTERM and SIGINT do this, and then end the process as ever. */
+    /** Hands all shards over when it is aborted. Without it, SIGTERM and SIGINT hand them over and then end the process. */
     readonly signal?: AbortSignal | undefined
   }
 
@@ -68,17 +68,20 @@ export interface RunningShards<
   Answers = never
 >
   extends PromiseCalls<Question, Answer, Failure, Answers>, PromiseReads<ReadQuestion, ReadAnswer> {
-  /** Who owns the key's shard, from the local copy; undefined while nobody is known to. */
+  /** Returns `{ shard, owner, address, token }` for a key, without using the network, or `undefined` while no owner is known. */
   readonly ownerOf: (key: string) => ShardOwner | undefined
-  /** Resolves when this process takes part, its work has started, every shard is owned and its copies are warm: a rolling restart may go on then. Rejects with `ShardsStopped` after a stop. */
+  /**
+   * Resolves when every shard has an owner, the standbys are warm, and each `run` of this process has returned or run for 3 s. Rejects with
+   * `ShardsStopped` if the process stops first.
+   */
   readonly ready: () => Promise<void>
-  /** Hands all shards over and takes no more; resolves when the last one is gone. Shards that no other process can take are stopped. */
+  /** Hands all shards over, and stops those that no other process can take. This process takes no more shards, but can still make calls. */
   readonly drain: () => Promise<void>
-  /** Hands all shards over and takes part no more, within twice `handOver`. The process ends by itself if nothing else keeps it. */
+  /** Hands all shards over, lets this process's open calls end, and leaves the cluster. Resolves within twice `handOver`. Later calls are `notRun`. */
   readonly stop: () => Promise<void>
-  /** The metrics of this whole process in the text format of Prometheus, for a route of your own. */
+  /** Returns the metrics of this whole process as Prometheus text. Scrape every process. */
   readonly metrics: () => string
-  /** Resolves when this process has stopped to take part. SIGTERM and SIGINT end the process first, unless the program passes `signal` or listens for them. */
+  /** Resolves when this process has left the cluster. SIGTERM and SIGINT end the process first, unless you pass `signal` or listen for them. */
   readonly ended: Promise<void>
 }
 

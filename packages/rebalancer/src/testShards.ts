@@ -22,7 +22,7 @@ const Options = Schema.Struct({
   /** As in `runShards`. Default `test`. */
   name: withDefault(shardSetOptions.name, "test"),
   shards: shardSetOptions.shards,
-  /** The names of the hosts, or their number (1 to 100): they are then called `host-1`, `host-2` and so on. Default 3. */
+  /** The names of the hosts, or their number (1 to 100). Numbered hosts are called `host-1`, `host-2` and so on. Default 3. */
   hosts: withDefault(
     Schema.Union([
       Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 100 })),
@@ -47,9 +47,9 @@ export type TestShardsOptions<
   ProgramOptions<Question, Asked> & {
     /** As in `runShards`. */
     readonly types?: ShardTypes<Question, Answer, Failure, Answers>
-    /** As in `runShards`, but only owners have copies: a shard is loaded anew when it moves. */
+    /** As in `runShards`, but there are no standbys: a shard is loaded again when it moves. */
     readonly state?: StateOptions<State, ReadQuestion, ReadAnswer>
-    /** As in `runShards`, for every host; `host` is the name of the one that runs the shard. */
+    /** As in `runShards`. It also gets `host`, the name of the host that runs the shard. */
     readonly run: (
       shard: number,
       owned: Owned<Question, Answer, State, Answers> & { readonly host: string }
@@ -65,7 +65,7 @@ export interface TestShards<
   ReadAnswer = Schema.Json,
   Answers = never
 > {
-  /** All hosts in the order in which they were started, also those that have stopped. */
+  /** All hosts in the order in which they were started, including those that have stopped. Each has what `runShards` returns, plus `self` and `kill`. */
   readonly hosts: Arr.NonEmptyReadonlyArray<
     TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>
   >

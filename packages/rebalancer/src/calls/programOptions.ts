@@ -8,7 +8,7 @@ import { isStateOptions } from "../standbys/promiseState.ts"
 
 /** How questions are checked, and where log lines go. */
 export interface ProgramOptions<Question, Asked> extends LoggerOption {
-  /** A Standard Schema, of Zod or Valibot for example, that checks each question at its owner. The handler gets its output. */
+  /** A Standard Schema, such as Zod's, that checks each question at its owner. The handler gets its output. */
   readonly schema?: StandardSchemaV1<Asked, Question> | undefined
 }
 

@@ -25,34 +25,37 @@ type StreamFunction<Question, Item> = (call: StreamCall<Question, Item>) => Asyn
 
 /** One ownership of a shard by this process. */
 export interface OwnedShard<Question = Schema.Json, Answer = Schema.Json, Answers = never> {
-  /** Aborted when the shard begins to leave, before its calls are waited for. A handler that waits for news should answer then. */
+  /** Fires when the shard begins to leave, before its calls have ended. A handler that is waiting for news should answer then. */
   readonly leaving: AbortSignal
-  /** Aborted when the shard leaves this process. Hand it to everything that waits, and return soon after: the next owner waits for you. */
+  /** Fires when the work must end. Pass it to everything that waits, because the next owner waits for `run` to return. */
   readonly signal: AbortSignal
-  /** Fencing token: higher than that of every owner before. A database that keeps the highest one can refuse those who come late. */
+  /** The fencing token, which is higher than that of every earlier owner. */
   readonly token: number
-  /** Throws `ShardLost` unless this process owns the shard at this moment, by the clock. Call it right before what only the owner may do. */
+  /** Throws `ShardLost` unless this process still owns the shard. Call it right before you use a resource that cannot compare tokens. */
   readonly check: () => void
-  /** Answers what `call` asks about the keys of this shard, in whatever process, until the shard leaves. Takes one function, or one for each `type` of question. */
+  /**
+   * Registers the handler for `call`: one function, or one for each `type` of question. With `{ oneAtATime: true }`, the calls of each key run one by
+   * one, in the order of arrival.
+   */
   readonly answer: (
     handler: [Answers] extends [never]
       ? AnswerFunction<Question, Answer>
       : { readonly [Type in keyof Answers]?: AnswerFunction<OfType<Question, Type>, Answers[Type]> },
     options?: Pick<AnswerOptions, "oneAtATime">
   ) => void
-  /** Serves what `subscribe` asks for, with one async generator, or one for each `type` of question. */
+  /** Registers the async generator for `subscribe`, or one generator for each `type` of question. */
   readonly stream: (
     generator: [Answers] extends [never]
       ? StreamFunction<Question, Answer>
       : { readonly [Type in keyof Answers]?: StreamFunction<OfType<Question, Type>, Answers[Type]> }
   ) => void
-  /** Serves what `forward` sends here, with a listener of requests or an HTTP server that does not listen. */
+  /** Registers the handler for `forward`: a request listener, or an `http.Server` that does not listen. */
   readonly serve: (server: Server | RequestListener) => void
 }
 
 /** How to ask the owner of a key. */
 export interface CallOptions extends ShardCallOptions {
-  /** Gives the call up. The handler's own `signal` is then aborted too. */
+  /** Aborts the call. The handler's own `signal` then fires too. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -81,13 +84,13 @@ type Asking<Method extends keyof Gives<never, never>, Options, Question, Answer,
 
 /** The ways to reach the owner of a key. */
 export interface PromiseCalls<Question, Answer, Failure, Answers = never> {
-  /** Asks the owner of a key, whose handler runs at most once. Rejects with `ShardCallFailed`, whose `outcome` says whether it ran. */
+  /** Asks the owner of a key, and returns its answer. Rejects with `ShardCallFailed`, whose `outcome` says whether the handler ran. */
   readonly call: Asking<"call", CallOptions, Question, Answer, Failure, Answers>
-  /** Like `call`, but never rejects: it returns the outcome, and so the handler's error has a type. */
+  /** Like `call`, but never rejects. Returns `{ outcome: "answered", answer }` or the error. */
   readonly tryCall: Asking<"tryCall", CallOptions, Question, Answer, Failure, Answers>
-  /** The items that the owner of a key yields, in order. When the shard moves, the stream opens again at the next owner. Throws `ShardCallFailed`. */
+  /** Returns the items that the owner of a key yields, in order. When the shard moves, the stream reopens at the next owner. Throws `ShardCallFailed`. */
   readonly subscribe: Asking<"subscribe", SubscribeOptions, Question, Answer, Failure, Answers>
-  /** Has the owner of a key serve an HTTP request or a WebSocket upgrade. A request that reaches no owner within 5 s gets the status 503. */
+  /** Sends an HTTP request or a WebSocket upgrade to the owner of a key. The client gets status 503 if no owner takes it within 5 s. */
   readonly forward: Forward
 }
 

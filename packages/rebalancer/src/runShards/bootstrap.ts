@@ -62,27 +62,30 @@ const isOutageTime = (time: Duration.Duration, lease: Duration.Duration): boolea
 /** Where the processes meet, and what they run shards of. */
 export const RunOptions = Schema.Struct({
   ...placeOptions,
-  /** How long the others wait for a silent process that coordinates, 500 ms to 1 day; shards of a dead process are elsewhere after about twice as long. Default 4 s, and 15 s with `kubernetes:`. */
+  /**
+   * How long the coordinator may be silent, 500 ms to 1 day. It must be the same in every process. A dead process's shards start elsewhere after
+   * about twice this time. Default 4 s, and 15 s with `kubernetes:`.
+   */
   lease: Schema.optionalKey(Time),
   /**
-   * With a store: how long shards keep running while it is down, above `lease` and up to 1 day. After all processes have crashed, the next ones
-   * wait this long. By default shards stop after about twice `lease`.
+   * How long shards keep running while the store is down, above `lease` and up to 1 day. It must be the same in every process. **After all processes
+   * have crashed, no shard runs for this long.** Without it, shards stop after about twice `lease`.
    */
   storeOutage: Schema.optionalKey(Time),
-  /** With a store: the number of shards that it remembers, to allow another in `shards`. Stop all processes first. */
+  /** With a store: the old number of shards, when you change `shards`. Stop all processes first. */
   previousShards: Schema.optionalKey(shards),
-  /**
-   * With a store: the IP address at which this process listens and, without `advertise`, at which the others reach it. Default 127.0.0.1 with
-   * `sqlite:`, whose processes are on one machine; needed with other stores.
-   */
+  /** With a store: the IP address at which this process listens. Required with every store but `sqlite:`, where it is 127.0.0.1. */
   host: Schema.optionalKey(
     Schema.String.check(
       Schema.makeFilter((text) => isIP(text) > 0 || "expected an IP address such as 10.0.0.1")
     )
   ),
-  /** With a store: the port for UDP and TCP. Kinds of shards in one process may name the same port. Default: a free one. */
+  /**
+   * With a store: the port for UDP and TCP. Kinds of shards in one process can share it if they have the same `self`, `host` and `advertise`.
+   * Default: a free port.
+   */
   port: Schema.optionalKey(Port),
-  /** With a store: where the others reach this process, if not at `host` and `port`: `203.0.113.7`, or `203.0.113.7:7946`. */
+  /** With a store: the address of this process behind NAT, such as `203.0.113.7` or `203.0.113.7:7946`. `host` may then be `0.0.0.0`. */
   advertise: Schema.optionalKey(
     Schema.String.check(
       Schema.makeFilter(
@@ -93,11 +96,14 @@ export const RunOptions = Schema.Struct({
     )
   ),
   /**
-   * With a store: `false` starts a new cluster unsealed, for processes of earlier releases; `true` seals an unsealed cluster. By default a new
-   * cluster is sealed, and an existing one stays as it is.
+   * With a store: `true` encrypts the traffic of an unsealed cluster, and `false` starts a new cluster unsealed, for processes of earlier releases.
+   * Without it, a new cluster is sealed, and an existing cluster stays as it is.
    */
   sealed: Schema.optionalKey(Schema.Boolean),
-  /** With `peers` or `kubernetes:`: a random text of 16 characters or more, the same in all, that seals what they say. Among peers without it, any process can take part. */
+  /**
+   * With `peers` or `kubernetes:`, a random text of 16 characters or more that encrypts all traffic. It must be the same in every process. Among
+   * `peers` without a secret, any process can take part.
+   */
   secret: Schema.optionalKey(
     Schema.String.check(
       Schema.makeFilter(
@@ -106,11 +112,11 @@ export const RunOptions = Schema.Struct({
     )
   ),
   /**
-   * A port on 127.0.0.1 where `coterie shards` can ask, 7480 unless you tell it another, and Prometheus at `/metrics`. All processes of one machine may name the same port: any
-   * of them answers for all.
+   * A port on 127.0.0.1 for `coterie shards`, `/metrics` and the web page. `coterie` asks at 7480 unless you give it `--endpoint`. Processes and
+   * kinds of shards may share the port; one process then answers.
    */
   ops: Schema.optionalKey(Port),
-  /** A port on `host`, or on this peer's address, that answers `/health/live` and `/health/ready` and nothing else. Kinds of shards may share it. */
+  /** A port on `host`, or on this peer's address, for `/health/live` and `/health/ready`. Kinds of shards may share it. */
   probes: Schema.optionalKey(Port),
   name,
   shards,

@@ -14,9 +14,9 @@ export interface OwnedShardWithState<
   Answer = Schema.Json,
   Answers = never
 > extends OwnedShard<Question, Answer, Answers> {
-  /** Holds every write of every earlier owner. */
+  /** This owner's copy of the state. */
   readonly state: State
-  /** Resolves with the position after a catch-up that begins from now on. Call it after a write, to apply that write. Rejects with `CatchUpFailed`. */
+  /** Brings `state` up to date, and returns its position. Rejects with `CatchUpFailed`. */
   readonly catchUp: () => Promise<number>
 }
 

@@ -12,34 +12,34 @@ interface Abortable {
 
 /** How to load the state of a shard, keep it current and read it. */
 export interface StateOptions<State, Question = Schema.Json, Answer = Schema.Json> {
-  /** Loads the state. It may take minutes, but must not block the event loop. `signal` is aborted when the copy is dropped. */
+  /** Loads the state. It may take minutes, but must not block the event loop. Its `signal` fires when the copy is dropped. */
   readonly open: (shard: number, options: Abortable) => Promise<State> | State
   /**
-   * Applies all that was committed before this call, and returns the position: a number that never falls. State changes nowhere else.
-   * `"reopen"` throws the state away and opens it anew.
+   * Applies everything that was committed before this call, and returns the position, or `"reopen"` to load the state again. It runs every quarter of
+   * `lease`, and when a read or the owner needs it.
    */
   readonly catchUp: (
     state: State,
     shard: number,
     options: Abortable
   ) => Promise<number | "reopen"> | number | "reopen"
-  /** Makes the database refuse writes with a lower token. A new owner calls it before its last `catchUp`. */
+  /** Makes the database refuse writes with a lower token. Without it, a new owner can miss a late write of the old owner. */
   readonly fence?: ((shard: number, token: number, options: Abortable) => unknown) | undefined
-  /** Answers `read` at any copy, synchronously and without changing the state. */
+  /** Answers `read` at any copy. It must be synchronous, and must not change the state. `schema` does not check its questions. */
   readonly read?: ((state: State, asked: StateQuestion<Question>) => Answer) | undefined
-  /** Frees what `open` made, when the copy is dropped. */
+  /** Frees what `open` made, when the copy is dropped. `stop()` waits for it. */
   readonly close?: ((state: State, shard: number) => unknown) | undefined
 }
 
 /** How to read. */
 export interface ReadOptions extends ShardReadOptions {
-  /** Gives the read up. */
+  /** Aborts the read. */
   readonly signal?: AbortSignal | undefined
 }
 
 /** Reads as promises. */
 export interface PromiseReads<Question, Answer> {
-  /** Asks the nearest copy of a key's shard that is fresh enough for the level. Rejects with `ShardReadFailed`. */
+  /** Asks the nearest copy of a key's shard that is fresh enough. It works in any process, even without `run` and `state`. Rejects with `ShardReadFailed`. */
   readonly read: (key: string, question: Question, options?: ReadOptions) => Promise<ShardRead<Answer>>
 }
 

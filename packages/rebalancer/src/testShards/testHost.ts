@@ -20,11 +20,9 @@ export interface TestHost<
   ReadAnswer = Schema.Json,
   Answers = never
 > extends RunningShards<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers> {
+  /** The name of this host. */
   readonly self: string
-  /**
-   * Like a crash: the outcome of calls under way is `unknown`, `check` throws, and the next owners start without waiting for this host's work. That
-   * work gets its `signal`, so that it can end.
-   */
+  /** Simulates a crash, after which the other hosts take over at once. Open calls end as `unknown`, `check` throws, and the work's `signal` fires. */
   readonly kill: () => Promise<void>
 }
 

@@ -26,30 +26,33 @@ export interface RulePage {
 
 /** What is known about a code without any facts. */
 export interface RuleInfo {
-  /** Such as "etcd.noSpace". */
+  /** The name of the finding, such as "etcd.noSpace". */
   readonly code: string
-  /** The usual level of its findings. */
+  /** The usual level of its findings: `note`, `problem` or `outage`. */
   readonly level: Finding["level"]
-  /** A finding is a note until it has held for this many ms. Default 0. */
+  /** A finding is only a note until it has held for this many ms. Default 0. */
   readonly lasts?: number | undefined
+  /** What `ok-to-stop` must not rely on: the members' `copy`, a `link` between them, or the reading's whole `view`. */
   readonly impairs?: Finding["impairs"]
+  /** Whether its members, though they work now, would not follow a leader after a restart or a fail-over. */
   readonly blocksRejoin?: boolean | undefined
   /** The codes of its consequences at the same members, which the diagnosis leaves out. */
   readonly explains?: ReadonlyArray<string> | undefined
   /** The codes of its consequences at any member. */
   readonly explainsAll?: ReadonlyArray<string> | undefined
+  /** The text of `coterie explain`: `meaning`, `seen` and `remedy`. */
   readonly page: RulePage
 }
 
 /** What `rule` takes. The sentences hold no figure that changes while the finding lasts. */
 export interface RuleDeclaration<Facts, Case extends Detection> extends RuleInfo {
-  /** Pure. Cases with the same members need a `subject` each, or they count as one. */
+  /** A pure function from the facts to the cases, each with its `members`. Cases with the same members need a `subject` each, or they count as one. */
   readonly detect: (facts: Facts) => ReadonlyArray<Case>
-  /** One short line. */
+  /** One short line for a case. Leave out figures that change while the finding lasts. */
   readonly summary: (found: Case, facts: Facts) => string
   /** What to do, only when the cause is known. With `command`, it leads up to the command. */
   readonly remedy?: string | ((found: Case, facts: Facts) => string | undefined) | undefined
-  /** A shell command that mends it, to run as it stands. */
+  /** A shell command that mends the fault, and runs without editing. */
   readonly command?: ((found: Case, facts: Facts) => string | undefined) | undefined
 }
 

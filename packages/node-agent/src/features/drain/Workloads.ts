@@ -31,7 +31,10 @@ export interface WorkloadSource {
   readonly kind: string
   /** Whether its workloads have a `count`. One without a count is then of unknown size. */
   readonly isCounted?: boolean
-  /** What sits on the node now. A drain is complete when no source returns anything. */
+  /**
+   * What is on the node now. A drain is complete when no source returns anything. `drain --wait` asks the drained node's own agent, or another agent
+   * if that one is gone. The agents' leader also calls it, for metrics.
+   */
   on(node: string, decided: Decided): Effect.Effect<ReadonlyArray<Workload>>
   /** Asked before a drain, which it may refuse, and for each report on one. */
   outlook?(node: string, decided: Decided): Effect.Effect<DrainOutlook>

@@ -9,9 +9,9 @@ const Workload = Schema.Struct({
   name: Schema.String,
   /** How many slots or shards; absent for what is one, and for slots that cannot be counted now. */
   count: Schema.optional(Schema.Natural),
-  /** Why it stays though the node drains, and what to do. */
+  /** Why it stays although the node is draining, and what to do. Once only such workloads are left, `drain --wait` fails with this sentence. */
   stays: Schema.optional(Schema.String),
-  /** What keeps it from leaving now, and may pass by itself, such as a fail-over. */
+  /** An obstacle that may pass, such as a fail-over. `drain --wait` shows it, and fails after 20 s without any change. */
   waitsFor: Schema.optional(Schema.String)
 })
 /** Work that sits on a node. */

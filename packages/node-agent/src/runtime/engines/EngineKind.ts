@@ -36,30 +36,31 @@ export interface EngineRules {
 
 /** A kind of engine: its keys in `backend`, and how to open it. */
 export interface EngineKind<Keys extends Schema.Struct.Fields = Schema.Struct.Fields, Values = object> {
+  /** Its keys in the section `backend`. */
   readonly keys: Keys
   /** Its name in sentences, such as "NATS". Default: its `backend.kind`. */
   readonly title?: string
-  /** Those of its keys that a reload may change, such as `password`. The agent then opens the engine anew. */
+  /** The keys that a reload may change, such as `password`. The agent then opens the engine again. */
   readonly reloadable?: ReadonlyArray<string>
   /** Rules that relate several of its keys. */
   check?(engine: Values): ReadonlyArray<Schema.FilterIssue>
-  /** How `coterie check` and `init` find it at an address. Without it, they refuse the engine. */
+  /** How `coterie check` and `init` recognize the engine at an address. Without it, they refuse the engine. */
   readonly address?: EngineAddress<Values>
-  /** Loads its rules. */
+  /** Loads its `rules`, for `coterie explain` and `diagnosis.ignore`. With a `judge`, `check --save` keeps the engine's raw answers. */
   readonly diagnosis?: Effect.Effect<EngineRules>
-  /** Opens the engine until the scope closes. It must succeed while the engine is down. `key` is the path of its section, for `AgentFailed`. */
+  /** Opens a session until the scope closes. It must succeed while the engine is down. `key` is the path of its section, for `AgentFailed`. */
   open?(
     engine: Values,
     key: string,
     options: OpenOptions
   ): Effect.Effect<EngineSession, AgentFailed, Scope.Scope>
-  /** Instead of `open`, for an engine that is only a driver of consensus groups. */
+  /** Instead of `open`: a layer of `ConsensusGroups`, for an engine that has only a driver. */
   groups?(engine: Values, key: string): Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices>
-  /** The driver that changes the members of its groups; built only with `decommission.enabled`. */
+  /** A layer of `GroupMembers`, which changes the members of its groups. It is built only with `decommission.enabled`. */
   members?(engine: Values, key: string): Layer.Layer<GroupMembers, AgentFailed, ClusterServices>
-  /** Each of its groups serves every key, so `SHOW ROUTING` lists them. */
+  /** Whether each of its groups serves every key, so that `SHOW ROUTING` lists them. */
   readonly isUnsharded?: boolean
-  /** It does not tell where its replicas replicate, so `locality.probe: tcp` cannot work. */
+  /** Whether the engine hides its replicas' addresses, so that `locality.probe: tcp` cannot work. */
   readonly hidesReplicaAddresses?: boolean
   /** Loads its field of `/v1/store`. A feature gives the value in `storeFields` of `Groups`. */
   readonly storeField?: () => Promise<StoreField>

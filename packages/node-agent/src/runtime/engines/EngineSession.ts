@@ -49,30 +49,33 @@ export const usualInspectTimeout = Duration.seconds(3)
 
 /** An open engine. It needs `inspect`, `groups`, or both. */
 export interface EngineSession {
-  /** The driver of its consensus groups, if it has any. */
+  /** The driver of its consensus groups. Without an `inspect`, a replica that answers counts as caught up, and `status` lists that as not checked. */
   readonly groups?: ConsensusGroups["Service"] | undefined
   /**
-   * Asks all members at once, writes nothing, and returns within `timeout`. A silent member is part of the reading; it fails only if no member
-   * is known. Default: the `inspect` of `groups`, or else a reading that is made of the groups.
+   * Asks all members at once, and returns an `EngineReading` within `timeout`. It changes nothing, and fails only if no member is known. Default: the
+   * `inspect` of `groups`, or else a reading of the groups.
    */
   readonly inspect?: ((options: InspectOptions) => Effect.Effect<EngineReading, EngineProblem>) | undefined
-  /** The `timeout` that `inspect` needs while the engine is unwell. Default 3 s; at most 5 s, or `status` gives up first. */
+  /** The `timeout` that `inspect` needs while the engine is unwell. It must be 5 s at most, or `status` gives up first. Default 3 s. */
   readonly inspectTimeout?: Duration.Duration | undefined
   /** The remedy for copies that share a host or a zone. */
   readonly rearrange?: Rearrange | undefined
-  /** For `check` and `init`. Default: the `clientUrls` of `groups`, or else the addresses of the reading's members. */
+  /** The URL of each node, for `check` and `init`. Default: the `clientUrls` of `groups`, or else the members' addresses. */
   readonly nodes?: Effect.Effect<EngineNodes, EngineProblem> | undefined
-  /** `check` runs it once, after `inspect`, and gives it at most `timeout`. */
+  /** Returns the engine's own section of `check`, which runs it once after `inspect`. */
   readonly measure?:
     | ((options: {
         readonly hasOutage: boolean
         readonly timeout: Duration.Duration
       }) => Effect.Effect<CheckSection>)
     | undefined
-  /** Moves a group's leadership. Default: the driver of `groups`, at the group's leader. Without either, leaders stop as they are. */
+  /** Moves a group's leadership before a restart. Default: the driver of `groups`; without one, a leader is stopped as it is. */
   readonly handOver?: HandOver | undefined
-  /** Why no member may restart now although the reading allows it, such as "slots are moving". Undefined when one may. */
+  /** Says why no member may restart now, such as "slots are moving", or returns `undefined`. */
   readonly restartObstacle?: Effect.Effect<string | undefined> | undefined
-  /** Opens what takes members out; only with `decommission.enabled`. Members of groups leave through the kind's `members` instead. */
+  /**
+   * Opens a `MemberRemover` for `decommission`. Its `resolve` turns a name into an intent, which the agents store, and its `step` takes one step from
+   * a fresh reading. An engine with groups uses `members` instead.
+   */
   readonly removal?: Effect.Effect<MemberRemover, AgentFailed, Scope.Scope> | undefined
 }

@@ -15,7 +15,10 @@ interface Memory {
   readonly resting: ReadonlyMap<string, number>
 }
 
-/** Plans from each reading in turn, for instance once in 30 s, and from what it remembers of the ones before. */
+/**
+ * Evens out the leaders of consensus groups, by number and by writes. Give the returned function a reading every round, for instance every 30 s,
+ * and it says which node should lead each group.
+ */
 export const makeLeaderPlanner = (settings: LeaderSettings): ((reading: LeaderReading) => LeaderPlan) => {
   let memory: Memory = { steadiness: makeSteadiness(0, 1), groups: [], plan: undefined, resting: new Map() }
   return (reading) => {

@@ -13,17 +13,19 @@ export type NodeCondition = "active" | "joining" | "suspect" | "draining" | "dea
 
 /** One node. */
 export interface SnapshotNode {
+  /** The name of the node. */
   readonly id: string
+  /** An `active` node gives and takes shards. A `joining` or `suspect` node keeps what it has. A `draining`, `dead` or `removed` node is emptied first. */
   readonly condition: NodeCondition
-  /** How much it can carry of each dimension, in any unit that all nodes share. Default: as much as every other node. */
+  /** How much the node can carry in each dimension, in any unit that all nodes share. Default: as much as every other node. */
   readonly capacity?: ReadonlyArray<number>
-  /** The most load that may be placed here, by dimension: `Infinity` for no limit. A node above it is relieved first. */
+  /** The most load that may be placed here in each dimension, or `Infinity`. A node above its limit is relieved first. */
   readonly limit?: ReadonlyArray<number>
-  /** Failure domains that it is in, widest first: `["eu-1", "eu-1a", "rack 7"]`. Copies of a shard are spread over them. */
+  /** The node's failure domains, widest first: `["eu-1", "eu-1a", "rack 7"]`. Copies of a shard are spread over them. */
   readonly domains?: ReadonlyArray<string>
-  /** What is special about it, for tenants that ask for it: `["ssd", "eu"]`. */
+  /** Labels that tenants can require or forbid, such as `["ssd", "eu"]`. */
   readonly attributes?: ReadonlyArray<string>
-  /** Its whole load as one number, for `nodedbCompat`; the planner itself adds up the shards' loads. */
+  /** Only for `nodedbCompat`: the node's whole load as one number. */
   readonly score?: number | undefined
 }
 
@@ -51,15 +53,15 @@ export interface Pin {
 
 /** Shards that belong together, for instance those of one customer, and what they ask of their nodes. */
 export interface Tenant {
-  /** A shard has one tenant at most. */
+  /** The tenant's shards. A shard has at most one tenant. */
   readonly shards: ReadonlyArray<number>
-  /** Attributes that a node must have to hold one of their copies. */
+  /** Attributes that a node must have to hold a copy of these shards. */
   readonly requires?: ReadonlyArray<string>
-  /** Attributes that it must not have. */
+  /** Attributes that such a node must not have. */
   readonly forbids?: ReadonlyArray<string>
-  /** Most of their copies on one node: 1 keeps them apart. */
+  /** Maximum number of copies on one node: 1 keeps them apart. */
   readonly perNodeMax?: number
-  /** Most nodes that have their copies: 1 keeps them together. */
+  /** Maximum number of nodes with copies: 1 keeps them together. */
   readonly nodesMax?: number
 }
 
@@ -72,20 +74,23 @@ export interface PendingMove {
 
 /** Everything that a plan is made from. */
 export interface ClusterSnapshot {
-  /** The kinds of load, for instance `["cpu", "bytes", "keys"]`. Loads of different kinds are never added up. */
+  /** The kinds of load, such as `["cpu", "bytes", "keys"]`. Each kind is balanced separately. */
   readonly dimensions: ReadonlyArray<string>
+  /** The nodes, each with its condition. */
   readonly nodes: ReadonlyArray<SnapshotNode>
+  /** The owners and loads of all shards, as columns. `makeSnapshot` builds them from objects. */
   readonly shards: ShardColumns
   /** Shards that stay where operators put them. */
   readonly pins?: ReadonlyArray<Pin>
+  /** Shards that belong together, and the nodes that may hold them. A shard that no node can take stays, and the plan lists it under `stranded`. */
   readonly tenants?: ReadonlyArray<Tenant>
-  /** Moves under way: planned with as if they were done, and not moved again. */
+  /** Moves under way. The planner treats them as done, and does not move those shards again. */
   readonly pending?: ReadonlyArray<PendingMove>
-  /** Shards that balance leaves alone for now, for instance because they moved a minute ago. */
+  /** Shards that balancing leaves alone for now, for instance because they have just moved. */
   readonly resting?: ReadonlyArray<number>
-  /** Dimensions that are an amount, such as memory, and no rate. The planner takes their latest reading instead of an average, and gives a node above its limit nothing. */
+  /** Dimensions that are an amount, such as memory, rather than a rate. The planner uses their latest reading instead of an average, and gives nothing to a node above its limit. */
   readonly amounts?: ReadonlyArray<string>
-  /** Move runs of neighbouring shards where they serve about as well as single ones, because clients load the owners as ranges. One copy per shard only. */
+  /** Prefers to move runs of neighbouring shards, for clients that load the owners as ranges. Only for shards with one copy. */
   readonly prefersRuns?: boolean
 }
 
