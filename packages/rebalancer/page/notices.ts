@@ -1,0 +1,51 @@
+/** The licences of the third-party packages whose code a build has really taken. */
+import { readdirSync, readFileSync } from "node:fs"
+import { join } from "node:path"
+
+import type { Plugin } from "rolldown"
+
+/** The file in `dist` that has the notices. */
+export const noticesFile = "THIRD-PARTY-NOTICES.txt"
+
+/** Collects packages over several builds. */
+export interface Notices {
+  /** Records the package of every module that a build emits. */
+  readonly plugin: Plugin
+  /** Records the package of a file that is copied instead of bundled. */
+  readonly include: (file: string) => void
+  /** The licence and notice files of all recorded packages. Throws if a package has none. */
+  readonly text: () => string
+}
+
+/** Starts an empty collection. */
+export const makeNotices = (): Notices => {
+  const folders = new Set<string>()
+  const include = (file: string) => {
+    const [folder] = /^.*node_modules[/\\](@[^/\\]+[/\\])?[^/\\]+/.exec(file) ?? []
+    if (folder !== undefined) folders.add(folder)
+  }
+  return {
+    plugin: {
+      name: "record the bundled packages",
+      generateBundle(_, bundle) {
+        for (const file of Object.values(bundle)) if (file.type === "chunk") file.moduleIds.forEach(include)
+      }
+    },
+    include,
+    text: () => [...new Set([...folders].map(noticeOf))].toSorted().join("\n")
+  }
+}
+
+/** One entry of the notices, under its heading. */
+export const notice = (heading: string, text: string): string =>
+  `${"=".repeat(80)}\n${heading}\n${"=".repeat(80)}\n\n${text.trim()}\n`
+
+const noticeOf = (folder: string): string => {
+  const read = (file: string) => readFileSync(join(folder, file), "utf8")
+  const field = (key: string) => String(Reflect.get(Object(JSON.parse(read("package.json"))), key))
+  const files = readdirSync(folder).filter((file) =>
+    /^(licen[cs]e|copying|(third.party.)?notice)/i.test(file)
+  )
+  if (files.length === 0) throw new Error(`${folder} is bundled, but has no licence file to pass on`)
+  return notice(`${field("name")} ${field("version")}`, files.toSorted().map(read).join("\n"))
+}
