@@ -1,4 +1,5 @@
 /** The benchmarks by name. */
+import type { BenchmarkReport } from "./BenchmarkReport.ts"
 import { callsBenchmark, callsTables } from "./callsBenchmark.ts"
 import { missedGoals } from "./deploy/core/missedGoals.ts"
 import { deployBenchmark } from "./deploy/deployBenchmark.ts"
@@ -20,16 +21,6 @@ import { sqlBenchmark } from "./sqlBenchmark.ts"
 import { streamsBenchmark, streamsTables } from "./streamsBenchmark.ts"
 import { timingTable } from "./timingTable.ts"
 import { uiBenchmark } from "./uiBenchmark.ts"
-
-/** What a benchmark found. */
-export interface BenchmarkReport {
-  /** Tables for people, one Markdown text each. */
-  readonly tables: ReadonlyArray<string>
-  /** The same and more for machines. */
-  readonly data: object
-  /** Promises that were not kept; any one fails the command. */
-  readonly broken: ReadonlyArray<string>
-}
 
 /** How a benchmark is to be run. */
 export interface BenchmarkOptions {

@@ -12,7 +12,7 @@ import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 import { Client } from "pg"
 
-import type { BenchmarkReport } from "./benchmarks.ts"
+import type { BenchmarkReport } from "./BenchmarkReport.ts"
 
 /** The promise for `coterie sql -c` after its first use. */
 const secondsMax = 3

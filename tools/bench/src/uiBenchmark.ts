@@ -7,7 +7,7 @@ import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 import type { Browser, Page } from "playwright-core"
 
-import type { BenchmarkReport } from "./benchmarks.ts"
+import type { BenchmarkReport } from "./BenchmarkReport.ts"
 import { largeCluster } from "./ui/largeCluster.ts"
 import { launchBrowser } from "./ui/launchBrowser.ts"
 import { standIn } from "./ui/standIn.ts"

@@ -2,7 +2,8 @@
 import type { MemberChanged, SwimNews } from "@coterie/membership/core/swim/changes"
 import { compareProcesses } from "@coterie/membership/core/swim/memberKey"
 
-import type { Member, Observer, SwimWorld } from "./SwimWorld.ts"
+import type { Member } from "./Member.ts"
+import type { Observer, SwimWorld } from "./SwimWorld.ts"
 
 /** Time after a pause for which a member still counts as unresponsive, in ms: its refutation has to travel. */
 const graceMillis = 1000

@@ -1,9 +1,10 @@
 /** Streams between members: pings and push/pulls. Nothing on them is lost, but they end without an answer when one side is gone or cut off. */
 import type { SyncEntry } from "@coterie/membership/core/swim/messages"
 import { isMe } from "@coterie/membership/core/swim/probe"
-import type { SwimEffect } from "@coterie/membership/core/swim/swimState"
+import type { SwimEffect, SwimEvent } from "@coterie/membership/core/swim/swimState"
 
-import type { Member, SwimWorld } from "./SwimWorld.ts"
+import type { Links } from "./Links.ts"
+import type { Member } from "./Member.ts"
 
 /** Entries of one part of an answer, as on the wire. */
 const entriesPerPart = 500
@@ -16,16 +17,25 @@ interface End {
   readonly life: number
 }
 
+/** What streams need of `SwimWorld`. */
+interface World {
+  readonly links: Links
+  memberAt(address: string): Member | undefined
+  reach(member: Member, life: number, millis: number, action: () => void): void
+  tell(member: Member, event: SwimEvent): void
+  holdUp(member: Member): number
+}
+
 /** The streams of a world. */
 export class Streams {
-  readonly #world: SwimWorld
+  readonly #world: World
   /** Push/pulls that wait for their answer, by the name that the answering side knows. */
   readonly #asked = new Map<number, { readonly opener: End; readonly exchange: number }>()
   /** Push/pulls that were answered and wait for their close, by opener and its exchange. */
   readonly #answered = new Map<string, End>()
   #count = 0
 
-  constructor(world: SwimWorld) {
+  constructor(world: World) {
     this.#world = world
   }
 

@@ -18,7 +18,8 @@ import {
   packetFits,
   queueIsBounded
 } from "./invariants.ts"
-import type { Member, Observer } from "./SwimWorld.ts"
+import type { Member } from "./Member.ts"
+import type { Observer } from "./SwimWorld.ts"
 
 /** Worlds up to this size are watched whole; of larger ones `sampled` members are. */
 const watchedMax = 320

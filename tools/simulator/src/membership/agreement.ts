@@ -3,7 +3,7 @@ import type { MemberKey } from "@coterie/membership/core/swim/memberKey"
 import { keyAt, shownAs, slotOf } from "@coterie/membership/core/swim/memberTable"
 
 import { type Complaint, keyText } from "./invariants.ts"
-import type { Member } from "./SwimWorld.ts"
+import type { Member } from "./Member.ts"
 
 /** Observers that are asked in large worlds. */
 const askedMax = 200

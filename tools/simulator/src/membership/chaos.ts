@@ -1,7 +1,7 @@
 /** A random story of all faults at once, over a cluster whose seeds come back in the end. */
 import { calm } from "./Links.ts"
-import type { Stage } from "./scenarios.ts"
-import type { Member, SwimWorld } from "./SwimWorld.ts"
+import type { Member } from "./Member.ts"
+import type { SwimWorld } from "./SwimWorld.ts"
 
 /** Members that others join through: they crash and stand still like all, but keep their names and addresses. */
 const seedCount = 3
@@ -21,11 +21,10 @@ export const startJoined = (world: SwimWorld, count: number, everyMillis: number
 const actions = 30
 
 /** Plans the faults from a time on; returns when the last one ends. */
-export const planChaos = (stage: Stage, fromMillis: number): number => {
-  const { world } = stage
+export const planChaos = (world: SwimWorld, fromMillis: number): number => {
   let at = fromMillis
   for (let index = 0; index < actions; index += 1) {
-    world.at(at, () => act(stage))
+    world.at(at, () => act(world))
     at += world.random.between(0, 4000)
   }
   world.at(at, () => end(world))
@@ -43,7 +42,7 @@ const end = (world: SwimWorld): void => {
 
 type Act = (world: SwimWorld, member: Member) => void
 
-const act = ({ world }: Stage): void => {
+const act = (world: SwimWorld): void => {
   const member = world.random.pick(world.members)
   const { state } = member
   if (state === undefined) return restart(world, member)

@@ -2,7 +2,8 @@
 import { planChaos, startJoined } from "./chaos.ts"
 import type { Complaint } from "./invariants.ts"
 import type { Detections, Measure } from "./Measure.ts"
-import type { Member, SwimWorld } from "./SwimWorld.ts"
+import type { Member } from "./Member.ts"
+import type { SwimWorld } from "./SwimWorld.ts"
 
 /** Where a scenario plays. */
 export interface Stage {
@@ -178,7 +179,7 @@ const burstJoin = (stage: Stage): number => {
 
 const chaos = (stage: Stage): number => {
   startJoined(stage.world, stage.nodes, 50)
-  return planChaos(stage, stage.nodes * 50 + warmMillis)
+  return planChaos(stage.world, stage.nodes * 50 + warmMillis)
 }
 
 /** All scenarios. The bounds of `settleMillis` are targets of the project where it has one, else what several periods of repair take. */

@@ -14,9 +14,10 @@ import {
   packetFits,
   queueIsBounded
 } from "../../src/membership/invariants.ts"
+import type { Member } from "../../src/membership/Member.ts"
 import { runMembership } from "../../src/membership/run.ts"
 import { type Scenario, scenarios } from "../../src/membership/scenarios.ts"
-import type { Member, Observer } from "../../src/membership/SwimWorld.ts"
+import type { Observer } from "../../src/membership/SwimWorld.ts"
 import { cutForEver } from "./cutForEver.ts"
 
 const alive = (incarnation = 0, more: Partial<MemberRecord> = {}): MemberRecord => ({

@@ -7,7 +7,7 @@ import type { Feature } from "../../Feature.ts"
 import { leaderFlags, runLeader } from "../../runtime/election/commands.ts"
 import type { Engines } from "../../runtime/engines/Engines.ts"
 import { memberArgument } from "../drain/commands.ts"
-import { engineFlags, wantsEngine } from "../setup/commands.ts"
+import { engineFlags, wantsEngine } from "../setup/flags.ts"
 
 const queries = () => import("./cli/groups.ts")
 const storeModule = () => import("./cli/store.ts")

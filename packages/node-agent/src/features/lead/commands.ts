@@ -1,59 +1,9 @@
 import { Effect } from "effect"
-import { Argument, Command, Flag } from "effect/cli"
+import { Command } from "effect/cli"
 
 import { keepDebuggerClosed } from "../../cli/process/keepDebuggerClosed.ts"
 import { keepMemorySmall } from "../../cli/process/keepMemorySmall.ts"
-import { durationBetween, HostPort } from "../../config/configValues.ts"
-
-const text = (name: string, metavar: string, description: string) =>
-  Flag.String(name).pipe(Flag.withMetavar(metavar), Flag.withDescription(description))
-
-const flags = {
-  store: Flag.optional(
-    text(
-      "store",
-      "URL",
-      "Where the lease is: redis://, postgres://, etcd:, rqlite:, sqlite: or kubernetes: (env COTERIE_STORE)"
-    )
-  ),
-  storeFile: Flag.optional(text("store-file", "FILE", "File with that URL, for one that holds a password")),
-  name: Flag.optional(
-    text("name", "NAME", "Name of the election; give each program its own (default leader)")
-  ),
-  self: Flag.optional(text("self", "NAME", "Name of this process (default: host name and process id)")),
-  lease: text(
-    "lease",
-    "DURATION",
-    "How long the others wait for a silent leader (default 10s; 15s with kubernetes:)"
-  ).pipe(Flag.withSchema(durationBetween("1s", "24h")), Flag.optional),
-  handOver: text(
-    "hand-over",
-    "DURATION",
-    "How long the command may take to end after SIGTERM or SIGINT (default 10s)"
-  ).pipe(Flag.withDefault("10s"), Flag.withSchema(durationBetween("1ms", "24h"))),
-  period: text(
-    "period",
-    "DURATION",
-    "For cron: the shortest time between two runs. The command runs on one machine each time; needs --name"
-  ).pipe(Flag.withSchema(durationBetween("1s", "366d")), Flag.optional),
-  skipIfHeld: Flag.Boolean("skip-if-held").pipe(
-    Flag.withDescription("Exit with 0 if another process holds the lease"),
-    Flag.withDefault(false),
-    Flag.withoutNegation
-  ),
-  listen: text(
-    "listen",
-    "HOST:PORT",
-    "Serve /leader, 200 or 503, here (default without a command: 127.0.0.1:4040)"
-  ).pipe(Flag.withSchema(HostPort), Flag.optional),
-  command: Argument.String("command").pipe(
-    Argument.withDescription("After --: the program and its arguments. It gets COTERIE_FENCING_TOKEN"),
-    Argument.variadic()
-  )
-}
-
-/** What `coterie lead` is given. */
-export type LeadFlags = Command.Command.Config.Infer<typeof flags>
+import { leadFlags } from "./flags.ts"
 
 const load = () => {
   // Replaces the arguments in the list of processes; they may hold a password.
@@ -64,6 +14,6 @@ const load = () => {
 }
 
 /** `coterie lead` */
-export const leadCommand = Command.make("lead", flags, (given) =>
+export const leadCommand = Command.make("lead", leadFlags, (given) =>
   Effect.flatMap(Effect.promise(load), ({ runLead }) => runLead(given))
 ).pipe(Command.withDescription("Run a command only while this process leads; needs a store, and no agent"))

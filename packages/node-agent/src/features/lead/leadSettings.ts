@@ -7,7 +7,7 @@ import { Duration, Effect, Option } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { environment } from "../../cli/process/environment.ts"
-import type { LeadFlags } from "./commands.ts"
+import type { LeadFlags } from "./flags.ts"
 import { watchdogProblem } from "./spawnWatchdog.ts"
 
 const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })

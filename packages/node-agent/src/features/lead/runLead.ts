@@ -8,7 +8,7 @@ import { Console, Deferred, type Duration, Effect, Option, References, Schema, S
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { Timeout } from "../../cli/options.ts"
 import { type StopReason, StopSignal } from "../../cli/StopSignal.ts"
-import type { LeadFlags } from "./commands.ts"
+import type { LeadFlags } from "./flags.ts"
 import { leadSettings } from "./leadSettings.ts"
 import { type ScheduledRun, scheduledRun } from "./scheduledRun.ts"
 import { serveLeader } from "./serveLeader.ts"

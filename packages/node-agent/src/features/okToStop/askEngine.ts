@@ -4,8 +4,8 @@ import { Effect, References } from "effect"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import type { Feature } from "../../Feature.ts"
 import { answerStop, type Selection } from "../../runtime/engines/core/answerStop.ts"
-import type { EngineFlags } from "../setup/commands.ts"
 import { openEngine } from "../setup/contact/openEngine.ts"
+import type { EngineFlags } from "../setup/flags.ts"
 import type { OkToStopReport } from "./api.ts"
 
 /** The answer of `check --without`. */

@@ -10,7 +10,7 @@ import { makeProgressLine } from "../../cli/print/progressLine.ts"
 import { printable } from "../../cli/print/table.ts"
 import type { Feature } from "../../Feature.ts"
 import type { Selection } from "../../runtime/engines/core/answerStop.ts"
-import { type EngineFlags, wantsEngine } from "../setup/commands.ts"
+import { type EngineFlags, wantsEngine } from "../setup/flags.ts"
 import { OkToStopApi, OkToStopReport } from "./api.ts"
 
 /** The agent's reading is renewed no sooner. */

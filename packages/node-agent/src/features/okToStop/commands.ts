@@ -4,7 +4,7 @@ import { Argument, Command, Flag } from "effect/cli"
 import { asking, verbose } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
 import type { Feature } from "../../Feature.ts"
-import { engineFlags } from "../setup/commands.ts"
+import { engineFlags } from "../setup/flags.ts"
 
 const place = (kind: "host" | "zone") =>
   Flag.String(kind).pipe(

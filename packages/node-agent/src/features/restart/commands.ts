@@ -4,7 +4,7 @@ import { Argument, Command, Flag } from "effect/cli"
 import { asking } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
 import type { Feature } from "../../Feature.ts"
-import { engineFlags } from "../setup/commands.ts"
+import { engineFlags } from "../setup/flags.ts"
 
 const onOff = (name: string, description: string) =>
   Flag.Boolean(name).pipe(Flag.withDescription(description), Flag.withDefault(false), Flag.withoutNegation)

@@ -1,96 +1,8 @@
-import { Effect, Option } from "effect"
-import { Argument, Command, Flag } from "effect/cli"
+import { Effect } from "effect"
+import { Command } from "effect/cli"
 
-import { verbose, watch } from "../../cli/runCommand.ts"
-import { identifier } from "../../config/configValues.ts"
 import type { Feature } from "../../Feature.ts"
-
-const text = (name: string, metavar: string, description: string) =>
-  Flag.String(name).pipe(Flag.withMetavar(metavar), Flag.withDescription(description), Flag.optional)
-
-/** Its alias is the name that etcdctl, valkey-cli and curl have for it. */
-const tlsFile = (name: string, alias: string, description: string) =>
-  text(name, "FILE", description).pipe(Flag.withAlias(alias))
-
-const urls = Argument.String("address").pipe(
-  Argument.withDescription(
-    "Any member of rqlite, etcd, NATS, Valkey or Redis: HOST:PORT, or a URL; of several, the first that works is asked"
-  ),
-  Argument.atLeast(0)
-)
-
-/** How to log in at an engine. They are named after the keys of `backend`. */
-const loginFlags = {
-  username: text("username", "NAME", "User name for the engine"),
-  passwordFile: text(
-    "password-file",
-    "FILE",
-    "File with the password; for NATS without a user, with the token"
-  ),
-  credentialsFile: text("credentials-file", "FILE", "NATS: file with a JWT and its key"),
-  systemUsername: text("system-username", "NAME", "User of the system account of NATS, or of Sentinels"),
-  systemPasswordFile: text("system-password-file", "FILE", "File with that user's password"),
-  systemCredentialsFile: text("system-credentials-file", "FILE", "NATS: credentials of the system account"),
-  tlsCa: tlsFile("tls-ca", "cacert", "PEM file of the authority that signed the engine's certificate"),
-  tlsCert: tlsFile("tls-cert", "cert", "PEM file of the client certificate"),
-  tlsKey: tlsFile("tls-key", "key", "PEM file of its key")
-}
-
-/** How to log in at an engine. */
-export type LoginFlags = Command.Command.Config.Infer<typeof loginFlags>
-
-const config = text(
-  "config",
-  "FILE",
-  "An agent's configuration, for the address, login and TLS that no flag gives"
-).pipe(Flag.withAlias("c"))
-
-/** The flags by which a command asks the engine itself, as `check` does, instead of an agent. */
-export const engineFlags = {
-  addresses: Flag.String("engine").pipe(
-    Flag.withMetavar("ADDRESS"),
-    Flag.withDescription("Work without agents, through this member of the engine; may be repeated"),
-    Flag.atLeast(0)
-  ),
-  config,
-  ...loginFlags
-}
-
-/** Where the engine is, and how to log in. */
-export type EngineFlags = Command.Command.Config.Infer<typeof engineFlags>
-
-/** Whether any of them is given. A login alone must not be ignored. */
-export const wantsEngine = ({ addresses, ...login }: EngineFlags): boolean =>
-  addresses.length > 0 || Object.values(login).some(Option.isSome)
-
-const checkFlags = {
-  urls,
-  config,
-  ...loginFlags,
-  without: Flag.String("without").pipe(
-    Flag.withMetavar("NODE"),
-    Flag.withDescription(
-      "Say whether this member, host or zone may stop now: exit code 0 for yes, 4 for no; may be repeated"
-    ),
-    Flag.atLeast(0)
-  ),
-  ignore: Flag.String("ignore").pipe(
-    Flag.withMetavar("CODE"),
-    Flag.withDescription("Mute the findings with this code; may be repeated"),
-    Flag.atLeast(0)
-  ),
-  verbose,
-  watch,
-  format: Flag.Literals("format", ["nagios", "prometheus"]).pipe(
-    Flag.withDescription("Print for a monitoring system; nagios also has that convention's exit codes"),
-    Flag.optional
-  ),
-  save: text("save", "FILE", "Also write what the members answered to this file, without passwords or data"),
-  from: text("from", "FILE", "Diagnose a file that --save wrote, without using the network")
-}
-
-/** What `coterie check` is given. */
-export type CheckFlags = Command.Command.Config.Infer<typeof checkFlags>
+import { checkFlags, initFlags, joinFlags } from "./flags.ts"
 
 /** `coterie check` */
 export const checkCommand = (features: ReadonlyArray<Feature>) =>
@@ -105,42 +17,6 @@ export const checkCommand = (features: ReadonlyArray<Feature>) =>
     )
   )
 
-const folder = Flag.String("folder").pipe(
-  Flag.withMetavar("FOLDER"),
-  Flag.withDescription("Where to write the files (default: the current folder)"),
-  Flag.withDefault(".")
-)
-
-const initFlags = {
-  urls,
-  ...loginFlags,
-  folder,
-  allowsReplace: Flag.Boolean("allow-replace").pipe(
-    Flag.withDescription("Let the agents change members, for replace and decommission"),
-    Flag.withDefault(false),
-    Flag.withoutNegation
-  ),
-  cluster: Flag.String("cluster").pipe(
-    Flag.withMetavar("NAME"),
-    Flag.withDescription("Name of the agents' cluster (default: the kind of engine)"),
-    Flag.withSchema(identifier(64)),
-    Flag.optional
-  ),
-  port: Flag.Int("port").pipe(
-    Flag.withDescription(
-      "Port of an agent's API; peers use the next one, and each further agent of a host adds 10 (default 7480)"
-    ),
-    Flag.withDefault(7480),
-    Flag.filter(
-      (port) => port >= 1 && port <= 64_000,
-      (port) => `expected 1 to 64000, got ${port}`
-    )
-  )
-}
-
-/** What `coterie init` is given. */
-export type InitFlags = Command.Command.Config.Infer<typeof initFlags>
-
 /** `coterie init` */
 export const initCommand = (features: ReadonlyArray<Feature>) =>
   Command.make("init", initFlags, (flags) =>
@@ -153,23 +29,6 @@ export const initCommand = (features: ReadonlyArray<Feature>) =>
       "Write a configuration for each member of an engine, and a key file; overwrites nothing"
     )
   )
-
-const joinFlags = {
-  id: Argument.String("id").pipe(Argument.withDescription("Id of the new agent")),
-  settings: Argument.String("key=value").pipe(
-    Argument.withDescription("Keys of its configuration, such as cluster=prod"),
-    Argument.atLeast(0)
-  ),
-  peers: Flag.String("peer").pipe(
-    Flag.withMetavar("ID=ADDRESS"),
-    Flag.withDescription("An agent of the cluster, or the new one; repeat it for each"),
-    Flag.atLeast(0)
-  ),
-  folder
-}
-
-/** What `coterie join` is given. */
-export type JoinFlags = Command.Command.Config.Infer<typeof joinFlags>
 
 /** `coterie join` */
 export const joinCommand = (features: ReadonlyArray<Feature>) =>

@@ -15,8 +15,8 @@ import {
   titleOf,
   whyUnfit
 } from "../../../runtime/engines/core/leadership.ts"
-import type { EngineFlags } from "../../setup/commands.ts"
 import { openEngine } from "../../setup/contact/openEngine.ts"
+import type { EngineFlags } from "../../setup/flags.ts"
 import { reportTransfer } from "./transferGroup.ts"
 
 const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })

@@ -7,7 +7,6 @@ import { builtInEngines } from "../../../engines/builtIn.ts"
 import type { Feature } from "../../../Feature.ts"
 import type { EngineKind } from "../../../runtime/engines/EngineKind.ts"
 import { engineKindsOf } from "../../../runtime/engines/Engines.ts"
-import type { LoginFlags } from "../commands.ts"
 import {
   type FindableKind,
   findableKinds,
@@ -16,6 +15,7 @@ import {
   type Target,
   unfindable
 } from "../core/target.ts"
+import type { LoginFlags } from "../flags.ts"
 import { type Defaults, fromConfig, fromVariables, readConfigFile } from "./readDefaults.ts"
 
 /** The members to try, and how to log in. */

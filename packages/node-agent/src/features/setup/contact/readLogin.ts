@@ -8,8 +8,8 @@ import { readArmoured } from "../../../config/files/readArmoured.ts"
 import { readSecret } from "../../../config/files/readSecret.ts"
 import type { Login } from "../../../config/sections/engineKeys.ts"
 import type { Access } from "../../../runtime/engines/EngineAddress.ts"
-import type { LoginFlags } from "../commands.ts"
 import { type FindableKind, type Target, urlOf } from "../core/target.ts"
+import type { LoginFlags } from "../flags.ts"
 
 const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
 

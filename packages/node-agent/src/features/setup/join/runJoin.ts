@@ -11,7 +11,7 @@ import { configFromCode } from "../../../config/loadConfig.ts"
 import { shapeAt } from "../../../config/sources/schemaKeys.ts"
 import { shellLine } from "../../../core/shellLine.ts"
 import type { Feature } from "../../../Feature.ts"
-import type { JoinFlags } from "../commands.ts"
+import type { JoinFlags } from "../flags.ts"
 import { writeAll } from "../init/writeAll.ts"
 
 const JoinReport = Schema.Struct({

@@ -1,0 +1,40 @@
+/** The flags of `coterie dev`. */
+import { type Command, Flag } from "effect/cli"
+
+/** The flags as the command declares them. */
+export const devFlags = {
+  latency: Flag.String("latency").pipe(
+    Flag.withMetavar("a-b=80ms"),
+    Flag.withDescription(
+      "Round trip between two of the nodes a, b, c, d, e; may be repeated. By default e is 256 ms from the others, which are close together"
+    ),
+    Flag.atLeast(0)
+  ),
+  membership: Flag.Literals("membership", ["swim", "heartbeat"]).pipe(
+    Flag.withDescription("How the agents find each other (default swim)"),
+    Flag.withDefault("swim")
+  ),
+  advise: Flag.Boolean("advise").pipe(
+    Flag.withDescription("The agents only advise, so that you can move the leader yourself"),
+    Flag.withDefault(false),
+    Flag.withoutNegation
+  ),
+  once: Flag.Boolean("once").pipe(
+    Flag.withDescription(
+      "Stop when the leader is well placed and print before and after; exit code 1 on timeout"
+    ),
+    Flag.withDefault(false),
+    Flag.withoutNegation
+  ),
+  deadlineSeconds: Flag.Int("deadline-seconds").pipe(
+    Flag.withDescription("How long --once may take, 1 to 3600 (default 45)"),
+    Flag.withDefault(45),
+    Flag.filter(
+      (seconds) => seconds >= 1 && seconds <= 3600,
+      (seconds) => `expected 1 to 3600, got ${seconds}`
+    )
+  )
+}
+
+/** What `coterie dev` is given. */
+export type DevFlags = Command.Command.Config.Infer<typeof devFlags>
