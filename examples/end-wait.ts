@@ -1,7 +1,6 @@
 // Ends the wait for a lease whose holder is gone: node end-wait.ts STORE NAME
 // Run it only when no old process is left. One that is merely cut off would run its shards beside their new owners.
-import { LeaseStore } from "@coterie/election"
-import { openStore } from "@coterie/election/lead/openStore"
+import { LeaseStore, openStore } from "@coterie/election"
 import { Effect, Layer } from "effect"
 
 const [url, name] = process.argv.slice(2)

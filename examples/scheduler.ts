@@ -13,8 +13,7 @@
 import { DatabaseSync } from "node:sqlite"
 import { setTimeout } from "node:timers/promises"
 
-import { shardOfKey } from "@coterie/rebalancer/core/shardOfKey"
-import { runShards } from "@coterie/rebalancer/runShards"
+import { runShards, shardOfKey } from "@coterie/rebalancer/runShards"
 
 /** What a job does. */
 const perform = async (customer: string, job: string): Promise<void> => {

@@ -49,6 +49,7 @@ export {
   Unchecked
 } from "./EngineReading.ts"
 export { FilePromiseStore } from "./FilePromiseStore.ts"
+export { openStore } from "./lead/openStore.ts"
 export { askLeader, NoLeader } from "./leadership/askLeader.ts"
 export { campaign } from "./leadership/campaign.ts"
 export { watchConfigs } from "./leadership/configPiggyback.ts"

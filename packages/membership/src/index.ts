@@ -81,6 +81,7 @@ export {
   type SwimHeartbeatsOptionsInput
 } from "./SwimHeartbeats.ts"
 export { SwimMembership } from "./SwimMembership.ts"
+export type { SwimOptions as SwimSettings } from "./core/swim/options.ts"
 export { SwimOptions, type SwimOptionsInput, SwimOptionsInvalid } from "./SwimOptions.ts"
 export {
   SeedUnresolved,

@@ -1,11 +1,10 @@
 /** The declarations of the installed packages, as a strict project without `skipLibCheck` reads them. */
-import { globSync, readFileSync, writeFileSync } from "node:fs"
+import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
+import { declarationsOf, type ExportMap } from "./publicExports.ts"
 import { root } from "./Sources.ts"
 import { run } from "./UserFolder.ts"
-
-type Exports = Readonly<Record<string, string | null | { readonly types?: string }>>
 
 /** Their users install an optional package, whose types this folder lacks. */
 const needsMore = /testing.index|fence.postgres/
@@ -14,10 +13,9 @@ const needsMore = /testing.index|fence.postgres/
 export const checkDeclarations = (names: ReadonlyArray<string>, folder: string): number => {
   const files = names.flatMap((name) => {
     const cwd = join(folder, "node_modules/@coterie", name)
-    const { exports } = JSON.parse(readFileSync(join(cwd, "package.json"), "utf8")) as { exports: Exports }
+    const { exports } = JSON.parse(readFileSync(join(cwd, "package.json"), "utf8")) as { exports: ExportMap }
     return Object.values(exports)
-      .flatMap((target) => (typeof target === "string" ? [] : (target?.types ?? [])))
-      .flatMap((types) => globSync(types.replace("/*.d.ts", "/**/*.d.ts"), { cwd }))
+      .flatMap((target) => (typeof target === "string" ? [] : [declarationsOf(target.default)]))
       .filter((file) => !needsMore.test(file))
       .map((file) => join(cwd, file))
   })

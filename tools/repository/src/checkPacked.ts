@@ -1,10 +1,9 @@
 /** What a package must bring besides its code, checked where a user has installed it. */
-import { existsSync, globSync, readFileSync } from "node:fs"
+import { existsSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 
+import { declarationsOf, type ExportMap } from "./publicExports.ts"
 import { read, root } from "./Sources.ts"
-
-type Target = string | null | { readonly types?: string }
 
 /** Throws unless the package has its README, the licence, its changelog once it has one, and types for every export. */
 export const checkPacked = (name: string, userFolder: string): void => {
@@ -17,10 +16,11 @@ export const checkPacked = (name: string, userFolder: string): void => {
     LICENSE: "LICENSE",
     ...(existsSync(join(root, changelog)) ? { "CHANGELOG.md": changelog } : {})
   }
-  const { exports } = JSON.parse(packed("package.json") ?? "") as { exports: Record<string, Target> }
-  const hasTypes = (target: Target) =>
-    target === null ||
-    (typeof target === "string" ? target.endsWith(".json") : globSync(target.types ?? [], { cwd }).length > 0)
+  const { exports } = JSON.parse(packed("package.json") ?? "") as { exports: ExportMap }
+  const hasTypes = (target: ExportMap[string]) =>
+    typeof target === "string"
+      ? target.endsWith(".json")
+      : packed(declarationsOf(target.default)) !== undefined
   const missing = [
     ...Object.entries(originals).flatMap(([file, original]) =>
       packed(file) === read(original) ? [] : [file]

@@ -1,43 +1,34 @@
 /** Everything that users can import from a package, read from its `package.json` and the text of its sources. */
 import { read } from "./Sources.ts"
 
-/** The `exports` of a `package.json`. A null target hides a path from a pattern. */
-type ExportMap = Readonly<Record<string, string | null | { readonly "@coterie/source"?: string }>>
+/** The `exports` of a `package.json`. TypeScript finds a module's declarations beside its `default`. */
+export type ExportMap = Readonly<
+  Record<string, string | { readonly "@coterie/source": string; readonly default: string }>
+>
+
+/** The source file behind each path that users can import from the package in this folder. */
+export const entryPoints = (folder: string): ReadonlyMap<string, string> => {
+  const { exports, name } = JSON.parse(read(`${folder}/package.json`)) as { name: string; exports: ExportMap }
+  return new Map(
+    Object.entries(exports).flatMap(([subpath, target]) =>
+      typeof target === "string"
+        ? []
+        : [[name + subpath.slice(1), folder + target["@coterie/source"].slice(1)] as const]
+    )
+  )
+}
 
 /** One sorted line `PATH NAME` for each export of the package in this folder, and `PATH` for a path without exports. */
-export const publicExports = (folder: string, files: ReadonlyArray<string>): ReadonlyArray<string> => {
-  const { exports, name } = JSON.parse(read(`${folder}/package.json`)) as { name: string; exports: ExportMap }
-  const own = files.flatMap((path) =>
-    path.startsWith(`${folder}/`) ? [`.${path.slice(folder.length)}`] : []
-  )
-  return [...entryPoints(exports, own)]
-    .flatMap(([subpath, file]) => {
-      const path = `${name}${subpath.slice(1)}`
-      const names = exportedNames(read(`${folder}/${file}`))
+export const publicExports = (folder: string): ReadonlyArray<string> =>
+  [...entryPoints(folder)]
+    .flatMap(([path, file]) => {
+      const names = exportedNames(read(file))
       return names.length === 0 ? [path] : names.map((exported) => `${path} ${exported}`)
     })
     .toSorted()
-}
 
-/** The source file behind each subpath. As in Node, an exact key wins over a pattern. */
-export const entryPoints = (
-  exports: ExportMap,
-  files: ReadonlyArray<string>
-): ReadonlyMap<string, string> => {
-  const entries = new Map<string, string>()
-  for (const [key, target] of Object.entries(exports)) {
-    const source = typeof target === "string" ? undefined : target?.["@coterie/source"]
-    if (source === undefined) continue
-    const [prefix = "", suffix] = source.split("*")
-    if (suffix === undefined) entries.set(key, source)
-    else
-      for (const file of files.filter((path) => path.startsWith(prefix) && path.endsWith(suffix))) {
-        const subpath = key.replace("*", file.slice(prefix.length, -suffix.length))
-        if (!(subpath in exports)) entries.set(subpath, file)
-      }
-  }
-  return entries
-}
+/** The declarations that lie beside a built module. */
+export const declarationsOf = (module: string): string => module.replace(/\.js$/, ".d.ts")
 
 const declaration =
   /^export (?:declare )?(?:abstract )?(?:async )?(?:const|let|function\*?|class|interface|type|namespace) (\w+)/

@@ -1,34 +1,60 @@
 /**
  * An export is a promise, so each one shows in the diff. After adding one on purpose: `npx vitest run tools/repository/test/exports.test.ts -u`.
- * A line that disappears breaks users: keep the path with an exact key in package.json, or the name as a deprecated alias.
+ * A line that disappears breaks users: keep the path with its key in package.json, or the name as a deprecated alias.
  */
 import { assert, describe, expect, it } from "vitest"
 
 import { entryPoints, exportedNames, publicExports } from "../src/publicExports.ts"
-import { repositoryFiles } from "../src/Sources.ts"
+import { read, repositoryFiles } from "../src/Sources.ts"
 
 const files = repositoryFiles()
 const packages = files.flatMap((path) => /^packages\/([^/]+)\/package\.json$/.exec(path)?.[1] ?? [])
-const source = (path: string) => ({ "@coterie/source": path })
+const paths = packages.flatMap((name) => Array.from(entryPoints(`packages/${name}`).keys()))
+
+/** Earlier releases exported every file in these folders. */
+const closedPaths = /@coterie\/[\w-]+\/(?:core|lead)\//g
 
 describe("what users can import", () => {
   it.each(packages)("from %s is what testdata/exports lists", async (name) => {
-    const lines = publicExports(`packages/${name}`, files)
+    const lines = publicExports(`packages/${name}`)
     await expect(`${lines.join("\n")}\n`).toMatchFileSnapshot(`testdata/exports/${name}.txt`)
   })
 
-  it("includes each file under a pattern, unless an exact key moves or hides it", () => {
-    const exports = {
-      "./core/old": source("./src/new.ts"),
-      "./core/*": source("./src/core/*.ts"),
-      "./core/hidden": null,
-      "./package.json": "./package.json"
-    }
-    const sources = ["./src/core/a/b.ts", "./src/core/hidden.ts", "./src/core/old.ts", "./src/private.ts"]
-    assert.deepStrictEqual(Object.fromEntries(entryPoints(exports, sources)), {
-      "./core/old": "./src/new.ts",
-      "./core/a/b": "./src/core/a/b.ts"
-    })
+  it("is a list without patterns, so that no file becomes public by its place", () => {
+    assert.deepStrictEqual(
+      paths.filter((path) => path.includes("*")),
+      []
+    )
+  })
+
+  it("gains no path under core/ or lead/", () => {
+    const kept = Object.groupBy(
+      paths.flatMap((path) => path.match(closedPaths) ?? []),
+      String
+    )
+    // These numbers never change. A new module gets a path outside these folders, or a line in index.ts.
+    assert.deepStrictEqual(
+      Object.fromEntries(Object.entries(kept).map(([folder, found]) => [folder, found.length])),
+      {
+        "@coterie/election/core/": 37,
+        "@coterie/election/lead/": 8,
+        "@coterie/locality/core/": 52,
+        "@coterie/membership/core/": 66,
+        "@coterie/rebalancer/core/": 91
+      }
+    )
+  })
+
+  it("needs no such path in the manual, the READMEs and the examples", () => {
+    const shown = files.filter(
+      (path) =>
+        /^(docs\/.*\.md|examples\/.*|(packages\/[^/]+\/)?README\.md)$/.test(path) &&
+        path !== "docs/reference/compatibility.md"
+    )
+    assert.deepStrictEqual(
+      shown.filter((path) => read(path).match(closedPaths) !== null),
+      []
+    )
   })
 
   it("includes declarations, types and renamed re-exports", () => {
