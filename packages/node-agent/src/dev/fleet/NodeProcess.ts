@@ -2,6 +2,7 @@
 import { Deferred, Effect, Queue, type Scope, Stream } from "effect"
 import { ChildProcess, type ChildProcessSpawner } from "effect/process"
 
+import { nodeCommand } from "../../cli/process/nodeCommand.ts"
 import { commandLine, type NodeCommand, type NodeReport, reportsFrom } from "../nodeProtocol.ts"
 
 /** A running node. */
@@ -20,11 +21,10 @@ export interface NodeProgram {
   readonly args: ReadonlyArray<string>
 }
 
-/** The running program, called as a node; works from source and from the bundle. */
-export const thisProgram: Effect.Effect<NodeProgram> = Effect.sync(() => ({
-  executable: process.execPath,
-  args: [...process.execArgv, process.argv[1] ?? "", "dev", "node"]
-}))
+/** The running program, called as a node; works from source, from the bundle and in the single executable. */
+export const thisProgram: Effect.Effect<NodeProgram> = Effect.sync(() =>
+  nodeCommand(process.argv[1] ?? "", ["dev", "node"], process.execArgv)
+)
 
 const complaintLengthMax = 2000
 /** Commands that wait for a node to read them; after that the sender waits. */

@@ -4,6 +4,7 @@ import { existsSync } from "node:fs"
 import { extname, join } from "node:path"
 
 import { environment } from "../../cli/process/environment.ts"
+import { nodeCommand } from "../../cli/process/nodeCommand.ts"
 
 /** Beside this file in the sources, in the library and in the bundle. */
 const watchdogFile = () => join(import.meta.dirname, `watchdog${extname(import.meta.filename)}`)
@@ -15,9 +16,11 @@ export const watchdogProblem = (): string | undefined =>
     : `${watchdogFile()} is missing; a bundle needs dist/program/watchdog.js of @coterie/node-agent there`
 
 /** Starts the watchdog with a channel for messages. It gets a session of its own, so that a signal to this process's group spares it. */
-export const spawnWatchdog = (): ChildProcess =>
-  spawn(process.execPath, [watchdogFile()], {
+export const spawnWatchdog = (): ChildProcess => {
+  const { args, executable } = nodeCommand(watchdogFile())
+  return spawn(executable, args, {
     detached: true,
     stdio: ["inherit", "inherit", "inherit", "ipc"],
     env: { ...environment, COTERIE_STORE: undefined, NODE_OPTIONS: undefined }
   })
+}

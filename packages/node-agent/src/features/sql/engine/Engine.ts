@@ -16,6 +16,7 @@ import { dirname, extname, join } from "node:path"
 
 import { Effect, Predicate, type Scope } from "effect"
 
+import { nodeCommand } from "../../../cli/process/nodeCommand.ts"
 import { encodeMessages, type Message } from "../core/framing.ts"
 import { sqlState } from "../core/SqlProblem.ts"
 import { messageReader } from "../messageReader.ts"
@@ -33,7 +34,7 @@ export interface Engine {
 export const pgliteFolder = (): string =>
   ["pglite", "../../../program/pglite"]
     .map((copy) => join(import.meta.dirname, copy))
-    .find((copy) => existsSync(copy)) ??
+    .find((copy) => existsSync(join(copy, "index.js"))) ??
   dirname(createRequire(import.meta.url).resolve("@electric-sql/pglite"))
 
 /** Starts a process, and kills it when the scope closes. */
@@ -50,13 +51,14 @@ export const spawnEngine = Effect.fnUntraced(function* (
     `--allow-fs-read=${script}`,
     `--allow-fs-read=${folder}`
   ]
+  const { args, executable } = nodeCommand(
+    script,
+    [JSON.stringify({ ...options, pgliteFolder: folder })],
+    flags
+  )
   const child = yield* Effect.acquireRelease(
     // The environment stays here, because it may hold the token.
-    Effect.sync(() =>
-      spawn(process.execPath, [...flags, script, JSON.stringify({ ...options, pgliteFolder: folder })], {
-        env: {}
-      })
-    ),
+    Effect.sync(() => spawn(executable, args, { env: {} })),
     (started) => Effect.sync(() => started.kill("SIGKILL"))
   )
   let lastWords = ""

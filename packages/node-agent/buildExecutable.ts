@@ -1,0 +1,102 @@
+/**
+ * Builds `coterie` as one file: a copy of the Node that runs this script, with the program's files as its assets.
+ *
+ * Usage: npm run build:executable [-- FOLDER]
+ */
+import { execFileSync } from "node:child_process"
+import * as fs from "node:fs"
+import { createRequire } from "node:module"
+import { join, relative, resolve } from "node:path"
+
+import { build } from "rolldown"
+
+import program, { output } from "./rolldown.config.ts"
+
+const root = import.meta.dirname
+
+/** Node looks for this text in its own file, to learn whether it contains a program. */
+const fuse = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2"
+
+/** Writes the installed program's files, and those that `src/executable` needs besides. */
+const bundle = async (dir: string): Promise<void> => {
+  const common = { ...program, cwd: root, logLevel: "warn" } as const
+  await build({ ...common, output: { ...output, dir } })
+  await build({
+    ...common,
+    plugins: [],
+    input: "src/executable/start.ts",
+    output: { file: join(dir, "start.cjs"), format: "cjs", strict: true }
+  })
+  await build({
+    ...common,
+    plugins: [],
+    input: "@coterie/rebalancer/plannerWorker",
+    // Stack traces show this name instead of the `data:` URL.
+    output: {
+      file: join(dir, "plannerWorker.js"),
+      minify: output.minify,
+      postFooter: "//# sourceURL=plannerWorker.js"
+    }
+  })
+  fs.writeFileSync(join(dir, "import.js"), "import(process.argv[1])")
+  fs.copyFileSync(join(root, "package.json"), join(dir, "package.json"))
+}
+
+/** Has Node pack the files of `dir` into the blob that it reads at its start. */
+const pack = (dir: string): string => {
+  const files = fs
+    .readdirSync(dir, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ name, parentPath }) => relative(dir, join(parentPath, name)))
+  const config = {
+    main: "start.cjs",
+    output: "blob",
+    assets: Object.fromEntries(files.toSorted().map((file) => [file, file])),
+    // No `--disable-sigusr1`: it leaves the signal blocked, and `lead` must pass it on.
+    // NODE_OPTIONS is meant for the host's other programs, such as the command of `lead`. With "cli", Node would take `--node-options` from that command.
+    execArgvExtension: "none",
+    disableExperimentalSEAWarning: true
+  }
+  fs.writeFileSync(join(dir, "sea.json"), JSON.stringify(config))
+  execFileSync(process.execPath, ["--experimental-sea-config", "sea.json"], { cwd: dir, stdio: "pipe" })
+  return join(dir, config.output)
+}
+
+/** Writes a copy of Node that contains the blob. The file is replaced as a whole, because an earlier build may be running. */
+const inject = (blob: string, file: string): void => {
+  const draft = `${file}.${process.pid}`
+  const postject = createRequire(import.meta.url).resolve("postject/dist/cli.js")
+  try {
+    fs.copyFileSync(process.execPath, draft)
+    fs.chmodSync(draft, 0o755)
+    // Its warnings about section names are harmless; a failure still shows them.
+    execFileSync(process.execPath, [postject, draft, "NODE_SEA_BLOB", blob, "--sentinel-fuse", fuse], {
+      stdio: "pipe"
+    })
+    fs.renameSync(draft, file)
+  } finally {
+    fs.rmSync(draft, { force: true })
+  }
+}
+
+// An older Node ignores settings of the blob that it does not know.
+if (process.platform !== "linux" || !("getAssetKeys" in process.getBuiltinModule("node:sea"))) {
+  process.stderr.write(
+    `the executable is built on Linux with Node 24.8 or later; this is ${process.platform} with Node ${process.versions.node}\n`
+  )
+  process.exit(1)
+}
+
+// npm runs a script in the repository's root, and keeps the caller's folder in INIT_CWD.
+const folder = resolve(process.env["INIT_CWD"] ?? "", process.argv[2] ?? join(root, "executable"))
+fs.mkdirSync(folder, { recursive: true })
+// Inside the package, where the bundled program finds its version.
+fs.mkdirSync(join(root, ".cache"), { recursive: true })
+const files = fs.mkdtempSync(join(root, ".cache/executable-"))
+try {
+  await bundle(files)
+  inject(pack(files), join(folder, "coterie"))
+  process.stdout.write(`${join(folder, "coterie")}\n`)
+} finally {
+  fs.rmSync(files, { recursive: true })
+}

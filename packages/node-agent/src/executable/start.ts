@@ -1,0 +1,44 @@
+/** The main script of the single executable. It runs `bin.js`, or the script that `nodeCommand` has put on the command line. */
+import { createRequire } from "node:module"
+
+import { keepDebuggerClosed } from "../cli/process/keepDebuggerClosed.ts"
+import { embeddedFolder, runningFile } from "../cli/process/nodeCommand.ts"
+import { mountEmbeddedFiles, textOf } from "./embeddedFiles.ts"
+
+/** Runs an embedded script with the `argv` that Node would give it. */
+const run = (script: string, args: ReadonlyArray<string>): void => {
+  process.argv = [process.execPath, script, ...args]
+  mountEmbeddedFiles()
+  // The main script of an executable may import only Node's own modules.
+  createRequire(embeddedFolder)("./import.js")
+}
+
+/**
+ * The executable takes no flags for Node, neither from its command line nor from NODE_OPTIONS. A thread does take them, `--permission`
+ * included. So a script that needs flags runs in a thread, and this one only waits for it.
+ */
+const runWithFlags = (script: string, args: ReadonlyArray<string>, flags: ReadonlyArray<string>): void => {
+  // A debugger would run in this thread, which has no restrictions.
+  keepDebuggerClosed()
+  const isNodes = (flag: string) => process.allowedNodeEnvironmentFlags.has(flag)
+  for (const flag of flags) if (!isNodes(flag)) process.getBuiltinModule("node:v8").setFlagsFromString(flag)
+  const { Worker } = process.getBuiltinModule("node:worker_threads")
+  const thread = new Worker(textOf("start.cjs"), {
+    eval: true,
+    execArgv: flags.filter(isNodes),
+    argv: [script, "--", ...args],
+    // The script uses the descriptors itself. Streams in this thread would make them non-blocking.
+    stdout: true,
+    stderr: true
+  })
+  thread.on("exit", (code) => process.exit(code))
+}
+
+const [, , script = "", ...rest] = process.argv
+if (script.startsWith(embeddedFolder)) {
+  const [flags, args] = [rest.slice(0, rest.indexOf("--")), rest.slice(rest.indexOf("--") + 1)]
+  // Otherwise `ps` would call this process "exe".
+  if (process.title === runningFile) process.title = "coterie"
+  if (flags.length === 0) run(script, args)
+  else runWithFlags(script, args, flags)
+} else run(`${embeddedFolder}bin.js`, process.argv.slice(2))
