@@ -6,41 +6,39 @@ import { Duration, Schema } from "effect"
 import type { ContenderTiming } from "./core/leaseContenderState.ts"
 import { drift, guardMillisOf, leaseProblem } from "./lease/leaseOptionFields.ts"
 
-/** Options of `LeaseElection` with their defaults and the rules between them. Nodes of one election may differ in all but `name` and `drift`. */
+/** All nodes of one election need the same `name` and `drift`. */
 export const LeaseElectionOptions = Schema.Struct({
   /** This node's id, different on every node. */
   self: NodeId,
-  /** Which election of those in the store; 1 to 256 characters. Default `leader`. */
+  /** The name of the election in the store, 1 to 256 characters. Default `leader`. */
   name: withDefault(Schema.NonEmptyString.check(Schema.isMaxLength(256)), "leader"),
   /**
-   * How long a renewal makes the leader lead: renewed after a third of it, and what others wait for when a leader is silent. Default 10 s;
-   * 500 ms to 1 day.
-   */
-  ttl: duration(10_000),
-  /** How much earlier than `ttl` a leader stops. Default 5 % of `ttl`, which suits the default `drift`. */
-  guard: Schema.optionalKey(Time),
-  /** How far the rate of any clock may be from true, as a fraction. Default 0.025; 0 to 0.1. */
-  drift,
-  /**
-   * How often a node that does not lead reads the lease, at the least: how soon it follows a leader that resigned. Default a twentieth of
-   * `ttl`, 1 s at most; 10 ms to `ttl`.
-   */
-  poll: Schema.optionalKey(Time),
-  /** How long a leader that resigned stands back, unless another has led since. Default `ttl`: every living node has looked by then. */
-  cooldown: Schema.optionalKey(Time),
-  /**
-   * How long a leader that resigns renews its lease for work that does not end; then the lease runs out while the work still stops.
+   * How long a renewal lasts, 500 ms to 1 day. The leader renews after a third of it, and the others wait this long for a silent leader.
    * Default 10 s.
    */
+  ttl: duration(10_000),
+  /** How long before the lease expires a leader stops. At least `ttl` × 2 × `drift` / (1 + `drift`). Default 5 % of `ttl`. */
+  guard: Schema.optionalKey(Time),
+  /** How fast or slow any clock may run, as a fraction from 0 to 0.1. Default 0.025. */
+  drift,
+  /**
+   * How often a follower reads the lease, and so how soon it succeeds a leader that has resigned: 10 ms to `ttl`. Default 5 % of `ttl`, and
+   * at most 1 s.
+   */
+  poll: Schema.optionalKey(Time),
+  /** How long a leader that has resigned waits before it campaigns again, unless another node has led since. Default `ttl`. */
+  cooldown: Schema.optionalKey(Time),
+  /** How long a leader that resigns keeps renewing its lease while its work is ending. Default 10 s. */
   drain: duration(10_000),
   /**
-   * This node leads only in terms above this one, such as the last term of an earlier election whose fencing tokens are still in use. Default 0.
-   * etcd chooses the terms itself, so the first leader takes the lease over and over until they have risen that far.
+   * This node leads only in terms above this one, such as the last term of an earlier election. On etcd, which chooses the terms, the first
+   * leader takes the lease repeatedly until they are high enough. Default 0.
    */
   termsAbove: Schema.optionalKey(Schema.Natural),
   /**
-   * How long a leader goes on without the store, while all its followers confirm it over `PeerCalls`; above `ttl`, up to 1 day. A node that
-   * has not followed the leader waits this long for its lease. By default no node leads without the store.
+   * How long a leader continues without the store while all its followers confirm it: above `ttl`, up to 1 day. It needs `PeerCalls`, and
+   * the same `ttl` on all nodes. A node that has not followed the leader waits this long for its lease. By default, no node leads without
+   * the store.
    */
   storeOutage: Schema.optionalKey(Time)
 }).check(

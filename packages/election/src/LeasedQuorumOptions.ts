@@ -5,34 +5,27 @@ import { Duration, Effect, Schema } from "effect"
 import type { LeasedQuorumTiming } from "./core/leasedQuorumState.ts"
 import { drift, guardMillisOf, leaseProblem } from "./lease/leaseOptionFields.ts"
 
-/** Options of `LeasedQuorumElection` with their defaults and the rules between them. */
+/** Give every node the same options. Nodes with different leases give each other no vote. */
 export const LeasedQuorumOptions = Schema.Struct({
   /**
-   * How long a vote is lent; a leader that renews no more leads at most this long. Default 4 s; 500 ms to 1 day, and longer than the
-   * transport's round plus `guard`. To make it shorter, keep each node down for the old lease when it is restarted: by itself it waits out the
-   * lease that it is configured with.
+   * How long a vote is lent: 500 ms to 1 day, and longer than the heartbeat interval plus `guard`. If you shorten it, keep each node down
+   * for the old lease during that restart. Default 4 s.
    */
   lease: duration(4000),
-  /**
-   * How much earlier than its votes end a leader stops: what two clocks may drift apart during a lease. Default 5 % of `lease`, which suits
-   * the default `drift`.
-   */
+  /** How long before its votes expire a leader stops. At least `lease` × 2 × `drift` / (1 + `drift`). Default 5 % of `lease`. */
   guard: Schema.optionalKey(Time),
-  /** How far the rate of any clock may be from true, as a fraction. Default 0.025; 0 to 0.1. */
+  /** How fast or slow any clock may run, as a fraction from 0 to 0.1. Default 0.025. */
   drift,
-  /** How long a candidate waits for each live member that is preferred to it. Default 500 ms. */
+  /** How long a candidate waits for each live member with a smaller id. Default 500 ms. */
   defer: duration(500),
   /**
-   * How long a member with a smaller id than the leader's must have been alive before leadership is handed to it; also how long a leader that
-   * stepped down stands back. Default 120 s.
+   * How long a member with a smaller id must be alive before it takes over. A leader that has resigned also waits this long before it
+   * campaigns again. Default 120 s.
    */
   cooldown: duration(120_000),
-  /**
-   * How long a leader that steps down renews its lease for work that does not end; then the lease runs out while the work still stops.
-   * Default 10 s.
-   */
+  /** How long a leader that resigns keeps renewing its lease while its work is ending. Default 10 s. */
   drain: duration(10_000),
-  /** How often expiry, bids and hand-overs are looked at. Default 100 ms. */
+  /** How often the node checks for expiry, bids and hand-overs. Default 100 ms. */
   poll: duration(100)
 }).check(
   Schema.makeFilter((options) => {

@@ -22,63 +22,69 @@ export const PolicyName = Schema.Literals(["nearestPeer", "quorumLatency", "stat
 /** Name of a policy. */
 export type PolicyName = typeof PolicyName.Type
 
-/** How leadership is watched and moved. Nodes of one cluster should agree on them, but nothing breaks when they do not. */
+/** How leaders are watched and moved. Give all nodes the same options, although nothing breaks if they differ. */
 export const LocalityOptions = Schema.Struct({
-  /** Time between two passes over all groups; a first look comes within a second of the start. 10 ms to 1 day, default 90 s. */
+  /** The time between two passes over all groups, 10 ms to 1 day. The first pass comes within a second of the start. Default 90 s. */
   interval: duration("90 seconds"),
-  /** `nearestPeer`: a leader whose nearest voter is farther than this (strictly) is badly placed. Default 100 ms. */
+  /** With `nearestPeer`: a leader is badly placed if its nearest voter is farther away than this. Default 100 ms. */
   rttThreshold: duration("100 millis"),
-  /** Rest of a group after each attempt, whatever its outcome; in memory, and shared between agents over `RowExchange`. Default 10 min. */
+  /**
+   * How long a group is left alone after each attempt to move it. The nodes keep this in memory, and share it over `RowExchange`. Default
+   * 10 min.
+   */
   cooldown: duration("10 minutes"),
-  /** Least rest of a group after an attempt that did not move leadership to its target. Default 15 s: engines refuse writes up to 10 s. */
+  /** The minimum pause after an attempt that missed its target. Engines may refuse writes for up to 10 s then. Default 15 s. */
   failureFreeze: duration("15 seconds"),
-  /** How long one voter's round of probes may take; the fastest probe that came back counts. Default 3 s. */
+  /** The timeout of one round of probes of a voter. Default 3 s. */
   probeTimeout: duration("3 seconds"),
-  /** Probes of each voter in one round, 1 to 20; their minimum counts. Default 3. */
+  /** The number of probes of each voter in one round, 1 to 20. The fastest one counts. Default 3. */
   probesPerRound: count(3, 20),
-  /** Pause between two probes of one voter. Default 50 ms. */
+  /** The pause between two probes of one voter. Default 50 ms. */
   probeSpacing: duration("50 millis"),
-  /** Groups that are read and measured at a time, 1 to 256. Default 16. */
+  /** How many groups are read and measured at a time, 1 to 256. Default 16. */
   groupConcurrency: count(16, 256),
-  /** Voters probed at a time, 1 to 64. Default 8. */
+  /** How many voters are probed at a time, 1 to 64. Default 8. */
   probeConcurrency: count(8, 64),
-  /** How long reading and measuring one group may take, so that a hung engine holds up no other group. Default 15 s. */
+  /** The timeout for reading and measuring one group. It must be longer than `probeTimeout`. Default 15 s. */
   evaluationTimeout: duration("15 seconds"),
-  /** How long a transfer, its verification included, may take before it counts as failed with `TimedOut`. Default 60 s. */
+  /** How long a transfer and its verification may take before it fails with `TimedOut`. Default 60 s. */
   transferTimeout: duration("60 seconds"),
-  /** `advise` computes and reports, `act` also transfers. Default `advise`. */
+  /** `advise` only reports what it would do, and `act` also moves leaders. Default `advise`. */
   mode: withDefault(LocalityMode, "advise"),
-  /** Which rule decides. Default `nearestPeer`. */
+  /** The rule that chooses the leader. Default `nearestPeer`. */
   policy: withDefault(PolicyName, "nearestPeer"),
-  /** `quorumLatency`, `staticPreference`: looks in a row that must want the same transfer, 1 to 1000. Default 3. */
+  /** Except with `nearestPeer`: how many passes in a row must want the same transfer, 1 to 1000. Default 3. */
   persistenceRounds: count(3, 1000),
-  /** `quorumLatency`, `staticPreference`: how long the same transfer must be wanted. Default 60 s. */
+  /** Except with `nearestPeer`: how long the same transfer must be wanted. Default 60 s. */
   persistence: duration("60 seconds"),
-  /** `quorumLatency`, `staticPreference`: no transfer for so long after leadership changed or was first seen. Default 60 s. */
+  /** Except with `nearestPeer`: how long no transfer starts after the leader has changed or was first seen. Default 60 s. */
   settle: duration("60 seconds"),
-  /** `quorumLatency`, `staticPreference`: attempts in 24 h, by all agents, before the group is frozen, 1 to 32. Default 3. */
+  /** Except with `nearestPeer`: how many attempts all nodes together may make in 24 h before the group is frozen, 1 to 32. Default 3. */
   attemptsPerDay: count(3, 32),
-  /** `quorumLatency`: how soon a transfer must win back what it cost; else the group is frozen for 24 h. Default 1 h. */
+  /** With `quorumLatency`: how soon a transfer must win back its cost. Otherwise the group is frozen for 24 h. Default 1 h. */
   payback: duration("1 hour"),
-  /** `quorumLatency`, `staticPreference`: least time between two attempts to evacuate a group from a draining node. Default 30 s. */
+  /** Except with `nearestPeer`: the minimum time between two attempts to move a leader off a draining node. Default 30 s. */
   evacuationInterval: duration("30 seconds"),
-  /** `quorumLatency`: least gain of an operation. Default 5 ms. */
+  /** With `quorumLatency`: the minimum time that a move must save for each operation. Default 5 ms. */
   minGain: duration(usualGainLimits.gainMillis),
-  /** `quorumLatency`: least gain as a share of what an operation costs now, 0 to 1. Default 0.05. */
+  /** With `quorumLatency`: the minimum saving as a share of an operation's current time, 0 to 1. Default 0.05. */
   minGainRatio: share(usualGainLimits.gainRatio),
-  /** `quorumLatency`: share of the operations that need a quorum, 0 to 1. Default 1. */
+  /** With `quorumLatency`: the share of operations that need a quorum, 0 to 1. Default 1. */
   quorumShare: share(1),
-  /** `quorumLatency`: rounds of a link before its round trip counts, 1 to 8. Default 3. */
+  /** With `quorumLatency`: how many measurements a link needs before it counts, 1 to 8. Default 3. */
   minRounds: count(3, 8),
-  /** `quorumLatency`: decide on links that nobody measured too, by their estimates. Default false. */
+  /** With `quorumLatency`: uses estimates for links that no node has measured. Default false. */
   allowEstimated: off,
-  /** `quorumLatency`: let an engine that cannot name a target choose the next leader, when that gains on average. Default false. */
+  /** With `quorumLatency`: lets an engine that cannot name a target choose the next leader, if that gains time on average. Default false. */
   allowUntargeted: off,
-  /** `quorumLatency`, `staticPreference`: move nothing while any voter is away, rather than while none is to spare. Default false. */
+  /**
+   * Except with `nearestPeer`: moves nothing while any voter is unreachable. Otherwise, moves stop only when the quorum has no voter to
+   * spare. Default false.
+   */
   strictAllReachable: off,
-  /** `staticPreference`: replica ids, the most preferred first, at most 100. Default none. */
+  /** With `staticPreference`: up to 100 replica ids, the most preferred first. Default: none. */
   preference: withDefault(Schema.Array(Schema.String).check(Schema.isMaxLength(100)), []),
-  /** Decisions kept for `recent` and for a slow reader of `decisions`, 1 to 100 000. Default 1000. */
+  /** How many decisions are kept for `recent` and for a slow reader of `decisions`, 1 to 100,000. Default 1000. */
   history: count(1000, 100_000)
 }).check(
   Schema.makeFilter((options) => {

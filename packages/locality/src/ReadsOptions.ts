@@ -35,17 +35,20 @@ const Secret = Schema.Union([Schema.String, Schema.Redacted(Schema.String)])
 
 /** Which replica to read from, and how it is reached. */
 export const ReadsOptions = Schema.Struct({
-  /** The engine and its node nearby, such as `rqlite:http://127.0.0.1:4001`. It must be the node itself, not a load balancer. */
+  /** `rqlite:URL` or `etcd:URL` of the nearby node. It must be the node itself, not a load balancer. */
   store: Store,
-  /** The URL of another node, for rounds and strong reads. Reads then go on while the node of `store` is down. An etcd learner needs it. Default: the node of `store`. */
+  /**
+   * The URL of another node, for rounds and strong reads. Reads then continue there while the nearby node is down, or has been silent for
+   * 500 ms. An etcd learner needs it, and works only without `auth`.
+   */
   voter: Schema.optionalKey(
     Schema.String.check(
       Schema.makeFilter((url) => (isOrigin(url) ? undefined : "expected a URL such as http://10.0.0.1:2379"))
     )
   ),
-  /** The user who confirms positions. rqlite: the permissions `status` and `query`. etcd: the right to read the key `coterie/reads`. */
+  /** The login for the rounds. It needs the permissions `status` and `query` in rqlite, or the right to read the key `coterie/reads` in etcd. */
   auth: Schema.optionalKey(Schema.Struct({ username: Schema.NonEmptyString, password: Secret })),
-  /** TLS towards the node, as PEM text. */
+  /** TLS for the rounds, with certificates and key as PEM text. */
   tls: Schema.optionalKey(
     Schema.Struct({
       ca: Schema.optionalKey(Schema.String),
@@ -54,9 +57,9 @@ export const ReadsOptions = Schema.Struct({
       servername: Schema.optionalKey(Schema.String)
     })
   ),
-  /** Time between two rounds, at least 50 ms. The replica's age is up to this plus a round trip. Default 500 ms. */
+  /** The time between two rounds, which measure the replica's age: at least 50 ms. The age reaches this time plus a round trip. Default 500 ms. */
   interval: duration("500 millis"),
-  /** Deadline of one read or load. Default 10 s. */
+  /** The timeout of one read or load. Default 10 s. */
   timeout: duration("10 seconds")
 }).check(
   Schema.makeFilter(

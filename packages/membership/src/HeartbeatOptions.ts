@@ -8,9 +8,9 @@ import { duration, wrongOption } from "./platform/options.ts"
 
 /** When beats go out and when silence means death, of every kind of heartbeats. */
 export const beatTiming = {
-  /** Time between beats to each peer, and the deadline of each; 10 ms to 1 minute. Default 1 s. */
+  /** The time between two rounds of heartbeats, and the timeout of each heartbeat: 10 ms to 1 min. Default 1 s. */
   interval: duration("1 second"),
-  /** Silence after which a peer is dead (strictly greater). Default 4 s. */
+  /** How long a peer may be silent before it counts as dead. It must be longer than `interval`. Default 4 s. */
   deadAfter: duration("4 seconds")
 }
 
@@ -39,24 +39,24 @@ export const listedTwice = (ids: ReadonlyArray<NodeId>): NodeId | undefined =>
 const intervalMin = Duration.millis(10)
 const intervalMax = Duration.minutes(1)
 
-/** Options of `HeartbeatMembership`. `interval` and `deadAfter` should be equal on all members. */
+/** Give all members the same `interval` and `deadAfter`. */
 export const HeartbeatOptions = Schema.Struct({
-  /** Cluster this node belongs to; nodes of other clusters are refused. */
+  /** The name of the cluster. Nodes of other clusters are refused. */
   cluster: ClusterName,
-  /** This node's id. */
+  /** The id of this node: 1 to 128 printable ASCII characters. */
   self: NodeId,
-  /** Where peers reach this node, told to them in every beat; without it they need it configured. */
+  /** The address of this node, which the peers learn from its heartbeats. Without it, they need the address in `peers`. */
   advertise: Schema.optionalKey(Address),
-  /** The fixed list of members; this node may be in it. At most 128. */
+  /** Up to 128 members, each as `{ id, address? }`. This node may be among them. */
   peers: Schema.Array(Schema.Struct({ id: NodeId, address: Schema.optionalKey(Address) })).check(
     Schema.isMaxLength(heartbeatPeersMax)
   ),
   /**
-   * The members that take part in elections, the same list on every node. Default: all of them. Voters beat each other in every round. With more
-   * than nine peers, name a few: the other members are then watched in a ring.
+   * The members that take part in elections, the same list on every node. With more than nine peers, name a few to limit the traffic.
+   * Default: all members.
    */
   voters: Schema.optionalKey(Schema.Array(NodeId).check(Schema.isMinLength(1))),
-  /** Names of the calls that any node of the cluster may make, such as one that asks to be listed. Default: none. */
+  /** The names of calls that nodes outside `peers` may make too, for example to ask to be listed. Default: none. */
   openCalls: Schema.optionalKey(Schema.Array(Schema.String)),
   ...beatTiming
 }).check(

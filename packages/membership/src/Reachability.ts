@@ -55,22 +55,22 @@ export class PeerUnreachable extends Schema.TaggedError<PeerUnreachable>()("Peer
 const atLeast = (least: number) => Schema.Number.check(Schema.isGreaterThanOrEqualTo(least))
 
 const Options = Schema.Struct({
-  /** Failures in a row after which a peer is unreachable; at least 1. Default 5. */
+  /** The number of failures in a row after which a peer is unreachable, at least 1. Default 5. */
   failuresMax: withDefault(atLeast(1), 5),
-  /** How long nobody calls an unreachable peer; then one call is let through. Default 10 s. */
+  /** How long calls to an unreachable peer fail at once. Then one call goes through. Default 10 s. */
   rest: duration("10 seconds"),
-  /** Time between two rounds of trying unreachable peers. Default 30 s. */
+  /** The time between two rounds of probes of the unreachable peers. Default 30 s. */
   probeInterval: duration("30 seconds"),
-  /** Deadline of one try. Default 5 s. */
+  /** The timeout of one probe. Default 5 s. */
   probeTimeout: duration("5 seconds"),
-  /** Most peers tried in one round, those that waited longest first. Default 8. */
+  /** The maximum number of peers that one round probes. Those that have waited longest go first. Default 8. */
   probesMax: withDefault(atLeast(0), 8)
 }).check(
   Schema.makeFilter(({ probeInterval, probeTimeout }) =>
     timeProblem({ probeInterval, probeTimeout }, { endless: true })
   )
 )
-/** Options of `Reachability`; each has the default of the cluster layer that the rule comes from. */
+/** When a peer counts as unreachable, and how it is probed. */
 export type ReachabilityOptions = (typeof Options)["~type.make.in"]
 
 /** Whether calls to a peer get through. */

@@ -18,9 +18,9 @@ import { PeerCalls } from "./PeerCalls.ts"
 import { checked } from "./platform/options.ts"
 import { Swim } from "./Swim.ts"
 
-/** Options of `SwimHeartbeats`; equal on all members of the cluster. */
+/** Give all members the same options. `deadAfter` affects only elections, because SWIM decides who is alive. */
 export const SwimHeartbeatsOptions = Schema.Struct({
-  /** The members that elect and must know of each other at once, 1 to 9. This node need not be one. */
+  /** The 1 to 9 members that take part in elections. This node need not be one of them. */
   voters: Schema.Array(NodeId).check(Schema.isMinLength(1), Schema.isMaxLength(votersMax)),
   ...beatTiming
 }).check(

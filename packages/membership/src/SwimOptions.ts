@@ -42,36 +42,48 @@ const Settings = Schema.Struct({
   onConflict: Schema.optionalKey(Schema.Literals(["shutdown", "takeover", "observe"]))
 }) satisfies Schema.Codec<Partial<SwimSettings>>
 
-/** Options of `SwimMembership`. The cluster, the keys and all timing should be equal on all members. */
+/** Give all members the same `cluster`, keys and timing. */
 export const SwimOptions = Schema.Struct({
-  /** Cluster this node belongs to; packets and streams of others are refused. */
+  /** The name of the cluster. Nodes of other clusters are refused. */
   cluster: ClusterName,
-  /** This node's id. */
+  /** The id of this node: 1 to 128 printable ASCII characters. */
   self: NodeId,
-  /** Keys of the cluster in base64 of 32 random bytes each; the first seals, each opens. At most 16. */
+  /**
+   * 1 to 16 keys, each a `Redacted` of 32 random bytes in base64. The node encrypts with the first key, and decrypts with any of them.
+   * Required, unless you set `currentKey` or `plaintext`.
+   */
   keys: Schema.optionalKey(Schema.NonEmptyArray(Schema.Redacted(Schema.String))),
   /**
-   * Instead of `keys`, a key of 32 bytes that is kept elsewhere and may change; undefined trusts whoever reaches the port. It is asked for
-   * every frame, so return the same array until the key changes.
+   * Instead of `keys`: returns the current key of 32 bytes, or `undefined` for plaintext. It is called for every frame, so return the same
+   * array until the key changes.
    */
   currentKey: Schema.optionalKey(
     Schema.declare((input): input is () => Uint8Array | undefined => typeof input === "function", {
       expected: "a function"
     })
   ),
-  /** `aes` encrypts; `hmac` only proves the sender. Default `aes`. */
+  /** `aes` encrypts. `hmac` authenticates the sender, but leaves the content readable. Default `aes`. */
   sealing: Schema.optionalKey(Schema.Literals(["aes", "hmac"])),
-  /** Trust whoever reaches the port, instead of `keys`. */
+  /** Instead of `keys`: trusts anyone who reaches the port. */
   plaintext: Schema.optionalKey(Schema.Boolean),
-  /** Addresses or names through which this node enters the cluster and finds it again; at most 16. */
+  /**
+   * Up to 16 addresses through which this node joins: `10.0.0.7:7946`, `node.example:7946` or `srv:_coterie._udp.example`. Names are
+   * resolved again at each attempt, and their addresses are tried until one answers.
+   */
   seeds: Schema.optionalKey(Schema.Array(Schema.NonEmptyString).check(Schema.isMaxLength(seedsMax))),
-  /** Labels of this node from the start. */
+  /** The first labels of this node, at most 32. */
   metadata: Schema.optionalKey(Metadata),
-  /** Settings by kind of network. Default `lan`. */
+  /**
+   * The timing for a kind of network. `local` is for one machine. `fast` detects deaths sooner, with more packets and more false alarms.
+   * Default `lan`.
+   */
   profile: Schema.optionalKey(Schema.Literals(["lan", "wan", "local", "fast"])),
-  /** Single settings that differ from the profile's. */
+  /** Overrides single values of the profile, such as `{ probeIntervalMillis: 500 }`. `@coterie/membership/core/swim/options` describes them. */
   settings: Schema.optionalKey(Settings),
-  /** File that keeps this node's generation over restarts; without it the wall clock at the start is the generation. */
+  /**
+   * A file that counts the starts of this node, so that a restart counts as newer even if the wall clock went back. Without it, the node
+   * relies on the clock and on the other members.
+   */
   generationFile: Schema.optionalKey(Schema.NonEmptyString)
 }).check(
   Schema.makeFilter(({ currentKey, keys, plaintext }) => {

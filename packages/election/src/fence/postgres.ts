@@ -16,13 +16,16 @@ import { createFence, createFenceTable, ElectionName, type FenceFailed, makeSqlF
 
 export { FenceFailed } from "./sqlFence.ts"
 
-/** Options of the fence, beside the pool. */
+/** The second argument of `postgresFence(pool, options)` in `@coterie/election/fence/postgres`. */
 export const PostgresFenceOptions = Schema.Struct({
-  /** Name of the election whose tokens count. Default `leader`. */
+  /**
+   * The name of the election whose tokens count. Choose a new name when you change the strategy, because its tokens start again. Default
+   * `leader`.
+   */
   election: ElectionName,
   /** The schema of the table `coterie_fence`, and of the election's lease when it is in this database. Default `public`. */
   schema: Schema.optionalKey(Schema.NonEmptyString.check(Schema.isMaxLength(63))),
-  /** How long a write waits for another one, and how long it may pause between two statements. Default 5 s. */
+  /** How long a write waits for another one. PostgreSQL also undoes a write that pauses this long between two statements. Default 5 s. */
   timeout: duration("5 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 

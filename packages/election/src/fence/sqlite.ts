@@ -23,13 +23,16 @@ import {
 
 export { FenceFailed } from "./sqlFence.ts"
 
-/** Options of the fence. */
+/** Options of the fence in `@coterie/election/fence/sqlite`. */
 export const SqliteFenceOptions = Schema.Struct({
-  /** The database file with what the leader writes. The tables `coterie_fence` and `coterie_lease` are created in it. */
+  /** The database file that the leader writes to. The fence creates the tables `coterie_fence` and `coterie_lease` in it. */
   path: Schema.NonEmptyString,
-  /** Name of the election whose tokens count. Default `leader`. */
+  /**
+   * The name of the election whose tokens count. Choose a new name when you change the strategy, because its tokens start again. Default
+   * `leader`.
+   */
   election: ElectionName,
-  /** How long a write waits for others to the file. Default 5 s. */
+  /** How long a write waits while the file is locked. Default 5 s. */
   timeout: duration("5 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 

@@ -12,13 +12,13 @@ import { type JobRecord, makeTick, openJobRecord } from "./jobRecord.ts"
 const periodRange = { minimum: Duration.millis(100), maximum: Duration.days(366) }
 
 const Options = Schema.Struct({
-  /** Which job, the same in every process; 1 to 64 letters, digits, spaces and `._:/-`. */
+  /** The name of the job, the same in every process: 1 to 64 letters, digits, spaces and `._:/-`. */
   name: Schema.String.check(
     Schema.makeFilter(
       (name) => /^[\w .:/-]{1,64}$/.test(name) || "expected 1 to 64 letters, digits, spaces and ._:/-"
     )
   ),
-  /** The shortest time between two ticks of the schedule, 100 ms to 366 days. */
+  /** The shortest time between two ticks, 100 ms to 366 days. Ticks less than half a period apart count as one tick. */
   period: Time
 }).check(
   Schema.makeFilter((options) =>
@@ -28,7 +28,7 @@ const Options = Schema.Struct({
   )
 )
 
-/** Which scheduled job is due. */
+/** Identifies a scheduled job. One election serves up to 200 jobs, and needs a `store` for them. */
 export type JobOptions = (typeof Options)["~type.make.in"]
 
 /** A tick that has not been claimed yet. */

@@ -21,16 +21,16 @@ import type { LoggerOption } from "./programLogger.ts"
 
 const Options = Schema.Struct({
   ...placeOptions,
-  /** Which election, where the processes hold several; 1 to 64 letters, digits and `._-`. Default `leader`. */
+  /** The name of the election: 1 to 64 letters, digits and `._-`. Give each program its own. Default `leader`. */
   name: withDefault(Schema.String.check(Schema.isPattern(/^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/)), "leader"),
-  /** How long work may take to end when this process is to stop. Then leadership is handed over without it. Default 10 s. */
+  /** How long the work may take to end when this process stops. After that, leadership is handed over anyway. Default 10 s. */
   handOver: duration("10 seconds")
 }).check(Schema.makeFilter((options) => placeProblem(options) ?? timeProblem(options)))
 
-/** Where the processes meet, and when to stop. */
+/** Set either `store` or `peers`. An option that is `undefined` counts as unset, and an unknown option causes a warning. */
 export type LeadOptions = OptionsInput<typeof Options> &
   LoggerOption & {
-    /** Stops when aborted. Without it, SIGTERM and SIGINT stop. */
+    /** Stops the work and hands leadership over when it is aborted. Without it, SIGTERM and SIGINT do that. */
     readonly signal?: AbortSignal | undefined
   }
 

@@ -19,21 +19,20 @@ const leaseRange = { minimum: Duration.millis(500), maximum: Duration.days(1) }
 /** Where processes meet; `placeProblem` checks how the options fit together. */
 export const placeOptions = {
   /**
-   * The database that all processes reach: `sqlite:app.db` for processes of one machine, `postgres://user:password@host/database` (install
-   * `pg`), `redis://10.0.0.1:6379` (install `ioredis`), `rqlite:http://10.0.0.1:4001` or `etcd:http://10.0.0.1:2379`, where further nodes
-   * may follow after commas. In a pod, `kubernetes:` uses a Lease.
+   * The URL of a store that all processes reach. It begins with `redis:`, `postgres:`, `etcd:`, `rqlite:`, `kubernetes:` or `sqlite:`. For
+   * Redis, install `ioredis`; for PostgreSQL, install `pg`.
    */
   store: Schema.optionalKey(Schema.NonEmptyString),
   /**
-   * In place of a store, the processes themselves, three or more: `{ a: "http://10.0.0.1:7070", b: ..., c: ... }`, the same on each. They talk
-   * plain HTTP, for a network that you trust.
+   * Instead of `store`: three or more processes that elect a leader among themselves, as in `{ a: "http://10.0.0.1:7070", b: ..., c: ...
+   * }`. Give each process the same list. They use plain HTTP, so the network must be trusted.
    */
   peers: Schema.optionalKey(Schema.Record(NodeId, PeerUrl)),
-  /** Name of this process. Needed with `peers`, where it is one of them; else made of host name and process id. */
+  /** The name of this process. With `peers` it is required, and must be one of them. Default: the host name and the process id. */
   self: Schema.optionalKey(NodeId),
-  /** Needed with `peers`: the file in which this process keeps what it promised to others. Without it two could lead after a restart. */
+  /** Required with `peers`: the file in which this process keeps its votes. If the file is lost, two processes can lead. */
   stateFile: Schema.optionalKey(Schema.NonEmptyString),
-  /** How long the others wait for a leader that is silent, 500 ms to 1 day. Default 10 s with a store, 15 s with `kubernetes:`, 4 s with peers. */
+  /** How long the others wait for a silent leader, 500 ms to 1 day. Default 10 s, 15 s with `kubernetes:`, and 4 s with `peers`. */
   lease: Schema.optionalKey(Time)
 }
 

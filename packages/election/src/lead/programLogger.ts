@@ -14,7 +14,7 @@ export interface ProgramLogger {
 
 /** The option of every function for programs without Effect. */
 export interface LoggerOption {
-  /** Gets all log lines from `info` upward; a logger of pino fits. By default warnings and errors are printed. */
+  /** pino, or any object with `info`, `warn` and `error` that take `(fields, message)`. By default, warnings and errors go to the console. */
   readonly logger?: ProgramLogger | undefined
 }
 

@@ -2,7 +2,7 @@
 import { withDefault, wrongOption } from "@coterie/membership/options"
 import { Duration, Schema } from "effect"
 
-/** How far the rate of any clock may be from true, as a fraction. Default 0.025; 0 to 0.1. */
+/** How fast or slow any clock may run, as a fraction from 0 to 0.1. Default 0.025. */
 export const drift = withDefault(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 0.1 })), 0.025)
 
 /** The guard in ms; 5 % of the lease when none is set, which suits the default `drift`. */

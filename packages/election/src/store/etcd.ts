@@ -28,17 +28,17 @@ export { type EtcdCompare } from "./etcdLease.ts"
 
 const defaultPrefix = "coterie/lease/"
 
-/** Options of the store. */
+/** Options of the store in `@coterie/election/store/etcd`. */
 export const EtcdLeaseOptions = Schema.Struct({
-  /** Client URLs of members, 1 to 32. The first is asked until it fails, then the next. */
+  /** The client URLs of 1 to 32 members. When one fails, the store uses the next. */
   urls: Schema.NonEmptyArray(EngineOrigin).check(Schema.isMaxLength(32)),
-  /** The user, where authentication is on. */
+  /** The login, if authentication is enabled. */
   auth: Schema.optionalKey(EtcdAuth),
-  /** TLS towards `https` members. */
+  /** TLS for `https` URLs. */
   tls: Schema.optionalKey(EngineTls),
-  /** What the keys begin with; 1 to 256 characters. Default `coterie/lease/`. */
+  /** The prefix of the keys, 1 to 256 characters. Default `coterie/lease/`. */
   prefix: withDefault(Schema.NonEmptyString.check(Schema.isMaxLength(256)), defaultPrefix),
-  /** Deadline of a call, which may take up to two requests. Default 2 s. */
+  /** The timeout of a call to the store, which takes up to two requests. Default 2 s. */
   timeout: duration("2 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 

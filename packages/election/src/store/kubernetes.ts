@@ -28,9 +28,12 @@ import {
 } from "./kubernetesLease.ts"
 import { makeStoreCall } from "./storeCall.ts"
 
-/** Options of the store. A pod needs none. */
+/** Options of the store in `@coterie/election/store/kubernetes`. A pod needs none of them. */
 export const KubernetesLeaseOptions = Schema.Struct({
-  /** The API server, or `kubectl proxy` with `http`, which gets no token. Default: the pod's `KUBERNETES_SERVICE_HOST` and `KUBERNETES_SERVICE_PORT`. */
+  /**
+   * The URL of the API server. An `http` URL, such as that of `kubectl proxy`, gets no token. Default: the pod's `KUBERNETES_SERVICE_HOST`
+   * and `KUBERNETES_SERVICE_PORT`.
+   */
   url: Schema.optionalKey(EngineOrigin),
   /** The namespace of the Leases. Default: the pod's. */
   namespace: Schema.optionalKey(
@@ -44,7 +47,7 @@ export const KubernetesLeaseOptions = Schema.Struct({
   tokenFile: Schema.optionalKey(Schema.NonEmptyString),
   /** The PEM file of the API server's authority, read for each request. Default: that of the pod's ServiceAccount. */
   caFile: Schema.optionalKey(Schema.NonEmptyString),
-  /** Deadline of a call, which takes two requests or more. Default 5 s. */
+  /** The timeout of a call to the store, which takes two requests or more. Default 5 s. */
   timeout: duration("5 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 

@@ -25,18 +25,18 @@ const tlsTwice = ({ tls, url }: { readonly tls?: unknown; readonly url: Redacted
     : `url has the parameter ${found}, which would replace the option tls; use one of the two`
 }
 
-/** Options of the store. */
+/** Options of the store in `@coterie/election/store/postgres`. */
 export const PostgresLeaseOptions = Schema.Struct({
-  /** Where and as whom to connect, such as `postgres://user:password@host:5432/database`. It names one host. */
+  /** `postgres://user:password@host:5432/database`. It names one host, which must lead to the primary. */
   url: Schema.RedactedFromValue(Schema.NonEmptyString),
   /**
-   * The schema of the table `coterie_lease`; the same for all contenders. Default `public`. Where the user's `search_path` finds a table
-   * that an earlier release made in another schema, that one goes on being used, with a warning.
+   * The schema of the table `coterie_lease`, the same on all nodes. Default `public`, unless the user's `search_path` finds the table in
+   * another schema.
    */
   schema: Schema.optionalKey(Schema.NonEmptyString.check(Schema.isMaxLength(63))),
-  /** TLS towards the server; not together with `sslmode` and the like in `url`. Default: as the URL says, or none. */
+  /** TLS for the connection. Configure it either here or in `url`. `servername` is the name to expect in the server's certificate. */
   tls: Schema.optionalKey(EngineTls),
-  /** Deadline of a call, connecting included. Default 2 s. */
+  /** The timeout of a call to the store, including the time to connect. Default 2 s. */
   timeout: duration("2 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options) ?? tlsTwice(options)))
 

@@ -17,13 +17,14 @@ import type { Notes } from "./redisScript.ts"
 import { readRedisUrl } from "./redisUrl.ts"
 import { makeStoreCall } from "./storeCall.ts"
 
+/** Options of the store in `@coterie/election/store/redis`. */
 const RedisLeaseOptions = Schema.Struct({
   /**
-   * `redis://user:password@host:6379/0`, or `rediss://` for TLS. Further nodes of a Cluster may follow after commas. With `?sentinel=NAME` the
-   * hosts are all Sentinels.
+   * `redis://user:password@host:6379/0`, or `rediss://` for TLS. More nodes of a Cluster may follow after commas. With `?sentinel=NAME`,
+   * the hosts are Sentinels.
    */
   url: Schema.RedactedFromValue(Schema.NonEmptyString),
-  /** Deadline of a call, connecting included. Replicas get a quarter of it to acknowledge a write. Default 2 s. */
+  /** The timeout of a call to the store, including the time to connect. Replicas get a quarter of it to acknowledge a write. Default 2 s. */
   timeout: duration("2 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 

@@ -18,15 +18,15 @@ import { onceDone } from "./storeCall.ts"
 
 export { leaseGuard } from "./leaseSql.ts"
 
-/** Options of the store. */
+/** Options of the store in `@coterie/election/store/rqlite`. */
 export const RqliteLeaseOptions = Schema.Struct({
-  /** Nodes of the cluster, 1 to 32; each forwards to the leader. The first is asked until it fails, then the next. */
+  /** The URLs of 1 to 32 nodes. When one fails, the store uses the next. */
   urls: Schema.NonEmptyArray(EngineOrigin).check(Schema.isMaxLength(32)),
-  /** Credentials for all nodes. */
+  /** The login, if authentication is enabled. */
   auth: Schema.optionalKey(RqliteAuth),
-  /** TLS towards `https` nodes. */
+  /** TLS for `https` URLs. */
   tls: Schema.optionalKey(EngineTls),
-  /** Deadline of a call. Default 2 s. */
+  /** The timeout of a call to the store. Default 2 s. */
   timeout: duration("2 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 

@@ -15,11 +15,11 @@ import { makeStoreCall } from "./storeCall.ts"
 
 export { leaseGuard } from "./leaseSql.ts"
 
-/** Options of the store. */
+/** Options of the store in `@coterie/election/store/sqlite`. */
 export const SqliteLeaseOptions = Schema.Struct({
-  /** The database file; it may hold other tables, such as those that the leader writes. Leases are in `coterie_lease`. */
+  /** The database file. Leases are in the table `coterie_lease`, and your own tables may be beside it. */
   path: Schema.NonEmptyString,
-  /** Deadline of a call; a database that is busy is tried again until then. Default 2 s. */
+  /** The timeout of a call to the store, including retries while the file is locked. Default 2 s. */
   timeout: duration("2 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 

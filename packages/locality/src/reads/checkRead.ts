@@ -5,19 +5,22 @@ import { Effect } from "effect"
 
 import { ReadFailed } from "./ReadFailed.ts"
 
-/** Options of one read. */
+/** The third argument of `run`. */
 export interface ReadOptions {
-  /** The read sees the write at this position: rqlite's `raft_index`, or etcd's `header.revision`, which comes as text. */
+  /** The position of a write that the read must see: rqlite's `raft_index`, or etcd's `header.revision`. */
   readonly after?: number | string | bigint | undefined
 }
 
-/** How fresh and how large a cache is. */
+/** How fresh and how large a cache is, and how it is filled. */
 export interface CacheLimits {
   /** The maximum age of a value, in seconds. */
   readonly level: `bounded_staleness:${number}`
   /** Maximum number of entries. The least recently used goes first. Default 10,000. */
   readonly max?: number | undefined
-  /** Reads the value of one key. It gets the key, and then the same fields as the function of `run`. */
+  /**
+   * Reads the value of one key. It gets the key, and then the same fields as the function of `run`. Its result must depend only on the key
+   * and the database.
+   */
   readonly load: (key: never, target: never) => unknown
 }
 

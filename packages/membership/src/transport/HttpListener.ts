@@ -10,15 +10,15 @@ import { toAnswer } from "./HttpInbox.ts"
 import { acceptUpgrade } from "./httpUpgrade.ts"
 import { type Inbox, tooLarge } from "./inbox.ts"
 
-/** Options of the listener. */
+/** Where `HttpTransport.layerListening` listens. */
 export interface HttpListenerOptions {
-  /** Address to bind. Default `127.0.0.1`. */
+  /** The address to bind. Default `127.0.0.1`. */
   readonly host?: string | undefined
-  /** Port to bind; 0 takes a free one. */
+  /** The port to bind. 0 takes a free port, which `HttpListener` reports. */
   readonly port: number
-  /** Path that is answered. Default `/coterie/heartbeat`. */
+  /** The path of heartbeats, the same on all members. Default `/coterie/heartbeat`. */
   readonly path?: string | undefined
-  /** Serve `https` with these options. */
+  /** Serves `https` with these options of `node:https`. */
   readonly tls?: TlsOptions | undefined
 }
 

@@ -13,9 +13,9 @@ import type { HttpAnswer } from "./HttpAnswer.ts"
 import type { HttpSeal } from "./httpSeal.ts"
 import type { SealedQuestion } from "./sealedQuestions.ts"
 
-/** Options of the sending side. */
+/** Options of `HttpTransport.layer` in `@coterie/membership/transport/http`. `layerListening` takes `listen` instead of `path`. */
 export interface HttpClientOptions {
-  /** Path of heartbeat requests below each address. Default `/coterie/heartbeat`. */
+  /** The path of heartbeats below each address, the same on all members. Default `/coterie/heartbeat`. */
   readonly path?: string | undefined
   /** Extra headers of every request, such as an authorization. */
   readonly headers?: Readonly<Record<string, string>> | undefined
@@ -27,7 +27,7 @@ export interface HttpClientOptions {
         Pick<RequestOptions, "socketPath"> &
         IgnoredTlsOptions)
     | undefined
-  /** The cluster's keys, from `makeHttpSeal`: they seal both what is sent and what is answered. */
+  /** The cluster's keys, from `makeHttpSeal`. With them, the node accepts only sealed messages. */
   readonly seal?: HttpSeal | undefined
 }
 

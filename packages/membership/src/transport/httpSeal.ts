@@ -20,17 +20,17 @@ import type { HttpAnswer } from "./HttpAnswer.ts"
 import { askAgain, countUnsealed, makeAsk, type SealedQuestion } from "./sealedQuestions.ts"
 import { isSealed, openText, sealText } from "./sealedText.ts"
 
-/** What a node seals with. */
+/** The keys for heartbeats over HTTP. The seal's `keyring` changes them later. */
 export interface HttpSealOptions {
   /** The name of the cluster. */
   readonly cluster: string
   /** This node's id. */
   readonly self: NodeId
-  /** Keys in base64 of 32 bytes each; the first one seals, every key opens. */
+  /** Keys, each a `Redacted` of 32 random bytes in base64. The node encrypts with the first key, and decrypts with any of them. */
   readonly keys: readonly [Redacted.Redacted, ...ReadonlyArray<Redacted.Redacted>]
   /**
-   * Take what is not sealed too, and talk so to nodes without keys: for the time in which the nodes of a running cluster get theirs. Whoever
-   * reaches the port is believed until then. Default false.
+   * Also talks to nodes without keys, while you are handing the keys out. Until you unset it, the node trusts anyone who reaches the port.
+   * Default false.
    */
   readonly acceptPlaintext?: boolean | undefined
 }

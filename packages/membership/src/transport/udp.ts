@@ -31,13 +31,13 @@ import { makeTlsStreams } from "./tlsStreams.ts"
 
 export { splitSwimTransport } from "./split.ts"
 
-/** Options of the transport. */
+/** Options of the transport in `@coterie/membership/transport/udp`. */
 export interface UdpTransportOptions {
-  /** IP address to bind. Default `127.0.0.1`; `0.0.0.0` and `::` (IPv6 only) need `advertise`. */
+  /** The IP address to bind. `0.0.0.0` and `::` (IPv6 only) need `advertise`. Default `127.0.0.1`. */
   readonly host?: string | undefined
-  /** Port of both UDP and TCP; 0 takes a free one. Default 7946. */
+  /** The port for both UDP and TCP; 0 takes a free port. Default 7946. */
   readonly port?: number | undefined
-  /** Where others reach this node, when that is not where it binds: `203.0.113.7:7946`; port 0 stands for the bound one. */
+  /** The address at which the others reach this node, as behind NAT: `203.0.113.7:7946`. Port 0 stands for the bound port. */
   readonly advertise?: string | undefined
 }
 
