@@ -1,6 +1,10 @@
 /**
  * Whether members may stop now: only if everything stays available, each remaining copy is caught up and can stand in, and the members can come
  * back without harm. `check --without`, `ok-to-stop` and `restart` all ask this function.
+ *
+ * A member that is down counts as a missing vote, and two members that cannot reach each other count as one. A member that announces a wrong
+ * address still votes, but one that clients can reach must keep running. If a member cannot take over from the others, only that member may stop.
+ * A member that runs but does not answer in time makes the answer no, unless the other members show that it keeps up.
  */
 import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
 import { applyRules, resolve } from "@coterie/election/rules"
