@@ -78,7 +78,7 @@ export const SwimOptions = Schema.Struct({
    * Default `lan`.
    */
   profile: Schema.optionalKey(Schema.Literals(["lan", "wan", "local", "fast"])),
-  /** Overrides single values of the profile, such as `{ probeIntervalMillis: 500 }`. `@coterie/membership/core/swim/options` describes them. */
+  /** Overrides single values of the profile, such as `{ probeIntervalMillis: 500 }`. The type `SwimSettings` describes them. */
   settings: Schema.optionalKey(Settings),
   /**
    * A file that counts the starts of this node, so that a restart counts as newer even if the wall clock went back. Without it, the node

@@ -18,28 +18,29 @@ export interface LeaderState {
   readonly leader: string | undefined
 }
 
-/** This process's part in an election. */
+/** What `joinElection` returns. */
 export interface LeaderHandle {
-  /** Whether this process leads at this moment, by the clock. */
+  /** Whether this process leads at this moment. */
   readonly isLeader: () => boolean
-  /** The fencing token; undefined unless this process leads at this moment. */
+  /** The fencing token, or `undefined` unless this process leads at this moment. */
   readonly token: () => number | undefined
-  /** The leader's `self`; undefined while none is known. */
+  /** The leader's `self`, or `undefined` while no leader is known. */
   readonly leader: () => string | undefined
   /**
-   * Calls the listener now and after every change, until the returned function is called. A hand-over waits for the promise that the
-   * listener returns, for `handOver` at most. What the listener throws is logged.
+   * Calls the listener with `{ isLeader, token, leader }`, now and after every change. Returns a function that removes it. A hand-over
+   * waits up to `handOver` for the listener's promise. What the listener throws is logged.
    */
   readonly onChange: (listener: (state: LeaderState) => unknown) => () => void
   /**
-   * Runs a scheduled job in one process. Every process calls this at each tick of its own scheduler; ticks less than half a period apart are
-   * one tick. The leader records the tick in the store and runs the job, and the promise settles as the job does. Elsewhere the promise resolves
-   * at once, and the process runs the job if it comes to lead within a period and the tick is not recorded; a failure is then logged.
-   *
-   * The job's `signal` is aborted when leadership ends. Rejects with `OptionInvalid` for a wrong option, and with `peers`.
+   * Runs a scheduled job in one process. Every process calls it at each tick of its own scheduler. On the leader, the promise settles as
+   * the job does. Elsewhere it resolves at once, and the process runs the job if it becomes the leader within a period and finds the tick
+   * unrecorded; a failure is then logged.
    */
   readonly runOnce: (options: JobOptions, job: (leading: Leading) => unknown) => Promise<void>
-  /** Leaves the election, and resolves once leadership is handed over. Running jobs get `handOver` to end. */
+  /**
+   * Leaves the election, and resolves once leadership is handed over. It first waits up to `handOver` for running jobs, and until a second
+   * has passed since `isLeader()` last returned true.
+   */
   readonly stop: () => Promise<void>
 }
 

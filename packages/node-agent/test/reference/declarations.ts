@@ -40,9 +40,7 @@ const imported = (from: Source, specifier: string): Source | undefined => {
   if (scope !== "@coterie") return undefined
   const manifest = new URL(`${name}/package.json`, packages)
   const { exports } = JSON.parse(readFileSync(manifest, "utf8"))
-  // Paths that the manifest does not name are exported by a pattern.
-  const file = exports[[".", ...subpath].join("/")]?.["@coterie/source"] ?? `src/${subpath.join("/")}.ts`
-  return sourceAt(new URL(file, manifest))
+  return sourceAt(new URL(exports[[".", ...subpath].join("/")]["@coterie/source"], manifest))
 }
 
 /** The source text on one line. */
@@ -52,7 +50,7 @@ export const textOf = ({ node, source }: Syntax): string =>
 const commentAbove = ({ comments, text }: Source, { start }: Node): string => {
   const comment = comments.findLast(({ end }) => end <= start)
   return comment?.value.startsWith("*") === true && text.slice(comment.end, start).trim() === ""
-    ? comment.value.replace(/\s*^\s*\*\s*/gm, " ").trim()
+    ? comment.value.replace(/^ *\*/gm, "").replace(/\s+/g, " ").trim()
     : ""
 }
 
@@ -117,7 +115,7 @@ const allMembers = ({ node, source }: Syntax): ReadonlyArray<Declared> => {
     if (text(name) === "Omit") return within(of).filter((member) => !isListed(member))
     return within(text(name) === "OptionsInput" ? of : name)
   }
-  if (node.type === "TSPropertySignature")
+  if (node.type === "TSPropertySignature" || node.type === "TSMethodSignature")
     return [{ source, node, name: text(node.key), comment: commentAbove(source, node) }]
   if (node.type === "Property") {
     const value = { source, node: node.value }

@@ -33,6 +33,7 @@ export const shapeOf = ({ node, source }: Syntax): Shape => {
   const text = textOf(at(node))
   if (node.type === "TSPropertySignature" && node.typeAnnotation)
     return { ...of(node.typeAnnotation.typeAnnotation), isOptional: node.optional }
+  if (node.type === "TSMethodSignature") return { type: "function", isOptional: node.optional }
   if (node.type === "TSUnionType") return oneOf(node.types.map(of))
   if (node.type === "ArrowFunctionExpression") return of(node.body)
   if (node.type === "TSTemplateLiteralType")
@@ -87,11 +88,12 @@ const valueOf = (syntax: Syntax): unknown => {
 
 const unitMillis: Readonly<Record<string, number>> = { ms: 1, s: 1000, min: 60_000, h: 3_600_000 }
 
-/** Whether the comment gives the default that the schema has, as in "Default 5 s." */
+/** Whether the comment gives the default that the schema has, as in "Default 5 s." or "Default: none, and 1 with X." */
 export const statesDefault = (comment: string, { fallback, type }: Shape): boolean => {
   const value = fallback && valueOf(fallback)
   if (value === undefined) return true
-  const [, stated = "", unit = ""] = /\bdefault:? [`"]*([\w/.,-]*[\w/])[`"]*(?: (\w+))?/i.exec(comment) ?? []
+  const [, stated = "", unit = ""] =
+    /\bdefault:? (?:[a-z ]+, and )?[`"]*([\w/.,-]*[\w/])[`"]*(?: (\w+))?/i.exec(comment) ?? []
   const amount = Number(stated.replaceAll(",", ""))
   if (type === "time") return amount * unitMillis[unit] === Duration.toMillis(value as Duration.Input)
   return typeof value === "number" ? amount === value : stated === String(value as string | boolean)

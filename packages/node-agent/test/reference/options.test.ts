@@ -3,12 +3,16 @@ import { expect, it } from "@effect/vitest"
 
 import { declaration, membersOf } from "./declarations.ts"
 import { referencePage, table, withGeneratedPart } from "./generatedPart.ts"
-import { shapeOf, statesDefault } from "./optionShape.ts"
+import { type Shape, shapeOf, statesDefault } from "./optionShape.ts"
 
-/** A table for each line: its heading, the file below `packages/`, and the name of the type or schema. */
+/**
+ * A table for each line: its heading, the file below `packages/`, and the name of the type or schema.
+ * A fourth word, "members", marks a type that users receive instead of filling it in.
+ */
 const listed = [
   ["`lead` and `joinElection`", "election/src/lead/electionAt.ts", "LeadOptions"],
   ["`runOnce`", "election/src/jobs/scheduledJobs.ts", "JobOptions"],
+  ["`LeaderHandle`", "election/src/leadership/leaderHandle.ts", "LeaderHandle", "members"],
 
   ["`runShards`", "rebalancer/src/runShards.ts", "RunShardsOptions"],
   ["`state`", "rebalancer/src/standbys/promiseState.ts", "StateOptions"],
@@ -50,17 +54,44 @@ const listed = [
   ["The planner", "rebalancer/src/PlannerOptions.ts", "PlannerOptions"]
 ]
 
-const sections = listed.map(([heading, path, name]) => {
+interface Option {
+  readonly name: string
+  readonly comment: string
+  readonly shape: Shape
+}
+
+const optionsTable = (options: ReadonlyArray<Option>) =>
+  table(
+    ["option", "type", "meaning"],
+    options.map(({ comment, name, shape }) => [
+      `\`${name}\`${shape.isOptional === true ? "" : " (required)"}`,
+      shape.type,
+      comment
+    ])
+  )
+
+const membersTable = (members: ReadonlyArray<Option>) =>
+  table(
+    ["member", "meaning"],
+    members.map(({ comment, name }) => [`\`${name}\``, comment])
+  )
+
+const sections = listed.map(([heading, path, name, kind]) => {
   const declared = declaration(path, name)
   const options = membersOf(declared).map((member) => ({
     name: member.name,
     comment: member.comment,
     shape: shapeOf(member)
   }))
-  return { heading, comment: declared.comment, options }
+  return {
+    heading,
+    comment: declared.comment,
+    options,
+    tableOf: kind === "members" ? membersTable : optionsTable
+  }
 })
 
-const optionsWhere = (isWrong: (option: (typeof sections)[0]["options"][0]) => boolean) =>
+const optionsWhere = (isWrong: (option: Option) => boolean) =>
   sections.flatMap(({ heading, options }) => options.filter(isWrong).map(({ name }) => `${heading}: ${name}`))
 
 it("every option has a doc comment", () => {
@@ -73,17 +104,10 @@ it("every comment gives the default of its schema, with times in ms, s, min or h
 
 it("the page of options says what the doc comments say", async () => {
   const page = referencePage("options.md")
-  const paragraphs = sections.flatMap(({ comment, heading, options }) => [
+  const paragraphs = sections.flatMap(({ comment, heading, options, tableOf }) => [
     `## ${heading}`,
     ...(comment === "" ? [] : [comment]),
-    table(
-      ["option", "type", "meaning"],
-      options.map(({ comment, name, shape }) => [
-        `\`${name}\`${shape.isOptional === true ? "" : " (required)"}`,
-        shape.type,
-        comment
-      ])
-    )
+    tableOf(options)
   ])
   await expect(withGeneratedPart(page, paragraphs)).toMatchFileSnapshot(page)
 })
