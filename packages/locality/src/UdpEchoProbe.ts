@@ -2,8 +2,8 @@
  * `RttProbe` by an echo over UDP between agents: one packet each way, answered by the agent's process.
  *
  * The layer answers the others' echoes too, so every agent that is measured runs it. Packets are sealed with a key that the cluster shares:
- * HMAC-SHA256 cut to 16 bytes, a nonce, and a time of day that both ends must agree on within 5 s. Whatever is not right is dropped without an
- * answer, and counted; an answer is never longer than what it answers.
+ * HMAC-SHA256 cut to 16 bytes, a nonce, and the time of day. A peer whose clock is more than 5 s off is answered from its second request on.
+ * Invalid packets are dropped and counted. An answer is never longer than its request.
  */
 import { createHmac, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto"
 import { lookup, V4MAPPED } from "node:dns"

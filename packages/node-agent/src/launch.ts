@@ -31,7 +31,7 @@ export const launch = (): void => {
   else runCachedScript({ file: script, cacheFile: join(folder, `coterie-${name}`), use: words[0] ?? "" })
 }
 
-/** Node's folder for this user and this version; undefined if it cannot be made, or the cache is turned off. */
+/** Node's folder for this user and this version; undefined if it cannot be made, or `NODE_DISABLE_COMPILE_CACHE` is set. `NODE_COMPILE_CACHE` moves it. */
 const cacheFolder = (): string | undefined => {
   enableCompileCache()
   return getCompileCacheDir()

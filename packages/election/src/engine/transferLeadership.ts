@@ -3,6 +3,8 @@
  *
  * The engine's own answer never decides the outcome. Engines report success for transfers that went elsewhere or nowhere, and failure for some that
  * took place.
+ *
+ * If the target hangs after it was probed, the group may lose an election timeout, and the target may still take over when it wakes up.
  */
 import { Clock, Duration, Effect } from "effect"
 

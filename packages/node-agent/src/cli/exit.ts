@@ -17,13 +17,19 @@ export const exitCode = {
   interrupted: 130
 } as const
 
-/** What each says, for the help. */
-const meanings: ReadonlyArray<readonly [code: number, meaning: string]> = [
+/** What each exit code means, for the help and the manual. */
+export const exitMeanings: ReadonlyArray<readonly [code: number, meaning: string]> = [
   [exitCode.ok, "Done"],
   [exitCode.internal, "Any other failure"],
   [exitCode.usage, "No such command, flag or value"],
-  [exitCode.unreachable, "The agent, its engine or the leader does not answer, or there is no leader"],
-  [exitCode.degraded, "With check or --fail-on: not healthy. With ok-to-stop: no"],
+  [
+    exitCode.unreachable,
+    "The agent, its engine or the leader does not answer, or there is no leader. With check: the verdict is unknown"
+  ],
+  [
+    exitCode.degraded,
+    "With check or --fail-on: not healthy. With ok-to-stop or check --without: the node may not stop"
+  ],
   [exitCode.refused, "Refused; nothing was changed"],
   [exitCode.underWay, "Not finished: timed out, or something cannot move. The request may still take effect"],
   [exitCode.elsewhere, "The leader is not the node that you named"],
@@ -34,7 +40,7 @@ const meanings: ReadonlyArray<readonly [code: number, meaning: string]> = [
 /** The section of the help about them. */
 export const exitCodesHelp: string = [
   "EXIT CODES",
-  ...meanings.map(([code, meaning]) => `  ${String(code).padEnd(5)}${meaning}`)
+  ...exitMeanings.map(([code, meaning]) => `  ${String(code).padEnd(5)}${meaning}`)
 ].join("\n")
 
 /** A command failed; the message is for the standard error output. */

@@ -13,7 +13,7 @@ export const Endpoint = GlobalFlag.Setting("endpoint")({
   flag: Flag.String("endpoint").pipe(
     Flag.withMetavar("HOST:PORT"),
     Flag.withDescription(
-      `The agent's api.ops, or its URL (env COTERIE_ENDPOINT; default ${endpointDefault})`
+      `Address or URL of the agent's API (env COTERIE_ENDPOINT; default ${endpointDefault})`
     ),
     Flag.withFallbackConfig(Config.String("COTERIE_ENDPOINT")),
     Flag.withDefault(`http://${endpointDefault}`),
@@ -24,7 +24,7 @@ export const Endpoint = GlobalFlag.Setting("endpoint")({
 /** JSON instead of tables. */
 export const Json = GlobalFlag.Setting("json")({
   flag: Flag.Boolean("json").pipe(
-    Flag.withDescription("Print JSON with a versioned shape"),
+    Flag.withDescription("Print JSON; its field schema names the format and version"),
     Flag.withDefault(false),
     Flag.withoutNegation
   )

@@ -29,7 +29,7 @@ export const watch = Flag.String("watch").pipe(
 
 /** Has a command print the limits of the diagnosis too. */
 export const verbose = Flag.Boolean("verbose").pipe(
-  Flag.withDescription("Also print the details, and what is never checked"),
+  Flag.withDescription("Also print the details, and list what Coterie never checks"),
   Flag.withDefault(false),
   Flag.withoutNegation
 )

@@ -78,7 +78,7 @@ export const strategyKey = (further: ReadonlyArray<string>) =>
   withDefault(
     oneOf("leased", "quorum", ...further, "none"),
     "leased",
-    "How the agents elect. `leased`: never two leaders, and the term is a fencing token. `lease`: the same by a lease in `election.store`, without voters. `quorum`: the live node with the smallest id leads, without votes or disk, but a network fault can cause two leaders. `none`: no election."
+    "How the agents elect. `leased`: a majority of the voters elects one leader at a time, whose term is a fencing token. `lease`: a lease in `election.store` decides instead of voters. `quorum`: the live node with the smallest id leads, without votes or disk, but a network fault can cause two leaders. `none`: no election."
   )
 
 /** The other keys of `election`. */
@@ -143,7 +143,7 @@ export const diagnosisKeys = {
   ignore: withDefault(
     listOf(name(128), 1000),
     [],
-    "Codes of findings that you accept, such as `host.badLayout`. They are counted, but leave the verdict ok and raise no alert. `ok-to-stop` and `restart` still heed them."
+    "Codes of findings that you accept, such as `host.badLayout`. They are still counted, but do not affect the verdict or raise an alert. `ok-to-stop` and `restart` do not ignore them."
   )
 }
 
@@ -151,7 +151,7 @@ export const diagnosisKeys = {
 export const clusterKeys = {
   cluster: required(
     identifier(64),
-    "Name of the cluster: 1 to 64 ASCII letters, digits and ._-, first a letter or digit. Nodes of different clusters refuse each other."
+    "Name of the cluster: 1 to 64 ASCII letters, digits, dots, underscores and hyphens, beginning with a letter or digit. Nodes of different clusters refuse each other."
   ),
   node: withDefault(Node, {}, "This node's identity."),
   peer: withDefault(
@@ -159,7 +159,7 @@ export const clusterKeys = {
       listen: withDefault(
         HostPort,
         "127.0.0.1:7481",
-        "Address for messages from peers: TCP; with SWIM both UDP and TCP, and an IP address."
+        "TCP address at which the agent listens to its peers. SWIM also uses the UDP port, and needs an IP address."
       )
     }),
     {},

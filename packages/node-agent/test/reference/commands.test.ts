@@ -1,8 +1,9 @@
-/** The commands and flags of docs/reference/commands.md come from `--help`. */
+/** The commands, flags and exit codes of docs/reference/commands.md come from `--help`. */
 import { expect, it } from "@effect/vitest"
 import { Effect, Option } from "effect"
 import { CliConfig, CliOutput, type HelpDoc } from "effect/cli"
 
+import { exitMeanings } from "../../src/cli/exit.ts"
 import { builtIns } from "../../src/cli/options.ts"
 import { coterie } from "../../src/main.ts"
 import { runCommand } from "../cli/localityFleet.ts"
@@ -62,6 +63,11 @@ it("the page of commands says what --help says", async () => {
     [`## ${group}`].concat(await sectionsOf([], commands))
   )
   const paragraphs = [
+    "## Exit codes",
+    table(
+      ["code", "meaning"],
+      exitMeanings.map(([code, meaning]) => [String(code), meaning])
+    ),
     "## Flags of every command",
     table(["flag", "meaning"], globalFlags.map(flagRow)),
     ...(await Promise.all(tasks)).flat()

@@ -3,6 +3,10 @@ import { expect, it } from "@effect/vitest"
 import { Effect, Schema, SchemaAST } from "effect"
 
 import { AgentConfig, configFrom } from "../../src/AgentConfig.ts"
+import type { Feature } from "../../src/Feature.ts"
+import { builtInFeatures } from "../../src/features/builtIn.ts"
+import { reloadableKeys } from "../../src/runtime/reload/reloadableKeys.ts"
+import { isWithin } from "../../src/runtime/reload/settings.ts"
 import { referencePage, table, withGeneratedPart } from "./generatedPart.ts"
 
 const page = referencePage("configuration.md")
@@ -100,6 +104,18 @@ const defaultAt = (defaults: unknown, path: string): string => {
   return typeof value === "string" || typeof value === "boolean" ? `\`${String(value)}\`` : "empty"
 }
 
+const features: ReadonlyArray<Feature> = builtInFeatures
+
+/** The keys that a reload may change, with any kind of `backend`. */
+const reloadable = [
+  ...reloadableKeys(features, { backend: { kind: "none" }, backends: [] }),
+  ...features
+    .flatMap(({ engines = {} }) => Object.values(engines))
+    .flatMap(({ reloadable = [] }) => reloadable.map((key) => `backend.${key}`))
+]
+
+const isReloadable = ({ path }: Option): boolean => reloadable.some((section) => isWithin(path, section))
+
 it("the page of options says what the schema says", async () => {
   const config = await Effect.runPromise(configFrom({ cluster: "x" }))
   const defaults = Schema.encodeSync(AgentConfig)(config)
@@ -110,13 +126,21 @@ it("the page of options says what the schema says", async () => {
   const tables = [...sections].map(([section, members]) => {
     const isByCase = members.some(({ takers }) => takers.length > 0)
     const tag = members[0].path.split(".").at(-1) ?? ""
-    const rows = members.map(({ description, path, takers }) => [
-      `\`${path}\``,
-      ...(isByCase ? [takers.join(", ") || "any"] : []),
-      defaultAt(defaults, path),
-      description
+    const reloads = members.some(isReloadable)
+    const rows = members.map((option) => [
+      `\`${option.path}\``,
+      ...(isByCase ? [option.takers.join(", ") || "any"] : []),
+      defaultAt(defaults, option.path),
+      ...(reloads ? [isReloadable(option) ? "yes" : ""] : []),
+      option.description
     ])
-    const head = ["key", ...(isByCase ? [`for \`${tag}\``] : []), "default", "meaning"]
+    const head = [
+      "key",
+      ...(isByCase ? [`for \`${tag}\``] : []),
+      "default",
+      ...(reloads ? ["reload"] : []),
+      "meaning"
+    ]
     return `## ${section}\n\n${table(head, rows)}`
   })
   await expect(withGeneratedPart(page, tables)).toMatchFileSnapshot(page)

@@ -47,6 +47,9 @@ const listed = [
   ["`makeHttpSeal`", "membership/src/transport/httpSeal.ts", "HttpSealOptions"],
   ["`Reachability`", "membership/src/Reachability.ts", "ReachabilityOptions"],
 
+  ["The driver of rqlite", "election/src/engine/rqlite/RqliteOptions.ts", "RqliteOptions"],
+  ["The driver of etcd", "election/src/engine/etcd/EtcdOptions.ts", "EtcdOptions"],
+  ["The driver of NATS", "election/src/engine/nats/NatsOptions.ts", "NatsOptions"],
   ["`LeaderLocality`", "locality/src/LocalityOptions.ts", "LocalityOptions"],
 
   ["`Rebalancer`", "rebalancer/src/RebalancerOptions.ts", "RebalancerOptions"],

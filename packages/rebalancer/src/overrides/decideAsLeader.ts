@@ -122,7 +122,7 @@ const agesMax = 20
 
 type Change = (text: string) => Effect.Effect<string, unknown>
 
-/** Counts each pause down, and ends it with `resume`. Runs until it is interrupted. */
+/** Counts each pause down, and ends it with `resume`. Only the leader runs this, so a pause does not elapse without a leader. */
 const endPauses = (note: OpenNote, resume: Change): Effect.Effect<void> =>
   note.texts.pipe(
     Stream.mapEffect(readPauseLeft),

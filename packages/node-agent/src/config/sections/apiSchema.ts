@@ -39,7 +39,7 @@ const fields = {
   ),
   hosts: optional(
     listOf(HostName, 64),
-    "Names under which the API answers, such as `coterie.example.com` or `*.example.com`. It then refuses all other names, against DNS rebinding; IP addresses and `localhost` always work."
+    "Host names under which the API answers, such as `coterie.example.com` or `*.example.com`. It refuses all other names, which prevents DNS rebinding. IP addresses and `localhost` always work."
   ),
   allowPlaintext: withDefault(
     Switch,
@@ -49,7 +49,7 @@ const fields = {
   allowRemoteChanges: withDefault(
     Switch,
     false,
-    "Let anyone who reaches `ops` from another machine drain this node, transfer leadership, move slots and mark dead members as left."
+    "Let anyone who reaches `ops` from another machine drain this node, transfer leadership, move slots and mark dead members as left. It cannot be combined with `tokens_file`."
   ),
   allowRemoteDrain: withDefault(Switch, false, "The earlier name of `allowRemoteChanges`.")
 }

@@ -60,7 +60,7 @@ const keys = {
   ),
   plaintext: optional(
     Switch,
-    "Trust anyone who reaches the port. With SWIM: use no keys. With heartbeats and keys: also accept nodes without keys while you roll the keys out."
+    "Trust anyone who reaches the port. With SWIM: use no keys. With heartbeats and keys: also accept nodes without keys while you roll the keys out; until you remove it, agents refuse commands for other nodes."
   )
 }
 
@@ -73,7 +73,7 @@ const modes = {
         peersMax
       ).check(eachOnce),
       [],
-      "Nodes whose addresses are further seeds. Without `election.voters` they are the voters, at most nine, the same list on every node, and a voter lists itself too."
+      "The voters, unless `election.voters` names them: at most nine. Use the same list on every node, so a voter lists itself too. Their addresses also serve as seeds."
     ),
     seeds: optional(
       listOf(SwimSeed, seedsMax),

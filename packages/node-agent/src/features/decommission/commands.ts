@@ -74,9 +74,9 @@ export const replaceCommand = Command.make(
   },
   ({ clientPort, host, name, old, peerPort, ...wanted }) =>
     asking(load, ({ replace }) => replace(old, { name, host, peerPort, clientPort }, wanted))
-).pipe(Command.withDescription("Put a new node in the place of an old one, in every group of the engines"))
+).pipe(Command.withDescription("Replace a node with a new one, in every group of the engines"))
 
 /** `coterie recommission` */
 export const recommissionCommand = Command.make("recommission", { node: node("node") }, (wanted) =>
   asking(load, ({ recommission }) => recommission(wanted.node))
-).pipe(Command.withDescription("Let a decommissioned node be ready and take work again"))
+).pipe(Command.withDescription("Let a decommissioned node take work again; adds no member to the engine"))

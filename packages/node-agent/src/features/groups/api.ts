@@ -78,7 +78,7 @@ export const StepDownApi = HttpApiGroup.make("leadership").add(
     error: [...transferRefusals, EngineUnavailable, LeaderUnavailable]
   }).annotateMerge(
     describe(
-      "If the member is the primary of a shard, fails it over to the best replica. No data moves. Any agent accepts the request."
+      "If the member is the primary of a shard, fails it over to the best replica. No data moves, and placement avoids that member for 2 min. Any agent accepts the request."
     )
   )
 )

@@ -15,7 +15,7 @@ export const leadFlags = {
       "Where the lease is: redis://, postgres://, etcd:, rqlite:, sqlite: or kubernetes: (env COTERIE_STORE)"
     )
   ),
-  storeFile: Flag.optional(text("store-file", "FILE", "File with that URL, for one that holds a password")),
+  storeFile: Flag.optional(text("store-file", "FILE", "File with the store's URL; use it if the URL has a password")),
   name: Flag.optional(
     text("name", "NAME", "Name of the election; give each program its own (default leader)")
   ),
@@ -23,7 +23,7 @@ export const leadFlags = {
   lease: text(
     "lease",
     "DURATION",
-    "How long the others wait for a silent leader (default 10s; 15s with kubernetes:)"
+    "How long the other processes wait before they replace a silent leader (default 10s; 15s with kubernetes:)"
   ).pipe(Flag.withSchema(durationBetween("1s", "24h")), Flag.optional),
   handOver: text(
     "hand-over",
@@ -33,7 +33,7 @@ export const leadFlags = {
   period: text(
     "period",
     "DURATION",
-    "For cron: the shortest time between two runs. The command runs on one machine each time; needs --name"
+    "For cron jobs: the shortest time between two runs. Only one machine runs the command each time. Needs --name"
   ).pipe(Flag.withSchema(durationBetween("1s", "366d")), Flag.optional),
   skipIfHeld: Flag.Boolean("skip-if-held").pipe(
     Flag.withDescription("Exit with 0 if another process holds the lease"),
@@ -43,10 +43,10 @@ export const leadFlags = {
   listen: text(
     "listen",
     "HOST:PORT",
-    "Serve /leader, 200 or 503, here (default without a command: 127.0.0.1:4040)"
+    "Serve /leader at this address: 200 while this process leads, otherwise 503 (default without a command: 127.0.0.1:4040)"
   ).pipe(Flag.withSchema(HostPort), Flag.optional),
   command: Argument.String("command").pipe(
-    Argument.withDescription("After --: the program and its arguments. It gets COTERIE_FENCING_TOKEN"),
+    Argument.withDescription("The program and its arguments, after --. It gets the variable COTERIE_FENCING_TOKEN"),
     Argument.variadic()
   )
 }

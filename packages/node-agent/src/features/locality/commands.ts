@@ -14,7 +14,9 @@ export const rttCommand = Command.make(
     from: place("from"),
     to: place("to"),
     matrix: Flag.Boolean("matrix").pipe(
-      Flag.withDescription("Print a table, up to 30 places; ~ is estimated, ! is old or contradicted"),
+      Flag.withDescription(
+        "Print a table of replicas, or of zones beyond 30 replicas; ~ marks an estimate, and ! an old or contradicted value"
+      ),
       Flag.withDefault(false),
       Flag.withoutNegation
     )

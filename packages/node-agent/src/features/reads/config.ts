@@ -13,12 +13,12 @@ export const readsSections = {
     enabled: withDefault(
       Switch,
       false,
-      "Track how far the local replica is behind in time, and serve `/replica` and `/near`. The engine's user then needs the right to read."
+      "Track the age of the local replica's data, and serve `/replica` and `/near`. The engine's user then needs the right to read."
     ),
     interval: withDefault(
       durationBetween("50ms", "1m"),
       "500ms",
-      "Time between two confirmations of the replica's age. The age is up to this plus a round trip."
+      "Time between two confirmations of the replica's age. A current replica's age is at most this interval plus a round trip."
     ),
     groups: optional(
       listOf(Schema.NonEmptyString, groupsMax),

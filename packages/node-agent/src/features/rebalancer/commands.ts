@@ -6,7 +6,7 @@ import { asking } from "../../cli/runCommand.ts"
 const rebalanceModule = () => import("./cli/rebalance.ts")
 
 const allowsNoReplica = Flag.Boolean("allow-no-replica").pipe(
-  Flag.withDescription("Give slots also to primaries that wait for a replica"),
+  Flag.withDescription("Also give slots to primaries that are waiting for a replica"),
   Flag.withDefault(false),
   Flag.withoutNegation
 )
@@ -36,7 +36,9 @@ export const rebalanceCommand = Command.make(
     Command.make("apply", { allowsNoReplica }, (flags) =>
       asking(rebalanceModule, ({ applyBalance }) => applyBalance(flags.allowsNoReplica))
     ).pipe(
-      Command.withDescription("Carry the plan out; Ctrl-C stops, and the next call continues from there")
+      Command.withDescription(
+        "Carry out the plan; exit code 6 if a move fails. After Ctrl-C, run it again to continue"
+      )
     )
   ])
 )

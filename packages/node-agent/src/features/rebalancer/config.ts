@@ -13,7 +13,7 @@ export const rebalancerKeys = {
   mode: withDefault(
     oneOf("advise", "act"),
     "advise",
-    "`advise` plans which slots or shards should move, `act` moves them. The elected agent does it."
+    "`advise` plans which slots or shards should move; `act` moves them. Only the agents' leader acts, so give every agent the same mode."
   )
 }
 

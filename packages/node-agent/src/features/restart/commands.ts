@@ -16,27 +16,30 @@ export const restartCommand = (features: ReadonlyArray<Feature>) =>
     {
       words: Argument.String("word").pipe(
         Argument.withDescription(
-          "NODE... -- COMMAND: the nodes (default: all), and the command that restarts one. It runs here, without a shell, with {node}, {host}, {zone}, {port} and {agent} filled in"
+          "NODE... -- COMMAND: the nodes to restart (default: all), and the command that restarts one node. The command runs on this machine, without a shell; {node}, {host}, {zone}, {port} and {agent} are filled in"
         ),
         Argument.atLeast(0)
       ),
       engine: engineFlags,
       by: Flag.Literals("by", ["node", "host", "zone"]).pipe(
         Flag.withDescription(
-          "What the command stops (default: the host if it has only {host}, else the node)"
+          "What one run of your command stops; by default a node, but a whole host or zone if the command names only {host} or {zone}"
         ),
         Flag.optional
       ),
       allowsDowntime: onOff(
         "allow-downtime",
-        "Accept that data with a single copy is unavailable during its turn"
+        "Accept that data with a single copy is unavailable while its node restarts"
       ),
-      acceptsLoss: onOff("accept-loss", "Accept that data whose single copy is in memory is lost"),
+      acceptsLoss: onOff("accept-loss", "Accept the loss of data whose only copy is in memory"),
       dryRun: onOff(
         "dry-run",
         "Only print the order and the commands; exit code 5 if a node may not stop now"
       ),
-      cancel: onOff("cancel", "Forget a restart that has stopped, so that the next one starts over"),
+      cancel: onOff(
+        "cancel",
+        "Forget an unfinished restart, so that the next restart starts from the beginning"
+      ),
       wait: Flag.String("wait").pipe(
         Flag.withMetavar("DURATION"),
         Flag.withDescription("Maximum time for each step, such as the command or catching up (default 10m)"),

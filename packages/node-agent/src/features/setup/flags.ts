@@ -14,7 +14,7 @@ const tlsFile = (name: string, alias: string, description: string) =>
 
 const urls = Argument.String("address").pipe(
   Argument.withDescription(
-    "Any member of rqlite, etcd, NATS, Valkey or Redis: HOST:PORT, or a URL; of several, the first that works is asked"
+    "HOST:PORT or URL of any member of rqlite, etcd, NATS, Valkey or Redis; if you give several, the first that works is used"
   ),
   Argument.atLeast(0)
 )
@@ -25,15 +25,15 @@ const loginFlags = {
   passwordFile: text(
     "password-file",
     "FILE",
-    "File with the password; for NATS without a user, with the token"
+    "File with the password, or with a NATS token if you give no user name"
   ),
-  credentialsFile: text("credentials-file", "FILE", "NATS: file with a JWT and its key"),
-  systemUsername: text("system-username", "NAME", "User of the system account of NATS, or of Sentinels"),
-  systemPasswordFile: text("system-password-file", "FILE", "File with that user's password"),
-  systemCredentialsFile: text("system-credentials-file", "FILE", "NATS: credentials of the system account"),
+  credentialsFile: text("credentials-file", "FILE", "NATS: .creds file, with a JWT and its key"),
+  systemUsername: text("system-username", "NAME", "User name for the system account of NATS, or for the Sentinels"),
+  systemPasswordFile: text("system-password-file", "FILE", "File with the password of --system-username"),
+  systemCredentialsFile: text("system-credentials-file", "FILE", "NATS: .creds file of the system account"),
   tlsCa: tlsFile("tls-ca", "cacert", "PEM file of the authority that signed the engine's certificate"),
   tlsCert: tlsFile("tls-cert", "cert", "PEM file of the client certificate"),
-  tlsKey: tlsFile("tls-key", "key", "PEM file of its key")
+  tlsKey: tlsFile("tls-key", "key", "PEM file of the client certificate's key")
 }
 
 /** How to log in at an engine. */
@@ -42,14 +42,14 @@ export type LoginFlags = Command.Command.Config.Infer<typeof loginFlags>
 const config = text(
   "config",
   "FILE",
-  "An agent's configuration, for the address, login and TLS that no flag gives"
+  "Take the address, login and TLS settings from an agent's configuration; flags override them"
 ).pipe(Flag.withAlias("c"))
 
 /** The flags by which a command asks the engine itself, as `check` does, instead of an agent. */
 export const engineFlags = {
   addresses: Flag.String("engine").pipe(
     Flag.withMetavar("ADDRESS"),
-    Flag.withDescription("Work without agents, through this member of the engine; may be repeated"),
+    Flag.withDescription("Connect to this member of the engine instead of an agent; may be repeated"),
     Flag.atLeast(0)
   ),
   config,
@@ -83,10 +83,10 @@ export const checkFlags = {
   verbose,
   watch,
   format: Flag.Literals("format", ["nagios", "prometheus"]).pipe(
-    Flag.withDescription("Print for a monitoring system; nagios also has that convention's exit codes"),
+    Flag.withDescription("Print the result for a monitoring system; nagios also uses the exit codes of Nagios"),
     Flag.optional
   ),
-  save: text("save", "FILE", "Also write what the members answered to this file, without passwords or data"),
+  save: text("save", "FILE", "Also record the members' answers in this file, without passwords or data"),
   from: text("from", "FILE", "Diagnose a file that --save wrote, without using the network")
 }
 
@@ -105,7 +105,7 @@ export const initFlags = {
   ...loginFlags,
   folder,
   allowsReplace: Flag.Boolean("allow-replace").pipe(
-    Flag.withDescription("Let the agents change members, for replace and decommission"),
+    Flag.withDescription("Let the agents change the engine's members, as replace and decommission do"),
     Flag.withDefault(false),
     Flag.withoutNegation
   ),
@@ -117,7 +117,7 @@ export const initFlags = {
   ),
   port: Flag.Int("port").pipe(
     Flag.withDescription(
-      "Port of an agent's API; peers use the next one, and each further agent of a host adds 10 (default 7480)"
+      "Port of the agents' API (default 7480). The next port is for peers, and each further agent on a host adds 10 to both"
     ),
     Flag.withDefault(7480),
     Flag.filter(

@@ -43,7 +43,9 @@ const oneShard = {
 export const shardCommand = Command.make("shard", oneShard, (wanted) =>
   asking(shardsModule, ({ showShard }) => showShard(wanted))
 ).pipe(
-  Command.withDescription("Show who owns the shard of a key, since when and why, and where it goes next")
+  Command.withDescription(
+    "Show which process owns a key's shard, since when and why, and where the shard goes next"
+  )
 )
 
 /** `coterie pin shard` */

@@ -22,7 +22,7 @@ const keys = {
   pauseMax: withDefault(
     durationBetween("10ms", "10s"),
     "150ms",
-    "Valkey Cluster: how long clients of a node may wait because slots move."
+    "Valkey Cluster: longest time for which a primary may hold back writes while it hands slots over."
   ),
   memoryReserve: withDefault(
     percentUpTo(90),
@@ -32,7 +32,7 @@ const keys = {
   acceptEvictions: withDefault(
     Switch,
     false,
-    "Valkey Cluster: for caches that always run at `maxmemory`. A primary with an eviction policy takes slots without having room, and evicts keys for them."
+    "Valkey Cluster: for caches that always run at `maxmemory`. A primary with an eviction policy takes slots without having room, and evicts keys for them. With a `volatile-*` policy, set it only if all keys expire."
   ),
   backpressureCpu: withDefault(
     percentUpTo(100),
@@ -41,7 +41,7 @@ const keys = {
   ),
   enableSlotStats: optional(
     Switch,
-    "Valkey Cluster: enable per-slot load statistics on every server where they are off; the default is true with `mode: act`."
+    "Valkey Cluster: enable per-slot load statistics on every server where they are off. Needs the right `+config|set`. Default: true with `mode: act`."
   )
 }
 
@@ -54,11 +54,11 @@ const primariesKeys = {
   cooldown: withDefault(
     durationBetween("1s", "7d"),
     "1m",
-    "Time after any fail-over before the agents start another, and that a replica must have been running before they promote it."
+    "Time that the agents wait after any fail-over before they start another. A replica must also have been running for this long before they promote it."
   ),
   preferredZone: optional(
     name(256),
-    "The zone that gets a primary whenever the spread over hosts and zones stays as even."
+    "The zone that should hold the primaries, as long as that does not make their spread over hosts and zones less even."
   )
 }
 

@@ -11,7 +11,7 @@ export const statusCommand = (features: ReadonlyArray<Feature>) =>
     "status",
     {
       failOn: Flag.Literals("fail-on", ["degraded"]).pipe(
-        Flag.withDescription("Exit code 4 unless the status is ok"),
+        Flag.withDescription("Exit with 4 unless the status is ok"),
         Flag.optional
       ),
       verbose,
@@ -23,4 +23,6 @@ export const statusCommand = (features: ReadonlyArray<Feature>) =>
         () => import("./showStatus.ts"),
         ({ showStatus }) => showStatus(statusFieldsOf(features), failOn, verbose)
       )
-  ).pipe(Command.withDescription("Show the state of the agent, and every problem with its remedy"))
+  ).pipe(
+    Command.withDescription("Show the health of the engine and the agents, and the remedy for each problem")
+  )
