@@ -20,19 +20,19 @@ export const EtcdOptions = Schema.Struct({
   auth: Schema.optionalKey(EtcdAuth),
   /** TLS for all groups. */
   tls: Schema.optionalKey(EngineTls),
-  /** Deadline of a reading of the local member, a new token included. Default 5 s. */
+  /** Timeout of a reading of the local member, including a new token. Default 5 s. */
   statusTimeout: duration("5 seconds"),
-  /** Deadline of one probe of a member, waiting for another probe of the same member included. Default 3 s. */
+  /** Timeout of one probe of a member, including the wait for another probe of that member. Default 3 s. */
   probeTimeout: duration("3 seconds"),
-  /** Deadline of a transfer. etcd has none of its own: with a target that hangs it would never answer. Default 10 s. */
+  /** Timeout of a transfer. etcd has none of its own: with a target that hangs it would never answer. Default 10 s. */
   transferTimeout: duration("10 seconds"),
   /** How long to watch who leads after a transfer; keep it above twice `--election-timeout`. Default 15 s. */
   verifyWindow: duration("15 seconds"),
-  /** Pause between two looks while watching. Default 100 ms. */
+  /** Time between two checks of who leads. Default 100 ms. */
   verifyInterval: duration("100 millis"),
   /** `rttRows` gives the mean since each member started, which needs no earlier reading but is slow to follow a change. Default false. */
   rttSinceStart: withDefault(Schema.Boolean, false),
-  /** Largest answer that is read, 1 KiB to 64 MiB. Default 1 MiB. */
+  /** Maximum size of an answer in bytes, 1 KiB to 64 MiB. Default 1,048,576. */
   responseBytesMax: count(1_048_576, 1024, 67_108_864)
 }).check(Schema.makeFilter(engineOptionProblem))
 /** What the etcd driver needs, defaults filled in. */

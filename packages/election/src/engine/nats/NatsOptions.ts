@@ -32,27 +32,27 @@ export const NatsOptions = Schema.Struct({
   url: NatsUrl,
   /** Further servers of the cluster, at most 1000, for probes of those that the local server does not advertise. Default none. */
   servers: withDefault(Schema.Array(NatsUrl).check(Schema.isMaxLength(1000)), []),
-  /** The account whose streams and consumers are the groups. Default: nobody, which many servers take for a default user. */
+  /** The account whose streams and consumers are the groups. Without it, many servers use a default user. */
   auth: Schema.optionalKey(NatsAuth),
   /** The system account: adds terms, and the group `meta`. */
   system: Schema.optionalKey(NatsAuth),
-  /** TLS to all servers. Without it TLS is used where a server demands or offers it, and public authorities count. */
+  /** TLS for all servers. Without it, the driver uses TLS where a server offers it, and trusts the public authorities. */
   tls: Schema.optionalKey(EngineTls),
   /** Whether replicated consumers are groups too, beside streams. Default true. */
   consumers: withDefault(Schema.Boolean, true),
-  /** Groups listed at most, 1 to 100 000; further ones are counted and left out. Default 1000. */
+  /** Maximum number of groups, 1 to 100,000; further groups are counted and left out. Default 1000. */
   groupsMax: count(1000, 1, 100_000),
-  /** Deadline of a reading, connecting included. Default 5 s. */
+  /** Timeout of a reading, including the time to connect. Default 5 s. */
   statusTimeout: duration("5 seconds"),
-  /** Deadline of one probe of a server; where it has to connect first, that may take as long again. Default 3 s. */
+  /** Timeout of one probe of a server; where it has to connect first, that may take as long again. Default 3 s. */
   probeTimeout: duration("3 seconds"),
-  /** Deadline of the answer to a step-down; JetStream gives none when the group has no leader. Default 5 s. */
+  /** Timeout of the answer to a step-down; JetStream gives none when the group has no leader. Default 5 s. */
   transferTimeout: duration("5 seconds"),
   /** How long to watch who leads after a step-down; an election takes 4 s to 9 s. Default 15 s. */
   verifyWindow: duration("15 seconds"),
-  /** Pause between two looks while watching. Default 100 ms. */
+  /** Time between two checks of who leads. Default 100 ms. */
   verifyInterval: duration("100 millis"),
-  /** Largest answer that is looked at, 1 KiB to 64 MiB. Default 1 MiB. */
+  /** Maximum size of an answer in bytes, 1 KiB to 64 MiB. Default 1,048,576. */
   responseBytesMax: count(1_048_576, 1024, 67_108_864)
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 /** What the NATS driver needs, defaults filled in. */

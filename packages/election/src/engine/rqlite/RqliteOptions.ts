@@ -36,19 +36,19 @@ export const RqliteOptions = Schema.Struct({
   auth: Schema.optionalKey(RqliteAuth),
   /** TLS for all groups. */
   tls: Schema.optionalKey(EngineTls),
-  /** Deadline of `GET /status`. Default 5 s. */
+  /** Timeout of `GET /status`. Default 5 s. */
   statusTimeout: duration("5 seconds"),
-  /** Deadline of `GET /nodes`; rqlite itself gets 4/5 of it, so that a hung node does not cost the whole answer. Default 5 s. */
+  /** Timeout of `GET /nodes`; rqlite itself gets 4/5 of it, so that a hung node does not cost the whole answer. Default 5 s. */
   nodesTimeout: duration("5 seconds"),
-  /** Deadline of one probe of a replica, waiting for another probe of the same replica included. Default 3 s. */
+  /** Timeout of one probe of a replica, including the wait for another probe of that replica. Default 3 s. */
   probeTimeout: duration("3 seconds"),
-  /** Deadline of `POST /leader`; above rqlite's own `-raft-election-timeout`, which ends a stuck transfer. Default 10 s. */
+  /** Timeout of `POST /leader`; above rqlite's own `-raft-election-timeout`, which ends a stuck transfer. Default 10 s. */
   transferTimeout: duration("10 seconds"),
   /** How long to watch who leads after a transfer; twice the election timeout when that is longer. Default 15 s. */
   verifyWindow: duration("15 seconds"),
-  /** Pause between two looks while watching. Default 100 ms. */
+  /** Time between two checks of who leads. Default 100 ms. */
   verifyInterval: duration("100 millis"),
-  /** Largest answer that is read, 1 KiB to 64 MiB. Default 1 MiB. */
+  /** Maximum size of an answer in bytes, 1 KiB to 64 MiB. Default 1,048,576. */
   responseBytesMax: count(1_048_576, 1024, 67_108_864)
 }).check(Schema.makeFilter(engineOptionProblem))
 /** What the rqlite driver needs, defaults filled in. */
