@@ -5,7 +5,7 @@
  * The library beside it in dist/ comes from tsc; this replaces tsc's dist/bin.js.
  */
 import { execFileSync } from "node:child_process"
-import { cpSync, globSync, rmSync, writeFileSync } from "node:fs"
+import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { createRequire } from "node:module"
 import { basename, dirname, join } from "node:path"
 import { pathToFileURL } from "node:url"
@@ -13,6 +13,7 @@ import { pathToFileURL } from "node:url"
 import { build, defineConfig, type InputOptions, type OutputOptions, type Plugin } from "rolldown"
 
 import { builtPageModule } from "../rebalancer/page/bundle.ts"
+import { makeNotices, notice, noticesFile } from "../rebalancer/page/notices.ts"
 
 /** The files of a build and their names. */
 export const output = {
@@ -85,12 +86,17 @@ const lateHttps: Plugin = {
       : null
 }
 
+/** The builds of the scripts need not report to it: they take a part of what the main build takes. */
+const notices = makeNotices()
+
 /** Puts the bundled web page in the place of the module that would bundle it. */
 const builtPages: Plugin = {
   name: "bundle the web pages",
   load(id) {
     const [, packageFolder] = /^(.*)[/\\]src[/\\].*builtPage\.ts$/.exec(id) ?? []
-    return packageFolder === undefined ? null : builtPageModule(pathToFileURL(join(packageFolder, "page/")))
+    return packageFolder === undefined
+      ? null
+      : builtPageModule(pathToFileURL(join(packageFolder, "page/")), [notices.plugin])
   }
 }
 
@@ -146,9 +152,11 @@ const sqlEngine: Plugin = {
     await build({
       ...sources,
       input: join(import.meta.dirname, "src/features/sql/engine/engineProcess.ts"),
+      plugins: [notices.plugin],
       output: { file: join(dir, "program/engineProcess.js"), format: "esm" }
     })
     const cwd = dirname(createRequire(import.meta.url).resolve("@electric-sql/pglite"))
+    notices.include(cwd)
     for (const file of globSync(pgliteFiles, { cwd }))
       cpSync(join(cwd, file), join(dir, "program/pglite", basename(file)))
   }
@@ -161,7 +169,7 @@ const watchdog: Plugin = {
     await build({
       ...sources,
       input: join(import.meta.dirname, "src/features/lead/watchdog.ts"),
-      plugins: [builtins()],
+      plugins: [builtins(), notices.plugin],
       output: { file: join(dir, "program/watchdog.js"), format: "esm" }
     })
   }
@@ -178,6 +186,17 @@ const configSchema: Plugin = {
   }
 }
 
+/** Comes after the plugins that bundle or copy third-party code. */
+const licenses: Plugin = {
+  name: "write the licences of what is bundled",
+  writeBundle({ dir = "dist" }, bundle) {
+    // The tests' bundles are not passed on.
+    if (!("bin.js" in bundle)) return
+    const ofPglite = readFileSync(join(import.meta.dirname, "pglite-notices.txt"), "utf8")
+    writeFileSync(join(dir, noticesFile), `${notices.text()}\n${notice("Inside PGlite", ofPglite)}`)
+  }
+}
+
 export default defineConfig({
   ...sources,
   // The planner's thread looks for its file beside the chunks.
@@ -190,6 +209,8 @@ export default defineConfig({
     sqlEngine,
     watchdog,
     configSchema,
+    notices.plugin,
+    licenses,
     {
       name: "remove the chunks of earlier builds",
       renderStart: ({ dir = "dist" }) => rmSync(join(dir, "program"), { recursive: true, force: true })

@@ -41,11 +41,17 @@ export const notice = (heading: string, text: string): string =>
   `${"=".repeat(80)}\n${heading}\n${"=".repeat(80)}\n\n${text.trim()}\n`
 
 const noticeOf = (folder: string): string => {
-  const read = (file: string) => readFileSync(join(folder, file), "utf8")
-  const field = (key: string) => String(Reflect.get(Object(JSON.parse(read("package.json"))), key))
-  const files = readdirSync(folder).filter((file) =>
-    /^(licen[cs]e|copying|(third.party.)?notice)/i.test(file)
-  )
-  if (files.length === 0) throw new Error(`${folder} is bundled, but has no licence file to pass on`)
-  return notice(`${field("name")} ${field("version")}`, files.toSorted().map(read).join("\n"))
+  const texts = (name: RegExp) =>
+    readdirSync(folder)
+      .filter((file) => name.test(file))
+      .toSorted()
+      .map((file) => readFileSync(join(folder, file), "utf8"))
+      .join("\n")
+  const files = texts(/^(licen[cs]e|copying|(third.party.)?notice)/i)
+  // Some packages have their licence only at the end of their README.
+  const text = files === "" ? /^#+ licen[cs]e\s[^]*copyright[^]*/im.exec(texts(/^readme/i))?.[0] : files
+  if (text === undefined) throw new Error(`${folder} is bundled, but has no licence text to pass on`)
+  const manifest: unknown = JSON.parse(texts(/^package\.json$/))
+  const field = (key: string) => String(Reflect.get(Object(manifest), key))
+  return notice(`${field("name")} ${field("version")}`, text)
 }

@@ -3,18 +3,26 @@ import { existsSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 
 import { declarationsOf, type ExportMap } from "./publicExports.ts"
-import { read, root } from "./Sources.ts"
+import { read } from "./Sources.ts"
 
-/** Throws unless the package has its README, the licence, its changelog once it has one, and types for every export. */
+/** Some of what each package is known to bundle. */
+const bundled: Readonly<Record<string, ReadonlyArray<string>>> = {
+  rebalancer: ["preact"],
+  "node-agent": ["preact", "uplot", "undici", "@electric-sql/pglite", "PostgreSQL Global Development Group"]
+}
+
+/** A release makes the links absolute. */
+const withoutLinks = (page: string): string => page.replaceAll(/\]\([^)]*\)/g, "]")
+
+/** Throws unless the package has its README, the licence, its changelog, the notices of what it bundles, and types for every export. */
 export const checkPacked = (name: string, userFolder: string): void => {
   const cwd = join(userFolder, "node_modules/@coterie", name)
   const packed = (file: string) =>
     existsSync(join(cwd, file)) ? readFileSync(join(cwd, file), "utf8") : undefined
-  const changelog = `packages/${name}/CHANGELOG.md`
   const originals = {
     "README.md": `packages/${name}/README.md`,
     LICENSE: "LICENSE",
-    ...(existsSync(join(root, changelog)) ? { "CHANGELOG.md": changelog } : {})
+    "CHANGELOG.md": `packages/${name}/CHANGELOG.md`
   }
   const { exports } = JSON.parse(packed("package.json") ?? "") as { exports: ExportMap }
   const hasTypes = (target: ExportMap[string]) =>
@@ -23,7 +31,10 @@ export const checkPacked = (name: string, userFolder: string): void => {
       : packed(declarationsOf(target.default)) !== undefined
   const missing = [
     ...Object.entries(originals).flatMap(([file, original]) =>
-      packed(file) === read(original) ? [] : [file]
+      withoutLinks(packed(file) ?? "") === withoutLinks(read(original)) ? [] : [file]
+    ),
+    ...(bundled[name] ?? []).flatMap((one) =>
+      packed("dist/THIRD-PARTY-NOTICES.txt")?.includes(one) === true ? [] : [`the notice of ${one}`]
     ),
     ...Object.entries(exports).flatMap(([path, target]) => (hasTypes(target) ? [] : [`types for ${path}`]))
   ]
