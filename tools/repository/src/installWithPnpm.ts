@@ -4,15 +4,18 @@ import { join } from "node:path"
 
 import { run } from "./UserFolder.ts"
 
-/** Installs the packed packages, by name, and `effect` into a new folder with this pnpm. */
+/** The version that the trials use. */
+export const pnpmVersion = "12.30.1"
+
+/** Installs these dependencies, by name and version or file, into a folder with this pnpm. */
 export const installWithPnpm = (
   pnpm: string,
   folder: string,
   dependencies: Readonly<Record<string, string>>
 ): string => {
-  mkdirSync(folder)
+  mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, "package.json"), JSON.stringify({ private: true, type: "module", dependencies }))
-  // No registry has the packages that ours depend on. Without hoisting, an undeclared import fails.
+  // The overrides give our packages each other's files. Without hoisting, an undeclared import fails.
   writeFileSync(
     join(folder, "pnpm-workspace.yaml"),
     JSON.stringify({ overrides: dependencies, hoist: false })

@@ -17,8 +17,9 @@ import { promisify } from "node:util"
 
 import { checkDeclarations } from "./checkDeclarations.ts"
 import { checkPacked } from "./checkPacked.ts"
-import { installWithPnpm } from "./installWithPnpm.ts"
+import { installWithPnpm, pnpmVersion } from "./installWithPnpm.ts"
 import { examplesOf, pages } from "./pageExamples.ts"
+import { packageFolders as names } from "./release/Packages.ts"
 import { read, root } from "./Sources.ts"
 import { tryBundles } from "./tryBundles.ts"
 import { tryCustomAgent } from "./tryCustomAgent.ts"
@@ -27,7 +28,6 @@ import { tryPage, tryShardsPage } from "./tryPage.ts"
 import { compile, installInto, run, type Written } from "./UserFolder.ts"
 import { withDaemon } from "./withDaemon.ts"
 
-const names = ["membership", "election", "locality", "rebalancer", "node-agent"] as const
 const helpBudgetMillis = 150
 const home = mkdtempSync(join(tmpdir(), "coterie-packages-"))
 
@@ -126,7 +126,7 @@ const installTools = (oldestNode: string) => {
     unsupported: `npm:${node}@20`,
     bun: `npm:@oven/bun-${process.platform}-${process.arch.replace("arm64", "aarch64")}@1.5.0`,
     esbuild: "0.28.2",
-    pnpm: "12.30.1"
+    pnpm: pnpmVersion
   })
   const program = (path: string) => join(folder, "node_modules", path)
   return {

@@ -2,11 +2,11 @@
 import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { cpSync, globSync, mkdtempSync } from "node:fs"
-import { type AddressInfo, createServer } from "node:net"
 import { basename, join } from "node:path"
 import { text } from "node:stream/consumers"
 import { setTimeout } from "node:timers/promises"
 
+import { freePort } from "./freePort.ts"
 import { read, root } from "./Sources.ts"
 import { run } from "./UserFolder.ts"
 
@@ -99,12 +99,4 @@ const serves = async (
     throw new Error(
       `${program} of deploy/Dockerfile ended with ${child.exitCode ?? child.signalCode}:\n${(await log).join("")}`
     )
-}
-
-const freePort = async (): Promise<number> => {
-  const server = createServer().listen(0, "127.0.0.1")
-  await once(server, "listening")
-  const { port } = server.address() as AddressInfo
-  await once(server.close(), "close")
-  return port
 }
