@@ -23,15 +23,15 @@ export class ShardLost extends Schema.TaggedError<ShardLost>()("ShardLost", {
   }
 }
 
-/** A question as a handler of `runShards` gets it. */
+/** The argument of a handler of `runShards`. */
 export interface ShardCall<Question = Schema.Json> extends ShardQuestion<Question> {
   /** Fires when the caller has given up or died, or the shard has left. */
   readonly signal: AbortSignal
 }
 
-/** How a shard answers. */
+/** The second argument of `answer`. */
 export interface AnswerOptions {
-  /** A Standard Schema that every question must pass. The handler gets its output; an invalid question is not run. */
+  /** With Effect: a Standard Schema that every question must pass. The handler gets its output. `runShards` has its own option `schema`. */
   readonly schema?: StandardSchemaV1 | undefined
   /**
    * Runs the calls of each key one after another. A handler's call to its own key is refused, and handlers that call each other's keys time out.

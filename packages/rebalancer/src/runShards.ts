@@ -33,7 +33,7 @@ export type { StreamCall } from "./streams/streamHandler.ts"
 export type { SubscribeOptions } from "./streams/subscribe.ts"
 export { ShardsStopped } from "./ShardsStopped.ts"
 
-/** Where the processes meet, what the shards are called, and what runs for one. */
+/** Set `name`, `shards`, and either `store` or `peers`. Among `peers`, a majority must be running. */
 export type RunShardsOptions<
   Question = Schema.Json,
   Answer = Schema.Json,

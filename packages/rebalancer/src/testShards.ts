@@ -33,7 +33,7 @@ const Options = Schema.Struct({
   handOver: ShardsOptions.fields.handOver
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
-/** What the shards are, how many hosts run them, and what runs for one. */
+/** `testShards` runs several hosts in one process, without a store or ports. */
 export type TestShardsOptions<
   Question = Schema.Json,
   Answer = Schema.Json,
@@ -56,7 +56,7 @@ export type TestShardsOptions<
     ) => unknown
   }
 
-/** Hosts in one process. */
+/** The hosts of a test. */
 export interface TestShards<
   Question = Schema.Json,
   Answer = Schema.Json,

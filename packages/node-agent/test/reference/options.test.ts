@@ -15,12 +15,17 @@ const listed = [
   ["`LeaderHandle`", "election/src/leadership/leaderHandle.ts", "LeaderHandle", "members"],
 
   ["`runShards`", "rebalancer/src/runShards.ts", "RunShardsOptions"],
+  ["What `runShards` returns", "rebalancer/src/runShards.ts", "RunningShards", "members"],
+  ["What `run` gets", "rebalancer/src/standbys/asyncAdapter.ts", "OwnedShardWithState", "members"],
   ["`state`", "rebalancer/src/standbys/promiseState.ts", "StateOptions"],
   ["`call`", "rebalancer/src/calls/promiseApi.ts", "CallOptions"],
   ["`answer`", "rebalancer/src/ShardLease.ts", "AnswerOptions"],
+  ["What a handler gets", "rebalancer/src/ShardLease.ts", "ShardCall", "members"],
   ["`subscribe`", "rebalancer/src/streams/subscribe.ts", "SubscribeOptions"],
+  ["What a generator gets", "rebalancer/src/streams/streamHandler.ts", "StreamCall", "members"],
   ["`read`", "rebalancer/src/standbys/promiseState.ts", "ReadOptions"],
   ["`testShards`", "rebalancer/src/testShards.ts", "TestShardsOptions"],
+  ["What `testShards` returns", "rebalancer/src/testShards.ts", "TestShards", "members"],
   ["`Shards`", "rebalancer/src/ShardsOptions.ts", "ShardsOptionsInput"],
 
   ["`openReads`", "locality/src/openReads.ts", "OpenReadsOptions"],
@@ -54,7 +59,16 @@ const listed = [
 
   ["`Rebalancer`", "rebalancer/src/RebalancerOptions.ts", "RebalancerOptions"],
   ["`weights` of `Rebalancer`", "rebalancer/src/RebalancerOptions.ts", "LoadWeights"],
-  ["The planner", "rebalancer/src/PlannerOptions.ts", "PlannerOptions"]
+  ["The planner", "rebalancer/src/PlannerOptions.ts", "PlannerOptions"],
+  ["A snapshot", "rebalancer/src/core/planner/snapshot.ts", "ClusterSnapshot"],
+  ["A node of a snapshot", "rebalancer/src/core/planner/snapshot.ts", "SnapshotNode"],
+  ["A tenant of a snapshot", "rebalancer/src/core/planner/snapshot.ts", "Tenant"],
+
+  ["What `makeAgent` returns", "node-agent/src/makeAgent.ts", "CustomAgent", "members"],
+  ["`defineFeature`", "node-agent/src/Feature.ts", "Feature"],
+  ["`defineEngine`", "node-agent/src/runtime/engines/EngineKind.ts", "EngineKind"],
+  ["An engine's session", "node-agent/src/runtime/engines/EngineSession.ts", "EngineSession"],
+  ["`rule`", "election/src/diagnosis/core/rule.ts", "RuleDeclaration"]
 ]
 
 interface Option {

@@ -7,7 +7,7 @@ import type { ShardOwn } from "../shards/shardWork.ts"
 import type { ShardCode } from "./hostWork.ts"
 import { promiseState, type StateOptions } from "./promiseState.ts"
 
-/** One ownership of a shard that has state. */
+/** The second argument of `run`. It has `state` and `catchUp` only with the option `state`. */
 export interface OwnedShardWithState<
   State,
   Question = Schema.Json,

@@ -10,7 +10,7 @@ interface Abortable {
   readonly signal: AbortSignal
 }
 
-/** How to load the state of a shard, keep it current and read it. */
+/** The functions that load a shard's state, keep it current and read it. */
 export interface StateOptions<State, Question = Schema.Json, Answer = Schema.Json> {
   /** Loads the state. It may take minutes, but must not block the event loop. Its `signal` fires when the copy is dropped. */
   readonly open: (shard: number, options: Abortable) => Promise<State> | State
@@ -31,7 +31,7 @@ export interface StateOptions<State, Question = Schema.Json, Answer = Schema.Jso
   readonly close?: ((state: State, shard: number) => unknown) | undefined
 }
 
-/** How to read. */
+/** The third argument of `read`. */
 export interface ReadOptions extends ShardReadOptions {
   /** Aborts the read. */
   readonly signal?: AbortSignal | undefined

@@ -9,7 +9,12 @@ import { ForwardedSocket } from "./ForwardedSocket.ts"
 import { headOf, type RequestHead } from "./writeRequest.ts"
 import { hasContinued, refuse, responseOn } from "./writeResponse.ts"
 
-/** Forwards what the events `request` and `upgrade` of an HTTP server give, or `checkContinue` and `connect`. */
+/**
+ * Forwards what the events `request` and `upgrade` of an HTTP server give, or `checkContinue` and `connect`.
+ *
+ * Pipelined requests may start in any order. The limits on headers of both servers apply, and the owner's `rawHeaders` lacks the repetitions
+ * that Node drops from `headers`. A refused upgrade closes the connection.
+ */
 export interface Forward {
   (key: string, request: IncomingMessage, response: ServerResponse): void
   (key: string, request: IncomingMessage, socket: Duplex, head: Uint8Array): void

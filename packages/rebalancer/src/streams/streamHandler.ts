@@ -6,9 +6,9 @@ import { untilNextTurn } from "../calls/turnTimer.ts"
 import { decodeValue, type Encoded, encodeValue } from "../calls/values.ts"
 import type { ShardQuestion, ShardSubscription } from "../ShardQuestion.ts"
 
-/** A subscription as a generator of `runShards` gets it. */
+/** The argument of a generator of `runShards`. When the shard moves, the next owner gets it again. */
 export interface StreamCall<Question, Item> extends ShardSubscription<Question, Item> {
-  /** Aborted when the reader has gone or the shard is leaving. Pass it to whatever the generator waits for. */
+  /** Fires when the reader has gone or the shard is leaving. Pass it to whatever the generator waits for. */
   readonly signal: AbortSignal
 }
 

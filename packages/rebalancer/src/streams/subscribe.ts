@@ -8,7 +8,7 @@ import type { ShardStreamOptions } from "../ShardQuestion.ts"
 import type { Caller, CallResult } from "../shards/callOwner.ts"
 import type { ShardsService } from "../ShardsService.ts"
 
-/** How `runShards` subscribes to a key. */
+/** The third argument of `subscribe`. */
 export interface SubscribeOptions extends ShardStreamOptions<() => unknown> {
   /** Closes the stream. The loop that reads it then throws `ShardCallFailed` with the code `aborted`. */
   readonly signal?: AbortSignal | undefined

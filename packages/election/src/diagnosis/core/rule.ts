@@ -44,7 +44,7 @@ export interface RuleInfo {
   readonly page: RulePage
 }
 
-/** What `rule` takes. The sentences hold no figure that changes while the finding lasts. */
+/** `rule` of `@coterie/election/rules` declares one code of the diagnosis. */
 export interface RuleDeclaration<Facts, Case extends Detection> extends RuleInfo {
   /** A pure function from the facts to the cases, each with its `members`. Cases with the same members need a `subject` each, or they count as one. */
   readonly detect: (facts: Facts) => ReadonlyArray<Case>

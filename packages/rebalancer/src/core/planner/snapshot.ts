@@ -11,7 +11,7 @@
  */
 export type NodeCondition = "active" | "joining" | "suspect" | "draining" | "dead" | "removed"
 
-/** One node. */
+/** An entry of a snapshot's `nodes`. */
 export interface SnapshotNode {
   /** The name of the node. */
   readonly id: string
@@ -51,7 +51,7 @@ export interface Pin {
   readonly node: string
 }
 
-/** Shards that belong together, for instance those of one customer, and what they ask of their nodes. */
+/** Shards that belong together, such as those of one customer, and what they need from their nodes. */
 export interface Tenant {
   /** The tenant's shards. A shard has at most one tenant. */
   readonly shards: ReadonlyArray<number>
