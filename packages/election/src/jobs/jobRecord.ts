@@ -6,7 +6,7 @@ import { Clock, DateTime, Duration, Effect, Option, Random, Schema, Stream } fro
 import { Election } from "../Election.ts"
 import { LeaderLease } from "../LeaderLease.ts"
 import { LeaseStore } from "../LeaseStore.ts"
-import { jobsMax, judgeTick, type Tick, type Verdict, withTick } from "./core/ticks.ts"
+import { jobsMax, judgeTick, type Tick, type Verdict, wasMissed, withTick } from "./core/ticks.ts"
 
 const noteName = "jobs"
 
@@ -36,10 +36,11 @@ export type Claim = "run" | "done" | "skipped"
 export interface JobRecord {
   /** Whether another process has recorded this tick. False while the store does not answer. */
   readonly isDone: (tick: Tick) => Effect.Effect<boolean>
-  /** One try to record a tick; undefined means try again. `wasLeading` says that this process led when the tick came. Fails if the record is full. */
+  /** One try to record a tick; undefined means try again. `wasLeading` says that this process led when the tick came. It warns if `replaced`, the tick before, has not run. Fails if the record is full. */
   readonly claim: (
     tick: Tick,
-    wasLeading: boolean
+    wasLeading: boolean,
+    replaced?: Tick
   ) => Effect.Effect<Claim | undefined, OptionInvalid, LeaderLease>
 }
 
@@ -62,7 +63,7 @@ export const openJobRecord = Effect.fnUntraced(function* (name: string) {
     return { from: note?.version ?? 0, ticks, verdict: judgeTick(ticks, tick, context) }
   })
 
-  const claim = Effect.fnUntraced(function* (tick: Tick, wasLeading: boolean) {
+  const claim = Effect.fnUntraced(function* (tick: Tick, wasLeading: boolean, replaced: Tick | undefined) {
     const { term } = yield* LeaderLease
     const [lease, { from, ticks, verdict }] = yield* Effect.all([store.read(name), judge(tick, wasLeading)])
     if (lease?.holder === undefined || lease.epoch !== term) return undefined
@@ -75,6 +76,7 @@ export const openJobRecord = Effect.fnUntraced(function* (name: string) {
     if (!(yield* notes.write(name, noteName, { by: { holder: lease.holder, epoch: term }, from, text })))
       return undefined
     if (verdict === "dueDespiteFuture") yield* warn(verdict, tick)
+    if (replaced !== undefined && wasMissed(ticks, replaced)) yield* warn("expired", replaced)
     return "run"
   })
 
@@ -84,8 +86,8 @@ export const openJobRecord = Effect.fnUntraced(function* (name: string) {
         onFailure: () => false,
         onSuccess: ({ verdict }) => verdict === "done"
       }),
-    claim: (tick, wasLeading) =>
-      Effect.catchTag(claim(tick, wasLeading), "LeaseStoreError", ({ message }) =>
+    claim: (tick, wasLeading, replaced) =>
+      Effect.catchTag(claim(tick, wasLeading, replaced), "LeaseStoreError", ({ message }) =>
         Effect.logWarning("the job waits, because its tick cannot be recorded", {
           job: tick.job,
           reason: message

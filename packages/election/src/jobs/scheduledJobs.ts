@@ -1,12 +1,12 @@
 /** `runOnce` of the handle: keeps the latest tick of each job, and runs it when this process leads and the record allows it. */
 import { checkOptions, OptionInvalid, Time, wrongOption } from "@coterie/membership/options"
-import { Duration, Effect, Fiber, Latch, Predicate, Schema } from "effect"
+import { DateTime, Duration, Effect, Fiber, Latch, Predicate, Schema } from "effect"
 
 import { Election } from "../Election.ts"
 import type { Leading } from "../lead/promiseWork.ts"
 import { LeaderLease } from "../LeaderLease.ts"
 import { retryDelay } from "../leadership/untilKnown.ts"
-import type { Tick } from "./core/ticks.ts"
+import { isBefore, type Tick } from "./core/ticks.ts"
 import { type JobRecord, makeTick, openJobRecord } from "./jobRecord.ts"
 
 const periodRange = { minimum: Duration.millis(100), maximum: Duration.days(366) }
@@ -35,6 +35,8 @@ export type JobOptions = (typeof Options)["~type.make.in"]
 interface Pending {
   readonly tick: Tick
   readonly wasLeading: boolean
+  /** The job's tick before this one, if this process never claimed it. */
+  readonly replaced: Tick | undefined
   readonly job: (leading: Leading) => unknown
   /** The caller of `runOnce`, while it waits. */
   caller: PromiseWithResolvers<void> | undefined
@@ -48,6 +50,8 @@ interface Jobs {
   isLeading: boolean
   /** Number of claims and jobs under way. */
   running: number
+  /** Told of each tick that a later one replaces. */
+  onReplaced?: ((tick: Tick) => void) | undefined
 }
 
 /** `runOnce`, and the effect that runs its jobs in the election of this name. When that is interrupted, running jobs get `handOver` to end. */
@@ -61,8 +65,12 @@ export const makeScheduledJobs = (hasStore: boolean) => {
     const { name, period } = Effect.runSync(checkOptions("runOnce", Options, options))
     const tick = Effect.runSync(makeTick(name, period))
     const caller = jobs.isLeading ? Promise.withResolvers<void>() : undefined
-    release(jobs.pending.get(name))
-    jobs.pending.set(name, { tick, job, caller, wasLeading: jobs.isLeading })
+    const last = jobs.pending.get(name)
+    release(last)
+    const isNext = last !== undefined && isBefore(last.tick, tick)
+    if (isNext) jobs.onReplaced?.(last.tick)
+    const replaced = isNext ? last.tick : last?.replaced
+    jobs.pending.set(name, { tick, job, caller, replaced, wasLeading: jobs.isLeading })
     jobs.ticked.openUnsafe()
     return caller?.promise
   }
@@ -112,6 +120,9 @@ const endLeading = Effect.fnUntraced(function* (jobs: Jobs, handOver: Duration.D
   const { check } = yield* LeaderLease
   jobs.isLeading = false
   for (const pending of jobs.pending.values()) release(pending)
+  const runSync = Effect.runSyncWith(yield* Effect.context())
+  // This process still holds the lease, so no other one runs the tick. A successor that starts later will not even see it.
+  jobs.onReplaced = (tick) => runSync(warnOfSkip(tick))
   const untilIdle = Effect.gen(function* () {
     while (jobs.running > 0) yield* Effect.andThen(check, Effect.sleep(20))
   })
@@ -119,7 +130,14 @@ const endLeading = Effect.fnUntraced(function* (jobs: Jobs, handOver: Duration.D
     duration: handOver,
     orElse: () => Effect.logWarning("a job has not ended within handOver, and is no longer waited for")
   })
+  jobs.onReplaced = undefined
 })
+
+const warnOfSkip = ({ atMillis, job }: Tick) =>
+  Effect.logWarning(
+    "the job was skipped, because the hand-over is waiting for a running job; give a long job an election of its own",
+    { job, due: DateTime.formatIso(DateTime.makeUnsafe(atMillis)) }
+  )
 
 /** Starts the job if this process records its tick. False if the tick must be claimed again. */
 const claimAndStart = Effect.fnUntraced(function* (
@@ -128,10 +146,10 @@ const claimAndStart = Effect.fnUntraced(function* (
   due: Pending,
   leading: Leading
 ) {
-  const { tick, wasLeading } = due
+  const { replaced, tick, wasLeading } = due
   // While the claim is under way, so that a later leadership of this process cannot run the tick too.
   jobs.pending.delete(tick.job)
-  const claim = yield* Effect.catchTag(record.claim(tick, wasLeading), "OptionInvalid", (full) =>
+  const claim = yield* Effect.catchTag(record.claim(tick, wasLeading, replaced), "OptionInvalid", (full) =>
     Effect.as(fail(due, full), "skipped")
   )
   if (claim === "run")

@@ -147,6 +147,43 @@ it("lets a running job finish before it hands over, for handOver at most", async
   assert.match(warnings.join(), /^a job has not ended within handOver/)
 })
 
+it("warns of a tick that is skipped while a hand-over waits for a long job, in both processes", async () => {
+  const { moveClock, runs, start, warnings } = replicas()
+  const [a, b] = [await start("a"), await start("b")]
+  await a.tick()
+  const job = await longJob(a)
+  const stopped = a.stop()
+  await until(() => !a.isLeader())
+  for (const passed of [hour, 0, hour]) {
+    moveClock(passed)
+    await Promise.all([a.tick(), b.tick()])
+  }
+  expect(warnings).toEqual([expect.stringMatching(/skipped, because the hand-over is waiting/)])
+  job.end()
+  await stopped
+  await until(() => runs.length === 2)
+  expect(warnings.slice(1)).toEqual([expect.stringMatching(/skipped, because no leader could record/)])
+})
+
+it("a successor does not warn of the ticks that the leader has run", async () => {
+  const { moveClock, runs, start, warnings } = replicas()
+  const [a, b] = [await start("a"), await start("b")]
+  await Promise.all([a.tick(), b.tick()])
+  moveClock(hour)
+  await b.tick()
+  await a.stop()
+  await until(() => runs.length === 2)
+  assert.isEmpty(warnings)
+})
+
+it("logs the token of a leadership, also by its earlier name", async () => {
+  const lines: Array<object> = []
+  const info = (fields: object, message: string) => lines.push({ message, ...fields })
+  await replicas().start("a", { logger: { info, warn: info, error: info } })
+  await until(() => lines.length > 0)
+  expect(lines).toContainEqual(expect.objectContaining({ message: "this node leads", token: 1, epoch: 1 }))
+})
+
 it("aborts a job's signal when the lease is lost, and runs other jobs beside it once it leads again", async () => {
   const { runs, sql, start } = replicas()
   const a = await start("a", { lease: 2000 })

@@ -39,13 +39,21 @@ export const judgeTick = (
 ): Verdict => {
   const last = record.find(({ job }) => job === tick.job)
   const halfMillis = tick.periodMillis / 2
-  const isCovered = last !== undefined && last.id !== tick.id && last.atMillis > tick.atMillis - halfMillis
+  const isCovered = last !== undefined && last.id !== tick.id && !isBefore(last, tick)
   const isFuture = isCovered && last.atMillis >= Math.max(tick.atMillis, nowMillis) + halfMillis
   if (isCovered && !isFuture) return "done"
   if (last === undefined && isCatchUp) return "unknown"
   if (nowMillis - tick.atMillis >= tick.periodMillis) return "expired"
   return isFuture ? "dueDespiteFuture" : "due"
 }
+
+/** Whether these are two ticks of the schedule, and not one tick as two clocks or two calls saw it. */
+export const isBefore = (earlier: Tick, tick: Tick): boolean =>
+  earlier.atMillis <= tick.atMillis - tick.periodMillis / 2
+
+/** Whether the record shows that no process has run this tick. */
+export const wasMissed = (record: ReadonlyArray<Tick>, tick: Tick): boolean =>
+  record.some((last) => last.job === tick.job && isBefore(last, tick))
 
 /** Maximum number of jobs in a record. With the longest names they fit into one note. */
 export const jobsMax = 200
