@@ -44,6 +44,8 @@ export const makeElectionReporter = (election: string) => {
       yield* Effect.logInfo(leads ? "this node leads" : "this node no longer leads", {
         election,
         self,
+        token: epoch,
+        // The token, by the name that earlier releases logged.
         epoch,
         cause
       })

@@ -58,7 +58,12 @@ export const warnOfOldStore = (
   }
 ): Effect.Effect<void> =>
   Effect.logWarning(
-    "the lease store gave an epoch that is not above an earlier one, as after a restore, so no node leads until its epochs have risen again" +
+    "the lease store gave a token that is not above an earlier one, as after a restore, so no node leads until its tokens have risen again" +
       (system === "etcd" ? "; restore etcd with --bump-revision" : ""),
-    { epoch: epochs.epoch, highestEpoch: epochs.highestEpoch }
+    {
+      token: epochs.epoch,
+      highestToken: epochs.highestEpoch,
+      epoch: epochs.epoch,
+      highestEpoch: epochs.highestEpoch
+    }
   )

@@ -64,7 +64,7 @@ export const reportLease = (self: NodeId, effect: LeasedQuorumEffect): Effect.Ef
 export const countSaveFailure = (cause: unknown): Effect.Effect<void> =>
   Effect.andThen(
     Metric.update(metrics.saveFailures, 1),
-    Effect.logError("the promised epoch could not be saved, so this node does not vote", cause).pipe(
+    Effect.logError("this node cannot save its vote, so it does not vote", cause).pipe(
       logSeldom("promise not saved")
     )
   )

@@ -80,7 +80,9 @@ export const makeSwimPublisher = Effect.fnUntraced(function* (run: RunFork) {
 const logChange = ({ change, current, fact, id, previous }: MemberChanged) =>
   Effect.logInfo("member changed", { member: id, change, from: previous, to: current, fact: fact.kind })
 
-const logNotice = ({ _tag, ...fields }: SwimNotice) => {
+const logNotice = (notice: SwimNotice) => {
+  const { _tag, ...fields } =
+    notice._tag === "Stalled" ? { ...notice, millis: Math.round(notice.millis) } : notice
   const isNameTaken = _tag === "JoinFailed" && "reason" in fields && fields.reason === "name_conflict"
   const text = isNameTaken ? `${noticeTexts.JoinFailed}: ${noticeTexts.NameConflict}` : noticeTexts[_tag]
   return _tag === "Refuted" ? Effect.logInfo(text, fields) : Effect.logWarning(text, fields)

@@ -9,7 +9,7 @@ export const jumpingClock = Effect.map(Clock.Clock, (inner) => {
     currentTimeMillis: inner.currentTimeMillis,
     currentTimeNanosUnsafe: () => inner.currentTimeNanosUnsafe(),
     currentTimeNanos: inner.currentTimeNanos,
-    monotonicTimeNanosUnsafe: () => inner.monotonicTimeNanosUnsafe() + BigInt(leapMillis) * 1_000_000n,
+    monotonicTimeNanosUnsafe: () => inner.monotonicTimeNanosUnsafe() + BigInt(Math.round(leapMillis * 1e6)),
     monotonicTimeNanos: Effect.sync(() => clock.monotonicTimeNanosUnsafe()),
     sleep: (duration) => {
       sleeps += 1
