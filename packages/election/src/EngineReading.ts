@@ -156,7 +156,9 @@ export const Finding = Schema.Struct({
   /** The codes of its consequences at any member. */
   explainsAll: Schema.optional(Schema.Array(Schema.String)),
   /** Of a note about a state that should pass: it becomes a problem once it has lasted this long. */
-  problemAfterMillis: Schema.optional(Schema.Finite)
+  problemAfterMillis: Schema.optional(Schema.Finite),
+  /** With `problemAfterMillis`: the note becomes an outage instead. */
+  becomesOutage: Schema.optional(Schema.Boolean)
 })
 /** Something that an operator must act on, or should know. */
 export type Finding = typeof Finding.Type

@@ -32,10 +32,10 @@ describe("a rule that must last", () => {
     assert.deepStrictEqual(levels(999), ["note", "note"])
   })
 
-  it("becomes a problem once an agent has seen it for that long", () => {
+  it("has its level once an agent has seen it for that long", () => {
     const findings = applyRules([paused], ["a"])
     assert.deepStrictEqual(shown(findings, { ageOf: () => 999 }), ["note paused a"])
-    assert.deepStrictEqual(shown(findings, { ageOf: () => 1000 }), ["problem paused a"])
+    assert.deepStrictEqual(shown(findings, { ageOf: () => 1000 }), ["outage paused a"])
   })
 })
 

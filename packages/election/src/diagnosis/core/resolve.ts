@@ -19,11 +19,13 @@ export interface Resolved {
 export const findingKey = ({ code, members, subject }: Finding): string =>
   JSON.stringify([code, members.toSorted(), subject])
 
-/** A finding that must last is a note until it has. From then on it has its own level, and a note becomes a problem. */
+/** A finding that must last is a note until it has. From then on it has its own level, and a note becomes a problem or an outage. */
 export const afterLasting = (finding: Finding, ageMillis: number): Finding => {
   if (finding.problemAfterMillis === undefined) return finding
-  if (ageMillis < finding.problemAfterMillis) return { ...finding, level: "note" }
-  return finding.level === "note" ? { ...finding, level: "problem" } : finding
+  if (ageMillis < finding.problemAfterMillis)
+    return { ...finding, level: "note", ...(finding.level === "outage" && { becomesOutage: true }) }
+  if (finding.level !== "note") return finding
+  return { ...finding, level: finding.becomesOutage === true ? "outage" : "problem" }
 }
 
 /** Raises the notes that have lasted, merges equal findings, mutes, and leaves out what another finding explains. A muted finding explains nothing. */
@@ -95,4 +97,9 @@ const explains = (cause: Finding, effect: Finding): boolean => {
   )
 }
 
-const finished = ({ explains: _explains, explainsAll: _explainsAll, ...finding }: Finding): Finding => finding
+const finished = ({
+  explains: _explains,
+  explainsAll: _explainsAll,
+  becomesOutage: _becomesOutage,
+  ...finding
+}: Finding): Finding => finding
