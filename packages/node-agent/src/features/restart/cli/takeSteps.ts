@@ -10,7 +10,7 @@ import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { nextStep } from "../core/nextStep.ts"
 import type { Order, View } from "../core/Order.ts"
-import type { PlannedTurn } from "../core/planTurns.ts"
+import { countTurns, type PlannedTurn } from "../core/planTurns.ts"
 import { stoppedAt } from "../core/progress.ts"
 import type { RestartProgress } from "../responses.ts"
 import { runProgram } from "./runProgram.ts"
@@ -158,9 +158,8 @@ const beginTurn = Effect.fnUntraced(function* <R>(run: Run<R>, { members, nodes 
   const { done, homes, left } = run.order
   const others = members.filter((name) => !nodes.includes(name))
   const along = others.length === 0 ? "" : `, which may stop ${fewOf(others)} too`
-  yield* note(
-    printable(`[${done.length + nodes.length}/${done.length + left.length}] ${fewOf(nodes)}${along}`)
-  )
+  const [past, coming] = [countTurns(run.order, run.view, done), countTurns(run.order, run.view, left)]
+  yield* note(printable(`[${past + 1}/${past + coming}] ${fewOf(nodes)}${along}`))
   run.order = { ...run.order, turn: { members, nodes } }
   const [drain, ...alsoDrain] = run.view.nodes.flatMap(({ agent, name }) =>
     members.includes(name) && agent?.isDrainable === true ? [agent.id] : []

@@ -36,6 +36,12 @@ export const planTurns = (order: Order, view: View): ReadonlyArray<PlannedTurn> 
   ]
 }
 
+/** How many turns these nodes take. */
+export const countTurns = ({ by }: Order, { nodes }: View, names: ReadonlyArray<string>): number =>
+  by === "node"
+    ? names.length
+    : new Set(names.map((name) => nodes.find((node) => node.name === name)?.[by] ?? name)).size
+
 const firstClear = (order: Order, view: View, turns: ReadonlyArray<Turn>): PlannedTurn | undefined => {
   const isBound = order.turn !== undefined || order.interrupted !== undefined
   for (const turn of isBound ? turns.slice(0, 1) : turns) {

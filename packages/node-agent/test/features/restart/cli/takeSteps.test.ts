@@ -1,5 +1,6 @@
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
+import { TestConsole } from "effect/testing"
 
 import { takeSteps } from "../../../../src/features/restart/cli/takeSteps.ts"
 import { nodesOf } from "../../../../src/features/restart/core/nodesOf.ts"
@@ -54,4 +55,28 @@ it.live("does not take a node that was slow just before the command for restarte
     const views = [viewOf("n2", "old"), viewOf("n2"), viewOf("n2", "old")]
     assert.match(yield* restart(views), /n1 has not restarted/)
   })
+)
+
+it.live("a restart by host counts turns, as its dry run does", () =>
+  Effect.gen(function* () {
+    const members = ["a1", "a2", "b1", "b2", "c1", "c2"].map((name) => ({
+      name,
+      host: name[0],
+      runId: "old"
+    }))
+    const reading = { members, groups: [], findings: [], unchecked: [] }
+    const view = { reading, nodes: nodesOf(reading), draining: [], chooserOf: () => undefined }
+    const progress = { done: ["a1", "a2"], left: ["b1", "b2", "c1", "c2"] }
+    yield* Effect.ignore(
+      takeSteps({
+        site: { read: () => Effect.succeed(view), howToGoOn: () => "go on" },
+        commands: new Map(members.map(({ name }) => [name, ["false"]])),
+        limit: Duration.seconds(2),
+        order: orderOf({ ...plainTerms, by: "host" }, progress, view),
+        view,
+        progress
+      })
+    )
+    assert.include(yield* TestConsole.errorLines, "[2/3] b1 and b2")
+  }).pipe(Effect.provide(TestConsole.layer))
 )
