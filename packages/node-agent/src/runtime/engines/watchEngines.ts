@@ -8,6 +8,7 @@ import { CurrentConfig } from "../CurrentConfig.ts"
 import type { Diagnosis } from "../status/core/problemChanges.ts"
 import { Status } from "../status/Status.ts"
 import { type CheckState, confirmMillis, restMillis } from "./core/checkPace.ts"
+import { leavesVerdictOpen } from "./core/diagnose.ts"
 import { sentenceOf, sentencesOf } from "./core/sentencesOf.ts"
 import { type EngineHealth, type EngineReport, findingsOf } from "./EngineHealth.ts"
 import { OpenEngines } from "./OpenEngines.ts"
@@ -34,14 +35,14 @@ export const reportEngineProblems = Effect.fnUntraced(function* (
     const reports = yield* health.latest
     const state = yield* stateOf(reports)
     const isUnconfirmed = yield* report(diagnosisOf(reports))
-    yield* countFindings(findingsOf(reports))
+    yield* countFindings(statusFindings(reports))
     if (isUnconfirmed) return yield* Effect.delay(health.fresh, confirmMillis(state))
     if (Option.isSome(yield* Effect.timeoutOption(news.await, restMillis(state)))) return reports
     return yield* state.isUnwell ? health.recheck : atRest
   })
   yield* (yield* Status).reportProblems("engines", {
     read: Effect.map(health.fresh, (reports) => {
-      const findings = findingsOf(reports)
+      const findings = statusFindings(reports)
       const unchecked = reports.flatMap(({ reading }) => reading.unchecked)
       const muted = reports.flatMap(({ diagnosis }) => diagnosis.muted)
       return reports.length === 0
@@ -51,6 +52,17 @@ export const reportEngineProblems = Effect.fnUntraced(function* (
     watch: (report) => Effect.forever(round(report))
   })
 })
+
+/** A status has no "unknown", so what leaves the verdict of `check` open is a problem here. Stops and placement read the reports, not this. */
+const statusFindings = (reports: Reports): ReadonlyArray<Finding> =>
+  findingsOf(
+    reports.map((report) => {
+      const findings = report.diagnosis.findings.map((finding): Finding =>
+        leavesVerdictOpen(finding, report.reading) ? { ...finding, level: "problem" } : finding
+      )
+      return { ...report, diagnosis: { ...report.diagnosis, findings } }
+    })
+  )
 
 const makeStateOf = Effect.gen(function* () {
   const { members } = yield* Membership
@@ -72,7 +84,7 @@ const makeStateOf = Effect.gen(function* () {
 /** A problem lasts as long as its finding, also when its sentence changes. */
 export const diagnosisOf = (reports: Reports): Diagnosis => {
   const problems = reports.flatMap((report) =>
-    findingsOf([report])
+    statusFindings([report])
       .filter(({ level }) => level !== "note")
       .map((finding) => ({ sentence: sentenceOf(finding), faults: [report.name + findingKey(finding)] }))
   )

@@ -168,3 +168,14 @@ it("names the engines that lack an address", () => {
   assert.strictEqual(unfindable(builtInEngines), "")
   assert.include(unfindable({ trio: defineEngine({ keys: {} }) }), "trio, its defineEngine needs an address")
 })
+
+it("a note that only part of a cluster was read leaves the verdict open, unless it is muted", () => {
+  const findings = [{ code: "e.noTime", level: "note", impairs: "view", members: [], summary: "no time" }]
+  const reading = { ...healthy, findings }
+  assert.strictEqual(checked(reading).report.status, "unknown")
+  assert.strictEqual(checked(reading, { muted: ["e.noTime"] }).report.status, "ok")
+  assert.strictEqual(
+    checked({ ...reading, members: healthy.members.slice(0, 1), groups: [] }).report.status,
+    "ok"
+  )
+})

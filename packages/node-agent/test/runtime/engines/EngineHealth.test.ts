@@ -144,6 +144,29 @@ describe("agents that each reach only the engine node beside them", () => {
   })
 })
 
+it.effect(
+  "an agent that sees only part of the cluster is degraded, until other agents show it the rest",
+  () =>
+    Effect.gen(function* () {
+      let isForwarded = true
+      const { agents, statuses } = yield* startAgents((member) => {
+        const seen = reading(names)
+        const reached = isForwarded ? "m1" : member
+        const members = names.map((name) =>
+          name === reached ? { name } : { name, silence: refused, isOutOfReach: true, isReachedByPeers: true }
+        )
+        return { ...seen, members }
+      })
+      const [{ problems, status }] = yield* statuses
+      assert.strictEqual(status, "degraded")
+      assert.match(problems.join(), /cannot be reached from here/)
+      const [{ diagnosis }] = yield* Context.get(agents[0], EngineHealth).fresh
+      assert.strictEqual(diagnosis.verdict, "ok")
+      isForwarded = false
+      for (const report of yield* statuses) assert.deepStrictEqual(report.problems, [])
+    })
+)
+
 it.effect("agents at rest seldom read the members, and still record a state that does not pass", () =>
   Effect.gen(function* () {
     const slow = {

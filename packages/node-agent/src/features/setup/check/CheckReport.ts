@@ -38,7 +38,7 @@ export const CheckReport = Schema.StructWithRest(
     /** Its `backend.kind`. */
     engine: Schema.String,
     url: Schema.String,
-    /** `unknown` when no problem is known, but members cannot be reached from here. */
+    /** `unknown` when no problem is known, but only part of the cluster could be read. */
     status: Schema.Literals(["ok", "degraded", "unknown"]),
     problems: Sentences,
     notes: Sentences,

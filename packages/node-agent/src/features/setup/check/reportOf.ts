@@ -4,6 +4,7 @@ import { Effect } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { answerStop, selectionOf } from "../../../runtime/engines/core/answerStop.ts"
+import { leavesVerdictOpen } from "../../../runtime/engines/core/diagnose.ts"
 import { sentencesOf } from "../../../runtime/engines/core/sentencesOf.ts"
 import { placeOf } from "../../../runtime/engines/core/survival.ts"
 import type { CheckReport } from "./CheckReport.ts"
@@ -20,7 +21,10 @@ export const reportOf = Effect.fnUntraced(function* (
     without.length === 0 ? undefined : answerStop([{ name: title, reading }], selectionOf(reading, without))
   if (okToStop !== undefined && "mistake" in okToStop)
     return yield* new CliFailure({ code: exitCode.usage, detail: `--without: ${okToStop.mistake}` })
-  const isOpen = verdict === "ok" && reading.members.some(({ isOutOfReach }) => isOutOfReach === true)
+  const isOpen =
+    verdict === "ok" &&
+    (reading.members.some(({ isOutOfReach }) => isOutOfReach === true) ||
+      findings.some((finding) => leavesVerdictOpen(finding, reading)))
   return {
     // Every report has had this field; an engine with shards fills it.
     shards: [],

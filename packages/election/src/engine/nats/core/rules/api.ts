@@ -112,7 +112,7 @@ const noList = rule({
     })[subject],
   page: {
     meaning:
-      "JetStream does not list the streams, or a stream's consumers, in time. If Coterie only ran out of time for the consumers of many streams, this is a note, but no server may stop.",
+      "JetStream does not list the streams, or a stream's consumers, in time. If Coterie only ran out of time for the consumers of many streams, this is a note that leaves a cluster's verdict open: `check` ends with exit code 3, an agent's status is degraded, and no server may stop.",
     seen: "`$JS.API.STREAM.LIST` or `$JS.API.CONSUMER.LIST` times out.",
     remedy:
       "The meta leader collects each list from the leaders of the streams or consumers. Check that those servers run and reach it, and check its load. With the system account, Coterie sees all consumers at once."

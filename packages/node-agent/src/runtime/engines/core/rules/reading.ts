@@ -36,11 +36,12 @@ export const outOfReach = rule({
   },
   summary: ({ members }) =>
     `${fewOf(members)} cannot be reached from here, though the members report each other as up`,
-  remedy: "for a verdict, run check where the members' own addresses can be reached",
+  remedy: "for a verdict, run check or the agent where the members' own addresses can be reached",
   page: {
     meaning:
-      "Coterie sees only part of the cluster, as through one forwarded port or a proxy. That is no fault of the cluster, but it leaves the verdict open: `check` ends with exit code 3, and no member may stop.",
+      "Coterie sees only part of the cluster, as through one forwarded port or a proxy. That is no fault of the cluster, but it leaves the verdict open: `check` ends with exit code 3, an agent's status is degraded, and no member may stop.",
     seen: "Only the address that was given answers, and the members report each other as up.",
-    remedy: "Run `check` on a member's host, or elsewhere in the cluster's network."
+    remedy:
+      "Run `check` on a member's host, or elsewhere in the cluster's network. Give an agent a route to every member, or run an agent beside each."
   }
 })
