@@ -8,6 +8,8 @@ import { membershipReports } from "../cli/membershipReports.ts"
 import { reports } from "../cli/reports.ts"
 import { agentConfig, configFile, eventually, freePorts, run, start, startAgent } from "./AgentProcess.ts"
 
+const nowhere = ["--endpoint", "127.0.0.1:1"]
+
 /** Arguments, the exit code, and what must be on which output. */
 const calls: Readonly<Record<string, readonly [ReadonlyArray<string>, number, RegExp, RegExp]>> = {
   "help is data": [["--help"], 0, /Without an agent:\n +check [\s\S]*EXIT CODES\n  0 +Done\n/, /^$/],
@@ -73,7 +75,44 @@ const calls: Readonly<Record<string, readonly [ReadonlyArray<string>, number, Re
     ["status", "--endpoint", "127.0.0.1:1"],
     3,
     /^$/,
-    /no agent answers at http:\/\/127.0.0.1:1/
+    /no agent answers at http:\/\/127.0.0.1:1.*\n.*without agents, run coterie check/
+  ],
+  "a restart without agents names --engine": [
+    ["restart", ...nowhere, "--", "true"],
+    3,
+    /^$/,
+    /no agent answers.*\n.*add --engine/
+  ],
+  "ok-to-stop without agents names --engine": [["ok-to-stop", "n1", ...nowhere], 3, /^$/, /add --engine/],
+  "a transfer without agents names --engine": [
+    ["leader", "db", "--transfer", "n1", ...nowhere],
+    3,
+    /^$/,
+    /add --engine/
+  ],
+  "shards speaks of processes, not agents": [
+    ["shards", ...nowhere],
+    3,
+    /^$/,
+    /^coterie: no process answers.*the option ops/
+  ],
+  "a code that check does not have is a usage error": [
+    ["check", "127.0.0.1:1", "--ignore", "check.oneVotr", "--ignore", "check.oneVoter"],
+    2,
+    /^$/,
+    /the code check.oneVotr;/
+  ],
+  "a missing password file replaces the metrics": [
+    ["check", "127.0.0.1:1", "--format", "prometheus", "--password-file", "/nowhere"],
+    0,
+    /^coterie_check_up\{target="127.0.0.1:1"\} 0$/m,
+    /--password-file: \/nowhere/
+  ],
+  "a missing configuration replaces the metrics": [
+    ["check", "-c", "/nowhere", "--format", "prometheus"],
+    0,
+    /^coterie_check_up\{target="\/nowhere"\} 0$/m,
+    /no such file/
   ],
   "a configuration that is missing": [["config", "check", "-c", "/nowhere"], 9, /^$/, /no such file/]
 }

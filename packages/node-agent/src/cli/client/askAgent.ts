@@ -1,5 +1,5 @@
 /** How commands ask a running agent, and what they say when that fails. */
-import { Duration, Effect, Option, Schema } from "effect"
+import { Context, Duration, Effect, Option, Schema } from "effect"
 import { HttpClientError } from "effect/http"
 import { HttpApi, HttpApiClient, type HttpApiGroup, HttpApiMiddleware } from "effect/http-api"
 
@@ -12,6 +12,28 @@ const clientOf = <Group extends HttpApiGroup.Constraint>(routes: Group) =>
 
 /** An agent, as far as these routes reach. */
 export type Agent<Group extends HttpApiGroup.Constraint> = Effect.Success<ReturnType<typeof clientOf<Group>>>
+
+const NothingAnswers = Context.Reference<(endpoint: string) => string>(
+  "@coterie/node-agent/cli/client/NothingAnswers",
+  { defaultValue: () => noAgent }
+)
+
+const noAgent = (endpoint: string): string =>
+  `no agent answers at ${endpoint}; is it running? Set another address with --endpoint or COTERIE_ENDPOINT`
+
+/** Replaces what a command says when nothing answers at the endpoint. */
+export const ifNothingAnswers = (describe: (endpoint: string) => string) =>
+  Effect.provideService(NothingAnswers, describe)
+
+/** When no agent answers, also says how to do the same without agents. */
+const orWithoutAgents = (advice: string) =>
+  ifNothingAnswers((endpoint) => `${noAgent(endpoint)}\nwithout agents, ${advice}`)
+
+/** For a command that shows what `check` shows too. */
+export const orCheck = orWithoutAgents("run coterie check with the address of a member of the engine")
+
+/** For a command that takes `--engine`. */
+export const orEngine = orWithoutAgents("add --engine with the address of a member of the engine")
 
 /** Asks the agent at the endpoint and words what went wrong. Waits for `needs` at least, for answers that take their time. */
 export const ask = Effect.fnUntraced(function* <
@@ -26,12 +48,15 @@ export const ask = Effect.fnUntraced(function* <
   const endpoint = yield* Endpoint
   const timeout = Duration.max(yield* Timeout, needs)
   const agent = yield* clientOf(routes)
+  const nothingAnswers = (yield* NothingAnswers)(endpoint)
   return yield* question(agent).pipe(
     Effect.catchIf(
       // The question may have worded it itself.
       (error): error is E => !(error instanceof CliFailure),
       (error) =>
-        Effect.flatMap(problemOf(error), (problem) => Effect.fail(problem ?? explain(error, endpoint)))
+        Effect.flatMap(problemOf(error), (problem) =>
+          Effect.fail(problem ?? explain(error, endpoint, nothingAnswers))
+        )
     ),
     Effect.timeoutOrElse({
       duration: timeout,
@@ -76,10 +101,11 @@ const exitCodeOf = (problem: { readonly _tag?: string; readonly status?: unknown
 
 const explain = (
   error: { readonly _tag: string; readonly message: string },
-  endpoint: string
+  endpoint: string,
+  nothingAnswers: string
 ): CliFailure => {
   if (error instanceof HttpClientError.HttpClientError && error.reason._tag === "TransportError")
-    return unreachable(explainSilence(endpoint, codeOf(error.reason.cause)))
+    return unreachable(explainSilence(endpoint, codeOf(error.reason.cause)) ?? nothingAnswers)
   // The listener answers so until its routes are mounted.
   if (error instanceof HttpClientError.HttpClientError && error.response?.status === 503)
     return unreachable(`the agent at ${endpoint} is starting or stopping; try again in a moment`)
@@ -90,12 +116,12 @@ const explain = (
   return new CliFailure({ code: exitCodeOf(error), detail: error.message })
 }
 
-const explainSilence = (endpoint: string, code: string): string => {
+const explainSilence = (endpoint: string, code: string): string | undefined => {
   if (/CERT|SIGNATURE/.test(code))
     return `the certificate of ${endpoint} is not trusted (${code}); specify its CA with --ca-file or COTERIE_CA_FILE`
   return code === "ECONNRESET" && endpoint.startsWith("http:")
     ? `${endpoint} closed the connection; if its api.tls is set, the address begins with https://`
-    : `no agent answers at ${endpoint}; is it running? Set another address with --endpoint or COTERIE_ENDPOINT`
+    : undefined
 }
 
 /** The innermost code: clients wrap what the system said. */

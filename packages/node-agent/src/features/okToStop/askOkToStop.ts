@@ -2,7 +2,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Option, Result } from "effect"
 
-import { ask } from "../../cli/client/askAgent.ts"
+import { ask, orEngine } from "../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { describeStop } from "../../cli/print/describeStop.ts"
 import { printReport } from "../../cli/print/output.ts"
@@ -37,7 +37,7 @@ export const askOkToStop = Effect.fnUntraced(function* (
   const query = { node: selection.nodes, host: selection.hosts, zone: selection.zones }
   const read = Effect.gen(function* () {
     if (!wantsEngine(engine))
-      return yield* ask(OkToStopApi, (agent) => agent.state.okToStop({ query }), answerTime)
+      return yield* ask(OkToStopApi, (agent) => agent.state.okToStop({ query }), answerTime).pipe(orEngine)
     const { askEngine } = yield* Effect.promise(() => import("./askEngine.ts"))
     return yield* askEngine(features, engine, selection)
   })
@@ -61,7 +61,7 @@ const untilOk = Effect.fnUntraced(function* <R>(
     if (isFinal || (yield* monotonicMillis) >= endMillis)
       return yield* Effect.andThen(line.end, Effect.fromResult(answer))
     yield* line.show(
-      `waiting: ${printable(Result.isSuccess(answer) ? answer.success.reasons.join("; ") : answer.failure.detail)}`
+      `waiting: ${printable(Result.isSuccess(answer) ? answer.success.reasons.join("; ") : answer.failure.detail.replaceAll("\n", "; "))}`
     )
     yield* Effect.sleep(pollInterval)
   }

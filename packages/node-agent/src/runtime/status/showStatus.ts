@@ -1,7 +1,7 @@
 /** `coterie status`. */
 import { Effect, Option } from "effect"
 
-import { ask } from "../../cli/client/askAgent.ts"
+import { ask, orCheck } from "../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { noteLines, problemLines, uncheckedLines } from "../../cli/print/describeProblems.ts"
 import { type Paint, printReport } from "../../cli/print/output.ts"
@@ -18,7 +18,7 @@ export const showStatus = Effect.fnUntraced(function* (
   isVerbose: boolean
 ) {
   const schema = statusSchema(fields)
-  const status = yield* ask(statusApi(schema), (agent) => agent.state.status())
+  const status = yield* ask(statusApi(schema), (agent) => agent.state.status()).pipe(orCheck)
   yield* printReport(schema, status, (paint) => describeStatus(fields, status, paint, isVerbose))
   if (Option.isSome(failOn) && status.status !== "ok")
     return yield* new CliFailure({ code: exitCode.degraded, detail: `the agent is ${status.status}` })

@@ -1,7 +1,7 @@
 /** `coterie groups`. */
 import { Effect } from "effect"
 
-import { ask } from "../../../cli/client/askAgent.ts"
+import { ask, orCheck } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, noteMissing, printReport } from "../../../cli/print/output.ts"
 import { GroupsApi } from "../api.ts"
@@ -10,7 +10,7 @@ import { describeGroups } from "./describeGroups.ts"
 
 /** `coterie groups`. */
 export const showGroups = Effect.gen(function* () {
-  const groups = yield* ask(GroupsApi, (agent) => agent.state.groups())
+  const groups = yield* ask(GroupsApi, (agent) => agent.state.groups()).pipe(orCheck)
   yield* printReport(GroupsReport, groups, (paint) => describeGroups(groups, paint))
   yield* noteMissing(groups)
   if (groups.error !== undefined)

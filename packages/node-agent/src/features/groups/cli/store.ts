@@ -1,7 +1,7 @@
 /** `coterie store` and `coterie history`: the whole engine, and who led before, from any node. */
 import { Effect, Option } from "effect"
 
-import { ask } from "../../../cli/client/askAgent.ts"
+import { ask, orCheck } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { problemLines } from "../../../cli/print/describeProblems.ts"
 import { note, type Paint, printReport } from "../../../cli/print/output.ts"
@@ -18,7 +18,7 @@ import { HistoryReport, type StoreReplica, type StoreReport } from "../responses
 /** Prints every replica of every group, or what the engine shows in their place. Fails with exit code 3 when nothing answers. */
 export const showStore = Effect.fnUntraced(function* (kinds: Engines["Service"]) {
   const { fields, schema } = yield* Effect.promise(() => loadStoreFields(kinds))
-  const report = yield* ask(storeApi(schema), (agent) => agent.state.store())
+  const report = yield* ask(storeApi(schema), (agent) => agent.state.store()).pipe(orCheck)
   yield* printReport(schema, report, (paint) => describeStore(report, fields, paint))
   if (report.groups.length === 0 && report.members?.every(({ silence }) => silence !== undefined) === true)
     return yield* new CliFailure({ code: exitCode.unreachable, detail: "no member of the engine answers" })

@@ -1,7 +1,7 @@
 /** Commands that transfer the leadership of a group, or unpin it. */
 import { Duration, Effect } from "effect"
 
-import { ask } from "../../../cli/client/askAgent.ts"
+import { ask, orEngine } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { printReport } from "../../../cli/print/output.ts"
 import { fieldLines, shortDuration } from "../../../cli/print/table.ts"
@@ -24,12 +24,14 @@ export const moveGroup = Effect.fnUntraced(function* ({
   readonly stay: boolean
   readonly to: string
 }) {
-  const report = yield* ask(
+  const transfer = ask(
     GroupTransferApi,
     (agent) =>
       agent.leadership.transferGroup({ params: { group }, payload: { to, ...(stay ? { stay } : {}) } }),
     transferTimeout
   )
+  // Only agents keep a pin.
+  const report = yield* stay ? transfer : orEngine(transfer)
   yield* reportTransfer(report)
 })
 

@@ -4,6 +4,7 @@ import { createHash } from "node:crypto"
 import { fewOf, listed } from "@coterie/election/rules"
 import { type Duration, Effect, Option, References, Schema, Stdio } from "effect"
 
+import { orEngine } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
@@ -75,7 +76,7 @@ const forget = Effect.flatMap(
 
 const withAgents = Effect.fnUntraced(function* (wanted: Wanted, template: ReadonlyArray<string>) {
   const site = makeAgentsSite()
-  const { names, runFrom } = yield* prepare(wanted, template, yield* site.read("thorough"))
+  const { names, runFrom } = yield* prepare(wanted, template, yield* orEngine(site.read("thorough")))
   const { unfinished } = yield* askRestart((routes) => routes.show())
   const expected = progressFor(names, unfinished)
   const isTaken = unfinished?.silentMs !== undefined

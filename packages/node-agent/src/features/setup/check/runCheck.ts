@@ -29,7 +29,9 @@ export const runCheck = Effect.fnUntraced(
     const show =
       format === "nagios"
         ? showNagios(Effect.flatMap(prepared, ({ check }) => check))
-        : (format === "prometheus" ? showMetrics : showReport)(yield* prepared)
+        : format === "prometheus"
+          ? showMetrics(prepared, flags)
+          : showReport(yield* prepared)
     return yield* Option.isSome(flags.watch)
       ? printAgain(show, flags.watch.value, format !== undefined)
       : show
@@ -107,7 +109,7 @@ const failureOf = ({ okToStop: stop, problems, status }: CheckReport) => {
   if (status === "unknown")
     return {
       code: exitCode.unreachable,
-      detail: "found no problem, but not every member can be reached from here"
+      detail: "found no problem, but only part of the cluster could be read"
     }
   return status === "ok" ? undefined : { code, detail: `found ${plural(problems.length, "problem")}` }
 }
@@ -123,12 +125,28 @@ const showNagios = Effect.fnUntraced(function* <R>(
   if (code !== 0) return yield* new CliFailure({ code, detail: "" })
 })
 
-/** Succeeds whatever the verdict, so that `check ... > new && mv new old` never leaves the metrics of a healthy past. */
-const showMetrics = Effect.fnUntraced(function* ({ check, target }: Prepared) {
+/**
+ * Succeeds whatever the verdict, and also when a file has gone missing, so that `check ... > new && mv new old` does not keep the metrics of a healthy
+ * past. Only a wrong command line fails, which shows at its first run.
+ */
+const showMetrics = Effect.fnUntraced(function* <R>(
+  prepared: Effect.Effect<Prepared, CliFailure, R>,
+  flags: CheckFlags
+) {
+  const { check, target } = yield* Effect.catchIf(
+    prepared,
+    ({ code }) => code === exitCode.config,
+    // The address may be in the configuration that cannot be read.
+    (failure) =>
+      Effect.succeed<Prepared>({
+        target: Option.getOrElse(flags.config, () => ""),
+        check: Effect.fail(failure)
+      })
+  )
   const result = yield* Effect.result(check)
-  if (Result.isFailure(result) && result.failure.code === exitCode.usage) return yield* result.failure
   yield* Console.log(prometheusLines(target, Result.getOrUndefined(result)?.report).join("\n"))
-  yield* Result.isFailure(result)
-    ? note(result.failure.detail.replace(/^/gm, "coterie: "))
-    : result.success.saved
+  yield* Effect.catch(
+    Result.isFailure(result) ? Effect.fail(result.failure) : result.success.saved,
+    ({ detail }) => note(detail.replace(/^/gm, "coterie: "))
+  )
 })

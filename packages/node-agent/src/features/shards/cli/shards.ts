@@ -4,7 +4,7 @@ import { ShardListReport, ShardReport, ShardsReport } from "@coterie/rebalancer/
 import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
 import { Effect, Option } from "effect"
 
-import { ask } from "../../../cli/client/askAgent.ts"
+import { type Agent, ask, ifNothingAnswers } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, type Paint, printReport } from "../../../cli/print/output.ts"
 import { printable, shortDuration, tableLines } from "../../../cli/print/table.ts"
@@ -16,6 +16,17 @@ import {
   otherCopies,
   summarizeCopies
 } from "./copies.ts"
+
+/** A program with `runShards` answers too, so the user may have no agent. */
+const askShards = <A, E extends { readonly _tag: string; readonly message: string }>(
+  question: (agent: Agent<typeof ShardsGroup>) => Effect.Effect<A, E>
+) =>
+  ask(ShardsGroup, question).pipe(
+    ifNothingAnswers(
+      (endpoint) =>
+        `no process answers at ${endpoint}; give runShards the option ops, such as ops: 7480, or set another address with --endpoint or COTERIE_ENDPOINT`
+    )
+  )
 
 /** `coterie shards`: the processes of every name; with a name each of its shards, or the hottest. */
 export const showShards = Effect.fnUntraced(function* (name: Option.Option<string>, isHot: boolean) {
@@ -30,7 +41,7 @@ export const showShards = Effect.fnUntraced(function* (name: Option.Option<strin
 })
 
 const showSpaces = Effect.gen(function* () {
-  const report = yield* ask(ShardsGroup, (agent) => agent.shards.spaces())
+  const report = yield* askShards((agent) => agent.shards.spaces())
   yield* printReport(ShardsReport, report, (paint) =>
     report.spaces.flatMap((space, index) => [
       ...(index === 0 ? [] : [""]),
@@ -46,7 +57,7 @@ const showSpaces = Effect.gen(function* () {
 })
 
 const onlySpace = Effect.gen(function* () {
-  const { spaces } = yield* ask(ShardsGroup, (agent) => agent.shards.spaces())
+  const { spaces } = yield* askShards((agent) => agent.shards.spaces())
   const [first, second] = spaces
   if (first !== undefined && second === undefined) return first.name
   const names = spaces.map(({ name }) => name).join(", ")
@@ -60,9 +71,7 @@ const onlySpace = Effect.gen(function* () {
 const hotMax = 20
 
 const listHottest = (space: string) =>
-  ask(ShardsGroup, (agent) =>
-    agent.shards.list({ params: { space }, query: { order: "hottest", limit: hotMax } })
-  )
+  askShards((agent) => agent.shards.list({ params: { space }, query: { order: "hottest", limit: hotMax } }))
 
 /** The most that one answer holds. */
 const partMax = 1000
@@ -71,7 +80,7 @@ const listAll = Effect.fnUntraced(function* (space: string) {
   const shards: Array<ShardPlace> = []
   for (;;) {
     const query = { from: shards.length, limit: partMax }
-    const part = yield* ask(ShardsGroup, (agent) => agent.shards.list({ params: { space }, query }))
+    const part = yield* askShards((agent) => agent.shards.list({ params: { space }, query }))
     shards.push(...part.shards)
     if (part.shards.length < partMax) return { space: part.space, shards } satisfies ShardList
   }
@@ -92,7 +101,7 @@ export const findShard = Effect.fnUntraced(function* ({ isNumber, key, space }: 
     ...(isNumber ? { shard: Number(key) } : { key }),
     ...(Option.isSome(space) ? { space: space.value } : {})
   }
-  return yield* ask(ShardsGroup, (agent) => agent.shards.explain({ query }))
+  return yield* askShards((agent) => agent.shards.explain({ query }))
 })
 
 /** `coterie shard KEY`. */

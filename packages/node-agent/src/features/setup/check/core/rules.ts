@@ -1,6 +1,7 @@
 /** The notes that only `coterie check` gives: they are about the address and the login that it was given. */
 import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
+import { checkCodes } from "../../../../runtime/engines/core/sharedRules.ts"
 import type { GroupView } from "../../../groups/core/groupView.ts"
 
 /** What the nodes of an engine with groups have shown. */
@@ -19,7 +20,7 @@ const when = (holds: boolean) => (holds ? [{ members: [] }] : [])
 const addressOf = (url: string): string => url.replace(/^.*:\/\//, "")
 
 const noGroups = rule({
-  code: "check.noGroups",
+  code: checkCodes.noGroups,
   level: "note",
   detect: ({ views }: CheckFacts) => when(views.length === 0),
   summary: (_, { nodes }) =>
@@ -33,7 +34,7 @@ const noGroups = rule({
 })
 
 const oneVoter = rule({
-  code: "check.oneVoter",
+  code: checkCodes.oneVoter,
   level: "note",
   detect: ({ views }: CheckFacts) =>
     when(
@@ -51,7 +52,7 @@ const oneVoter = rule({
 })
 
 const peerPort = rule({
-  code: "check.peerPort",
+  code: checkCodes.peerPort,
   level: "note",
   detect: ({ nodes, url, views }: CheckFacts) =>
     when(
