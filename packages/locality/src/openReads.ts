@@ -12,7 +12,7 @@ import type { ReadsOptionsInput } from "./ReadsOptions.ts"
 /** Which replica to read from, and how to reach it. `Reads.layer` takes the same options, except `logger`. */
 type OpenReadsOptions = ReadsOptionsInput & LoggerOption
 
-/** Where and how to read. */
+/** What the function of `run` gets: where and how to read. */
 export interface AbortableTarget extends ReadTarget {
   /** Aborted when the read times out, or when its other run has ended first. */
   readonly signal: AbortSignal

@@ -40,16 +40,17 @@ export interface VersionedDocument<A> {
   ): Effect.Effect<void, VersionNotNewer | DocumentTooLarge | DocumentInvalid>
 }
 
-/** Options of a document; equal on all nodes except `initial`. */
+/** Give all nodes the same options, except `initial`. */
 export interface VersionedDocumentOptions<A> {
-  /** Name among the documents of a cluster: 1 to 54 lower-case letters, digits and `._:-`. */
+  /** The name of the document: 1 to 54 lower-case letters, digits and `._:-`. */
   readonly name: string
+  /** Encodes and checks the value. */
   readonly schema: Schema.Codec<A, unknown>
-  /** What the node starts with; a document that was never written has version 0. */
+  /** The `value` and `version` that the node starts with. A document that was never written has version 0. */
   readonly initial: { readonly value: A; readonly version: number }
-  /** Largest JSON of the value in bytes. Default 1 MiB. */
+  /** The maximum size of the value as JSON, in bytes. Default 1 MiB. */
   readonly bytesMax?: number | undefined
-  /** Deadline of one pull. Default 5 seconds. */
+  /** The timeout of one pull. Default 5 s. */
   readonly pullTimeout?: Duration.Input | undefined
 }
 

@@ -7,9 +7,9 @@ import type { ServedBy } from "./gatedRead.ts"
 
 /** Where and how to read, in the engine's own words. */
 export interface ReadTarget {
-  /** The node to ask, without a slash at the end. */
+  /** The node to ask, without a slash at the end. Unless you set `voter`, it is the nearby node even for a strong read. */
   readonly url: string
-  /** For rqlite: the query parameter `level`. */
+  /** For rqlite: the query parameter `level`, `none` or `strong`. */
   readonly level: "none" | "strong"
   /** For etcd: the field `serializable` of a range. */
   readonly serializable: boolean

@@ -30,6 +30,7 @@ const listed = [
 
   ["`openReads`", "locality/src/openReads.ts", "OpenReadsOptions"],
   ["`reads.run`", "locality/src/reads/checkRead.ts", "ReadOptions"],
+  ["The target of a read", "locality/src/openReads.ts", "AbortableTarget", "members"],
   ["`reads.cache`", "locality/src/openReads.ts", "CacheLimits"],
 
   ["`LeasedQuorumElection`", "election/src/LeasedQuorumOptions.ts", "LeasedQuorumOptions"],
@@ -51,6 +52,7 @@ const listed = [
   ["`listen` of `HttpTransport`", "membership/src/transport/HttpListener.ts", "HttpListenerOptions"],
   ["`makeHttpSeal`", "membership/src/transport/httpSeal.ts", "HttpSealOptions"],
   ["`Reachability`", "membership/src/Reachability.ts", "ReachabilityOptions"],
+  ["`VersionedDocument`", "membership/src/VersionedDocument.ts", "VersionedDocumentOptions"],
 
   ["The driver of rqlite", "election/src/engine/rqlite/RqliteOptions.ts", "RqliteOptions"],
   ["The driver of etcd", "election/src/engine/etcd/EtcdOptions.ts", "EtcdOptions"],
