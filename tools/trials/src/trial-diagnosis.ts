@@ -10,6 +10,7 @@ import { locate, locateCompanion, missingFor } from "@coterie/tools-engines"
 import { Cause, Effect, Exit, Fiber } from "effect"
 
 import { type EngineName, engines } from "./diagnosis/engines/engines.ts"
+import { scenesOf } from "./diagnosis/record/scenes.ts"
 import { describeSeed, tableOf } from "./diagnosis/report.ts"
 import { runSeeds, serversOf, type TrialOptions } from "./diagnosis/runSeeds.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
@@ -34,6 +35,14 @@ const engineOf = (given: string): EngineName => {
   return engine
 }
 
+const patternOf = (given: string, chosen: ReadonlyArray<EngineName>): RegExp => {
+  const pattern = new RegExp(given)
+  const names = new Set(chosen.flatMap((engine) => scenesOf(engines[engine]).map(({ name }) => name)))
+  if (![...names].some((name) => pattern.test(name)))
+    throw new Error(`--record "${given}" matches none of these scenes: ${[...names].join(", ")}`)
+  return pattern
+}
+
 const readCommand = (): TrialOptions => {
   try {
     const { values } = parseArgs({
@@ -47,13 +56,16 @@ const readCommand = (): TrialOptions => {
     })
     const missing = missingFor("network-namespaces")
     if (missing !== undefined) throw new Error(`the trial needs network namespaces: ${missing}`)
+    const chosen = values.engine.map(engineOf)
     return {
-      engines: values.engine.map(engineOf),
+      engines: chosen,
       seeds: values.seed.flatMap(seedsOf),
       parallel: wholeNumber("parallel", values.parallel),
       program: values.program === undefined ? undefined : resolve(values.program),
       record:
-        values.record === undefined ? undefined : { scenes: new RegExp(values.record), folder: recordings }
+        values.record === undefined
+          ? undefined
+          : { scenes: patternOf(values.record, chosen), folder: recordings }
     }
   } catch (cause) {
     console.error(`${cause instanceof Error ? cause.message : String(cause)}\n${usage}`)

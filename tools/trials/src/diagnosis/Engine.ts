@@ -67,6 +67,8 @@ export interface Engine extends Catalogue<Fault> {
   readonly settle: (servers: Servers) => Promise<unknown>
   /** The leader, and the others. The first fault takes the first follower, and the second fault the last. */
   readonly roles: (servers: Servers) => Promise<{ leader: Server; followers: ReadonlyArray<Server> }>
+  /** The servers that a proxy for clients stands in front of. Default: all. */
+  readonly proxied?: (servers: Servers) => ReadonlyArray<Server>
   /** What `--record` saves besides the faults and the usual healthy set-ups. */
   readonly scenes?: ReadonlyArray<Scene>
   readonly data: ReadonlyArray<Access>

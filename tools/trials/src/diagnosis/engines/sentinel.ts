@@ -203,6 +203,7 @@ export const sentinel: Engine = {
   layouts,
   layoutsForTwo: layouts,
   faults: [...serverFaults, ...ownFaults],
+  proxied: dataOf,
   scenes,
   serverArguments,
   prepare: (servers) => Promise.resolve((members = servers)),

@@ -1,4 +1,5 @@
 /** Arranges one scene on a new cluster, and saves what `coterie check` reads there. */
+import { copyFileSync, existsSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout as pause } from "node:timers/promises"
 
@@ -12,7 +13,7 @@ import type { Server } from "../Server.ts"
 /** As long as an agent has to name a fault. */
 const namingMillis = 45_000
 
-/** Writes NAME.json. Where a member that is hurt still runs, it writes NAME.at-hurt.json from there too. */
+/** Writes NAME.json. Where a member that is hurt still runs, it writes NAME.at-hurt.json from there too. Rejects if `check` saves nothing. */
 export const recordScene = async (
   { coterie, engine, servers, timeline, untrusted }: Omit<RunParts, "plan" | "withAgent">,
   { arrange, name }: Scene,
@@ -28,7 +29,15 @@ export const recordScene = async (
   const running = servers.filter(({ isRunning }) => isRunning)
   const hurt = running.filter((server) => harm?.members.includes(server.name) === true)
   const entry = running.find((server) => !hurt.includes(server)) ?? running[0] ?? servers[0]
-  const save = (at: Server, suffix: string) => coterie.save(at, join(to, `${name}${suffix}.json`), way)
+  // An older recording must not pass for a new one, so `check` writes to a file that does not exist yet.
+  const fresh = join(folder, "recording.json")
+  const save = async (at: Server, suffix: string) => {
+    rmSync(fresh, { force: true })
+    const verdict = await coterie.save(at, fresh, way)
+    demand(existsSync(fresh), `check saved no recording: ${verdict.said}`)
+    copyFileSync(fresh, join(to, `${name}${suffix}.json`))
+    return verdict
+  }
 
   for (const end = timeline.now() + namingMillis; timeline.now() < end; await pause(2000)) {
     const verdict = await save(entry, "")

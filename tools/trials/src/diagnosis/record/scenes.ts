@@ -42,22 +42,26 @@ const cutOff = (name: string, behind: (servers: Servers) => ReadonlyArray<Server
   }
 })
 
-const healthy: ReadonlyArray<Scene> = [
+const healthy = (proxied: NonNullable<Engine["proxied"]>): ReadonlyArray<Scene> => [
   { name: "healthy", arrange: () => Promise.resolve({}) },
   { name: "healthy with TLS", needsTls: true, arrange: () => Promise.resolve({}) },
   cutOff("healthy through a forwarded port", (servers) => [servers[0]]),
-  cutOff("healthy only through a proxy", (servers) => servers),
+  cutOff("healthy only through a proxy", proxied),
   {
     name: "healthy through a proxy",
     arrange: ({ servers }) =>
-      relay({ host: "127.0.0.1", port: frontPort }, servers).then(() => ({ address: front }))
+      relay({ host: "127.0.0.1", port: frontPort }, proxied(servers)).then(() => ({ address: front }))
   }
 ]
 
 /** The scenes of the engine. A name becomes the name of a file. */
-export const scenesOf = ({ faults, scenes = [] }: Engine): ReadonlyArray<Scene> =>
+export const scenesOf = ({
+  faults,
+  proxied = (servers) => servers,
+  scenes = []
+}: Engine): ReadonlyArray<Scene> =>
   [
-    ...healthy,
+    ...healthy(proxied),
     ...faults.map(({ inject, ...fault }): Scene => ({
       ...fault,
       arrange: async (target) => ({ harm: await inject(target) })
