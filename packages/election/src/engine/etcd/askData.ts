@@ -2,7 +2,7 @@
 import { Duration, Effect, Option, Schema } from "effect"
 
 import type { GrpcCalls } from "../../core/etcdGrpc.ts"
-import type { ClusterView } from "../raft/core/clusterView.ts"
+import type { ClusterView } from "../raft/core/view/ClusterView.ts"
 import { flagsOf, portsToAsk } from "./core/flags.ts"
 import { toHash } from "./core/hashes.ts"
 import type { EtcdClient } from "./EtcdClient.ts"

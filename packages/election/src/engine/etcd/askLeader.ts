@@ -1,7 +1,7 @@
 /** Asks the leader how far the members are, for those that do not say so themselves. It sends no login. */
 import { Duration, Effect, Record, Schema } from "effect"
 
-import type { Answers } from "../raft/core/clusterView.ts"
+import type { Answers } from "../raft/core/view/ClusterView.ts"
 import type { LeaderReport } from "../raft/RaftSurvey.ts"
 import type { EtcdState } from "./EtcdSurvey.ts"
 import { type Caller, get, readMetrics } from "./peerPort.ts"

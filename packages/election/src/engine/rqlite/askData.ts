@@ -3,7 +3,7 @@ import { createHmac, randomBytes } from "node:crypto"
 
 import { Duration, Effect, Schema } from "effect"
 
-import type { ClusterView, RunningMember } from "../raft/core/clusterView.ts"
+import type { ClusterView, RunningMember } from "../raft/core/view/ClusterView.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { atOnePosition } from "./atOnePosition.ts"
 import { isSmall } from "./core/divergence.ts"

@@ -1,6 +1,6 @@
 /** What the rules know about an etcd cluster. */
-import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
 import { type RaftFacts, raftFacts } from "../../raft/core/RaftFacts.ts"
+import type { ClusterView, RunningMember } from "../../raft/core/view/ClusterView.ts"
 import type { ListedMember } from "../../raft/RaftSurvey.ts"
 import type { EtcdData, EtcdState, EtcdSurvey } from "../EtcdSurvey.ts"
 

@@ -3,7 +3,8 @@ import type { EarlierLook } from "../../../diagnosis/core/rule.ts"
 import type { MemberSilence } from "../../../EngineReading.ts"
 import type { NodeState, RaftSurvey } from "../RaftSurvey.ts"
 import type { Validity } from "../Validity.ts"
-import { type ClusterView, clusterView, unwellOf } from "./clusterView.ts"
+import { clusterView } from "./clusterView.ts"
+import { type ClusterView, unwellOf } from "./view/ClusterView.ts"
 
 /** A member, and the chain at its peer port; empty if that was not read. */
 export interface PeerChain {

@@ -1,6 +1,6 @@
 /** Compares the members' copies by what each was found to hold. No engine does that by default. */
 import type { NodeState } from "../RaftSurvey.ts"
-import type { ClusterView } from "./clusterView.ts"
+import type { ClusterView } from "./view/ClusterView.ts"
 
 /** Reading a larger database would slow its clients down, and would not end in time. */
 export const readBytesMax = 100e6

@@ -3,8 +3,8 @@ import { listed } from "../../../diagnosis/core/names.ts"
 import { applyRules, type Rule } from "../../../diagnosis/core/rule.ts"
 import type { EngineMember, EngineReading, ReplicaCopy, Unchecked } from "../../../EngineReading.ts"
 import type { NodeState } from "../RaftSurvey.ts"
-import { canSpare, type ClusterView, isElecting, type MemberView } from "./clusterView.ts"
 import { earlierLook, type RaftFacts } from "./RaftFacts.ts"
+import { canSpare, type ClusterView, isElecting, type MemberView } from "./view/ClusterView.ts"
 import { namesOf } from "./wording.ts"
 
 type View = ClusterView<NodeState>

@@ -2,7 +2,7 @@
 import { isDowngrade } from "../../../core/isDowngrade.ts"
 import type { ListedMember, NodeState } from "../RaftSurvey.ts"
 import { atPeerHost } from "./addresses.ts"
-import { announcedBy, type ClusterView, isHiddenFromClients, twinOf } from "./clusterView.ts"
+import { announcedBy, type ClusterView, isHiddenFromClients, twinOf } from "./view/ClusterView.ts"
 
 type View = ClusterView<NodeState>
 

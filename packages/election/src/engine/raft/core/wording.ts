@@ -3,7 +3,7 @@ import type { Difference } from "../../../diagnosis/core/differences.ts"
 import { listed } from "../../../diagnosis/core/names.ts"
 import type { MemberSilence } from "../../../EngineReading.ts"
 import type { NodeState } from "../RaftSurvey.ts"
-import { canSpare, type ClusterView } from "./clusterView.ts"
+import { canSpare, type ClusterView } from "./view/ClusterView.ts"
 
 type View = ClusterView<NodeState>
 

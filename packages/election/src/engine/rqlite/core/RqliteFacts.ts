@@ -1,6 +1,6 @@
 /** What the rules know about an rqlite cluster. */
-import type { ClusterView, RunningMember } from "../../raft/core/clusterView.ts"
 import { type RaftFacts, raftFacts } from "../../raft/core/RaftFacts.ts"
+import type { ClusterView, RunningMember } from "../../raft/core/view/ClusterView.ts"
 import type { DataReading, RqliteState, RqliteSurvey } from "../RqliteSurvey.ts"
 
 /** The members and their states. */

@@ -1,7 +1,7 @@
 /** Changes of the cluster that were begun and not finished. */
 import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../../diagnosis/core/rule.ts"
-import { canSpare } from "../../../raft/core/clusterView.ts"
+import { canSpare } from "../../../raft/core/view/ClusterView.ts"
 import { replacing } from "../../../raft/core/wording.ts"
 import { advise, credentialsNote, currentVoters, recovery } from "../advice.ts"
 import { type EtcdFacts, type EtcdView, hasNotJoined } from "../EtcdFacts.ts"

@@ -4,7 +4,7 @@ import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, type Rule, rule } from "../../../../diagnosis/core/rule.ts"
 import type { ListedMember, NodeState } from "../../RaftSurvey.ts"
 import { isLocalOnly, isLoopback } from "../addresses.ts"
-import { announcedBy, type ClusterView, isHiddenFromClients } from "../clusterView.ts"
+import { announcedBy, type ClusterView, isHiddenFromClients } from "../view/ClusterView.ts"
 import { bySigns } from "./cases.ts"
 
 type View = ClusterView<NodeState>

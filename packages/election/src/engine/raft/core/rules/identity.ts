@@ -2,7 +2,7 @@
 import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, type Rule, rule } from "../../../../diagnosis/core/rule.ts"
 import type { NodeState } from "../../RaftSurvey.ts"
-import { canSpare, type ClusterView, twinOf } from "../clusterView.ts"
+import { canSpare, type ClusterView, twinOf } from "../view/ClusterView.ts"
 import { namesOf } from "../wording.ts"
 
 type View = ClusterView<NodeState>

@@ -2,7 +2,7 @@
 import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, type Rule, rule } from "../../../../diagnosis/core/rule.ts"
 import type { NodeState } from "../../RaftSurvey.ts"
-import type { ClusterView } from "../clusterView.ts"
+import type { ClusterView } from "../view/ClusterView.ts"
 import { linkFault, namesOf } from "../wording.ts"
 import { notFollowing } from "./cases.ts"
 

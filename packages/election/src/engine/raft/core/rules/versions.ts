@@ -3,7 +3,7 @@ import { differences } from "../../../../diagnosis/core/differences.ts"
 import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Rule, rule } from "../../../../diagnosis/core/rule.ts"
 import type { NodeState } from "../../RaftSurvey.ts"
-import type { ClusterView } from "../clusterView.ts"
+import type { ClusterView } from "../view/ClusterView.ts"
 
 /** A rolling upgrade should not take longer. */
 const upgradeMillisMax = 24 * 3_600_000

@@ -1,7 +1,7 @@
 /** Operators choose the ids of rqlite's nodes, so a node can have a wrong one. */
 import { rule } from "../../../../diagnosis/core/rule.ts"
-import { canSpare, twinOf } from "../../../raft/core/clusterView.ts"
 import { keepData } from "../../../raft/core/rules/identity.ts"
+import { canSpare, twinOf } from "../../../raft/core/view/ClusterView.ts"
 import type { RqliteView } from "../RqliteFacts.ts"
 
 /** The rules of this file. */
