@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- NAME [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N]`: runs one benchmark and prints its
+ * `npm run bench -- NAME [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N] [--checkout FOLDER]...`: runs one benchmark and prints its
  * tables; fails when a promise was not kept. `BenchmarkOptions` says what the flags mean.
  */
 import { parseArgs } from "node:util"
@@ -9,7 +9,7 @@ import { wholeNumber } from "@coterie/tools-trials/harness/wholeNumber"
 
 import { benchmarks } from "./benchmarks.ts"
 
-const usage = `usage: npm run bench -- <${Object.keys(benchmarks).join(" | ")}> [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N]`
+const usage = `usage: npm run bench -- <${Object.keys(benchmarks).join(" | ")}> [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N] [--checkout FOLDER]...`
 
 /** What to run; a sentence on what is wrong with the command; undefined when only help is wanted. */
 const readCommand = () => {
@@ -25,14 +25,15 @@ const readCommand = () => {
         seconds: { type: "string" },
         scenario: { type: "string", multiple: true, default: [] },
         system: { type: "string", multiple: true, default: [] },
-        nodes: { type: "string" }
+        nodes: { type: "string" },
+        checkout: { type: "string", multiple: true, default: [] }
       }
     })
     if (values.help) return undefined
     const name = positionals.join(" ")
     const benchmark = benchmarks[name]
     if (benchmark === undefined) return `no benchmark "${name}"`
-    const { full, idle, json, nodes, rounds, scenario, seconds, system } = values
+    const { checkout, full, idle, json, nodes, rounds, scenario, seconds, system } = values
     const options = {
       full,
       idle,
@@ -40,6 +41,7 @@ const readCommand = () => {
       seconds: seconds === undefined ? undefined : wholeNumber("seconds", seconds),
       scenarios: scenario,
       systems: system,
+      checkouts: checkout,
       nodes: nodes === undefined ? undefined : wholeNumber("nodes", nodes)
     }
     return { name, benchmark, json, options }

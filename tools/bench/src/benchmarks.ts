@@ -7,6 +7,7 @@ import { deployTables } from "./deploy/deployTables.ts"
 import { electionBenchmark } from "./electionBenchmark.ts"
 import { failoverBenchmark, failoverTable } from "./failoverBenchmark.ts"
 import { idleBenchmark, idleTable } from "./idleBenchmark.ts"
+import { importBenchmark } from "./importBenchmark.ts"
 import { cronTrial } from "./lead/cronTrial.ts"
 import { leadBenchmark } from "./lead/leadBenchmark.ts"
 import { localityBenchmark } from "./localityBenchmark.ts"
@@ -38,6 +39,8 @@ export interface BenchmarkOptions {
   readonly systems: ReadonlyArray<string>
   /** Nodes of a cluster, where it may have any number; undefined for each scenario's own. */
   readonly nodes: number | undefined
+  /** Folders of other built checkouts, where they can be measured beside this one. */
+  readonly checkouts: ReadonlyArray<string>
 }
 
 /** Runs a benchmark. */
@@ -67,6 +70,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
       broken: []
     }
   },
+  import: ({ checkouts, rounds = 11 }) => importBenchmark(rounds, checkouts),
   lead: ({ rounds = 3, seconds = 10 }) => leadBenchmark({ rounds, leaseSeconds: seconds }, say),
   locality: ({ full }) => {
     const { broken, ...data } = localityBenchmark(full)

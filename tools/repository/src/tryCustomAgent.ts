@@ -15,7 +15,7 @@ export const tryCustomAgent = async (program: ReadonlyArray<string>): Promise<vo
     assert.match(command("members"), /n1 .*alive/)
   })
   assert.ok(
-    modules.some((url) => url.includes("LeasedQuorumElection")),
+    modules.some((url) => /election\/(src|dist)\/Election\./.test(url)),
     "the list of modules lacks the election"
   )
   assert.deepEqual(

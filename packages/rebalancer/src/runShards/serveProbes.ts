@@ -1,4 +1,6 @@
 /** The port of the option `probes`, for an orchestrator or a load balancer. */
+import { createServer } from "node:http"
+
 import { formatHostPort } from "@coterie/membership/hostPort"
 import { OptionInvalid } from "@coterie/membership/options"
 import { Effect, Layer } from "effect"
@@ -41,7 +43,6 @@ const servers = sharedByProcess<Kinds>()
 
 const serve = Effect.fnUntraced(function* (host: string, port: number) {
   const kinds: Kinds = new Map()
-  const { createServer } = yield* Effect.promise(() => import("node:http"))
   const server = createServer({ requestTimeout: 10_000 }, ({ method = "", url = "" }, response) => {
     const [status, text] = answer(kinds, method, url.replace(/\?.*/, ""))
     response.writeHead(status, { "content-type": "text/plain", "cache-control": "no-store" }).end(`${text}\n`)

@@ -92,14 +92,18 @@ const readRecord = Effect.fnUntraced(function* (
 
 /** At most the first `bytesMax` bytes; undefined when there is no such file. */
 const readStart = async (path: string, bytesMax: number): Promise<Buffer | undefined> => {
-  await using file = await open(path).catch(undefinedIfAbsent)
+  const file = await open(path).catch(undefinedIfAbsent)
   if (file === undefined) return undefined
   const buffer = Buffer.alloc(bytesMax)
   let length = 0
-  for (;;) {
-    const { bytesRead } = await file.read(buffer, length, bytesMax - length)
-    length += bytesRead
-    if (bytesRead === 0 || length === bytesMax) return buffer.subarray(0, length)
+  try {
+    for (;;) {
+      const { bytesRead } = await file.read(buffer, length, bytesMax - length)
+      length += bytesRead
+      if (bytesRead === 0 || length === bytesMax) return buffer.subarray(0, length)
+    }
+  } finally {
+    await file.close()
   }
 }
 

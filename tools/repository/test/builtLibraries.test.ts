@@ -1,0 +1,95 @@
+/** The libraries as the build emits them, installed in a folder of their own. Modules are counted, because time depends on the machine. */
+import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
+import { SourceMap } from "node:module"
+import { dirname, join, resolve } from "node:path"
+
+import { afterAll, assert, beforeAll, it } from "vitest"
+
+import { emitLibrary } from "../src/emitLibrary.ts"
+import { entryPoints } from "../src/publicExports.ts"
+import { read, root } from "../src/Sources.ts"
+import { run } from "../src/UserFolder.ts"
+import { listModules } from "../src/withDaemon.ts"
+
+const libraries = ["membership", "election", "locality", "rebalancer"]
+const paths = libraries.flatMap((name) => Array.from(entryPoints(`packages/${name}`).keys()))
+
+// Inside the repository, where the libraries find their dependencies.
+mkdirSync(join(root, ".cache"), { recursive: true })
+const folder = mkdtempSync(join(root, ".cache/built-"))
+
+beforeAll(async () => {
+  for (const name of libraries) {
+    const installed = join(folder, "node_modules/@coterie", name)
+    await emitLibrary(`packages/${name}`, join(installed, "dist"))
+    copyFileSync(join(root, "packages", name, "package.json"), join(installed, "package.json"))
+  }
+})
+afterAll(() => rmSync(folder, { recursive: true }))
+
+const printedBy = (program, flags = []) =>
+  run(process.execPath, [...flags, "--input-type=module", "-e", program], folder).stdout
+
+const builtFiles = (pattern) =>
+  globSync(`node_modules/@coterie/*/dist/**/${pattern}`, { cwd: folder }).map((file) => join(folder, file))
+
+it.each([
+  ["@coterie/election/lead", 220],
+  ["@coterie/rebalancer/runShards", 290],
+  ["@coterie/locality/openReads", 200]
+])("%s loads at most %i modules", (path, most) => {
+  const files = printedBy(`import "${path}"`, listModules).match(/^file:.*/gm)
+  assert.include(files[0], "/.cache/built-")
+  assert.isAtMost(files.length, most)
+})
+
+it("lead, runShards, openReads and all that they import on demand load no barrel, no driver, and not Node's undici", () => {
+  const light = paths.filter((path) =>
+    /\/(lead|runShards|openReads|store|fence)\b|engine\/(etcd|rqlite)/.test(path)
+  )
+  const onDemand = builtFiles("{bootstrap,serveShards}*.js")
+  assert.isAbove(onDemand.length, 2)
+  const loaded = printedBy(
+    `for (const path of ${JSON.stringify([...light, ...onDemand])}) await import(path)
+     console.log(process.moduleLoadList.join("\\n"))`,
+    listModules
+  )
+  assert.isNull(loaded.match(/.*((effect|@coterie).*\/index\.js$|undici\/|@nats-io|ioredis).*/gm))
+})
+
+it("a core loads nothing of Effect", () => {
+  const cores = paths.filter((path) => path.includes("/core/"))
+  assert.notInclude(printedBy(cores.map((path) => `import "${path}"`).join("\n"), listModules), "/effect/")
+})
+
+it("every path exports the same names as its source", () => {
+  const program = `for (const path of ${JSON.stringify(paths)})
+    if (!path.endsWith("plannerWorker")) console.log(path, Object.keys(await import(path)).join())`
+  const fromSources = run(
+    process.execPath,
+    ["--conditions=@coterie/source", "--input-type=module", "-e", program],
+    root
+  )
+  assert.strictEqual(printedBy(program), fromSources.stdout)
+})
+
+it("no source is in two files, so each service has one identity", () => {
+  const sources = builtFiles("*.js.map").flatMap((map) =>
+    JSON.parse(readFileSync(map, "utf8")).sources.map((source) => resolve(dirname(map), source))
+  )
+  assert.include(sources, join(root, "packages/election/src/Election.ts"))
+  assert.strictEqual(new Set(sources).size, sources.length)
+})
+
+it("a source map leads to the right line below rewritten imports", () => {
+  const built = join(folder, "node_modules/@coterie/election/dist/lead.js")
+  const lineIn = (text) => text.split("\n").findIndex((line) => line.includes("const joinElection ="))
+  const map = new SourceMap(JSON.parse(readFileSync(`${built}.map`, "utf8")))
+  assert.include(map.findEntry(lineIn(readFileSync(built, "utf8")), 6), {
+    originalLine: lineIn(read("packages/election/src/lead.ts"))
+  })
+})
+
+it.each(libraries)("a type check of %s writes no JavaScript over the build's", (name) => {
+  assert.isTrue(JSON.parse(read(`packages/${name}/tsconfig.src.json`)).compilerOptions.emitDeclarationOnly)
+})
