@@ -15,10 +15,12 @@ export const installWithPnpm = (
 ): string => {
   mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, "package.json"), JSON.stringify({ private: true, type: "module", dependencies }))
-  // The overrides give our packages each other's files. Without hoisting, an undeclared import fails.
+  // A packed package would look for the others at a registry.
+  const files = Object.entries(dependencies).filter(([, source]) => source.startsWith("file:"))
+  // Without hoisting, an undeclared import fails. pnpm adds lines to this file, which it cannot do to JSON.
   writeFileSync(
     join(folder, "pnpm-workspace.yaml"),
-    JSON.stringify({ overrides: dependencies, hoist: false })
+    `hoist: false\noverrides: ${JSON.stringify(Object.fromEntries(files))}\n`
   )
   const registry = run("npm", ["config", "get", "registry"], folder).stdout.trim()
   run(

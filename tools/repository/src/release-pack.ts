@@ -64,7 +64,10 @@ const packChart = (helm: string, staging: string): void => {
   const chart = join(staging, "chart")
   cpSync(join(root, "deploy/helm/coterie"), chart, { recursive: true })
   cpSync(join(root, "LICENSE"), join(chart, "LICENSE"))
-  run(helm, ["package", chart, "--destination", output], root)
+  run(helm, ["package", chart], staging)
+  // Under Helm's name, the pattern `coterie-*.tgz` would take it for one of the packages.
+  const archive = `coterie-${readPackage("node-agent").version}.tgz`
+  cpSync(join(staging, archive), join(output, `chart-${archive}`))
 }
 
 await runScript(() => {

@@ -33,7 +33,10 @@ export const withRegistry = async (
   }
   const file = join(folder, "verdaccio.yaml")
   writeFileSync(file, JSON.stringify(config))
-  const child = spawn(process.execPath, [verdaccio, "--config", file], { env: {}, stdio: ["ignore", 1, 2] })
+  const child = spawn(process.execPath, ["--no-warnings", verdaccio, "--config", file], {
+    env: {},
+    stdio: ["ignore", 1, 2]
+  })
   const ended = once(child, "exit")
   try {
     const deadline = performance.now() + 60_000
