@@ -15,8 +15,9 @@ import { runVisibly } from "./release/runVisibly.ts"
 import { root } from "./Sources.ts"
 import { run } from "./UserFolder.ts"
 
+const setting = (key: string): string => run("npm", ["config", "get", key], root).stdout.trim()
+
 const configuredRegistry = (): string => {
-  const setting = (key: string) => run("npm", ["config", "get", key], root).stdout.trim()
   const scoped = setting("@coterie:registry")
   return scoped === "undefined" ? setting("registry") : scoped
 }
@@ -64,6 +65,8 @@ const publish = (one: Package, registry: string): void => {
 await runScript(() => {
   const { registry = configuredRegistry() } = parseArgs({ options: { registry: { type: "string" } } }).values
   if (!URL.canParse(registry)) throw new Refusal(`The registry must be a URL, not "${registry}".`)
+  // npm would report success, and the tags would name versions that were never published.
+  if (setting("dry-run") === "true") throw new Refusal("There is no dry run. Use `npm run release:rehearse`.")
   const packages = packageFolders.map(readPackage)
   for (const { address } of packages) requirePublicAddress(address, registry)
   if (!holdsRelease(releaseFolder(root), releasableCommit(root)))

@@ -7,16 +7,17 @@ import { assert, describe, expect, it, onTestFinished } from "vitest"
 
 import { makeNotices } from "../../page/notices.ts"
 
+const installed = (name, own) =>
+  Object.entries({
+    "package.json": JSON.stringify({ name, version: "1.2.3" }),
+    "index.js": "f()",
+    ...own
+  }).map(([file, text]) => [`node_modules/${name}/${file}`, text])
+
 /** Bundles a program that imports the package `@a/used`, which has these files, and returns the notices. */
 const noticesWith = async (files) => {
   const folder = mkdtempSync(join(tmpdir(), "coterie-notices-"))
   onTestFinished(() => rmSync(folder, { recursive: true }))
-  const installed = (name, own) =>
-    Object.entries({
-      "package.json": JSON.stringify({ name, version: "1.2.3" }),
-      "index.js": "f()",
-      ...own
-    }).map(([file, text]) => [`node_modules/${name}/${file}`, text])
   const all = [
     ["main.js", 'import "@a/used"'],
     ...installed("@a/used", files),
