@@ -6,7 +6,7 @@
  * then ends and starts again under the new token. The rules are in `core/leasedQuorum.ts`.
  *
  * Wall clocks play no part. Provide `layerSuspendClock` where machines may be suspended. Change the members one at a time, by restarts
- * or through `ChangingVoters`.
+ * or through `ChangingVoters`. A hand-over takes three round trips and two writes to disk.
  */
 import type { NodeId } from "@coterie/membership"
 import { checkOptions } from "@coterie/membership/options"

@@ -18,6 +18,12 @@ export interface AbortableTarget extends ReadTarget {
   readonly signal: AbortSignal
 }
 
+/** How fresh and how large a cache is, and how it is filled. */
+interface CacheOptions<Key, A> extends CacheLimits {
+  /** Reads the value of one key, as `load(key, target)`. The value must depend only on the key and the database. */
+  readonly load: (key: Key, target: AbortableTarget) => Promise<A> | A
+}
+
 /** Values by key, each within the cache's bound. Objects and arrays as keys are compared by value. */
 export interface OpenCache<Key, A> {
   /** The cached value, or a newly loaded one. Concurrent calls share a load. Failures are not cached. */
@@ -38,9 +44,7 @@ export interface OpenReads extends AsyncDisposable {
     options?: ReadOptions
   ) => Promise<ReadResult<A>>
   /** Makes a cache whose values keep the level's bound. `load` runs like the `read` of `run`. Throws `OptionInvalid` for a wrong option. */
-  readonly cache: <Key, A>(
-    options: CacheLimits & { readonly load: (key: Key, target: AbortableTarget) => Promise<A> | A }
-  ) => OpenCache<Key, A>
+  readonly cache: <Key, A>(options: CacheOptions<Key, A>) => OpenCache<Key, A>
   /** Stops the rounds and closes their connections, so that the process can end. Reads under way finish; later ones are refused. */
   readonly close: () => Promise<void>
 }
@@ -72,9 +76,7 @@ export const openReads = async ({ logger, ...options }: OpenReadsOptions): Promi
       settle((onExit) =>
         watch(Effect.runFork(runUntimed(level, (target) => call(read, target), readOptions)), onExit)
       ),
-    cache: <Key, A>(
-      given: CacheLimits & { readonly load: (key: Key, target: AbortableTarget) => Promise<A> | A }
-    ): OpenCache<Key, A> => {
+    cache: <Key, A>(given: CacheOptions<Key, A>): OpenCache<Key, A> => {
       const load = (key: Key, target: ReadTarget) => call((abortable) => given.load(key, abortable), target)
       // Here too, because the service sees only the wrapper of `load`.
       Effect.runSync(checkCache(given))

@@ -2,6 +2,7 @@
  * A small document that every node holds a copy of, spread by "you are behind, pull from me".
  *
  * Its version rides on heartbeats; a node that hears a higher one pulls the content from that peer.
+ * Over SWIM, it reaches all of N members in about log2(N) rounds.
  * Who may write is not decided here: two writers of one version are detected and reported, never merged.
  */
 import { type Duration, Effect, Metric, Schema, type Scope, type Stream } from "effect"

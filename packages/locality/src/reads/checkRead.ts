@@ -11,17 +11,14 @@ export interface ReadOptions {
   readonly after?: number | string | bigint | undefined
 }
 
-/** How fresh and how large a cache is, and how it is filled. */
+/** How fresh and how large a cache is. */
 export interface CacheLimits {
   /** The maximum age of a value, in seconds. */
   readonly level: `bounded_staleness:${number}`
   /** Maximum number of entries. The least recently used goes first. Default 10,000. */
   readonly max?: number | undefined
-  /**
-   * Reads the value of one key. It gets the key, and then the same fields as the function of `run`. Its result must depend only on the key
-   * and the database.
-   */
-  readonly load: (key: never, target: never) => unknown
+  /** Reads the value of one key. */
+  readonly load: unknown
 }
 
 /** The level in ms and the position as a number. */

@@ -56,31 +56,31 @@ const commentAbove = ({ comments, text }: Source, { start }: Node): string => {
 
 /** What a name stands for in a file. A constant wins over a type of the same name, which is derived from it. */
 export const lookUp = (source: Source, name: string): Declared | undefined => {
-  const is = (node: Node) => node.type === "Identifier" && node.name === name
-  let type: Declared | undefined
-  for (const statement of source.statements) {
-    const node =
-      statement.type === "ExportNamedDeclaration" ? (statement.declaration ?? statement) : statement
-    const declared = (as: Node) => ({ source, node: as, name, comment: commentAbove(source, statement) })
-    if (node.type === "TSInterfaceDeclaration" && is(node.id)) type = declared(node)
-    if (node.type === "TSTypeAliasDeclaration" && is(node.id)) type = declared(node.typeAnnotation)
-    if (node.type === "VariableDeclaration") {
-      const [{ id, init }] = node.declarations
-      if (init !== null && is(id)) return declared(init)
-      if (
-        init !== null &&
-        id.type === "ObjectPattern" &&
-        id.properties.some(({ value }) => value && is(value))
-      )
-        return memberOf({ source, node: init }, name)
-    }
-    if (node.type === "ImportDeclaration" || node.type === "ExportNamedDeclaration") {
-      if (node.source === null || !node.specifiers.some(({ local }) => is(local))) continue
-      const other = imported(source, node.source.value)
-      return other && lookUp(other, name)
-    }
+  const found = source.statements.flatMap((statement) => declaredBy(source, statement, name) ?? [])
+  return found.find(({ node }) => node.type === "CallExpression") ?? found[0]
+}
+
+const declaredBy = (
+  source: Source,
+  statement: Source["statements"][number],
+  name: string
+): Declared | undefined => {
+  const is = (node: Node | undefined) => node?.type === "Identifier" && node.name === name
+  const declared = (id: Node, node: Node) =>
+    is(id) ? { source, node, name, comment: commentAbove(source, statement) } : undefined
+  const node = statement.type === "ExportNamedDeclaration" ? (statement.declaration ?? statement) : statement
+  if (node.type === "TSInterfaceDeclaration") return declared(node.id, node)
+  if (node.type === "TSTypeAliasDeclaration") return declared(node.id, node.typeAnnotation)
+  if (node.type === "VariableDeclaration") {
+    const [{ id, init }] = node.declarations
+    if (init === null) return undefined
+    const isDestructured = id.type === "ObjectPattern" && id.properties.some(({ value }) => is(value))
+    return isDestructured ? memberOf({ source, node: init }, name) : declared(id, init)
   }
-  return type
+  if (!("specifiers" in node) || node.source === null || !node.specifiers.some(({ local }) => is(local)))
+    return undefined
+  const other = imported(source, node.source.value)
+  return other && lookUp(other, name)
 }
 
 /** The declaration of this name in a file below `packages/`. */
@@ -106,37 +106,46 @@ export const membersOf = (syntax: Syntax): ReadonlyArray<Declared> => [
 ]
 
 const allMembers = ({ node, source }: Syntax): ReadonlyArray<Declared> => {
-  const text = (part: Node) => textOf({ source, node: part })
-  const within = (...parts: ReadonlyArray<Node>) =>
-    parts.flatMap((part) => allMembers({ source, node: part }))
-  const named = (name: Node, [of, keys]: ReadonlyArray<Node> = []) => {
-    const isListed = (member: Declared) => text(keys).includes(`"${member.name}"`)
-    if (text(name) === "Pick") return within(of).filter(isListed)
-    if (text(name) === "Omit") return within(of).filter((member) => !isListed(member))
-    return within(text(name) === "OptionsInput" ? of : name)
-  }
+  const at = (part: Node) => ({ source, node: part })
   if (node.type === "TSPropertySignature" || node.type === "TSMethodSignature")
-    return [{ source, node, name: text(node.key), comment: commentAbove(source, node) }]
+    return [{ source, node, name: textOf(at(node.key)), comment: commentAbove(source, node) }]
   if (node.type === "Property") {
-    const value = { source, node: node.value }
-    const comment = commentAbove(source, node) || (referent(value)?.comment ?? "")
-    return [{ ...value, name: text(node.key), comment }]
+    const comment = commentAbove(source, node) || (referent(at(node.value))?.comment ?? "")
+    return [{ source, node: node.value, name: textOf(at(node.key)), comment }]
   }
-  if (node.type === "TSInterfaceDeclaration") return within(...node.extends, ...node.body.body)
-  if (node.type === "TSInterfaceHeritage") return named(node.expression, node.typeArguments?.params)
-  if (node.type === "TSTypeReference") return named(node.typeName, node.typeArguments?.params)
-  if (node.type === "TSTypeLiteral") return within(...node.members)
-  if (node.type === "TSIntersectionType") return within(...node.types)
-  if (node.type === "TSIndexedAccessType") return within(node.objectType)
-  if (node.type === "TSTypeQuery") return within(node.exprName)
-  if (node.type === "ObjectExpression") return within(...node.properties)
-  if (node.type === "SpreadElement") return within(node.argument)
-  if (node.type === "MemberExpression" && /^(fields|check)$/.test(text(node.property)))
-    return within(node.object)
-  if (node.type === "CallExpression")
-    return within(text(node.callee) === "Schema.Struct" ? node.arguments[0] : node.callee)
-  const found = referent({ source, node })
+  if (node.type === "TSInterfaceHeritage")
+    return membersOfNamed(at(node.expression), node.typeArguments?.params)
+  if (node.type === "TSTypeReference") return membersOfNamed(at(node.typeName), node.typeArguments?.params)
+  const parts = partsOf(at(node))
+  if (parts !== undefined) return parts.flatMap((part) => allMembers(at(part)))
+  const found = referent(at(node))
   if (found === undefined)
-    throw new Error(`cannot read the members of ${text(node)} in ${source.url.pathname}`)
+    throw new Error(`cannot read the members of ${textOf(at(node))} in ${source.url.pathname}`)
   return allMembers(found)
+}
+
+/** The members of a type that is given by its name and arguments. */
+const membersOfNamed = (name: Syntax, [of, keys]: ReadonlyArray<Node> = []): ReadonlyArray<Declared> => {
+  const { source } = name
+  const text = textOf(name)
+  if (!["Pick", "Omit", "OptionsInput"].includes(text)) return allMembers(name)
+  const members = allMembers({ source, node: of })
+  if (text === "OptionsInput") return members
+  const listed = textOf({ source, node: keys })
+  return members.filter((member) => listed.includes(`"${member.name}"`) === (text === "Pick"))
+}
+
+/** The parts in which a piece of syntax has its members. */
+const partsOf = ({ node, source }: Syntax): ReadonlyArray<Node> | undefined => {
+  if (node.type === "TSInterfaceDeclaration") return [...node.extends, ...node.body.body]
+  if (node.type === "TSTypeLiteral") return node.members
+  if (node.type === "TSIntersectionType") return node.types
+  if (node.type === "TSIndexedAccessType") return [node.objectType]
+  if (node.type === "TSTypeQuery") return [node.exprName]
+  if (node.type === "ObjectExpression") return node.properties
+  if (node.type === "SpreadElement") return [node.argument]
+  if (node.type === "MemberExpression" && /\.(fields|check)$/.test(textOf({ source, node })))
+    return [node.object]
+  if (node.type !== "CallExpression") return undefined
+  return textOf({ source, node: node.callee }) === "Schema.Struct" ? node.arguments : [node.callee]
 }

@@ -1,6 +1,6 @@
 /** What the declaration of an option says besides its comment: its type in short, whether it is required, and its default. */
 import { Duration } from "effect"
-import type { Node } from "oxc-parser"
+import type { CallExpression, Node } from "oxc-parser"
 
 import { lookUp, membersOf, referent, type Syntax, textOf } from "./declarations.ts"
 
@@ -28,53 +28,60 @@ const oneOf = (shapes: ReadonlyArray<Shape>): Shape => ({
 
 /** The shape of a member of a type, or of a field of a schema. */
 export const shapeOf = ({ node, source }: Syntax): Shape => {
-  const at = (part: Node) => ({ source, node: part })
-  const of = (part: Node) => shapeOf(at(part))
-  const text = textOf(at(node))
+  const of = (part: Node) => shapeOf({ source, node: part })
+  const text = textOf({ source, node })
   if (node.type === "TSPropertySignature" && node.typeAnnotation)
     return { ...of(node.typeAnnotation.typeAnnotation), isOptional: node.optional }
   if (node.type === "TSMethodSignature") return { type: "function", isOptional: node.optional }
   if (node.type === "TSUnionType") return oneOf(node.types.map(of))
   if (node.type === "ArrowFunctionExpression") return of(node.body)
-  if (node.type === "TSTemplateLiteralType")
-    return { type: `\`"${text.slice(1, -1).replace("${number}", "N")}"\`` }
+  if (node.type === "TSSatisfiesExpression") return of(node.expression)
   const short = shortTypes.find(([pattern]) => pattern.test(text))
   if (short !== undefined) return { type: short[1] }
-  if (node.type === "ArrayExpression") return oneOf(node.elements.flatMap((part) => (part ? [of(part)] : [])))
-  if (/^TS(Intersection|TypeLiteral|Interface)/.test(node.type)) return { type: "object" }
-  if (node.type === "TSTypeReference") {
-    const name = textOf(at(node.typeName))
-    const alias = lookUp(source, name)
-    return alias && /^TS(Function|Union)Type$/.test(alias.node.type)
-      ? shapeOf(alias)
-      : { type: `\`${name}\`` }
-  }
-  if (node.type === "CallExpression") {
-    const { callee } = node
-    const [first, second] = node.arguments
-    const name = textOf(at(callee))
-    if (name === "duration") return { type: "time", isOptional: true, fallback: at(first) }
-    if (name === "withDefault") return { ...of(first), isOptional: true, fallback: at(second) }
-    if (/^Schema\.optional(Key)?$/.test(name)) return { ...of(first), isOptional: true }
-    if (/^Schema\.(Literals|Union|RedactedFromValue)$/.test(name)) return of(first)
-    if (name === "Schema.Redacted") return { type: "`Redacted`" }
-    if (name === "Schema.Struct") {
-      const names = membersOf(at(first)).map((member) => member.name)
-      return { type: names.length > 5 ? "object" : `\`{ ${names.join(", ")} }\`` }
-    }
-    if (name === "Schema.declare" && first.type === "ArrowFunctionExpression") {
-      const predicate = first.returnType?.typeAnnotation
-      if (predicate?.type === "TSTypePredicate" && predicate.typeAnnotation)
-        return of(predicate.typeAnnotation.typeAnnotation)
-    }
-    if (callee.type === "MemberExpression" && /\.(check|pipe|annotate)$/.test(name)) return of(callee.object)
-    // A function that makes a field takes its default first.
-    const made = of(callee)
-    return made.fallback ? { ...made, fallback: at(first) } : made
-  }
-  if (node.type === "TSSatisfiesExpression") return of(node.expression)
-  const found = referent(at(node))
+  if (node.type.startsWith("TS")) return shapeOfType({ source, node })
+  if (node.type === "CallExpression") return shapeOfCall(source, node)
+  if (node.type === "ArrayExpression") return oneOf(node.elements.filter((part) => part !== null).map(of))
+  const found = referent({ source, node })
   return found ? shapeOf(found) : { type: `\`${text}\`` }
+}
+
+const shapeOfType = ({ node, source }: Syntax): Shape => {
+  if (/^TS(Intersection|TypeLiteral|Interface)/.test(node.type)) return { type: "object" }
+  const text = textOf({ source, node: node.type === "TSTypeReference" ? node.typeName : node })
+  const alias = lookUp(source, text)
+  if (alias && /^TS(Function|Union)Type$/.test(alias.node.type)) return shapeOf(alias)
+  return { type: `\`${text.replaceAll("`", '"').replace("${number}", "N")}\`` }
+}
+
+const shapeOfCall = (
+  source: Syntax["source"],
+  { arguments: [first, second], callee }: CallExpression
+): Shape => {
+  const at = (node: Node) => ({ source, node })
+  const of = (node: Node) => shapeOf(at(node))
+  const name = textOf(at(callee))
+  if (name === "duration") return { type: "time", isOptional: true, fallback: at(first) }
+  if (name === "withDefault") return { ...of(first), isOptional: true, fallback: at(second) }
+  if (/^Schema\.optional(Key)?$/.test(name)) return { ...of(first), isOptional: true }
+  if (/^Schema\.(Literals|Union|RedactedFromValue)$/.test(name)) return of(first)
+  if (name === "Schema.Redacted") return { type: "`Redacted`" }
+  if (name === "Schema.declare") return of(guardedType(first))
+  if (name === "Schema.Struct") {
+    const names = membersOf(at(first)).map((member) => member.name)
+    return { type: names.length > 5 ? "object" : `\`{ ${names.join(", ")} }\`` }
+  }
+  if (callee.type === "MemberExpression" && /\.(check|pipe|annotate)$/.test(name)) return of(callee.object)
+  // A function that makes a field takes its default first.
+  const made = of(callee)
+  return made.fallback ? { ...made, fallback: at(first) } : made
+}
+
+/** The `T` of `(input): input is T => ...`. */
+const guardedType = (guard: Node): Node => {
+  const predicate = guard.type === "ArrowFunctionExpression" ? guard.returnType?.typeAnnotation : undefined
+  return (
+    (predicate?.type === "TSTypePredicate" ? predicate.typeAnnotation?.typeAnnotation : undefined) ?? guard
+  )
 }
 
 /** The value of a default: a number, a boolean or a text. A call of `Duration` becomes text; anything else is undefined. */
@@ -96,5 +103,7 @@ export const statesDefault = (comment: string, { fallback, type }: Shape): boole
     /\bdefault:? (?:[a-z ]+, and )?[`"]*([\w/.,-]*[\w/])[`"]*(?: (\w+))?/i.exec(comment) ?? []
   const amount = Number(stated.replaceAll(",", ""))
   if (type === "time") return amount * unitMillis[unit] === Duration.toMillis(value as Duration.Input)
-  return typeof value === "number" ? amount === value : stated === String(value as string | boolean)
+  return typeof value === "number"
+    ? amount === value
+    : stated === (typeof value === "string" ? value : JSON.stringify(value))
 }

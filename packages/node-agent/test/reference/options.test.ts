@@ -31,7 +31,7 @@ const listed = [
   ["`openReads`", "locality/src/openReads.ts", "OpenReadsOptions"],
   ["`reads.run`", "locality/src/reads/checkRead.ts", "ReadOptions"],
   ["The target of a read", "locality/src/openReads.ts", "AbortableTarget", "members"],
-  ["`reads.cache`", "locality/src/openReads.ts", "CacheLimits"],
+  ["`reads.cache`", "locality/src/openReads.ts", "CacheOptions"],
 
   ["`LeasedQuorumElection`", "election/src/LeasedQuorumOptions.ts", "LeasedQuorumOptions"],
   ["`LeaseElection`", "election/src/LeaseElectionOptions.ts", "LeaseElectionOptions"],
@@ -123,10 +123,8 @@ it("every comment gives the default of its schema, with times in ms, s, min or h
 
 it("the page of options says what the doc comments say", async () => {
   const page = referencePage("options.md")
-  const paragraphs = sections.flatMap(({ comment, heading, options, tableOf }) => [
-    `## ${heading}`,
-    ...(comment === "" ? [] : [comment]),
-    tableOf(options)
-  ])
+  const paragraphs = sections
+    .flatMap(({ comment, heading, options, tableOf }) => [`## ${heading}`, comment, tableOf(options)])
+    .filter((paragraph) => paragraph !== "")
   await expect(withGeneratedPart(page, paragraphs)).toMatchFileSnapshot(page)
 })
