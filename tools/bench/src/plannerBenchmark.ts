@@ -5,8 +5,8 @@ import { fileURLToPath } from "node:url"
 import { makeWarmPlanner, planShards } from "@coterie/rebalancer"
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 
+import { median } from "./median.ts"
 import { carryOut, fullestOf } from "./planner/clusterState.ts"
-import { median } from "./planner/median.ts"
 import { opponents } from "./planner/opponents.ts"
 import { type ClusterSize, skewedCluster } from "./planner/skewedCluster.ts"
 

@@ -1,8 +1,8 @@
 /** `node plannerProcess.ts SHARDS NODES COPIES`: measures the planner on one size of cluster, and prints a `PlannerMeasurement` as JSON. */
 import { planShards } from "@coterie/rebalancer"
 
+import { median } from "./median.ts"
 import { carryOut, fullestOf } from "./planner/clusterState.ts"
-import { median } from "./planner/median.ts"
 import { type ClusterSize, skewedCluster } from "./planner/skewedCluster.ts"
 import type { PlannerMeasurement, PlannerRow } from "./plannerBenchmark.ts"
 

@@ -7,12 +7,12 @@ import { resolve } from "node:path"
 import { parseArgs } from "node:util"
 
 import { locate, locateCompanion, missingFor } from "@coterie/tools-engines"
-import { Cause, Effect, Exit, Fiber } from "effect"
 
 import { type EngineName, engines } from "./diagnosis/engines/engines.ts"
 import { scenesOf } from "./diagnosis/record/scenes.ts"
 import { describeSeed, tableOf } from "./diagnosis/report.ts"
 import { runSeeds, serversOf, type TrialOptions } from "./diagnosis/runSeeds.ts"
+import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
 
 const all = Object.keys(engines) as ReadonlyArray<EngineName>
@@ -76,13 +76,8 @@ const readCommand = (): TrialOptions => {
 const options = readCommand()
 if (options.engines.includes("nats") && locateCompanion("nats", "nats") === undefined)
   console.log("The program `nats` is not installed, so the own tool of NATS is only /healthz.")
-const fiber = Effect.runFork(
+const results = await untilSignal(
   runSeeds({ ...options, onResult: (result) => console.log(describeSeed(result)) })
 )
-for (const signal of ["SIGINT", "SIGTERM"] as const)
-  process.once(signal, () => Effect.runFork(Fiber.interrupt(fiber)))
-const exit = await Effect.runPromise(Fiber.await(fiber))
-if (Exit.isFailure(exit))
-  console.error(Cause.hasInterruptsOnly(exit.cause) ? "interrupted" : Cause.pretty(exit.cause))
-else if (options.record === undefined) console.log(`\n${tableOf(exit.value)}`)
-process.exitCode = Exit.isSuccess(exit) && exit.value.every(({ broken }) => broken.length === 0) ? 0 : 1
+if (options.record === undefined) console.log(`\n${tableOf(results)}`)
+process.exitCode = results.every(({ broken }) => broken.length === 0) ? 0 : 1

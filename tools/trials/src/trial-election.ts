@@ -7,12 +7,13 @@
  */
 import { parseArgs } from "node:util"
 
-import { Cause, Effect, Exit, Fiber } from "effect"
+import { Effect } from "effect"
 
 import { type ElectionTrialReport, electionTrial } from "./election/electionTrial.ts"
 import { brokenOnRedis, redisTables, redisTrial } from "./election/redis/redisTrial.ts"
 import { redisSetups } from "./harness/redisSetups.ts"
 import { markdownTable } from "./harness/table.ts"
+import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
 
 const readCommand = () => {
@@ -54,17 +55,6 @@ const table = ({ resources, rounds, seconds }: ElectionTrialReport): string =>
 type Command = Exclude<ReturnType<typeof readCommand>, string>
 
 const say = (line: string) => console.error(line)
-
-const untilSignal = async <A>(trial: Effect.Effect<A, unknown>): Promise<A> => {
-  const fiber = Effect.runFork(trial)
-  for (const signal of ["SIGINT", "SIGTERM"] as const)
-    process.once(signal, () => Effect.runFork(Fiber.interrupt(fiber)))
-  const exit = await Effect.runPromise(Fiber.await(fiber))
-  if (Exit.isSuccess(exit)) return exit.value
-  console.error(Cause.hasInterruptsOnly(exit.cause) ? "interrupted" : Cause.pretty(exit.cause))
-  // Timers of the round that was cut short would keep the process.
-  return process.exit(1)
-}
 
 const runOnRedis = async ({ json, rounds, setups }: Command) => {
   const results = (

@@ -5,9 +5,10 @@
  */
 import { parseArgs } from "node:util"
 
-import { Cause, Effect, Exit, Fiber } from "effect"
+import { Effect } from "effect"
 
 import { redisSetups } from "./harness/redisSetups.ts"
+import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
 import { bundleHost } from "./shards/bundleHost.ts"
 import { type Place, planStandbys } from "./shards/planFaults.ts"
@@ -89,11 +90,5 @@ if (typeof command === "string") {
   console.error(`${command}\n${usage}`)
   process.exitCode = 2
 } else {
-  const fiber = Effect.runFork(runSeeds(command))
-  for (const signal of ["SIGINT", "SIGTERM"] as const)
-    process.once(signal, () => Effect.runFork(Fiber.interrupt(fiber)))
-  const exit = await Effect.runPromise(Fiber.await(fiber))
-  if (Exit.isFailure(exit))
-    console.error(Cause.hasInterruptsOnly(exit.cause) ? "interrupted" : Cause.pretty(exit.cause))
-  process.exitCode = Exit.isSuccess(exit) && exit.value ? 0 : 1
+  process.exitCode = (await untilSignal(runSeeds(command))) ? 0 : 1
 }

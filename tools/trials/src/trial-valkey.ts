@@ -4,9 +4,9 @@
  * under seeded faults. With `--scenario hosts`: two hosts fail one after the other, with and without agents.
  * With `--scenario scale-out`: a fourth shard joins three, and the slots that move are counted; about a minute.
  */
-import { Cause, Effect, Exit, Fiber } from "effect"
 
 import { markdownTable } from "./harness/table.ts"
+import { untilSignal } from "./harness/untilSignal.ts"
 import { balanceTrial } from "./valkey/balanceTrial.ts"
 import { chaosTrial } from "./valkey/chaos/chaosTrial.ts"
 import { hostsTrial } from "./valkey/chaos/hostsTrial.ts"
@@ -21,15 +21,7 @@ const trialOf = ({ server, trial }: TrialCommand) => {
 
 const run = async (command: TrialCommand): Promise<void> => {
   const { json } = command
-  const fiber = Effect.runFork(trialOf(command))
-  for (const signal of ["SIGINT", "SIGTERM"] as const)
-    process.once(signal, () => Effect.runFork(Fiber.interrupt(fiber)))
-  const exit = await Effect.runPromise(Fiber.await(fiber))
-  if (Exit.isFailure(exit)) {
-    console.error(Cause.hasInterruptsOnly(exit.cause) ? "interrupted" : Cause.pretty(exit.cause))
-    process.exit(1)
-  }
-  const { broken, header, reports, rows } = exit.value
+  const { broken, header, reports, rows } = await untilSignal(trialOf(command))
   for (const line of broken) console.error(`BROKEN: ${line}`)
   // A pipe takes a long report in parts, and an exit would cut it off.
   process.stdout.write(`${json ? JSON.stringify(reports, null, 2) : markdownTable(header, rows)}\n`, () =>

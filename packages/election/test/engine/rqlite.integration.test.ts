@@ -1,13 +1,9 @@
-import { execFileSync } from "node:child_process"
-import { mkdtempSync, readFileSync, rmSync } from "node:fs"
-import { tmpdir } from "node:os"
-import { join } from "node:path"
-
 import { skippable } from "@coterie/membership/testing"
 import {
   requireEngine,
   type RqliteCluster,
   type RqliteClusterOptions,
+  selfSigned,
   startRqliteCluster
 } from "@coterie/tools-engines"
 import { assert, describe, it, layer } from "@effect/vitest"
@@ -175,12 +171,11 @@ describe.skipIf(!requireEngine("rqlite", "the rqlite driver").available)(
 
     it.live("TLS: works with the right authority and client certificate, and is Unavailable without", () =>
       Effect.gen(function* () {
-        const files = yield* selfSigned
+        const { certificate, files, key } = yield* selfSigned
         const { one, two } = yield* startThree({
           tls: { ...files, authority: files.certificate, verifyClient: true }
         })
 
-        const [certificate, key] = [readFileSync(files.certificate, "utf8"), readFileSync(files.key, "utf8")]
         const tls = { ca: certificate, cert: certificate, key: Redacted.make(key) }
 
         const strict = yield* driverAt(one.url, timing)
@@ -209,30 +204,3 @@ const startThree = (options: RqliteClusterOptions = {}) =>
 
 const reasonOf = <A>(call: Effect.Effect<A, ConsensusError>) =>
   Effect.map(Effect.flip(call), ({ reason }) => reason._tag)
-
-/** A key and a certificate for 127.0.0.1 that is its own authority, in files that go with the scope. */
-const selfSigned = Effect.map(
-  Effect.acquireRelease(
-    Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-tls-"))),
-    (folder) => Effect.sync(() => rmSync(folder, { recursive: true }))
-  ),
-  (folder) => {
-    const files = { key: join(folder, "key.pem"), certificate: join(folder, "certificate.pem") }
-    const request = [
-      "req",
-      "-x509",
-      "-newkey",
-      "ec",
-      "-pkeyopt",
-      "ec_paramgen_curve:prime256v1",
-      "-nodes",
-      "-days",
-      "1"
-    ]
-    const subject = ["-subj", "/CN=127.0.0.1", "-addext", "subjectAltName=IP:127.0.0.1"]
-    execFileSync("openssl", [...request, ...subject, "-keyout", files.key, "-out", files.certificate], {
-      stdio: "ignore"
-    })
-    return files
-  }
-)

@@ -9,6 +9,8 @@ import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { startWan, type Wan } from "@coterie/tools-wan"
 import { Effect } from "effect"
 
+import { median } from "../median.ts"
+
 const nodeAgent = join(import.meta.dirname, "../../../../packages/node-agent")
 const bundle = join(nodeAgent, ".cache/lead")
 const coterieLead = [process.execPath, join(bundle, "bin.js"), "lead"]
@@ -97,9 +99,6 @@ const runRound = Effect.fnUntraced(function* (
     stillRuns: first[index]?.pids.some(isRunning) === true
   }))
 }, Effect.scoped)
-
-const median = (values: ReadonlyArray<number>): number =>
-  values.toSorted((one, other) => one - other)[values.length >> 1] ?? Number.NaN
 
 /** Resident memory, and the part of it that no other process shares, in MB. */
 const memoryOf = (pid: number): string => {

@@ -1,5 +1,6 @@
 /** Clusters for the planner's benchmark: the same for the same size, on every machine. */
 import type { ClusterSnapshot } from "@coterie/rebalancer"
+import { seededRandom } from "@coterie/tools-wan/hub/seededRandom"
 
 /** Size of a cluster. */
 export interface ClusterSize {
@@ -12,23 +13,12 @@ export interface ClusterSize {
 const dimensions = ["cpu", "bytes", "keys"]
 const racks = 5
 
-/** Uniform numbers from 0 to below 1 (mulberry32). */
-const randomFrom = (seed: number): (() => number) => {
-  let state = seed
-  return () => {
-    state = (state + 0x6d2b79f5) | 0
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state)
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 4_294_967_296
-  }
-}
-
 /**
  * Loads follow a power law in each of three dimensions independently, every second node is twice as large as the others, and the first nodes
  * have many times more shards than the last.
  */
 export const skewedCluster = ({ copies, nodes, shards }: ClusterSize): ClusterSnapshot => {
-  const random = randomFrom(42)
+  const random = seededRandom(42)
   const load = new Float64Array(shards * dimensions.length)
   for (let d = 0; d < dimensions.length; d++) {
     for (const [shard, rank] of shuffled(shards, random).entries()) {

@@ -5,6 +5,8 @@ import { promisify } from "node:util"
 
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 
+import { median } from "../median.ts"
+
 /** Times of one command in ms. */
 export interface CommandRow {
   readonly command: string
@@ -49,9 +51,6 @@ export const commandTimes = async (
   }
   return rows
 }
-
-const median = (values: ReadonlyArray<number>): number =>
-  values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN
 
 /** The commands that are too slow for this machine. */
 export const slowCommands = (rows: ReadonlyArray<CommandRow>): ReadonlyArray<string> =>
