@@ -1,4 +1,6 @@
 /** House rules that the linter cannot say. */
+import { posix } from "node:path"
+
 import { assert, describe, it } from "vitest"
 
 import { services, undocumentedExports } from "../src/Exports.ts"
@@ -36,6 +38,18 @@ describe("repository", () => {
       code.filter((path) => /^import [^]*?\n\/\*\*[^]*?\*\/\nimport /.test(read(path))),
       []
     )
+  })
+
+  it("lets a core import only types from a file that is no core", () => {
+    const impure = sources
+      .filter((path) => path.includes("/core/"))
+      .flatMap((path) =>
+        Array.from(read(path).matchAll(/^(?:import|export) \{[^}]*\} from "(\.[^"]+)"/gm))
+          .map(([, target = ""]) => posix.join(posix.dirname(path), target))
+          .filter((target) => !target.includes("/core/"))
+          .map((target) => `${path} imports ${target}`)
+      )
+    assert.deepStrictEqual(impure, [])
   })
 
   it("keys every service by its package and path", () => {

@@ -2,8 +2,8 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
+import { shortDuration } from "../../core/shortDuration.ts"
 import { note } from "./output.ts"
-import { shortDuration } from "./table.ts"
 
 /** Time between lines when the output is not a terminal. */
 const logMillis = 5000

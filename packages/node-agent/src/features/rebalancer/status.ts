@@ -2,7 +2,7 @@
 import { plural } from "@coterie/election/rules"
 import { Schema } from "effect"
 
-import { shortDuration } from "../../cli/print/table.ts"
+import { shortDuration } from "../../core/shortDuration.ts"
 import { statusField } from "../../runtime/status/StatusField.ts"
 import { Unit } from "./responses.ts"
 

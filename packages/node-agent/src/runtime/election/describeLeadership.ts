@@ -2,7 +2,8 @@
 import type { LeadershipExplanation, LeadershipRule, MemberStanding } from "@coterie/election"
 
 import type { Paint } from "../../cli/print/output.ts"
-import { fieldLines, shortDuration, tableLines } from "../../cli/print/table.ts"
+import { fieldLines, tableLines } from "../../cli/print/table.ts"
+import { shortDuration } from "../../core/shortDuration.ts"
 import type { ExplainLeaderReport, LeaderReport, TransferReport } from "./responses.ts"
 
 const none = "-"

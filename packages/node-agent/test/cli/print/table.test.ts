@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { fieldLines, shortDuration, tableLines } from "../../../src/cli/print/table.ts"
+import { fieldLines, tableLines } from "../../../src/cli/print/table.ts"
+import { shortDuration } from "../../../src/core/shortDuration.ts"
 
 describe("a table", () => {
   it("has columns as wide as their widest cell, and no trailing spaces", () => {

@@ -2,7 +2,7 @@
 import type { HandOverOutcome, LocalityAction, StayReason } from "@coterie/locality"
 import { Match } from "effect"
 
-import { proseMillis, shortDuration } from "../../../cli/print/table.ts"
+import { proseMillis, shortDuration } from "../../../core/shortDuration.ts"
 
 /** The action in part of a sentence, such as "stay: the group is electing". */
 export const describeAction = (action: LocalityAction): string =>

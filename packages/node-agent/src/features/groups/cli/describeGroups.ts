@@ -1,7 +1,8 @@
 /** Groups as lines for people. */
 import { problemLines } from "../../../cli/print/describeProblems.ts"
 import type { Paint } from "../../../cli/print/output.ts"
-import { shortMillis, tableLines } from "../../../cli/print/table.ts"
+import { tableLines } from "../../../cli/print/table.ts"
+import { shortMillis } from "../../../core/shortDuration.ts"
 import type { GroupReport, GroupsReport } from "../responses.ts"
 import { describeAction } from "./describeAction.ts"
 

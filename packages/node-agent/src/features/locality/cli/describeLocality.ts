@@ -4,7 +4,8 @@ import type { GroupPlanReport, LocalityAction, PlacementReport, VoterExplanation
 
 import { problemLines } from "../../../cli/print/describeProblems.ts"
 import type { Paint } from "../../../cli/print/output.ts"
-import { fieldLines, proseMillis, shortDuration, shortMillis, tableLines } from "../../../cli/print/table.ts"
+import { fieldLines, tableLines } from "../../../cli/print/table.ts"
+import { proseMillis, shortDuration, shortMillis } from "../../../core/shortDuration.ts"
 import type { ExplainGroupReport, LocalityPlanReport } from "../responses.ts"
 
 const none = "-"

@@ -1,6 +1,7 @@
 /** Round trips as lines for people. */
 import type { Paint } from "../../../cli/print/output.ts"
-import { shortDuration, shortMillis, tableLines } from "../../../cli/print/table.ts"
+import { tableLines } from "../../../cli/print/table.ts"
+import { shortDuration, shortMillis } from "../../../core/shortDuration.ts"
 import type { RttLink, RttReport } from "../responses.ts"
 
 /** Places that fit into a matrix on a screen. */

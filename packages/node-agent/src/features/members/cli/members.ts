@@ -3,7 +3,8 @@ import { Effect } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
 import { type Paint, printReport } from "../../../cli/print/output.ts"
-import { shortDuration, shortMillis, tableLines } from "../../../cli/print/table.ts"
+import { tableLines } from "../../../cli/print/table.ts"
+import { shortDuration, shortMillis } from "../../../core/shortDuration.ts"
 import { MemberListApi } from "../api.ts"
 import { type MemberReport, MembersReport } from "../responses.ts"
 

@@ -4,7 +4,8 @@ import { Data, Duration, Effect, Result } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { makeProgressLine } from "../../../cli/print/progressLine.ts"
-import { printable, shortDuration } from "../../../cli/print/table.ts"
+import { printable } from "../../../cli/print/table.ts"
+import { shortDuration } from "../../../core/shortDuration.ts"
 
 /** The step is to be tried again. */
 export class NotYet extends Data.TaggedError("NotYet")<{ readonly reason: string }> {}

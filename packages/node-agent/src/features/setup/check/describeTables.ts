@@ -3,7 +3,8 @@ import type { EngineReading, ReplicaGroup } from "@coterie/election"
 import { plural } from "@coterie/election/rules"
 
 import type { Paint } from "../../../cli/print/output.ts"
-import { shortMillis, tableLines } from "../../../cli/print/table.ts"
+import { tableLines } from "../../../cli/print/table.ts"
+import { shortMillis } from "../../../core/shortDuration.ts"
 import {
   describeMembers,
   groupCounts,

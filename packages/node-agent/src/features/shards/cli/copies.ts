@@ -2,7 +2,8 @@
 import type { ShardPlace, ShardProcess, ShardSpace } from "@coterie/rebalancer"
 
 import type { Paint } from "../../../cli/print/output.ts"
-import { shortDuration, tableLines } from "../../../cli/print/table.ts"
+import { tableLines } from "../../../cli/print/table.ts"
+import { shortDuration } from "../../../core/shortDuration.ts"
 
 /** The end of the line about all shards of a name. */
 export const summarizeCopies = ({ copies }: ShardSpace, paint: Paint): string => {

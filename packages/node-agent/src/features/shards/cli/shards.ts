@@ -7,7 +7,8 @@ import { Effect, Option } from "effect"
 import { type Agent, ask, ifNothingAnswers } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, type Paint, printReport } from "../../../cli/print/output.ts"
-import { printable, shortDuration, tableLines } from "../../../cli/print/table.ts"
+import { printable, tableLines } from "../../../cli/print/table.ts"
+import { shortDuration } from "../../../core/shortDuration.ts"
 import {
   copyCells,
   copyHeadings,

@@ -2,7 +2,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
-import { shortDuration } from "../../../cli/print/table.ts"
+import { shortDuration } from "../../../core/shortDuration.ts"
 import type { RowSource, Table } from "../../../tables/Table.ts"
 import { tableFile } from "../core/tableFile.ts"
 

@@ -1,5 +1,5 @@
 /** What keeps the elected agent from starting a fail-over by itself. */
-import { shortDuration } from "../../../../cli/print/table.ts"
+import { shortDuration } from "../../../../core/shortDuration.ts"
 
 /** The settings, and what has happened. */
 export interface HoldFacts {
