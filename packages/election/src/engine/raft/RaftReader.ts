@@ -1,5 +1,5 @@
 /** What a survey needs of an engine that runs Raft. */
-import { Duration, Effect } from "effect"
+import type { Duration, Effect } from "effect"
 
 import type { EngineTls } from "../optionFields.ts"
 import type { Reason } from "../transferLeadership.ts"
