@@ -7,7 +7,7 @@ import { CommandError } from "@coterie/tools-trials/harness/CommandError"
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 
 import type { BenchmarkReport } from "./BenchmarkReport.ts"
-import { median } from "./planner/median.ts"
+import { median } from "./median.ts"
 
 const root = resolve(import.meta.dirname, "../../..")
 
