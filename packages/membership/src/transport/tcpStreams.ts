@@ -1,7 +1,7 @@
 /** SWIM's streams over TCP: listening, connecting and closing. */
 import { connect as connectTcp, createServer, isIPv6, type Server, type Socket as TcpSocket } from "node:net"
 
-import { Clock, Effect, type Scope } from "effect"
+import { type Clock, Effect, type Scope } from "effect"
 
 import { makeAlarm } from "../platform/alarm.ts"
 import type { SwimStream, SwimStreamHandler, SwimTransportHandler } from "../SwimTransport.ts"
