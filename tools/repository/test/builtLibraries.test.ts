@@ -81,13 +81,19 @@ it("no source is in two files, so each service has one identity", () => {
   assert.strictEqual(new Set(sources).size, sources.length)
 })
 
+const lineIn = (text) => text.split("\n").findIndex((line) => line.includes("const joinElection ="))
+
 it("a source map leads to the right line below rewritten imports", () => {
   const built = join(folder, "node_modules/@coterie/election/dist/lead.js")
-  const lineIn = (text) => text.split("\n").findIndex((line) => line.includes("const joinElection ="))
   const map = new SourceMap(JSON.parse(readFileSync(`${built}.map`, "utf8")))
   assert.include(map.findEntry(lineIn(readFileSync(built, "utf8")), 6), {
     originalLine: lineIn(read("packages/election/src/lead.ts"))
   })
+})
+
+it("the code that starts the planner's thread lies beside its worker", () => {
+  const starting = builtFiles("*.js").filter((file) => readFileSync(file, "utf8").includes("new Worker("))
+  assert.deepStrictEqual(starting.map(dirname), builtFiles("plannerWorker.js").map(dirname))
 })
 
 it.each(libraries)("a type check of %s writes no JavaScript over the build's", (name) => {
