@@ -20,7 +20,8 @@ const fuse = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2"
 /** Writes the installed program's files, and those that `src/executable` needs besides. */
 const bundle = async (dir: string): Promise<void> => {
   const common = { ...program, cwd: root, logLevel: "warn" } as const
-  await build({ ...common, output: { ...output, dir } })
+  // Without the planner's entry: a thread cannot import embedded files, so it gets one script of its own.
+  await build({ ...common, input: { bin: "src/bin.ts" }, output: { ...output, dir } })
   await build({
     ...common,
     plugins: [],

@@ -25,7 +25,8 @@ const runWithFlags = (script: string, args: ReadonlyArray<string>, flags: Readon
   const { Worker } = process.getBuiltinModule("node:worker_threads")
   const thread = new Worker(textOf("start.cjs"), {
     eval: true,
-    execArgv: flags.filter(isNodes),
+    // `--permission` lets a program read its own script. Without `--eval`, Node would take the current folder for that script.
+    execArgv: ["--eval", "0", ...flags.filter(isNodes)],
     argv: [script, "--", ...args],
     // The script uses the descriptors itself. Streams in this thread would make them non-blocking.
     stdout: true,
@@ -38,7 +39,7 @@ const [, , script = "", ...rest] = process.argv
 if (script.startsWith(embeddedFolder)) {
   const [flags, args] = [rest.slice(0, rest.indexOf("--")), rest.slice(rest.indexOf("--") + 1)]
   // Otherwise `ps` would call this process "exe".
-  if (process.title === runningFile) process.title = "coterie"
+  if (process.title === runningFile) process.title = ["coterie", script.split("/").at(-1), ...rest].join(" ")
   if (flags.length === 0) run(script, args)
   else runWithFlags(script, args, flags)
 } else run(`${embeddedFolder}bin.js`, process.argv.slice(2))

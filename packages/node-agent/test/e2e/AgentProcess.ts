@@ -35,17 +35,25 @@ export const start = (
   environment: Readonly<Record<string, string>> = {},
   atEnd = lifetimeNow(),
   within: ReadonlyArray<string> = []
-): Running => {
-  const [command = "", ...words] = [...within, process.execPath, environment["PROGRAM"] ?? program, ...args]
-  const child = spawn(command, words, {
-    env: {
+): Running =>
+  startProcess(
+    [...within, process.execPath, environment["PROGRAM"] ?? program, ...args],
+    {
       PATH: process.env["PATH"] ?? "",
       NO_COLOR: "1",
       NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] ?? "",
       ...environment
     },
-    stdio: ["ignore", "pipe", "pipe"]
-  })
+    atEnd
+  )
+
+/** Starts any command, with only these environment variables. */
+export const startProcess = (
+  [command = "", ...words]: ReadonlyArray<string>,
+  env: Readonly<Record<string, string>>,
+  atEnd = lifetimeNow()
+): Running => {
+  const child = spawn(command, words, { env, stdio: ["ignore", "pipe", "pipe"] })
   let stdout = ""
   let stderr = ""
   child.stdout.on("data", (chunk: Buffer) => (stdout += chunk.toString()))
