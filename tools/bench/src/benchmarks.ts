@@ -5,6 +5,7 @@ import { missedGoals } from "./deploy/core/missedGoals.ts"
 import { deployBenchmark } from "./deploy/deployBenchmark.ts"
 import { deployTables } from "./deploy/deployTables.ts"
 import { electionBenchmark } from "./electionBenchmark.ts"
+import { executableBenchmark } from "./executableBenchmark.ts"
 import { failoverBenchmark, failoverTable } from "./failoverBenchmark.ts"
 import { idleBenchmark, idleTable } from "./idleBenchmark.ts"
 import { importBenchmark } from "./importBenchmark.ts"
@@ -70,6 +71,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
       broken: []
     }
   },
+  executable: ({ rounds = 15, seconds = 20 }) => executableBenchmark(rounds, seconds),
   import: ({ checkouts, rounds = 11 }) => importBenchmark(rounds, checkouts),
   lead: ({ rounds = 3, seconds = 10 }) => leadBenchmark({ rounds, leaseSeconds: seconds }, say),
   locality: ({ full }) => {
