@@ -24,7 +24,7 @@ const baseFiles = {
 /** Runs a line of the shell there as root, and gives its exit code and all that it wrote. */
 export type Shell = (line: string) => Promise<{ readonly code: unknown; readonly output: string }>
 
-/** Boots with these files below `etc`, `opt` and `units`; `install` may add more to that folder. Ends with the test or the file. */
+/** Boots with these files below `etc`, `opt` and `units`; `install` adds more to that folder, and `bin` for `/usr/local/bin`. Ends with the test or the file. */
 export const bootSystemd = async (
   files: Readonly<Record<string, string>>,
   install: (root: string) => void
@@ -62,7 +62,7 @@ export const bootSystemd = async (
       readFileSync(join(group, "init.scope/cgroup.procs"), "utf8").split("\n").find(isSystemd) ?? "",
     (pid) => pid !== ""
   )
-  const env = { PATH: "/opt/coterie/node_modules/.bin:/usr/bin:/bin", NO_COLOR: "1" }
+  const env = { PATH: "/usr/local/bin:/usr/bin:/bin", NO_COLOR: "1" }
   const shell: Shell = (line) =>
     new Promise((resolve) =>
       execFile("nsenter", ["--target", init, "--all", "sh", "-c", line], { env }, (error, stdout, stderr) =>

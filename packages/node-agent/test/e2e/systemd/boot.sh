@@ -1,6 +1,6 @@
 #!/bin/sh
 # Boots a systemd that sees nothing of the machine but its read-only files: boot.sh ROOT, as process 1 of new namespaces.
-# ROOT/{etc,opt,units} are the test's files. It runs no unit and no generator of the machine.
+# ROOT/{bin,etc,opt,units} are the test's files. It runs no unit and no generator of the machine.
 set -eu
 root=$1
 
@@ -10,6 +10,7 @@ cp -a "$root"/. /run/test
 cp -an /etc/ld.so.* /etc/os-release /etc/alternatives /run/test/etc 2>/dev/null || true
 mount --bind /run/test/etc /etc
 mount --bind /run/test/opt /opt
+mount --bind /run/test/bin /usr/local/bin
 for folder in /tmp /var /home /root; do mount -t tmpfs -o mode=755 tmpfs $folder; done
 mkdir -m 755 /var/lib
 mkdir -m 1777 /var/tmp

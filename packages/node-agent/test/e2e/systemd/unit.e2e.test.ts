@@ -1,13 +1,13 @@
 /** deploy/systemd/coterie.service under a real systemd, beside a real etcd. */
 import { spawnSync } from "node:child_process"
-import { chmodSync, cpSync, mkdirSync, readFileSync, symlinkSync } from "node:fs"
-import { dirname, join } from "node:path"
+import { chmodSync, cpSync, readFileSync } from "node:fs"
+import { join } from "node:path"
 
 import { locate, requireCapability, requireEngine } from "@coterie/tools-engines"
 import { assert, beforeAll, beforeEach, describe, it } from "@effect/vitest"
 
 import { eventually } from "../AgentProcess.ts"
-import { program } from "../program.ts"
+import { builtExecutable } from "../executable/builtExecutable.ts"
 import { bootSystemd, type Shell } from "./Systemd.ts"
 
 const suite = "the systemd unit"
@@ -34,7 +34,7 @@ const leadPage = readFileSync(join(import.meta.dirname, "../../../../../docs/ref
 const files = {
   "units/mailer.service": (/^```ini\n([^]*?)^```/m.exec(leadPage)?.[1] ?? "").replace(
     "User=mailer",
-    "User=coterie\nStateDirectory=mailer\nEnvironment=PATH=/opt/coterie/node_modules/.bin:/usr/bin:/bin"
+    "User=coterie\nStateDirectory=mailer"
   ),
   "etc/mailer.env": "COTERIE_STORE=sqlite:/var/lib/mailer/lease.db\n",
   "opt/mailer/send-mail": `#!/bin/sh
@@ -56,17 +56,10 @@ ExecStart=
 ExecStart=/usr/bin/env coterie sql ${endpoint} --timeout 100s --csv -c "SELECT 'found ' || count(*) FROM members"`
 }
 
-/** The program, Node and etcd, where the manual puts them. */
-const install = (root: string) => {
-  const [home, bin] = [join(root, "opt/coterie"), join(root, "opt/coterie/node_modules/.bin")]
-  mkdirSync(bin, { recursive: true })
-  cpSync(join(dirname(program), "program"), join(home, "program"), { recursive: true })
-  cpSync(program, join(home, "coterie.js"))
-  chmodSync(join(home, "coterie.js"), 0o755)
-  cpSync(join(import.meta.dirname, "../../../package.json"), join(home, "package.json"))
+/** The executable and etcd, where the manual puts them. */
+const install = (executable: string) => (root: string) => {
+  cpSync(executable, join(root, "bin/coterie"))
   chmodSync(join(root, "opt/mailer/send-mail"), 0o755)
-  symlinkSync("../../coterie.js", join(bin, "coterie"))
-  cpSync(process.execPath, join(bin, "node"), { dereference: true })
   cpSync(locate("etcd") ?? "", join(root, "opt/etcd"), { dereference: true })
 }
 
@@ -101,11 +94,11 @@ describe.skipIf(!canBoot)("the unit under a real systemd", () => {
     `journalctl -o cat _SYSTEMD_INVOCATION_ID=${await property("InvocationID")}`
 
   beforeAll(async () => {
-    shell = await bootSystemd(files, install)
+    shell = await bootSystemd(files, install(await builtExecutable()))
     await must(
       "cd /etc/coterie && umask 077 && coterie keyring generate > swim.keys && chown coterie swim.keys"
     )
-  })
+  }, 240_000)
   beforeEach(async () => {
     await must("cp /etc/coterie/original.yaml /etc/coterie/coterie.yaml && systemctl start etcd coterie")
     await isWell()
