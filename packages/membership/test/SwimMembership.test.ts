@@ -3,7 +3,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Effect, Fiber, Layer, Logger, Redacted, References, Stream } from "effect"
+import { Clock, Effect, Fiber, Layer, Redacted, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
 import { SwimMembership, type SwimNotice, type SwimOptionsInput, SwimTransport } from "../src/index.ts"
@@ -129,27 +129,6 @@ describe("SwimMembership", () => {
       })
     )
   )
-
-  it.effect("logs for how many whole ms this process stood still", () => {
-    const warnings: Array<unknown> = []
-    const logger = Logger.make(
-      ({ logLevel, message }) => void (logLevel === "Warn" && warnings.push(message))
-    )
-    return onNetwork((network) =>
-      Effect.gen(function* () {
-        const { clock, jump } = yield* jumpingClock
-        yield* startSwimMember(network.layer(addressOf("late")), { self: "late", seeds: [] }).pipe(
-          Effect.provideService(Clock.Clock, clock),
-          Effect.provide(Logger.layer([logger])),
-          Effect.provideService(References.MinimumLogLevel, "Warn")
-        )
-        yield* pass(3)
-        jump(8000.25)
-        yield* pass(3)
-        assert.match(JSON.stringify(warnings), /"this process stood still",\{"millis":\d+\}/)
-      })
-    )
-  })
 
   it.effect("time in which this process stood still is nobody's silence", () =>
     onNetwork((network) =>

@@ -145,8 +145,8 @@ const showMetrics = Effect.fnUntraced(function* <R>(
   )
   const result = yield* Effect.result(check)
   yield* Console.log(prometheusLines(target, Result.getOrUndefined(result)?.report).join("\n"))
-  yield* Effect.catch(
-    Result.isFailure(result) ? Effect.fail(result.failure) : result.success.saved,
-    ({ detail }) => note(detail.replace(/^/gm, "coterie: "))
+  yield* Effect.fromResult(result).pipe(
+    Effect.flatMap(({ saved }) => saved),
+    Effect.catch(({ detail }) => note(detail.replace(/^/gm, "coterie: ")))
   )
 })
