@@ -26,7 +26,7 @@ interface CacheOptions<Key, A> extends CacheLimits {
 
 /** Values by key, each within the cache's bound. Objects and arrays as keys are compared by value. */
 export interface OpenCache<Key, A> {
-  /** The cached value, or a newly loaded one. Concurrent calls share a load. Failures are not cached. */
+  /** The cached value, or a newly loaded one. Concurrent calls share a load. Failures are not cached. All callers get the same value, so don't change it. */
   readonly get: (key: Key) => Promise<A>
   /** Drops the entry and any load under way, and makes the next load strong. Call it after your write. It acts in this process only. */
   readonly invalidate: (key: Key) => void

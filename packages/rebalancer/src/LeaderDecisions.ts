@@ -193,6 +193,7 @@ const decisionsSince = (
 /** What this node knows to be decided; the leader's copy spreads to all nodes. */
 const makeCopy = Effect.gen(function* () {
   const basic = yield* makeDocument("decisions")
+  // The servers of drains travel in a second document, so that earlier releases can still read the first.
   const full = yield* makeDocument("decisions-full")
   const adopt = (text: string) =>
     Effect.gen(function* () {

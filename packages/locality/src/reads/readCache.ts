@@ -12,7 +12,7 @@ import type { TrackedReplica } from "./trackReplica.ts"
 
 /** Values by key, each within the cache's bound. Keys are compared by value, as `Equal.equals` does. */
 export interface ReadCache<Key, A, E> {
-  /** The cached value, or a newly loaded one. Concurrent calls share a load. Failures are not cached. */
+  /** The cached value, or a newly loaded one. Concurrent calls share a load. Failures are not cached. All callers get the same value, so don't change it. */
   readonly get: (key: Key) => Effect.Effect<A, E>
   /** Drops the entry and any load under way, and makes the next load strong. Call it after your write. It acts in this process only. */
   readonly invalidate: (key: Key) => Effect.Effect<void>

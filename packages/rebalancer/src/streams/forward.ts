@@ -13,7 +13,8 @@ import { hasContinued, refuse, responseOn } from "./writeResponse.ts"
  * Forwards what the events `request` and `upgrade` of an HTTP server give, or `checkContinue` and `connect`.
  *
  * Pipelined requests may start in any order. The limits on headers of both servers apply, and the owner's `rawHeaders` lacks the repetitions
- * that Node drops from `headers`. A refused upgrade closes the connection.
+ * that Node drops from `headers`. Until the owner has accepted an upgrade, it gets only the request, and a body that has a `Content-Length`.
+ * A refused upgrade closes the connection. If the connection breaks after the response, a body that is still being read fails with `ECONNRESET`.
  */
 export interface Forward {
   (key: string, request: IncomingMessage, response: ServerResponse): void

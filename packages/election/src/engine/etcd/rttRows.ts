@@ -1,4 +1,8 @@
-/** Round trips between members, from the metrics of each one that answers at its client URL; without a token, as etcd asks for none there. */
+/**
+ * Round trips between members, from the metrics of each one that answers at its client URL; without a token, as etcd asks for none there.
+ *
+ * Where that URL serves no metrics, as with `--listen-client-http-urls`, the agents measure the round trips themselves.
+ */
 import { Duration, Effect, Result } from "effect"
 
 import { type RttRows, Unavailable } from "../../ConsensusGroups.ts"

@@ -13,7 +13,7 @@ export interface MemberRemoval {
   readonly allowsFewer?: boolean | undefined
   /** Data that only the dead member held may be lost. */
   readonly acceptsLoss?: boolean | undefined
-  /** Undo what can be undone, and change nothing else. */
+  /** Undo what can be undone, and change nothing else: remove a learner that was added, and cancel a stream's move. */
   readonly isCancelled?: boolean | undefined
 }
 

@@ -30,6 +30,7 @@ export const pinOf = (group: string): Omit<Pin, "node"> => ({ space: `${prefix}$
 export const groupOfPin = ({ space }: Pick<Pin, "space">): string | undefined =>
   space.startsWith(prefix) ? space.slice(prefix.length) : undefined
 
+/** Pins of slots are stored under this name, so it must not change. */
 const slotSpace = "valkey:slots"
 
 /** Where the pin of a slot of a Valkey Cluster is kept. */

@@ -1,4 +1,4 @@
-/** Who has begun to lead groups of the engine, and why. */
+/** Who has begun to lead groups of the engine, and why. A change that no agent asked for is missed if it is undone between two readings. */
 import { fewOf } from "@coterie/election/rules"
 
 import type { HandOver, LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
