@@ -17,7 +17,7 @@ const firstRetryMillis = 500
 const firstRestMillis = 30_000
 const longestRestMillis = 900_000
 
-/** The setback after one more failure. */
+/** The setback after one more failure. From the fourth failure on, the wait is 30 s, and doubles up to 15 minutes. */
 export const afterFailure = (before: Setback | undefined, problem: string, nowMillis: number): Setback => {
   const failures = (before?.failures ?? 0) + 1
   const waitMillis =
