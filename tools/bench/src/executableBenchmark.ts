@@ -82,7 +82,7 @@ const startAgent = Effect.fnUntraced(function* ({ command, folder }: Form, url: 
     backend: { kind: "etcd", url }
   }
   writeFileSync(file, JSON.stringify(settings), { mode: 0o600 })
-  const [program = "", ...args] = [...boundToUs, ...command, "agent", "-c", file]
+  const [program, ...args] = [...boundToUs, ...command, "agent", "-c", file]
   const start = performance.now()
   const { pid = 0 } = yield* Effect.acquireRelease(
     Effect.sync(() => spawn(program, args, { stdio: "ignore" })),
@@ -135,7 +135,7 @@ const buildForms = Effect.gen(function* () {
 export const executableBenchmark = (rounds: number, seconds: number): Promise<BenchmarkReport> =>
   Effect.gen(function* () {
     const forms = yield* buildForms
-    const [{ url }] = (yield* startEtcdCluster()).nodes
+    const url = (yield* startEtcdCluster()).nodes[0]?.url ?? ""
     const agents = yield* Effect.forEach(forms, (form) => startAgent(form, url))
     const endpoint = ["--endpoint", agents[0]?.endpoint ?? ""]
     const rows = yield* Effect.promise(async (): Promise<ReadonlyArray<Row>> => {

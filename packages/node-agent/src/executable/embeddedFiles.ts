@@ -47,7 +47,8 @@ const answer = <Owner extends object>(
   if (typeof original !== "function") return
   Reflect.set(owner, key, (...values: ReadonlyArray<unknown>): unknown => {
     const name = nameAt(values[0])
-    return name === undefined ? Reflect.apply(original, owner, values) : forEmbedded(name)
+    const result: unknown = name === undefined ? Reflect.apply(original, owner, values) : forEmbedded(name)
+    return result
   })
 }
 

@@ -5,6 +5,9 @@ import { keepDebuggerClosed } from "../cli/process/keepDebuggerClosed.ts"
 import { embeddedFolder, runningFile } from "../cli/process/nodeCommand.ts"
 import { mountEmbeddedFiles, textOf } from "./embeddedFiles.ts"
 
+/** The other flags are V8's, which hold for the whole process. */
+const isNodeFlag = (flag: string): boolean => process.allowedNodeEnvironmentFlags.has(flag)
+
 /** Runs an embedded script with the `argv` that Node would give it. */
 const run = (script: string, args: ReadonlyArray<string>): void => {
   process.argv = [process.execPath, script, ...args]
@@ -20,13 +23,13 @@ const run = (script: string, args: ReadonlyArray<string>): void => {
 const runWithFlags = (script: string, args: ReadonlyArray<string>, flags: ReadonlyArray<string>): void => {
   // A debugger would run in this thread, which has no restrictions.
   keepDebuggerClosed()
-  const isNodes = (flag: string) => process.allowedNodeEnvironmentFlags.has(flag)
-  for (const flag of flags) if (!isNodes(flag)) process.getBuiltinModule("node:v8").setFlagsFromString(flag)
+  for (const flag of flags)
+    if (!isNodeFlag(flag)) process.getBuiltinModule("node:v8").setFlagsFromString(flag)
   const { Worker } = process.getBuiltinModule("node:worker_threads")
   const thread = new Worker(textOf("start.cjs"), {
     eval: true,
     // `--permission` lets a program read its own script. Without `--eval`, Node would take the current folder for that script.
-    execArgv: ["--eval", "0", ...flags.filter(isNodes)],
+    execArgv: ["--eval", "0", ...flags.filter(isNodeFlag)],
     argv: [script, "--", ...args],
     // The script uses the descriptors itself. Streams in this thread would make them non-blocking.
     stdout: true,

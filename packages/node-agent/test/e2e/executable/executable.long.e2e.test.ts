@@ -222,7 +222,7 @@ describe.skipIf(!canRun)("the single executable, in a read-only root without Nod
     )
     const usages = [...reference.matchAll(/^`coterie ([a-z -]+?)(?: <subcommand>)? \[flags\](.*?)`/gm)]
     assert.isAbove(usages.length, 50)
-    const runAbove = ["agent", "check", "dev", "init", "lead", "sql"]
+    const runAbove = new Set(["agent", "check", "dev", "init", "lead", "sql"])
     const flags: Readonly<Record<string, string>> = {
       "config check": "-c /data/n2.yaml",
       "config show": "-c /data/n2.yaml",
@@ -232,7 +232,7 @@ describe.skipIf(!canRun)("the single executable, in a read-only root without Nod
       "token create": "--role viewer"
     }
     for (const [, name = "", parameters = ""] of usages) {
-      if (runAbove.includes(name)) continue
+      if (runAbove.has(name)) continue
       const required =
         parameters
           .match(/(?<= <)[a-z-]+/g)
