@@ -136,7 +136,8 @@ export const executableBenchmark = (rounds: number, seconds: number): Promise<Be
   Effect.gen(function* () {
     const forms = yield* buildForms
     const url = (yield* startEtcdCluster()).nodes[0]?.url ?? ""
-    const agents = yield* Effect.forEach(forms, (form) => startAgent(form, url))
+    // An agent is busy for a moment after its start, which would slow the next one.
+    const agents = yield* Effect.forEach(forms, (form) => Effect.delay(startAgent(form, url), "3 seconds"))
     const endpoint = ["--endpoint", agents[0]?.endpoint ?? ""]
     const rows = yield* Effect.promise(async (): Promise<ReadonlyArray<Row>> => {
       await delay(seconds * 1000)
