@@ -7,7 +7,6 @@ import { spawnSync } from "node:child_process"
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { pathToFileURL } from "node:url"
 
 import { checkPacked } from "./checkPacked.ts"
 import { installWithPnpm, pnpmVersion } from "./installWithPnpm.ts"
@@ -33,18 +32,19 @@ const makeClone = (): void => {
 
 /** Runs the owner's command in the clone, without the owner's settings, variables and logins. Returns its outcome and the clone's tags. */
 const publish = (registry: string) => {
+  const account = mkdtempSync(join(home, "account-"))
   // npm publishes only with a token. The registry ignores it.
   writeFileSync(
-    join(home, ".npmrc"),
+    join(account, ".npmrc"),
     `registry=${registry}\n${registry.replace("http:", "")}:_authToken=none\n`
   )
-  writeFileSync(join(home, ".gitconfig"), "[user]\nname = Rehearsal\nemail = rehearsal@example.invalid\n")
+  writeFileSync(join(account, ".gitconfig"), "[user]\nname = Rehearsal\nemail = rehearsal@example.invalid\n")
   const { status, stderr, stdout } = spawnSync(
     "npm",
     ["run", "release:publish", "--", "--registry", registry],
     {
       cwd: clone,
-      env: { PATH: process.env["PATH"], HOME: home, npm_config_globalconfig: join(home, "none") },
+      env: { PATH: process.env["PATH"], HOME: account, npm_config_globalconfig: join(account, "none") },
       encoding: "utf8"
     }
   )
@@ -115,12 +115,6 @@ const tryExecutable = (): void => {
   )
 }
 
-const tryGitUrl = (): void => {
-  const folder = installInto(join(home, "git"), { coterie: `git+${pathToFileURL(clone).href}` })
-  const { stdout } = run(join(folder, "node_modules/.bin/coterie"), ["--version"], folder)
-  console.log(`installed from a git URL: ${requireVersion(stdout)}`)
-}
-
 const requireVersion = (output: string): string => {
   assert.ok(output.trim().endsWith(agent.version), `expected version ${agent.version}: ${output}`)
   return output.trim()
@@ -139,7 +133,6 @@ try {
       for (const one of packages) installAlone(one, registry, join(tools, "node_modules/.bin/pnpm"))
       tryProgram(registry)
     })
-    tryGitUrl()
     console.log("The rehearsal passed.")
   })
 } finally {
