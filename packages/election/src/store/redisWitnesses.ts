@@ -64,8 +64,9 @@ export const makeWitnesses = (place: RedisPlace, connect: Connect, timeoutMillis
       return Effect.raceAll(deciding).pipe(
         Effect.timeout(timeoutMillis),
         Effect.mapError(() => {
-          const detail = `no majority of ${who} names one primary (${[...answers.values()].join("; ")})`
-          return new Unavailable({ detail })
+          const said = [...answers.values()].join("; ")
+          const hint = sentinel !== undefined && /: (NOAUTH|WRONGPASS) /.test(said) ? ownPassword : ""
+          return new Unavailable({ detail: `no majority of ${who} names one primary (${said})${hint}` })
         })
       )
     })
@@ -107,6 +108,8 @@ const askSentinel = Effect.fnUntraced(function* (
     yield* Effect.logWarning(leftOut, { name, listed, known }).pipe(logSeldom(`Sentinels left out: ${name}`))
   return { address: address.join(":"), configEpoch: numberIn(state.success, "config-epoch") }
 })
+
+const ownPassword = "; give the Sentinels' own password in the URL, as &sentinelPassword=..."
 
 const masterRefused =
   "a Sentinel refuses SENTINEL master, so a fail-over back to an earlier primary can give two leaders; allow +sentinel|master"

@@ -1,6 +1,9 @@
+import { Effect } from "effect"
 import { assert, describe, it } from "vitest"
 
+import { Unauthorized } from "../../src/ConsensusGroups.ts"
 import { readRedisUrl } from "../../src/store/redisUrl.ts"
+import { makeWitnesses } from "../../src/store/redisWitnesses.ts"
 
 describe("the URL of a store in Redis", () => {
   it("names servers, a login and a database", () => {
@@ -36,5 +39,21 @@ describe("the URL of a store in Redis", () => {
   ])("%s is refused without showing the password", (url, expected) => {
     const { message } = assert.throws(() => readRedisUrl(url), expected) as unknown as Error
     assert.notInclude(message, "s3cr3t")
+  })
+})
+
+describe("Sentinels that refuse the login", () => {
+  it.each([
+    ["NOAUTH Authentication required.", true],
+    ["WRONGPASS invalid username-password pair or user is disabled.", true],
+    ["NOPERM User app has no permissions to run the 'sentinel|get-master-addr-by-name' command", false]
+  ])("point to sentinelPassword only if the password is at fault: %s", async (said, isPassword) => {
+    const place = readRedisUrl("redis://:one@a,b,c?sentinel=main")
+    const connect = (address: string) => () =>
+      Effect.fail(new Unauthorized({ detail: `${address}: ${said}` }))
+    const asking = makeWitnesses(place, connect, 10_000).askMajority(place.addresses, "key")
+    const { detail } = await Effect.runPromise(Effect.flip(asking))
+    assert.include(detail, said)
+    assert.strictEqual(detail.includes("sentinelPassword"), isPassword)
   })
 })
