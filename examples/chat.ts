@@ -50,6 +50,8 @@ const rooms = await runShards({
   shards: 64,
   store: "sqlite:chat.db",
   run: (shard, { serve, token }) => {
+    // Fence off the former owner before reading, or it could add a message that the guests here never hear.
+    raiseToken.run({ shard, token })
     const server = createServer()
     const guests = new Map<WebSocket, string>()
     new WebSocketServer({ server }).on("connection", (socket, request) => {

@@ -1,5 +1,8 @@
+import { join } from "node:path"
+import { DatabaseSync } from "node:sqlite"
+
 import { freePorts, pollUntil } from "@coterie/tools-engines"
-import { assert, describe, it } from "vitest"
+import { assert, describe, it, onTestFinished } from "vitest"
 
 import { ChatGuest } from "./ChatGuest.ts"
 import { ExampleProcesses } from "./ExampleProcesses.ts"
@@ -68,5 +71,21 @@ describe("examples/chat.ts", () => {
       assert.strictEqual(new Set(guest.heard.map(({ id }) => id)).size, numbers.length)
       guest.leave()
     }
+  })
+
+  it("fences off a shard's former owner before its first message", async () => {
+    const processes = await ExampleProcesses.prepare("chat")
+    const [port] = await freePorts(1)
+    const database = new DatabaseSync(join(processes.folder, "chat.db"), { timeout: 5000 })
+    onTestFinished(() => database.close())
+    database.exec(`
+      PRAGMA journal_mode = WAL;
+      CREATE TABLE owners(shard INTEGER PRIMARY KEY, token INTEGER NOT NULL)`)
+    processes.start(`${port}`)
+    const fenced = database.prepare("SELECT shard FROM owners")
+    await pollUntil(async () => (fenced.all().length === 64 ? undefined : `unfenced\n${processes.output}`), {
+      timeoutMillis: 30_000
+    })
+    assert.isEmpty(database.prepare("SELECT id FROM messages").all())
   })
 })
