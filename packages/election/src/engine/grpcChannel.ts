@@ -79,6 +79,12 @@ const open = (origin: string, tls: ConnectionOptions | undefined): Connection =>
   return { session, destroy, calls: 0 }
 }
 
+/** Node reports a failed connection as a canceled stream, with the real error as its cause. */
+const reasonOf = (error: unknown): unknown =>
+  error instanceof Error && "code" in error && error.code === "ERR_HTTP2_STREAM_CANCEL"
+    ? (error.cause ?? error)
+    : error
+
 const call = (session: ClientHttp2Session, { answerBytesMax, body, headers, path }: GrpcRequest) =>
   Effect.tryPromise({
     try: async (signal): Promise<GrpcReply | undefined> => {
@@ -100,7 +106,7 @@ const call = (session: ClientHttp2Session, { answerBytesMax, body, headers, path
       const grpc = { code: Number(code), message: String(message), frame: Buffer.concat(chunks) }
       return { status: Number(status), wasConnected, ...(code === undefined ? {} : { grpc }) }
     },
-    catch: httpFailure
+    catch: (error) => httpFailure(reasonOf(error))
   }).pipe(
     Effect.filterOrFail(
       (reply) => reply !== undefined,

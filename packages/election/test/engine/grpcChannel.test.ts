@@ -57,6 +57,20 @@ it.live("after a server hung up or stayed silent, the next call connects anew", 
   })
 )
 
+it.live("a refused connection is reported as such, not as a canceled stream", () =>
+  Effect.gen(function* () {
+    const server = net.createServer()
+    yield* Effect.promise(() => once(server.listen(0, "127.0.0.1"), "listening"))
+    const { port } = server.address() as AddressInfo
+    yield* Effect.promise(() => once(server.close(), "close"))
+    const channel = yield* makeGrpcChannel(`http://127.0.0.1:${port}`, undefined)
+    const failure = yield* Effect.flip(
+      channel({ path: "/", headers: {}, body: new Uint8Array(5), answerBytesMax: 1 })
+    )
+    assert.deepStrictEqual(failure, { kind: "unreachable", detail: `connect ECONNREFUSED 127.0.0.1:${port}` })
+  })
+)
+
 it.live("a call that is given up takes a connection with it that is not established yet", () =>
   Effect.gen(function* () {
     const opened = Promise.withResolvers<net.Socket>()
