@@ -269,6 +269,34 @@ it.skipIf(lacks("nats"))("NATS, also without a quorum", long, (context) =>
   )
 )
 
+it.skipIf(lacks("nats"))(
+  "a NATS user with the right password is told which right it lacks",
+  long,
+  (context) =>
+    withEngines(
+      context,
+      Effect.gen(function* () {
+        const { nodes } = yield* startNatsCluster({
+          extraConfiguration: `accounts {
+          SYS { users: [{ user: sys, password: sys }] }
+          APP { jetstream: enabled, users: [
+            { user: app, password: app },
+            { user: narrow, password: narrow, permissions: { publish: { deny: ["$JS.API.STREAM.INFO.*"] } } }
+          ] }
+        }`
+        })
+        yield* Effect.promise(async () => {
+          await createStream(nodes[0].url, "ORDERS")
+          await expectSentence(
+            [`narrow:narrow@${addressOf(nodes[0])}`],
+            5,
+            "accepts the login, but the user may not publish to $JS.API.STREAM.INFO.ORDERS"
+          )
+        })
+      })
+    )
+)
+
 it.skipIf(lacks("valkey"))(
   "a Valkey Cluster, checked by a user who may only read; a new password needs no restart",
   long,

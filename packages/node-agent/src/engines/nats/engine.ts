@@ -32,10 +32,14 @@ export const nats = defineEngine({
     },
     recognize,
     configFor: (url, access) => ({ url, ...access }),
-    explain: ({ detail }, address) =>
-      /not enabled/i.test(detail)
+    explain: ({ detail }, address) => {
+      const [, verb, subject] = /Permissions Violation for (\w+) to "([^"]+)"/.exec(detail) ?? []
+      if (subject !== undefined)
+        return `NATS at ${address} accepts the login, but the user may not ${verb === "Publish" ? "publish" : "subscribe"} to ${subject}; add that to its permissions`
+      return /not enabled/i.test(detail)
         ? `this account has no JetStream on NATS at ${address}; log in as a user of the account that has the streams, or enable JetStream for this one`
         : undefined
+    }
   },
   diagnosis: Effect.promise(async () => (await import("@coterie/election/engine/nats")).natsDiagnosis),
   open: (engine, key) => Effect.flatMap(sessionLayer, ({ open }) => open(engine, key)),

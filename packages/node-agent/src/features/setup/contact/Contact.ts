@@ -53,9 +53,9 @@ const refused = (detail: string) => new CliFailure({ code: exitCode.refused, det
 export const explainProblem = (contact: Contact, problem: EngineProblem): CliFailure => {
   const { address, kind } = contact
   const engine = `${kind.title} at ${address}`
-  if (problem.kind === "Unauthorized") return refused(`${engine} ${loginAdvice(contact)}`)
   const own = kind.address.explain?.(problem, address)
   if (own !== undefined) return refused(own)
+  if (problem.kind === "Unauthorized") return refused(`${engine} ${loginAdvice(contact)}`)
   if (/certificate/i.test(problem.detail))
     return refused(`TLS to ${engine} failed (${problem.detail}); check --tls-ca, --tls-cert and --tls-key`)
   return problem.kind === "ProtocolViolation"

@@ -53,7 +53,9 @@ export const readAccess = Effect.fnUntraced(function* (target: Target, flags: Lo
     credentialsFile: flags.systemCredentialsFile
   })
   if ((system.username === undefined) !== (system.password === undefined))
-    return yield* usage("--system-username and --system-password-file go together")
+    return yield* usage(
+      "--system-username and --system-password-file go together; a Sentinel with requirepass has the user default"
+    )
   const ca = yield* pemFile("tls-ca", flags.tlsCa)
   const cert = yield* pemFile("tls-cert", flags.tlsCert)
   const key = yield* pemFile("tls-key", flags.tlsKey)
