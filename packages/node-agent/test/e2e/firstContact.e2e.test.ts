@@ -287,9 +287,9 @@ it.skipIf(lacks("nats"))(
         })
         yield* Effect.promise(async () => {
           await createStream(nodes[0].url, "ORDERS")
-          await expectSentence(
-            [`narrow:narrow@${addressOf(nodes[0])}`],
-            5,
+          const { code, stderr } = await run(["check", ...patient, `narrow:narrow@${addressOf(nodes[0])}`])
+          expect(code).toBe(5)
+          expect(stderr).toContain(
             "accepts the login, but the user may not publish to $JS.API.STREAM.INFO.ORDERS"
           )
         })
