@@ -178,6 +178,17 @@ describe.skipIf(!canRun)("the single executable, in a read-only root without Nod
     )
   )
 
+  it("runs SQL from a folder that has been removed", async () => {
+    const { url } = await startAgent("n3")
+    const script = `cd /data/gone; echo entered; while [ -e /data/gone ]; do sleep 0.1; done; exec coterie sql -c "SELECT 6 * 7"`
+    fs.mkdirSync(root.outside("/data/gone"))
+    const sql = root.start(["sh", "-c", script], { COTERIE_ENDPOINT: url })
+    await shows(sql.stdout, /entered/)
+    fs.rmdirSync(root.outside("/data/gone"))
+    const { stderr, stdout } = await sql.ended
+    assert.include(stdout, "42", stderr)
+  })
+
   it("applies Node's permissions to a script that it starts, as the SQL engine needs", async () => {
     fs.writeFileSync(root.outside("/data/private.yaml"), agentConfig("n1"), { mode: 0o600 })
     const check = async (flag: string) => {

@@ -57,8 +57,8 @@ export const spawnEngine = Effect.fnUntraced(function* (
     flags
   )
   const child = yield* Effect.acquireRelease(
-    // The environment stays here, because it may hold the token.
-    Effect.sync(() => spawn(executable, args, { env: {} })),
+    // The environment stays here, because it may hold the token. So does the current folder: if that is gone, no thread can start.
+    Effect.sync(() => spawn(executable, args, { env: {}, cwd: "/" })),
     (started) => Effect.sync(() => started.kill("SIGKILL"))
   )
   let lastWords = ""
