@@ -18,16 +18,16 @@ export const launch = (): void => {
   if (words[0] === "agent" || words[0] === "lead") surviveHangUps()
   // Like SIGHUP, it is meant for a command that has not started yet.
   if (words[0] === "lead") process.on("SIGUSR2", () => {})
-  const folder = mayBeDaemon ? undefined : cacheFolder()
-  // The engines' drivers have a script of their own, so that other commands need not read them. Neither has the SQL console.
+  // The SQL console is in no script. Its modules would come from Node's own cache, which does not ask who has written it.
+  const folder = mayBeDaemon || words.includes("sql") ? undefined : cacheFolder()
+  // The engines' drivers have a script of their own, so that other commands need not read them.
   const asksEngine =
     (words[0] !== "config" && ["check", "explain", "init"].some((word) => words.includes(word))) ||
     process.argv.some((word) => word.startsWith("--engine"))
   const name = asksEngine ? "check" : "commands"
   // The build writes it beside this file. The sources have none.
   const script = join(import.meta.dirname, `${name}.cjs`)
-  if (folder === undefined || words.includes("sql") || !existsSync(script))
-    void import("./main.ts").then(({ main }) => main())
+  if (folder === undefined || !existsSync(script)) void import("./main.ts").then(({ main }) => main())
   else runCachedScript({ file: script, cacheFile: join(folder, `coterie-${name}`), use: words[0] ?? "" })
 }
 

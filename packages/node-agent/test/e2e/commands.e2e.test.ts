@@ -114,6 +114,12 @@ const calls: Readonly<Record<string, readonly [ReadonlyArray<string>, number, Re
     /^coterie_check_up\{target="\/nowhere"\} 0$/m,
     /no such file/
   ],
+  "a wrong command line ends a watch of the metrics": [
+    ["check", "127.0.0.1:1", "--format", "prometheus", "--watch", "1s", "--json"],
+    2,
+    /^$/,
+    /--format cannot be combined/
+  ],
   "a configuration that is missing": [["config", "check", "-c", "/nowhere"], 9, /^$/, /no such file/]
 }
 
@@ -267,6 +273,24 @@ describe("coterie", () => {
     const reading = start(["--help"])
     reading.child.stdout?.destroy()
     assert.strictEqual((await reading.ended).code, 0)
+  })
+
+  it.skipIf(process.platform !== "linux").each([
+    ["nothing", 'exec "$@" >/dev/full'],
+    ["only the start of its output", 'ulimit -f 1; exec "$@" >"$0"']
+  ])("fails, and says why, when the disk takes %s", async (_, script) => {
+    const within = ["sh", "-c", script, await configFile("")]
+    const { code, stderr } = await start(["config", "schema"], {}, undefined, within).ended
+    assert.strictEqual(code, 1)
+    assert.match(stderr, /^coterie: the output is incomplete: (ENOSPC|EFBIG)/)
+  })
+
+  it("takes no code for sql from Node's cache, which does not ask who has written it", async () => {
+    const { stderr } = await run(["sql", "--help"], {
+      NODE_DEBUG_NATIVE: "COMPILE_CACHE",
+      NODE_COMPILE_CACHE: ""
+    })
+    assert.notInclude(stderr, "reading cache")
   })
 
   it("ends a stream of decisions when the agent is told to stop", async () => {

@@ -1,4 +1,6 @@
 /** The `coterie` process: arguments in, output and exit code out. */
+import { fstatSync, writeFileSync } from "node:fs"
+
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Cause, Console, Effect, Exit, Layer, Logger, Runtime } from "effect"
 import { CliConfig, CliError, CliOutput, Command } from "effect/cli"
@@ -60,13 +62,31 @@ const flushOutput = Effect.suspend(() =>
   Effect.andThen(flushed(process.stdout), Effect.timeoutOption(flushed(process.stderr), "10 seconds"))
 )
 
+/** Node drops the rest of a write of which the disk takes only a part. `writeFileSync` goes on, and so meets the error. */
+const writeFilesWhole = (): void => {
+  if (process.stdout.isTTY || !fstatSync(1).isFile()) return
+  Reflect.set(process.stdout, "_write", (bytes: Buffer, _: unknown, done: (error?: unknown) => void) => {
+    try {
+      writeFileSync(1, bytes)
+    } catch (error) {
+      return done(error)
+    }
+    return done()
+  })
+}
+
+const endProcess = (code: number, outputError: NodeJS.ErrnoException | null): never => {
+  // A reader that has seen enough, such as head, closes the pipe: that is no failure, and does not undo one.
+  if (outputError === null || outputError.code === "EPIPE") return process.exit(code)
+  process.stderr.write(`coterie: the output is incomplete: ${outputError.message}\n`)
+  return process.exit(exitCode.internal)
+}
+
 /** Runs the command line and ends the process. */
 export const runMain = (root: ReturnType<typeof commandLine>): void => {
   let code: number = exitCode.ok
-  // A reader that has seen enough, such as head, closes the pipe: that is no failure, and does not undo one.
-  process.stdout.on("error", (error: NodeJS.ErrnoException) =>
-    process.exit(error.code === "EPIPE" ? code : exitCode.internal)
-  )
+  writeFilesWhole()
+  process.stdout.on("error", (error: Error) => endProcess(code, error))
   const stopSignal = listenForSignals(() => fiber.interruptUnsafe())
   const fiber = Command.run(root, { version }).pipe(
     Effect.exit,
@@ -76,5 +96,8 @@ export const runMain = (root: ReturnType<typeof commandLine>): void => {
     Effect.provide(Layer.merge(surroundings, Layer.succeed(StopSignal, stopSignal))),
     Effect.runFork
   )
-  fiber.addObserver((exit) => process.exit(Exit.isSuccess(exit) ? exit.value : exitCode.interrupted))
+  // The event for a failure of the last write would come too late.
+  fiber.addObserver((exit) =>
+    endProcess(Exit.isSuccess(exit) ? exit.value : exitCode.interrupted, process.stdout.errored)
+  )
 }

@@ -30,7 +30,7 @@ export const runCheck = Effect.fnUntraced(
       format === "nagios"
         ? showNagios(Effect.flatMap(prepared, ({ check }) => check))
         : format === "prometheus"
-          ? showMetrics(prepared, flags)
+          ? showMetrics(yield* orAgain(prepared, flags))
           : showReport(yield* prepared)
     return yield* Option.isSome(flags.watch)
       ? printAgain(show, flags.watch.value, format !== undefined)
@@ -125,24 +125,27 @@ const showNagios = Effect.fnUntraced(function* <R>(
   if (code !== 0) return yield* new CliFailure({ code, detail: "" })
 })
 
-/**
- * Succeeds whatever the verdict, and also when a file has gone missing, so that `check ... > new && mv new old` does not keep the metrics of a healthy
- * past. Only a wrong command line fails, which shows at its first run.
- */
-const showMetrics = Effect.fnUntraced(function* <R>(
-  prepared: Effect.Effect<Prepared, CliFailure, R>,
-  flags: CheckFlags
-) {
-  const { check, target } = yield* Effect.catchIf(
+/** If the configuration cannot be read, each check tries it again. Only a wrong command line fails, which shows at its first run. */
+const orAgain = <R>(prepared: Effect.Effect<Prepared, CliFailure, R>, { config }: CheckFlags) =>
+  Effect.catchIf(
     prepared,
     ({ code }) => code === exitCode.config,
-    // The address may be in the configuration that cannot be read.
-    (failure) =>
-      Effect.succeed<Prepared>({
-        target: Option.getOrElse(flags.config, () => ""),
-        check: Effect.fail(failure)
+    // The address may be in that configuration.
+    () =>
+      Effect.succeed({
+        target: Option.getOrElse(config, () => ""),
+        check: Effect.flatMap(prepared, ({ check }) => check)
       })
   )
+
+/** Succeeds whatever the verdict, and also when a file has gone missing, so that `check ... > new && mv new old` does not keep the metrics of a healthy past. */
+const showMetrics = Effect.fnUntraced(function* <R>({
+  check,
+  target
+}: {
+  readonly target: string
+  readonly check: Effect.Effect<Effect.Success<Prepared["check"]>, CliFailure, R>
+}) {
   const result = yield* Effect.result(check)
   yield* Console.log(prometheusLines(target, Result.getOrUndefined(result)?.report).join("\n"))
   yield* Effect.fromResult(result).pipe(
