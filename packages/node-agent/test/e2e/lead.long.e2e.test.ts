@@ -347,6 +347,14 @@ describe("coterie lead", () => {
     await until(() => !group.some(isRunning))
   })
 
+  it("stops the command although the watchdog has been paused", async () => {
+    const run = lead(newStore(), 'echo "runs $PPID"; exec sleep 100')
+    const [watchdog] = await run.prints(/runs (\d+)\n/)
+    process.kill(watchdog, "SIGSTOP")
+    run.child.kill("SIGTERM")
+    assert.strictEqual(await run.code, 143)
+  })
+
   it.concurrent("--skip-if-held skips beside a living holder, and takes over from a dead one", async () => {
     const store = newStore()
     const holder = lead(store, stubborn, "--lease=3s")

@@ -86,7 +86,11 @@ const startWatchdog = Effect.fnUntraced(function* (
     Deferred.doneUnsafe(result, Effect.fail(new CliFailure({ code: exitCode.internal, detail })))
   const start = Effect.sync(() => {
     const child = spawnWatchdog()
-    const send = (order: Order) => void child.send(order, () => {})
+    const send = (order: Order) => {
+      // A paused watchdog would never end the command, while this process goes on renewing the lease.
+      if (order.kind === "stop") child.kill("SIGCONT")
+      child.send(order, () => {})
+    }
     let command: number | undefined
     child.on("message", (report: Report) => {
       if (report.kind === "started") command = report.pid
