@@ -11,14 +11,14 @@ import { Groups } from "./Groups.ts"
 const byHand =
   "this agent does not transfer leaders (locality.mode, locality.policy): run coterie leader GROUP --transfer NODE"
 
-/** Only for its own node can an agent say that it moves no leaders. */
+/** Only for its own node can an agent say that it moves no leaders, or that the engine does not let it. */
 export const groupWorkloads = Effect.gen(function* () {
   const { observer, placer } = yield* Groups
   const { members, self } = yield* Membership
   const kind = "group"
   const on = Effect.fnUntraced(function* (node: string) {
     const nodesOf = nodesOfReplica(yield* members)
-    const staysHere = node === self && (yield* placer)?.evacuates === false
+    const ownPlacer = node === self ? yield* placer : undefined
     return (yield* observer.situation).groups.flatMap(({ group, replicas }): ReadonlyArray<Workload> => {
       const leader = replicas.find(({ role }) => role === "leader")
       if (leader === undefined || !nodesOf(leader).includes(node)) return []
@@ -26,7 +26,15 @@ export const groupWorkloads = Effect.gen(function* () {
         return [
           { kind, name: group, stays: `${leader.id} has no live agent to move its leaders: start its agent` }
         ]
-      return [{ kind, name: group, ...(staysHere ? { stays: byHand } : {}) }]
+      if (ownPlacer?.evacuates === false) return [{ kind, name: group, stays: byHand }]
+      const denial = ownPlacer?.denialOf(group)
+      return [
+        {
+          kind,
+          name: group,
+          ...(denial !== undefined && { waitsFor: `the last transfer failed: ${denial}` })
+        }
+      ]
     })
   })
   const services = yield* Effect.context<Groups | Membership>()

@@ -35,11 +35,13 @@ export const placerLayer = (
       const { calls } = yield* PeerNetwork
       const { election } = yield* AgentElection
       const locality = yield* buildLocality(config, parts, engine)
+      const denials = yield* followDenials(locality)
       yield* groups.setPlacer({
         get evacuates() {
           return transfersLeaders(locality)
         },
         latest: locality.latest,
+        denialOf: (group) => denials.get(group),
         scores: (status) => locality.scores?.(status) ?? Effect.undefined,
         nextMove: (group, leader) => leaderAfter(locality, group, leader)
       })
@@ -94,6 +96,20 @@ const buildLocality = Effect.fnUntraced(function* (
     Layer.provide(Layer.succeed(ConsensusGroups, decidedHere))
   )
   return Context.get(yield* Layer.build(layer), LeaderLocality)
+})
+
+/** The groups whose last transfer the engine did not permit. The newest decision does not tell, because it only waits for the next attempt. */
+const followDenials = Effect.fnUntraced(function* (locality: LeaderLocality["Service"]) {
+  const denials = new Map<string, string>()
+  yield* Stream.runForEach(locality.decisions, ({ action, group }) =>
+    Effect.sync(() => {
+      if (action._tag !== "Transfer") return
+      const { outcome } = action
+      if (outcome._tag === "failed" && outcome.kind === "Unauthorized") denials.set(group, outcome.detail)
+      else denials.delete(group)
+    })
+  ).pipe(Effect.forkScoped({ startImmediately: true }))
+  return denials
 })
 
 /** Writes this agent's transfers into the events and the history. */

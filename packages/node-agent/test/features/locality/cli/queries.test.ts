@@ -1,4 +1,5 @@
 /** `coterie rtt`, `coterie locality plan`, and the API behind them. */
+import { ConsensusError, Unauthorized } from "@coterie/election"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Runtime } from "effect"
 
@@ -232,6 +233,26 @@ describe("a drain", () => {
       yield* fleet.world.elect("db", "n1")
       yield* fleet.looks(9)
       assert.strictEqual(yield* leaderOf(fleet), "far")
+    })
+  )
+
+  it.effect("says which right the engine misses for the transfer", () =>
+    Effect.gen(function* () {
+      const detail = "the user may not publish to $JS.API.STREAM.LEADER.STEPDOWN.db"
+      const refusal = new ConsensusError({
+        group: "db",
+        operation: "transfer",
+        reason: new Unauthorized({ detail })
+      })
+      const fleet = yield* startFleet({
+        locality: eager,
+        engine: () => ({ transferLeadership: () => Effect.fail(refusal) })
+      })
+      yield* fleet.looks(1)
+      yield* draining(fleet, "POST")
+      // The second evaluation only waits for the next attempt.
+      yield* Effect.andThen(settled(fleet), settled(fleet))
+      assert.include((yield* fleet.run(["drain", "far", "--dry-run"])).out, detail)
     })
   )
 
