@@ -52,8 +52,18 @@ export const StoreReport = Schema.Struct({
       replicas: Schema.Array(StoreReplica)
     })
   ),
-  /** The members of every engine. Agents of earlier releases send neither this nor the next two. */
+  /** The members of every engine. Agents of earlier releases send neither this nor the fields below. */
   members: Schema.optional(Schema.Array(EngineMember)),
+  /** The groups of an engine that promotes replicas instead of electing a leader; absent if there are none. */
+  replication: Schema.optional(
+    Schema.Array(
+      Schema.Struct({
+        group: Schema.String,
+        primary: Schema.optional(Schema.String),
+        replicas: Schema.Array(Schema.String)
+      })
+    )
+  ),
   /** What the loss of each host and zone would do, engine by engine. */
   losses: Schema.optional(Schema.Array(DomainLoss)),
   /** As in `status`. */

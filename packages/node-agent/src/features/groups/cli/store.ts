@@ -9,7 +9,7 @@ import { tableLines } from "../../../cli/print/table.ts"
 import { sizeOf } from "../../../core/shortBytes.ts"
 import { shortDuration, shortMillis } from "../../../core/shortDuration.ts"
 import { sentencesOf } from "../../../runtime/engines/core/sentencesOf.ts"
-import { describeMembers } from "../../../runtime/engines/describeMembers.ts"
+import { describeMembers, type MemberColumns } from "../../../runtime/engines/describeMembers.ts"
 import type { StoreField } from "../../../runtime/engines/EngineKind.ts"
 import type { Engines } from "../../../runtime/engines/Engines.ts"
 import { GroupsApi, loadStoreFields, storeApi } from "../api.ts"
@@ -38,10 +38,18 @@ const describeStore = (
   const replicas = groups.length === 0 ? [] : describeReplicas(groups, members, paint)
   if (own.length > 0) return replicas.length === 0 ? own : [...replicas, "", ...own]
   return [
-    ...(groups.length === 0 ? describeMembers(members, paint) : replicas),
+    ...(groups.length === 0 ? describeMembers(members, paint, roleColumn(report)) : replicas),
     ...problemLines(sentencesOf(findings).problems, paint, findings)
   ]
 }
+
+const roleColumn = ({ replication = [] }: StoreReport): MemberColumns => ({
+  ROLE: ({ name }) =>
+    replication
+      .filter(({ primary, replicas }) => primary === name || replicas.includes(name))
+      .map(({ group, primary }) => `${primary === name ? "primary" : "replica"} of ${group}`)
+      .join(", ") || undefined
+})
 
 /** Prints every change of leaders. */
 export const showHistory = Effect.fnUntraced(function* (wanted: {

@@ -1,4 +1,5 @@
 /** The whole engine in the shape of the API. */
+import type { ReplicaGroup } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { DateTime, Effect, Ref } from "effect"
 
@@ -38,17 +39,28 @@ export const storeReport = Effect.gen(function* () {
   const ages = yield* (yield* Ref.get(replicaAges))?.(agents) ?? Effect.undefined
   const ageOf = (group: string, replica: ReplicaView) =>
     Math.min(...replica.agents.map((agent) => ages?.get(agent)?.get(group) ?? Infinity))
+  const replication = reports.flatMap(({ reading }) => replicationOf(reading.groups))
   return {
     schema: "store/v1",
     node: self,
     asOf: yield* asOfObservations(sights),
     groups: groups.map((view) => groupReport(view, drains, ageOf)),
     members: reports.flatMap(({ reading }) => reading.members),
+    ...(replication.length > 0 && { replication }),
     losses: reports.flatMap(({ diagnosis }) => diagnosis.losses),
     findings: findingsOf(reports),
     ...fields
   } satisfies StoreReport
 })
+
+const replicationOf = (groups: ReadonlyArray<ReplicaGroup>): NonNullable<StoreReport["replication"]> =>
+  groups
+    .filter(({ rule }) => rule === "promotion")
+    .map(({ copies, leader, name }) => ({
+      group: name,
+      primary: leader,
+      replicas: copies.map(({ member }) => member).filter((member) => member !== leader)
+    }))
 
 const groupReport = (
   view: GroupView,
