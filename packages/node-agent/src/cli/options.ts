@@ -72,14 +72,13 @@ export const TokenFile = GlobalFlag.Setting("token-file")({
   )
 })
 
-/** File with the authority of the API's certificate. */
+/** File with the authority of the server's certificate. Only `httpClient` reads `COTERIE_CA_FILE`, which must not apply to an engine. */
 export const CaFile = GlobalFlag.Setting("ca-file")({
   flag: Flag.String("ca-file").pipe(
     Flag.withMetavar("FILE"),
     Flag.withDescription(
-      "PEM file of the authority that signed the agent's certificate (env COTERIE_CA_FILE)"
+      "PEM file of the authority that signed the agent's certificate (env COTERIE_CA_FILE); without an agent, the flag means --tls-ca"
     ),
-    Flag.withFallbackConfig(Config.String("COTERIE_CA_FILE")),
     Flag.optional
   )
 })

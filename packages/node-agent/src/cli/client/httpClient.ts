@@ -28,10 +28,12 @@ const plainConnections = NodeHttpClient.layerNodeHttpNoAgent.pipe(
   )
 )
 
-/** Trusts the authority that `--ca-file` names. */
+/** Trusts the authority that `--ca-file` or `COTERIE_CA_FILE` names. */
 const connections = Layer.unwrap(
   Effect.gen(function* () {
-    const file = yield* CaFile
+    const file = Option.orElse(yield* CaFile, () =>
+      Option.filter(Option.fromUndefinedOr(environment["COTERIE_CA_FILE"]), (name) => name !== "")
+    )
     const ca = Option.isNone(file)
       ? undefined
       : yield* Effect.mapError(readArmoured(file.value), unusable(file.value))

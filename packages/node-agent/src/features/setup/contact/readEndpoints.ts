@@ -3,6 +3,8 @@ import { listed } from "@coterie/election/rules"
 import { Effect, Option, Redacted } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { CaFile } from "../../../cli/options.ts"
+import { note } from "../../../cli/print/output.ts"
 import { builtInEngines } from "../../../engines/builtIn.ts"
 import type { Feature } from "../../../Feature.ts"
 import type { EngineKind } from "../../../runtime/engines/EngineKind.ts"
@@ -61,7 +63,7 @@ export const readEndpoints = Effect.fnUntraced(function* (
     }
   )
   if (first === undefined) return yield* usage(noAddress)
-  const shared = { kinds, unfindable: unfindable(all), source, flags }
+  const shared = { kinds, unfindable: unfindable(all), source, flags: yield* withCaFile(flags) }
   const endpoints: Endpoints =
     chosen === undefined
       ? { ...shared, targets: [first, ...others], defaults: closestFirst(defaults, first) }
@@ -71,6 +73,14 @@ export const readEndpoints = Effect.fnUntraced(function* (
           defaults: [withLoginOf(first, chosen)]
         }
   return { endpoints, config }
+})
+
+/** No agent is asked here, so `--ca-file` can only mean the engine's authority. */
+const withCaFile = Effect.fnUntraced(function* (flags: LoginFlags) {
+  const caFile = yield* CaFile
+  if (Option.isNone(flags.tlsCa)) return { ...flags, tlsCa: caFile }
+  if (Option.isSome(caFile)) yield* note("coterie: not using --ca-file, because --tls-ca is given")
+  return flags
 })
 
 const noAddress = "give the address of a member, such as 10.0.0.1:2379"
