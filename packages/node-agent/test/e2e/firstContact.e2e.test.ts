@@ -151,6 +151,14 @@ it.skipIf(lacks("rqlite"))(
         yield* Effect.promise(async () => {
           await expectSentence([address], 5, "is not trusted")
           await expectSentence([address, "--tls-ca", authority], 5, "requires a login")
+          await expectSentence([address, "--ca-file", authority], 5, "requires a login")
+          expect(
+            (await run(["check", ...patient, address], { COTERIE_CA_FILE: authority })).stderr
+          ).toContain("is not trusted")
+          expect(
+            (await run(["check", ...patient, address, "--tls-ca", authority, "--ca-file", "agents.pem"]))
+              .stderr
+          ).toMatch(/not using --ca-file.*requires a login/s)
           await expectSentence([`admin:s3cr3t@${address}`, "--tls-ca", authority], 5, "refuses the login")
           expect((await check(args, isWhole)).stdout).not.toContain("s3cr3t")
           const { agents, folder } = await initAndStart(args)
@@ -418,6 +426,36 @@ it.skipIf(lacks("redis"))(
           expect((await coterie("why", "group", "main")).stdout).toContain(
             `${preferred} is the primary of main`
           )
+          await eventually(
+            () => coterie("store"),
+            ({ stdout }) =>
+              new RegExp(`${preferred} +yes +primary of main`).test(stdout) &&
+              new RegExp(`${second} +yes +replica of main`).test(stdout)
+          )
+        })
+      })
+    )
+)
+
+it.skipIf(lacks("redis"))(
+  "Sentinels with a password of their own: each refusal names its flags",
+  long,
+  (context) =>
+    withEngines(
+      context,
+      Effect.gen(function* () {
+        const setup = yield* startRedisSetup({ engine: "redis", topology: "sentinel" })
+        const { primary, replicas } = yield* setup.settled("key")
+        for (const { command } of [primary, ...replicas])
+          yield* command("ACL", "SETUSER", "default", ">servers")
+        for (const { command } of setup.sentinels) yield* command("ACL", "SETUSER", "default", ">sentinels")
+        const entry = addressOf(setup.sentinels[0].node)
+        yield* Effect.promise(async () => {
+          for (const password of ["servers", "sentinels"]) {
+            const { stderr, stdout } = await run(["check", ...patient, `:${password}@${entry}`])
+            expect.soft(stdout + stderr).toContain("--system-password-file")
+            expect.soft(stdout + stderr).not.toContain("the same password")
+          }
         })
       })
     )

@@ -15,6 +15,7 @@ import { HandOverError } from "./sentinel/HandOverError.ts"
 import { makeSurvey } from "./sentinel/makeSurvey.ts"
 import type { SentinelInspection } from "./sentinel/Survey.ts"
 import { lookTwice } from "./valkey/inspectCluster.ts"
+import { causeOf } from "./valkey/readGreeting.ts"
 import type { ValkeyClientMissing, ValkeyCommandFailed } from "./valkey/ValkeyClient.ts"
 import { ValkeyOptions } from "./valkey/ValkeyOptions.ts"
 
@@ -78,7 +79,8 @@ export const makeSentinelDriver = Effect.fnUntraced(function* ({
       Effect.matchEffect(connections.modeAt(address), {
         onSuccess: (mode) => Effect.succeed(mode === "cluster"),
         onFailure: (failure) =>
-          failure.isRefusal
+          // A wrong password ends the connection, and so is no refusal of the command.
+          failure.isRefusal || causeOf(failure) === "login"
             ? Effect.flatMap(connections.lacksCluster(address), (lacks) =>
                 lacks ? Effect.succeed(false) : Effect.fail(failure)
               )

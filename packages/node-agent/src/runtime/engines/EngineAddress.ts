@@ -71,6 +71,8 @@ export interface EngineAddress<Values = object> {
   explain?(problem: EngineProblem, address: string): string | undefined
   /** Ends the sentence about a refused login, such as "the permission status". */
   readonly rights?: string
+  /** Follows the advice about a missing or refused login, such as which members may need another one. */
+  readonly loginHint?: string
   /** Default: `locality` in the mode `advise` for an engine with groups, and nothing for any other. */
   readonly advice?: InitAdvice
 }

@@ -14,5 +14,6 @@ export const explain = ({ detail }: EngineProblem, address: string): string | un
     return `${address} is older than Redis 7, which is the first version that Coterie can read`
   if (detail.includes("max number of clients"))
     return `${address} has reached maxclients, and refuses new connections; close idle ones, and meanwhile check another server`
-  return detail.includes(" refuses ") ? detail : undefined
+  // A missing or wrong password gets the usual advice about logins.
+  return detail.includes(" refuses ") && !/NOAUTH|WRONGPASS/.test(detail) ? detail : undefined
 }

@@ -70,7 +70,8 @@ export const explainProblem = (contact: Contact, problem: EngineProblem): CliFai
 
 const loginAdvice = ({ access, kind: { address } }: Contact): string => {
   const rights = address.rights === undefined ? "" : `, and that the user has ${address.rights}`
+  const hint = address.loginHint === undefined ? "" : `; ${address.loginHint}`
   return (access.password ?? access.token ?? access.credentials_file ?? access.system) === undefined
-    ? "requires a login; give --username and --password-file"
-    : `refuses the login; check the user name and the password${rights}`
+    ? `requires a login; give --username and --password-file${hint}`
+    : `refuses the login; check the user name and the password${rights}${hint}`
 }

@@ -70,9 +70,18 @@ const serverMember = (facts: SentinelFacts, server: WatchedServer): EngineMember
       runId: fieldOf(answer, "run_id"),
       storage: { usedBytes: answer.summary.usedBytes, limitBytes: answer.summary.maxBytes }
     }),
-    ...(silence && { silence, ...aboutSilent(facts, server) })
+    ...(silence && { silence, ...aboutSilent(facts, server) }),
+    ...(silence?.cause === "login" &&
+      hasOnlySentinelsLogin(facts) && {
+        remedy:
+          "give the servers' login with --username and --password-file, or in backend; if the Sentinels have another, give it with --system-username and --system-password-file, or in backend.system"
+      })
   }
 }
+
+/** Whether a Sentinel lets Coterie in, and no server does. */
+const hasOnlySentinelsLogin = ({ sentinels, servers }: SentinelFacts): boolean =>
+  sentinels.some(({ answer }) => answer !== undefined) && servers.every(({ answer }) => answer === undefined)
 
 const sentinelMember = (facts: SentinelFacts, sentinel: Sentinel): EngineMember => {
   const { address, aliases, answer, failure } = sentinel
