@@ -15,7 +15,9 @@ export const leadFlags = {
       "Where the lease is: redis://, postgres://, etcd:, rqlite:, sqlite: or kubernetes: (env COTERIE_STORE)"
     )
   ),
-  storeFile: Flag.optional(text("store-file", "FILE", "File with the store's URL; use it if the URL has a password")),
+  storeFile: Flag.optional(
+    text("store-file", "FILE", "File with the store's URL; use it if the URL has a password")
+  ),
   name: Flag.optional(
     text("name", "NAME", "Name of the election; give each program its own (default leader)")
   ),
@@ -46,7 +48,9 @@ export const leadFlags = {
     "Serve /leader at this address: 200 while this process leads, otherwise 503 (default without a command: 127.0.0.1:4040)"
   ).pipe(Flag.withSchema(HostPort), Flag.optional),
   command: Argument.String("command").pipe(
-    Argument.withDescription("The program and its arguments, after --. It gets the variable COTERIE_FENCING_TOKEN"),
+    Argument.withDescription(
+      "The program and its arguments, after --. It gets the variable COTERIE_FENCING_TOKEN"
+    ),
     Argument.variadic()
   )
 }

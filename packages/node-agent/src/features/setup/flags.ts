@@ -28,7 +28,11 @@ const loginFlags = {
     "File with the password, or with a NATS token if you give no user name"
   ),
   credentialsFile: text("credentials-file", "FILE", "NATS: .creds file, with a JWT and its key"),
-  systemUsername: text("system-username", "NAME", "User name for the system account of NATS, or for the Sentinels"),
+  systemUsername: text(
+    "system-username",
+    "NAME",
+    "User name for the system account of NATS, or for the Sentinels"
+  ),
   systemPasswordFile: text("system-password-file", "FILE", "File with the password of --system-username"),
   systemCredentialsFile: text("system-credentials-file", "FILE", "NATS: .creds file of the system account"),
   tlsCa: tlsFile("tls-ca", "cacert", "PEM file of the authority that signed the engine's certificate"),
@@ -83,7 +87,9 @@ export const checkFlags = {
   verbose,
   watch,
   format: Flag.Literals("format", ["nagios", "prometheus"]).pipe(
-    Flag.withDescription("Print the result for a monitoring system; nagios also uses the exit codes of Nagios"),
+    Flag.withDescription(
+      "Print the result for a monitoring system; nagios also uses the exit codes of Nagios"
+    ),
     Flag.optional
   ),
   save: text("save", "FILE", "Also record the members' answers in this file, without passwords or data"),
