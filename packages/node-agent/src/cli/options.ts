@@ -72,12 +72,12 @@ export const TokenFile = GlobalFlag.Setting("token-file")({
   )
 })
 
-/** File with the authority of the server's certificate. Only `httpClient` reads `COTERIE_CA_FILE`, which must not apply to an engine. */
+/** File with the authority of the API's certificate. `httpClient` reads `COTERIE_CA_FILE`, so that commands without an agent warn only of the flag. */
 export const CaFile = GlobalFlag.Setting("ca-file")({
   flag: Flag.String("ca-file").pipe(
     Flag.withMetavar("FILE"),
     Flag.withDescription(
-      "PEM file of the authority that signed the agent's certificate (env COTERIE_CA_FILE); without an agent, the flag means --tls-ca"
+      "PEM file of the authority that signed the agent's certificate (env COTERIE_CA_FILE)"
     ),
     Flag.optional
   )

@@ -151,14 +151,9 @@ it.skipIf(lacks("rqlite"))(
         yield* Effect.promise(async () => {
           await expectSentence([address], 5, "is not trusted")
           await expectSentence([address, "--tls-ca", authority], 5, "requires a login")
-          await expectSentence([address, "--ca-file", authority], 5, "requires a login")
-          expect(
-            (await run(["check", ...patient, address], { COTERIE_CA_FILE: authority })).stderr
-          ).toContain("is not trusted")
-          expect(
-            (await run(["check", ...patient, address, "--tls-ca", authority, "--ca-file", "agents.pem"]))
-              .stderr
-          ).toMatch(/not using --ca-file.*requires a login/s)
+          expect((await run(["check", ...patient, address, "--ca-file", authority])).stderr).toMatch(
+            /--ca-file applies only to agents.*is not trusted/s
+          )
           await expectSentence([`admin:s3cr3t@${address}`, "--tls-ca", authority], 5, "refuses the login")
           expect((await check(args, isWhole)).stdout).not.toContain("s3cr3t")
           const { agents, folder } = await initAndStart(args)

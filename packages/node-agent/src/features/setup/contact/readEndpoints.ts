@@ -63,7 +63,10 @@ export const readEndpoints = Effect.fnUntraced(function* (
     }
   )
   if (first === undefined) return yield* usage(noAddress)
-  const shared = { kinds, unfindable: unfindable(all), source, flags: yield* withCaFile(flags) }
+  // Not an error, and not the engine's authority either: a wrapper may pass the flag to every command.
+  if (Option.isSome(yield* CaFile) && Option.isNone(flags.tlsCa))
+    yield* note("coterie: --ca-file applies only to agents; name the engine's authority with --tls-ca")
+  const shared = { kinds, unfindable: unfindable(all), source, flags }
   const endpoints: Endpoints =
     chosen === undefined
       ? { ...shared, targets: [first, ...others], defaults: closestFirst(defaults, first) }
@@ -73,14 +76,6 @@ export const readEndpoints = Effect.fnUntraced(function* (
           defaults: [withLoginOf(first, chosen)]
         }
   return { endpoints, config }
-})
-
-/** No agent is asked here, so `--ca-file` can only mean the engine's authority. */
-const withCaFile = Effect.fnUntraced(function* (flags: LoginFlags) {
-  const caFile = yield* CaFile
-  if (Option.isNone(flags.tlsCa)) return { ...flags, tlsCa: caFile }
-  if (Option.isSome(caFile)) yield* note("coterie: not using --ca-file, because --tls-ca is given")
-  return flags
 })
 
 const noAddress = "give the address of a member, such as 10.0.0.1:2379"
