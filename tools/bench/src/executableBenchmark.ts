@@ -15,6 +15,7 @@ import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 
 import type { BenchmarkReport } from "./BenchmarkReport.ts"
+import { median } from "./median.ts"
 
 const buildScript = fileURLToPath(new URL("../../../packages/node-agent/buildExecutable.ts", import.meta.url))
 
@@ -33,9 +34,6 @@ interface Row {
   readonly unit: "MB" | "ms"
   readonly values: ReadonlyArray<number>
 }
-
-const median = (values: ReadonlyArray<number>): number =>
-  values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN
 
 const megabytes = (sizes: ReadonlyArray<number>): number => sizes.reduce((sum, size) => sum + size, 0) / 1e6
 
