@@ -68,7 +68,7 @@ it(
     await eventually(status, (report) => report.status === "ok" && report.election?.leader !== undefined)
     await eventually(
       () => at("store"),
-      ({ stdout }) => new RegExp(`^b +${b} +yes +zone-b`, "m").test(stdout)
+      ({ stdout }) => new RegExp(`^b +${b} +yes +replica of all +zone-b`, "m").test(stdout)
     )
     expect(await get("/ui")).toContain("page.js")
     expect((JSON.parse(await get("/v1/store")) as StoreReport).losses).toContainEqual({
