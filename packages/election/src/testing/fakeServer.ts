@@ -1,5 +1,6 @@
 /** What the fakes of engines share: HTTP servers on loopback, and the ways in which a server can misbehave. */
 import type { IncomingMessage, Server, ServerResponse } from "node:http"
+import { type AddressInfo, connect, type Socket } from "node:net"
 
 import { Effect } from "effect"
 
@@ -25,7 +26,9 @@ export type Misbehaviour =
 /** Listens on loopback and gives the port; 0 asks for a free one. */
 export const listen = (server: Server, port: number): Effect.Effect<number> =>
   Effect.callback<number>((resume) => {
-    server.listen(port, "127.0.0.1", () => {
+    const fail = (error: Error) => resume(Effect.die(error))
+    server.once("error", fail).listen(port, "127.0.0.1", () => {
+      server.off("error", fail)
       const address = server.address()
       resume(Effect.succeed(typeof address === "object" && address !== null ? address.port : 0))
     })
@@ -36,6 +39,24 @@ export const close = (server: Server): Effect.Effect<void> =>
   Effect.callback<void>((resume) => {
     server.close(() => resume(Effect.void))
     server.closeAllConnections()
+  })
+
+/**
+ * Closes a server that will listen on its port again. It first hangs up on a connection of its own: while that is in TIME_WAIT, for a minute, the
+ * kernel gives the port to nobody who asks for a free one.
+ */
+export const closeKeepingPort = (server: Server): Effect.Effect<void> =>
+  Effect.callback<void>((resume) => {
+    if (!server.listening) return resume(Effect.void)
+    const client = connect((server.address() as AddressInfo).port, "127.0.0.1")
+    const hangUp = (socket: Socket) => socket.destroy()
+    server.on("connection", hangUp)
+    client
+      .on("error", () => {})
+      .once("close", () => {
+        server.off("connection", hangUp)
+        resume(close(server))
+      })
   })
 
 /** The body of a request. */

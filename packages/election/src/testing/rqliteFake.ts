@@ -7,7 +7,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 
 import { Duration, Effect, FiberSet, Latch, type Scope } from "effect"
 
-import { close, listen, misbehave, type Misbehaviour, textOf } from "./fakeServer.ts"
+import { close, closeKeepingPort, listen, misbehave, type Misbehaviour, textOf } from "./fakeServer.ts"
 import { answerFake } from "./rqliteFakeAnswers.ts"
 import {
   electFake,
@@ -83,7 +83,7 @@ const makeHands = (
     kill: (id) =>
       Effect.suspend(() => {
         nodeOf(id).state = "dead"
-        return close(known(servers, id))
+        return closeKeepingPort(known(servers, id))
       }),
     revive: (id) =>
       Effect.suspend(() => {

@@ -4,7 +4,14 @@ import { createServer as createTlsServer } from "node:https"
 
 import { Effect } from "effect"
 
-import { close, listen, misbehave, type Misbehaviour, textOf } from "../../src/testing/fakeServer.ts"
+import {
+  close,
+  closeKeepingPort,
+  listen,
+  misbehave,
+  type Misbehaviour,
+  textOf
+} from "../../src/testing/fakeServer.ts"
 import { present } from "./present.ts"
 
 /** How the fake begins. */
@@ -210,7 +217,7 @@ export const startEtcdFake = Effect.fnUntraced(function* (options: EtcdFakeOptio
     kill: (id: string) =>
       Effect.andThen(
         Effect.sync(() => (present(fake.members.get(id)).state = "dead")),
-        close(serverOf(id))
+        closeKeepingPort(serverOf(id))
       ),
     revive: (id: string) =>
       Effect.suspend(() => {
