@@ -1,6 +1,6 @@
 /**
- * Lease messages on heartbeats: renewals and their answers ride on beats that are sent anyway; a bid or a release, which cannot wait for the
- * next beat, goes out as a call of its own at once.
+ * Lease messages on heartbeats: renewals and their answers ride on beats that are sent anyway; a bid or a release always goes out at once,
+ * as a call of its own.
  */
 import { Heartbeats, NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, FiberSet, Layer, Option, Schema } from "effect"
@@ -62,6 +62,10 @@ const leaseCall = PeerCall.make({ name: channel, request: Schema.Json, reply: Sc
 
 /** How long messages under way may hold up the end of a node, in ms, if a round is shorter. */
 const closingMillis = 1000
+
+/** A beat and its reply are given up after one round. That costs a renewal little, but a bid or a release would leave votes lent in vain. */
+const needsOwnCall = (message: LeaseMessage): boolean =>
+  message._tag === "Release" || (message._tag === "Request" && message.kind === "bid")
 
 /** Carries lease messages on the heartbeats of `HeartbeatMembership`. */
 export const HeartbeatLeaseTransport = {
@@ -146,18 +150,19 @@ const makeExchange = Effect.fnUntraced(function* ({
     for (const message of messages.value) yield* exchange.handlers?.onMessage(from, message) ?? Effect.void
   })
 
-  /** Sends what waits for a peer as a call; its answers come back with the reply. */
+  /** Sends messages as a call; their answers come back with the reply. */
+  const call = (peer: NodeId, messages: ReadonlyArray<LeaseMessage>): Effect.Effect<void> =>
+    // Longer than a round: on a busy machine no vote would come in time else, and a release that is lost costs a whole lease.
+    leaseCall.call(calls, peer, messages, { timeout: deadAfterMillis }).pipe(
+      Effect.flatMap((reply) => accept(peer, reply)),
+      Effect.catchTag("CallFailed", ({ kind }) => countDropped("unreachable", { peer, kind })),
+      FiberSet.run(inFlight),
+      Effect.asVoid
+    )
   const callOut = (peer: NodeId): Effect.Effect<void> =>
     Effect.suspend(() => {
-      const payload = outbox.take(peer)
-      if (payload.length === 0) return Effect.void
-      // Longer than a round: on a busy machine no vote would come in time else, and a release that is lost costs a whole lease.
-      return leaseCall.call(calls, peer, payload, { timeout: deadAfterMillis }).pipe(
-        Effect.flatMap((reply) => accept(peer, reply)),
-        Effect.catchTag("CallFailed", ({ kind }) => countDropped("unreachable", { peer, kind })),
-        FiberSet.run(inFlight),
-        Effect.asVoid
-      )
+      const waiting = outbox.take(peer)
+      return waiting.length === 0 ? Effect.void : call(peer, waiting)
     })
 
   const hold = <A>(handling: Effect.Effect<A>): Effect.Effect<A> =>
@@ -176,6 +181,7 @@ const makeExchange = Effect.fnUntraced(function* ({
     Effect.ensuring(hold(Effect.andThen(deliver(from, payload), take(from))), flush)
 
   const send = Effect.fnUntraced(function* (to: NodeId, message: LeaseMessage) {
+    if (needsOwnCall(message)) return yield* call(to, [message])
     if (!outbox.put(to, message)) yield* countDropped("outbox_full", { to })
     if (holds === 0) yield* callOut(to)
   })

@@ -17,6 +17,7 @@ const query: LeaseMessage = {
   sentAtMillis: 1,
   config
 }
+const bid: LeaseMessage = { ...query, kind: "bid", epoch: 3 }
 const release: LeaseMessage = { _tag: "Release", epoch: 3, reserveFor: null }
 
 /** Node a between heartbeats and calls that the test makes by hand; `onRound` and `onMessage` are the election's. */
@@ -125,6 +126,30 @@ describe("HeartbeatLeaseTransport", () => {
     })
   )
 
+  for (const [name, message] of Object.entries({ bid, release })) {
+    it.effect(`a ${name} that is sent as a round begins is a call, which outlasts a beat's timeout`, () =>
+      Effect.gen(function* () {
+        const { called, rider } = yield* transportOf({
+          onRound: (send) => Effect.andThen(send("b", query), send("b", message))
+        })
+        assert.deepStrictEqual(yield* rider.request("b"), [query])
+        yield* Effect.yieldNow
+        assert.deepStrictEqual(called, [`b ${message._tag}`])
+      })
+    )
+
+    it.effect(
+      `a ${name} that is sent while a beat is handled is a call, as the reply may come too late`,
+      () =>
+        Effect.gen(function* () {
+          const { called, rider } = yield* transportOf({ onMessage: (send, from) => send(from, message) })
+          assert.deepStrictEqual(yield* rider.onBeat("b", [query]), [])
+          yield* Effect.yieldNow
+          assert.deepStrictEqual(called, [`b ${message._tag}`])
+        })
+    )
+  }
+
   it.effect("what cannot be read is counted and changes nothing", () =>
     Effect.gen(function* () {
       const unreadable: ReadonlyArray<Schema.Json> = [
@@ -154,7 +179,7 @@ describe("HeartbeatLeaseTransport", () => {
     Effect.gen(function* () {
       const { rider } = yield* transportOf({
         onRound: (send) =>
-          Effect.forEach(Array.from({ length: 12 }), () => send("b", release), { discard: true })
+          Effect.forEach(Array.from({ length: 12 }), () => send("b", query), { discard: true })
       })
       const before = yield* counted("election_lease_messages_dropped_total", { reason: "outbox_full" })
       assert.lengthOf((yield* rider.request("b")) as ReadonlyArray<unknown>, 8)

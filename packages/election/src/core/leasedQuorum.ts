@@ -13,6 +13,7 @@ import {
   countRefusal,
   pollCandidate,
   pollFollower,
+  repeatBid,
   tryToBid
 } from "./leaseCandidate.ts"
 import {
@@ -88,9 +89,7 @@ const react = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
     case "Poll":
       return poll(state, event.nowMillis, event.random)
     case "Beat":
-      return state.role._tag === "Holder"
-        ? renew(state, state.role, event.nowMillis)
-        : query(state, event.nowMillis)
+      return beat(state, event.nowMillis)
     case "Received":
       if (!isOtherMember(state, event.from)) return [state, nothing]
       return epochIn(event.message) - state.highestEpoch > epochLeapMax
@@ -168,6 +167,17 @@ const poll = (state: LeasedQuorumState, nowMillis: number, random: number): Step
       return pollCandidate(state, state.role.bid, nowMillis, random)
     case "Holder":
       return pollHolder(state, state.role, nowMillis)
+  }
+}
+
+const beat = (state: LeasedQuorumState, nowMillis: number): Step => {
+  switch (state.role._tag) {
+    case "Follower":
+      return query(state, nowMillis)
+    case "Candidate":
+      return repeatBid(state, state.role.bid, nowMillis)
+    case "Holder":
+      return renew(state, state.role, nowMillis)
   }
 }
 

@@ -9,7 +9,7 @@ import {
   uniformRouting
 } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Duration, Effect, Exit, Layer, References, Schedule, Scope } from "effect"
+import { Context, Effect, Exit, Layer, References, Schedule, Scope } from "effect"
 
 import { AgentBlocks } from "../../src/AgentBlocks.ts"
 import { configFrom } from "../../src/AgentConfig.ts"
@@ -158,7 +158,8 @@ describe("an agent that stops without a drain", () => {
               node: { id, stateFolder: yield* temporaryFolder },
               peer: { listen: `127.0.0.1:${ports[index]}` },
               membership: { interval: "100ms", deadAfter: "20s", peers },
-              election: { lease: "20s" }
+              // Without a hand-over, nobody would lead before the test's timeout.
+              election: { lease: "10m" }
             }),
             Scope.Scope,
             scope
@@ -172,14 +173,10 @@ describe("an agent that stops without a drain", () => {
       )
       const old = yield* eventually(whoLeads, (node) => node !== undefined)
       if (old === undefined) return assert.fail("nobody leads")
-      const [took] = yield* Effect.timed(
-        Effect.andThen(
-          Scope.close(old.scope, Exit.void),
-          eventually(whoLeads, (node) => node !== undefined && node !== old)
-        )
-      )
-      // A rival for the first term may keep its own vote for half a lease.
-      assert.isBelow(Duration.toMillis(took), 16_000)
+      for (const { blocks } of nodes)
+        yield* eventually(blocks.election.leadership, ({ leader }) => leader !== undefined)
+      yield* Scope.close(old.scope, Exit.void)
+      assert.notStrictEqual(yield* eventually(whoLeads, (node) => node !== undefined), old)
     })
   )
 })
