@@ -265,7 +265,13 @@ describe("coterie lead", () => {
     )
     const next = job("echo ran")
     assert.deepStrictEqual([await next.code, next.output()], [0, "ran\n"])
-    assert.strictEqual(await lead(await unreachable(), "echo ran", "--name=backup", "--period=1s").code, 3)
+  })
+
+  it.concurrent("--period gives a silent store one lease, even if the start took a whole period", async () => {
+    const store = await unreachable()
+    const startedAt = performance.now()
+    assert.strictEqual(await lead(store, "echo ran", "--name=backup", "--lease=5s", "--period=1s").code, 3)
+    assert.isAbove(performance.now() - startedAt, 5000)
   })
 
   it.concurrent("--period frees the lease of a crashed run, also if that takes longer than a period", async () => {

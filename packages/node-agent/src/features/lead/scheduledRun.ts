@@ -23,15 +23,18 @@ export const scheduledRun = Effect.fnUntraced(function* (
 
   /**
    * Ends with 0 once another process has recorded the tick, and fails when the period is over. A lease that is expiring is waited for even
-   * then: each process counts that time anew, so with a short period no later run would ever get the lease.
+   * then: each process counts that time anew, so with a short period no later run would ever get the lease. So is a silent store, as the
+   * period may be over before the first call to it has returned.
    */
   const giveUp = Effect.gen(function* () {
     let heldMillis = 0
+    let silentMillis = 0
     while (!(yield* record.isDone(tick))) {
       const { present } = yield* quorum
       heldMillis = present && (yield* explainWait) === undefined ? heldMillis + pollMillis : 0
-      const mayExpire = present && heldMillis <= Duration.toMillis(lease) + pollMillis
-      if (!mayExpire && (yield* Clock.currentTimeMillis) - tick.atMillis >= tick.periodMillis) {
+      if (!present) silentMillis += pollMillis
+      const mayChange = (present ? heldMillis : silentMillis) <= Duration.toMillis(lease) + pollMillis
+      if (!mayChange && (yield* Clock.currentTimeMillis) - tick.atMillis >= tick.periodMillis) {
         const [code, reason] = present
           ? [exitCode.underWay, "this process could not record its tick"]
           : [exitCode.unreachable, "the store did not answer"]
