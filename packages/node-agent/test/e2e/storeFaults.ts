@@ -154,6 +154,12 @@ export const describeStoreFaults = (engine: keyof typeof engines, which: "all" |
         const nodes = [first, second, third] as const
         const backend = (url: string) => `{ kind: ${engine}, url: "${url}" }`
         store = { fleet: await startStoreFleet(nodes, ({ url }) => backend(url)), group, nodes, backend }
+        // An agent whose engine node dies before it was first read knows less about that node.
+        for (const agent of store.fleet.agents.values())
+          await eventually(
+            () => agent.read(StoreReport, "/v1/store"),
+            ({ members }) => members?.filter(({ silence }) => silence === undefined).length === nodes.length
+          )
         await allSay(store)
       })
       afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))

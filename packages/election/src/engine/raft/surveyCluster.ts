@@ -71,7 +71,7 @@ export const makeSurveyCluster = <State extends NodeState, Data>(
     )
     const survey = { ...nodes.survey(), ...peers, handshakes, announcedSilence, leaderReport }
     const view = clusterView(survey)
-    memory = memoryOf(view)
+    memory = memoryOf(view, first)
     const data = readsData
       ? yield* reader.askData(
           atOwnAddresses(view, announcedSilence ? undefined : announcedToTry(first)),

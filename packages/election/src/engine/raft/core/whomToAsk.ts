@@ -3,6 +3,7 @@ import { isDowngrade } from "../../../core/isDowngrade.ts"
 import type { ListedMember, NodeState } from "../RaftSurvey.ts"
 import { atPeerHost } from "./addresses.ts"
 import { announcedBy, type ClusterView, isHiddenFromClients, twinOf } from "./view/ClusterView.ts"
+import { isNode } from "./view/identity.ts"
 
 type View = ClusterView<NodeState>
 
@@ -13,15 +14,15 @@ export interface Memory {
   readonly twins: ReadonlyArray<string>
 }
 
-/** What to remember of a view. */
-export const memoryOf = (view: View): Memory => ({
+/** What to remember of a survey's last view. Only its first view may have the origin of a member that died in between. */
+export const memoryOf = (view: View, first: View): Memory => ({
   members: view.members.map(({ id, isVoter, name, origin, peerAddress, peerOrigin }) => ({
     id,
     name,
     isVoter,
     peerAddress,
     peerOrigin,
-    origin
+    origin: origin ?? first.members.find((member) => isNode(member, { id, peerAddress }))?.origin
   })),
   twins: view.strays.filter(({ last }) => twinOf(view, last) !== undefined).map(({ origin }) => origin)
 })
