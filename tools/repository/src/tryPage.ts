@@ -1,8 +1,8 @@
 /** The web page must be built into the packages: a user has none of the tools that bundle it. */
 import { spawn } from "node:child_process"
-import { once } from "node:events"
-import { type AddressInfo, createServer } from "node:net"
 import { setTimeout } from "node:timers/promises"
+
+import { freePort } from "./freePort.ts"
 
 /** Throws unless the endpoint serves the page's files. */
 export const tryPage = async (endpoint: string): Promise<void> => {
@@ -14,10 +14,7 @@ export const tryPage = async (endpoint: string): Promise<void> => {
 
 /** The same for a program with `runShards`, in a folder where the packages are installed. */
 export const tryShardsPage = async (folder: string): Promise<void> => {
-  const probe = createServer().listen(0, "127.0.0.1")
-  await once(probe, "listening")
-  const { port } = probe.address() as AddressInfo
-  await once(probe.close(), "close")
+  const port = await freePort()
   const source = `import { runShards } from "@coterie/rebalancer/runShards"
     await runShards({ name: "rooms", shards: 1, store: "sqlite:rooms.db", ops: ${port}, run: () => {} })`
   const child = spawn(process.execPath, ["--input-type=module", "-e", source], {
