@@ -3,7 +3,7 @@ import { setMaxListeners } from "node:events"
 import type { RequestListener, Server } from "node:http"
 
 import { promiseWork } from "@coterie/election/lead/promiseWork"
-import { Effect, Result, type Schema, type Scope } from "effect"
+import { Effect, Exit, Result, type Schema, Scope } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import type { ShardCallFailure } from "../ShardCallFailed.ts"
@@ -158,7 +158,10 @@ export const promiseShard = <Question, Answer>(
       Effect.logInfo("the work of a shard has ended", fields)
     )
     const [leaving, left] = makeControllers()
+    const streams = yield* Scope.fork(yield* Effect.scope)
     const abort = (): void => {
+      // The work may only be restarting. A generator that returns at these signals would end its stream for good.
+      runSync(Scope.close(streams, Exit.void))
       leaving.abort()
       left.abort()
     }
@@ -169,7 +172,9 @@ export const promiseShard = <Question, Answer>(
     setMaxListeners(0, leaving.signal)
     const offer = (offered: Offer): void => {
       // Else a run that has failed could replace the handler of the next one.
-      if (!left.signal.aborted) runSync(requests.offer(offered))
+      if (left.signal.aborted) return
+      const offering = requests.offer(offered)
+      runSync(offered.kind === "stream" ? Scope.provide(offering, streams) : offering)
     }
     const owned: OwnedShard<Question, Answer> = {
       leaving: leaving.signal,

@@ -2,7 +2,7 @@
 import { Effect, Result, Stream } from "effect"
 
 import { ChannelEnd, type Payload, type Peer } from "../calls/Channel.ts"
-import { decodeValue, type Encoded } from "../calls/values.ts"
+import { copyValue, decodeValue, type Encoded } from "../calls/values.ts"
 import { ShardCallFailed } from "../ShardCallFailed.ts"
 import type { ShardStreamOptions } from "../ShardQuestion.ts"
 import type { Caller, CallResult } from "../shards/callOwner.ts"
@@ -24,8 +24,15 @@ export const subscribe = <Item>(
   question: unknown,
   options: SubscribeOptions = {}
 ): AsyncIterable<Item> => ({
-  [Symbol.asyncIterator]: () => new Subscription<Item>(caller, { key, question, options })
+  [Symbol.asyncIterator]: () => new Subscription<Item>(caller, { key, question: asAsked(question), options })
 })
+
+/** A copy for later owners, because the reader may change its object. A question that cannot be copied is left for the call to refuse. */
+const asAsked = (question: unknown): unknown =>
+  Result.getOrElse(
+    Result.try(() => copyValue(question)),
+    () => question
+  )
 
 /** `Shards.subscribe` by a caller. */
 export const effectSubscribe =
