@@ -21,6 +21,7 @@ export {
   type VersionGate
 } from "./requireEngine.ts"
 export { selfSigned, selfSignedFor } from "./selfSigned.ts"
+export { hideStalls, withoutStalls } from "./withoutStalls.ts"
 export {
   type EtcdCluster,
   type EtcdClusterOptions,
