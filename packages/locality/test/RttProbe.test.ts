@@ -1,6 +1,7 @@
 import { createServer } from "node:net"
 
 import { InMemoryGroups } from "@coterie/election"
+import { freePorts, withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Fiber, Layer } from "effect"
 import { TestClock } from "effect/testing"
@@ -54,7 +55,7 @@ describe("EngineProbe", () => {
   )
 })
 
-/** A loopback port, open until the scope closes, or closed at once. */
+/** A loopback port, open until the scope closes. */
 const loopbackPort = Effect.acquireRelease(
   Effect.callback<{ port: number; close: Effect.Effect<void> }>((resume) => {
     const server = createServer((socket) => socket.on("error", () => undefined))
@@ -70,10 +71,10 @@ const loopbackPort = Effect.acquireRelease(
 
 const tcpWorld = Effect.gen(function* () {
   const { port } = yield* loopbackPort
-  const closed = yield* Effect.scoped(loopbackPort)
+  const [closed] = yield* Effect.promise(() => freePorts(1))
   return {
     answering: target("near", `127.0.0.1:${port}`),
-    refusing: target("gone", `127.0.0.1:${closed.port}`),
+    refusing: target("gone", `127.0.0.1:${closed}`),
     silent: target("hung", `127.0.0.1:${yield* silentPort}`)
   } satisfies RttProbeWorld
 })
@@ -85,17 +86,17 @@ describe("TcpConnectProbe", () => {
       Effect.gen(function* () {
         const cases = rttProbeContract(yield* tcpWorld)
         yield* cases[index]?.run ?? Effect.die("no such case")
-      }).pipe(Effect.scoped, Effect.provide(layer))
+      }).pipe(Effect.provide(layer), withoutStalls)
     )
   }
 
   it.live("a refused connection is told apart from silence", () =>
     Effect.gen(function* () {
       const probe = yield* RttProbe
-      const { port } = yield* Effect.scoped(loopbackPort)
+      const [port] = yield* Effect.promise(() => freePorts(1))
       const failure = yield* Effect.flip(probe.measure(target("gone", `127.0.0.1:${port}`)))
       assert.strictEqual(failure.kind, "refused")
-    }).pipe(Effect.provide(layer))
+    }).pipe(Effect.provide(layer), withoutStalls)
   )
 
   it.effect("a name that cannot be resolved is unreachable", () =>
@@ -121,7 +122,7 @@ describe("TcpConnectProbe", () => {
       const elsewhere = TcpConnectProbe.layer({ addressOf: () => "nowhere" })
       const failure = yield* Effect.flip(Effect.provide(measure, elsewhere))
       assert.strictEqual(failure.address, "nowhere")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.effect("silence is given up after 3 s by default", () =>

@@ -1,5 +1,6 @@
 import { type PeerCalls, Swim } from "@coterie/membership"
 import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Layer, Logger, Metric, Schedule } from "effect"
 
@@ -11,7 +12,7 @@ import { swimMember, untilMeshed } from "./support/swimMembers.ts"
 const target = (id: string): ProbeTarget => ({ group: "db", id, address: `${id}.example:4001` })
 
 /** Tests share the machine with others. */
-const patient: SwimRttProbeOptions = { timeout: "1 second", latenessMax: "1 second" }
+const patient: SwimRttProbeOptions = { timeout: "1 second", latenessMax: "1 minute" }
 
 const besideB = ({ address }: ProbeTarget) =>
   Effect.succeed(address === "replica.example:4001" ? "b" : undefined)
@@ -37,7 +38,11 @@ const world = Effect.fnUntraced(function* (
 
 const apart = <A, E, R>(test: Effect.Effect<A, E, R>) =>
   Effect.suspend(() =>
-    test.pipe(Effect.provideService(Metric.MetricRegistry, new Map()), Effect.provide(Logger.layer([])))
+    test.pipe(
+      Effect.provideService(Metric.MetricRegistry, new Map()),
+      Effect.provide(Logger.layer([])),
+      withoutStalls
+    )
   )
 
 describe.concurrent("SwimRttProbe", () => {

@@ -1,6 +1,7 @@
 import { createHmac, hkdfSync } from "node:crypto"
 import { createSocket, type Socket } from "node:dgram"
 
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Layer, Metric, Redacted, Schedule } from "effect"
 import { TestClock } from "effect/testing"
@@ -20,7 +21,7 @@ const probeOn = (own: number, ports: Readonly<Record<string, number>>, key = sec
     key: Redacted.make(key),
     timeout: "300 millis",
     // Tests share the machine with others.
-    latenessMax: "1 second",
+    latenessMax: "1 minute",
     addressOf: ({ id }) => Effect.succeed(ports[id] === undefined ? undefined : `127.0.0.1:${ports[id]}`)
   }).pipe(Layer.provide(udpSocket(own)))
 
@@ -32,7 +33,7 @@ const world = Effect.gen(function* () {
   return { here, there, ports, context: yield* Layer.build(probeOn(here, ports)) }
 })
 
-const fresh = Layer.fresh(Layer.succeed(Metric.MetricRegistry, new Map()))
+const fresh = Layer.sync(Metric.MetricRegistry, () => new Map())
 
 describe.concurrent("UdpEchoProbe", () => {
   for (const { name, run } of rttProbeContract({
@@ -44,7 +45,7 @@ describe.concurrent("UdpEchoProbe", () => {
       Effect.gen(function* () {
         const { context } = yield* world
         yield* Effect.provide(run, context)
-      }).pipe(Effect.scoped, Effect.provide(fresh))
+      }).pipe(Effect.provide(fresh), withoutStalls)
     )
   }
 
@@ -56,23 +57,24 @@ describe.concurrent("UdpEchoProbe", () => {
       const failure = yield* Effect.flip(Context.get(context, RttProbe).measure(target("there")))
       assert.strictEqual(failure.kind, "timeout")
       assert.strictEqual(yield* metric("locality_echo_dropped_total", { reason: "forged" }), 1)
-    }).pipe(Effect.scoped, Effect.provide(fresh))
+    }).pipe(Effect.provide(fresh), withoutStalls)
   )
 
-  it.live("answers are as long as requests, and what is old, malformed or unasked for gets none", () =>
+  it.effect("answers are as long as requests, and what is old, malformed or unasked for gets none", () =>
     Effect.gen(function* () {
       const { there } = yield* world
       const sizes: Array<number> = []
       const client = yield* udpClient((answer) => sizes.push(answer.length))
       const say = (payload: Uint8Array) => Effect.promise(() => sent(client, payload, there))
       const now = Date.now()
+      yield* TestClock.setTime(now)
       yield* say(sealed("request", now - 6000))
       yield* say(sealed("request", now + 6000))
       yield* say(sealed("reply", now))
       yield* say(Buffer.alloc(42))
       yield* say(Buffer.alloc(1400))
-      yield* say(sealed("request", Date.now()))
-      yield* until(Effect.sync(() => sizes.length > 0))
+      yield* say(sealed("request", now))
+      yield* TestClock.withLive(until(Effect.sync(() => sizes.length > 0)))
       assert.deepStrictEqual(sizes, [42], "one answer")
       assert.strictEqual(yield* dropped("stale"), 2)
       assert.strictEqual(yield* dropped("unexpected"), 1)
@@ -91,7 +93,7 @@ describe.concurrent("UdpEchoProbe", () => {
         yield* Effect.promise(() => sent(client, request, there))
       yield* until(Effect.sync(() => times.length >= 2))
       assert.deepStrictEqual([times, yield* dropped("stale")], [[behind + 1, behind + 2], 2])
-    }).pipe(Effect.scoped, Effect.provideService(Metric.MetricRegistry, new Map()))
+    }).pipe(Effect.provide(fresh), withoutStalls)
   )
 
   it.live("a sample during which this process was busy is not used", () =>
@@ -115,7 +117,7 @@ describe.concurrent("UdpEchoProbe", () => {
         Effect.repeat({ until: (measured) => Duration.toMillis(measured) < 100, times: 50 })
       )
       assert.isBelow(Duration.toMillis(rtt), 100)
-    }).pipe(Effect.scoped, Effect.provide(fresh))
+    }).pipe(Effect.provide(fresh), withoutStalls)
   )
 
   it.effect("one source gets 100 answers at once and 100 a second; the rest is dropped and counted", () =>
@@ -146,12 +148,12 @@ describe.concurrent("UdpEchoProbe", () => {
       const own = yield* freeUdpPort
       const named = UdpEchoProbe.layer({
         key: Redacted.make(secret),
-        latenessMax: "1 second",
+        latenessMax: "1 minute",
         addressOf: () => Effect.succeed(`localhost:${own}`)
       }).pipe(Layer.provide(udpSocket(own)))
       const probe = Context.get(yield* Layer.build(named), RttProbe)
       assert.isBelow(Duration.toMillis(yield* probe.measure(target("self"))), 1000)
-    }).pipe(Effect.scoped, Effect.provide(fresh))
+    }).pipe(Effect.provide(fresh), withoutStalls)
   )
 
   it.live("a port that is taken fails the layer", () =>
@@ -160,7 +162,7 @@ describe.concurrent("UdpEchoProbe", () => {
       yield* Layer.build(probeOn(taken, {}))
       const error = yield* Effect.flip(Layer.build(probeOn(taken, {})))
       assert.strictEqual(error.reason._tag, "DatagramSocketOpenError")
-    }).pipe(Effect.scoped, Effect.provide(fresh))
+    }).pipe(Effect.provide(fresh), withoutStalls)
   )
 
   it.live("half an address, and a short key, say what would be right", () =>
@@ -175,7 +177,7 @@ describe.concurrent("UdpEchoProbe", () => {
       assert.include(failure.message, "expected host:port")
       const short = Layer.build(probeOn(0, {}, "short"))
       assert.isTrue(yield* Effect.isFailure(Effect.catchDefect(short, Effect.fail)))
-    }).pipe(Effect.scoped, Effect.provide(fresh))
+    }).pipe(Effect.provide(fresh), withoutStalls)
   )
 })
 

@@ -1,6 +1,7 @@
 import { connect, type Socket } from "node:net"
 import { Worker } from "node:worker_threads"
 
+import { withoutStalls } from "@coterie/tools-engines"
 import { Effect, type Scope } from "effect"
 
 /** Listens, then blocks its event loop for ever: the kernel queues a few connections and drops the rest. */
@@ -30,6 +31,6 @@ export const silentPort: Effect.Effect<number, never, Scope.Scope> = Effect.gen(
     socket.once("connect", () => resume(Effect.succeed(true)))
   }).pipe(Effect.timeoutOrElse({ duration: "300 millis", orElse: () => Effect.succeed(false) }))
   // Each connection takes a place of the queue until one gets no answer.
-  yield* Effect.repeat(fills, { while: (accepted) => accepted })
+  yield* Effect.repeat(fills, { while: (accepted) => accepted }).pipe(withoutStalls)
   return port
 })

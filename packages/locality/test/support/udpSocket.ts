@@ -1,5 +1,6 @@
 import { createSocket } from "node:dgram"
 
+import { freePorts } from "@coterie/tools-engines"
 import { Effect, Layer } from "effect"
 import { DatagramSocket } from "effect/socket"
 
@@ -37,11 +38,5 @@ export const udpSocket = (port: number): Layer.Layer<DatagramSocket.DatagramSock
     )
   )
 
-/** A free UDP port of loopback. */
-export const freeUdpPort = Effect.callback<number>((resume) => {
-  const socket = createSocket("udp4")
-  socket.bind(0, "127.0.0.1", () => {
-    const { port } = socket.address()
-    socket.close(() => resume(Effect.succeed(port)))
-  })
-})
+/** A port of loopback that no other test is given, and that the kernel gives to no client. */
+export const freeUdpPort = Effect.promise(async () => (await freePorts(1))[0])
