@@ -1,4 +1,5 @@
 import { skippable } from "@coterie/membership/testing"
+import { withoutStalls } from "@coterie/tools-engines"
 import { describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
@@ -17,7 +18,7 @@ const worlds = {
 for (const [name, world] of Object.entries(worlds)) {
   describe.concurrent(`ConsensusGroups ${name}`, () => {
     for (const { name: promise, run } of consensusGroupsContract) {
-      it.live(promise, ({ skip }) => Effect.provide(skippable(run, skip), world))
+      it.live(promise, ({ skip }) => Effect.provide(skippable(run, skip), world).pipe(withoutStalls))
     }
   })
 }

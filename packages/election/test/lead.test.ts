@@ -3,8 +3,8 @@ import { DatabaseSync } from "node:sqlite"
 import { setTimeout } from "node:timers/promises"
 
 import { LeadershipLost } from "@coterie/election"
-import { freePorts, pollUntil } from "@coterie/tools-engines"
-import { assert, describe, it, vi } from "@effect/vitest"
+import { freePorts, hideStalls, pollUntil } from "@coterie/tools-engines"
+import { assert, describe, it, onTestFinished, vi } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { lead, type Leading, type LeadOptions } from "../src/lead.ts"
@@ -14,6 +14,7 @@ import { temporaryFolder } from "./support/temporaryFolder.ts"
 const inFile = (test: (options: LeadOptions, path: string) => Promise<void>) =>
   Effect.gen(function* () {
     const path = join(yield* temporaryFolder, "app.db")
+    onTestFinished(hideStalls())
     const signal = yield* Effect.abortSignal
     yield* Effect.promise(() => test({ store: `sqlite:${path}`, lease: "2 seconds", signal }, path))
   }).pipe(Effect.scoped)
@@ -118,6 +119,7 @@ describe("lead", () => {
 
   it.live("elects among processes that only know each other", () =>
     Effect.gen(function* () {
+      onTestFinished(hideStalls())
       const folder = yield* temporaryFolder
       const ports = yield* Effect.promise(() => freePorts(3))
       const peers = Object.fromEntries(

@@ -1,5 +1,5 @@
 import { skippable } from "@coterie/membership/testing"
-import { selfSigned } from "@coterie/tools-engines"
+import { selfSigned, withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Fiber, Layer, Metric, Redacted, Schedule } from "effect"
 
@@ -61,7 +61,7 @@ for (const [name, options] of [
   describe.concurrent(`ConsensusGroups over a fake of etcd ${name}`, () => {
     const world = fakeWorld(options)
     for (const { name: promise, run } of consensusGroupsContract) {
-      it.live(promise, ({ skip }) => Effect.provide(skippable(run, skip), world))
+      it.live(promise, ({ skip }) => Effect.provide(skippable(run, skip), world).pipe(withoutStalls))
     }
   })
 }
@@ -74,7 +74,7 @@ describe.concurrent("what the etcd driver sends", () => {
       const sent = fake.asked(transferPath)
       assert.strictEqual(sent.length, 1)
       assert.include(sent[0], { node: one, method: "POST", body: `{"targetID":"${memberIdOf(two)}"}` })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("the list of members is asked for without a quorum", () =>
@@ -85,7 +85,7 @@ describe.concurrent("what the etcd driver sends", () => {
         fake.asked(listPath).map(({ body, node }) => [node, body]),
         [[one, '{"linearizable":false}']]
       )
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a probe is one request on a warm connection, to the member itself", () =>
@@ -98,7 +98,7 @@ describe.concurrent("what the etcd driver sends", () => {
       yield* groups.probe("default", three)
       assert.strictEqual(probes(), 4)
       assert.strictEqual(fake.asked(listPath).length, 1, "addresses are kept")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("every request is counted by path, and shown to the observer", () =>
@@ -113,7 +113,7 @@ describe.concurrent("what the etcd driver sends", () => {
       yield* groups.transferLeadership("default", two)
       assert.strictEqual(seen.length, fake.requests.length)
       assert.strictEqual(yield* counted("etcd_requests_total", { path: transferPath }), 1)
-    }).pipe(Effect.provideService(Metric.MetricRegistry, new Map()), Effect.scoped)
+    }).pipe(Effect.provideService(Metric.MetricRegistry, new Map()), withoutStalls)
   )
 })
 
@@ -128,7 +128,7 @@ describe.concurrent("tokens", () => {
       assert.isTrue(
         fake.requests.every(({ path, token }) => (path === "/v3/auth/authenticate") === (token === undefined))
       )
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("that etcd forgot are renewed once, and the call is made again", () =>
@@ -138,7 +138,7 @@ describe.concurrent("tokens", () => {
       fake.tokens.clear()
       yield* Effect.all([groups.status("default"), groups.probe("default", two)], { concurrency: 2 })
       assert.strictEqual(fake.asked("/v3/auth/authenticate").length, 2)
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("that are refused again at once are Unauthorized, not asked for without end", () =>
@@ -148,7 +148,7 @@ describe.concurrent("tokens", () => {
       fake.misbehaviours.set(statusPath, { _tag: "Answers", status: 401, body: refusal })
       assert.strictEqual((yield* reasonOf(groups.status("default")))._tag, "Unauthorized")
       assert.isAtMost(fake.asked("/v3/auth/authenticate").length, 2)
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("are not needed while authentication is off, and got once it is on", () =>
@@ -158,7 +158,7 @@ describe.concurrent("tokens", () => {
       assert.strictEqual((yield* groups.status("default")).leader, one)
       fake.authEnabled = true
       assert.strictEqual((yield* groups.status("default")).leader, one)
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a wrong password and a missing user are Unauthorized, and the password is in no message", () =>
@@ -170,7 +170,7 @@ describe.concurrent("tokens", () => {
       assert.notInclude(error.message, "hunter2")
       const nobody = yield* driverAt(fake.url(one))
       assert.strictEqual((yield* reasonOf(nobody.status("default")))._tag, "Unauthorized")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 })
 
@@ -184,7 +184,7 @@ describe.concurrent("what a transfer makes of etcd's answers", () => {
         leader: three,
         term: 3
       })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("success and no change is Unchanged after the window", () =>
@@ -195,7 +195,7 @@ describe.concurrent("what a transfer makes of etcd's answers", () => {
         _tag: "Unchanged",
         leader: one
       })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("no answer is TimedOut, unless leadership is seen to have moved", () =>
@@ -220,7 +220,7 @@ describe.concurrent("what a transfer makes of etcd's answers", () => {
         { concurrency: 2 }
       )
       assert.strictEqual((yield* moving)[0]._tag, "Moved")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   const answers: ReadonlyArray<readonly [number, unknown, ConsensusError["reason"]["_tag"]]> = [
@@ -244,7 +244,7 @@ describe.concurrent("what a transfer makes of etcd's answers", () => {
         const { fake, groups } = yield* beside()
         fake.misbehaviours.set(transferPath, { _tag: "Answers", status, body: text })
         assert.strictEqual((yield* reasonOf(groups.transferLeadership("default", two)))._tag, tag)
-      }).pipe(Effect.scoped)
+      }).pipe(withoutStalls)
     )
   }
 
@@ -255,7 +255,7 @@ describe.concurrent("what a transfer makes of etcd's answers", () => {
       fake.hang(two)
       assert.strictEqual((yield* reasonOf(groups.transferLeadership("default", two)))._tag, "NotEligible")
       assert.strictEqual(fake.asked(transferPath).length, 0)
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("leadership that changed while the target was probed stops the transfer", () =>
@@ -268,7 +268,7 @@ describe.concurrent("what a transfer makes of etcd's answers", () => {
       const reason = yield* reasonOf(groups.transferLeadership("default", two))
       assert.deepInclude(reason, { _tag: "NotLeader", leader: three })
       assert.strictEqual(fake.asked(transferPath).length, 0)
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 })
 
@@ -291,14 +291,14 @@ describe.concurrent("ids of replicas", () => {
       const all = [...voters, learner].map(hexOf)
       assert.deepStrictEqual(idsIn(yield* groups.status("default")), { self: all[0], leader: all[0], all })
       assert.strictEqual((yield* groups.transferLeadership("default", hexOf(two)))._tag, "Moved")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a transfer takes the hexadecimal id of a member with a name too", () =>
     Effect.gen(function* () {
       const { groups } = yield* beside()
       assert.include(yield* groups.transferLeadership("default", hexOf(two)), { _tag: "Moved", leader: two })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("mean the member that has the name now, not the one that had it before", () =>
@@ -311,7 +311,7 @@ describe.concurrent("ids of replicas", () => {
       yield* groups.probe("default", two)
       yield* groups.transferLeadership("default", two)
       assert.strictEqual(fake.leader, three)
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 })
 
@@ -327,7 +327,7 @@ describe.concurrent("members of all kinds", () => {
       assert.include(replica.detail, "has not started")
       assert.strictEqual((yield* reasonOf(groups.transferLeadership("default", "4d")))._tag, "NotEligible")
       assert.strictEqual(fake.asked(transferPath).length, 0)
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("one that advertises another member's URL is not measured there", () =>
@@ -338,7 +338,7 @@ describe.concurrent("members of all kinds", () => {
       assert.strictEqual(reason._tag, "ProtocolViolation")
       assert.include(reason.message, "--advertise-client-urls")
       assert.isFalse((yield* groups.reachability("default")).get(two)?.reachable)
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("one that moved is found again after one failed probe, and a new one at once", () =>
@@ -352,7 +352,7 @@ describe.concurrent("members of all kinds", () => {
       yield* groups.probe("default", two)
       fake.unstarted.push("78")
       assert.strictEqual((yield* reasonOf(groups.probe("default", "4e")))._tag, "Unavailable")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a group without a leader is being elected", () =>
@@ -360,7 +360,7 @@ describe.concurrent("members of all kinds", () => {
       const { fake, groups } = yield* beside()
       fake.elect(undefined)
       assert.include(yield* groups.status("default"), { leader: undefined, electing: true, term: 3 })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 })
 
@@ -397,7 +397,7 @@ describe.concurrent("an etcd that is not itself", () => {
           assert.strictEqual((yield* reasonOf(groups.status("default")))._tag, tag)
           fake.misbehaviours.clear()
           assert.strictEqual((yield* groups.status("default")).leader, one)
-        }).pipe(Effect.scoped)
+        }).pipe(withoutStalls)
       )
     }
   }
@@ -407,7 +407,7 @@ describe.concurrent("an etcd that is not itself", () => {
       const { fake, groups } = yield* beside({ user }, { auth })
       fake.misbehaviours.set("/v3/auth/authenticate", says(200, JSON.stringify({ token: "a\r\nx: y" })))
       assert.strictEqual((yield* reasonOf(groups.status("default")))._tag, "ProtocolViolation")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("an error is one line, and never as long as the answer", () =>
@@ -420,7 +420,7 @@ describe.concurrent("an etcd that is not itself", () => {
         assert.isBelow(message.length, 600)
         assert.notMatch(message, /\p{Cc}/u)
       }
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a hung member does not cost the probes of the others", () =>
@@ -431,7 +431,7 @@ describe.concurrent("an etcd that is not itself", () => {
       yield* groups.probe("default", three)
       assert.isUndefined(hung.pollUnsafe(), "the hung one is still awaited")
       assert.strictEqual((yield* Fiber.join(hung))._tag, "TimedOut")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 })
 
@@ -448,7 +448,7 @@ describe.concurrent("TLS", () => {
       assert.strictEqual((yield* reasonOf(anonymous.status("default")))._tag, "Unavailable")
       const groups = yield* driverAt(fake.url(one), { tls })
       assert.strictEqual((yield* groups.transferLeadership("default", two))._tag, "Moved")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("credentials do not go to a member that advertises plain HTTP", () =>
@@ -461,7 +461,7 @@ describe.concurrent("TLS", () => {
       const groups = yield* driverAt(fake.url(one), { tls, auth })
       assert.strictEqual((yield* reasonOf(groups.probe("default", two)))._tag, "ProtocolViolation")
       assert.strictEqual(plain.fake.requests.length, 0)
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 })
 
@@ -494,7 +494,7 @@ describe.concurrent("round trips of the members", () => {
         [millis(one, two), millis(one, three), millis(learner, one), millis(two, one)],
         [20, 256, 10, undefined]
       )
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("go on when a member gets another name", () =>
@@ -506,7 +506,7 @@ describe.concurrent("round trips of the members", () => {
       fake.renamed.set(one, "first").set(two, "second")
       fake.metrics.set(one, records(two, 5, 1.02))
       assert.deepStrictEqual([...present((yield* rows).get("first")).keys()], ["second"])
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a member that is gone has no row; with all of them silent the call fails", () =>
@@ -518,6 +518,6 @@ describe.concurrent("round trips of the members", () => {
       fake.misbehaviours.set("/metrics", says(403, "forbidden"))
       const reason = yield* reasonOf(present(groups.rttRows)("default"))
       assert.strictEqual(reason._tag, "Unavailable")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 })

@@ -2,6 +2,7 @@ import { once } from "node:events"
 import { createServer, type ServerHttp2Stream } from "node:http2"
 import net, { type AddressInfo } from "node:net"
 
+import { freePorts } from "@coterie/tools-engines"
 import { assert, it, vi } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 
@@ -59,10 +60,7 @@ it.live("after a server hung up or stayed silent, the next call connects anew", 
 
 it.live("a refused connection is reported as such, not as a canceled stream", () =>
   Effect.gen(function* () {
-    const server = net.createServer()
-    yield* Effect.promise(() => once(server.listen(0, "127.0.0.1"), "listening"))
-    const { port } = server.address() as AddressInfo
-    yield* Effect.promise(() => once(server.close(), "close"))
+    const [port] = yield* Effect.promise(() => freePorts(1))
     const channel = yield* makeGrpcChannel(`http://127.0.0.1:${port}`, undefined)
     const failure = yield* Effect.flip(
       channel({ path: "/", headers: {}, body: new Uint8Array(5), answerBytesMax: 1 })

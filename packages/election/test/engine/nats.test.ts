@@ -1,8 +1,10 @@
 import type { Socket } from "node:net"
 
+import { pollUntil, withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { nkeys } from "@nats-io/transport-node"
-import { Duration, Effect, Metric, Redacted } from "effect"
+import { Duration, Effect, Fiber, Metric, Redacted } from "effect"
+import { TestClock } from "effect/testing"
 
 import type { ConsensusError } from "../../src/ConsensusGroups.ts"
 import { counted } from "../support/counted.ts"
@@ -18,6 +20,7 @@ import {
 import { present } from "../support/present.ts"
 
 const infoSubject = "$JS.API.STREAM.INFO.S"
+const muteSubject = "$JS.API.STREAM.INFO.MUTE"
 const stepDownSubject = "$JS.API.STREAM.LEADER.STEPDOWN.S"
 const raftSubject = "$SYS.REQ.SERVER.IDn1.RAFTZ"
 const healthy = clusterOf("n1", { n2: {}, n3: {} })
@@ -42,6 +45,14 @@ const beside = Effect.fnUntraced(function* (
 
 const reasonOf = <A>(call: Effect.Effect<A, ConsensusError>) =>
   Effect.map(Effect.flip(call), ({ reason }) => reason)
+
+const until = (condition: () => boolean) =>
+  Effect.promise(() =>
+    pollUntil(() => (condition() ? undefined : `not yet: ${String(condition)}`), {
+      timeoutMillis: 30_000,
+      intervalMillis: 10
+    })
+  )
 
 /** A part of a credentials file. */
 const part = (label: string, text: string) =>
@@ -68,7 +79,7 @@ it.live("the leader's server tells how much was written to a stream", () =>
       state: { last_seq: 43 }
     })
     assert.isUndefined((yield* groups.status("stream/S")).applied, "n1 may be behind")
-  }).pipe(Effect.scoped)
+  }).pipe(withoutStalls)
 )
 
 describe.concurrent("what the NATS driver sends", () => {
@@ -83,7 +94,7 @@ describe.concurrent("what the NATS driver sends", () => {
       const outcome = yield* groups.transferLeadership("stream/S", "n2")
       assert.deepStrictEqual(outcome, { _tag: "Moved", leader: "n2", term: undefined })
       assert.deepStrictEqual(sent, ['{"placement":{"preferred":"n2"}}'])
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("servers are asked who they are without credentials, and only those of the group get some", () =>
@@ -95,7 +106,7 @@ describe.concurrent("what the NATS driver sends", () => {
         [fake, two.fake, three.fake].map(({ connects }) => connects.map(({ user }) => user)),
         [["app"], ["app"], []]
       )
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a token, and the JWT of a credentials file with a signature of the server's nonce", () =>
@@ -116,7 +127,7 @@ describe.concurrent("what the NATS driver sends", () => {
       const broken = yield* driverAt(url, { auth: { credentials: Redacted.make("nonsense") } })
       const { message } = yield* Effect.flip(broken.status("stream/S"))
       assert.notInclude(message, "nonsense")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("probes share one connection, and are counted", () =>
@@ -127,7 +138,7 @@ describe.concurrent("what the NATS driver sends", () => {
       }
       assert.strictEqual(two.fake.connects.length, 1)
       assert.strictEqual(yield* counted("nats_requests_total", { kind: "Ping" }), 5)
-    }).pipe(Effect.provideService(Metric.MetricRegistry, new Map()), Effect.scoped)
+    }).pipe(Effect.provideService(Metric.MetricRegistry, new Map()), withoutStalls)
   )
 
   it.live("no name turns a request into another one", () =>
@@ -146,7 +157,7 @@ describe.concurrent("what the NATS driver sends", () => {
         assert.strictEqual((yield* reasonOf(groups.status(name)))._tag, "UnknownGroup", name)
       }
       assert.deepStrictEqual([...new Set(fake.subjects)], ["$JS.API.STREAM.LIST"])
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 })
 
@@ -156,7 +167,7 @@ describe.concurrent("what a transfer makes of JetStream's answers", () => {
       const { fake, groups } = yield* beside()
       fake.replies.set(stepDownSubject, moving(fake, clusterOf("n3", { n1: {}, n2: {} })))
       assert.strictEqual((yield* groups.transferLeadership("stream/S", "n2"))._tag, "MovedElsewhere")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("success and the old leader is Unchanged after the window", () =>
@@ -167,7 +178,7 @@ describe.concurrent("what a transfer makes of JetStream's answers", () => {
         _tag: "Unchanged",
         leader: "n1"
       })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("success and the old leader in a newer term is Unchanged at once", () =>
@@ -180,7 +191,7 @@ describe.concurrent("what a transfer makes of JetStream's answers", () => {
       })
       const outcome = yield* groups.transferLeadership("stream/S", "n2", { term: 4 })
       assert.deepStrictEqual(outcome, { _tag: "Unchanged", leader: "n1" })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("success and nobody leading is Unknown after the window", () =>
@@ -188,7 +199,7 @@ describe.concurrent("what a transfer makes of JetStream's answers", () => {
       const { fake, groups } = yield* beside()
       fake.replies.set(stepDownSubject, moving(fake, clusterOf(undefined, { n1: {}, n2: {}, n3: {} })))
       assert.deepStrictEqual(yield* groups.transferLeadership("stream/S", "n2"), { _tag: "Unknown" })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("no answer is TimedOut, unless leadership is seen to have moved", () =>
@@ -223,7 +234,7 @@ describe.concurrent("what a transfer makes of JetStream's answers", () => {
         const { fake, groups } = yield* beside()
         fake.replies.set(stepDownSubject, { error: { code, err_code, description } })
         assert.strictEqual((yield* reasonOf(groups.transferLeadership("stream/S", "n2")))._tag, tag)
-      }).pipe(Effect.scoped)
+      }).pipe(withoutStalls)
     )
   }
 
@@ -233,7 +244,7 @@ describe.concurrent("what a transfer makes of JetStream's answers", () => {
       fake.replies.set(stepDownSubject, {})
       const reason = yield* reasonOf(groups.transferLeadership("stream/S", "n2"))
       assert.strictEqual(reason._tag, "ProtocolViolation")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   for (const [name, health] of [
@@ -247,7 +258,7 @@ describe.concurrent("what a transfer makes of JetStream's answers", () => {
         fake.replies.set(infoSubject, { cluster: clusterOf("n1", { n2: health, n3: {} }) })
         assert.strictEqual((yield* reasonOf(groups.transferLeadership("stream/S", "n2")))._tag, "NotEligible")
         assert.strictEqual(fake.asked(stepDownSubject), 0)
-      }).pipe(Effect.scoped)
+      }).pipe(withoutStalls)
     )
   }
 
@@ -258,7 +269,7 @@ describe.concurrent("what a transfer makes of JetStream's answers", () => {
       assert.isFalse(groups.capabilities.targeted)
       assert.strictEqual((yield* reasonOf(groups.transferLeadership("stream/S", "n2")))._tag, "Unsupported")
       assert.strictEqual(fake.asked(stepDownSubject), 0)
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 })
 
@@ -278,7 +289,7 @@ describe.concurrent("a step-down", () => {
       const outcome = yield* present(groups.stepDown)("stream/S")
       assert.deepStrictEqual(outcome, { _tag: "MovedElsewhere", leader: "n3", term: undefined })
       assert.deepStrictEqual(sent, [""])
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("nothing is sent while no other replica is current and answers", () =>
@@ -291,7 +302,7 @@ describe.concurrent("a step-down", () => {
       assert.strictEqual(reason._tag, "Unavailable")
       assert.include(reason.message, "no other replica is current and answers")
       assert.strictEqual(fake.asked(stepDownSubject), 0)
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a server that says nothing is waited for until the deadline", () =>
@@ -335,7 +346,7 @@ describe.concurrent("round trips of the servers", () => {
       ])
       fake.replies.set(routesSubject("n1"), "{}")
       assert.strictEqual((yield* reasonOf(present(groups.rttRows)("stream/S")))._tag, "ProtocolViolation")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("without the system account there are none", () =>
@@ -343,7 +354,7 @@ describe.concurrent("round trips of the servers", () => {
       const { groups } = yield* beside()
       assert.strictEqual(groups.capabilities.ownRtt, "none")
       assert.strictEqual((yield* reasonOf(present(groups.rttRows)("stream/S")))._tag, "Unsupported")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 })
 
@@ -355,7 +366,7 @@ describe.concurrent("readings", () => {
       assert.include(yield* groups.status("stream/S"), { self: "n1", term: undefined, electing: false })
       assert.isFalse(groups.capabilities.term)
       assert.strictEqual((yield* reasonOf(groups.status("meta")))._tag, "UnknownGroup")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a leader and a term that do not belong together are a group between leaders", () =>
@@ -365,7 +376,7 @@ describe.concurrent("readings", () => {
       assert.include(yield* groups.status("stream/S"), { leader: "n1", term: 9, electing: true })
       fake.replies.set(raftSubject, raftState(9, "p1"))
       assert.include(yield* groups.status("stream/S"), { leader: "n1", term: 9, electing: false })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a server that has no RAFTZ, or not the group, has no term", () =>
@@ -375,7 +386,7 @@ describe.concurrent("readings", () => {
       fake.replies.set(raftSubject, { data: {} })
       assert.include(yield* groups.status("stream/S"), { leader: "n1", term: undefined, electing: false })
       assert.strictEqual((yield* reasonOf(groups.status("meta")))._tag, "Unsupported")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a group without a leader is being elected, and all of it votes", () =>
@@ -388,7 +399,7 @@ describe.concurrent("readings", () => {
         voters.map(({ id }) => id),
         ["n1", "n2", "n3"]
       )
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a replica that its leader lost is unreachable, though it answers us", () =>
@@ -405,7 +416,7 @@ describe.concurrent("readings", () => {
         ]
       )
       assert.include(replicas.get("n2")?.detail, "offline")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a server at another address is found again after one failed probe", () =>
@@ -418,7 +429,7 @@ describe.concurrent("readings", () => {
       for (const socket of fake.sockets) socket.write(fake.info({}))
       assert.strictEqual((yield* reasonOf(groups.probe("stream/S", "n2")))._tag, "Unavailable")
       yield* groups.probe("stream/S", "n2")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a server that nobody advertises is Unavailable, and found where the options say", () =>
@@ -428,7 +439,7 @@ describe.concurrent("readings", () => {
       assert.strictEqual((yield* reasonOf(groups.probe("stream/S", "n2")))._tag, "Unavailable")
       const told = yield* driverAt(`nats://${fake.address}`, { servers: [`nats://${two.fake.address}`] })
       yield* told.probe("stream/S", "n2")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 })
 
@@ -460,7 +471,7 @@ describe.concurrent("a NATS server that is not itself", () => {
         assert.strictEqual((yield* reasonOf(groups.status("stream/S")))._tag, tag)
         for (let look = 0; look < 200 && fake.sockets.size > 0; look++) yield* Effect.sleep("10 millis")
         assert.strictEqual(fake.sockets.size, 0)
-      }).pipe(Effect.scoped)
+      }).pipe(withoutStalls)
     )
   }
 
@@ -471,7 +482,7 @@ describe.concurrent("a NATS server that is not itself", () => {
       const error = yield* Effect.flip(groups.status("stream/S"))
       assert.strictEqual(error.reason._tag, "Unauthorized")
       assert.notInclude(error.message, "hunter2")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("JetStream that is off is Unavailable", () =>
@@ -481,7 +492,7 @@ describe.concurrent("a NATS server that is not itself", () => {
       const reason = yield* reasonOf(groups.status("stream/S"))
       assert.strictEqual(reason._tag, "Unavailable")
       assert.include(reason.message, "is JetStream on")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   const replies: Readonly<Record<string, readonly [FakeReply, ConsensusError["reason"]["_tag"]]>> = {
@@ -511,26 +522,29 @@ describe.concurrent("a NATS server that is not itself", () => {
     )
   }
 
-  it.live(
+  it.effect(
     "a group that says nothing does not cost the answers of another, and then a new connection is used",
     () =>
       Effect.gen(function* () {
-        const { fake, groups } = yield* beside({}, { statusTimeout: Duration.seconds(3) })
+        const { fake, groups } = yield* beside({}, { statusTimeout: Duration.minutes(3) })
         yield* groups.status("stream/S")
-        fake.replies.set("$JS.API.STREAM.INFO.MUTE", silence)
-        fake.replies.set(
-          infoSubject,
-          () => new Promise<object>((resolve) => setTimeout(() => resolve({ cluster: healthy }), 1700))
-        )
-        const mute = Effect.flip(groups.status("stream/MUTE"))
-        const late = Effect.andThen(Effect.sleep("1700 millis"), groups.status("stream/S"))
-        const [error, { leader }] = yield* Effect.all([mute, late], { concurrency: 2 })
-        assert.deepStrictEqual([error.reason._tag, leader], ["TimedOut", "n1"])
+        const answer = Promise.withResolvers<object>()
+        fake.replies.set(muteSubject, silence)
+        fake.replies.set(infoSubject, () => answer.promise)
+        const mute = yield* Effect.forkChild(reasonOf(groups.status("stream/MUTE")))
+        yield* until(() => fake.asked(muteSubject) === 1)
+        yield* TestClock.adjust("2 minutes")
+        const before = fake.asked(infoSubject)
+        const late = yield* Effect.forkChild(groups.status("stream/S"))
+        yield* until(() => fake.asked(infoSubject) > before)
+        yield* TestClock.adjust("1 minute")
+        assert.strictEqual((yield* Fiber.join(mute))._tag, "TimedOut")
+        answer.resolve({ cluster: healthy })
+        assert.strictEqual((yield* Fiber.join(late)).leader, "n1")
         yield* groups.status("stream/S")
         assert.strictEqual(fake.connects.length, 2)
-        for (let look = 0; look < 200 && fake.sockets.size > 1; look++) yield* Effect.sleep("10 millis")
-        assert.strictEqual(fake.sockets.size, 1)
-      }).pipe(Effect.scoped)
+        yield* until(() => fake.sockets.size === 1)
+      })
   )
 
   it.live("a connection that ends in the middle of a request is Unavailable, and the next one is new", () =>
@@ -543,6 +557,6 @@ describe.concurrent("a NATS server that is not itself", () => {
       assert.strictEqual((yield* reasonOf(groups.status("stream/S")))._tag, "Unavailable")
       fake.replies.set(infoSubject, { cluster: healthy })
       assert.strictEqual((yield* groups.status("stream/S")).leader, "n1")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 })

@@ -1,3 +1,4 @@
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Metric, Redacted, Schedule } from "effect"
 import { TestClock } from "effect/testing"
@@ -32,7 +33,7 @@ describe.concurrent("what the driver sends", () => {
         assert.strictEqual(post?.headers["content-type"], "application/json")
         assert.strictEqual(post?.headers["content-length"], "10")
         assert.isUndefined(post?.headers["transfer-encoding"])
-      }).pipe(Effect.scoped)
+      }).pipe(withoutStalls)
   )
 
   it.live("GET /nodes always says how long to wait, less than the driver itself does", () =>
@@ -41,7 +42,7 @@ describe.concurrent("what the driver sends", () => {
       yield* groups.reachability("default")
       const [request] = yield* fake.requests
       assert.strictEqual(request?.query, "nonvoters&ver=2&timeout=4000ms")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a probe is one request on a warm connection, to the replica itself", () =>
@@ -56,7 +57,7 @@ describe.concurrent("what the driver sends", () => {
       assert.isTrue((yield* probes).every(({ node, query }) => node === "3" && query === "noleader"))
       const lookups = (yield* fake.requests).filter(({ path }) => path === "/nodes")
       assert.strictEqual(lookups.length, 1, "addresses are kept")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("credentials go along, and nothing goes without them", () =>
@@ -65,7 +66,7 @@ describe.concurrent("what the driver sends", () => {
       const auth = { username: user.username, password: Redacted.make(user.password) }
       const { groups } = yield* beside({ user }, { auth })
       assert.strictEqual((yield* groups.transferLeadership("default", "2"))._tag, "Moved")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("every request is counted by method and path, and shown to the observer", () =>
@@ -85,7 +86,7 @@ describe.concurrent("what the driver sends", () => {
         "POST /leader local"
       ])
       assert.strictEqual(yield* counted("rqlite_requests_total", { method: "POST", path: "/leader" }), 1)
-    }).pipe(Effect.provideService(Metric.MetricRegistry, new Map()), Effect.scoped)
+    }).pipe(Effect.provideService(Metric.MetricRegistry, new Map()), withoutStalls)
   )
 })
 
@@ -102,7 +103,7 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
       const { fake, move } = yield* transfer()
       yield* fake.script({ _tag: "Elsewhere", leader: "3" })
       assert.deepStrictEqual(yield* move, { _tag: "MovedElsewhere", leader: "3", term: 3 })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("200 and the old leader in a newer term is Unchanged, at once", () =>
@@ -110,7 +111,7 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
       const { fake, move } = yield* transfer({}, { verifyWindow: Duration.minutes(1) })
       yield* fake.script({ _tag: "Unchanged" })
       assert.deepStrictEqual(yield* move, { _tag: "Unchanged", leader: "1" })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("200 and nothing at all is Unchanged after the window", () =>
@@ -118,7 +119,7 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
       const { fake, move } = yield* transfer()
       yield* fake.misbehave("/leader", { _tag: "Answers", status: 200, body: "" })
       assert.deepStrictEqual(yield* move, { _tag: "Unchanged", leader: "1" })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("200 and nobody leading is Unknown after the window", () =>
@@ -126,7 +127,7 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
       const { fake, move } = yield* transfer()
       yield* fake.script({ _tag: "Leaderless" })
       assert.deepStrictEqual(yield* move, { _tag: "Unknown" })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("the window is at least twice rqlite's election timeout", () =>
@@ -138,7 +139,7 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
       yield* fake.misbehave("/leader", { _tag: "Answers", status: 200, body: "" })
       const [took] = yield* Effect.timed(move)
       assert.isAtLeast(Duration.toMillis(took), 600)
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("no answer is TimedOut, unless leadership is seen to have moved", () =>
@@ -149,7 +150,7 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
       yield* fake.misbehave("/leader", undefined)
       yield* fake.script({ _tag: "MovesSilently" })
       assert.deepStrictEqual(yield* move, { _tag: "Moved", leader: "2", term: 3 })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a timeout that rqlite reports is Moved all the same when the target is seen to lead", () =>
@@ -157,7 +158,7 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
       const { fake, move } = yield* transfer()
       yield* fake.script({ _tag: "MovesLate" })
       assert.deepStrictEqual(yield* move, { _tag: "Moved", leader: "2", term: 3 })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   for (const status of [500, 200] as const) {
@@ -166,7 +167,7 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
         const { fake, move } = yield* transfer()
         yield* fake.script({ _tag: "InProgress", status })
         assert.strictEqual((yield* reasonOf(move))._tag, "TransferInProgress")
-      }).pipe(Effect.scoped)
+      }).pipe(withoutStalls)
     )
   }
 
@@ -179,7 +180,7 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
         const { fake, move } = yield* transfer({ version })
         assert.strictEqual((yield* reasonOf(move))._tag, "Unsupported")
         assert.isFalse((yield* fake.requests).some(({ method }) => method === "POST"))
-      }).pipe(Effect.scoped)
+      }).pipe(withoutStalls)
     )
   }
 
@@ -187,7 +188,7 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
     Effect.gen(function* () {
       const { move } = yield* transfer({ version: "unknown" })
       assert.strictEqual((yield* reasonOf(move))._tag, "Unsupported")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   const answers: ReadonlyArray<
@@ -224,7 +225,7 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
         const { fake, move } = yield* transfer()
         yield* fake.misbehave("/leader", answer)
         assert.strictEqual((yield* reasonOf(move))._tag, tag)
-      }).pipe(Effect.scoped)
+      }).pipe(withoutStalls)
     )
   }
 
@@ -235,7 +236,7 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
       yield* fake.hang("2")
       assert.strictEqual((yield* reasonOf(move))._tag, "NotEligible")
       assert.isFalse((yield* fake.requests).some(({ method }) => method === "POST"))
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("leadership that changed while the target was probed stops the transfer", () =>
@@ -251,7 +252,7 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
         leader: "3"
       })
       assert.isFalse((yield* fake.requests).some(({ method }) => method === "POST"))
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 })
 
@@ -263,7 +264,7 @@ describe.concurrent("an engine that is not itself", () => {
       assert.strictEqual((yield* reasonOf(groups.status("default")))._tag, "Unavailable")
       yield* fake.setOpen("2", false)
       assert.strictEqual((yield* reasonOf(groups.probe("default", "2")))._tag, "Unavailable")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a group without a leader is being elected, and both shapes of last_contact are read", () =>
@@ -274,7 +275,7 @@ describe.concurrent("an engine that is not itself", () => {
       assert.include(yield* groups.status("default"), { leader: "2", electing: false })
       yield* fake.elect(undefined)
       assert.include(yield* groups.status("default"), { leader: undefined, electing: true })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   const cases: Readonly<Record<string, readonly [Misbehaviour, ConsensusError["reason"]["_tag"]]>> = {
@@ -311,7 +312,7 @@ describe.concurrent("an engine that is not itself", () => {
         assert.strictEqual((yield* reasonOf(groups.reachability("default")))._tag, tag)
         yield* fake.misbehave("/status", undefined)
         assert.strictEqual((yield* groups.status("default")).leader, "1")
-      }).pipe(Effect.scoped)
+      }).pipe(withoutStalls)
     )
   }
 
@@ -325,7 +326,7 @@ describe.concurrent("an engine that is not itself", () => {
         assert.isBelow(message.length, 500)
         assert.notMatch(message, /\p{Cc}/u)
       }
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a hung replica does not cost the probes of the others, even before any address is known", () =>
@@ -335,7 +336,7 @@ describe.concurrent("an engine that is not itself", () => {
       const [took] = yield* Effect.timed(groups.probe("default", "3"))
       assert.isBelow(Duration.toSeconds(took), 30)
       assert.strictEqual((yield* reasonOf(groups.probe("default", "2")))._tag, "Unavailable")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a replica that moved to another address is found again after one failed probe", () =>
@@ -349,7 +350,7 @@ describe.concurrent("an engine that is not itself", () => {
       assert.strictEqual((yield* reasonOf(groups.probe("default", "2")))._tag, "Unavailable")
       yield* groups.probe("default", "2")
       assert.isTrue((yield* other.requests).length > 0)
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.live("a replica that rqlite cannot ask has no address: Unavailable, with rqlite's reason", () =>
@@ -362,7 +363,7 @@ describe.concurrent("an engine that is not itself", () => {
       yield* fake.revive("3")
       const again = Schedule.spaced("50 millis")
       yield* Effect.retry(groups.probe("default", "3"), { schedule: again, times: 100 })
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 
   it.effect("a replica that is back is probed a second later, though the time of day is set back", () =>
@@ -403,6 +404,6 @@ describe.concurrent("round trips of the nodes", () => {
       assert.strictEqual(before.capabilities.ownRtt, "none")
       const failure = yield* Effect.flip(present(before.rttRows)("default"))
       assert.strictEqual(failure.reason._tag, "Unsupported")
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
   )
 })

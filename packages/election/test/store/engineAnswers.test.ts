@@ -1,6 +1,7 @@
 import { createServer, type Server } from "node:http"
 import type { AddressInfo } from "node:net"
 
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Layer } from "effect"
 
@@ -81,7 +82,7 @@ for (const [engine, layerOf] of Object.entries(stores)) {
         assert.strictEqual((yield* Effect.flip(read)).reason._tag, "TimedOut")
         assert.strictEqual((yield* Effect.flip(read)).reason._tag, "Unavailable")
         assert.strictEqual((yield* Effect.flip(read)).reason._tag, "TimedOut")
-      })
+      }).pipe(withoutStalls)
     )
   })
 }

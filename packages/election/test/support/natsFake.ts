@@ -1,7 +1,8 @@
 /** A fake NATS server on loopback: it speaks as much of the protocol as the client needs, and answers requests as a test says. */
+import { once } from "node:events"
 import { createServer, type Socket } from "node:net"
-import type { AddressInfo } from "node:net"
 
+import { freePorts } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
 /** No answer, ever. */
@@ -156,10 +157,10 @@ const send = (socket: Socket, to: { readonly inbox: string; readonly sid: string
   socket.write(`MSG ${to.inbox} ${to.sid} ${Buffer.byteLength(text)}\r\n${text}\r\n`)
 }
 
-/** Starts a fake on a free port; it ends with the scope. */
+/** Starts a fake on a port that no other server gets, even after `close`; it ends with the scope. */
 export const startNatsFake = (options: NatsFakeOptions = {}) =>
   Effect.acquireRelease(
-    Effect.callback<{ readonly fake: NatsFake; readonly close: () => Promise<void> }>((resume) => {
+    Effect.promise(async () => {
       const fake = new NatsFake(options)
       const server = createServer((socket) => fake.serve(socket))
       const close = () =>
@@ -167,10 +168,10 @@ export const startNatsFake = (options: NatsFakeOptions = {}) =>
           server.close(() => resolve())
           for (const socket of fake.sockets) socket.destroy()
         })
-      server.listen(0, "127.0.0.1", () => {
-        fake.address = `127.0.0.1:${(server.address() as AddressInfo).port}`
-        resume(Effect.succeed({ fake, close }))
-      })
+      const [port] = await freePorts(1)
+      await once(server.listen(port, "127.0.0.1"), "listening")
+      fake.address = `127.0.0.1:${port}`
+      return { fake, close }
     }),
     ({ close }) => Effect.promise(close)
   )

@@ -1,3 +1,4 @@
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 import { Effect, Metric, Redacted, Schedule } from "effect"
 
@@ -41,7 +42,7 @@ it.live("groups are what has several replicas of which the local server is one, 
     ])
     assert.deepStrictEqual(yield* groups.list, ["stream/LED", "stream/FOLLOWED", "stream/LEADERLESS"])
     assert.strictEqual(fake.asked("$JS.API.STREAM.LIST"), 3)
-  }).pipe(Effect.scoped)
+  }).pipe(withoutStalls)
 )
 
 it.live("replicated consumers are groups too, unless the options say otherwise", () =>
@@ -58,7 +59,7 @@ it.live("replicated consumers are groups too, unless the options say otherwise",
     assert.deepStrictEqual(yield* groups.list, ["stream/ORDERS", "stream/QUIET", "consumer/ORDERS/worker"])
     const only = yield* driverAt(`nats://${fake.address}`, { consumers: false })
     assert.deepStrictEqual(yield* only.list, ["stream/ORDERS", "stream/QUIET"])
-  }).pipe(Effect.scoped)
+  }).pipe(withoutStalls)
 )
 
 it.live("the meta group is listed where there is a system account", () =>
@@ -66,7 +67,7 @@ it.live("the meta group is listed where there is a system account", () =>
     const { fake, groups } = yield* beside({ system: { username: "sys", password: Redacted.make("") } })
     show(fake, [stream("ORDERS", replicated)])
     assert.deepStrictEqual(yield* groups.list, ["meta", "stream/ORDERS"])
-  }).pipe(Effect.scoped)
+  }).pipe(withoutStalls)
 )
 
 it.live("a stream that says nothing in time stays in the list, with its consumers, but is not added", () =>
@@ -82,7 +83,7 @@ it.live("a stream that says nothing in time stays in the list, with its consumer
     assert.deepStrictEqual(yield* groups.list, before)
     show(fake, [])
     assert.deepStrictEqual(yield* groups.list, [])
-  }).pipe(Effect.scoped)
+  }).pipe(withoutStalls)
 )
 
 it.live("a consumer without a leader stays in the list, while the others of its stream come and go", () =>
@@ -102,7 +103,7 @@ it.live("a consumer without a leader stays in the list, while the others of its 
       [...(yield* groups.list)],
       ["stream/ORDERS", "consumer/ORDERS/newcomer", "consumer/ORDERS/worker"]
     )
-  }).pipe(Effect.scoped)
+  }).pipe(withoutStalls)
 )
 
 it.live(
@@ -122,7 +123,7 @@ it.live(
         "stream/LEADERLESS",
         "consumer/ORDERS/worker"
       ])
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
 )
 
 it.live("consumers that cannot be listed hide no other stream, and stay if they were there", () =>
@@ -134,7 +135,7 @@ it.live("consumers that cannot be listed hide no other stream, and stay if they 
     const before = yield* groups.list
     fake.replies.set(subject, { error: { code: 404, err_code: 10059, description: "stream not found" } })
     assert.deepStrictEqual(yield* groups.list, before)
-  }).pipe(Effect.scoped)
+  }).pipe(withoutStalls)
 )
 
 it.live("streams that say nothing count for the page that they are on", () =>
@@ -157,7 +158,7 @@ it.live("streams that say nothing count for the page that they are on", () =>
     })
     assert.deepStrictEqual(yield* groups.list, ["stream/B", "stream/D", "stream/E", "stream/F"])
     assert.deepStrictEqual(offsets, [0, 3])
-  }).pipe(Effect.scoped)
+  }).pipe(withoutStalls)
 )
 
 it.live(
@@ -177,7 +178,7 @@ it.live(
       )
       show(fake, [stream("NEW", replicated)], ["ORDERS"])
       assert.deepStrictEqual(yield* after, ["stream/NEW", "stream/ORDERS"])
-    }).pipe(Effect.scoped)
+    }).pipe(withoutStalls)
 )
 
 it.live("a group that is not there is UnknownGroup, with the known ones", () =>
@@ -188,7 +189,7 @@ it.live("a group that is not there is UnknownGroup, with the known ones", () =>
     fake.replies.set("$JS.API.STREAM.INFO.NONE", { error })
     const { reason } = yield* Effect.flip(groups.status("stream/NONE"))
     assert.deepInclude(reason, { _tag: "UnknownGroup", known: ["stream/ORDERS"] })
-  }).pipe(Effect.scoped)
+  }).pipe(withoutStalls)
 )
 
 it.live("what is too much or cannot be named is left out and counted", () =>
@@ -202,7 +203,7 @@ it.live("what is too much or cannot be named is left out and counted", () =>
     assert.strictEqual(yield* skipped("malformed"), 1)
     assert.isAbove(yield* skipped("over_limit"), 0)
     assert.isBelow(fake.asked("$JS.API.STREAM.LIST"), 4, "further pages are not read")
-  }).pipe(isolated, Effect.scoped)
+  }).pipe(isolated, withoutStalls)
 )
 
 it.live("an error of JetStream's is the list's, and a total that never comes true ends", () =>
@@ -212,5 +213,5 @@ it.live("an error of JetStream's is the list's, and a total that never comes tru
     assert.strictEqual((yield* Effect.flip(groups.list)).reason._tag, "Unavailable")
     fake.replies.set("$JS.API.STREAM.LIST", { total: 1_000_000, streams: null })
     assert.deepStrictEqual(yield* groups.list, [])
-  }).pipe(Effect.scoped)
+  }).pipe(withoutStalls)
 )

@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 import { Effect, Metric } from "effect"
 
@@ -53,7 +54,7 @@ it.live("groups are found by their records, which are read anew at each list", (
     assert.deepStrictEqual(yield* groups.list, [])
     const error = yield* Effect.flip(groups.status("orders"))
     assert.deepInclude(error.reason, { _tag: "UnknownGroup", known: [] })
-  }).pipe(Effect.scoped)
+  }).pipe(withoutStalls)
 )
 
 it.live("a group that no list has shown yet is looked for when it is asked for", () =>
@@ -63,7 +64,7 @@ it.live("a group that no list has shown yet is looked for when it is asked for",
     const groups = yield* driver({ ...impatient, discovery: { folder } })
     write("one", record("orders", Number(new URL(fake.url("1")).port)))
     assert.strictEqual((yield* groups.status("orders")).self, "1")
-  }).pipe(Effect.scoped)
+  }).pipe(withoutStalls)
 )
 
 it.live("a record that cannot be used is counted by its reason and skipped, the others count", () =>
@@ -96,7 +97,7 @@ it.live("a record that cannot be used is counted by its reason and skipped, the 
       "/b it is not valid JSON",
       "/g an earlier file names the group orders too"
     ])
-  }).pipe(isolated, Effect.scoped)
+  }).pipe(isolated, withoutStalls)
 )
 
 it.live("a record in snake case, as the Orama platform writes it, names its group", () =>
@@ -108,7 +109,7 @@ it.live("a record in snake case, as the Orama platform writes it, names its grou
     write("one", { cluster_id: "c1", namespace_name: "chat", local_ports: ports })
     assert.deepStrictEqual([yield* groups.list, yield* groups.skipped ?? Effect.undefined], [["chat"], []])
     assert.strictEqual((yield* groups.status("chat")).self, "2")
-  }).pipe(Effect.scoped)
+  }).pipe(withoutStalls)
 )
 
 it.live("a configured group wins over a record of its name", () =>
@@ -123,7 +124,7 @@ it.live("a configured group wins over a record of its name", () =>
     })
     assert.deepStrictEqual(yield* groups.list, ["orders"])
     assert.strictEqual((yield* groups.status("orders")).self, "1")
-  }).pipe(Effect.scoped)
+  }).pipe(withoutStalls)
 )
 
 it.live("a data folder that cannot be read is Unavailable, with the path", () =>
@@ -132,5 +133,5 @@ it.live("a data folder that cannot be read is Unavailable, with the path", () =>
     const { reason } = yield* Effect.flip(groups.list)
     assert.strictEqual(reason._tag, "Unavailable")
     assert.include(reason.message, "/no/such/folder")
-  }).pipe(Effect.scoped)
+  }).pipe(withoutStalls)
 )
