@@ -1,4 +1,5 @@
 import { type ChildProcess, spawn } from "node:child_process"
+import { once } from "node:events"
 
 import { afterAll, assert, describe, it } from "vitest"
 
@@ -6,9 +7,12 @@ import { processCost, processTree } from "../../src/failover/processCost.ts"
 
 const children: Array<ChildProcess> = []
 
-const run = (script: string): number => {
-  const child = spawn(process.execPath, ["-e", script], { stdio: "ignore" })
+/** Resolves when Node has started: on a busy machine, a start costs as much processor time as a busy process gets in a second. */
+const run = async (script: string): Promise<number> => {
+  const started = 'require("node:fs").writeSync(1, "started");'
+  const child = spawn(process.execPath, ["-e", started + script], { stdio: ["ignore", "pipe", "ignore"] })
   children.push(child)
+  await once(child.stdout, "data")
   return child.pid ?? 0
 }
 
@@ -28,11 +32,12 @@ server.listen(0, "127.0.0.1", () => {
 
 describe.skipIf(process.platform !== "linux")("processCost", () => {
   it("tells who works from who rests, and counts messages and bytes of connections", async () => {
-    const busy = await processCost([run("for (;;) {}")], 1)
-    const rests = await processCost([run("setInterval(() => {}, 1000)")], 1)
+    const [works, waits] = await Promise.all([run("for (;;) {}"), run("setInterval(() => {}, 1000)")])
+    const [busy, rests] = await Promise.all([processCost([works], 1), processCost([waits], 1)])
+    process.kill(works, "SIGKILL")
     assert.isAbove(busy.cpuMillis, 2 * rests.cpuMillis)
     assert.strictEqual(rests.messages, 0)
-    const { bytes, messages } = await processCost([run(chatter)], 3)
+    const { bytes, messages } = await processCost([await run(chatter)], 3)
     assert.isAtLeast(messages, 10)
     // On a busy machine two of them may share a segment.
     assert.strictEqual(bytes % 100, 0)
@@ -46,8 +51,8 @@ describe.skipIf(process.platform !== "linux")("processCost", () => {
     assert.deepStrictEqual([bytes, cpuMillis], [0, 0])
   })
 
-  it("a tree is a process and its children", () => {
-    const child = run("setInterval(() => {}, 1000)")
+  it("a tree is a process and its children", async () => {
+    const child = await run("setInterval(() => {}, 1000)")
     assert.includeMembers([...processTree(process.pid)], [process.pid, child])
   })
 })
