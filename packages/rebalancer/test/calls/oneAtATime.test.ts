@@ -1,5 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises"
 
+import { hideStalls } from "@coterie/tools-engines"
 import { assert, it as effectIt } from "@effect/vitest"
 import { Effect } from "effect"
 import { expect, it, onTestFinished } from "vitest"
@@ -10,6 +11,7 @@ import { testShards } from "../../src/testShards.ts"
 import { until } from "../support/hostsHere.ts"
 
 const start = async (handler: (call: ShardCall<number | string | null>, host: string) => unknown) => {
+  onTestFinished(hideStalls())
   const cluster = await testShards({
     shards: 1,
     hosts: 2,

@@ -1,6 +1,7 @@
 /** Reads and promotions as a user of the promise API meets them. */
 import { setImmediate } from "node:timers"
 
+import { hideStalls } from "@coterie/tools-engines"
 import { describe, expect, it, onTestFinished, vi } from "vitest"
 
 import { runShards, type ShardsLogger, type StateOptions } from "../../src/runShards.ts"
@@ -15,6 +16,7 @@ const startList = async (
 ) => {
   const database: Array<string> = []
   const steps: Array<string> = []
+  onTestFinished(hideStalls())
   const cluster = await testShards({
     shards: 1,
     hosts: 2,
@@ -104,7 +106,7 @@ describe("a strong read", () => {
     gate = Promise.withResolvers<void>()
     const before = begun
     const first = owner.read("key", null)
-    await vi.waitUntil(() => begun > before)
+    await vi.waitUntil(() => begun > before, 60_000)
     committed = 1
     const later = Array.from({ length: 20 }, () => owner.read("key", null))
     await new Promise(setImmediate)

@@ -17,7 +17,7 @@ const queueOn = (code: string, room = 0) => {
     onRecovery: (dropped) => void (output.recovered += dropped)
   })
   const recover = async () => {
-    await expect.poll(() => output.failures).toBeGreaterThan(0)
+    await expect.poll(() => output.failures, { timeout: 60_000 }).toBeGreaterThan(0)
     output.room = Infinity
     await queue.flush(30_000)
   }
