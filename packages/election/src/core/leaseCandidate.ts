@@ -1,6 +1,6 @@
 /** A node that does not lead: when it bids, what becomes of the bid, and how a failed one is taken back. */
 import { acceptRelease, activeGrant, isReservedForAnother } from "./leaseAcceptor.ts"
-import { nothing, openBid, query, request, sendAll, type Step, validUntil, withVote } from "./leaseBid.ts"
+import { nothing, openBid, sendAll, type Step, validUntil, withVote } from "./leaseBid.ts"
 import { type Bid, isYounger, type LeasedQuorumState } from "./leasedQuorumState.ts"
 import { becomeHolder } from "./leaseHolder.ts"
 import type { LeaseAnswer, LeaseRelease } from "./leaseMessages.ts"
@@ -41,15 +41,6 @@ export const tryToBid = (state: LeasedQuorumState, nowMillis: number): Step => {
   if (!bid.votes.has(state.self)) return [state, nothing]
   const [settled, lead] = settleBid(next, bid, nowMillis)
   return [settled, [...effects, ...lead]]
-}
-
-/** Sends the bid again to each member that has not answered it: one that was still starting would leave it undecided until its time runs out. */
-export const repeatBid = (state: LeasedQuorumState, bid: Bid, nowMillis: number): Step => {
-  const [, queries] = query(state, nowMillis)
-  const bids = sendAll(state, request(state, "bid", bid.epoch, nowMillis)).filter(
-    ({ to }) => !bid.votes.has(to) && !bid.refusedBy.includes(to)
-  )
-  return [state, [...queries, ...bids]]
 }
 
 /** Counts a vote for the bid; a vote for an earlier one comes too late. */

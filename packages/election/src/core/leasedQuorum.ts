@@ -6,17 +6,17 @@
  */
 import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./incarnations.ts"
 import { acceptRelease, activeGrant, isOf, reportGrant, reservedFor, startAcceptor } from "./leaseAcceptor.ts"
-import { nothing, persisted, query, type Step, vote } from "./leaseBid.ts"
+import { nothing, persisted, query, request, sendAll, type Step, vote } from "./leaseBid.ts"
 import {
   abandon,
   countCandidateVote,
   countRefusal,
   pollCandidate,
   pollFollower,
-  repeatBid,
   tryToBid
 } from "./leaseCandidate.ts"
 import {
+  type Bid,
   configOf,
   isYounger,
   type LeasedQuorumEvent,
@@ -175,10 +175,21 @@ const beat = (state: LeasedQuorumState, nowMillis: number): Step => {
     case "Follower":
       return query(state, nowMillis)
     case "Candidate":
-      return repeatBid(state, state.role.bid, nowMillis)
+      return state.role.bid.epoch === 1
+        ? repeatBid(state, state.role.bid, nowMillis)
+        : query(state, nowMillis)
     case "Holder":
       return renew(state, state.role, nowMillis)
   }
+}
+
+/** A bid for the first term waits half a lease for its answers, so it is sent again to members that were still starting. */
+const repeatBid = (state: LeasedQuorumState, bid: Bid, nowMillis: number): Step => {
+  const [, queries] = query(state, nowMillis)
+  const bids = sendAll(state, request(state, "bid", bid.epoch, nowMillis)).filter(
+    ({ to }) => !bid.votes.has(to) && !bid.refusedBy.includes(to)
+  )
+  return [state, [...queries, ...bids]]
 }
 
 /** Notes which process of the member speaks, and takes its message in if that process counts. */
@@ -272,10 +283,10 @@ const onRequest = (
 const answerTo = (
   state: LeasedQuorumState,
   from: string,
-  request: LeaseRequest,
+  asked: LeaseRequest,
   { nowMillis, verdict }: { readonly nowMillis: number; readonly verdict: LeaseAnswer["verdict"] }
 ): Step => {
-  const { run = "" } = request
+  const { run = "" } = asked
   const process = state.contacts.get(from)?.process
   const timing = runTimingOf(state.timing)
   const rival = rivalOf(process, run, timing)
@@ -283,16 +294,16 @@ const answerTo = (
   const yields = yieldsVote(state, nowMillis)
   const answer: LeaseAnswer = {
     _tag: "Answer",
-    kind: request.kind,
-    epoch: request.epoch,
-    sentAtMillis: request.sentAtMillis,
+    kind: asked.kind,
+    epoch: asked.epoch,
+    sentAtMillis: asked.sentAtMillis,
     verdict,
     promised: Math.max(state.acceptor.promised, state.spentEpoch),
     grant: reportGrant(state.acceptor, nowMillis),
     seesQuorum: !yields && nowMillis >= state.acceptor.bootUntilMillis && seesQuorum(state, nowMillis),
     willing: isWilling(state, state.self, nowMillis),
     run: state.run,
-    ...(request.run === undefined ? {} : { asker: request.run }),
+    ...(asked.run === undefined ? {} : { asker: asked.run }),
     ...(rival === undefined ? {} : { rival }),
     ...(rivalMillis === undefined ? {} : { rivalMillis }),
     ...(yields ? { yields } : {})
