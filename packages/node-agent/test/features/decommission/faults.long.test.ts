@@ -25,6 +25,24 @@ const startAll = Effect.fnUntraced(function* (voters: Array<string>, members: Ar
 const openCircuit = ({ reachability }: { reachability: Reachability["Service"] }, peer: string) =>
   Effect.replicateEffect(Effect.ignore(reachability.guard(peer, Effect.fail("lost"))), 5)
 
+// Not beside the other cases: the request waits only 10 s for an election, whose bids time out while two dozen agents share this event loop.
+describe("a leader that dies", () => {
+  it.live("leaves a request that it was answering to the next leader", () =>
+    Effect.gen(function* () {
+      const { cutOff, engine, followers, leader } = yield* startAll([...three], [...three])
+      const [asked = assert.fail()] = followers
+      engine.state.hangsOnce = true
+      const check = yield* Effect.forkChild(asked.run(`replace ${leader.id} --with n9 --host n9 --dry-run`))
+      yield* eventually(
+        Effect.sync(() => engine.state.hung),
+        (hung) => hung === leader.id
+      )
+      cutOff(leader.id)
+      assert.match(yield* Fiber.join(check), /^0: [^]*promote n9/)
+    }).pipe(quietly)
+  )
+})
+
 describe.concurrent("an agent that dies", () => {
   it.live("counts as dead at once, though membership lists it as alive and its circuit is open", () =>
     Effect.gen(function* () {
@@ -46,21 +64,6 @@ describe.concurrent("an agent that dies", () => {
       assert.notMatch(status, /start it|still a listed voter/)
       assert.deepStrictEqual(yield* leader.election.quorum, { alive: 2, needed: 2, present: true })
       assert.notInclude(yield* leader.run("why leader"), dead.id)
-    }).pipe(quietly)
-  )
-
-  it.live("while it leads leaves a request that it was answering to the next leader", () =>
-    Effect.gen(function* () {
-      const { cutOff, engine, followers, leader } = yield* startAll([...three], [...three])
-      const [asked = assert.fail()] = followers
-      engine.state.hangsOnce = true
-      const check = yield* Effect.forkChild(asked.run(`replace ${leader.id} --with n9 --host n9 --dry-run`))
-      yield* eventually(
-        Effect.sync(() => engine.state.hung),
-        (hung) => hung === leader.id
-      )
-      cutOff(leader.id)
-      assert.match(yield* Fiber.join(check), /^0: [^]*promote n9/)
     }).pipe(quietly)
   )
 
