@@ -27,7 +27,7 @@ type StreamFunction<Question, Item> = (call: StreamCall<Question, Item>) => Asyn
 export interface OwnedShard<Question = Schema.Json, Answer = Schema.Json, Answers = never> {
   /** Fires when the shard begins to leave, before its calls have ended. A handler that is waiting for news should answer then. */
   readonly leaving: AbortSignal
-  /** Fires when the work must end. Pass it to everything that waits, because the next owner waits for `run` to return. */
+  /** Fires when the work must end. Pass it to everything that waits, because the next owner waits up to `handOver` for `run` to return. */
   readonly signal: AbortSignal
   /** The fencing token, which is higher than that of every earlier owner. */
   readonly token: number
