@@ -18,6 +18,7 @@ import {
 import { HeartbeatMembership, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
 import { skippable } from "@coterie/membership/testing"
 import { makeMemoryNetwork } from "@coterie/membership/testing"
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import {
   Cause,
@@ -42,13 +43,13 @@ import { decisionsContract } from "../src/testing/index.ts"
 
 const ids = ["a", "b", "c"] as const
 
-/** The machine's clock, with another time of day. */
-const withClockAhead = (millis: number) => {
-  const real = Clock.Clock.defaultValue()
-  const now = () => real.currentTimeMillisUnsafe() + millis
-  const shifted = { currentTimeMillisUnsafe: now, currentTimeMillis: Effect.sync(now) }
-  return Effect.provideService(Clock.Clock, Object.assign(Object.create(real), shifted))
-}
+/** The test's clock, with another time of day. */
+const withClockAhead = (millis: number) =>
+  Effect.updateService(Clock.Clock, (clock) => {
+    const now = () => clock.currentTimeMillisUnsafe() + millis
+    const shifted = { currentTimeMillisUnsafe: now, currentTimeMillis: Effect.sync(now) }
+    return Object.assign(Object.create(clock), shifted)
+  })
 
 /** Three agents in memory, whose disks outlive them; each can be stopped and started again. */
 const makeCluster = Effect.gen(function* () {
@@ -132,7 +133,9 @@ for (const [place, made] of Object.entries(places)) {
   describe(`Decisions ${place}`, () => {
     for (const { name, run } of decisionsContract) {
       it.live(name, ({ skip }) =>
-        quietly(Effect.flatMap(made, (context) => Effect.provideContext(skippable(run, skip), context)))
+        quietly(Effect.flatMap(made, (context) => Effect.provideContext(skippable(run, skip), context))).pipe(
+          withoutStalls
+        )
       )
     }
   })
@@ -183,7 +186,7 @@ describe("decisions on the voters' disks", () => {
             ({ drainedServers }) => drainedServers?.[0]?.servers.length === 2
           )
         )
-    }).pipe(quietly)
+    }).pipe(quietly, withoutStalls)
   )
 
   it.live(
@@ -206,7 +209,7 @@ describe("decisions on the voters' disks", () => {
         for (const agent of followers) yield* agent.stop
         const [again] = yield* startAll
         assert.deepStrictEqual((yield* again.decisions.read).drained, ["x", "y"])
-      }).pipe(quietly)
+      }).pipe(quietly, withoutStalls)
   )
 
   it.live("are not to be had from an election without fencing tokens", () =>
@@ -225,7 +228,7 @@ describe("decisions on the voters' disks", () => {
         Exit.isFailure(exit) ? Cause.pretty(exit.cause) : "",
         "needs an election with fencing tokens"
       )
-    }).pipe(quietly)
+    }).pipe(quietly, withoutStalls)
   )
 })
 
@@ -262,7 +265,7 @@ describe("a batch", () => {
       )
       const decided = yield* Context.get(services, Decisions).decideAll({ decisions, expectedVersion: 0 })
       assert.deepStrictEqual([confirms, decided.version, decided.drained], [true, 2, ["x"]])
-    }).pipe(quietly)
+    }).pipe(quietly, withoutStalls)
   )
 
   it.live("that does not fit into the note is refused whole", () =>
@@ -276,7 +279,7 @@ describe("a batch", () => {
       const refused = yield* Effect.flip(service.decideAll({ decisions: many, expectedVersion: 0 }))
       assert.strictEqual(refused._tag, "DecisionRefused")
       assert.strictEqual((yield* service.read).version, 0)
-    }).pipe(quietly)
+    }).pipe(quietly, withoutStalls)
   )
 
   it.live("is refused whole by a leader of an earlier release", () =>
@@ -315,7 +318,7 @@ describe("a batch", () => {
         [refused._tag, refused.detail],
         ["DecisionRefused", "is it of an older release?"]
       )
-    }).pipe(quietly)
+    }).pipe(quietly, withoutStalls)
   )
 })
 
@@ -354,7 +357,7 @@ describe("where the clocks are minutes apart", () => {
         for (const agent of agents) yield* unpaused(agent, version)
         assert.isAtLeast(performance.now() - begun, 299)
       }
-    }).pipe(quietly)
+    }).pipe(quietly, withoutStalls)
   )
 
   it.live("the next leader ends a pause, and not early", () =>
@@ -366,7 +369,7 @@ describe("where the clocks are minutes apart", () => {
       yield* leader.stop
       for (const agent of agents) if (agent !== leader) yield* unpaused(agent, version)
       assert.isAtLeast(performance.now() - begun, 2999)
-    }).pipe(quietly)
+    }).pipe(quietly, withoutStalls)
   )
 
   it.live("a node reports the decisions made since its start, and no earlier ones", () =>
@@ -384,6 +387,6 @@ describe("where the clocks are minutes apart", () => {
       yield* hasVersion(restarted, 1)
       yield* leader.decisions.decide({ _tag: "drain", node: "y" })
       assert.deepStrictEqual(yield* Fiber.join(late), { _tag: "drain", node: "y" })
-    }).pipe(quietly)
+    }).pipe(quietly, withoutStalls)
   )
 })
