@@ -1,3 +1,4 @@
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, References } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
@@ -60,7 +61,7 @@ describe("a request for another node", () => {
       const refused = yield* forwarded(n1, "n2", "/v1/members/n1/force-leave")
       assert.strictEqual(refused.status, 409)
       assert.include(refused.text, "urn:coterie:member-not-dead")
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 
   it.live("is refused between agents without keys", () =>
@@ -79,7 +80,7 @@ describe("a request for another node", () => {
       )
       assert.strictEqual(asked.kind, "refused")
       assert.strictEqual((yield* Context.get(n2, Health).drainState)._tag, "Serving")
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 
   it.live("is handed on only once", () =>
@@ -87,6 +88,6 @@ describe("a request for another node", () => {
       const { n1 } = yield* pair({ keys: [newSwimKey()] })
       const answer = yield* forwarded(n1, "n2", "/health/drain", { who: "alice", via: "n3" })
       assert.deepStrictEqual([answer.status, /try again/.test(answer.text)], [503, true])
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 })

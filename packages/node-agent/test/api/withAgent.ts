@@ -1,5 +1,6 @@
 /** An agent with a real listener for tests of the API. */
 import { InMemoryGroups } from "@coterie/election"
+import { withoutStalls } from "@coterie/tools-engines"
 import { Effect, Layer, Logger, References, Schedule } from "effect"
 
 import { AgentBlocks } from "../../src/AgentBlocks.ts"
@@ -65,7 +66,8 @@ export const withAgent = <A, E>(
     }).pipe(Effect.provide(agent))
   }).pipe(
     Effect.provideService(References.MinimumLogLevel, lines === undefined ? "None" : "All"),
-    Effect.provide(Logger.layer([Logger.map(Logger.formatJson, (line) => void lines?.push(line))]))
+    Effect.provide(Logger.layer([Logger.map(Logger.formatJson, (line) => void lines?.push(line))])),
+    withoutStalls
   )
 
 const request = async (url: string, init?: RequestInit): Promise<Answer> => {

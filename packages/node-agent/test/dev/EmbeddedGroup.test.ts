@@ -1,5 +1,6 @@
 import { consensusGroupsContract, GroupsWorld } from "@coterie/election/testing"
 import { skippable } from "@coterie/membership/testing"
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schedule } from "effect"
 
@@ -13,7 +14,8 @@ const contractWorld = Layer.effect(
   Effect.map(EmbeddedWorld, ({ world }) => world)
 ).pipe(Layer.provide(EmbeddedWorld.layer))
 
-const inWorld = <A, E>(test: Effect.Effect<A, E, EmbeddedWorld>) => Effect.provide(test, EmbeddedWorld.layer)
+const inWorld = <A, E>(test: Effect.Effect<A, E, EmbeddedWorld>) =>
+  Effect.provide(test, EmbeddedWorld.layer).pipe(withoutStalls)
 
 /** The write, again and again while the group elects, for 5 s. */
 const soon = (write: Effect.Effect<void, WriteFailed>) =>
@@ -23,7 +25,7 @@ describe("the contract of ConsensusGroups, kept by the embedded group", () => {
   for (const { name, run } of consensusGroupsContract) {
     it.live(name, ({ skip }) => {
       skip(name === needsProcess, "the embedded engine runs in the agent's own process")
-      return Effect.provide(skippable(run, skip), contractWorld)
+      return Effect.provide(skippable(run, skip), contractWorld).pipe(withoutStalls)
     })
   }
 })

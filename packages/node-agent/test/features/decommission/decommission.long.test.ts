@@ -1,3 +1,4 @@
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Latch } from "effect"
 
@@ -57,7 +58,7 @@ describe("coterie decommission", () => {
         assert.strictEqual(yield* n1.run("recommission n2"), "0: n2 is no longer decommissioned or drained")
         yield* eventually(n2.health.drainState, ({ _tag }) => _tag === "Serving")
         assert.strictEqual(yield* n1.run("decommission"), "0: no node is decommissioned")
-      }).pipe(quietly)
+      }).pipe(quietly, withoutStalls)
   )
 
   it.live("keeps the number of a shard's copies, and waits until the new ones are warm", () =>
@@ -80,7 +81,7 @@ describe("coterie decommission", () => {
       yield* loaded.open
       assert.match(yield* n1.run("decommission n2"), /n2 is decommissioned$/)
       assert.match(yield* n1.run("shards"), /all have a warm standby[^]*\nn3 .* 4 warm/)
-    }).pipe(quietly)
+    }).pipe(quietly, withoutStalls)
   )
 
   it.live("prints the edits while a member could not follow a change of the agents' list", () =>
@@ -94,7 +95,7 @@ describe("coterie decommission", () => {
         yield* n1.until(check, /take n2 out of membership.peers/),
         "out of the agents' voters"
       )
-    }).pipe(quietly)
+    }).pipe(quietly, withoutStalls)
   )
 
   it.live("takes no node out while a restart runs, and then only the node at which it stopped", () =>
@@ -119,7 +120,7 @@ describe("coterie decommission", () => {
       assert.match(yield* n1.run("decommission n3 --dry-run"), /^0: /)
       yield* n1.run("restart --cancel")
       assert.match(yield* n1.run("decommission n2 --dry-run"), /^0: /)
-    }).pipe(quietly)
+    }).pipe(quietly, withoutStalls)
   )
 
   it.live("refuses a node whose own agent does not allow it", () =>
@@ -130,7 +131,7 @@ describe("coterie decommission", () => {
       yield* eventually(n1.run("decommission n2 --dry-run"), (said) =>
         said.includes("n2 cannot take part: decommission.enabled is not set")
       )
-    }).pipe(quietly)
+    }).pipe(quietly, withoutStalls)
   )
 })
 

@@ -1,5 +1,6 @@
 /** The leadership of an engine's groups, steered from any node. */
 import { InMemoryGroups } from "@coterie/election"
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Context, Effect, Exit, Layer, References } from "effect"
 
@@ -81,7 +82,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
         assert.match(out, /^\S+Z +orders +db2 +db1 +\d+ +.+ requested it \(disk swap\)$/m, node)
         assert.lengthOf(out.split("\n"), 2, "each change is there once")
       }
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 
   it.live("waits for a node that is a member already and still starts", () =>
@@ -102,7 +103,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
       const { url } = Context.get(n1, ApiServer)
       const hands = yield* runCommand(["leader", "orders", "--transfer", "n2", "--endpoint", url])
       assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 
   it.live("so does coterie why group", () =>
@@ -112,7 +113,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
         Exit.isSuccess(exit)
       )
       assert.match(out, /^leader +db1\n[^]*^source +n1$/m, "as the agent beside the leader sees it")
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 
   it.live("refuses a node that drains, from any node, and names those that can lead", () =>
@@ -130,7 +131,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
         refused.out
       )
       assert.lengthOf(yield* world.transfers, 0)
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 
   it.live("--stay has the agents keep it there, until the next hand-over by hand", () =>
@@ -162,7 +163,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
       yield* eventually(run("n4", "status"), ({ out }) =>
         /^operators +automatic moves are paused until \S+Z$/m.test(out)
       )
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 
   it.live("pins and unpins a group with a long name", () =>
@@ -173,7 +174,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
       assert.match((yield* run("n3", "pin")).out, /group orders\/x+~[0-9a-f]{16}~x+\/eu .*db2/)
       assert.isTrue(Exit.isSuccess((yield* run("n2", "unpin", "group", group)).exit))
       assert.strictEqual((yield* run("n3", "pin")).out, "nothing is pinned")
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 
   it.live("between agents without keys says where to run it instead", () =>
@@ -184,7 +185,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
       assert.lengthOf(yield* world.transfers, 0)
       const hands = yield* run("n1", "leader", "orders", "--transfer", "n2")
       assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 })
 
@@ -200,7 +201,7 @@ describe("a hand-over of a group", () => {
       assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
       assert.strictEqual(codeOf(unknown), 1)
       assert.strictEqual(codeOf(yield* run("n3", "leader", "nosuch", "--transfer", "n2")), 1)
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 
   it.live("goes by a drain or an undrain that another node has just confirmed", () =>
@@ -213,7 +214,7 @@ describe("a hand-over of a group", () => {
       yield* run("n2", "undrain", "n3")
       const hands = yield* transfer
       assert.match(hands.out, /^leader +db3$/m, JSON.stringify(hands))
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 
   it.live("that failed is not the cause of the next election", () =>
@@ -224,7 +225,7 @@ describe("a hand-over of a group", () => {
       yield* world.elect("orders", "db2")
       const { out } = yield* eventually(run("n4", "history", "orders"), (ran) => ran.out.includes("db2"))
       assert.match(out, /db2 +db1 +\d+ +elected$/m)
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 })
 
@@ -252,7 +253,7 @@ describe("what operators ask about the store", () => {
           all.every(({ err, ok, out }) => ok && err === "" && /db1/.test(out) && out === all[0]?.out)
         )
       }
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 
   it.live("is followed at any node as the agents decide", () =>
@@ -270,7 +271,7 @@ describe("what operators ask about the store", () => {
       const before = yield* eventually(told, (count) => count > 0)
       yield* Context.get(at("n1"), AgentBlocks).locality?.evaluateNow ?? Effect.void
       yield* eventually(told, (count) => count > before)
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 
   it.live("says whom to ask for the rest where agents have no keys", () =>
@@ -279,7 +280,7 @@ describe("what operators ask about the store", () => {
       yield* eventually(run("n2", "decisions"), ({ err }) =>
         err.includes("this is only n2's view: ask n1 and n3 for the rest, or set membership.keys_file")
       )
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 })
 

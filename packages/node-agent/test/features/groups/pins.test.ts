@@ -3,6 +3,7 @@ import { Election } from "@coterie/election"
 import { Membership, PeerCalls } from "@coterie/membership"
 import { Shards } from "@coterie/rebalancer"
 import { ShardReport } from "@coterie/rebalancer/api/ShardsApi"
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Context, Effect, Exit, Layer, References, Schema } from "effect"
 
@@ -85,6 +86,6 @@ describe("coterie pin shard", () => {
         "unpinned shard 2 of rooms; it may move again"
       )
       assert.strictEqual((yield* run("n2", "pin")).out, "nothing is pinned")
-    }).pipe(Effect.scoped, Effect.provideService(References.MinimumLogLevel, "None"))
+    }).pipe(Effect.provideService(References.MinimumLogLevel, "None"), withoutStalls)
   )
 })

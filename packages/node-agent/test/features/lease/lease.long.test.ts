@@ -1,7 +1,7 @@
 import { join } from "node:path"
 
 import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
-import { freePorts } from "@coterie/tools-engines"
+import { freePorts, withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, References, Scope } from "effect"
 
@@ -117,7 +117,7 @@ describe("election.strategy: lease", () => {
         yield* first.stop
         const next = yield* leaderAmong(rest)
         assert.include(yield* next.run("drain"), `drained: ${[drained, first.id].toSorted().join(", ")}`)
-      }).pipe(quietly)
+      }).pipe(quietly, withoutStalls)
   )
 
   it.live("says in the status when the store is down, and does not start with one that can never work", () =>
@@ -131,7 +131,7 @@ describe("election.strategy: lease", () => {
       )
       assert.match(failure.message, /election\.store/)
       assert.notInclude(failure.message, "secret")
-    }).pipe(quietly)
+    }).pipe(quietly, withoutStalls)
   )
 
   it.effect("needs a store and no voters, and no other strategy takes a store", () =>

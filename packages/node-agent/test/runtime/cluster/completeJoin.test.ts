@@ -1,3 +1,4 @@
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Context, Duration, Effect, References } from "effect"
 
@@ -32,7 +33,7 @@ describe("on SWIM a node is ready", () => {
       yield* eventually(Context.get(second, Health).startup, isReady)
       const { membership } = Context.get(second, AgentBlocks)
       assert.lengthOf(yield* membership.members, 2)
-    })
+    }).pipe(withoutStalls)
   )
 
   it.live("but not while it has another key than its seeds", () =>
@@ -48,6 +49,6 @@ describe("on SWIM a node is ready", () => {
       )
       yield* eventually(uptime, (time) => Duration.isGreaterThan(time, Duration.times(deadAfter, 5)))
       assert.strictEqual(yield* startup, "join")
-    })
+    }).pipe(withoutStalls)
   )
 })

@@ -1,4 +1,4 @@
-import { freePorts } from "@coterie/tools-engines"
+import { freePorts, withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, References } from "effect"
 
@@ -76,7 +76,7 @@ describe("agents on heartbeats with keys", () => {
         keys.find((key) => key.primary)
       )
       assert.strictEqual(primary?.keyId, keyId)
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 
   it.live("do not hear a stranger on their port, whatever it claims", () =>
@@ -102,7 +102,7 @@ describe("agents on heartbeats with keys", () => {
         [yield* statesOf(n1), (yield* Effect.flip(n2.reachability.calls.call("n1", hello))).kind],
         ["alive dead", "refused"]
       )
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 
   it.live.each([
@@ -122,7 +122,7 @@ describe("agents on heartbeats with keys", () => {
       const keys = [newSwimKey()]
       const { n2 } = yield* startPair({ n1: { keys }, n2: { keys, listsItself, name: "N2" } })
       yield* eventually(findTroubles(n2.services), (problems) => problems.join() === says)
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 
   it.live("also hear those without, while they are told to", () =>
@@ -130,7 +130,7 @@ describe("agents on heartbeats with keys", () => {
       const { n1, n2 } = yield* startPair({ n1: { keys: [newSwimKey()], plaintext: true }, n2: {} })
       for (const agent of [n1, n2]) yield* eventually(statesOf(agent), (states) => states === "alive alive")
       assert.isUndefined(n1.keyring, "keys must not cross the network in clear")
-    }).pipe(Effect.scoped, quiet)
+    }).pipe(quiet, withoutStalls)
   )
 })
 

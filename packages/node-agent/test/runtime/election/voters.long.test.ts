@@ -1,4 +1,5 @@
 import { makeMemoryNetwork } from "@coterie/membership/testing"
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Logger } from "effect"
 
@@ -62,7 +63,7 @@ describe("election.voters", () => {
       yield* start("n3")
       yield* eventually(follower.leadership, ({ leader }) => leader === "n2")
       yield* eventually(voter.quorum, ({ alive, needed }) => alive === 2 && needed === 2)
-    }).pipe(Effect.provide(Logger.layer([])))
+    }).pipe(Effect.provide(Logger.layer([])), withoutStalls)
   )
 
   it.live("names who may lead, with SWIM, beside peers that only have addresses", () =>
@@ -79,7 +80,7 @@ describe("election.voters", () => {
       const follower = yield* electionAt("n1")
       yield* electionAt("n2")
       yield* eventually(follower.leadership, ({ leader }) => leader === "n2")
-    }).pipe(Effect.provide(Logger.layer([])))
+    }).pipe(Effect.provide(Logger.layer([])), withoutStalls)
   )
 })
 
@@ -95,7 +96,7 @@ describe("lists of voters", () => {
       const asked = { name: "leader.explain", payload: null, timeout: "5 seconds" } as const
       const unasked = yield* Effect.flip(reachability.calls.call("n2", asked))
       assert.notStrictEqual(unasked.kind, "timeout", "they would ask each other for ever")
-    }).pipe(Effect.scoped, Effect.provide(layer))
+    }).pipe(Effect.provide(layer), withoutStalls)
   })
 
   it.live("without a common voter elect a leader each, and every node warns of the other once", () => {
@@ -110,7 +111,7 @@ describe("lists of voters", () => {
       yield* eventually(standingsAt(follower), (told) => told === "n1 leads, n2 otherVoters")
       yield* eventually(count("otherVoters"), (warned) => warned === 4)
       assert.strictEqual(yield* count("otherVoters", "n2"), 2, "n1 and n3 warn of n2")
-    }).pipe(Effect.scoped, Effect.provide(layer))
+    }).pipe(Effect.provide(layer), withoutStalls)
   })
 
   it.live("that differ elect only where a majority of a list has that very list", () =>
@@ -126,6 +127,6 @@ describe("lists of voters", () => {
       assert.notStrictEqual((yield* leaderAt(first)).leader, "n1")
       yield* eventually(standingsAt(other), (told) => told === "n1 otherVoters, n2 leads, n3 lessPreferred")
       yield* eventually(standingsAt(first), (told) => told.endsWith("n3 otherVoters"))
-    }).pipe(Effect.provide(Logger.layer([])))
+    }).pipe(Effect.provide(Logger.layer([])), withoutStalls)
   )
 })

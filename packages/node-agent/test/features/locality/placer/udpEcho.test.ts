@@ -42,7 +42,7 @@ const forged = Effect.map(Metric.snapshot, (all) =>
   )
 )
 
-const fresh = Layer.fresh(Layer.succeed(Metric.MetricRegistry, new Map()))
+const fresh = Layer.sync(Metric.MetricRegistry, () => new Map())
 
 describe("locality.probe: udp", () => {
   it.live("two agents measure each other on the ports of their peer listeners", () =>
