@@ -10,6 +10,8 @@ const stalled = Effect.promise(async () => {
   await new Promise((resolve) => setTimeout(resolve, 1))
 })
 
+const measure = async () => Duration.toMillis((await Effect.runPromise(Effect.timed(stalled)))[0])
+
 describe("withoutStalls", () => {
   it.live("counts a stall neither towards a deadline nor in a measured time", () =>
     Effect.gen(function* () {
@@ -28,7 +30,6 @@ describe("withoutStalls", () => {
 })
 
 it("hideStalls does the same for the default clock, until it is undone", async () => {
-  const measure = async () => Duration.toMillis((await Effect.runPromise(Effect.timed(stalled)))[0])
   const undo = hideStalls()
   assert.isBelow(await measure().finally(undo), 250)
   assert.isAtLeast(await measure(), 299)

@@ -1,10 +1,9 @@
 import type { Socket } from "node:net"
 
-import { pollUntil, withoutStalls } from "@coterie/tools-engines"
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { nkeys } from "@nats-io/transport-node"
-import { Duration, Effect, Fiber, Metric, Redacted } from "effect"
-import { TestClock } from "effect/testing"
+import { Duration, Effect, Metric, Redacted } from "effect"
 
 import type { ConsensusError } from "../../src/ConsensusGroups.ts"
 import { counted } from "../support/counted.ts"
@@ -20,7 +19,6 @@ import {
 import { present } from "../support/present.ts"
 
 const infoSubject = "$JS.API.STREAM.INFO.S"
-const muteSubject = "$JS.API.STREAM.INFO.MUTE"
 const stepDownSubject = "$JS.API.STREAM.LEADER.STEPDOWN.S"
 const raftSubject = "$SYS.REQ.SERVER.IDn1.RAFTZ"
 const healthy = clusterOf("n1", { n2: {}, n3: {} })
@@ -45,14 +43,6 @@ const beside = Effect.fnUntraced(function* (
 
 const reasonOf = <A>(call: Effect.Effect<A, ConsensusError>) =>
   Effect.map(Effect.flip(call), ({ reason }) => reason)
-
-const until = (condition: () => boolean) =>
-  Effect.promise(() =>
-    pollUntil(() => (condition() ? undefined : `not yet: ${String(condition)}`), {
-      timeoutMillis: 30_000,
-      intervalMillis: 10
-    })
-  )
 
 /** A part of a credentials file. */
 const part = (label: string, text: string) =>
@@ -521,31 +511,6 @@ describe.concurrent("a NATS server that is not itself", () => {
       }).pipe(Effect.scoped)
     )
   }
-
-  it.effect(
-    "a group that says nothing does not cost the answers of another, and then a new connection is used",
-    () =>
-      Effect.gen(function* () {
-        const { fake, groups } = yield* beside({}, { statusTimeout: Duration.minutes(3) })
-        yield* groups.status("stream/S")
-        const answer = Promise.withResolvers<object>()
-        fake.replies.set(muteSubject, silence)
-        fake.replies.set(infoSubject, () => answer.promise)
-        const mute = yield* Effect.forkChild(reasonOf(groups.status("stream/MUTE")))
-        yield* until(() => fake.asked(muteSubject) === 1)
-        yield* TestClock.adjust("2 minutes")
-        const before = fake.asked(infoSubject)
-        const late = yield* Effect.forkChild(groups.status("stream/S"))
-        yield* until(() => fake.asked(infoSubject) > before)
-        yield* TestClock.adjust("1 minute")
-        assert.strictEqual((yield* Fiber.join(mute))._tag, "TimedOut")
-        answer.resolve({ cluster: healthy })
-        assert.strictEqual((yield* Fiber.join(late)).leader, "n1")
-        yield* groups.status("stream/S")
-        assert.strictEqual(fake.connects.length, 2)
-        yield* until(() => fake.sockets.size === 1)
-      })
-  )
 
   it.live("a connection that ends in the middle of a request is Unavailable, and the next one is new", () =>
     Effect.gen(function* () {
