@@ -39,4 +39,4 @@ export const udpSocket = (port: number): Layer.Layer<DatagramSocket.DatagramSock
   )
 
 /** A port of loopback that no other test is given, and that the kernel gives to no client. */
-export const freeUdpPort = Effect.promise(async () => (await freePorts(1))[0])
+export const freeUdpPort = Effect.promise(async () => (await freePorts(1))[0] ?? 0)
