@@ -1,6 +1,7 @@
 /** `--period`: the start of this process is a tick of a scheduled job, and the command runs only if this process records that tick. */
 import { Election, LeaderLease } from "@coterie/election"
 import { makeTick, openJobRecord } from "@coterie/election/jobRecord"
+import { monotonicMillis } from "@coterie/membership"
 import { Clock, Duration, Effect, Schedule } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
@@ -29,10 +30,13 @@ export const scheduledRun = Effect.fnUntraced(function* (
   const giveUp = Effect.gen(function* () {
     let heldMillis = 0
     let silentMillis = 0
+    let lookedAtMillis = yield* monotonicMillis
     while (!(yield* record.isDone(tick))) {
       const { present } = yield* quorum
+      const nowMillis = yield* monotonicMillis
+      if (!present) silentMillis += nowMillis - lookedAtMillis
+      lookedAtMillis = nowMillis
       heldMillis = present && (yield* explainWait) === undefined ? heldMillis + pollMillis : 0
-      if (!present) silentMillis += pollMillis
       const mayChange = (present ? heldMillis : silentMillis) <= Duration.toMillis(lease) + pollMillis
       if (!mayChange && (yield* Clock.currentTimeMillis) - tick.atMillis >= tick.periodMillis) {
         const [code, reason] = present

@@ -1,0 +1,35 @@
+import { LeaseElection, LeaseStore } from "@coterie/election"
+import { assert, it } from "@effect/vitest"
+import { Duration, Effect, Fiber, Layer, References } from "effect"
+import { TestClock } from "effect/testing"
+
+import { scheduledRun } from "../../../src/features/lead/scheduledRun.ts"
+
+const lease = Duration.seconds(10)
+
+/** Answers no read of the lease. A read of the job's record takes `delay`. */
+const silentStore = (delay) =>
+  Layer.effect(
+    LeaseStore,
+    Effect.map(LeaseStore, (store) => ({
+      ...store,
+      read: () => Effect.never,
+      notes: { ...store.notes, read: (...names) => Effect.delay(store.notes.read(...names), delay) }
+    }))
+  ).pipe(Layer.provide(LeaseStore.layerMemory))
+
+for (const delay of ["0 seconds", "3 seconds"])
+  it.effect(`--period gives a silent store a little over one lease, when each look takes ${delay}`, () =>
+    Effect.gen(function* () {
+      const { giveUp } = yield* scheduledRun("backup", Duration.seconds(1), lease)
+      const waiting = yield* Effect.forkChild(Effect.timed(Effect.flip(giveUp)))
+      yield* TestClock.adjust("2 minutes")
+      const [took, { code }] = yield* Fiber.join(waiting)
+      assert.strictEqual(code, 3)
+      assert.isAbove(Duration.toSeconds(took), 10)
+      assert.isAtMost(Duration.toSeconds(took), 14)
+    }).pipe(
+      Effect.provide(Layer.provideMerge(LeaseElection.layer({ self: "a", ttl: lease }), silentStore(delay))),
+      Effect.provideService(References.MinimumLogLevel, "None")
+    )
+  )
