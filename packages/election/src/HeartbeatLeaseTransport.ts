@@ -81,7 +81,7 @@ const make = Effect.fnUntraced(function* () {
   const exchange = yield* makeExchange(heartbeats)
   let begun = false
 
-  /** The first beat of a round begins it; what the election sends then waits for the beats that follow at once. */
+  /** The first beat of a round begins it; the renewals and queries that the election sends then wait for the beats that follow at once. */
   const beginRound = Effect.suspend(() => {
     if (begun) return Effect.void
     begun = true

@@ -10,9 +10,9 @@ import type { LeaseMessage } from "./core/leaseMessages.ts"
 
 /** What an election does with its transport's events; handlers may run at the same time. */
 export interface LeaseHandlers {
-  /** A regular round begins: what is sent to a member now costs no message of its own. */
+  /** A regular round begins: what is sent to a member now may ride on it. */
   readonly onRound: Effect.Effect<void>
-  /** A message came in; what is sent to its sender before this returns rides back with the reply. */
+  /** A message came in; what is sent to its sender before this returns may ride back with the reply. */
   onMessage(from: NodeId, message: LeaseMessage): Effect.Effect<void>
   /** What this node has configured, told to every node that the transport reaches, members or not. It changes with the list of voters. */
   readonly config: string

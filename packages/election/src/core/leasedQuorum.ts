@@ -6,7 +6,7 @@
  */
 import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./incarnations.ts"
 import { acceptRelease, activeGrant, isOf, reportGrant, reservedFor, startAcceptor } from "./leaseAcceptor.ts"
-import { nothing, persisted, query, request, sendAll, type Step, vote } from "./leaseBid.ts"
+import { nothing, persisted, query, type Step, vote } from "./leaseBid.ts"
 import {
   abandon,
   countCandidateVote,
@@ -16,7 +16,6 @@ import {
   tryToBid
 } from "./leaseCandidate.ts"
 import {
-  type Bid,
   configOf,
   isYounger,
   type LeasedQuorumEvent,
@@ -89,7 +88,9 @@ const react = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
     case "Poll":
       return poll(state, event.nowMillis, event.random)
     case "Beat":
-      return beat(state, event.nowMillis)
+      return state.role._tag === "Holder"
+        ? renew(state, state.role, event.nowMillis)
+        : query(state, event.nowMillis)
     case "Received":
       if (!isOtherMember(state, event.from)) return [state, nothing]
       return epochIn(event.message) - state.highestEpoch > epochLeapMax
@@ -168,28 +169,6 @@ const poll = (state: LeasedQuorumState, nowMillis: number, random: number): Step
     case "Holder":
       return pollHolder(state, state.role, nowMillis)
   }
-}
-
-const beat = (state: LeasedQuorumState, nowMillis: number): Step => {
-  switch (state.role._tag) {
-    case "Follower":
-      return query(state, nowMillis)
-    case "Candidate":
-      return state.role.bid.epoch === 1
-        ? repeatBid(state, state.role.bid, nowMillis)
-        : query(state, nowMillis)
-    case "Holder":
-      return renew(state, state.role, nowMillis)
-  }
-}
-
-/** A bid for the first term waits half a lease for its answers, so it is sent again to members that were still starting. */
-const repeatBid = (state: LeasedQuorumState, bid: Bid, nowMillis: number): Step => {
-  const [, queries] = query(state, nowMillis)
-  const bids = sendAll(state, request(state, "bid", bid.epoch, nowMillis)).filter(
-    ({ to }) => !bid.votes.has(to) && !bid.refusedBy.includes(to)
-  )
-  return [state, [...queries, ...bids]]
 }
 
 /** Notes which process of the member speaks, and takes its message in if that process counts. */
@@ -283,10 +262,10 @@ const onRequest = (
 const answerTo = (
   state: LeasedQuorumState,
   from: string,
-  asked: LeaseRequest,
+  request: LeaseRequest,
   { nowMillis, verdict }: { readonly nowMillis: number; readonly verdict: LeaseAnswer["verdict"] }
 ): Step => {
-  const { run = "" } = asked
+  const { run = "" } = request
   const process = state.contacts.get(from)?.process
   const timing = runTimingOf(state.timing)
   const rival = rivalOf(process, run, timing)
@@ -294,16 +273,16 @@ const answerTo = (
   const yields = yieldsVote(state, nowMillis)
   const answer: LeaseAnswer = {
     _tag: "Answer",
-    kind: asked.kind,
-    epoch: asked.epoch,
-    sentAtMillis: asked.sentAtMillis,
+    kind: request.kind,
+    epoch: request.epoch,
+    sentAtMillis: request.sentAtMillis,
     verdict,
     promised: Math.max(state.acceptor.promised, state.spentEpoch),
     grant: reportGrant(state.acceptor, nowMillis),
     seesQuorum: !yields && nowMillis >= state.acceptor.bootUntilMillis && seesQuorum(state, nowMillis),
     willing: isWilling(state, state.self, nowMillis),
     run: state.run,
-    ...(asked.run === undefined ? {} : { asker: asked.run }),
+    ...(request.run === undefined ? {} : { asker: request.run }),
     ...(rival === undefined ? {} : { rival }),
     ...(rivalMillis === undefined ? {} : { rivalMillis }),
     ...(yields ? { yields } : {})

@@ -120,7 +120,7 @@ export interface LeasedQuorumState {
 export type LeasedQuorumEvent =
   /** A timer, several times per heartbeat: notices expiry, bids, gives up on bids, hands over. */
   | { readonly _tag: "Poll"; readonly nowMillis: number; readonly random: number }
-  /** A heartbeat is due: renew, repeat a bid, or ask what others know. */
+  /** A heartbeat is due: renew, or ask what others know. */
   | { readonly _tag: "Beat"; readonly nowMillis: number }
   | {
       readonly _tag: "Received"

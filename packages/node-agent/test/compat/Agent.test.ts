@@ -150,12 +150,12 @@ describe("an agent that stops without a drain", () => {
       const ids = ["n1", "n2", "n3"]
       const ports = yield* Effect.promise(() => freePorts(ids.length))
       const peers = ids.map((id, index) => ({ id, address: `http://127.0.0.1:${ports[index]}` }))
-      const nodes = yield* Effect.forEach(ids, (id, index) =>
+      const start = (index: number) =>
         Effect.gen(function* () {
           const scope = yield* Effect.acquireRelease(Scope.make(), (made) => Scope.close(made, Exit.void))
           const blocks = yield* Effect.provideService(
             blocksOf({
-              node: { id, stateFolder: yield* temporaryFolder },
+              node: { id: ids[index], stateFolder: yield* temporaryFolder },
               peer: { listen: `127.0.0.1:${ports[index]}` },
               membership: { interval: "100ms", deadAfter: "20s", peers },
               // Without a hand-over, nobody would lead before the test's timeout.
@@ -166,13 +166,15 @@ describe("an agent that stops without a drain", () => {
           )
           return { blocks, scope }
         })
-      )
+      const nodes = [yield* start(0), yield* start(1)]
       const whoLeads = Effect.map(
-        Effect.forEach(nodes, ({ blocks }) => blocks.election?.isLeader ?? Effect.succeed(false)),
+        Effect.suspend(() => Effect.forEach(nodes, ({ blocks }) => blocks.election.isLeader)),
         (leads) => nodes.find((_, index) => leads[index] === true)
       )
       const old = yield* eventually(whoLeads, (node) => node !== undefined)
       if (old === undefined) return assert.fail("nobody leads")
+      // Only now: a bid for the first term waits half a lease for a node that missed it while starting.
+      nodes.push(yield* start(2))
       for (const { blocks } of nodes)
         yield* eventually(blocks.election.leadership, ({ leader }) => leader !== undefined)
       yield* Scope.close(old.scope, Exit.void)
