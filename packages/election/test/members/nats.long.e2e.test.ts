@@ -3,12 +3,12 @@ import { join } from "node:path"
 
 import { natsRequest } from "@coterie/tools-engines"
 import { assert } from "@effect/vitest"
-import { Effect, Schedule } from "effect"
+import { Effect, Fiber, Schedule } from "effect"
 
 import { nextRemovalStep } from "../../src/members/core/nextRemovalStep.ts"
 import { membersAt, userOf } from "../support/membersDrivers.ts"
 import { present } from "../support/present.ts"
-import { commonFaults, describeFaults, type Operator, ownNameFault } from "../support/removals.ts"
+import { commonFaults, describeFaults, type Operator, ownNameFault, said } from "../support/removals.ts"
 
 /** Asks at this server until JetStream answers without an error. */
 const asking =
@@ -137,7 +137,7 @@ describeFaults("nats", [
     })
   ],
   [
-    "a dead server's only copies are named, and it stays until their loss is accepted",
+    "only copies are named if their server cannot load them or is dead, and it stays until their loss is accepted",
     Effect.fnUntraced(function* (operator) {
       const { cluster, drive, plan } = operator
       const { old, removal, third } = yield* plan("follower")
@@ -147,6 +147,21 @@ describeFaults("nats", [
         stream_name: "ONLY",
         config: { durable_name: "worker" }
       })
+      yield* streamOn(asking(operator, third.name, "other"), "UNLOADED", old.name)
+      yield* cluster.node(old.name).kill
+      const path = join(cluster.directory, `${old.name}.conf`)
+      writeFileSync(path, readFileSync(path, "utf8").replace("OTHER { jetstream: enabled,", "OTHER {"))
+      // It may never call itself ready.
+      const starting = yield* Effect.forkChild(Effect.ignore(cluster.node(old.name).restart))
+      const check = Effect.map(operator.read, ({ reading }) => said(nextRemovalStep(removal, reading)))
+      const problem = `${old.name} has not loaded OTHER/UNLOADED`
+      const refusal = yield* Effect.repeat(check, {
+        until: (text) => text.startsWith(problem),
+        schedule: Schedule.upTo(Schedule.spaced("200 millis"), { duration: "60 seconds" })
+      })
+      assert.include(refusal, problem)
+
+      yield* Fiber.interrupt(starting)
       yield* cluster.node(old.name).kill
       const { last } = yield* drive({ ...removal, isDead: true }, { until: /./ })
       assert.match(

@@ -4,7 +4,8 @@
  *
  * The system account needs `$SYS.REQ.SERVER.PING.{JSZ,VARZ}`, `$JS.API.SERVER.REMOVE`, `$JS.API.META.LEADER.STEPDOWN` and
  * `$JS.API.ACCOUNT.STREAM.{MOVE,CANCEL_MOVE}.*.*`. With `$JS.API.STREAM.NAMES`, `$JS.API.CONSUMER.NAMES.*` and `$SYS.REQ.USER.INFO` in the own
- * account, a dead server's streams and consumers are named.
+ * account, a dead server's streams and consumers are named. With `$SYS.REQ.SERVER.PING.HEALTHZ`, so are the streams that a running server
+ * has failed to load.
  */
 import { checkOptions } from "@coterie/membership/options"
 import { Effect, Layer } from "effect"
@@ -27,6 +28,7 @@ import { offlineAssets } from "./members/offlineAssets.ts"
 import { sendChange } from "./members/sendChange.ts"
 import { haveReached, lastSequences, leftoversIn, replicaSetsIn } from "./members/streamCopies.ts"
 import { type Link, metaLeaderIn, surveyAddresses, surveyJetStream } from "./members/surveyServers.ts"
+import { unloadedStreams } from "./members/unloadedStreams.ts"
 import { NatsOptions } from "./NatsOptions.ts"
 import { nameOfPeer } from "./peerNames.ts"
 import type { JetStreamReport, Peer, ServerReport } from "./reports.ts"
@@ -69,6 +71,8 @@ const observe = Effect.fnUntraced(function* (link: Link) {
   const addresses = yield* surveyAddresses(link, reports)
   const peers = [{ name: meta.leader, peer: meta.peer, current: true }, ...(meta.replicas ?? [])]
   const members = peers.map((peer) => memberOf(peer, reports, addresses))
+  const replicaSets = replicaSetsIn(reports, members, marks)
+  const unloaded = yield* unloadedStreams(link, reports, replicaSets)
   const confirming = reports.filter(({ data }) => data.meta_cluster?.leader === meta.leader)
   return {
     reading: {
@@ -76,13 +80,13 @@ const observe = Effect.fnUntraced(function* (link: Link) {
       leader: meta.peer,
       joinsAs: "voter",
       domain: local.domain ?? "",
-      replicaSets: replicaSetsIn(reports, members, marks),
+      replicaSets,
       leftovers: leftoversIn(reports, members),
       ...(members.every(({ answers }) => answers)
         ? { offlineSets: [], unlisted: [] }
         : yield* offlineAssets(link, reports, addresses))
     },
-    members,
+    members: members.map((member) => ({ ...member, unloadedSets: unloaded.get(member.name) })),
     confirmedBy: members
       .filter(({ name }) => confirming.some(({ server }) => server.name === name))
       .map(({ id }) => id),

@@ -21,6 +21,8 @@ export interface GroupMember {
   readonly entriesBehind?: number | undefined
   /** The engine may place new replica sets on it. Absent where every member holds everything. */
   readonly acceptsNewData?: boolean | undefined
+  /** Replica sets that it should hold but has not loaded, and of which no other member shows a copy. Absent where that is not known. */
+  readonly unloadedSets?: ReadonlyArray<string> | undefined
 }
 
 /** Data that only some members hold, such as a JetStream stream with its consumers. Members are given by id. */

@@ -180,6 +180,17 @@ const dataIsLost: Rule = (facts) => {
   )
 }
 
+/** A set that is not loaded cannot move, so it would be lost with the member. */
+const dataIsNotLoaded: Rule = ({ old }) => {
+  const sets = old?.answers === true ? (old.unloadedSets ?? []) : []
+  return (
+    sets.length > 0 && {
+      problem: `${old?.name} has not loaded ${someNames(sets)}, and no other member has a copy`,
+      remedy: "fix the cause that its log names, or stop it and add --dead --accept-loss"
+    }
+  )
+}
+
 /** An engine may drop a member from its list, and leave it in its replica sets. */
 const dataIsLeft: Rule = ({ held, reading, removal }) => {
   const { name } = removal.old
@@ -206,5 +217,6 @@ const rules: ReadonlyArray<Rule> = [
   addressIsTaken,
   copiesHaveNoRoom,
   setsHaveNoQuorum,
-  dataIsLost
+  dataIsLost,
+  dataIsNotLoaded
 ]

@@ -10,7 +10,7 @@ import type { Connections } from "../connections.ts"
 import { isSameServer, ownReports } from "../core/ownReports.ts"
 import type { ServerInfo } from "../greeting.ts"
 import type { NatsOptions } from "../NatsOptions.ts"
-import { decoderOf, JetStreamReport, ServerReport } from "../reports.ts"
+import { decoderOf, HealthReport, JetStreamReport, ServerReport } from "../reports.ts"
 
 /** How the local server is reached. */
 export interface Link {
@@ -51,6 +51,15 @@ export const surveyAddresses = (link: Link, servers: ReadonlyArray<JetStreamRepo
     payload: "",
     reply: ServerReport,
     ...answersOf<ServerReport>(servers)
+  })
+
+/** What these servers' health checks complain of. */
+export const surveyHealth = (link: Link, servers: ReadonlyArray<JetStreamReport>) =>
+  survey(link, {
+    subject: "$SYS.REQ.SERVER.PING.HEALTHZ",
+    payload: JSON.stringify({ details: true }),
+    reply: HealthReport,
+    ...answersOf<HealthReport>(servers)
   })
 
 const answersOf = <A extends Pick<ServerReport, "server">>(
