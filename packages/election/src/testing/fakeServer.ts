@@ -1,6 +1,6 @@
 /** What the fakes of engines share: HTTP servers on loopback, and the ways in which a server can misbehave. */
 import type { IncomingMessage, Server, ServerResponse } from "node:http"
-import { type AddressInfo, connect, type Socket } from "node:net"
+import { connect, type Socket } from "node:net"
 
 import { Effect } from "effect"
 
@@ -29,10 +29,14 @@ export const listen = (server: Server, port: number): Effect.Effect<number> =>
     const fail = (error: Error) => resume(Effect.die(error))
     server.once("error", fail).listen(port, "127.0.0.1", () => {
       server.off("error", fail)
-      const address = server.address()
-      resume(Effect.succeed(typeof address === "object" && address !== null ? address.port : 0))
+      resume(Effect.succeed(portOf(server)))
     })
   })
+
+const portOf = (server: Server): number => {
+  const address = server.address()
+  return typeof address === "object" && address !== null ? address.port : 0
+}
 
 /** Closes the server and its connections. */
 export const close = (server: Server): Effect.Effect<void> =>
@@ -48,8 +52,7 @@ export const close = (server: Server): Effect.Effect<void> =>
 export const closeKeepingPort = (server: Server): Effect.Effect<void> =>
   Effect.callback<void>((resume) => {
     if (!server.listening) return resume(Effect.void)
-    const client = connect((server.address() as AddressInfo).port, "127.0.0.1")
-    const hangUp = (socket: Socket) => socket.destroy()
+    const client = connect(portOf(server), "127.0.0.1")
     server.on("connection", hangUp)
     client
       .on("error", () => {})
@@ -58,6 +61,8 @@ export const closeKeepingPort = (server: Server): Effect.Effect<void> =>
         resume(close(server))
       })
   })
+
+const hangUp = (socket: Socket): void => void socket.destroy()
 
 /** The body of a request. */
 export const textOf = async (message: IncomingMessage): Promise<string> => {

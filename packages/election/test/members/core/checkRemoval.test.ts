@@ -52,9 +52,10 @@ it("lists the steps of a replacement, in which a dead member goes first", () => 
   assert.deepStrictEqual(check(withDead, { ...named("n4"), isDead: true }).steps, ["remove n1", ...joining])
 })
 
+const unloadedAt = (name: string) =>
+  three.map((one) => (one.name === name ? member(name, { unloadedSets: ["APP/ORDERS"] }) : one))
+
 it("a member stays while it has not loaded a stream; another member's does not matter", () => {
-  const unloadedAt = (name: string) =>
-    three.map((one) => (one.name === name ? member(name, { unloadedSets: ["APP/ORDERS"] }) : one))
   assert.deepStrictEqual(problems(unloadedAt("n1"), named("n4")), [
     "n1 has not loaded APP/ORDERS, and no other member has a copy"
   ])
