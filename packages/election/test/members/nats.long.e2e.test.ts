@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from "node:fs"
+import { globSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
 import { natsRequest } from "@coterie/tools-engines"
@@ -149,8 +149,9 @@ describeFaults("nats", [
       })
       yield* streamOn(asking(operator, third.name, "other"), "UNLOADED", old.name)
       yield* cluster.node(old.name).kill
-      const path = join(cluster.directory, `${old.name}.conf`)
-      writeFileSync(path, readFileSync(path, "utf8").replace("OTHER { jetstream: enabled,", "OTHER {"))
+      // A replacement has its file in its data folder.
+      for (const path of globSync(join(cluster.directory, `{${old.name}.conf,data/${old.name}-*/nats.conf}`)))
+        writeFileSync(path, readFileSync(path, "utf8").replace("OTHER { jetstream: enabled,", "OTHER {"))
       // It may never call itself ready.
       const starting = yield* Effect.forkChild(Effect.ignore(cluster.node(old.name).restart))
       const check = Effect.map(operator.read, ({ reading }) => said(nextRemovalStep(removal, reading)))
