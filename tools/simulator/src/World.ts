@@ -158,10 +158,9 @@ export class World<M, N extends SimulatedNode<M>> {
   /** Stops a node's execution, not its clock; what arrives meanwhile is handled when it goes on. */
   pause(id: string, millis: number): void {
     const seat = this.#seat(id)
-    const life = seat.life
     seat.pausedUntil = Math.max(seat.pausedUntil, this.#now + millis)
     this.#queue.push(seat.pausedUntil, () => {
-      if (seat.life === life && this.#now >= seat.pausedUntil) this.#resume(seat)
+      if (this.#now >= seat.pausedUntil) this.#resume(seat)
     })
   }
 

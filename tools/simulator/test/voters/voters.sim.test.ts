@@ -32,7 +32,7 @@ describe("while voters are replaced", () => {
 const failures: Record<Rule, readonly [seed: number, broken: RegExp, missesFirstList?: boolean]> = {
   confirmedFirst: [246, /two lists have version/],
   listOnDisk: [2, /leads with token \d+ after/],
-  oneVoterApart: [5, /comes up in term/],
+  oneVoterApart: [12, /comes up in term/],
   newTerm: [1, /comes up in term/],
   sameListForVotes: [418, /\w and \w lead/],
   sameListForNote: [27, /comes up in term/],
