@@ -163,6 +163,8 @@ export const Finding = Schema.Struct({
 /** Something that an operator must act on, or should know. */
 export type Finding = typeof Finding.Type
 
+const MemberNames = Schema.optional(Schema.Array(Schema.String))
+
 /** Something that a reading could not check. */
 export const Unchecked = Schema.Struct({
   /** Such as "the servers' disk space". */
@@ -170,7 +172,20 @@ export const Unchecked = Schema.Struct({
   /** The right or the setting that it needs, such as "the system account". */
   needs: Schema.String,
   /** No reading checks it, or the user cannot change that. Only `--verbose` and JSON show it. */
-  isLimit: Schema.optional(Schema.Boolean)
+  isLimit: Schema.optional(Schema.Boolean),
+  /** The steps that depend on it, each with the members that it concerns. They are refused without `--accept-unchecked`. */
+  blocks: Schema.optional(
+    Schema.Struct({
+      /** Stopping one of these members while it runs. */
+      stop: MemberNames,
+      /** Stopping one of these members while it leads a group, so that the engine must replace it. */
+      failover: MemberNames,
+      /** Handing a group over from or to one of these members. */
+      handover: MemberNames,
+      /** Removing or replacing one of these members. */
+      removal: MemberNames
+    })
+  )
 })
 /** Something that a reading could not check. */
 export type Unchecked = typeof Unchecked.Type
