@@ -27,6 +27,13 @@ export const watch = Flag.String("watch").pipe(
   Flag.optional
 )
 
+/** Waives the refusal of a step that depends on an unread fact. */
+export const acceptUnchecked = Flag.Boolean("accept-unchecked").pipe(
+  Flag.withDescription("Go ahead even if Coterie could not read a fact on which the step depends"),
+  Flag.withDefault(false),
+  Flag.withoutNegation
+)
+
 /** Has a command print the limits of the diagnosis too. */
 export const verbose = Flag.Boolean("verbose").pipe(
   Flag.withDescription("Also print the details, and list what Coterie never checks"),

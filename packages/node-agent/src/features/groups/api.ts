@@ -54,7 +54,11 @@ export const GroupsApi = HttpApiGroup.make("state").add(
 )
 
 /** Who is to lead a group, and whether the agents keep it there. */
-const GroupTarget = Schema.Struct({ ...Target.fields, stay: Schema.optionalKey(Schema.Boolean) })
+const GroupTarget = Schema.Struct({
+  ...Target.fields,
+  stay: Schema.optionalKey(Schema.Boolean),
+  acceptUnchecked: Schema.optionalKey(Schema.Boolean)
+})
 
 /** Transfers of a group's leadership. */
 export const GroupTransferApi = HttpApiGroup.make("leadership").add(

@@ -2,7 +2,7 @@ import { Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
-import { asking, limitFlag, showing, watch } from "../../cli/runCommand.ts"
+import { acceptUnchecked, asking, limitFlag, showing, watch } from "../../cli/runCommand.ts"
 import type { Feature } from "../../Feature.ts"
 import { leaderFlags, runLeader } from "../../runtime/election/commands.ts"
 import type { Engines } from "../../runtime/engines/Engines.ts"
@@ -58,15 +58,20 @@ export const groupLeaderCommand = (features: ReadonlyArray<Feature>) =>
         Flag.withoutNegation
       ),
       wait: leaderFlags.wait,
+      acceptsUnchecked: acceptUnchecked,
       engine: engineFlags
     },
-    ({ engine, group, stay, transfer, wait }) => {
+    ({ acceptsUnchecked, engine, group, stay, transfer, wait }) => {
       if (wantsEngine(engine))
         return Option.isSome(group) && Option.isSome(transfer) && !stay
           ? asking(
               () => import("./cli/transferAtEngine.ts"),
               ({ transferAtEngine }) =>
-                transferAtEngine(features, engine, { group: group.value, to: transfer.value })
+                transferAtEngine(features, engine, {
+                  group: group.value,
+                  to: transfer.value,
+                  acceptsUnchecked
+                })
             )
           : new CliFailure({
               code: exitCode.usage,
@@ -75,7 +80,7 @@ export const groupLeaderCommand = (features: ReadonlyArray<Feature>) =>
       if (Option.isSome(group) && Option.isSome(transfer))
         return asking(
           () => import("./cli/transferGroup.ts"),
-          ({ moveGroup }) => moveGroup({ group: group.value, to: transfer.value, stay })
+          ({ moveGroup }) => moveGroup({ group: group.value, to: transfer.value, stay, acceptsUnchecked })
         )
       return stay
         ? new CliFailure({ code: exitCode.usage, detail: "--stay requires GROUP --transfer NODE" })
@@ -88,11 +93,14 @@ const group = Argument.String("group").pipe(
 )
 
 /** `coterie pin group` */
-export const pinGroupCommand = Command.make("group", { group, node: memberArgument }, ({ group, node }) =>
-  asking(
-    () => import("./cli/transferGroup.ts"),
-    ({ moveGroup }) => moveGroup({ group, to: node, stay: true })
-  )
+export const pinGroupCommand = Command.make(
+  "group",
+  { group, node: memberArgument, acceptsUnchecked: acceptUnchecked },
+  ({ acceptsUnchecked, group, node }) =>
+    asking(
+      () => import("./cli/transferGroup.ts"),
+      ({ moveGroup }) => moveGroup({ group, to: node, stay: true, acceptsUnchecked })
+    )
 ).pipe(
   Command.withDescription(
     "Transfer a group's leadership to the replica beside a node, and pin it there; the same as leader GROUP --transfer NODE --stay"

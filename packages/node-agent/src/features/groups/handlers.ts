@@ -35,6 +35,7 @@ import { historyReport, storeReport } from "./reports/storeReport.ts"
 import { GroupsReport } from "./responses.ts"
 import { explainPrimaries, isShard, primaryReport, promote, stepDown } from "./transfer/failOver.ts"
 import { noteHandOver } from "./transfer/noteTransfer.ts"
+import { refuseUnread } from "./transfer/refuseUnread.ts"
 import { transferGroup } from "./transfer/transferGroup.ts"
 import { whoDrains } from "./transfer/whoDrains.ts"
 
@@ -75,6 +76,7 @@ export const serveGroups = Effect.gen(function* () {
   yield* serve(GroupTransferApi, {
     transferGroup: Effect.fnUntraced(function* ({ params: { group }, payload }) {
       const wanted = { group, ...payload }
+      if (payload.acceptUnchecked !== true) yield* refuseUnread(wanted)
       return (yield* isShard(group)) ? yield* promote(wanted) : yield* transferGroup(wanted)
     })
   })

@@ -35,10 +35,17 @@ const names = Schema.optionalKey(Schema.Union([name, Schema.Array(name).check(Sc
 /** `/v1/ok-to-stop` */
 export const OkToStopApi = HttpApiGroup.make("state").add(
   HttpApiEndpoint.get("okToStop", "/v1/ok-to-stop", {
-    query: { node: names, host: names, zone: names },
+    query: {
+      node: names,
+      host: names,
+      zone: names,
+      acceptUnchecked: Schema.optionalKey(Schema.Literals(["true", "false"]))
+    },
     success: OkToStopReport,
     error: [NotThere, SelectionInvalid]
   }).annotateMerge(
-    describe("Whether these members of the engine may stop together. Each parameter may be repeated.")
+    describe(
+      "Whether these members of the engine may stop together. `node`, `host` and `zone` may be repeated."
+    )
   )
 )

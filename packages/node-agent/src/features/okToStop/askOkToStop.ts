@@ -34,7 +34,12 @@ export const askOkToStop = Effect.fnUntraced(function* (
   const time = Option.isSome(wait) ? selection.nodes.find((node) => /^\d+(ms|s|m|h)$/.test(node)) : undefined
   if (time !== undefined)
     return yield* new CliFailure({ code: exitCode.usage, detail: `${time} is no node; write --wait=${time}` })
-  const query = { node: selection.nodes, host: selection.hosts, zone: selection.zones }
+  const query = {
+    node: selection.nodes,
+    host: selection.hosts,
+    zone: selection.zones,
+    ...(selection.acceptsUnchecked === true && { acceptUnchecked: "true" as const })
+  }
   const read = Effect.gen(function* () {
     if (!wantsEngine(engine))
       return yield* ask(OkToStopApi, (agent) => agent.state.okToStop({ query }), answerTime).pipe(orEngine)

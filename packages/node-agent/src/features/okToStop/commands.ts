@@ -1,7 +1,7 @@
 /** The command that asks whether nodes may stop. */
 import { Argument, Command, Flag } from "effect/cli"
 
-import { asking, verbose } from "../../cli/runCommand.ts"
+import { acceptUnchecked, asking, verbose } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
 import type { Feature } from "../../Feature.ts"
 import { engineFlags } from "../setup/flags.ts"
@@ -25,6 +25,7 @@ export const okToStopCommand = (features: ReadonlyArray<Feature>) =>
       hosts: place("host"),
       zones: place("zone"),
       engine: engineFlags,
+      acceptsUnchecked: acceptUnchecked,
       verbose,
       wait: Flag.String("wait").pipe(
         Flag.withMetavar("DURATION"),

@@ -12,9 +12,14 @@ import { OkToStopApi, type OkToStopReport, SelectionInvalid } from "./api.ts"
 /** Serves the route of `api.ts`. */
 export const okToStopLayer = Layer.effectDiscard(
   serve(OkToStopApi, {
-    okToStop: ({ query: { host = [], node = [], zone = [] } }) =>
+    okToStop: ({ query: { acceptUnchecked, host = [], node = [], zone = [] } }) =>
       Effect.map(
-        okToStopReport({ nodes: [node].flat(), hosts: [host].flat(), zones: [zone].flat() }),
+        okToStopReport({
+          nodes: [node].flat(),
+          hosts: [host].flat(),
+          zones: [zone].flat(),
+          acceptsUnchecked: acceptUnchecked === "true"
+        }),
         (report) => jsonAnswer(report)
       )
   })

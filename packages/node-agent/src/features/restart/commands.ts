@@ -1,7 +1,7 @@
 /** The command that restarts nodes. */
 import { Argument, Command, Flag } from "effect/cli"
 
-import { asking } from "../../cli/runCommand.ts"
+import { acceptUnchecked, asking } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
 import type { Feature } from "../../Feature.ts"
 import { engineFlags } from "../setup/flags.ts"
@@ -32,6 +32,7 @@ export const restartCommand = (features: ReadonlyArray<Feature>) =>
         "Accept that data with a single copy is unavailable while its node restarts"
       ),
       acceptsLoss: onOff("accept-loss", "Accept the loss of data whose only copy is in memory"),
+      acceptsUnchecked: acceptUnchecked,
       dryRun: onOff(
         "dry-run",
         "Only print the order and the commands; exit code 5 if a node may not stop now"

@@ -2,6 +2,7 @@
 import { Effect } from "effect"
 
 import { titleOf, whyUnfit } from "../../runtime/engines/core/leadership.ts"
+import { handoverOf, unreadFacts } from "../../runtime/engines/core/unreadFacts.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
 import { HandOverFailed } from "../../runtime/engines/HandOver.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
@@ -17,7 +18,12 @@ export const handOverHere = (request: typeof HandOverRequest.Type) =>
     onFailure: ({ detail, kind }): typeof HandOverReport.Type => ({ schema, failure: { kind, detail } })
   })
 
-const attempt = Effect.fnUntraced(function* ({ dryRun, title, to }: typeof HandOverRequest.Type) {
+const attempt = Effect.fnUntraced(function* ({
+  acceptUnchecked,
+  dryRun,
+  title,
+  to
+}: typeof HandOverRequest.Type) {
   const engines = yield* (yield* EngineHealth).thorough
   for (const { name, session } of (yield* OpenEngines).all) {
     const { handOver } = session()
@@ -29,11 +35,14 @@ const attempt = Effect.fnUntraced(function* ({ dryRun, title, to }: typeof HandO
       reading,
       group,
       to,
+      acceptsUnchecked: acceptUnchecked,
       warn: (sentence: string) => Effect.sync(() => void warnings.push(sentence))
     }
     if (dryRun) return { unchecked: yield* handOver.check?.(move) ?? Effect.succeed([]) }
     if (group.leader === to) return { leader: to }
-    const detail = whyUnfit(reading, group, to)
+    const detail =
+      whyUnfit(reading, group, to) ??
+      (acceptUnchecked === true ? undefined : unreadFacts(reading, handoverOf(group, to))[0])
     if (detail !== undefined) return yield* new HandOverFailed({ kind: "notNow", detail })
     // Writes may be paused, so the hand-over must end even if its caller is gone.
     return { leader: yield* Effect.uninterruptible(handOver.run(move)), warnings }

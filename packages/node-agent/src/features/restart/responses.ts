@@ -62,7 +62,8 @@ export type RestartFacts = typeof RestartFacts.Type
 export const HandOverRequest = Schema.Struct({
   title: Schema.String,
   to: Schema.String,
-  dryRun: Schema.Boolean
+  dryRun: Schema.Boolean,
+  acceptUnchecked: Schema.optional(Schema.Boolean)
 })
 
 /** Who leads after the hand-over, or what its dry run could not check, or why it failed. */

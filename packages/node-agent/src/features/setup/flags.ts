@@ -2,7 +2,7 @@
 import { Option } from "effect"
 import { Argument, type Command, Flag } from "effect/cli"
 
-import { verbose, watch } from "../../cli/runCommand.ts"
+import { acceptUnchecked, verbose, watch } from "../../cli/runCommand.ts"
 import { identifier } from "../../config/configValues.ts"
 
 const text = (name: string, metavar: string, description: string) =>
@@ -79,6 +79,7 @@ export const checkFlags = {
     ),
     Flag.atLeast(0)
   ),
+  acceptsUnchecked: acceptUnchecked,
   ignore: Flag.String("ignore").pipe(
     Flag.withMetavar("CODE"),
     Flag.withDescription("Mute the findings with this code; may be repeated"),

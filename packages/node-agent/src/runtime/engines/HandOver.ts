@@ -10,6 +10,8 @@ export interface Move {
   readonly group: ReplicaGroup
   /** A member whose copy is current and can lead. An engine that chooses for itself ignores it. */
   readonly to: string
+  /** The operator has given `--accept-unchecked`, so `check` and `run` need not refuse over what they cannot read. */
+  readonly acceptsUnchecked?: boolean | undefined
   /** Tells the operator what is left to do after a hand-over that has worked. */
   readonly warn?: ((sentence: string) => Effect.Effect<void>) | undefined
 }

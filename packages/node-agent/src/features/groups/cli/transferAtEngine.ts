@@ -15,6 +15,7 @@ import {
   titleOf,
   whyUnfit
 } from "../../../runtime/engines/core/leadership.ts"
+import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
 import { openEngine } from "../../setup/contact/openEngine.ts"
 import type { EngineFlags } from "../../setup/flags.ts"
 import { reportTransfer } from "./transferGroup.ts"
@@ -26,7 +27,7 @@ export const transferAtEngine = Effect.fnUntraced(
   function* (
     features: ReadonlyArray<Feature>,
     flags: EngineFlags,
-    wanted: { readonly group: string; readonly to: string }
+    wanted: { readonly group: string; readonly to: string; readonly acceptsUnchecked: boolean }
   ) {
     const { contact, handOver, obstacle, reading } = yield* openEngine(features, flags)
     if (handOver === undefined) return yield* refused(`${contact.kind.title} cannot hand leadership over`)
@@ -42,7 +43,10 @@ export const transferAtEngine = Effect.fnUntraced(
             .filter(({ canLead, member, state }) => canLead && state !== "down" && member !== group.leader)
             .map(({ member }) => member)
         : []
+    const { acceptsUnchecked } = wanted
+    const unread = [to, ...successors].flatMap((member) => unreadFacts(reading, handoverOf(group, member)))
     const [reason] = [
+      ...(acceptsUnchecked ? [] : unread),
       ...[to, ...successors].flatMap((member) => whyUnfit(reading, group, member) ?? []),
       ...lostFollowers(reading, group)
     ].concat((yield* obstacle) ?? [])
@@ -50,7 +54,13 @@ export const transferAtEngine = Effect.fnUntraced(
     const better = preferredTo(group, to)
     if (better.length > 0)
       return yield* refused(`the engine would promote ${fewOf(better)}, not ${to}, because of its priority`)
-    const move = { reading, group, to, warn: (sentence: string) => note(printable(`coterie: ${sentence}`)) }
+    const move = {
+      reading,
+      group,
+      to,
+      acceptsUnchecked,
+      warn: (sentence: string) => note(printable(`coterie: ${sentence}`))
+    }
     const leader = yield* Effect.mapError(
       Effect.andThen(handOver.check?.(move) ?? Effect.void, handOver.run(move)),
       ({ detail, kind }) =>

@@ -17,10 +17,12 @@ const transferTimeout = Duration.seconds(30)
 
 /** The engine's driver waits for the outcome itself. */
 export const moveGroup = Effect.fnUntraced(function* ({
+  acceptsUnchecked,
   group,
   stay,
   to
 }: {
+  readonly acceptsUnchecked: boolean
   readonly group: string
   readonly stay: boolean
   readonly to: string
@@ -28,7 +30,10 @@ export const moveGroup = Effect.fnUntraced(function* ({
   const transfer = ask(
     GroupTransferApi,
     (agent) =>
-      agent.leadership.transferGroup({ params: { group }, payload: { to, ...(stay ? { stay } : {}) } }),
+      agent.leadership.transferGroup({
+        params: { group },
+        payload: { to, ...(stay ? { stay } : {}), ...(acceptsUnchecked && { acceptUnchecked: true }) }
+      }),
     transferTimeout
   )
   // Only agents keep a pin.

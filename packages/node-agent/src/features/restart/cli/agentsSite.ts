@@ -64,20 +64,28 @@ export const makeAgentsSite = (): Site<Asking> => {
   }
 }
 
-const askSession = Effect.fnUntraced(function* ({ group, to, warn }: Move, dryRun: boolean) {
+const askSession = Effect.fnUntraced(function* (
+  { acceptsUnchecked, group, to, warn }: Move,
+  dryRun: boolean
+) {
   const report = yield* askRestart(
-    (agent) => agent.handOver({ payload: { title: titleOf(group), to, dryRun } }),
+    (agent) =>
+      agent.handOver({ payload: { title: titleOf(group), to, dryRun, acceptUnchecked: acceptsUnchecked } }),
     transferTime
   )
   if (warn !== undefined) for (const sentence of report.warnings ?? []) yield* warn(sentence)
   return report.failure === undefined ? report : yield* new HandOverFailed(report.failure)
 })
 
+/** The restart has judged the unread facts itself, so the agent need not read the engine again for each group. */
 const transfer = (group: string, to: string) =>
   notNow(
     ask(
       GroupTransferApi,
-      (agent) => orReason(agent.leadership.transferGroup({ params: { group }, payload: { to } })),
+      (agent) =>
+        orReason(
+          agent.leadership.transferGroup({ params: { group }, payload: { to, acceptUnchecked: true } })
+        ),
       transferTime
     )
   )

@@ -67,9 +67,11 @@ const howToGoOn =
       [...new Set([contact.url, ...others])].slice(0, 3).join(","),
       ...loginWords(flags)
     ]
+    const unchecked = order.acceptsUnchecked ? ["--accept-unchecked"] : []
     const accepted = [
       order.allowsDowntime ? ["--allow-downtime"] : [],
-      order.acceptsLoss ? ["--accept-loss"] : []
+      order.acceptsLoss ? ["--accept-loss"] : [],
+      unchecked
     ].flat()
     const commands = [
       ...(order.left.length === 0
@@ -77,7 +79,7 @@ const howToGoOn =
         : [["restart", ...access, "--by", order.by, ...accepted, ...order.left, "--", ...template]]),
       ...displaced(order, view)
         .slice(0, printedMovesMax)
-        .map(({ group, to }) => ["leader", driverIdOf(group), "--transfer", to].concat(access))
+        .map(({ group, to }) => ["leader", driverIdOf(group), "--transfer", to].concat(access, unchecked))
     ]
     const login = flags.addresses.some((address) => address.includes("@"))
       ? ", with the login that the address had"

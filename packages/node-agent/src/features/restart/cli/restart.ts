@@ -30,6 +30,7 @@ export interface Wanted {
   readonly by: Option.Option<Scope>
   readonly allowsDowntime: boolean
   readonly acceptsLoss: boolean
+  readonly acceptsUnchecked: boolean
   readonly dryRun: boolean
   readonly cancel: boolean
   readonly wait: Duration.Duration
@@ -98,7 +99,7 @@ const withAgents = Effect.fnUntraced(function* (wanted: Wanted, template: Readon
 
 /** The names of the nodes, and the run that starts from a given progress. */
 const prepare = Effect.fnUntraced(function* (wanted: Wanted, template: ReadonlyArray<string>, view: View) {
-  const { acceptsLoss, allowsDowntime, wait: limit, words } = wanted
+  const { acceptsLoss, acceptsUnchecked, allowsDowntime, wait: limit, words } = wanted
   if (view.nodes.length === 0)
     return yield* new CliFailure({
       code: exitCode.unreachable,
@@ -121,7 +122,7 @@ const prepare = Effect.fnUntraced(function* (wanted: Wanted, template: ReadonlyA
       limit,
       view,
       progress,
-      order: orderOf({ by, allowsDowntime, acceptsLoss }, progress, view)
+      order: orderOf({ by, allowsDowntime, acceptsLoss, acceptsUnchecked }, progress, view)
     }
   }
   return { names: [...commands.keys()], runFrom }

@@ -37,7 +37,7 @@ const refused = (reasons: ReadonlyArray<string>) =>
 
 /** Leaders restart last, so a missing right would otherwise show only after all others have restarted. */
 const checkHandOvers = Effect.fnUntraced(function* <R>({ order, site, view }: Run<R>) {
-  const moves = planTurns(order, atBest(view)).flatMap((turn) => turn.moves)
+  const moves = planTurns({ ...order, acceptsUnchecked: true }, atBest(view)).flatMap((turn) => turn.moves)
   const firstMoves = Map.groupBy(moves, ({ group }) => titleOf(group))
   const results = yield* Effect.forEach(
     view.reading.groups,
@@ -46,7 +46,7 @@ const checkHandOvers = Effect.fnUntraced(function* <R>({ order, site, view }: Ru
       return Effect.result(
         to === undefined || group.leader === undefined
           ? Effect.succeed([])
-          : site.checkHandOver({ reading: view.reading, group, to })
+          : site.checkHandOver({ reading: view.reading, group, to, acceptsUnchecked: order.acceptsUnchecked })
       )
     },
     { concurrency: 8 }

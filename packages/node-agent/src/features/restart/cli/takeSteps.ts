@@ -127,7 +127,11 @@ const save = Effect.fnUntraced(function* <R>(
 const handOver = Effect.fnUntraced(function* <R>(run: Run<R>, move: Move) {
   const title = titleOf(move.group)
   const result = yield* Effect.result(
-    run.site.handOver({ ...move, warn: (sentence) => note(printable(`  note: ${sentence}`)) })
+    run.site.handOver({
+      ...move,
+      acceptsUnchecked: run.order.acceptsUnchecked,
+      warn: (sentence) => note(printable(`  note: ${sentence}`))
+    })
   )
   if (Result.isSuccess(result)) {
     if (result.success === move.group.leader) return `${result.success} still leads ${title}`

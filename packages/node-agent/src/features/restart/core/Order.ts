@@ -19,6 +19,7 @@ export interface Order {
   readonly by: Scope
   readonly allowsDowntime: boolean
   readonly acceptsLoss: boolean
+  readonly acceptsUnchecked: boolean
   /** By the group's title, the leader to which it has yet to return. */
   readonly homes: Readonly<Record<string, string>>
   /** The titles of groups whose hand-over the engine has refused. They elect a leader by themselves. */

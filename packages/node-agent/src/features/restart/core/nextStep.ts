@@ -3,6 +3,7 @@ import type { ReplicaGroup } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 
 import { lostFollowers, ranksFirst, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
+import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { atBest } from "./foresee.ts"
 import type { Order, Turn, View } from "./Order.ts"
@@ -20,27 +21,29 @@ const wait = (...reasons: ReadonlyArray<string>): Step => ({ _tag: "Wait", reaso
 
 /** `Run` comes only for a view on which `okToStop` says yes, apart from what the order accepts. */
 export const nextStep = (order: Order, view: View): Step => {
-  const { done, left, ran, turn } = order
+  const { left, ran, turn } = order
   if (turn !== undefined && ran !== undefined) return awaitReturn(turn, ran, view)
   if (left.length === 0) return handBack(order, view)
   const missing = left.filter((name) => !view.nodes.some((node) => node.name === name))
   if (missing.length > 0) return wait(`the engine does not list ${fewOf(missing)}`)
   const plan = planTurns(order, view)
   const blockers = blockersOf(plan)
-  const lasting = [
-    ...unplaced(order, view),
-    ...(blockers.length === 0 ? [] : blockersOf(planTurns(order, atBest(view))))
-  ]
+  const lasting = [...unplaced(order, view), ...(blockers.length === 0 ? [] : lastingBlockers(order, view))]
   if (lasting.length > 0) return { _tag: "Refuse", reasons: [...lasting, ...scopeAdvice(order, plan)] }
   if (view.obstacle !== undefined) return wait(view.obstacle)
   const [next] = plan
   // The first turn begins only when all can follow. Later, a passing state holds up only the turns that it concerns.
-  if (next === undefined || (done.length === 0 && turn === undefined && blockers.length > 0))
-    return wait(...blockers)
+  if (next === undefined || (!hasBegun(order) && blockers.length > 0)) return wait(...blockers)
   if (next.reasons.length > 0) return wait(...blockersOf([next]))
   if (turn === undefined) return { _tag: "Begin", turn: next }
   return next.moves.length > 0 ? { _tag: "HandOver", moves: next.moves } : { _tag: "Run", turn: next }
 }
+
+const hasBegun = ({ done, turn }: Order): boolean => done.length > 0 || turn !== undefined
+
+/** What waiting would not clear. A fact that was readable at the start is worth waiting for. */
+const lastingBlockers = (order: Order, view: View): ReadonlyArray<string> =>
+  blockersOf(planTurns(hasBegun(order) ? { ...order, acceptsUnchecked: true } : order, atBest(view)))
 
 /** Each reason once, with the turns that it holds up. */
 const blockersOf = (plan: ReadonlyArray<PlannedTurn>): ReadonlyArray<string> => {
@@ -133,10 +136,14 @@ export const displaced = ({ homes, unmovable }: Order, { chooserOf, reading }: V
 const handBack = (order: Order, view: View): Step => {
   const wanted = displaced(order, view)
   if (wanted.length === 0) return { _tag: "Done" }
-  const moves = wanted.filter((move) => whyNot(view, move).length === 0)
+  const whyNotNow = (move: Move) => [
+    ...whyNot(view, move),
+    ...(order.acceptsUnchecked ? [] : unreadFacts(view.reading, handoverOf(move.group, move.to)))
+  ]
+  const moves = wanted.filter((move) => whyNotNow(move).length === 0)
   if (moves.length > 0) return view.obstacle === undefined ? { _tag: "HandBack", moves } : wait(view.obstacle)
   const best = atBest(view)
-  const reasons = [...new Set(wanted.flatMap((move) => whyNot(view, move)))]
+  const reasons = [...new Set(wanted.flatMap(whyNotNow))]
   return { _tag: wanted.every((move) => whyNot(best, move).length > 0) ? "Refuse" : "Wait", reasons }
 }
 

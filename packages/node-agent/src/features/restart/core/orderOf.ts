@@ -5,7 +5,7 @@ import type { Order, View } from "./Order.ts"
 import { hasRestarted } from "./progress.ts"
 
 /** What the operator's flags say. */
-export type Terms = Pick<Order, "acceptsLoss" | "allowsDowntime" | "by">
+export type Terms = Pick<Order, "acceptsLoss" | "acceptsUnchecked" | "allowsDowntime" | "by">
 
 /** A turn at which an earlier run stopped is only waited for if its command succeeded and its nodes have restarted. Otherwise it runs again. */
 export const orderOf = (terms: Terms, { done, homes, left, started }: RestartProgress, view: View): Order => {

@@ -5,6 +5,7 @@ import { fewOf } from "@coterie/election/rules"
 import { afterHandOvers, lostFollowers, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
 import { okToStop } from "../../../runtime/engines/core/okToStop.ts"
 import { groupNames, votersOf } from "../../../runtime/engines/core/survival.ts"
+import { handoverOf, unreadFacts, waiveUnread } from "../../../runtime/engines/core/unreadFacts.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { afterReturn } from "./foresee.ts"
 import type { Order, Turn, View } from "./Order.ts"
@@ -72,7 +73,8 @@ const turnsOf = ({ by, interrupted, left, turn }: Order, { nodes }: View): Reado
 const planTurn = (order: Order, view: View, turn: Turn): PlannedTurn => {
   const { members } = turn
   const { moves, stuck } = chooseMoves(order, view, members)
-  const after = afterHandOvers(view.reading, moves)
+  const moved = afterHandOvers(view.reading, moves)
+  const after = order.acceptsUnchecked ? waiveUnread(moved) : moved
   const alone = after.groups.filter((group) => isAlone(group, members))
   const verdict = okToStop(after, members, alone)
   const {
@@ -83,12 +85,16 @@ const planTurn = (order: Order, view: View, turn: Turn): PlannedTurn => {
     alone.filter(({ rule }) => rule !== "vote"),
     fateOf
   )
+  // While it is unknown whether a replica could take over, the refusal must not advise accepting downtime.
+  const isSurelyAlone = ({ copies, leader = "" }: ReplicaGroup) =>
+    copies.length === 1 || unreadFacts(after, { failover: [leader] }).length === 0
   const reasons = [
     ...verdict.reasons,
     ...(verdict.isOk ? stuck : []),
     ...moves.flatMap(({ group }) => lostFollowers(view.reading, group)),
+    ...moves.flatMap(({ group, to }) => unreadFacts(after, handoverOf(group, to))),
     ...about(
-      order.allowsDowntime ? [] : away,
+      order.allowsDowntime ? [] : away.filter(isSurelyAlone),
       "would be unavailable, because no other copy can take over; --allow-downtime accepts that"
     ),
     ...about(

@@ -13,12 +13,15 @@ import type { Checked } from "./gatherCheck.ts"
 /** Fails with exit code 2 if `without` names what the engine does not have. */
 export const reportOf = Effect.fnUntraced(function* (
   { judgement, recording, section, title }: Omit<Checked, "kind" | "remarks">,
-  without: ReadonlyArray<string>
+  without: ReadonlyArray<string>,
+  acceptsUnchecked: boolean = false
 ): Effect.fn.Return<CheckReport, CliFailure> {
   const { diagnosis, groups, reading, unmeasured } = judgement
   const { findings, losses, muted, verdict } = diagnosis
   const okToStop =
-    without.length === 0 ? undefined : answerStop([{ name: title, reading }], selectionOf(reading, without))
+    without.length === 0
+      ? undefined
+      : answerStop([{ name: title, reading }], { ...selectionOf(reading, without), acceptsUnchecked })
   if (okToStop !== undefined && "mistake" in okToStop)
     return yield* new CliFailure({ code: exitCode.usage, detail: `--without: ${okToStop.mistake}` })
   const isOpen =

@@ -81,7 +81,7 @@ const finish = Effect.fnUntraced(function* (checked: Checked, flags: CheckFlags)
   const { judgement, remarks, section, title } = checked
   for (const remark of remarks) yield* note(`coterie: ${printable(remark)}`)
   const saved = yield* Effect.exit(Option.isSome(flags.save) ? save(flags.save.value, checked) : Effect.void)
-  const report = yield* reportOf(checked, flags.without)
+  const report = yield* reportOf(checked, flags.without, flags.acceptsUnchecked)
   return { report, view: { reading: judgement.reading, section, title, isVerbose: flags.verbose }, saved }
 })
 

@@ -4,6 +4,7 @@ import { fewOf, listed } from "@coterie/election/rules"
 
 import { findingsOf, okToStop, type StopVerdict } from "./okToStop.ts"
 import { failureDomains, placeOf } from "./survival.ts"
+import { waiveUnread } from "./unreadFacts.ts"
 
 /** The members that an operator wants to stop. */
 export interface Selection {
@@ -11,6 +12,8 @@ export interface Selection {
   readonly nodes: ReadonlyArray<string>
   readonly hosts: ReadonlyArray<string>
   readonly zones: ReadonlyArray<string>
+  /** `--accept-unchecked` */
+  readonly acceptsUnchecked?: boolean | undefined
 }
 
 /** The answer for the members that a selection names. */
@@ -60,7 +63,8 @@ export const answerStop = (
   const verdicts = engines.flatMap(({ name, reading }) => {
     const own = selectMembers(reading.members, selection).selected
     const prefix = engines.length > 1 ? `${name}: ` : ""
-    const { notes, reasons } = own.length === 0 ? { notes: [], reasons: [] } : okToStop(reading, own)
+    const judged = selection.acceptsUnchecked === true ? waiveUnread(reading) : reading
+    const { notes, reasons } = own.length === 0 ? { notes: [], reasons: [] } : okToStop(judged, own)
     return {
       reasons: [...reasons, ...unplaced(reading, selection)].map((reason) => prefix + reason),
       notes: notes.map((note) => prefix + note),

@@ -22,7 +22,8 @@ export const mergeReadings = (
     [...theirs].flatMap(([name, reading]) => {
       const member = reading.members.find((one) => one.name === name && one.silence === undefined)
       const groups = new Map(reading.groups.map((group) => [keyOf(group), group]))
-      return member === undefined ? [] : [[name, { member, groups, findings: reading.findings }] as const]
+      const { findings, unchecked } = reading
+      return member === undefined ? [] : [[name, { member, groups, findings, unchecked }] as const]
     })
   )
   if (sources.size === 0) return own
@@ -36,13 +37,17 @@ export const mergeReadings = (
       source.findings.filter((one) => one.members.includes(name) && !keys.has(findingKey(one)))
     )
   }, own.findings)
+  // We cannot know what is unread at a member that we don't reach.
+  const marked = [...sources.values()].flatMap(({ unchecked }) =>
+    unchecked.filter(({ blocks }) => blocks !== undefined)
+  )
   return {
     members: own.members.map((member) => sources.get(member.name)?.member ?? member),
     groups: firstOfEach([...own.groups, ...elsewhere], keyOf).map((group) =>
       mergeGroup(group, (member) => sources.get(member)?.groups.get(keyOf(group)))
     ),
     findings,
-    unchecked: own.unchecked
+    unchecked: firstOfEach([...own.unchecked, ...marked], (fact) => JSON.stringify(fact))
   }
 }
 

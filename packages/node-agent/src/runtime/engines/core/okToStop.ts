@@ -4,7 +4,8 @@
  *
  * A member that is down counts as a missing vote, and two members that cannot reach each other count as one. A member that announces a wrong
  * address still votes, but one that clients can reach must keep running. If a member cannot take over from the others, only that member may stop.
- * A member that runs but does not answer in time makes the answer no, unless the other members show that it keeps up.
+ * A member that runs but does not answer in time makes the answer no, unless the other members show that it keeps up. So does an unread fact on which
+ * the stop depends, even for the `excused` groups.
  */
 import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
 import { applyRules, resolve } from "@coterie/election/rules"
@@ -22,6 +23,7 @@ import {
   stoppages
 } from "./stopReasons.ts"
 import { groupNames, lossOf, survives } from "./survival.ts"
+import { stopOf, unreadFacts } from "./unreadFacts.ts"
 
 /** The answer. */
 export interface StopVerdict {
@@ -72,7 +74,8 @@ export const okToStop = (
     ),
     ...impairedCopies(reading, affected, gone),
     ...emptiedReplicas(led.filter((group) => survives(group, gone))),
-    ...rejoining.filter(({ level }) => level !== "note").map(({ summary }) => summary)
+    ...rejoining.filter(({ level }) => level !== "note").map(({ summary }) => summary),
+    ...unreadFacts(reading, stopOf(reading, members))
   ]
   if (reasons.length > 0) return { isOk: false, reasons, notes: [] }
   const pauses =

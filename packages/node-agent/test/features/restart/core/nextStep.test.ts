@@ -233,3 +233,33 @@ it("does not count a replica that comes back as a primary of its own", () => {
   assert.strictEqual(stepWith(led("p", copy("p"), copy("r")))._tag, "EndTurn")
   assert.strictEqual(stepWith(led("p", copy("r"), copy("p")))._tag, "EndTurn")
 })
+
+const unread = (blocks) => [{ what: "the fuse", needs: "a lamp", blocks }]
+
+it("refuses a handover that depends on an unread fact before the first step, unless that is accepted", () => {
+  const cluster = { hosts: three, groups: [raft], unchecked: unread({ handover: all }) }
+  const refused = simulate(cluster, all, { allowsDowntime: true, acceptsLoss: true })
+  assert.deepInclude(refused, { end: "Refuse", turns: [], handOverCount: 0 })
+  assert.match(refused.reasons, /n1: could not check the fuse; that needs a lamp; --accept-unchecked/)
+  assert.include(simulate(cluster, all, { acceptsUnchecked: true }), { end: "Done" })
+})
+
+it("needs no failover for a leader that hands over", () =>
+  assert.include(simulate({ hosts: three, groups: [raft], unchecked: unread({ failover: all }) }, all), {
+    end: "Done"
+  }))
+
+it("does not take --allow-downtime for an unread fact", () => {
+  const cluster = {
+    hosts: three,
+    groups: [single("disk", "n1", false)],
+    unchecked: unread({ failover: all })
+  }
+  assert.include(simulate(cluster, ["n1"], { allowsDowntime: true }).reasons, "could not check the fuse")
+})
+
+it("waits for a fact that becomes unreadable halfway", () => {
+  const view = viewOf({ n1: "new", n2: "old" })
+  const blind = { ...view, reading: { ...view.reading, unchecked: unread({ stop: ["n2"] }) } }
+  assert.include(nextStep(orderOf(plainTerms, { done: ["n1"], left: ["n2"] }, view), blind), { _tag: "Wait" })
+})

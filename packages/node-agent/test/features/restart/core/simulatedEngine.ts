@@ -17,10 +17,16 @@ export interface Cluster {
   readonly hosts: Readonly<Record<string, string>>
   readonly groups: ReadonlyArray<Group>
   readonly findings?: View["reading"]["findings"]
+  readonly unchecked?: View["reading"]["unchecked"]
   readonly choosesSuccessor?: boolean
 }
 
-export const plainTerms: Terms = { by: "node", allowsDowntime: false, acceptsLoss: false }
+export const plainTerms: Terms = {
+  by: "node",
+  allowsDowntime: false,
+  acceptsLoss: false,
+  acceptsUnchecked: false
+}
 
 /** `below(n)` gives how long members are down and behind, and which hand-overs fail. */
 export const simulate = (
@@ -29,7 +35,7 @@ export const simulate = (
   terms: Partial<Terms> = {},
   below: (count: number) => number = () => 0
 ) => {
-  const { choosesSuccessor, findings = [], hosts } = cluster
+  const { choosesSuccessor, findings = [], hosts, unchecked = [] } = cluster
   const groups = structuredClone(cluster.groups)
   const members = Object.keys(hosts)
   const lives = new Map(members.map((name) => [name, { run: 0, upAt: 0, currentAt: 0 }]))
@@ -61,7 +67,7 @@ export const simulate = (
           : [{ kind: "vote", name: "of all", rule: "vote", copies: primaries } as const])
       ],
       findings,
-      unchecked: []
+      unchecked
     }
     return {
       reading,
