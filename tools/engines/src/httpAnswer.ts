@@ -22,6 +22,8 @@ export interface HttpQuestion {
   readonly user?: { readonly username: string; readonly password: string }
   /** Bearer token. */
   readonly bearer?: string
+  /** Further headers. */
+  readonly headers?: Readonly<Record<string, string>>
   /** Server's certificate authority, and the client certificate when the server wants one. */
   readonly tls?: TlsFiles
   /** Milliseconds to wait for the whole answer. Default 2000. */
@@ -50,6 +52,7 @@ export const httpAnswer = (url: string, question: HttpQuestion = {}): Promise<Ht
       ...(secure && tls !== undefined ? tlsOptions(tls) : {})
     })
     if (question.bearer !== undefined) request.setHeader("authorization", `Bearer ${question.bearer}`)
+    for (const [name, value] of Object.entries(question.headers ?? {})) request.setHeader(name, value)
     request.once("error", reject)
     request.once("response", (response) => {
       const chunks: Array<Buffer> = []

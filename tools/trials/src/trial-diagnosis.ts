@@ -12,6 +12,7 @@ import { type EngineName, engines } from "./diagnosis/engines/engines.ts"
 import { scenesOf } from "./diagnosis/record/scenes.ts"
 import { describeSeed, tableOf } from "./diagnosis/report.ts"
 import { runSeeds, serversOf, type TrialOptions } from "./diagnosis/runSeeds.ts"
+import { seedsOf } from "./harness/seedsOf.ts"
 import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
 
@@ -19,13 +20,6 @@ const all = Object.keys(engines) as ReadonlyArray<EngineName>
 const usage = `usage: npm run trial:diagnosis -- [--engine ${all.join("|")}]... [--seed N | --seed FIRST-LAST]... [--parallel N] [--program FILE] [--record PATTERN]`
 
 const recordings = resolve(import.meta.dirname, "../../../packages/node-agent/test/diagnosis/testdata")
-
-const seedsOf = (range: string): ReadonlyArray<number> => {
-  const [first = 1, last = first, ...more] = range.split("-").map((text) => wholeNumber("seed", text))
-  if (last < first || more.length > 0)
-    throw new Error(`--seed is a number or a range such as 1-20, not "${range}"`)
-  return Array.from({ length: last - first + 1 }, (_, index) => first + index)
-}
 
 const engineOf = (given: string): EngineName => {
   const engine = all.find((name) => name === given)
@@ -59,7 +53,7 @@ const readCommand = (): TrialOptions => {
     const chosen = values.engine.map(engineOf)
     return {
       engines: chosen,
-      seeds: values.seed.flatMap(seedsOf),
+      seeds: values.seed.flatMap((range) => seedsOf(range)),
       parallel: wholeNumber("parallel", values.parallel),
       program: values.program === undefined ? undefined : resolve(values.program),
       record:

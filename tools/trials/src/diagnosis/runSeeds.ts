@@ -3,18 +3,13 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:f
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 
-import {
-  EngineProcess,
-  locate,
-  locateCompanion,
-  requireVersions,
-  selfSignedFor
-} from "@coterie/tools-engines"
+import { locate, locateCompanion, requireVersions, selfSignedFor } from "@coterie/tools-engines"
 import type { TlsFiles } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
 import { bundleAgent } from "../harness/bundleAgent.ts"
 import { bundleProgram } from "../harness/bundleProgram.ts"
+import { runIsolated } from "../harness/runIsolated.ts"
 import { brokenDemands } from "./core/brokenDemands.ts"
 import type { History } from "./core/History.ts"
 import { type EngineName, engines } from "./engines/engines.ts"
@@ -57,20 +52,6 @@ export interface TrialOptions {
   readonly record?: { readonly scenes: RegExp; readonly folder: string } | undefined
   readonly onResult?: (result: SeedResult) => void
 }
-
-/** Routing rules can drop loopback packets only if they come before the rule for local addresses. */
-const setUpNetwork = "ip link set lo up && ip rule add pref 100 lookup local && ip rule del pref 0"
-const isolated = [
-  "unshare",
-  "--net",
-  "--pid",
-  "--mount-proc",
-  "--kill-child",
-  "sh",
-  "-c",
-  `${setUpNetwork} && exec env "$@"`,
-  "sh"
-] as const
 
 /** The programs of the engine's versions, oldest first. NATS 2.11 is left out: it often fails to recover a stream after a kill. */
 export const serversOf = (engine: EngineName): ReadonlyArray<string> =>
@@ -123,19 +104,15 @@ export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
     const start = performance.now()
     const folder = mkdtempSync(join(tmpdir(), `coterie-diagnosis-${engine}-${seed}-`))
     const job: SeedJob = { engine, seed, server, coterie, folder, trusted, untrusted, scene }
-    const command = [...isolated, `PATH=${path}`, process.execPath, seedProcess, JSON.stringify(job)] as const
-    const child = new EngineProcess({ id: "seed", command, logPath: join(folder, "seed.log") })
-    child.start()
-    yield* Effect.sleep("200 millis").pipe(
-      Effect.repeat({ until: () => child.exit !== undefined }),
-      Effect.timeoutOption("10 minutes"),
-      Effect.ensuring(Effect.promise(() => child.kill()))
+    const log = yield* runIsolated(
+      [`PATH=${path}`, process.execPath, seedProcess, JSON.stringify(job)],
+      folder
     )
     const file = join(folder, "history.json")
     const isFinished = existsSync(file)
     const history =
       isFinished && scene === undefined ? (JSON.parse(readFileSync(file, "utf8")) as History) : undefined
-    const broken = history ? brokenDemands(history) : isFinished ? [] : [`unfinished: ${child.logTail(10)}`]
+    const broken = history ? brokenDemands(history) : isFinished ? [] : [`unfinished: ${log}`]
     if (broken.length === 0) rmSync(folder, { recursive: true })
     const result: SeedResult = {
       engine,

@@ -3,13 +3,13 @@ import { readFileSync } from "node:fs"
 
 import { Redis } from "ioredis"
 
+import { keptConnections } from "../../harness/keptConnections.ts"
 import { requestMillis } from "../Engine.ts"
 import { retry } from "../faults.ts"
 import type { Server } from "../Server.ts"
-import { keptConnections } from "./keptConnections.ts"
 
 const withConnection = keptConnections(
-  async ({ host, port, tls }) => {
+  async ({ host, port, tls }: Server) => {
     const client = new Redis(port, host, {
       lazyConnect: true,
       retryStrategy: null,

@@ -1,11 +1,11 @@
 /** The trial's own client of JetStream. */
 import { connect, type NatsConnection, type TlsOptions } from "@nats-io/transport-node"
 
+import { keptConnections } from "../../../harness/keptConnections.ts"
 import { demand, requestMillis } from "../../Engine.ts"
 import type { Server } from "../../Server.ts"
-import { keptConnections } from "../keptConnections.ts"
 
-const withConnection = keptConnections<NatsConnection>(
+const withConnection = keptConnections<Server, NatsConnection>(
   ({ address, host, tls }) =>
     connect({
       servers: address,

@@ -1,8 +1,7 @@
 /** A client's connections: one for each server, kept until a request fails on it. */
-import type { Server } from "../Server.ts"
 
 /** Gives a function that runs a request on the server's connection. */
-export const keptConnections = <Connection>(
+export const keptConnections = <Server, Connection>(
   open: (server: Server) => Promise<Connection>,
   close: (connection: Connection) => void
 ) => {

@@ -1,0 +1,170 @@
+/** Coterie as an operator meets it: the program, perhaps with agents, and the command that restarts a node. */
+import { randomBytes } from "node:crypto"
+import { readFileSync } from "node:fs"
+import { createServer } from "node:net"
+import { constants } from "node:os"
+import { join } from "node:path"
+import { setTimeout as pause } from "node:timers/promises"
+
+import { EngineProcess, httpAnswer } from "@coterie/tools-engines"
+
+import { demand } from "../diagnosis/Engine.ts"
+import { retry } from "../diagnosis/faults.ts"
+import type { Timeline } from "../valkey/chaos/Timeline.ts"
+import type { Outcome } from "./core/brokenDemands.ts"
+import type { Deployment } from "./Deployment.ts"
+import type { Node } from "./Node.ts"
+import type { Site } from "./Site.ts"
+
+/** A signal for a command, so long after its first output. */
+export interface Interruption {
+  readonly signal: "SIGINT" | "SIGTERM" | "SIGHUP"
+  readonly afterMillis: number
+}
+
+/** How a command ended. */
+export type Ending = Pick<Outcome, "code" | "command" | "said">
+
+const managerPort = 7000
+const askManager = `exec 3<>/dev/tcp/127.0.0.1/${managerPort}; echo "$1" >&3; read -r code <&3; exit $code`
+
+const opsOf = ({ port }: Node) => `127.0.0.1:${port + 8}`
+const peerOf = ({ port }: Node) => `127.0.0.1:${port + 9}`
+
+const flagsOf = (prefix: string, keys: object = {}) =>
+  Object.entries(keys).map(([key, value]) => `--${prefix}${key.replace("_", "-")}=${value}`)
+
+/** The `coterie` program, for one deployment. */
+export class Coterie {
+  /** What one run of the restart command stops. */
+  readonly by: "node" | "host" | "zone"
+  /** The agent that commands ask, if there are agents. */
+  agent: Node | undefined
+  readonly #site: Site
+  readonly #deployment: Deployment
+  readonly #timeline: Timeline
+  #runs = 0
+  #restarting: Promise<unknown> = Promise.resolve()
+
+  constructor(site: Site, deployment: Deployment, timeline: Timeline) {
+    this.by = site.has("by-zone") ? "zone" : site.has("by-host") ? "host" : "node"
+    this.agent = deployment.withAgent[0]
+    this.#site = site
+    this.#deployment = deployment
+    this.#timeline = timeline
+    site.write("restart.sh", askManager)
+    createServer((socket) =>
+      socket
+        .on("error", () => undefined)
+        .once("data", (line) => {
+          this.#restarting = this.#restart(String(line).trim()).then((code) => socket.end(`${code}\n`))
+        })
+    ).listen(managerPort, "127.0.0.1")
+  }
+
+  /** The end of a command line of `coterie restart`. Like `systemctl restart`, it returns when the new processes have been started. */
+  get restartCommand(): ReadonlyArray<string> {
+    return ["--", "bash", "restart.sh", `{${this.by}}`]
+  }
+
+  /** The nodes that a value of `{node}`, `{host}` or `{zone}` stands for. */
+  nodesCalled(word: string): ReadonlyArray<Node> {
+    return this.#deployment.nodes.filter(
+      (node) => node.isCalled(word) || [node.host.ip, node.host.name, node.host.zone].includes(word)
+    )
+  }
+
+  /** Starts the agents, if any, and waits until they have a leader. */
+  async startAgents(): Promise<void> {
+    const { entries, kind, login, systemLogin, withAgent } = this.#deployment
+    const peers = withAgent.map((node) => ({ id: node.name, address: `http://${peerOf(node)}` }))
+    const membership = { keys: [randomBytes(32).toString("base64")], peers }
+    for (const node of withAgent) {
+      const servers = entries.length > 1 ? entries.map((entry) => this.#urlOf(entry)) : undefined
+      const config = {
+        cluster: "trial",
+        node: {
+          id: node.name,
+          stateFolder: `${node.data}-agent`,
+          ...(this.by === "zone" && { zone: node.host.zone })
+        },
+        peer: { listen: peerOf(node) },
+        api: { ops: opsOf(node) },
+        membership,
+        decommission: { enabled: true },
+        drain: { readinessDelay: "100ms" },
+        backend: { kind, url: this.#urlOf(node), servers, ...login, system: systemLogin, tls: this.#tls }
+      }
+      // JSON is YAML.
+      this.#spawn(`agent-${node.name}`, [
+        "agent",
+        "-c",
+        this.#site.write(`${node.name}.yaml`, JSON.stringify(config))
+      ])
+    }
+    for (const node of withAgent) await retry(() => httpAnswer(`http://${opsOf(node)}/health/ready`))
+    if (this.agent !== undefined)
+      await retry(async () => demand((await this.run(["leader"])).code === 0, "the agents have no leader"))
+  }
+
+  /** Runs a command to its end, and waits for a restart that it has asked for. */
+  async run([name = "", ...words]: ReadonlyArray<string>, interruption?: Interruption): Promise<Ending> {
+    const child = this.#spawn(`${++this.#runs}-${name}`, [name, ...this.#accessFor(name), ...words])
+    const command = [name, ...words].join(" ")
+    this.#timeline.note(`$ coterie ${command}`)
+    const printed = () => readFileSync(child.spec.logPath, "utf8").trim()
+    if (interruption !== undefined) {
+      while (child.exit === undefined && printed() === "") await pause(20)
+      await pause(interruption.afterMillis)
+      if (child.signal(interruption.signal)) this.#timeline.note(interruption.signal)
+    }
+    while (child.exit === undefined) await pause(50)
+    await this.#restarting
+    const how = child.exit.split(" ").at(-1) ?? ""
+    const code = how in constants.signals ? 128 + constants.signals[how as NodeJS.Signals] : Number(how)
+    this.#timeline.note(`${child.exit}\n${printed()}`)
+    return { command, code, said: printed() }
+  }
+
+  async #restart(word: string): Promise<number> {
+    const nodes = this.nodesCalled(word)
+    this.#timeline.note(`restarting "${word}": ${nodes.map(({ name }) => name).join(" ")}`)
+    await Promise.all(nodes.map((node) => node.stop()))
+    for (const node of nodes) node.start()
+    return nodes.length > 0 ? 0 : 1
+  }
+
+  #accessFor(command: string): ReadonlyArray<string> {
+    if (this.agent !== undefined && command !== "check") return [`--endpoint=${opsOf(this.agent)}`]
+    const { entries, login, systemLogin } = this.#deployment
+    return [
+      ...entries.map((node) => (command === "check" ? "" : "--engine=") + this.#urlOf(node)),
+      ...flagsOf("", login),
+      ...flagsOf("system-", systemLogin),
+      ...flagsOf("tls-", this.#tls)
+    ]
+  }
+
+  get #tls(): object | undefined {
+    const files = this.#site.tls?.coterie
+    return (
+      files && {
+        ca: files.authority,
+        ...(this.#site.isMutual && { cert: files.certificate, key: files.key })
+      }
+    )
+  }
+
+  #urlOf(node: Node): string {
+    return `${this.#deployment.scheme}://${node.address()}`
+  }
+
+  #spawn(id: string, words: ReadonlyArray<string>): EngineProcess {
+    const { coterie, folder } = this.#site.job
+    // The condition lets `--program` name the `bin.ts` of another checkout.
+    const command = [process.execPath, "--conditions=@coterie/source", coterie, ...words] as const
+    const child = new EngineProcess({ id, command, directory: folder, logPath: join(folder, `${id}.log`) })
+    child.start()
+    return child
+  }
+}

@@ -1,0 +1,85 @@
+/** What the trial needs of a running engine. None of it uses Coterie. */
+import { pollUntil } from "@coterie/tools-engines"
+
+import type { Node } from "./Node.ts"
+
+/** Data with one leader. Each method asks the servers, and rejects if they fail. */
+export interface Group {
+  /** What `coterie leader` calls it. */
+  readonly name: string
+  readonly members: ReadonlyArray<Node>
+  /** Whether it has a single copy, and whether that is only in memory. */
+  readonly onlyCopy?: "disk" | "memory" | undefined
+  /** Whether the node says that it leads. */
+  readonly leads: (node: Node) => Promise<boolean>
+  /** Where a client finds the leader. Default: it asks the members. */
+  readonly discover?: () => Promise<Node>
+  /** Adds a value to a set. */
+  readonly write: (via: Node, value: string) => Promise<unknown>
+  /** The set, from the node's own copy if the engine allows that. */
+  readonly read: (via: Node) => Promise<ReadonlyArray<string>>
+}
+
+/** Credentials, by the keys of an agent's `backend`. */
+export interface Login {
+  readonly username?: string
+  readonly password_file?: string
+  readonly credentials_file?: string
+}
+
+/** An engine whose nodes have been started. */
+export interface Deployment {
+  /** `backend.kind`. */
+  readonly kind: string
+  readonly scheme: string
+  readonly login: Login
+  readonly systemLogin?: Login | undefined
+  readonly nodes: ReadonlyArray<Node>
+  /** The nodes whose addresses Coterie is given. */
+  readonly entries: ReadonlyArray<Node>
+  /** The nodes that get an agent; none if the deployment has no agents. */
+  readonly withAgent: ReadonlyArray<Node>
+  readonly groups: readonly [Group, ...ReadonlyArray<Group>]
+  /** What Coterie calls a node. */
+  readonly nameOf: (node: Node) => string
+  /** The time in which the engine replaces a leader that has stopped, with room for a busy machine. */
+  readonly failoverMillis: number
+  /** Resolves if the cluster is whole by the engine's own account. */
+  readonly whole: () => Promise<unknown>
+  /** The members, as the engine lists them. */
+  readonly listed: () => Promise<ReadonlyArray<string>>
+  /** Takes a step back to the first layout, where that matters. It is tried again until it resolves. */
+  readonly restore?: () => Promise<unknown>
+  /** The node to decommission. Default: the leader of the last group. */
+  readonly leaving?: Node | undefined
+  /** Rejects if data outside the groups is gone. */
+  readonly keepsOtherData?: () => Promise<unknown>
+}
+
+/** The time that a client gives one request. It outlasts the pause of a handover. */
+export const requestMillis = 5000
+
+/** Tries until the attempt resolves. Gives the last error if it does not in this time. */
+export const failureOf = (
+  attempt: () => Promise<unknown>,
+  timeoutMillis: number
+): Promise<string | undefined> =>
+  pollUntil(() => attempt().then(() => undefined), { timeoutMillis, intervalMillis: 250 }).then(
+    () => undefined,
+    (error: unknown) => (error as Error).message
+  )
+
+/** The group's members, without one that was decommissioned. */
+export const membersOf = ({ members }: Group): ReadonlyArray<Node> =>
+  members.filter(({ isRemoved }) => !isRemoved)
+
+/** Rejects unless exactly one member says that it leads. */
+export const leaderOf = async (group: Group): Promise<Node> => {
+  const running = membersOf(group).filter(({ pid }) => pid !== undefined)
+  const claims = await Promise.all(running.map((node) => group.leads(node).catch(() => false)))
+  const [leader, ...others] = running.filter((_, index) => claims[index] === true)
+  if (leader === undefined) throw new Error(`${group.name} has no leader`)
+  if (others.length > 0)
+    throw new Error(`${[leader, ...others].map(({ name }) => name).join(" and ")} all lead ${group.name}`)
+  return leader
+}

@@ -1,0 +1,96 @@
+/** The ways in which people's deployments differ from the stock one. */
+
+/** The engines, with the number of consecutive seeds in which each of their settings occurs. */
+export const seedsPerRound = { sentinel: 20, cluster: 10, nats: 10, etcd: 5, rqlite: 5 }
+
+/** A name that `--engine` takes. */
+export type EngineName = keyof typeof seedsPerRound
+
+/** What a plan must know of a setting. */
+export interface Traits {
+  readonly engines: ReadonlyArray<EngineName>
+  /** What it decides. Two settings that decide the same thing are never combined. */
+  readonly decides: ReadonlyArray<string>
+  /** Coterie must not refuse a deployment whose settings are all `sound`. No reading shows a `hidden` one, so a dry run may miss it. */
+  readonly kind?: "sound" | "hidden"
+}
+
+const all = Object.keys(seedsPerRound) as ReadonlyArray<EngineName>
+const redis = ["sentinel", "cluster"] as const
+
+const table = {
+  oldest: { engines: ["nats", "etcd"], decides: ["version"], kind: "sound" },
+  // Redis has no setting for its zone.
+  "redis-7": { engines: ["sentinel"], decides: ["version", "zones"], kind: "sound" },
+  "redis-8": { engines: redis, decides: ["version", "zones"], kind: "sound" },
+  ipv6: { engines: all, decides: ["addresses"], kind: "sound" },
+  names: { engines: all, decides: ["addresses"], kind: "sound" },
+  "one-name": { engines: all, decides: ["addresses"], kind: "sound" },
+  tls: { engines: all, decides: ["tls"], kind: "sound" },
+  "mutual-tls": { engines: all, decides: ["tls"], kind: "sound" },
+  administrator: { engines: all, decides: ["credentials"], kind: "sound" },
+  // In etcd, these are the administrator's.
+  "manual-permissions": { engines: [...redis, "nats", "rqlite"], decides: ["credentials"], kind: "sound" },
+  "permission-withheld": { engines: all, decides: ["credentials"] },
+  "shared-hosts": { engines: all, decides: ["layout"] },
+  "by-host": { engines: all, decides: ["layout"] },
+  "by-zone": { engines: all, decides: ["layout", "zones"], kind: "sound" },
+  agents: { engines: all, decides: ["agents"] },
+
+  "no-persistence": { engines: redis, decides: ["persistence"] },
+  aof: { engines: redis, decides: ["persistence"] },
+  "aof-only-in-file": { engines: redis, decides: ["persistence"], kind: "hidden" },
+  "config-renamed": { engines: redis, decides: ["commands"] },
+  "replicaof-renamed": { engines: redis, decides: ["commands"] },
+  "read-only-file": { engines: redis, decides: ["file"], kind: "hidden" },
+  "writable-replicas": { engines: redis, decides: ["replica-read-only"] },
+  "min-replicas": { engines: redis, decides: ["replicas"] },
+  "announce-ip": { engines: redis, decides: ["addresses"] },
+  "full-cache": { engines: redis, decides: ["memory"] },
+
+  "replicaof-as-argument": { engines: ["sentinel"], decides: ["file"], kind: "hidden" },
+  "chained-replica": { engines: ["sentinel"], decides: ["chain"] },
+  "config-renamed-in-sentinels": { engines: ["sentinel"], decides: ["commands"] },
+  "resolve-hostnames-only": { engines: ["sentinel"], decides: ["addresses"] },
+  "announce-hostnames-only": { engines: ["sentinel"], decides: ["addresses"] },
+  "sentinel-password": { engines: ["sentinel"], decides: ["credentials"] },
+  "sentinel-password-withheld": { engines: ["sentinel"], decides: ["credentials"] },
+  "two-primaries": { engines: ["sentinel"], decides: ["groups"] },
+  "short-timeouts": { engines: ["sentinel"], decides: ["timeouts"] },
+  "default-timeouts": { engines: ["sentinel"], decides: ["timeouts"] },
+  priorities: { engines: ["sentinel"], decides: ["priorities"] },
+
+  "announce-hostname": { engines: ["cluster"], decides: ["addresses"] },
+  "uneven-shards": { engines: ["cluster"], decides: ["replicas"] },
+  "partial-coverage": { engines: ["cluster"], decides: ["coverage"] },
+
+  "no-advertise": { engines: ["nats"], decides: ["advertise"] },
+  "no-system-account": { engines: ["nats"], decides: ["system"] },
+  "operator-mode": { engines: ["nats"], decides: ["credentials", "accounts"] },
+  // Only the system account shows other accounts.
+  "account-missing": { engines: ["nats"], decides: ["accounts", "system", "agents"] },
+  "single-replica": { engines: ["nats"], decides: ["replicas"] },
+  "in-memory": { engines: ["nats"], decides: ["storage"] },
+  gateways: { engines: ["nats"], decides: ["topology", "layout"] },
+  "leaf-cluster": { engines: ["nats"], decides: ["topology", "accounts"] },
+  "one-older": { engines: ["nats"], decides: ["version"] },
+
+  kubeadm: { engines: ["etcd"], decides: ["tls"], kind: "sound" },
+  // Only newer versions can serve HTTP at another port.
+  "no-metrics": { engines: ["etcd"], decides: ["version"] },
+  "non-voter": { engines: ["etcd", "rqlite"], decides: ["members"] }
+} as const satisfies Readonly<Record<string, Traits>>
+
+/** A name that `--with` takes. */
+export type Setting = keyof typeof table
+
+/** What is known of each setting. */
+export const traits: Readonly<Record<Setting, Traits>> = table
+
+/** The settings that an engine has. */
+export const settingsOf = (engine: EngineName): ReadonlyArray<Setting> =>
+  (Object.keys(table) as ReadonlyArray<Setting>).filter((setting) => traits[setting].engines.includes(engine))
+
+/** Whether the setting can be added to the others. */
+export const fits = (setting: Setting, others: ReadonlyArray<Setting>): boolean =>
+  others.every((other) => !traits[other].decides.some((what) => traits[setting].decides.includes(what)))

@@ -1,0 +1,112 @@
+/** Valkey and Redis Cluster. n1, n2 and n3 are primaries, and each has a replica in the next zone. */
+import { demand } from "../../diagnosis/Engine.ts"
+import { retry } from "../../diagnosis/faults.ts"
+import { type Deployment, failureOf, type Group } from "../Deployment.ts"
+import type { Node } from "../Node.ts"
+import { password, type Site } from "../Site.ts"
+import {
+  arrange,
+  clientAt,
+  groupOf,
+  hasPassword,
+  loginAt,
+  manualPermissions,
+  type Send,
+  startServer,
+  userLines
+} from "./redis.ts"
+
+/** With a key in each. `uneven` are the members when the shards have two replicas, one and none. */
+const shards = [
+  { slots: [0, 5460], key: "b", even: [0, 3], uneven: [0, 3, 4] },
+  { slots: [5461, 10_922], key: "c", even: [1, 4], uneven: [1, 5] },
+  { slots: [10_923, 16_383], key: "a", even: [2, 5], uneven: [2] }
+] as const
+
+const nodeTimeoutMillis = 5000
+
+const linesOf = (site: Site, { advertised, host, port }: Node): ReadonlyArray<string> => {
+  const [permissions = []] = manualPermissions(
+    site,
+    site.has("redis-8") ? "reference/valkey.md" : "operators/valkey.md"
+  )
+  const isNamed = advertised === host.name
+  return [
+    "cluster-enabled yes",
+    "cluster-slot-stats-enabled yes",
+    `cluster-node-timeout ${nodeTimeoutMillis}`,
+    `cluster-port ${port + 1}`,
+    ...(site.has("announce-ip") ? [`cluster-announce-ip ${host.ip}`] : []),
+    ...(isNamed || site.has("announce-hostname") ? [`cluster-announce-hostname ${host.name}`] : []),
+    ...(site.has("names") ? ["cluster-preferred-endpoint-type hostname"] : []),
+    ...(site.tls === undefined ? [] : ["tls-cluster yes"]),
+    ...userLines(site, site.granted(permissions))
+  ]
+}
+
+const form = async (send: Send, nodes: ReadonlyArray<Node>, groups: ReadonlyArray<Group>): Promise<void> => {
+  for (const node of nodes) await retry(() => send(node, "PING"))
+  for (const [index, { slots }] of shards.entries()) {
+    await send(nodes[index] as Node, `CLUSTER SET-CONFIG-EPOCH ${index + 1}`)
+    await send(nodes[index] as Node, `CLUSTER ADDSLOTSRANGE ${slots.join(" ")}`)
+  }
+  for (const [index, node] of nodes.entries())
+    for (const { host, port } of nodes.slice(index + 1))
+      await send(node, `CLUSTER MEET ${host.ip} ${port} ${port + 1}`)
+  for (const { members } of groups) {
+    const id = await send(members[0] as Node, "CLUSTER MYID")
+    for (const replica of members.slice(1)) await retry(() => send(replica, `CLUSTER REPLICATE ${id}`))
+  }
+}
+
+/** A new request would start the failover anew, so it waits for this one. */
+const promoteFirst = async (send: Send, { leads, members }: Group): Promise<void> => {
+  const first = members[0] as Node
+  if (await leads(first)) return
+  demand((await send(first, "ROLE")).includes(",connected,"), `${first.name} has no primary`)
+  await send(first, "CLUSTER FAILOVER")
+  const failure = await failureOf(async () => demand(await leads(first), `${first.name} is a replica`), 5000)
+  demand(failure === undefined, `${failure}`)
+}
+
+/** Starts the servers and forms the cluster. */
+export const cluster = async (site: Site): Promise<Deployment> => {
+  const nodes = site.addNodes("123564")
+  const send = clientAt(site, () => (hasPassword(site) ? password : undefined))
+  const groups = shards.map(({ even, key, slots, uneven }) =>
+    groupOf(site, send, {
+      name: String(slots[0]),
+      key,
+      members: (site.has("uneven-shards") ? uneven : even).map((index) => nodes[index] as Node)
+    })
+  ) as [Group, ...Array<Group>]
+  for (const node of nodes) startServer(site, node, linesOf(site, node))
+  await form(send, nodes, groups)
+  for (const group of groups) await arrange(site, send, group)
+
+  const whole = async () => {
+    const members = nodes.filter(({ isRemoved }) => !isRemoved)
+    for (const node of members) {
+      const seen = await send(node, "CLUSTER NODES")
+      const hasReplicas = seen.match(/slave/g)?.length === members.length - shards.length
+      demand(hasReplicas && !/[ ,]fail|handshake/.test(seen), `${node.name} sees ${seen}`)
+    }
+  }
+  return {
+    kind: "valkey",
+    scheme: site.tls === undefined ? "redis" : "rediss",
+    login: loginAt(site),
+    nodes,
+    entries: nodes.slice(0, 1),
+    withAgent: site.has("agents") ? nodes.slice(0, 1) : [],
+    groups,
+    nameOf: (node) => (site.has("names") ? node.address() : node.listener()),
+    failoverMillis: nodeTimeoutMillis + 20_000,
+    whole,
+    listed: async () => (await send(nodes[0] as Node, "CLUSTER NODES")).match(/^\w{8}/gm) ?? [],
+    // A failover leaves two primaries in one zone.
+    restore: async () => {
+      for (const group of groups) await promoteFirst(send, group)
+    }
+  }
+}

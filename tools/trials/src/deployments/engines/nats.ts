@@ -1,0 +1,169 @@
+/** NATS JetStream. ORDERS is on n1, n2 and n3; streams with one replica are on the last server of that cluster. The writers' set is a stream's subjects. */
+import { httpAnswer } from "@coterie/tools-engines"
+import { connect, type TlsOptions } from "@nats-io/transport-node"
+
+import { demand } from "../../diagnosis/Engine.ts"
+import { retry } from "../../diagnosis/faults.ts"
+import { keptConnections } from "../../harness/keptConnections.ts"
+import { type Deployment, type Group, requestMillis } from "../Deployment.ts"
+import type { Node } from "../Node.ts"
+import type { Site } from "../Site.ts"
+import { type Account, type Accounts, accountsAt } from "./natsAccounts.ts"
+import { configurer, hasAgents, ports, topologyAt } from "./natsServers.ts"
+
+type Request = <Reply>(via: Node, subject: string, body?: object) => Promise<Reply>
+
+interface Cluster {
+  readonly leader?: string
+  readonly replicas?: ReadonlyArray<{ readonly name: string; readonly current: boolean }>
+}
+
+interface Stream {
+  readonly name: string
+  readonly cluster?: Cluster
+  readonly state: { readonly messages: number; readonly subjects?: object }
+}
+
+interface Jsz {
+  readonly meta_cluster: Cluster
+  readonly account_details?: ReadonlyArray<{ readonly stream_detail?: ReadonlyArray<Stream> }>
+}
+
+const clientOf = ({ tls }: Site, accounts: Accounts, account: Account): Request => {
+  const withConnection = keptConnections(
+    (node: Node) =>
+      connect({
+        servers: node.listener(),
+        reconnect: false,
+        timeout: requestMillis,
+        ...accounts.judge(account),
+        // Without `host`, which its types lack, the client checks the certificate against "localhost".
+        ...(tls && {
+          tls: {
+            caFile: tls.judge.authority,
+            certFile: tls.judge.certificate,
+            keyFile: tls.judge.key,
+            host: node.host.name
+          } as TlsOptions
+        })
+      }),
+    (connection) => void connection.close()
+  )
+  return async <Reply>(via: Node, subject: string, body?: object) => {
+    const text = body === undefined ? "" : JSON.stringify(body)
+    const response = await withConnection(via, (open) =>
+      open.request(subject, text, { timeout: requestMillis })
+    )
+    const { error } = response.json<{ readonly error?: { readonly description: string } }>()
+    demand(error === undefined, `${subject}: ${error?.description}`)
+    return response.json<Reply>()
+  }
+}
+
+const monitor = async <Reply>(node: Node, path: string): Promise<Reply> => {
+  const { body, status } = await httpAnswer(`http://${node.listener(ports.monitor)}${path}`, {
+    timeoutMillis: requestMillis
+  })
+  demand(status === 200, `${path} of ${node.name} answered ${status} ${body}`)
+  return JSON.parse(body) as Reply
+}
+
+const streamsAt = async (node: Node): Promise<ReadonlyArray<Stream>> =>
+  ((await monitor<Jsz>(node, "/jsz?streams=true")).account_details ?? []).flatMap(
+    ({ stream_detail = [] }) => stream_detail
+  )
+
+/** Only the leader's list is current. */
+const metaGroupOf = async (nodes: ReadonlyArray<Node>): Promise<ReadonlyArray<string>> => {
+  for (const node of nodes) {
+    const { leader, replicas = [] } = (await monitor<Jsz>(node, "/jsz")).meta_cluster
+    if (leader === node.name) return [leader, ...replicas.map(({ name }) => name)]
+  }
+  throw new Error("the meta group has no leader")
+}
+
+/** The placement holds only for the creation, so that the stream can move later. */
+const create = async (
+  request: Request,
+  via: Node,
+  stream: { readonly name: string; readonly storage?: string },
+  tag: string
+) => {
+  const config = { ...stream, subjects: [`${stream.name}.*`], num_replicas: tag === "first" ? 3 : 1 }
+  await retry(() =>
+    request(via, `$JS.API.STREAM.CREATE.${stream.name}`, { ...config, placement: { tags: [tag] } })
+  )
+  await retry(() => request(via, `$JS.API.STREAM.UPDATE.${stream.name}`, config))
+}
+
+const groupOf = (request: Request, name: string, members: ReadonlyArray<Node>): Group => ({
+  name: `stream/${name}`,
+  members,
+  leads: async (node) =>
+    (await streamsAt(node)).some((stream) => stream.name === name && stream.cluster?.leader === node.name),
+  write: (via, value) => request(via, `${name}.${value}`),
+  read: async (via) => {
+    const { cluster, state } = await request<Stream>(via, `$JS.API.STREAM.INFO.${name}`, {
+      subjects_filter: ">"
+    })
+    // Only the leader responds, so it vouches for the replicas.
+    const laggard = cluster?.replicas?.find(({ current }) => !current)
+    demand(laggard === undefined, `${laggard?.name} has not caught up with ${name}`)
+    return Object.keys(state.subjects ?? {}).map((subject) => subject.slice(name.length + 1))
+  }
+})
+
+/** Starts the servers and creates the streams. */
+export const nats = async (site: Site): Promise<Deployment> => {
+  const topology = topologyAt(site)
+  const { east, west } = topology
+  const [nodes, first, last] = [[...east, ...west], east[0] as Node, east.at(-1) as Node]
+  const accounts = accountsAt(site)
+  const configure = configurer(site, topology, accounts)
+  const [request, asOther] = [clientOf(site, accounts, "APP"), clientOf(site, accounts, "OTHER")]
+  for (const node of nodes) configure(node)
+  for (const node of nodes) node.start()
+  for (const node of nodes) await retry(() => monitor(node, "/healthz"))
+
+  const storage = site.has("in-memory") ? "memory" : "file"
+  await create(request, first, { name: "ORDERS", storage }, "first")
+  const single = {
+    ...groupOf(request, "LOGS", east),
+    onlyCopy: storage === "file" ? "disk" : storage
+  } as const
+  if (site.has("single-replica")) await create(request, first, { name: "LOGS", storage }, last.name)
+  const lacking = site.has("account-missing") ? last : undefined
+  if (lacking !== undefined) {
+    await create(asOther, first, { name: "AUDIT" }, lacking.name)
+    await retry(() => asOther(first, "AUDIT.entry"))
+    await lacking.stop()
+    configure(lacking, true)
+    lacking.start()
+  }
+
+  const members = () => nodes.filter(({ isRemoved }) => !isRemoved)
+  return {
+    kind: "nats",
+    scheme: site.tls === undefined ? "nats" : "tls",
+    login: accounts.login,
+    systemLogin: site.has("no-system-account") ? undefined : accounts.systemLogin,
+    nodes,
+    entries: site.has("no-advertise", "gateways") ? nodes : [first],
+    withAgent: hasAgents(site) ? nodes : [],
+    groups: [groupOf(request, "ORDERS", east), ...(site.has("single-replica") ? [single] : [])],
+    nameOf: ({ name }) => name,
+    // It may need several elections of 4 to 9 s each.
+    failoverMillis: 30_000,
+    whole: () =>
+      Promise.all(
+        members().map((node) => monitor(node, node === lacking ? "/healthz?js-server-only=true" : "/healthz"))
+      ),
+    listed: () => metaGroupOf(members()),
+    leaving: lacking,
+    keepsOtherData: async () => {
+      if (lacking?.isRemoved !== true) return
+      const { state } = await asOther<Stream>(first, "$JS.API.STREAM.INFO.AUDIT")
+      demand(state.messages > 0, "AUDIT has lost its messages")
+    }
+  }
+}

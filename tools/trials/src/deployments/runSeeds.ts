@@ -1,0 +1,101 @@
+/** Runs plans, several at once, and reduces those that fail. */
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join, resolve } from "node:path"
+
+import { requireVersions } from "@coterie/tools-engines"
+import { Effect } from "effect"
+
+import { bundleAgent } from "../harness/bundleAgent.ts"
+import { bundleProgram } from "../harness/bundleProgram.ts"
+import { runIsolated } from "../harness/runIsolated.ts"
+import { brokenDemands, type Outcome, type Violation } from "./core/brokenDemands.ts"
+import type { Plan } from "./core/planSeed.ts"
+import type { EngineName } from "./core/settings.ts"
+import type { SeedJob } from "./Site.ts"
+
+/** What happened in a seed. */
+export interface History {
+  readonly outcomes: ReadonlyArray<Outcome>
+  /** The number of acknowledged writes. */
+  readonly writes: number
+}
+
+/** How a seed ended. */
+export interface SeedResult extends History {
+  readonly plan: Plan
+  readonly seconds: number
+  readonly broken: ReadonlyArray<Violation>
+  /** Why the trial itself could not go on. */
+  readonly unfinished: string | undefined
+  /** The plan without the settings that make no difference to the first broken demand. */
+  readonly reduced?: Plan
+  /** Holds the logs. It is removed if the seed passes, unless `keeps` is set. */
+  readonly folder: string
+}
+
+/** What to run. */
+export interface TrialOptions {
+  readonly plans: ReadonlyArray<Plan>
+  readonly parallel: number
+  /** The `coterie` program to judge. Default: a bundle of these sources. */
+  readonly program?: string | undefined
+  /** Whether a seed that fails runs again, once without each of its settings. */
+  readonly reduces: boolean
+  readonly keeps?: boolean
+  readonly onResult?: (result: SeedResult) => void
+}
+
+/** Whether the seed ran to its end and broke no demand. */
+export const hasPassed = ({ broken, unfinished }: Pick<SeedResult, "broken" | "unfinished">): boolean =>
+  broken.length === 0 && unfinished === undefined
+
+/** The programs of the engine's versions, oldest first; `undefined` for one that is missing. */
+export const serversOf = (engine: EngineName): ReadonlyArray<string | undefined> =>
+  (engine === "sentinel" || engine === "cluster" ? (["redis", "redis8", "valkey"] as const) : [engine])
+    .flatMap((name) => requireVersions(name, "the trial of deployments"))
+    .map(({ program }) => program)
+
+const docs = resolve(import.meta.dirname, "../../../../docs")
+
+/** Gives the results in the order of the plans. */
+export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
+  const coterie = options.program ?? (yield* bundleAgent)
+  const seedProcess = yield* bundleProgram(new URL("seedProcess.ts", import.meta.url))
+
+  const run = Effect.fnUntraced(function* (plan: Plan): Effect.fn.Return<SeedResult> {
+    const start = performance.now()
+    const folder = mkdtempSync(join(tmpdir(), `coterie-deployments-${plan.engine}-${plan.seed}-`))
+    const servers = serversOf(plan.engine).map((program) => program ?? "false")
+    const job: SeedJob = { plan, servers, coterie, docs, folder }
+    const log = yield* runIsolated([process.execPath, seedProcess, JSON.stringify(job)], folder)
+    const file = join(folder, "history.json")
+    const history = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as History) : undefined
+    const { outcomes = [], writes = 0 } = history ?? {}
+    const broken = outcomes.flatMap((outcome) => brokenDemands(outcome, plan.settings))
+    const unfinished = history === undefined ? log || "it timed out" : undefined
+    return { plan, outcomes, writes, broken, unfinished, folder, seconds: (performance.now() - start) / 1000 }
+  })
+
+  const reduce = Effect.fnUntraced(function* (plan: Plan, { demand }: Violation) {
+    let reduced = plan
+    for (const setting of plan.settings) {
+      const fewer = { ...reduced, settings: reduced.settings.filter((other) => other !== setting) }
+      const { broken, folder } = yield* run(fewer)
+      rmSync(folder, { recursive: true })
+      if (broken.some((violation) => violation.demand === demand)) reduced = fewer
+    }
+    return reduced
+  })
+
+  const judge = Effect.fnUntraced(function* (plan: Plan) {
+    const first = yield* run(plan)
+    const [violation] = options.reduces ? first.broken : []
+    const result = violation === undefined ? first : { ...first, reduced: yield* reduce(plan, violation) }
+    if (hasPassed(result) && options.keeps !== true) rmSync(result.folder, { recursive: true })
+    options.onResult?.(result)
+    return result
+  })
+
+  return yield* Effect.forEach(options.plans, judge, { concurrency: options.parallel })
+}, Effect.scoped)

@@ -1,0 +1,43 @@
+/** The process of one seed, inside its namespaces. Its argument is a `SeedJob` as JSON. It writes `history.json` into the job's folder. */
+import { join } from "node:path"
+
+import { Timeline } from "../valkey/chaos/Timeline.ts"
+import { brokenDemands, type Outcome } from "./core/brokenDemands.ts"
+import { Coterie } from "./Coterie.ts"
+import { engines } from "./engines/engines.ts"
+import { Operator } from "./Operator.ts"
+import type { History } from "./runSeeds.ts"
+import { type SeedJob, Site } from "./Site.ts"
+
+/** Ends at the first broken demand, and after a failure that leaves the cluster in need of repair. */
+const runSeed = async (site: Site): Promise<History> => {
+  const { folder, plan } = site.job
+  const timeline = new Timeline(join(folder, "timeline.log"))
+  timeline.note(`${site.server} with ${plan.settings.join(", ") || "stock settings"}`)
+  const deployment = await engines[plan.engine](site)
+  const coterie = new Coterie(site, deployment, timeline)
+  const operator = new Operator(plan, deployment, coterie, timeline)
+  await coterie.startAgents()
+  const outcomes: Array<Outcome> = []
+  const history = () => ({ outcomes, writes: operator.writes })
+  for (const step of plan.steps) {
+    const unsettled = await operator.settle()
+    if (unsettled !== undefined && outcomes.some(({ code, kind }) => kind === "change" && code !== 0)) break
+    if (unsettled !== undefined) throw new Error(`the cluster is not whole before "${step}": ${unsettled}`)
+    timeline.note(`-- ${step}`)
+    for await (const outcome of operator.take(step)) {
+      outcomes.push(outcome)
+      if (outcome.unserved !== undefined || brokenDemands(outcome, plan.settings).length > 0) return history()
+    }
+  }
+  return history()
+}
+
+try {
+  const site = new Site(JSON.parse(process.argv[2] ?? "") as SeedJob)
+  site.write("history.json", JSON.stringify(await runSeed(site)))
+} catch (error) {
+  console.error(String(error))
+}
+// The kernel ends every other process of the namespace with this one.
+process.exit()
