@@ -186,10 +186,20 @@ describe("lead", () => {
     })
   )
 
+  it.live("gives a logger of NestJS one text for each line, with the fields in it", () =>
+    inFile(async (options) => {
+      const lines: Array<ReadonlyArray<unknown>> = []
+      const keep = (...parts: Array<unknown>) => void lines.push(parts)
+      await lead({ ...options, logger: { log: keep, warn: keep, error: keep } }, () => {})
+      for (const parts of lines) assert.lengthOf(parts, 1)
+      assert.match(lines.join("\n"), /^\w.* \w+=1\b/m)
+    })
+  )
+
   it.each([
     [
       { store: "sqlite:app.db", logger: () => {} },
-      "lead: logger must be an object with the methods info, warn and error"
+      "lead: logger must be an object with the methods info, warn and error, or a Logger of NestJS"
     ],
     [{ store: "sqlite:app.db", signal: new AbortController() }, "lead: signal must be an AbortSignal"],
     [{ store: "sqlite:app.db", signal: null }, "lead: signal must be an AbortSignal"],

@@ -6,8 +6,8 @@
  * in a large cluster.
  */
 import { type CallFailed, NodeId, PeerCall, PeerCalls } from "@coterie/membership"
-import { checkOptions } from "@coterie/membership/options"
-import { type Duration, Effect, Layer } from "effect"
+import { checkOptions, type TimeInput } from "@coterie/membership/options"
+import { Effect, Layer } from "effect"
 
 import { EchoLimits, unlessLate } from "./probe/loopLateness.ts"
 import { ProbeFailed, type ProbeTarget, RttProbe } from "./RttProbe.ts"
@@ -17,9 +17,9 @@ export interface SwimRttProbeOptions {
   /** The member beside a replica; undefined where none is known. Default the member of the replica's id. */
   readonly memberOf?: (target: ProbeTarget) => Effect.Effect<NodeId | undefined>
   /** How long one call may take. Default 3 s. */
-  readonly timeout?: Duration.Input
+  readonly timeout?: TimeInput
   /** A sample during which this process's event loop was later than this is not used. Default 5 ms. */
-  readonly latenessMax?: Duration.Input
+  readonly latenessMax?: TimeInput
 }
 
 /** Round trips by calls over SWIM. */

@@ -7,7 +7,7 @@
 import { connect } from "node:net"
 
 import { parseHostPort } from "@coterie/membership/hostPort"
-import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
+import { checkOptions, duration, timeProblem, type TimeInput } from "@coterie/membership/options"
 import { Clock, Duration, Effect, Layer, Schema } from "effect"
 
 import { ProbeFailed, type ProbeTarget, RttProbe } from "./RttProbe.ts"
@@ -15,7 +15,7 @@ import { ProbeFailed, type ProbeTarget, RttProbe } from "./RttProbe.ts"
 /** Options of `TcpConnectProbe`. */
 export interface TcpConnectProbeOptions {
   /** How long one connect may take, its name lookup included. Default 3 s. */
-  readonly timeout?: Duration.Input
+  readonly timeout?: TimeInput
   /** The address to connect to, host:port; default the replica's own. Another port of the same machine will do, such as the HTTP port. */
   readonly addressOf?: (target: ProbeTarget) => string
 }

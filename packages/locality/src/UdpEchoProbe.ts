@@ -12,7 +12,7 @@ import { isIP } from "node:net"
 import { monotonicMillis } from "@coterie/membership"
 import { parseHostPort } from "@coterie/membership/hostPort"
 import { logSeldom } from "@coterie/membership/logSeldom"
-import { checkOptions, OptionInvalid } from "@coterie/membership/options"
+import { checkOptions, OptionInvalid, type TimeInput } from "@coterie/membership/options"
 import { Clock, Deferred, Duration, Effect, Layer, Redacted, Result, Schedule } from "effect"
 import { NetAddress } from "effect/net"
 import { DatagramSocket } from "effect/socket"
@@ -31,9 +31,9 @@ export interface UdpEchoProbeOptions {
   /** The address of the agent beside a replica, host:port; undefined where none is known. */
   readonly addressOf: (target: ProbeTarget) => Effect.Effect<string | undefined>
   /** How long one echo may take. Default 3 s. */
-  readonly timeout?: Duration.Input
+  readonly timeout?: TimeInput
   /** A sample during which this process's event loop was later than this is not used. Default 5 ms. */
-  readonly latenessMax?: Duration.Input
+  readonly latenessMax?: TimeInput
 }
 
 /** Round trips by UDP echo. */

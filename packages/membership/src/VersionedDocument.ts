@@ -5,7 +5,7 @@
  * Over SWIM, it reaches all of N members in about log2(N) rounds.
  * Who may write is not decided here: two writers of one version are detected and reported, never merged.
  */
-import { type Duration, Effect, Metric, Schema, type Scope, type Stream } from "effect"
+import { Effect, Metric, Schema, type Scope, type Stream } from "effect"
 
 import { decide } from "./core/documentVersion.ts"
 import {
@@ -25,7 +25,7 @@ import { Heartbeats } from "./Heartbeats.ts"
 import type { NodeId } from "./Membership.ts"
 import { PeerCall } from "./PeerCall.ts"
 import { PeerCalls } from "./PeerCalls.ts"
-import { checkOptions, Time, timeProblem } from "./platform/options.ts"
+import { checkOptions, Time, timeProblem, type TimeInput } from "./platform/options.ts"
 
 /** A node's copy of a document. */
 export interface VersionedDocument<A> {
@@ -52,7 +52,7 @@ export interface VersionedDocumentOptions<A> {
   /** The maximum size of the value as JSON, in bytes. Default 1 MiB. */
   readonly bytesMax?: number | undefined
   /** The timeout of one pull. Default 5 s. */
-  readonly pullTimeout?: Duration.Input | undefined
+  readonly pullTimeout?: TimeInput | undefined
 }
 
 const bytesMaxDefault = 1_048_576

@@ -1,11 +1,12 @@
+import type { Election } from "@coterie/election"
+import type { Membership, PeerCalls } from "@coterie/membership"
 /**
  * The port to where every shard of the cluster is, since when and why. Any process may ask; the coordinator answers.
  *
  * To look up the owner of a key use `Shards.ownerOf`, which needs no network.
  */
-import type { Election } from "@coterie/election"
-import type { Membership, PeerCalls } from "@coterie/membership"
-import { Context, type Duration, type Effect, Layer } from "effect"
+import type { TimeInput } from "@coterie/membership/options"
+import { Context, type Effect, Layer } from "effect"
 
 import { makeDirectory } from "./shards/makeDirectory.ts"
 import type {
@@ -35,7 +36,7 @@ export class ShardDirectory extends Context.Service<
    * leases every `interval` then, by default 1 s. An election without fencing tokens is a defect, `OptionInvalid`.
    */
   static readonly layer = (
-    options: { readonly interval?: Duration.Input } = {}
+    options: { readonly interval?: TimeInput } = {}
   ): Layer.Layer<ShardDirectory, never, Election | Membership | PeerCalls> =>
     Layer.effect(ShardDirectory, makeDirectory(options))
 }

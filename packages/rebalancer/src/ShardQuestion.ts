@@ -1,6 +1,7 @@
-/** What the owner of a key is asked, by a call or by a subscription. */
 import type { NodeId } from "@coterie/membership"
-import type { Duration, Schema } from "effect"
+/** What the owner of a key is asked, by a call or by a subscription. */
+import type { TimeInput } from "@coterie/membership/options"
+import type { Schema } from "effect"
 
 /** A question as `Shards.call` asked it. */
 export interface ShardQuestion<Question = Schema.Json> {
@@ -29,7 +30,7 @@ export interface ShardSubscription<
 /** How to subscribe to a key. `OnReopen` is a function for `runShards`, and an effect for `Shards`. */
 export interface ShardStreamOptions<OnReopen> {
   /** How long each opening may wait for an owner. Without it, the first waits 5 s, and each reopening 1 min. */
-  readonly timeout?: Duration.Input | undefined
+  readonly timeout?: TimeInput | undefined
   /** Runs before the first item from each later owner, unless the generator calls `resume`. Reload there what you may have missed. */
   readonly onReopen?: OnReopen | undefined
 }

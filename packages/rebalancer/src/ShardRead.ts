@@ -1,7 +1,8 @@
-/** What a read at a copy of a shard's state takes, gives and fails with. */
 import type { ReadLevel } from "@coterie/election"
 import type { NodeId } from "@coterie/membership"
-import { type Duration, Schema } from "effect"
+/** What a read at a copy of a shard's state takes, gives and fails with. */
+import type { TimeInput } from "@coterie/membership/options"
+import { Schema } from "effect"
 
 /** How fresh the answer must be, and how long it may take. */
 export interface ShardReadOptions {
@@ -10,7 +11,7 @@ export interface ShardReadOptions {
   /** A position that the copy must have applied, such as that of your own write. */
   readonly after?: number | undefined
   /** How long the whole read may take. Default 5 s. */
-  readonly timeout?: Duration.Input | undefined
+  readonly timeout?: TimeInput | undefined
 }
 
 /** The answer of a copy. */

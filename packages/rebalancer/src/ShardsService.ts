@@ -1,6 +1,7 @@
-/** The operations of `Shards` and their types. They stand apart from the service so that its layers need not import it. */
 import type { NodeId } from "@coterie/membership"
-import type { Duration, Effect, Schema, Stream } from "effect"
+/** The operations of `Shards` and their types. They stand apart from the service so that its layers need not import it. */
+import type { TimeInput } from "@coterie/membership/options"
+import type { Effect, Schema, Stream } from "effect"
 
 import type { ShardCallFailed } from "./ShardCallFailed.ts"
 import type { ShardStreamOptions } from "./ShardQuestion.ts"
@@ -34,7 +35,7 @@ export interface ShardCallOptions {
    * How long the whole call may take; it may be `Infinity`. To outlast a crash, allow over three times `lease`. Without it, a call waits 5 s for an
    * owner, and then 5 s for the answer.
    */
-  readonly timeout?: Duration.Input | undefined
+  readonly timeout?: TimeInput | undefined
 }
 
 /** The shards of one name, as this process sees them. */

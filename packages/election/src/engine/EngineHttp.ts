@@ -8,6 +8,7 @@ import { Duration, Effect, Metric, RcMap, Redacted, type Scope, Semaphore } from
 
 import { ProtocolViolation, TimedOut, Unavailable } from "../ConsensusGroups.ts"
 import type { GrpcAnswer } from "../core/etcdGrpc.ts"
+import { hidePasswords } from "./core/hidePasswords.ts"
 import { makeGrpcChannel } from "./grpcChannel.ts"
 import { makeHttpChannel } from "./http/httpChannel.ts"
 import { loadUndici, type Undici } from "./http/loadUndici.ts"
@@ -30,6 +31,8 @@ export interface HttpQuestion {
   readonly body?: string | Uint8Array
   /** A POST that changes nothing. Like a GET, it is sent again when its kept connection was reset. Default false. */
   readonly isRead?: boolean
+  /** Passwords in the body. An answer other than 200 has them hidden, and so are those of the header `authorization`. */
+  readonly passwords?: ReadonlyArray<string>
   readonly timeout: Duration.Duration
 }
 
@@ -103,10 +106,12 @@ export const makeEngineHttp = (options: EngineHttpOptions): Effect.Effect<Engine
       )
 
     const send = Effect.fnUntraced(function* (line: Line, { origin }: HttpNode, question: HttpQuestion) {
-      const { method, path } = question
+      const { headers, method, passwords = [], path } = question
       yield* Metric.update(Metric.withAttributes(requests, { method, path }), 1)
       options.onRequest?.(method, path, origin)
-      return yield* Effect.mapError(line.exchange(question), (failure) => silenceOf(failure, origin))
+      const answer = yield* Effect.mapError(line.exchange(question), (failure) => silenceOf(failure, origin))
+      if (answer.status === 200) return answer
+      return { ...answer, body: hidePasswords(answer.body, [...passwordsIn(headers), ...passwords]) }
     })
 
     return {
@@ -118,6 +123,18 @@ export const makeEngineHttp = (options: EngineHttpOptions): Effect.Effect<Engine
         )
     }
   })
+
+/** The token of the header `authorization`, and the password that a basic token holds. */
+export const passwordsIn = ({ authorization = "" }: HttpQuestion["headers"]): ReadonlyArray<string> => {
+  if (!authorization.startsWith("Basic ")) return [authorization]
+  const token = authorization.slice("Basic ".length)
+  return [
+    token,
+    Buffer.from(token, "base64")
+      .toString()
+      .replace(/^[^:]*:/, "")
+  ]
+}
 
 /** Fails with `TimedOut` when the effect takes longer. */
 export const within =

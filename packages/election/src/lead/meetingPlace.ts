@@ -1,9 +1,10 @@
 /** The options that name the place where processes meet: a store that all of them reach, or the processes themselves. */
 import { NodeId } from "@coterie/membership"
 import { Time, wrongOption } from "@coterie/membership/options"
-import { Duration, Effect, Schema } from "effect"
+import { Duration, Effect, Predicate, Schema } from "effect"
 
-import { storeName } from "./openStore.ts"
+import { isPgPool } from "../store/postgresPool.ts"
+import { type Store, storeName } from "./openStore.ts"
 
 /** The port cannot be left out: this process listens on it. */
 const PeerUrl = Schema.String.check(
@@ -14,15 +15,22 @@ const PeerUrl = Schema.String.check(
   )
 )
 
+/** Its message never shows the value, which may hold a password anywhere. */
+const StoreOption = Schema.declare(
+  (input): input is Store =>
+    typeof input === "string" || isPgPool(Predicate.hasProperty(input, "pool") ? input.pool : input),
+  { message: "store must be a URL, a Pool of the package pg, or { pool, schema }" }
+)
+
 const leaseRange = { minimum: Duration.millis(500), maximum: Duration.days(1) }
 
 /** Where processes meet; `placeProblem` checks how the options fit together. */
 export const placeOptions = {
   /**
    * The URL of a store that all processes reach. It begins with `redis:`, `postgres:`, `etcd:`, `rqlite:`, `kubernetes:` or `sqlite:`. For
-   * Redis, install `ioredis`; for PostgreSQL, install `pg`.
+   * Redis, install `ioredis`; for PostgreSQL, install `pg`. It may also be your `pg` pool, or `{ pool, schema }`.
    */
-  store: Schema.optionalKey(Schema.NonEmptyString),
+  store: Schema.optionalKey(StoreOption),
   /**
    * Instead of `store`: three or more processes that elect a leader among themselves, as in `{ a: "http://10.0.0.1:7070", b: ..., c: ...
    * }`. Give each process the same list. They use plain HTTP, so the network must be trusted.
@@ -45,7 +53,7 @@ export const placeProblem = (options: Place) => {
   if ((store === undefined) === (peers === undefined)) {
     return "set store to a database that all processes reach, such as sqlite:app.db, or peers to the processes themselves"
   }
-  if (store !== undefined && !storeName.test(store)) {
+  if (typeof store === "string" && !storeName.test(store)) {
     return wrongOption(
       options,
       "store",
@@ -68,7 +76,7 @@ export const placeProblem = (options: Place) => {
 /** Warns of a `stateFile` beside a store. A refusal would break programs that have always passed it. */
 export const warnOfStateFile = (
   of: string,
-  { stateFile, store }: { readonly stateFile?: string | undefined; readonly store?: string | undefined }
+  { stateFile, store }: { readonly stateFile?: string | undefined; readonly store?: Store | undefined }
 ): Effect.Effect<void> =>
   store === undefined || stateFile === undefined
     ? Effect.void

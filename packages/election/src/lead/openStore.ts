@@ -3,50 +3,56 @@ import { OptionInvalid } from "@coterie/membership/options"
 import { Duration, Effect, type Layer, Redacted } from "effect"
 
 import type { LeaseStore, LeaseStoreError } from "../LeaseStore.ts"
+import { readHttpStoreUrl } from "../store/httpStoreUrl.ts"
+import type { PgPool } from "../store/postgresPool.ts"
+
+/** The option `store`: a URL, or the application's `pg` pool, with or without a schema. */
+export type Store = string | PgPool | { readonly pool: PgPool; readonly schema?: string | undefined }
 
 /** What a store's name looks like. */
 export const storeName =
   /^(sqlite|postgres|postgresql|rediss?|valkeys?|rqlite|etcd|kubernetes):(.+|(?<=kubernetes:))$/
 
 /** Whether the store is a Lease of Kubernetes. Many accounts may read one, so it keeps no secret. */
-export const isKubernetes = (name: string | undefined): boolean => name?.startsWith("kubernetes:") === true
+export const isKubernetes = (store: Store | undefined): boolean =>
+  typeof store === "string" && store.startsWith("kubernetes:")
 
 /** The default lease in Kubernetes, as in its own controllers: API servers pause for longer than databases. */
 export const kubernetesLease = Duration.seconds(15)
 
-/** The store of this name. In Kubernetes, a call may take a third of `lease`, and 5 s at least. */
+/** The store of this URL or pool. In Kubernetes, a call may take a third of `lease`, and 5 s at least. */
 export const openStore = (
-  name: string,
+  store: Store,
   lease: Duration.Duration = kubernetesLease
 ): Effect.Effect<Layer.Layer<LeaseStore, LeaseStoreError>> =>
   Effect.promise(async () => {
-    const [, kind, place = ""] = storeName.exec(name) ?? []
+    if (typeof store !== "string")
+      return (await import("../store/postgresStore.ts")).layerOfPool(
+        "pool" in store ? store : { pool: store }
+      )
+    const [, kind, place = ""] = storeName.exec(store) ?? []
     if (kind === "sqlite")
       return (await import("../store/sqlite.ts")).layerSqlite({
         path: place,
         // Before the election gives a call up, so that the error names the lock.
         timeout: Math.min(2000, Math.max(1000, Math.round(Duration.toMillis(lease) / 4)))
       })
-    if (kind === "rqlite") return (await import("../store/rqlite.ts")).layerRqlite({ urls: urlsIn(place) })
-    if (kind === "etcd") return (await import("../store/etcd.ts")).layerEtcd({ urls: urlsIn(place) })
+    if (kind === "rqlite")
+      return (await import("../store/rqlite.ts")).layerRqlite(readHttpStoreUrl(kind, place))
+    if (kind === "etcd") return (await import("../store/etcd.ts")).layerEtcd(readHttpStoreUrl(kind, place))
     if (kind === "kubernetes")
       return (await import("../store/kubernetes.ts")).layerKubernetes({
         ...accessIn(place),
         timeout: Math.max(5000, Math.round(Duration.toMillis(lease) / 3))
       })
-    if (/^(redis|valkey)/.test(name))
+    if (/^(redis|valkey)/.test(store))
       return (await import("../store/redis.ts")).layerRedis({
-        url: Redacted.make(name),
+        url: Redacted.make(store),
         // Before the election gives a call up, so that a silent server is left in time for another try.
         timeout: Math.min(2000, Duration.toMillis(lease) / 4)
       })
-    return (await import("../store/postgres.ts")).layerPostgres({ url: Redacted.make(name) })
+    return (await import("../store/postgres.ts")).layerPostgres({ url: Redacted.make(store) })
   })
-
-const urlsIn = (place: string): readonly [string, ...ReadonlyArray<string>] => {
-  const [first = "", ...others] = place.split(",")
-  return [first, ...others]
-}
 
 const accessOptions = ["namespace", "tokenFile", "caFile"]
 

@@ -12,26 +12,57 @@ export interface ProgramLogger {
   error(fields: Record<string, unknown>, message: string): void
 }
 
+/** A logger like that of NestJS, which has `log` in place of `info` and takes the message first. */
+interface NestLogger {
+  log(message: string): void
+  warn(message: string): void
+  error(message: string, stack?: string): void
+}
+
 /** The option of every function for programs without Effect. */
 export interface LoggerOption {
-  /** pino, or any object with `info`, `warn` and `error` that take `(fields, message)`. By default, warnings and errors go to the console. */
-  readonly logger?: ProgramLogger | undefined
+  /** pino, a `Logger` of NestJS, or any object with `info`, `warn` and `error` that take `(fields, message)`. By default, warnings and errors go to the console. */
+  readonly logger?: ProgramLogger | NestLogger | undefined
 }
+
+const has = (logger: unknown, method: string): boolean =>
+  Predicate.hasProperty(logger, method) && Predicate.isFunction(logger[method])
 
 /** Throws `OptionInvalid` unless the option is unset or has the methods of a logger. */
 export const checkLogger = (of: string, logger: unknown): void => {
-  const has = (method: string) =>
-    Predicate.hasProperty(logger, method) && Predicate.isFunction(logger[method])
-  if (logger === undefined || ["info", "warn", "error"].every(has)) return
-  const detail = "logger must be an object with the methods info, warn and error"
+  if (logger === undefined) return
+  if ((has(logger, "info") || has(logger, "log")) && has(logger, "warn") && has(logger, "error")) return
+  const detail = "logger must be an object with the methods info, warn and error, or a Logger of NestJS"
   throw new OptionInvalid({ of, option: "logger", detail })
 }
 
 /** Logs from `info` upward to this logger. Without one, only warnings and errors are printed. */
-export const layerLogger = (logger: ProgramLogger | undefined): Layer.Layer<never> =>
+export const layerLogger = (logger: LoggerOption["logger"]): Layer.Layer<never> =>
   logger === undefined
     ? Layer.succeed(References.MinimumLogLevel, "Warn")
-    : Layer.merge(Logger.layer([forwardTo(logger)]), Layer.succeed(References.MinimumLogLevel, "Info"))
+    : Layer.merge(
+        Logger.layer([forwardTo(isNest(logger) ? fromNest(logger) : logger)]),
+        Layer.succeed(References.MinimumLogLevel, "Info")
+      )
+
+const isNest = (logger: ProgramLogger | NestLogger): logger is NestLogger => !has(logger, "info")
+
+/** Nest prints each further argument as a line of its own, or takes it for the context. So the fields go into the message. */
+const fromNest = (logger: NestLogger): ProgramLogger => ({
+  info: (fields, message) => logger.log(oneLine(fields, message)),
+  warn: (fields, message) => logger.warn(oneLine(fields, message)),
+  error: (fields, message) => {
+    const { err } = fields
+    if (Predicate.isError(err) && err.stack !== undefined) logger.error(oneLine(fields, message), err.stack)
+    else logger.error(oneLine(fields, message))
+  }
+})
+
+const oneLine = (fields: Record<string, unknown>, message: string): string =>
+  [message, ...Object.entries(fields).map(([name, value]) => `${name}=${show(value)}`)].join(" ")
+
+const show = (value: unknown): string =>
+  inspect(Predicate.isError(value) ? String(value) : value, { breakLength: Infinity, compact: true })
 
 const methodOf = (level: LogLevel.LogLevel): keyof ProgramLogger => {
   if (level === "Error" || level === "Fatal") return "error"

@@ -3,6 +3,8 @@ import { constants } from "node:os"
 import process from "node:process"
 import { clearTimeout, setTimeout } from "node:timers"
 
+import { Predicate } from "effect"
+
 const signals = ["SIGTERM", "SIGINT"] as const
 
 /** Most time between the signal and the end, unless a duty asks for more. */
@@ -34,11 +36,23 @@ const unlisten = (): void => {
 
 const stop = (signal: NodeJS.Signals): void => {
   const graceMillis = Math.min(delayMillisMax, Math.max(...duties.values()))
-  stopping = { signal, isHandled: process.listenerCount(signal) > 1, deadline: setTimeout(end, graceMillis) }
+  stopping = { signal, isHandled: programListeners(signal) > 1, deadline: setTimeout(end, graceMillis) }
   // A second signal ends the process at once. Not before the other listeners have run: some end the process if they find themselves alone.
   queueMicrotask(unlisten)
   for (const duty of duties.keys()) abort(duty, signal)
 }
+
+/**
+ * The listeners of the package `signal-exit` are not the program's: they end the process only when they are alone, so each of us would wait
+ * for the other. Its versions 3 and 4 publish their number of listeners, to recognize each other.
+ */
+const programListeners = (signal: NodeJS.Signals): number =>
+  process.listenerCount(signal) -
+  countOf(Reflect.get(process, "__signal_exit_emitter__")) -
+  countOf(Reflect.get(globalThis, Symbol.for("signal-exit emitter")))
+
+const countOf = (emitter: unknown): number =>
+  Predicate.hasProperty(emitter, "count") ? Number(emitter.count) : 0
 
 const abort = (duty: AbortController, signal: NodeJS.Signals): void =>
   duty.abort(new Error(`the process received ${signal}`))
@@ -49,10 +63,12 @@ const end = (): void => {
   const { deadline, isHandled, signal } = stopping
   stopping = undefined
   clearTimeout(deadline)
-  if (isHandled || process.listenerCount(signal) > 0) return
+  if (isHandled || programListeners(signal) > 0) return
+  // `signal-exit` runs its hooks, and then sends the signal itself.
+  const hasHooks = process.emit(signal, signal)
   // The first process of a container is immune to signals for which it has no listener.
   if (process.pid === 1) process.exit(128 + constants.signals[signal])
-  process.kill(process.pid, signal)
+  if (!hasHooks) process.kill(process.pid, signal)
 }
 
 /** What a process does before it stops. */
@@ -65,8 +81,15 @@ export interface Duty {
   readonly ended: () => void
 }
 
+/** A bundler such as that of Next.js may load this module twice. The first copy serves both, or each would take the other for the program. */
+const firstCopy = Symbol.for("@coterie/election/untilProcessStops")
+const shared: typeof globalThis & { [firstCopy]?: typeof addDuty } = globalThis
+
 /** A duty that has `graceMillis` from the signal on. */
-export const untilProcessStops = (graceMillis = defaultGraceMillis): Duty => {
+export const untilProcessStops = (graceMillis = defaultGraceMillis): Duty =>
+  (shared[firstCopy] ??= addDuty)(graceMillis)
+
+const addDuty = (graceMillis: number): Duty => {
   const duty = new AbortController()
   if (stopping !== undefined) abort(duty, stopping.signal)
   else if (duties.size === 0) listen()

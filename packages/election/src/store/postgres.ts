@@ -11,10 +11,9 @@ import { EngineTls } from "../engine/optionFields.ts"
 import { LeaseStore } from "../LeaseStore.ts"
 import { leaseTable, type SqlStatement } from "./leaseSql.ts"
 import { loadPg } from "./loadPg.ts"
-import { makePostgresClient } from "./postgresClient.ts"
-import { makePostgresTable, tableIn } from "./postgresTable.ts"
+import { makePostgresStore, SchemaName } from "./postgresStore.ts"
+import { tableIn } from "./postgresTable.ts"
 import { usableUrl } from "./postgresUrl.ts"
-import { makeSqlLeaseStore } from "./sqlLeaseStore.ts"
 
 /** Names the parameter of the URL that would replace the option `tls`; undefined when none would. */
 const tlsTwice = ({ tls, url }: { readonly tls?: unknown; readonly url: Redacted.Redacted }) => {
@@ -30,10 +29,10 @@ export const PostgresLeaseOptions = Schema.Struct({
   /** `postgres://user:password@host:5432/database`. It names one host, which must lead to the primary. */
   url: Schema.RedactedFromValue(Schema.NonEmptyString),
   /**
-   * The schema of the table `coterie_lease`, the same on all nodes. Default `public`, unless the user's `search_path` finds the table in
-   * another schema.
+   * The schema of the table `coterie_lease`, the same on all nodes. Default: the parameter `schema` of `url`, or else `public`,
+   * unless the user's `search_path` finds the table in another schema.
    */
-  schema: Schema.optionalKey(Schema.NonEmptyString.check(Schema.isMaxLength(63))),
+  schema: Schema.optionalKey(SchemaName),
   /** TLS for the connection. Configure it either here or in `url`. `servername` is the name to expect in the server's certificate. */
   tls: Schema.optionalKey(EngineTls),
   /** The timeout of a call to the store, including the time to connect. Default 2 s. */
@@ -65,13 +64,5 @@ export const leaseLock = (name: string, token: number, schema?: string): SqlStat
 const make = Effect.fnUntraced(function* (options: typeof PostgresLeaseOptions.Type) {
   const pg = yield* loadPg
   const url = yield* usableUrl(pg, options.url)
-  const table = yield* makePostgresTable(yield* makePostgresClient(pg, { ...options, url }), options.schema)
-  return makeSqlLeaseStore({
-    system: "postgres",
-    timeout: options.timeout,
-    table: table.name,
-    lock: "FOR KEY SHARE",
-    find: (statement) => Effect.map(table.run(statement), ({ rows: [row] }) => row),
-    change: (statement) => Effect.map(table.run(statement), ({ rowCount }) => rowCount === 1)
-  })
+  return yield* makePostgresStore(pg, { ...options, server: url })
 })

@@ -2,14 +2,13 @@
  * Statements to PostgreSQL, each sent whole with the settings that it needs: nothing is left in the session, so that a pooler may stand in
  * between in any mode.
  */
-import { checkServerIdentity } from "node:tls"
-
 import { Data, Duration, Effect, Redacted, type Scope } from "effect"
 import type { Pool, PoolConfig, QueryConfig, QueryResult } from "pg"
 
-import type { EngineTls } from "../engine/optionFields.ts"
+import { hidePasswords } from "../engine/core/hidePasswords.ts"
 import type { SqlStatement, SqlValue } from "./leaseSql.ts"
 import type { Pg } from "./loadPg.ts"
+import { connectionsTo, type PostgresTarget } from "./postgresConnections.ts"
 import { stateOf } from "./postgresStates.ts"
 
 /** What PostgreSQL, or the way to it, says of a statement that failed. */
@@ -25,16 +24,10 @@ export type Row = Readonly<Record<string, unknown>>
 /** Runs one statement in a transaction of its own. */
 export type RunStatement = (statement: SqlStatement) => Effect.Effect<QueryResult<Row>, PostgresFailed>
 
-/** Where to connect, and how long a statement may take. */
-export interface PostgresTarget {
-  readonly url: Redacted.Redacted
-  readonly tls?: EngineTls | undefined
-  readonly timeout: Duration.Duration
-}
-
 /** Connects when first asked; the connections close with the scope. */
 export const makePostgresClient = Effect.fnUntraced(function* (pg: Pg, target: PostgresTarget) {
-  const pool = yield* openPool(pg, target)
+  const { config, passwords } = connectionsTo(pg, target)
+  const pool = yield* openPool(pg, config, target.timeout)
   const timeoutMillis = Math.ceil(Duration.toMillis(target.timeout))
   const settings = settingsFor(timeoutMillis)
   const run: RunStatement = (statement) =>
@@ -42,12 +35,19 @@ export const makePostgresClient = Effect.fnUntraced(function* (pg: Pg, target: P
       try: async () => {
         // Several statements in one text are one transaction, and have one result each.
         const text = `${settings}; ${withLiterals(pg, statement)}`
-        return lastOf(await pool.query({ text, query_timeout: timeoutMillis } as QueryConfig))
+        return lastOf(await pool.query({ text, types, query_timeout: timeoutMillis } as QueryConfig))
       },
-      catch: (cause) => failureOf(cause, target)
+      catch: (cause) => failureOf(cause, target, passwords())
     })
   return run
 })
+
+/** The application may have told `pg` to parse numbers in its own way, for its pool or for the whole process. */
+const types = {
+  getTypeParser: (type: number) => (text: string) => (type === booleanType ? text === "t" : text)
+}
+
+const booleanType = 16
 
 /** The types of `pg` know of one result only. */
 const lastOf = (results: QueryResult<Row> | ReadonlyArray<QueryResult<Row>>): QueryResult<Row> => {
@@ -76,17 +76,14 @@ const literal = ({ escapeLiteral }: Pg, value: SqlValue): string =>
   value === null ? "NULL" : typeof value === "number" ? String(value) : escapeLiteral(value)
 
 /** Two connections: a statement that waits for a lock must not keep the renewal waiting. */
-const openPool = (pg: Pg, { timeout, tls, url }: PostgresTarget): Effect.Effect<Pool, never, Scope.Scope> =>
+const openPool = (
+  pg: Pg,
+  config: PoolConfig,
+  timeout: Duration.Duration
+): Effect.Effect<Pool, never, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.sync(() => {
-      const pool = new pg.Pool({
-        connectionString: Redacted.value(url),
-        application_name: "coterie-lease",
-        max: 2,
-        keepAlive: true,
-        connectionTimeoutMillis: Duration.toMillis(timeout),
-        ...(tls === undefined ? {} : { ssl: sslOf(tls) })
-      })
+      const pool = new pg.Pool({ ...config, max: 2 })
       // Of an idle connection: the next statement opens a new one, and fails if it cannot.
       pool.on("error", () => {})
       return pool
@@ -94,15 +91,6 @@ const openPool = (pg: Pg, { timeout, tls, url }: PostgresTarget): Effect.Effect<
     // A server that hangs must not keep the process.
     (pool) => Effect.promise(() => pool.end()).pipe(Effect.timeoutOption(timeout), Effect.asVoid)
   )
-
-/** `pg` puts the host in the place of `servername`, so the name to expect is checked here. */
-const sslOf = ({ key, servername, ...tls }: EngineTls): Exclude<PoolConfig["ssl"], undefined> => ({
-  ...tls,
-  ...(key === undefined ? {} : { key: Redacted.value(key) }),
-  ...(servername === undefined
-    ? {}
-    : { checkServerIdentity: (_, certificate) => checkServerIdentity(servername, certificate) })
-})
 
 /** Node's codes for a certificate whose authority it does not know. */
 const unknownAuthority: ReadonlySet<string> = new Set([
@@ -113,14 +101,19 @@ const unknownAuthority: ReadonlySet<string> = new Set([
   "UNABLE_TO_VERIFY_LEAF_SIGNATURE"
 ])
 
-const failureOf = (cause: unknown, { tls }: PostgresTarget): PostgresFailed => {
+const failureOf = (
+  cause: unknown,
+  { server, tls }: PostgresTarget,
+  passwords: ReadonlyArray<string>
+): PostgresFailed => {
   const state = stateOf(cause)
   // An error of several connection attempts has a code and no message.
-  const detail = (cause instanceof Error ? cause.message : String(cause)) || state
+  const detail = hidePasswords(cause instanceof Error ? cause.message : String(cause), passwords) || state
   if (!unknownAuthority.has(state)) return new PostgresFailed({ detail, state })
   // Unlike psql, pg verifies the certificate with sslmode=require, which is what hosted databases put in their URLs.
-  const remedy =
-    tls === undefined
+  const remedy = !Redacted.isRedacted(server)
+    ? "set ssl.ca of the pool to the certificate of the server's CA"
+    : tls === undefined
       ? "add sslrootcert=FILE with the certificate of the server's authority to the URL, or set sslmode=no-verify to encrypt without verifying the server"
       : "set tls.ca to the certificate of the server's authority, or tls.rejectUnauthorized to false to encrypt without verifying the server"
   return new PostgresFailed({ detail: `${detail}; ${remedy}`, state })

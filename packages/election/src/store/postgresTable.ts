@@ -67,8 +67,8 @@ export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement,
 })
 
 /**
- * The table that the search path finds is the one that agents without a `schema` use, those of earlier releases among them: a second one
- * would have a second leader. It counts only when this user may write to it.
+ * The table that the search path finds, or else the one in `public`, is the one that processes without a `schema` use. So do earlier releases,
+ * which ignore `schema` in a URL. A second table would have a second leader. It counts only when this user may write to it.
  */
 const choose = Effect.fnUntraced(function* (run: RunStatement, schema: string | undefined) {
   const home = schema ?? defaultSchema
@@ -82,7 +82,7 @@ const choose = Effect.fnUntraced(function* (run: RunStatement, schema: string | 
     ).pipe(
       Effect.annotateLogs({
         table: tableIn(found),
-        keep: `set schema to ${found}`,
+        keep: `set schema to ${found}, as with ?schema=${found} in the URL`,
         move: `when no older release runs: ALTER TABLE ${tableIn(found)} SET SCHEMA ${escapeIdentifier(home)}`
       })
     )
@@ -99,7 +99,9 @@ const lookUp = (home: string): SqlStatement => ({
     EXISTS(SELECT 1 FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
       WHERE nspname = ?1 AND relname = '${leaseTable}') AS at_home,
     (SELECT nspname FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
-      WHERE pg_class.oid = to_regclass('${leaseTable}') AND has_table_privilege(pg_class.oid, 'UPDATE')) AS on_path`,
+      WHERE relname = '${leaseTable}' AND (pg_class.oid = to_regclass('${leaseTable}') OR nspname = '${defaultSchema}')
+        AND has_schema_privilege(pg_namespace.oid, 'USAGE') AND has_table_privilege(pg_class.oid, 'UPDATE')
+      ORDER BY nspname = '${defaultSchema}' LIMIT 1) AS on_path`,
   parameters: [home]
 })
 
@@ -117,7 +119,7 @@ const create = (run: RunStatement, { role, table }: Place, schema: string): Effe
           })
         : reasonOf(
             failure,
-            `GRANT USAGE, CREATE ON SCHEMA ${escapeIdentifier(schema)} TO ${role} (or set schema to one of this user's)`
+            `GRANT USAGE, CREATE ON SCHEMA ${escapeIdentifier(schema)} TO ${role} (or name one of this user's schemas, as with ?schema=NAME in the URL)`
           )
     ),
     Effect.asVoid

@@ -5,6 +5,7 @@ import { OptionInvalid } from "@coterie/membership/options"
 import { Effect } from "effect"
 
 import { Unauthorized, Unavailable } from "../ConsensusGroups.ts"
+import { describeRedisError } from "./describeRedisError.ts"
 import type { RedisLogin, RedisPlace } from "./redisUrl.ts"
 
 /** Sends a command over one connection. The detail of a failure is the address, `: ` and the server's own words. */
@@ -64,7 +65,7 @@ export const makeConnect = Effect.fnUntraced(function* ({ family, tls }: RedisPl
             if (cause.name !== "ReplyError" || mayBeReplaced.test(cause.message)) close()
             throw cause
           }),
-        catch: (cause) => failure(address, problem ?? cause)
+        catch: (cause) => failure(address, describeRedisError(problem ?? cause, login.password))
       })
     client.on("error", (cause: Error) => {
       problem ??= cause
@@ -93,10 +94,7 @@ const connectionOptions = {
   disconnectTimeout: 0
 } as const
 
-const failure = (address: string, cause: unknown): Unauthorized | Unavailable => {
-  // A name with several addresses fails with an error for each.
-  const first: unknown = cause instanceof AggregateError ? cause.errors[0] : cause
-  const said = first instanceof Error ? first.message : String(first)
+const failure = (address: string, said: string): Unauthorized | Unavailable => {
   const detail = `${address}: ${said}`
   return /^(NOAUTH|WRONGPASS|NOPERM)|ACL failure|can't run this command/.test(said)
     ? new Unauthorized({ detail })

@@ -1,8 +1,9 @@
 /** Reads the URL of a store in Redis or Valkey. Its messages never show the URL, which may hold a password. */
-import { readFileSync } from "node:fs"
 import { type ConnectionOptions, createSecureContext } from "node:tls"
 
 import { OptionInvalid } from "@coterie/membership/options"
+
+import { readTlsParameters, tlsParameters } from "./tlsParameters.ts"
 
 /** As whom to log in. */
 export interface RedisLogin {
@@ -24,7 +25,6 @@ export interface RedisPlace {
   readonly family: number
 }
 
-const tlsParameters = ["caFile", "certFile", "keyFile", "servername"]
 const sentinelParameters = ["sentinelUsername", "sentinelPassword"]
 const parameters = ["sentinel", ...sentinelParameters, ...tlsParameters, "prefix", "family"]
 
@@ -97,23 +97,6 @@ const withPort = (address: string, portDefault: number): string => {
 }
 
 const readTls = (query: ReadonlyMap<string, string>): ConnectionOptions => {
-  const [ca, cert, key] = ["caFile", "certFile", "keyFile"].map((parameter) => {
-    const path = query.get(parameter)
-    try {
-      return path === undefined ? undefined : readFileSync(path, "utf8")
-    } catch (cause) {
-      throw wrong(`has a ${parameter} that cannot be read: ${String(cause)}`)
-    }
-  })
-  if (ca?.includes("CERTIFICATE-----") === false)
-    throw wrong("has a caFile without a certificate in PEM format")
-  const servername = query.get("servername")
-  try {
-    return {
-      secureContext: createSecureContext({ ca, cert, key }),
-      ...(servername === undefined ? {} : { servername })
-    }
-  } catch (cause) {
-    throw wrong(`has a certFile and a keyFile that are not a certificate and its key: ${String(cause)}`)
-  }
+  const { servername, ...files } = readTlsParameters(query, wrong)
+  return { secureContext: createSecureContext(files), ...(servername === undefined ? {} : { servername }) }
 }

@@ -4,11 +4,13 @@
  * Users need the permissions `execute` and `query`.
  */
 import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
-import { Duration, Effect, Layer, Redacted, Result, Schema } from "effect"
+import { Duration, Effect, Layer, Result, Schema } from "effect"
 
 import { ProtocolViolation, Unauthorized, Unavailable } from "../ConsensusGroups.ts"
-import { type HttpAnswer, makeEngineHttp, type Silence } from "../engine/EngineHttp.ts"
+import { hidePasswords } from "../engine/core/hidePasswords.ts"
+import { type HttpAnswer, makeEngineHttp, passwordsIn, type Silence } from "../engine/EngineHttp.ts"
 import { EngineOrigin, EngineTls } from "../engine/optionFields.ts"
+import { rqliteHeaders } from "../engine/rqlite/RqliteClient.ts"
 import { RqliteAuth } from "../engine/rqlite/RqliteOptions.ts"
 import { LeaseStore, type LeaseStoreError } from "../LeaseStore.ts"
 import { makeEndpoints } from "./endpoints.ts"
@@ -53,6 +55,7 @@ type Failure = LeaseStoreError["reason"]
 /** Statements by HTTP, one to a request. */
 const makeSql = Effect.fnUntraced(function* ({ auth, timeout, tls, urls }: typeof RqliteLeaseOptions.Type) {
   const http = yield* makeEngineHttp({ engine: "rqlite", responseBytesMax: 262_144 })
+  const headers = rqliteHeaders(auth, true)
   const atNode = makeEndpoints(urls)
   const ask = (origin: string, path: string, query: string, { parameters, sql }: SqlStatement) =>
     http
@@ -62,10 +65,7 @@ const makeSql = Effect.fnUntraced(function* ({ auth, timeout, tls, urls }: typeo
           method: "POST",
           path,
           query,
-          headers: {
-            "content-type": "application/json",
-            ...(auth === undefined ? {} : { authorization: `Basic ${basicToken(auth)}` })
-          },
+          headers,
           body: JSON.stringify([[sql, ...parameters]]),
           isRead: path === "/db/query",
           timeout
@@ -73,7 +73,7 @@ const makeSql = Effect.fnUntraced(function* ({ auth, timeout, tls, urls }: typeo
       )
       .pipe(
         Effect.mapError((silence: Silence): Failure => silence),
-        Effect.flatMap(readResult)
+        Effect.flatMap((answer) => readResult(answer, passwordsIn(headers)))
       )
   const patienceMillis = Math.ceil(Duration.toMillis(timeout) / 8)
   const read = (origin: string, level: string, statement: SqlStatement) =>
@@ -103,9 +103,6 @@ const makeSql = Effect.fnUntraced(function* ({ auth, timeout, tls, urls }: typeo
 const awaitsNextWrite = (failure: Failure): boolean =>
   failure._tag === "Unavailable" && failure.detail.includes("timeout waiting for fsm")
 
-const basicToken = ({ password, username }: RqliteAuth): string =>
-  Buffer.from(`${username}:${Redacted.value(password)}`).toString("base64")
-
 const StatementResult = Schema.Struct({
   error: Schema.optionalKey(Schema.String),
   rows_affected: Schema.optionalKey(Schema.Int),
@@ -118,7 +115,10 @@ const Reply = Schema.Struct({
 })
 const decodeReply = Schema.decodeUnknownResult(Schema.fromJsonString(Reply))
 
-const readResult = ({ body, status }: HttpAnswer): Effect.Effect<typeof StatementResult.Type, Failure> => {
+const readResult = (
+  { body, status }: HttpAnswer,
+  passwords: ReadonlyArray<string>
+): Effect.Effect<typeof StatementResult.Type, Failure> => {
   const detail = `it answered ${status} ${excerpt(body)}`.trim()
   // rqlite answers a wrong password and a missing permission alike, with an empty 401.
   if (status === 401 && body === "")
@@ -131,10 +131,11 @@ const readResult = ({ body, status }: HttpAnswer): Effect.Effect<typeof Statemen
   const reply = decodeReply(body)
   if (Result.isFailure(reply)) return Effect.fail(new ProtocolViolation({ detail: reply.failure.message }))
   const { error, results } = reply.success
-  if (error !== undefined) return Effect.fail(new Unavailable({ detail: excerpt(error) }))
+  if (error !== undefined)
+    return Effect.fail(new Unavailable({ detail: excerpt(hidePasswords(error, passwords)) }))
   const [result] = results
   if (result?.error !== undefined)
-    return Effect.fail(new ProtocolViolation({ detail: excerpt(result.error) }))
+    return Effect.fail(new ProtocolViolation({ detail: excerpt(hidePasswords(result.error, passwords)) }))
   return result === undefined
     ? Effect.fail(new ProtocolViolation({ detail: "no result" }))
     : Effect.succeed(result)

@@ -1,6 +1,7 @@
 import { OptionInvalid } from "@coterie/membership/options"
 import { assert, describe, it } from "@effect/vitest"
 import { Layer, Redacted, Result, Schema } from "effect"
+import { Client } from "pg"
 
 import { lead } from "../../src/lead.ts"
 import { layerPostgres, leaseLock, PostgresLeaseOptions } from "../../src/store/postgres.ts"
@@ -46,8 +47,24 @@ describe("the URL of a store", () => {
     [`${here}/app?sslcert=${noPem}&sslkey=${noPem}`, "not a certificate and its key"],
     [`${here}/app?sslrootcert=system&sslmode=disable`, "remove one of them"],
     [`${here}/app?uselibpqcompat=true&sslmode=verify-ca`, "requires specifying a CA"],
+    [`${here}/app?schema=${"s".repeat(64)}`, "schema must be"],
+    ["postgress://me:@ /s3cret@127.0.0.1:1/app", "must begin with"],
+    ["me:s3cret@127.0.0.1:1/app", "must begin with"],
+    ["host=127.0.0.1 password=s3cret", "must begin with"],
+    ["sentinel://127.0.0.1:1?sentinelPassword=s3cret", "must begin with"],
+    [{ host: "127.0.0.1", pass: "s3cret" } as never, "a Pool of the package pg"],
+    [new Client(`${here}/app`) as never, "a Pool of the package pg"],
     ["rqlite:127.0.0.1:4001", "origin such as"],
-    ["rqlite:http://me:s3cret@127.0.0.1:1", "origin such as"],
+    ["rqlite:http://me:s3cret/1@127.0.0.1:1", "percent-encoded"],
+    ["rqlite:http://me:1?s3cret@127.0.0.1:1", "unknown parameter"],
+    ["rqlite:http://me:s3cret%@127.0.0.1:1", "write it as %25"],
+    ["rqlite:http://s3cret@127.0.0.1:1", "both a user and a password"],
+    ["etcd:http://me:s3cret@127.0.0.1:1,http://me:other@127.0.0.1:2", "different credentials"],
+    [`etcd:http://127.0.0.1:1,https://127.0.0.1:2?caFile=${noPem}`, "every node must begin with https://"],
+    ["etcd:https://127.0.0.1:1?servername=a,https://127.0.0.1:2?servername=b", "two values for servername"],
+    ["etcd:https://127.0.0.1:1?caFile=/nowhere/ca.pem", "caFile that cannot be read"],
+    [`etcd:https://127.0.0.1:1?caFile=${noPem}`, "without a certificate"],
+    [`etcd:https://127.0.0.1:1?certFile=${noPem}`, "both certFile and keyFile"],
     ["etcd:http://127.0.0.1:1,", "origin such as"]
   ])("is refused at once when it can never work: %s", async (store, words) => {
     const refusal = await lead({ store, signal: AbortSignal.timeout(10_000) }, () => {}).catch(

@@ -55,9 +55,13 @@ const shownMax = 60
 /** `, not <value>`; empty when the value would not help or may be a secret. */
 const not = (value: unknown, path: ReadonlyArray<PropertyKey>): string => {
   if (value === undefined || path.some((part) => secretName.test(String(part)))) return ""
-  const text = (Duration.isDuration(value) ? inWords(value) : json(value)).replace(/\/\/[^/@\s]*@/g, "//***@")
+  const text = withoutCredentials(Duration.isDuration(value) ? inWords(value) : json(value))
   return `, not ${text.length > shownMax ? `${text.slice(0, shownMax)}...` : text}`
 }
+
+/** A URL that is refused may be malformed, so its password may hold any character. */
+const withoutCredentials = (text: string): string =>
+  text.replace(/(\/\/|:(?!.*\/\/)).*@/, "$1***@").replace(/(password=).*[^"]/i, "$1***")
 
 /** A time with units as our messages write them: `1 m 30 s`. */
 const inWords = (value: Duration.Duration): string =>

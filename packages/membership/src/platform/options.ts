@@ -1,12 +1,14 @@
 /**
- * How every package takes options: a schema holds defaults, ranges and relations, a time may be any `Duration.Input`, and a wrong option is
+ * How every package takes options: a schema holds defaults, ranges and relations, a time may be any `TimeInput`, and a wrong option is
  * refused in one sentence that names it, its value and what would be right.
  */
-import { Duration, Effect, Option, Predicate, Schema, SchemaAST, SchemaIssue } from "effect"
+import { Duration, Effect, Option, Predicate, Schema, SchemaAST, SchemaGetter, SchemaIssue } from "effect"
 
 import { problemOf, wrongOption } from "./optionProblem.ts"
+import { readTime, type TimeInput } from "./readTime.ts"
 
 export { wrongOption } from "./optionProblem.ts"
+export { readTime, type TimeInput } from "./readTime.ts"
 
 /** Gives an option a default: it may be left out in code and where options are decoded. */
 export const withDefault = <S extends Schema.Top & Schema.WithoutConstructorDefault>(
@@ -18,31 +20,25 @@ export const withDefault = <S extends Schema.Top & Schema.WithoutConstructorDefa
     Schema.withConstructorDefault(Effect.succeed(value))
   )
 
-/** Units of a time that is written as an object, such as `{ seconds: 5 }`. */
-const units = new Set(
-  "weeks days hours minutes seconds milliseconds microseconds nanoseconds".split(" ")
-) satisfies ReadonlySet<string>
-
-/** Whether `Duration.fromInput` reads the input correctly: it treats NaN, and an object with a misspelt unit, as zero. */
-const isLegible = (input: unknown): input is Duration.Input => {
-  if (typeof input === "number") return !Number.isNaN(input)
-  if (typeof input !== "object" || input === null || Duration.isDuration(input)) return true
-  if (Array.isArray(input)) return !input.some(Number.isNaN)
-  const amounts = Object.entries(input).filter(([, amount]) => amount !== undefined)
-  return amounts.length > 0 && amounts.every(([unit, amount]) => units.has(unit) && Number.isFinite(amount))
-}
-
 const anyTime = Schema.declareConstructor<Duration.Duration>()(
   [],
   () => (input, ast, options) =>
     Effect.mapError(
-      Effect.fromOption(isLegible(input) ? Duration.fromInput(input) : Option.none()),
+      Effect.fromOption(readTime(input)),
       () => new SchemaIssue.InvalidType(ast, input, options)
     ),
   { expected: `a time such as "5 seconds", 5000 (ms) or { seconds: 5 }` }
 )
 
-/** A time: any `Duration.Input` in code, text such as `5 seconds` where options are decoded, a `Duration` once checked. */
+/** Effect's own codec knows only the long form, so it gets a short one spelled out. */
+const timeText = Schema.String.pipe(
+  Schema.decodeTo(Schema.DurationFromString, {
+    decode: SchemaGetter.transform((text) => String(Option.getOrElse(readTime(text), () => text))),
+    encode: SchemaGetter.passthrough()
+  })
+)
+
+/** A time: any `TimeInput` in code, text such as `5s` or `5 seconds` where options are decoded, a `Duration` once checked. */
 export interface Time extends Schema.Bottom<
   Duration.Duration,
   string,
@@ -50,11 +46,11 @@ export interface Time extends Schema.Bottom<
   never,
   SchemaAST.AST,
   Time,
-  Duration.Input,
+  TimeInput,
   Duration.Duration
 > {}
-/** A time: any `Duration.Input` in code, text such as `5 seconds` where options are decoded, a `Duration` once checked. */
-export const Time = Schema.make<Time>(Schema.DurationFromString.pipe(Schema.decodeTo(anyTime)).ast)
+/** A time: any `TimeInput` in code, text such as `5s` or `5 seconds` where options are decoded, a `Duration` once checked. */
+export const Time = Schema.make<Time>(timeText.pipe(Schema.decodeTo(anyTime)).ast)
 
 /** A time with a default. */
 export const duration = (value: Duration.Input) => withDefault(Time, Duration.fromInputUnsafe(value))

@@ -30,6 +30,8 @@ const Options = Schema.Struct({
 describe("times among options", () => {
   it.effect.each([
     ["text", "5 seconds"],
+    ["short text", "5s"],
+    ["short text in ms", "5000ms"],
     ["an object", { seconds: 5 }],
     ["an object of several units", { seconds: 4, milliseconds: 1000, days: undefined }],
     ["milliseconds", 5000],
@@ -47,6 +49,7 @@ describe("times among options", () => {
     const decoded = Schema.decodeSync(Options)({ self: "a", lease: "2 minutes" })
     assert.deepStrictEqual(decoded, { self: "a", lease: Duration.minutes(2), share: 1 })
     assert.strictEqual(Schema.encodeSync(Options)(decoded).lease, "120000 millis")
+    assert.deepStrictEqual(Schema.decodeSync(Options)({ self: "a", lease: "1d" }).lease, Duration.days(1))
   })
 })
 
@@ -56,6 +59,7 @@ describe("a wrong option", () => {
     [{}, "self", "self is missing"],
     [{ self: "" }, "self", 'self must be a value with a length of at least 1, not ""'],
     [{ lease: "5 sconds" }, "lease", `lease ${time}, not "5 sconds"`],
+    [{ lease: "5" }, "lease", `lease ${time}, not "5"`],
     // `Duration` takes these for zero.
     [{ lease: { second: 5 } }, "lease", `lease ${time}, not {"second":5}`],
     [{ lease: {} }, "lease", `lease ${time}, not {}`],

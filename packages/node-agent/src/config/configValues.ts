@@ -4,7 +4,8 @@
  * Every message completes the sentence "<path>: expected ...", and names an example of what would be right.
  */
 import { formatHostPort, parseHostPort } from "@coterie/membership/hostPort"
-import { Duration, Effect, Redacted, Schema, type SchemaAST, SchemaGetter } from "effect"
+import { readTime } from "@coterie/membership/options"
+import { Duration, Effect, Option, Redacted, Schema, type SchemaAST, SchemaGetter } from "effect"
 
 /** Text of a given form; `expected` completes "expected ...". */
 export const matching = (pattern: RegExp, expected: string) =>
@@ -32,12 +33,10 @@ const unitMillis: Readonly<Record<string, number>> = {
   s: 1000,
   ms: 1
 }
-const durationPattern = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/u
+const durationPattern = /^\d+(?:\.\d+)?(?:ms|s|m|h|d| (?:milli|second|minute|hour|day|week)s?)$/u
 
-const parseDuration = (text: string): Duration.Duration => {
-  const [, amount = "0", unit = "ms"] = durationPattern.exec(text) ?? []
-  return Duration.millis(Number(amount) * (unitMillis[unit] ?? 1))
-}
+const parseDuration = (text: string): Duration.Duration =>
+  Option.getOrElse(readTime(text), () => Duration.zero)
 
 /** Writes a duration the way the configuration accepts it, in the largest unit that is exact: 90000 ms is "90s", 120000 ms is "2m". */
 export const formatDuration = (duration: Duration.Duration): string => {
@@ -55,7 +54,7 @@ const durationText = "a duration such as 500ms, 1s or 2m"
 export const isDurationText = (ast: SchemaAST.AST): boolean =>
   ast.annotations?.["message"] === `expected ${durationText}`
 
-/** A length of time between two bounds, written as 500ms, 1s, 2m, 1h or 1d. */
+/** A length of time between two bounds, written as 500ms, 1s, 2m, 1h or 1d, or in words, as "5 seconds". */
 export const durationBetween = (minimum: string, maximum: string) =>
   matching(durationPattern, durationText)
     .check(

@@ -27,7 +27,16 @@ describe("a duration", () => {
       ["0ms", "1ms", "1500ms", "90s", "2m", "1h", "1d"]
     )
   })
-  it("may have a fraction, and no sign, space or other unit", () => {
+  it("may be written in words, as in the libraries", () => {
+    assert.deepStrictEqual(
+      ["250 millis", "5 seconds", "1.5 minutes", "1 day"].map((text) =>
+        Duration.toMillis(Schema.decodeSync(schema)(text))
+      ),
+      [250, 5000, 90_000, 86_400_000]
+    )
+    assert.isTrue(Result.isFailure(Schema.decodeResult(schema)("2 days")))
+  })
+  it("may have a fraction, and no sign or other unit", () => {
     assert.strictEqual(Duration.toMillis(Schema.decodeSync(schema)("1.5s")), 1500)
     for (const wrong of ["", "1", "-1s", "1 s", "1sec", "s", "1s1s", "1e3s", "Infinitys", "²s"])
       assert.isTrue(Result.isFailure(Schema.decodeResult(schema)(wrong)), wrong)

@@ -12,7 +12,7 @@ export interface Shape {
 }
 
 const shortTypes: ReadonlyArray<readonly [RegExp, string]> = [
-  [/^(Time|Duration\.Input)$/, "time"],
+  [/^(Time|TimeInput|Duration\.Input)$/, "time"],
   [/^(string|NodeId|Schema\.(NonEmpty)?String)$/, "string"],
   [/^(number|Schema\.(Int|Finite|Natural))$/, "number"],
   [/^(boolean|Schema\.Boolean)$/, "boolean"],

@@ -1,4 +1,5 @@
 /** What calls and reads have in common at the caller: the checks of key and timeout, the limit, and the wait for open requests at a stop. */
+import { readTime, type TimeInput } from "@coterie/membership/options"
 import { Duration, Effect, Latch, Option } from "effect"
 
 import { shardOfKey } from "../core/shardOfKey.ts"
@@ -32,16 +33,13 @@ export const locateKey = (key: string, count: number): { readonly key: string; r
   isKey(key) ? { key, shard: shardOfKey(key, count) } : { key: describeThrown(key), shard: -1 }
 
 /** The timeout in ms, or what is wrong with the request. Callers in plain JavaScript can pass anything. */
-export const checkRequest = (
-  key: string,
-  timeout: Duration.Input = defaultTimeoutMillis
-): number | Refusal => {
+export const checkRequest = (key: string, timeout: TimeInput = defaultTimeoutMillis): number | Refusal => {
   if (!isKey(key))
     return { code: "invalidQuestion", detail: `a key is a string of at most ${keyLengthMax} characters` }
   const millis =
     typeof timeout === "number"
       ? timeout
-      : Option.match(Duration.fromInput(timeout), { onNone: () => NaN, onSome: Duration.toMillis })
+      : Option.match(readTime(timeout), { onNone: () => NaN, onSome: Duration.toMillis })
   return millis > 0
     ? millis
     : {

@@ -5,7 +5,7 @@ import process from "node:process"
 
 import { type Election, layerSuspendClock } from "@coterie/election"
 import { placeOptions, placeProblem, warnOfStateFile } from "@coterie/election/lead/meetingPlace"
-import { isKubernetes, kubernetesLease } from "@coterie/election/lead/openStore"
+import { isKubernetes, kubernetesLease, type Store } from "@coterie/election/lead/openStore"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import { formatHostPort, parseHostPort } from "@coterie/membership/hostPort"
 import { Time, wrongOption } from "@coterie/membership/options"
@@ -35,7 +35,7 @@ const withPort = (address: string): string =>
 
 /** A database keeps the secret itself, and a Lease must not. */
 const secretProblem = (options: {
-  readonly store?: string
+  readonly store?: Store
   readonly secret?: string
   readonly sealed?: boolean
 }) => {
@@ -150,7 +150,7 @@ export const RunOptions = Schema.Struct({
       return wrongOption(options, "storeOutage", "must be longer than lease, and 1 day at most")
     const aboutSecret = secretProblem(options)
     if (aboutSecret !== undefined) return aboutSecret
-    if (store.startsWith("sqlite:") || host !== undefined) return undefined
+    if ((typeof store === "string" && store.startsWith("sqlite:")) || host !== undefined) return undefined
     return {
       path: ["host"],
       issue: "host is needed with this store: the IP address at which the other processes reach this one"
@@ -166,7 +166,7 @@ export const leaseOf = ({
   store
 }: {
   readonly lease?: Duration.Duration
-  readonly store?: string
+  readonly store?: Store
 }): Duration.Duration => lease ?? (isKubernetes(store) ? kubernetesLease : Duration.seconds(4))
 
 /** Meets the other processes. Fails when a port or a file cannot be opened. */

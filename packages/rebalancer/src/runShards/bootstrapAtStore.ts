@@ -3,7 +3,7 @@
  * which the others find the holder, and a secret beside the lease seals all that they say.
  */
 import { Election, LeaseElection, LeaseStore } from "@coterie/election"
-import { openStore } from "@coterie/election/lead/openStore"
+import { openStore, type Store } from "@coterie/election/lead/openStore"
 import { type NodeId, SwimMembership, SwimTransport } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { splitSwimTransport, UdpTransport } from "@coterie/membership/transport/udp"
@@ -18,7 +18,7 @@ import { waitForName } from "./waitForName.ts"
 
 /** Where and how processes meet. */
 export interface StoreBootstrap extends ShardCount {
-  readonly store: string
+  readonly store: Store
   /** Name of the lease and of the cluster. */
   readonly name: string
   readonly self: NodeId

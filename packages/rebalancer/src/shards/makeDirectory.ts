@@ -1,6 +1,6 @@
 /** `ShardDirectory` of one node. */
-import { checkOptions } from "@coterie/membership/options"
-import { type Duration, Effect, Predicate, Schema } from "effect"
+import { checkOptions, type TimeInput } from "@coterie/membership/options"
+import { Effect, Predicate, Schema } from "effect"
 
 import { ShardsOptions } from "../ShardsOptions.ts"
 import type { DirectoryAnswer } from "./directoryMessages.ts"
@@ -11,7 +11,7 @@ import { timingOf } from "./timingOf.ts"
 const Options = Schema.Struct({ interval: ShardsOptions.fields.interval })
 
 /** Asks whoever coordinates, which may be this node. */
-export const makeDirectory = Effect.fnUntraced(function* (options: { readonly interval?: Duration.Input }) {
+export const makeDirectory = Effect.fnUntraced(function* (options: { readonly interval?: TimeInput }) {
   const { interval } = yield* checkOptions("ShardDirectory", Options, options)
   const node = yield* nodeShards(yield* timingOf({ interval }))
   return {

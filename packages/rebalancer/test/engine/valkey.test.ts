@@ -25,7 +25,7 @@ describe("layerValkey", () => {
       const error = yield* Effect.flip(Effect.scoped(Layer.build(layerValkey({ nodes: ["10.0.0.1:6379"] }))))
       assert.strictEqual(
         error.message,
-        "the Valkey engine needs the package ioredis beside @coterie/rebalancer: npm install ioredis@6"
+        "the Valkey engine needs the package ioredis beside @coterie/rebalancer: npm install ioredis"
       )
     })
   )

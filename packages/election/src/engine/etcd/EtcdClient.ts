@@ -147,6 +147,7 @@ const question = (
   },
   body: JSON.stringify(body),
   isRead: /\/(authenticate|hashkv|list|range|status)$/.test(path),
+  passwords: typeof body["password"] === "string" ? [body["password"]] : [],
   timeout
 })
 

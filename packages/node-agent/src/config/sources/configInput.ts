@@ -1,14 +1,14 @@
 /** A configuration as code gives it, and how it would be written in YAML. */
-import { Time } from "@coterie/membership/options"
-import { type Duration, Option, Schema } from "effect"
+import { readTime, type TimeInput } from "@coterie/membership/options"
+import { type Duration, Option, type Schema } from "effect"
 
 import { formatDuration } from "../configValues.ts"
 import { isDurationAt } from "./schemaKeys.ts"
 import type { Path } from "./SourceTree.ts"
 
-/** What is written, with any `Duration.Input` where the value is a time. */
+/** What is written, with any `TimeInput` where the value is a time. */
 type WithTimes<Written, Value> = Value extends Duration.Duration
-  ? Written | Duration.Input
+  ? Written | TimeInput
   : Written extends ReadonlyArray<infer Item>
     ? ReadonlyArray<WithTimes<Item, Value extends ReadonlyArray<infer Each> ? Each : never>>
     : Written extends object
@@ -26,8 +26,6 @@ export type ConfigInput<S extends Schema.Top> = WithTimes<S["Encoded"], S["Type"
 /** The same configuration with its times as text. */
 export const asWritten = (schema: Schema.Top, input: object): Readonly<Record<string, unknown>> =>
   Object.fromEntries(Object.entries(input).map(([key, value]) => [key, write(schema, value, [key])]))
-
-const readTime = Schema.decodeUnknownOption(Schema.toType(Time))
 
 const write = (schema: Schema.Top, value: unknown, path: Path): unknown => {
   if (isDurationAt(schema, path))

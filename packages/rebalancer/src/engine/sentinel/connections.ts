@@ -3,7 +3,7 @@ import { Effect, Struct } from "effect"
 
 import { parseAddress, readInfo, textOf } from "../valkey/core/replies.ts"
 import { causeOf } from "../valkey/readGreeting.ts"
-import { connectionOptions, makeSend, type Send } from "../valkey/ValkeyClient.ts"
+import { connectionOptions, describeError, makeSend, type Send } from "../valkey/ValkeyClient.ts"
 import type { ValkeyOptions } from "../valkey/ValkeyOptions.ts"
 
 /** A user and a password. */
@@ -64,7 +64,7 @@ export const listenForSentinels = Effect.fnUntraced(function* (
     (open) => Effect.sync(() => open.disconnect())
   )
   return yield* Effect.callback<string>((resume) => {
-    const end = (cause: unknown) => resume(Effect.succeed(String(cause)))
+    const end = (cause: unknown) => resume(Effect.succeed(describeError(cause, options)))
     client.on("error", end).on("message", (_, message: string) => onHello(message))
     client.subscribe(helloChannel).catch(end)
   })

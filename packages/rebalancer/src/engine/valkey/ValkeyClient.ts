@@ -1,4 +1,5 @@
 /** Sends single commands to single servers, each over one connection that is opened when first used and replaced when it broke or the login changed. */
+import { describeRedisError } from "@coterie/election/describeRedisError"
 import { Duration, Effect, Equal, Redacted, Schema, type Scope } from "effect"
 import type { Redis } from "ioredis"
 
@@ -11,7 +12,7 @@ export class ValkeyClientMissing extends Schema.TaggedError<ValkeyClientMissing>
   {}
 ) {
   override get message(): string {
-    return "the Valkey engine needs the package ioredis beside @coterie/rebalancer: npm install ioredis@6"
+    return "the Valkey engine needs the package ioredis beside @coterie/rebalancer: npm install ioredis"
   }
 }
 
@@ -60,7 +61,7 @@ export const makeSend: (
     const client = new Redis({ ...parseAddress(address), ...connectionOptions(openedWith) })
     const connection: Connection = { client, openedWith, problem: undefined }
     connections.set(address, connection)
-    client.on("error", (cause: unknown) => void (connection.problem = describe(cause)))
+    client.on("error", (cause: unknown) => void (connection.problem = describeError(cause, openedWith)))
     client.once("end", () => forget(address, connection))
     return connection
   }
@@ -83,7 +84,8 @@ export const makeSend: (
           const isRefusal = cause instanceof Error && cause.name === "ReplyError"
           // A server that was frozen, or cut off, never says that its connection is gone.
           if (!isRefusal) forget(address, connection)
-          const detail = isRefusal ? describe(cause) : (connection.problem ?? describe(cause))
+          const said = describeError(cause, connection.openedWith)
+          const detail = isRefusal ? said : (connection.problem ?? said)
           return new ValkeyCommandFailed({ address, command, isRefusal, detail })
         }
       })
@@ -121,6 +123,6 @@ const tlsOptions = ({ key, ...tls }: NonNullable<ValkeyOptions["tls"]>) => ({
   ...(key === undefined ? {} : { key: Redacted.value(key) })
 })
 
-/** A server repeats the arguments of a command that it does not know. Those of a renamed `AUTH` or `MIGRATE` are a password or keys. */
-const describe = (cause: unknown): string =>
-  (cause instanceof Error ? cause.message : String(cause)).replace(/, with args beginning with:.*/s, "")
+/** What an error of `ioredis` says, without the password. */
+export const describeError = (cause: unknown, { password }: ValkeyOptions): string =>
+  describeRedisError(cause, password && Redacted.value(password))
