@@ -82,7 +82,9 @@ describe("a password that the server repeats", () => {
       const server = createHttpServer((request, response) => {
         void text(request).then((body) => {
           const error = `${request.headers.authorization} ${password}`
-          return response.writeHead(status).end(kind === "etcd" ? body : JSON.stringify({ error, results: [] }))
+          return response
+            .writeHead(status)
+            .end(kind === "etcd" ? body : JSON.stringify({ error, results: [] }))
         })
       })
       const error = yield* errorAt(server, (port) => `${kind}:http://${login}@127.0.0.1:${port}`)

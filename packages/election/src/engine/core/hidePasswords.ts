@@ -5,7 +5,9 @@ export const hidePasswords = (text: string, passwords: ReadonlyArray<string>): s
   passwords.flatMap(formsOf).reduce((rest, form) => rest.replaceAll(patternOf(form), "***"), text)
 
 const formsOf = (password: string): ReadonlyArray<string> =>
-  password === "" ? [] : [encodeURIComponent(password.toWellFormed()), JSON.stringify(password).slice(1, -1), password]
+  password === ""
+    ? []
+    : [encodeURIComponent(password.toWellFormed()), JSON.stringify(password).slice(1, -1), password]
 
 /** A password of this length is unlikely to be part of a word. */
 const distinctLength = 10
