@@ -1,9 +1,9 @@
 /**
- * `npm run sim -- election ...`, `locality ...`, `membership ...`, `reads ...` and `shards ...`; without a valid command it says how it is called.
+ * `npm run sim -- election ...`, `locality ...`, `membership ...`, `reads ...`, `shards ...` and `system ...`; without a valid command it says how it is called.
  *
  * Fails, and prints the command that replays it, when a strategy that promises so much had two leaders, broke an invariant or fooled a fenced
  * resource; when agents moved a leader as they must not; when the membership core broke an invariant or gave up who it must not; when a
- * read was older than its bound; or when a shard ran in two processes or in none.
+ * read was older than its bound; when a shard ran in two processes or in none; or when the real code broke a promise.
  */
 import {
   readCommand as readElection,
@@ -41,10 +41,12 @@ import {
 } from "./shards/cli.ts"
 import { shardReport } from "./shards/report.ts"
 import { runShards } from "./shards/run.ts"
+import { readCommand as readSystem, table as systemTable, usage as systemUsage } from "./system/cli.ts"
+import { replay as replaySystem, searchSystem } from "./system/search.ts"
 
 /** Prints each row as it comes, for a run may be long, and the replay of the first failure in it. */
-const print = <Row>(
-  rows: Iterable<Row>,
+const print = async <Row>(
+  rows: Iterable<Row> | AsyncIterable<Row>,
   {
     json,
     replay,
@@ -54,9 +56,9 @@ const print = <Row>(
     readonly table: (rows: ReadonlyArray<Row>) => string
     readonly replay: (row: Row) => string | undefined
   }
-): void => {
+): Promise<void> => {
   const all: Array<Row> = []
-  for (const row of rows) {
+  for await (const row of rows) {
     all.push(row)
     if (!json) console.log(all.length === 1 ? table(all) : table(all).split("\n").at(-1))
     const failed = replay(row)
@@ -79,19 +81,19 @@ if (args[0] === "membership") {
   if (typeof command === "string") refuse(command, membershipUsage)
   else {
     const { json } = command
-    print(membershipReport(command), { json, table: membershipTable, replay: replayMembership })
+    await print(membershipReport(command), { json, table: membershipTable, replay: replayMembership })
   }
 } else if (args[0] === "locality") {
   const command = readLocality(args)
   if (typeof command === "string") refuse(command, localityUsage)
   else {
     const { json } = command
-    print(localityReport(command), { json, table: localityTable, replay: replayLocality })
+    await print(localityReport(command), { json, table: localityTable, replay: replayLocality })
   }
 } else if (args[0] === "reads") {
   const command = readReads(args)
   if (typeof command === "string") refuse(command, readsUsage)
-  else print([readsReport(command)], { json: command.json, table: readsTable, replay: replayReads })
+  else await print([readsReport(command)], { json: command.json, table: readsTable, replay: replayReads })
 } else if (args[0] === "shards") {
   const command = readShards(args)
   if (typeof command === "string") refuse(command, shardUsage)
@@ -99,14 +101,18 @@ if (args[0] === "membership") {
     const { broken, firstSeed: seed, json, nodes, scenarios } = command
     if (command.trace)
       for (const scenario of scenarios) runShards({ scenario, seed, nodes, broken, trace: console.log })
-    print(shardReport(command), { json, table: shardTable, replay: replayShards })
+    await print(shardReport(command), { json, table: shardTable, replay: replayShards })
   }
+} else if (args[0] === "system") {
+  const command = readSystem(args)
+  if (typeof command === "string") refuse(command, systemUsage)
+  else await print(searchSystem(command), { json: command.json, table: systemTable, replay: replaySystem })
 } else {
   const command = readElection(args)
   if (typeof command === "string")
-    refuse(command, electionUsage, localityUsage, membershipUsage, readsUsage, shardUsage)
+    refuse(command, electionUsage, localityUsage, membershipUsage, readsUsage, shardUsage, systemUsage)
   else {
     const { json } = command
-    print(electionReport(command), { json, table: electionTable, replay: replayElection })
+    await print(electionReport(command), { json, table: electionTable, replay: replayElection })
   }
 }

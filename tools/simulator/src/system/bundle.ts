@@ -1,0 +1,50 @@
+/**
+ * The product as a function of Node's globals and built-in modules.
+ *
+ * Each simulated process evaluates the bundle anew, Effect included, with its own timers, sockets and disk. So the product needs no seam for
+ * the simulator, and no state of a module is shared between processes or seeds.
+ */
+import { fileURLToPath } from "node:url"
+import { compileFunction } from "node:vm"
+
+import { build, type Plugin } from "rolldown"
+
+import { builtinsOf } from "./node/builtins.ts"
+import { globalNames, globalsOf } from "./node/globals.ts"
+import type { Process } from "./world/Process.ts"
+
+const modelStore = fileURLToPath(new URL("entries/modelStore.ts", import.meta.url))
+
+/** Leaves out what no workload runs: the real stores and their drivers, and the web pages. */
+const models: Plugin = {
+  name: "models",
+  resolveId: {
+    filter: { id: /\/store\/(rqlite|etcd|kubernetes|postgres|redis|sqlite)(\.ts)?$|\/builtPage\.ts$/ },
+    handler: (id) => (/rqlite(\.ts)?$/.test(id) ? modelStore : { id, external: true })
+  }
+}
+
+/** Bundles a module of `entries/`. The result evaluates it in a process, and returns its exports. */
+export const bundle = async (entry: URL): Promise<(process: Process) => unknown> => {
+  const { output } = await build({
+    input: fileURLToPath(entry),
+    platform: "node",
+    resolve: { conditionNames: ["@coterie/source", "node", "default"] },
+    plugins: [models],
+    external: ["pg", "ioredis"],
+    transform: { define: { "Math.random": "mathRandom", "import.meta.url": '"file:///coterie.js"' } },
+    logLevel: "silent",
+    write: false,
+    output: { format: "cjs", codeSplitting: false, dynamicImportInCjs: false, comments: false }
+  })
+  const parameters = ["exports", "require", "globalThis", ...globalNames]
+  const evaluate = compileFunction(output[0].code, parameters, { filename: "coterie.js" })
+  return (process) => {
+    const exports = {}
+    const globals = globalsOf(process)
+    const global = Object.create(globalThis, Object.getOwnPropertyDescriptors(globals)) as unknown
+    const given = globalNames.map((name) => globals[name])
+    Reflect.apply(evaluate, undefined, [exports, builtinsOf(process, globals), global, ...given])
+    return exports
+  }
+}

@@ -1,0 +1,40 @@
+/** The client of the model store. The bundle has it in place of the client of rqlite. */
+import { LeaseStore, LeaseStoreError, Unavailable } from "@coterie/election"
+import { Effect, Layer } from "effect"
+
+import type { StoreOperation, StoreRequest } from "../world/Store.ts"
+
+/** Given to each process by `bundle.ts`. */
+declare const requestOfStore: StoreRequest
+
+/** The store behind a connection. */
+export const modelStore = (request: StoreRequest): LeaseStore["Service"] => {
+  const call = <A>(operation: LeaseStoreError["operation"], run: StoreOperation<A>) =>
+    Effect.tryPromise({
+      try: () => request(run),
+      catch: (cause) =>
+        new LeaseStoreError({ store: "model", operation, reason: new Unavailable({ detail: String(cause) }) })
+    })
+  return {
+    system: "model",
+    survivesRestarts: true,
+    keepsReleased: true,
+    read: (name) => call("read", (store) => store.read(name)),
+    takeOver: (name, claim) => call("takeOver", (store) => store.takeOver(name, claim)),
+    renew: (name, by) => call("renew", (store) => store.renew(name, by)),
+    release: (name, by) => call("release", (store) => store.release(name, by)),
+    notes: {
+      read: (name, note) => call("readNote", (store) => notesOf(store).read(name, note)),
+      write: (name, note, change) => call("writeNote", (store) => notesOf(store).write(name, note, change))
+    }
+  }
+}
+
+const notesOf = ({ notes }: LeaseStore["Service"]) => {
+  if (notes === undefined) throw new TypeError("the store in memory keeps no notes")
+  return notes
+}
+
+/** What `openStore` calls. @public */
+export const layerRqlite = (): Layer.Layer<LeaseStore> =>
+  Layer.sync(LeaseStore, () => modelStore(requestOfStore))
