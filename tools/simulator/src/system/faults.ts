@@ -50,11 +50,11 @@ export const injectFaults = async (
 ): Promise<void> => {
   const { random, timeline } = world
   const kinds = Object.entries(faults).filter(([name]) => name === "stop" || random.chance(0.4))
-  const gapMillis = leaseMillis * random.pick([1, 3, 6])
+  const gapMillis = leaseMillis * random.pick([1, 2, 4])
   while (world.isStormy) {
     await timeline.sleep(random.between(0, gapMillis))
     if (world.alive.length === 0) continue
-    const victim = (random.chance(0.5) ? leader() : undefined) ?? random.pick(world.alive)
+    const victim = (random.chance(0.6) ? leader() : undefined) ?? random.pick(world.alive)
     const [name, strike] = random.pick(kinds)
     const millis = leaseMillis * random.pick([0.3, 1.2, 4]) * random.between(0.3, 1)
     victim.afterSteps(Math.floor(random.between(1, 20)), () => {

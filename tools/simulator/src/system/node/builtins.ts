@@ -24,7 +24,7 @@ export const builtinsOf = (simulated: Process, globals: ReturnType<typeof global
     diagnostics_channel: { subscribe: ignore },
     "fs/promises": fsPromisesOf(simulated),
     http,
-    https: { Agent: http.Agent },
+    https: { Agent: http["Agent"] },
     net: netOf(simulated),
     os: {
       constants,

@@ -62,7 +62,7 @@ export const netOf = (process: Process) => ({
 })
 
 /** `node:http` of a process. */
-export const httpOf = (process: Process) => {
+export const httpOf = (process: Process): Readonly<Record<string, unknown>> => {
   class Agent extends http.Agent {
     override createConnection(target: Target): TcpSocket {
       return connect(process, target)

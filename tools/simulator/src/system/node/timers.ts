@@ -4,7 +4,7 @@ import type { Handle, Process } from "../world/Process.ts"
 type Callback = (...args: ReadonlyArray<unknown>) => void
 
 /** A timeout, an interval or an immediate. */
-class Timer implements Handle {
+export class Timer implements Handle {
   readonly description: string
   readonly #process: Process
   #hasRef = true
