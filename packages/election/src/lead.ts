@@ -4,17 +4,18 @@
  * Options name the place where the processes meet, and nothing else is to be assembled; the election is the same as that of the layers.
  */
 import { OptionInvalid } from "@coterie/membership/options"
-import { Cause, Data, Duration, Effect, Exit, Fiber, Layer, Predicate, Schema } from "effect"
+import { Cause, Duration, Effect, Exit, Fiber, Layer, Predicate } from "effect"
 
 import { Election } from "./Election.ts"
 import { makeScheduledJobs } from "./jobs/scheduledJobs.ts"
 import { checkLeadOptions, electionAt, type LeadOptions } from "./lead/electionAt.ts"
 import { refuseShards } from "./lead/holderAddress.ts"
+import { makeLeadWork, type Patience, WorkFailed } from "./lead/leadWork.ts"
 import { checkLogger, layerLogger } from "./lead/programLogger.ts"
-import { type Leading, promiseWork } from "./lead/promiseWork.ts"
+import type { Leading } from "./lead/promiseWork.ts"
 import { untilProcessStops } from "./lead/untilProcessStops.ts"
-import { LeaderLease, LeadershipLost } from "./LeaderLease.ts"
 import { type LeaderHandle, makeHandle } from "./leadership/leaderHandle.ts"
+import type { LeaseStore } from "./LeaseStore.ts"
 
 export { type JobOptions } from "./jobs/scheduledJobs.ts"
 export { type LeadOptions } from "./lead/electionAt.ts"
@@ -26,7 +27,7 @@ export { type LeaderHandle, type LeaderState } from "./leadership/leaderHandle.t
  * Runs `work` while this process leads, and returns what it returns; leadership is then handed over.
  *
  * - Leadership lost: `signal` is aborted; what `work` does from then on does not count. Once it has ended, this process campaigns again, and
- *   `work` begins anew with a new token.
+ *   `work` begins anew with a new token. Until then, other processes lead.
  * - `work` throws: leadership is handed over, and the promise is rejected with that error.
  * - To stop: `work` is asked to end by its `signal`, leadership is handed over, and the promise is resolved with `undefined`, within twice
  *   `handOver`. Without `options.signal` SIGTERM and SIGINT do this, and then end the process as ever, unless it has listeners of its own for them.
@@ -36,7 +37,7 @@ export { type LeaderHandle, type LeaderState } from "./leadership/leaderHandle.t
 export const lead = <A>(
   options: LeadOptions,
   work: (leading: Leading) => Promise<A> | A
-): Promise<A | undefined> => run(options, { work })
+): Promise<A | undefined> => run(options, makeLeadWork(work))
 
 /**
  * Takes part in the election of `lead`, for code that is not one function, such as the jobs of a scheduler. It stops as `lead` does, and at
@@ -52,14 +53,14 @@ export const joinElection = (options: LeadOptions): Promise<LeaderHandle> =>
     const logError = (message: string, cause: unknown) =>
       Effect.runSync(Effect.provide(Effect.logError(message, cause), layerLogger(options.logger)))
     const { runOnce, serve } = makeScheduledJobs(options.peers === undefined)
-    const { follow, handle, work } = makeHandle({ runOnce, stop }, logError)
+    const { follow, handle, hold } = makeHandle({ runOnce, stop }, logError)
     let hasJoined = false
     const watch = (election: Election["Service"]) => {
       hasJoined = true
       resolve(handle)
       return follow(election)
     }
-    const ended: Promise<void> = run(options, { work, watch, serve, stopped: stopped.signal }).then(
+    const ended: Promise<void> = run(options, { run: hold, watch, serve, stopped: stopped.signal }).then(
       () => resolve(handle),
       (cause: unknown) => (hasJoined ? logError("this process has left the election", cause) : reject(cause))
     )
@@ -67,7 +68,10 @@ export const joinElection = (options: LeadOptions): Promise<LeaderHandle> =>
 
 /** What runs in an election. */
 interface Program<A> {
-  readonly work: (leading: Leading) => Promise<A> | A
+  /** Waits for leadership and uses it, again after each loss. */
+  readonly run: (patience: Patience) => Effect.Effect<A, unknown, Election>
+  /** Wraps the election's store. */
+  readonly guardStore?: (store: LeaseStore["Service"]) => LeaseStore["Service"]
   /** Runs beside the work, also while another process leads. */
   readonly watch?: (election: Election["Service"]) => Effect.Effect<void>
   /** The same, but a hand-over waits until its interruption has ended. */
@@ -93,8 +97,8 @@ const run = async <A>(options: LeadOptions, program: Program<A>): Promise<A | un
     const leading = Effect.raceFirst(
       // First, so that jobs are served by the time the handle says that it leads.
       program.serve?.(name, handOver) ?? Effect.never,
-      whenLeading(name, program, afterStop(handOver))
-    ).pipe(Effect.provide(Layer.provideMerge(electionAt(options), layerLogger(options.logger))), (effect) =>
+      takePart(name, program, { handOver, giveUp: afterStop(handOver) })
+    ).pipe(Effect.provide(Layer.provideMerge(electionAt(options, program.guardStore), layerLogger(options.logger))), (effect) =>
       Effect.runFork(effect, { signal })
     )
     const exit = await Effect.runPromise(
@@ -120,27 +124,8 @@ const untilAborted = (signal: AbortSignal): Effect.Effect<void> =>
     else signal.addEventListener("abort", () => resume(Effect.void), { signal: interrupted })
   })
 
-/** What the work threw. */
-class WorkFailed extends Data.TaggedError("WorkFailed")<{ readonly cause: unknown }> {}
-
-const whenLeading = <A>(name: string, { watch, work }: Program<A>, giveUp: Effect.Effect<void>) =>
-  Effect.gen(function* () {
-    const election = yield* Election
-    if (watch !== undefined) yield* Effect.forkChild(watch(election), { startImmediately: true })
-    const leading = Effect.gen(function* () {
-      const { check, term, token = term } = yield* LeaderLease
-      const runSync = Effect.runSyncWith(yield* Effect.context())
-      return yield* promiseWork(
-        (signal) => work({ signal, token, check: () => runSync(check) }),
-        // From `check`: the work noticed first.
-        (cause) => (isLost(cause) ? cause : new WorkFailed({ cause })),
-        giveUp
-      )
-    })
-    return yield* Effect.raceFirst(
-      Effect.retry(election.whileLeader(leading), { while: isLost }),
-      refuseShards(election, name)
-    )
-  })
-
-const isLost = Schema.is(LeadershipLost)
+const takePart = Effect.fnUntraced(function* <A>(name: string, program: Program<A>, patience: Patience) {
+  const election = yield* Election
+  if (program.watch !== undefined) yield* Effect.forkChild(program.watch(election), { startImmediately: true })
+  return yield* Effect.raceFirst(program.run(patience), refuseShards(election, name))
+})

@@ -1,13 +1,12 @@
-/** Leadership as something to ask, made of the work that `lead` runs. */
-import { once } from "node:events"
+/** Leadership as something to ask. */
 import { performance } from "node:perf_hooks"
-import { setTimeout } from "node:timers/promises"
 
-import { Effect, Stream } from "effect"
+import { type Duration, Effect, Exit, Stream } from "effect"
 
-import type { Election } from "../Election.ts"
+import { Election } from "../Election.ts"
 import type { JobOptions } from "../jobs/scheduledJobs.ts"
 import type { Leading } from "../lead/promiseWork.ts"
+import { LeaderLease } from "../LeaderLease.ts"
 
 /** Who leads, as one process knows it. */
 export interface LeaderState {
@@ -49,15 +48,15 @@ const quietMillis = 1000
 
 type LogError = (message: string, cause: unknown) => void
 
-/** A handle, the work that keeps it true, and what tells it of other leaders. */
+/** A handle, the effect that keeps it true, and what tells it of other leaders. */
 export const makeHandle = (given: Pick<LeaderHandle, "runOnce" | "stop">, logError: LogError) => {
-  let own: Leading | undefined
+  let own: { readonly token: number; readonly holds: () => boolean } | undefined
   let self: string | undefined
   let other: string | undefined
   let answeredAtMillis = -Infinity
 
   const read = (): LeaderState => {
-    const token = own !== undefined && holds(own) ? own.token : undefined
+    const token = own?.holds() === true ? own.token : undefined
     return { isLeader: token !== undefined, token, leader: token === undefined ? other : self }
   }
   const ask = (): LeaderState => {
@@ -65,7 +64,7 @@ export const makeHandle = (given: Pick<LeaderHandle, "runOnce" | "stop">, logErr
     if (state.isLeader) answeredAtMillis = performance.now()
     return state
   }
-  const { onChange, publish, running } = makeListeners(read, logError)
+  const { onChange, publish, settle } = makeListeners(read, logError)
 
   const handle: LeaderHandle = {
     isLeader: () => ask().isLeader,
@@ -74,16 +73,22 @@ export const makeHandle = (given: Pick<LeaderHandle, "runOnce" | "stop">, logErr
     onChange,
     ...given
   }
-  const work = async (leading: Leading): Promise<void> => {
-    const ended = once(leading.signal, "abort")
-    own = leading
+  const letGo = Effect.fnUntraced(function* (handOver: Duration.Duration) {
+    own = undefined
     publish()
-    await ended
-    publish()
-    await Promise.all([
-      ...running,
-      setTimeout(Math.max(0, answeredAtMillis + quietMillis - performance.now()))
-    ])
+    const quiet = Effect.sleep(Math.max(0, answeredAtMillis + quietMillis - performance.now()))
+    yield* Effect.all([settle(handOver), Effect.timeoutOption(quiet, handOver)], { concurrency: 2 })
+  })
+  const hold = ({ handOver }: { readonly handOver: Duration.Duration }) => {
+    const leading = Effect.gen(function* () {
+      const { check, term, token = term } = yield* LeaderLease
+      const runSyncExit = Effect.runSyncExitWith(yield* Effect.context())
+      yield* Effect.addFinalizer(() => letGo(handOver))
+      own = { token, holds: () => Exit.isSuccess(runSyncExit(check)) }
+      publish()
+      return yield* Effect.never
+    })
+    return Election.use((election) => Effect.forever(Effect.ignore(election.whileLeader(leading))))
   }
   const see = (leader: string | undefined) =>
     Effect.sync(() => {
@@ -97,7 +102,7 @@ export const makeHandle = (given: Pick<LeaderHandle, "runOnce" | "stop">, logErr
       see(undefined)
     )
   }
-  return { follow, handle, work }
+  return { follow, handle, hold }
 }
 
 const makeListeners = (read: () => LeaderState, logError: LogError) => {
@@ -122,14 +127,19 @@ const makeListeners = (read: () => LeaderState, logError: LogError) => {
     tell(listener)
     return () => void listeners.delete(listener)
   }
-  return { onChange, publish, running }
-}
-
-const holds = ({ check, signal }: Leading): boolean => {
-  try {
-    check()
-    return !signal.aborted
-  } catch {
-    return false
-  }
+  /** Each promise is waited for in one handover only: it may last as long as the program. */
+  const settle = (handOver: Duration.Duration) =>
+    Effect.suspend(() => {
+      const calls = [...running]
+      running.clear()
+      return Effect.timeoutOrElse(
+        Effect.promise(() => Promise.all(calls)),
+        {
+          duration: handOver,
+          orElse: () =>
+            Effect.logWarning("a listener of onChange has not ended within handOver, and is no longer waited for")
+        }
+      )
+    })
+  return { onChange, publish, settle }
 }

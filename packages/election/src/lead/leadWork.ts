@@ -1,0 +1,83 @@
+/** The `work` of `lead`: one run for each leadership, and never two at a time. */
+import { Data, type Duration, Effect, Fiber, Schema, Stream } from "effect"
+
+import { Election } from "../Election.ts"
+import { LeaderLease, LeadershipLost } from "../LeaderLease.ts"
+import type { LeaseStore } from "../LeaseStore.ts"
+import { type Leading, promiseWork } from "./promiseWork.ts"
+
+/** What the work threw. */
+export class WorkFailed extends Data.TaggedError("WorkFailed")<{ readonly cause: unknown }> {}
+
+/** How long work is waited for. */
+export interface Patience {
+  readonly handOver: Duration.Duration
+  /** Ends `handOver` after the process was told to stop. */
+  readonly giveUp: Effect.Effect<void>
+}
+
+const isLost = Schema.is(LeadershipLost)
+
+/**
+ * `run` runs the work in each leadership until it returns or throws. While the work of a lost leadership outlasts `handOver`, this process
+ * cannot start it again, so it leaves the lease to the others. For that, the election's store must pass through `guardStore`.
+ */
+export const makeLeadWork = <A>(work: (leading: Leading) => Promise<A> | A) => {
+  let isAside = false
+
+  const guardStore = (store: LeaseStore["Service"]): LeaseStore["Service"] => ({
+    ...store,
+    takeOver: (name, claim) => Effect.suspend(() => (isAside ? Effect.undefined : store.takeOver(name, claim)))
+  })
+
+  const standAsideUntil = Effect.fnUntraced(function* (ended: Effect.Effect<unknown>) {
+    const election = yield* Election
+    const setAside = (aside: boolean) =>
+      Effect.suspend(() => {
+        isAside = aside
+        return election.standAside?.(aside) ?? Effect.void
+      })
+    // Among peers, `standAside` hands over by itself as soon as another process can lead.
+    const resignEach = Stream.runForEach(election.changes, ({ leader }) =>
+      leader === election.self && election.standAside === undefined ? Effect.ignore(election.resign) : Effect.void
+    )
+    yield* Effect.logWarning("work has not ended within handOver; this process leaves the lease to the others until it does")
+    yield* setAside(true)
+    yield* Effect.raceFirst(ended, Effect.andThen(resignEach, Effect.never))
+    yield* setAside(false)
+  })
+
+  const leadOnce = Effect.fnUntraced(function* ({ giveUp, handOver }: Patience) {
+    const election = yield* Election
+    const scope = yield* Effect.scope
+    let running: Fiber.Fiber<A, LeadershipLost | WorkFailed> | undefined
+    const leading = Effect.gen(function* () {
+      // In the outer scope: the election must be able to resign while the work goes on.
+      const fiber = (running = yield* Effect.forkIn(start(work, giveUp), scope, { startImmediately: true }))
+      return yield* Effect.onInterrupt(Fiber.join(fiber), () =>
+        Effect.timeoutOption(Fiber.interrupt(fiber), handOver)
+      )
+    })
+    return yield* Effect.tapError(election.whileLeader(leading), () =>
+      running === undefined || running.pollUnsafe() !== undefined
+        ? Effect.void
+        : standAsideUntil(Fiber.interrupt(running))
+    )
+  }, Effect.scoped)
+
+  return { guardStore, run: (patience: Patience) => Effect.retry(leadOnce(patience), { while: isLost }) }
+}
+
+const start = Effect.fnUntraced(function* <A>(
+  work: (leading: Leading) => Promise<A> | A,
+  giveUp: Effect.Effect<void>
+) {
+  const { check, term, token = term } = yield* LeaderLease
+  const runSync = Effect.runSyncWith(yield* Effect.context())
+  return yield* promiseWork(
+    (signal) => work({ signal, token, check: () => runSync(check) }),
+    // From `check`: the work noticed first.
+    (cause) => (isLost(cause) ? cause : new WorkFailed({ cause })),
+    giveUp
+  )
+})
