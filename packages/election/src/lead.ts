@@ -98,8 +98,11 @@ const run = async <A>(options: LeadOptions, program: Program<A>): Promise<A | un
       // First, so that jobs are served by the time the handle says that it leads.
       program.serve?.(name, handOver) ?? Effect.never,
       takePart(name, program, { handOver, giveUp: afterStop(handOver) })
-    ).pipe(Effect.provide(Layer.provideMerge(electionAt(options, program.guardStore), layerLogger(options.logger))), (effect) =>
-      Effect.runFork(effect, { signal })
+    ).pipe(
+      Effect.provide(
+        Layer.provideMerge(electionAt(options, program.guardStore), layerLogger(options.logger))
+      ),
+      (effect) => Effect.runFork(effect, { signal })
     )
     const exit = await Effect.runPromise(
       Effect.raceFirst(Fiber.await(leading), Effect.as(afterStop(grace), Exit.succeed(undefined)))
@@ -126,6 +129,7 @@ const untilAborted = (signal: AbortSignal): Effect.Effect<void> =>
 
 const takePart = Effect.fnUntraced(function* <A>(name: string, program: Program<A>, patience: Patience) {
   const election = yield* Election
-  if (program.watch !== undefined) yield* Effect.forkChild(program.watch(election), { startImmediately: true })
+  if (program.watch !== undefined)
+    yield* Effect.forkChild(program.watch(election), { startImmediately: true })
   return yield* Effect.raceFirst(program.run(patience), refuseShards(election, name))
 })

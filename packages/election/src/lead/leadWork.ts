@@ -27,7 +27,8 @@ export const makeLeadWork = <A>(work: (leading: Leading) => Promise<A> | A) => {
 
   const guardStore = (store: LeaseStore["Service"]): LeaseStore["Service"] => ({
     ...store,
-    takeOver: (name, claim) => Effect.suspend(() => (isAside ? Effect.undefined : store.takeOver(name, claim)))
+    takeOver: (name, claim) =>
+      Effect.suspend(() => (isAside ? Effect.undefined : store.takeOver(name, claim)))
   })
 
   const standAsideUntil = Effect.fnUntraced(function* (ended: Effect.Effect<unknown>) {
@@ -39,9 +40,13 @@ export const makeLeadWork = <A>(work: (leading: Leading) => Promise<A> | A) => {
       })
     // Among peers, `standAside` hands over by itself as soon as another process can lead.
     const resignEach = Stream.runForEach(election.changes, ({ leader }) =>
-      leader === election.self && election.standAside === undefined ? Effect.ignore(election.resign) : Effect.void
+      leader === election.self && election.standAside === undefined
+        ? Effect.ignore(election.resign)
+        : Effect.void
     )
-    yield* Effect.logWarning("work has not ended within handOver; this process leaves the lease to the others until it does")
+    yield* Effect.logWarning(
+      "work has not ended within handOver; this process leaves the lease to the others until it does"
+    )
     yield* setAside(true)
     yield* Effect.raceFirst(ended, Effect.andThen(resignEach, Effect.never))
     yield* setAside(false)

@@ -137,7 +137,9 @@ const makeListeners = (read: () => LeaderState, logError: LogError) => {
         {
           duration: handOver,
           orElse: () =>
-            Effect.logWarning("a listener of onChange has not ended within handOver, and is no longer waited for")
+            Effect.logWarning(
+              "a listener of onChange has not ended within handOver, and is no longer waited for"
+            )
         }
       )
     })

@@ -32,7 +32,11 @@ const faults: Readonly<Record<string, Fault>> = {
     world.network.cut((from, to) => side.has(from) !== side.has(to), millis)
   },
   badLinks: ({ world: { network, random, timeline } }, millis) => {
-    network.weather = { delayMillisMax: random.pick([20, 300]), loss: random.pick([0, 0.2]), duplication: 0.1 }
+    network.weather = {
+      delayMillisMax: random.pick([20, 300]),
+      loss: random.pick([0, 0.2]),
+      duplication: 0.1
+    }
     timeline.after(millis, () => (network.weather = fairWeather))
   },
   ...Object.fromEntries(

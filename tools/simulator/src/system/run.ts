@@ -158,7 +158,8 @@ const close = async (stage: Stage): Promise<void> => {
   await timeline.sleep(calmAtMillis(world.troubleUntilMillis) + 1 - timeline.now)
   stage.isClosing = true
   const spreadMillis = random.pick([0, 20, scenario.leaseMillis])
-  for (const process of world.alive) timeline.after(random.between(0, spreadMillis), () => process.terminate())
+  for (const process of world.alive)
+    timeline.after(random.between(0, spreadMillis), () => process.terminate())
   await Promise.all(world.alive.map(({ ended }) => ended))
   await timeline.sleep(100)
 }

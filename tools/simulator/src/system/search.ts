@@ -46,7 +46,7 @@ const searchWorkload = async (workload: WorkloadName, search: Search): Promise<S
   }
   const goesOn = (): boolean => row.failure === undefined && performance.now() < endMillis
   for (let seed = firstSeed; seed < firstSeed + runs && (seed === firstSeed || goesOn()); seed++) {
-    if (search.stopAt === "each") for (let step = 1; await attempt(seed, step); ) step++
+    if (search.stopAt === "each") for (let step = 1; await attempt(seed, step);) step++
     else await attempt(seed, search.stopAt ?? stopOf(seed))
   }
   return row
@@ -62,7 +62,9 @@ export const replay = ({ failure }: Pick<SearchRow, "failure">): string | undefi
   const { seed, stopAt, violations, workload } = failure
   const stop = stopAt === undefined ? "" : ` --stop-at ${stopAt}`
   return [
-    ...violations.slice(0, 3).map(({ at, detail, rule }) => `${rule} at ${(at / 1000).toFixed(3)} s: ${detail}`),
+    ...violations
+      .slice(0, 3)
+      .map(({ at, detail, rule }) => `${rule} at ${(at / 1000).toFixed(3)} s: ${detail}`),
     `npm run sim -- system --workload ${workload} --seed ${seed}${stop} --runs 1 --trace`
   ].join("\n")
 }

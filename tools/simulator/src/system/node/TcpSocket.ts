@@ -37,8 +37,7 @@ export class TcpSocket extends Duplex implements Handle {
     this.#aimAt(to, port)
     this.#transmit(() => {
       const peer = (listenerAt(process, "tcp", to, port) as Accept | undefined)?.()
-      if (peer === undefined)
-        return this.#resetFrom(to, "ECONNREFUSED")
+      if (peer === undefined) return this.#resetFrom(to, "ECONNREFUSED")
       this.#peer = peer
       peer.#peer = this
       peer.#aimAt(process.host, 61_000)

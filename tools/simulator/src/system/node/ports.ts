@@ -19,7 +19,11 @@ export const bindPort = (process: Process, protocol: "tcp" | "udp", wanted: numb
   const port = wanted === 0 ? Math.floor(random.between(32_768, 61_000)) : wanted
   const key = `${protocol} ${host.address}:${port}`
   if (world.ports.has(key) || !process.isAlive) return undefined
-  const handle = { description: `the port ${key}`, hasRef: () => true, abandon: () => world.ports.delete(key) }
+  const handle = {
+    description: `the port ${key}`,
+    hasRef: () => true,
+    abandon: () => world.ports.delete(key)
+  }
   world.ports.set(key, listener)
   handles.add(handle)
   return {

@@ -36,6 +36,8 @@ export class Timer implements Handle {
   }
 }
 
+const clear = (timer: Timer | undefined): void => void timer?.clear()
+
 /** `node:timers` of a process. */
 export const timersOf = (process: Process) => {
   const start = (callback: () => void, millis: number, repeats: boolean): Timer => {
@@ -52,7 +54,6 @@ export const timersOf = (process: Process) => {
     wait()
     return timer
   }
-  const clear = (timer: Timer | undefined): void => void timer?.clear()
   return {
     setTimeout: (callback: Callback, millis = 1, ...args: ReadonlyArray<unknown>) =>
       start(() => callback(...args), millis, false),

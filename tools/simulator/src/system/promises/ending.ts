@@ -37,7 +37,10 @@ export const checkEnding = (process: Process, remains: Remains, scenario: Scenar
 const arrivalMillis = 10
 
 /** Checks that a process ends in time after SIGTERM. Its clock may be slow, and it may need some turns to close its sockets. */
-export const checkStopping = ({ awakeMillis, handles, name, terminated, world }: Process, stopMillis: number) => {
+export const checkStopping = (
+  { awakeMillis, handles, name, terminated, world }: Process,
+  stopMillis: number
+) => {
   if (terminated === undefined || awakeMillis - terminated.awakeMillis < 1.03 * stopMillis + 100) return
   const left = [...handles].map(({ description }) => description).join(", ")
   world.violate("slowStop", `${name} is alive more than ${stopMillis} ms after SIGTERM, with ${left}`)

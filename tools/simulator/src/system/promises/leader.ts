@@ -32,7 +32,10 @@ const twoLeaders: Rule = function* (events) {
     const { at, process, token } = event
     if (newest === undefined || token > newest.token) newest = event
     else if (token < newest.token || process !== newest.process)
-      yield { at, detail: `${process} leads with token ${token}, after ${newest.process} with ${newest.token}` }
+      yield {
+        at,
+        detail: `${process} leads with token ${token}, after ${newest.process} with ${newest.token}`
+      }
   }
 }
 
@@ -43,7 +46,10 @@ const workOverlaps: Rule = function* (events) {
     const { _tag, at, process, token } = event
     const before = last.get(process)
     if (_tag === "Began" && before !== undefined && (before._tag === "Began" || before.token >= token))
-      yield { at, detail: `work began in ${process} with token ${token} beside or after token ${before.token}` }
+      yield {
+        at,
+        detail: `work began in ${process} with token ${token} beside or after token ${before.token}`
+      }
     if (_tag === "Began" || _tag === "Ended") last.set(process, event)
   }
 }
@@ -53,10 +59,15 @@ const notAborted =
   (leaseMillis: number): Rule =>
   (events) =>
     [...Map.groupBy(eventsOf(events, "Unaware"), ({ token }) => token).values()].flatMap((unaware) => {
-      const late = unaware.find(({ awakeMillis }) => awakeMillis > (unaware[0]?.awakeMillis ?? 0) + leaseMillis)
+      const late = unaware.find(
+        ({ awakeMillis }) => awakeMillis > (unaware[0]?.awakeMillis ?? 0) + leaseMillis
+      )
       return late === undefined
         ? []
-        : { at: late.at, detail: `${late.process} has lost token ${late.token}, but its signal is not aborted` }
+        : {
+            at: late.at,
+            detail: `${late.process} has lost token ${late.token}, but its signal is not aborted`
+          }
     })
 
 /** In an orderly handover, the next leader waits for the earlier one's work, up to `handOver`. */
@@ -70,7 +81,8 @@ const earlySuccessor: Rule = function* (events) {
     const broken = reserved.find(
       (one) => one.token < token && at < one.untilMillis && calmAtMillis(troubleUntilMillis) < one.at
     )
-    if (broken !== undefined) yield { at, detail: `${process} leads, although ${broken.process} ${broken.why}` }
+    if (broken !== undefined)
+      yield { at, detail: `${process} leads, although ${broken.process} ${broken.why}` }
   }
 }
 
@@ -78,7 +90,10 @@ const eventsOf = (events: ReadonlyArray<LeaderEvent>, tag: LeaderEvent["_tag"]) 
   events.filter(({ _tag }) => _tag === tag)
 
 /** All violations in the events, which are in the order of their time. */
-export const checkLeaders = (events: ReadonlyArray<LeaderEvent>, leaseMillis: number): ReadonlyArray<Violation> =>
+export const checkLeaders = (
+  events: ReadonlyArray<LeaderEvent>,
+  leaseMillis: number
+): ReadonlyArray<Violation> =>
   Object.entries({ twoLeaders, workOverlaps, notAborted: notAborted(leaseMillis), earlySuccessor }).flatMap(
     ([rule, find]) => Array.from(find(events), ({ at, detail }) => ({ rule, at, detail }))
   )

@@ -122,11 +122,16 @@ const work = async (run: Run, process: Process, { check, signal, token }: Leadin
   return "aborted"
 }
 
-const useHandle = async (run: Run, process: Process, api: typeof Api, options: LeadOptions): Promise<void> => {
+const useHandle = async (
+  run: Run,
+  process: Process,
+  api: typeof Api,
+  options: LeadOptions
+): Promise<void> => {
   const { random, world } = process
   const { handOverMillis, leaseMillis, record } = run
   const stopsBy = random.pick(["signal", "method", "default"])
-  const stopped = stopsBy === "default" ? undefined : untilSigterm(process)
+  const stopped = stopsBy === "default" ? new AbortController().signal : untilSigterm(process)
   const handle = await api.joinElection({ ...options, signal: stopsBy === "signal" ? stopped : undefined })
   let told: number | undefined
   const probe = (): void => {
@@ -143,7 +148,7 @@ const useHandle = async (run: Run, process: Process, api: typeof Api, options: L
     if (token !== undefined) probeAll(run, process)
     return endAs(drawManner(process, run.badShare), process, handOverMillis)
   })
-  while (stopped?.aborted !== true) {
+  while (!stopped.aborted) {
     probe()
     if (handle.isLeader() && told !== handle.token())
       world.violate("listenerNotTold", `${process.name} leads, but its listener was last told token ${told}`)
