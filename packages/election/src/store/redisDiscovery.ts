@@ -11,8 +11,11 @@ type Failure = Unauthorized | Unavailable
 
 /** The primary of a key. */
 export interface Primary extends Vote {
-  /** Who can say whether it still is: the Sentinels, or the primaries of the Cluster. Empty for one server. */
-  readonly witnesses: ReadonlyArray<string>
+  /**
+   * Who can say whether it still is: the Sentinels, or the primaries of the Cluster; undefined for one server. A Cluster's list is read anew
+   * each time, because a majority of its former primaries does not prevent a failover.
+   */
+  readonly witnesses: Effect.Effect<ReadonlyArray<string>, Failure> | undefined
 }
 
 /** Makes the function that gives the primary of a key: at `movedTo`, if a node has just said so. */
@@ -25,20 +28,26 @@ export const makeFindPrimary = (place: RedisPlace, connect: Connect, { ask, askM
       ? Effect.raceAll([...new Set([...addresses, ...clusterNodes])].map((address) => ask(address, key)))
       : askMajority(addresses, key)
 
+  const primariesAt = (address: string) =>
+    Effect.suspend(() => connect(address, login)("CLUSTER", "SLOTS")).pipe(
+      Effect.flatMap((slots) => primariesIn(slots, address)),
+      Effect.map((primaries) => (clusterNodes = primaries))
+    )
+
   return Effect.fnUntraced(function* (key: string, movedTo?: string): Effect.fn.Return<Primary, Failure> {
     const found = movedTo === undefined ? yield* locate(key) : { address: movedTo, configEpoch: 0 }
     const { address } = found
     const send = connect(address, login)
     const info = String(yield* send("INFO"))
     yield* warnOfEviction(address, info)
-    if (sentinel !== undefined) return { ...found, witnesses: addresses }
+    if (sentinel !== undefined) return { ...found, witnesses: Effect.succeed(addresses) }
     if (info.includes("cluster_enabled:1")) {
-      const witnesses = yield* primariesIn(yield* send("CLUSTER", "SLOTS"), address)
-      clusterNodes = witnesses
+      const primaries = yield* primariesAt(address)
       // Witnesses name a node by the address that it announces, which need not be the one in the URL.
-      return { ...(witnesses.includes(address) ? found : yield* askMajority(witnesses, key)), witnesses }
+      const named = primaries.includes(address) ? found : yield* askMajority(primaries, key)
+      return { ...named, witnesses: primariesAt(named.address) }
     }
-    if (addresses.length === 1 && !info.includes("_mode:sentinel")) return { ...found, witnesses: [] }
+    if (addresses.length === 1 && !info.includes("_mode:sentinel")) return { ...found, witnesses: undefined }
     const rule = "the URL must name one server, nodes of a Cluster, or Sentinels together with ?sentinel=NAME"
     return yield* new Unavailable({ detail: `${address}: ${rule}` })
   })

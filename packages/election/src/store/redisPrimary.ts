@@ -37,8 +37,10 @@ export const makeRedisPrimary = (place: RedisPlace, connect: Connect, timeoutMil
   const forgetOnError = <A>(call: Effect.Effect<A, Failure>) =>
     Effect.onError(call, () => Effect.sync(() => void (primary = undefined)))
 
-  const mustBeNamed = Effect.fnUntraced(function* (at: Primary, by: ReadonlyArray<string>, key: string) {
-    if (by.length === 0) return
+  const mustBeNamed = Effect.fnUntraced(function* (at: Primary, key: string, server: "known" | "new") {
+    if (at.witnesses === undefined) return
+    const all = yield* at.witnesses
+    const by = server === "new" ? witnessesOfNewServer(all, at.address) : all
     const named = describeVote(yield* voting.askMajority(by, key))
     if (named !== describeVote(at))
       return yield* new Unavailable({ detail: `${at.address}: the primary is now ${named}` })
@@ -60,13 +62,13 @@ export const makeRedisPrimary = (place: RedisPlace, connect: Connect, timeoutMil
     let reply = yield* evaluate(namedServers.get(address))
     if (!reply.isNamed) {
       // The caller gets only the second reading, so its wait for an earlier leader starts after the majority.
-      yield* mustBeNamed(at, witnessesOfNewServer(at.witnesses, at.address), key)
+      yield* mustBeNamed(at, key, "new")
       reply = yield* evaluate(reply.server)
       if (!reply.isNamed) return yield* new Unavailable({ detail: `${address}: the server has just changed` })
     }
     namedServers.set(address, reply.server)
     const replicated = reply.replicaCount === 0 ? Effect.void : awaitReplicas(send, at, reply, waitMillis)
-    const confirm = forgetOnError(Effect.andThen(replicated, mustBeNamed(at, at.witnesses, key)))
+    const confirm = forgetOnError(Effect.andThen(replicated, mustBeNamed(at, key, "known")))
     return { reply, confirm } satisfies Answered
   })
 
@@ -96,7 +98,7 @@ const awaitReplicas = (
   waitMillis: number
 ): Effect.Effect<void, Failure> => {
   const wait = Effect.suspend(() => send("WAIT", replicaCount, waitMillis))
-  if (witnesses.length > 0)
+  if (witnesses !== undefined)
     return Effect.catchIf(Effect.asVoid(wait), isRefusal, ({ detail }) =>
       Effect.logWarning(notesAtRisk, { detail }).pipe(logSeldom(`WAIT: ${address}`))
     )

@@ -13,17 +13,26 @@ import type { LeaseNote } from "../LeaseStore.ts"
  * releases write only `server`. A release sets neither: it may come from a holder whose successor the server has forgotten. A server that
  * these fields do not name does nothing until the witnesses have named it.
  *
+ * A primary also gets a new replication id when its first replica or a backup connects, and an hour after the last has left. It has lost
+ * nothing then, so it keeps the id in `server`. The field `process` proves that case: the process is the same, and has received nothing as a
+ * replica since. A promotion shows in `master_replid2` as well, which `CONFIG RESETSTAT` does not reset.
+ *
  * Numbers stay text where they can, because Lua prints only 14 digits. Epochs and the notes' time rise with the server's clock, in ms.
  */
 export const leaseScript = `
 local info = redis.call('INFO', 'replication')
 if not info:find('role:master', 1, true) then return redis.error_reply('READONLY this server is a replica') end
-local replid = info:match('master_replid:(%x+)')
+local function get(field) return redis.call('HGET', KEYS[1], field) or '' end
+local function set(...) redis.call('HSET', KEYS[1], ...) end
+local runId = redis.call('INFO', 'server'):match('run_id:(%x+)')
+local received = redis.call('INFO', 'stats'):match('total_net_repl_input_bytes:(%d+)')
+local function processAs(id) return id .. '/' .. (runId or '') .. '/' .. (received or '') end
+local isUnchanged = runId and received and info:find('master_replid2:0+%s') and get('process') == processAs(get('server'))
+local replid = isUnchanged and get('server') or info:match('master_replid:(%x+)')
 local configEpoch, named = table.remove(ARGV, 1), table.remove(ARGV, 1)
 local server = replid .. '/' .. configEpoch
 local operation, knownAt, known = ARGV[1], ARGV[2], ARGV[3]
-local function get(field) return redis.call('HGET', KEYS[1], field) or '' end
-local function set(...) redis.call('HSET', KEYS[1], ...) end
+local function stamp() set('server', replid, 'named', server, 'process', processAs(replid)) end
 local function number(field) return tonumber(get(field)) or 0 end
 local function rising(least)
   local time = redis.call('TIME')
@@ -38,7 +47,7 @@ local done = false
 if not isNamed then operation = 'read' end
 if operation == 'takeOver' then
   done = get('epoch') == ARGV[4] and get('seq') == ARGV[5] and server == ARGV[6]
-  if done then set('holder', ARGV[7], 'ttl', ARGV[8], 'epoch', rising(tonumber(ARGV[9])), 'seq', 1, 'server', replid, 'named', server) end
+  if done then set('holder', ARGV[7], 'ttl', ARGV[8], 'epoch', rising(tonumber(ARGV[9])), 'seq', 1); stamp() end
 elseif operation ~= 'read' then
   done = get('holder') == ARGV[4] and get('epoch') == ARGV[5]
 end
@@ -50,7 +59,8 @@ if done and operation == 'writeNote' then
   notes[ARGV[6]] = { version = version + 1, text = ARGV[8] }
   if done then set('notes', cjson.encode(notes), 'notesAt', rising(math.max(number('notesAt'), tonumber(knownAt)) + 1)) end
 elseif done and operation == 'renew' then
-  set('seq', number('seq') + 1, 'server', replid, 'named', server)
+  set('seq', number('seq') + 1)
+  stamp()
 elseif done and operation == 'release' then
   set('holder', '', 'seq', number('seq') + 1)
 end

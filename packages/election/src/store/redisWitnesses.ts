@@ -45,6 +45,10 @@ export const makeWitnesses = (place: RedisPlace, connect: Connect, timeoutMillis
         ? askNode(connect(witness, login), witness, key)
         : askSentinel(connect(witness, sentinel.login), witness, sentinel.name, addresses.length)
     )
+  const askWitness = (witness: string, key: string) =>
+    sentinel === undefined
+      ? Effect.tap(ask(witness, key), () => mustBePrimary(connect(witness, login), witness))
+      : ask(witness, key)
 
   /** Two majorities share a witness, so no process finds a new primary while another still has the old one confirmed. */
   const askMajority = (witnesses: ReadonlyArray<string>, key: string) =>
@@ -52,7 +56,7 @@ export const makeWitnesses = (place: RedisPlace, connect: Connect, timeoutMillis
       const votes: Array<string> = []
       const answers = new Map(witnesses.map((witness) => [witness, `${witness} does not answer`]))
       const deciding = witnesses.map((witness) =>
-        ask(witness, key).pipe(
+        askWitness(witness, key).pipe(
           Effect.tapError(({ detail }) => Effect.sync(() => answers.set(witness, detail))),
           Effect.filterOrFail((vote) => {
             answers.set(witness, `${witness} names ${describeVote(vote)}`)
@@ -82,6 +86,14 @@ const askNode = (send: Send, node: string, key: string): Effect.Effect<Vote, Fai
       return named === undefined ? Effect.fail(failure) : Effect.succeed(named)
     }),
     Effect.map((address) => ({ address, configEpoch: 0 }))
+  )
+
+/** A replica redirects too, but has no vote in a failover. The primary that lists it may be cut off, and not know of the change. */
+const mustBePrimary = (send: Send, node: string): Effect.Effect<unknown, Failure> =>
+  Effect.filterOrFail(
+    send("INFO", "replication"),
+    (info) => String(info).includes("role:master"),
+    () => new Unavailable({ detail: `${node} has become a replica` })
   )
 
 const askSentinel = Effect.fnUntraced(function* (

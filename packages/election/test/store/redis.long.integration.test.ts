@@ -194,6 +194,34 @@ for (const [engine, topology] of setups) {
             )
 
           if (topology === "cluster")
+            it.effect(
+              "the witnesses are the primaries of the moment, not those that a process first saw",
+              () =>
+                Effect.gen(function* () {
+                  const { servers, settled, url } = yield* Setup
+                  const store = yield* open(url)
+                  const by = yield* take(store, "reshaped", "a")
+                  const { primary } = yield* settled("{coterie}")
+                  const [one, other] = servers.slice(0, 3).filter((server) => server !== primary)
+                  const { replicas } = yield* settled((yield* settled("b")).primary === one ? "b" : "c")
+                  const failOverTo = (server) =>
+                    Effect.andThen(
+                      Effect.ignoreCause(server.command("CLUSTER", "FAILOVER")),
+                      primary.command("CLUSTER", "SLOTS")
+                    ).pipe(
+                      Effect.filterOrFail((ranges) =>
+                        ranges.some(([, , [, port]]) => port === server.node.ports.client)
+                      ),
+                      Effect.retry({ schedule: Schedule.spaced(500), times: 60 })
+                    )
+                  yield* Effect.acquireRelease(failOverTo(replicas[0]), () => Effect.orDie(failOverTo(one)))
+                  yield* forbid(other, "exists")
+                  yield* forbid(replicas[0], "exists")
+                  assert.match((yield* Effect.flip(store.renew("reshaped", by))).message, /no majority/)
+                }).pipe(Effect.scoped)
+            )
+
+          if (topology === "cluster")
             it.effect("a lease is renewed while its slot moves to another primary, and after that", () =>
               Effect.gen(function* () {
                 const { servers, settled } = yield* Setup
@@ -300,6 +328,35 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
         yield* servers[0].command("HSET", "{coterie}:mixed", ...lease, ...fields)
         assert.isDefined(yield* tryTaking(yield* open(url), "mixed", "a"))
         assert.strictEqual(yield* servers[0].command("HGET", "{coterie}:mixed", "server"), id)
+      }).pipe(Effect.scoped)
+  )
+
+  it.live(
+    "takes a released lease at once after a new replica, but waits if the server has been a replica",
+    () =>
+      Effect.gen(function* () {
+        const [{ servers, url }, other] = yield* Effect.all(
+          [0, 1].map(() => start("repl-diskless-sync-delay 0"))
+        )
+        const follow = ([replica]: RedisSetup["servers"], primaryUrl: string) =>
+          replica.command("REPLICAOF", "127.0.0.1", new URL(primaryUrl).port).pipe(
+            Effect.andThen(
+              replica.command("INFO", "replication").pipe(
+                Effect.filterOrFail((info) => info.includes("link_status:up")),
+                Effect.retry(often)
+              )
+            ),
+            Effect.andThen(replica.command("REPLICAOF", "NO", "ONE"))
+          )
+        const waitMillis = Effect.flatMap(open(url), (store) =>
+          Effect.andThen(store.read("kept"), store.waitMillis("kept", { ttlMillis: 60_000 }))
+        )
+        const a = yield* open(url)
+        yield* a.release("kept", yield* take(a, "kept", "a"))
+        yield* follow(other.servers, url)
+        assert.strictEqual(yield* waitMillis, 0)
+        yield* follow(servers, other.url)
+        assert.isAbove(yield* waitMillis, 30_000)
       }).pipe(Effect.scoped)
   )
 

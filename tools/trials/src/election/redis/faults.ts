@@ -20,15 +20,16 @@ const faults = [
   "split of the servers",
   "processes start during a split",
   "silent cut past repl-timeout",
-  "take-over that a primary misses"
+  "take-over that a primary misses",
+  "split after another shard has failed over"
 ] as const
 
 /** The name of a fault. */
 export type Fault = (typeof faults)[number]
 
-/** The faults that can strike a setup. The last needs a Cluster. */
+/** The faults that can strike a setup. The last two need a Cluster. */
 export const faultsOf = (name: RedisSetupName): ReadonlyArray<Fault> =>
-  name.endsWith("cluster") ? faults : faults.slice(0, -1)
+  name.endsWith("cluster") ? faults : faults.slice(0, -2)
 
 /** What a fault strikes. */
 interface Stage {
@@ -75,6 +76,31 @@ const takeOver = Effect.fnUntraced(function* (stage: Stage, { primary, replicas 
   yield* Effect.forEach(replicas, ({ command }) => command("CLUSTER", "FAILOVER", "TAKEOVER"))
 })
 
+/**
+ * Another shard fails over while the leader keeps its connections. Its former primary is then cut off with the lease's primary, so the leader
+ * reaches two of the three primaries that it first saw.
+ */
+const reshapeAndSplit = Effect.fnUntraced(function* (
+  stage: Stage,
+  { primary, replicas }: Shard,
+  leader: Placed
+) {
+  const { primary: former, replicas: successors } = yield* otherShard(stage, primary)
+  yield* Effect.forEach(successors, ({ command }) => command("CLUSTER", "FAILOVER"))
+  yield* Effect.repeat(Effect.delay(former.command("ROLE"), 100), {
+    until: (role) => String(role).startsWith("slave"),
+    times: 100
+  })
+  // The other primaries must have heard of it to count the new primary's vote.
+  yield* Effect.sleep(leaseMillis / 3)
+  yield* configure(stage, "cluster-node-timeout", "60000", yield* nodeTimeoutOf(primary))
+  yield* cutOff(stage, [primary, former, leader], stage.all)
+  yield* Effect.forEach(replicas, ({ command }) => command("CLUSTER", "FAILOVER", "FORCE"))
+})
+
+const nodeTimeoutOf = ({ command }: Shard["primary"]) =>
+  Effect.map(command("CONFIG", "GET", "cluster-node-timeout"), (pair) => String(pair).replace(/^.*,/, ""))
+
 /** The keys `b` and `c` are in the first and the second of three shards. */
 const otherShard = ({ setup }: Stage, primary: Placed) =>
   Effect.flatMap(setup.settled("b"), (shard) =>
@@ -108,7 +134,8 @@ export const prepare = Effect.fnUntraced(function* (fault: Fault, stage: Stage, 
       configure(stage, "repl-timeout", "2", "60"),
       cutOff(stage, [primary, ...replicas.slice(1), leader, ...followers.slice(1)], all)
     ]),
-    "take-over that a primary misses": takeOver(stage, shard, leader)
+    "take-over that a primary misses": takeOver(stage, shard, leader),
+    "split after another shard has failed over": reshapeAndSplit(stage, shard, leader)
   }[fault]
   return { inject: Effect.scoped(Effect.all([split, Effect.sleep(splitMillis)], { concurrency: 2 })) }
 })
