@@ -53,7 +53,8 @@ export const layerPostgres = (
 
 /**
  * A statement that finds a row while `token` is the epoch of a lease that is held, and none otherwise; roll back then. Run it first
- * in the leader's transaction: nobody takes the lease over before the transaction ends, while renewals go on. `schema` as in the store's
+ * in the leader's transaction: the lease is not taken over before the transaction ends, while renewals go on. Once the lease has expired or
+ * been released, a successor ends a transaction that is older than one lease. `schema` as in the store's
  * options; without it the table is the one that the connection's `search_path` finds.
  */
 export const leaseLock = (name: string, token: number, schema?: string): SqlStatement => ({

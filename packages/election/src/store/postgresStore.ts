@@ -7,6 +7,7 @@ import { loadPg, type Pg } from "./loadPg.ts"
 import { makePostgresClient } from "./postgresClient.ts"
 import type { PostgresTarget } from "./postgresConnections.ts"
 import type { PgPool } from "./postgresPool.ts"
+import { endingGuards } from "./postgresGuards.ts"
 import { makePostgresTable } from "./postgresTable.ts"
 import { makeSqlLeaseStore } from "./sqlLeaseStore.ts"
 
@@ -24,7 +25,7 @@ export const makePostgresStore = Effect.fnUntraced(function* (
     schema: target.schema ?? schemaIn(target)
   })
   const table = yield* makePostgresTable(yield* makePostgresClient(pg, target), schema)
-  return makeSqlLeaseStore({
+  const store = makeSqlLeaseStore({
     system: "postgres",
     timeout: target.timeout,
     table: table.name,
@@ -32,6 +33,7 @@ export const makePostgresStore = Effect.fnUntraced(function* (
     find: (statement) => Effect.map(table.run(statement), ({ rows: [row] }) => row),
     change: (statement) => Effect.map(table.run(statement), ({ rowCount }) => rowCount === 1)
   })
+  return endingGuards(store, table, target.timeout)
 })
 
 /** A pool's URL counts too, so that the application and the command line find the same table. */

@@ -136,7 +136,7 @@ describe.skipIf(!requireEngine("postgres", "leases in PostgreSQL").available)("l
     Effect.gen(function* () {
       const { url } = yield* startPostgres()
       const store = yield* open(layerPostgres({ url: Redacted.make(url), timeout: Duration.millis(500) }))
-      yield* store.takeOver("x", claim)
+      yield* store.takeOver("x", { ...claim, ttlMillis: 600_000 })
       const client = yield* connect(url)
       const { parameters, sql } = leaseLock("x", 1)
       yield* Effect.promise(async () => {
@@ -152,6 +152,28 @@ describe.skipIf(!requireEngine("postgres", "leases in PostgreSQL").available)("l
       const from = yield* store.read("x")
       assert.strictEqual(yield* store.takeOver("x", { ...next, from }), 2)
       assert.strictEqual((yield* Effect.promise(() => client.query(sql, [...parameters]))).rowCount, 0)
+    })
+  )
+
+  it.live("a successor ends a guarded transaction that has outlasted the lease, or says why it may not", () =>
+    Effect.gen(function* () {
+      const { query, url } = yield* startPostgres()
+      const store = yield* open(layerPostgres({ url: Redacted.make(url) }))
+      yield* store.takeOver("x", { ...claim, ttlMillis: 100 })
+      yield* query("CREATE ROLE few LOGIN; GRANT SELECT, INSERT, UPDATE ON coterie_lease TO few")
+      const client = (yield* connect(url)).on("error", () => {})
+      const { parameters, sql } = leaseLock("x", 1)
+      yield* Effect.promise(() => client.query("BEGIN").then(() => client.query(sql, [...parameters])))
+      const next = { ...claim, from: yield* store.read("x"), holder: "b's#1", epochMin: 2 }
+      const few = yield* open(layerPostgres({ url: Redacted.make(url.replace("coterie@", "few@")) }))
+      const refusal = yield* Effect.repeat(Effect.flip(few.takeOver("x", next)), {
+        until: ({ reason }) => reason._tag === "Unauthorized",
+        times: 5
+      })
+      assert.include(refusal.message, "grant this user pg_signal_backend")
+      yield* Effect.retry(store.takeOver("x", next), { times: 5 })
+      assert.strictEqual((yield* store.read("x")).holder, "b's#1")
+      yield* Effect.flip(Effect.tryPromise(() => client.query("COMMIT")))
     })
   )
 
