@@ -45,6 +45,8 @@ export class Exchange {
   #owner: ChannelSocket | undefined
   /** Set when the channel has closed. */
   #outcome: "closed" | "lost" | undefined
+  /** Whether the channel closed before the owner had finished. */
+  #isCut = false
   #isRequestSent = false
   #reply: "awaited" | "begun" | "ended" | "tunnel" = "awaited"
   #linger: NodeJS.Timeout | undefined
@@ -118,7 +120,7 @@ export class Exchange {
     const { request, response } = this.#forwarded
     if (response.headersSent) return this.#abort?.()
     this.#begin("begun")
-    writeResponse(incoming, response)
+    writeResponse(incoming, response, () => this.#isCut)
     incoming.once("end", () => {
       this.#reply = "ended"
       this.#endWhenDone()
@@ -174,6 +176,7 @@ export class Exchange {
     if (answer === "unanswered") return this.#repeat()
     const { response } = this.#forwarded
     this.#outcome = Result.isSuccess(result) ? "closed" : "lost"
+    this.#isCut = answer !== null
     this.#unwatch()
     clearTimeout(this.#linger)
     if (this.#releaseStop !== undefined) setImmediate(this.#releaseStop)

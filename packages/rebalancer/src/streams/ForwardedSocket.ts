@@ -5,7 +5,7 @@ import { nextTick } from "node:process"
 import { clearTimeout, setTimeout } from "node:timers"
 
 import { ChannelSocket } from "./ChannelSocket.ts"
-import type { ConnectionQuestion } from "./connectionMessages.ts"
+import type { ConnectionAnswer, ConnectionQuestion } from "./connectionMessages.ts"
 
 /** NaN if the bytes do not begin with a status line. */
 const statusOf = (bytes: Buffer): number =>
@@ -36,8 +36,8 @@ export class ForwardedSocket extends ChannelSocket {
   readonly shardKey: string
   /** Whether the response has begun. */
   hasResponded = false
-  /** Whether it was destroyed with bytes unsent. */
-  isCut = false
+  /** How it was destroyed. */
+  ending: ConnectionAnswer = null
   readonly connecting = false
   readonly pending = false
   /** The idle timeout in ms. */
@@ -78,6 +78,12 @@ export class ForwardedSocket extends ChannelSocket {
     })
   }
 
+  /** Closes because the shard is leaving. */
+  leave(): void {
+    if (this.#answered === undefined && !this.writableEnded) this.ending = "unfinished"
+    this.destroy()
+  }
+
   /** After `Connection: close`, the handler still gets what has reached the front, as it would from a real socket. */
   override destroySoon(): void {
     if (!this.isAwaitingBody) return super.destroySoon()
@@ -103,7 +109,7 @@ export class ForwardedSocket extends ChannelSocket {
   }
 
   override _destroy(error: Error | null, callback: (error: Error | null) => void): void {
-    this.isCut = this.writableLength > 0
+    if (this.writableLength > 0) this.ending = "cut"
     clearTimeout(this.#idleTimer)
     // oxlint-disable-next-line eslint/no-underscore-dangle -- Node's name.
     super._destroy(error, callback)

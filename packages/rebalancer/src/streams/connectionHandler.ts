@@ -39,7 +39,7 @@ export const connectionHandler = (given: Server | RequestListener): Handler => {
       onThrown: (thrown) => run.count(Cause.fail(thrown))
     })
     const answer: (value: ConnectionAnswer) => void = run.answer
-    socket.once("close", () => (run.isMine() ? answer(socket.isCut ? "cut" : null) : run.end(ownerLost)))
+    socket.once("close", () => (run.isMine() ? answer(socket.ending) : run.end(ownerLost)))
     run.onLeaving((reason) => {
       // A request that has made the work fail would make it fail again.
       const isRepeated = client.isRepeatable === true && reason === "shardLeaves"
@@ -74,7 +74,7 @@ const closeForMove = (socket: ForwardedSocket, repeatMillis: number, giveBack: (
   const check = (): void => {
     if (socket.destroyed) return
     if (socket.hasResponded && !socket.isAwaitingBody)
-      return void setTimeout(() => socket.destroy(), closingMillis).unref()
+      return void setTimeout(() => socket.leave(), closingMillis).unref()
     const leftMillis = repeatMillis - performance.now()
     if (leftMillis > 0) return void setTimeout(check, Math.min(closingMillis, leftMillis)).unref()
     socket.destroy()

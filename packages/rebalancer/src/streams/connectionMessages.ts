@@ -19,6 +19,7 @@ export interface ConnectionQuestion {
  *
  * - null: all that was written has been sent.
  * - `cut`: it was destroyed with bytes unsent.
+ * - `unfinished`: all that was written has been sent, but the shard left before the response had ended.
  * - `unanswered`: the shard is leaving, and gave up a repeatable request before its response began.
  */
-export type ConnectionAnswer = null | "cut" | "unanswered"
+export type ConnectionAnswer = null | "cut" | "unfinished" | "unanswered"

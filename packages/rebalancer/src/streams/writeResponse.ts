@@ -1,5 +1,6 @@
 /** What the client gets: the owner's response, or a refusal by the front. */
 import { type IncomingMessage, type InformationEvent, ServerResponse } from "node:http"
+import { Socket } from "node:net"
 import { setImmediate } from "node:timers"
 
 import { headerLines, pairsOf } from "./rawHeaders.ts"
@@ -22,7 +23,29 @@ export const refuse = (response: ServerResponse, status: number, text: string): 
 }
 
 /** Closes the client's connection, after the bytes that Node holds back until the end of this turn. */
-export const hangUp = (response: ServerResponse): void => void setImmediate(() => response.destroy())
+export const hangUp = (response: ServerResponse): void =>
+  void setImmediate(() => {
+    if (response.socket !== null && endsByClosing(response)) reset(response.socket)
+    response.destroy()
+  })
+
+/** Whether the end of the connection ends the body, as in HTTP/1.0. An ordinary close would then pass a cut response off as complete. */
+const endsByClosing = (response: ServerResponse): boolean =>
+  response.headersSent &&
+  hasBody(response) &&
+  !response.chunkedEncoding &&
+  !response.hasHeader("content-length")
+
+const hasBody = ({ req, statusCode }: ServerResponse): boolean =>
+  req.method !== "HEAD" && statusCode !== 204 && statusCode !== 304
+
+const reset = (socket: Socket): void => {
+  // TLS has no reset of its own; this is the connection below it.
+  const below: unknown = Reflect.get(socket, "_parent")
+  const connection = below instanceof Socket ? below : socket
+  // A Unix socket has no reset either, and no remote port.
+  if (connection.remotePort !== undefined) connection.resetAndDestroy()
+}
 
 /** Whether the front's server has answered `Expect: 100-continue`. Node does that itself unless it has a listener for `checkContinue`. */
 export const hasContinued = (response: ServerResponse): boolean => Reflect.get(response, "_sent100") === true
@@ -42,8 +65,12 @@ export const writeInterim = (interim: InformationEvent, response: ServerResponse
   else response.socket?.write(responseHead(interim), "latin1")
 }
 
-/** Passes on the response as fast as the client reads it. */
-export const writeResponse = (incoming: IncomingMessage, response: ServerResponse): void => {
+/** Passes on the response as fast as the client reads it. `isCut` says whether the owner's connection closed before the owner had finished. */
+export const writeResponse = (
+  incoming: IncomingMessage,
+  response: ServerResponse,
+  isCut: () => boolean
+): void => {
   const { statusCode = 502, statusMessage } = incoming
   incoming.on("error", () => hangUp(response))
   // If the front ends the response itself, the owner's next bytes are an error that would end the process.
@@ -55,9 +82,14 @@ export const writeResponse = (incoming: IncomingMessage, response: ServerRespons
     // Node reads status lines that it refuses to write.
     return void response.destroy()
   }
-  incoming.once("end", () => response.addTrailers(pairsOf(incoming.rawTrailers))).pipe(response)
+  incoming.pipe(response, { end: false })
+  incoming.once("end", () => {
+    if (isCut() && endsByClosing(response)) return hangUp(response)
+    response.addTrailers(pairsOf(incoming.rawTrailers))
+    response.end()
+  })
   // Sends the headers now. `flushHeaders` would encode their bytes as UTF-8 once more.
-  if (response.req.method !== "HEAD" && statusCode !== 204 && statusCode !== 304) response.write("", "latin1")
+  if (hasBody(response)) response.write("", "latin1")
 }
 
 /** Lists that both sides add to. Any other header of the owner replaces the front's. */
