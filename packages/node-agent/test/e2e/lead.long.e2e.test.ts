@@ -6,8 +6,15 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { DatabaseSync } from "node:sqlite"
 
-import { freePorts, httpAnswer, listens, pollUntil } from "@coterie/tools-engines"
-import { afterAll, assert, describe, it } from "vitest"
+import {
+  freePorts,
+  httpAnswer,
+  listens,
+  pollUntil,
+  requireEngine,
+  requireVersions
+} from "@coterie/tools-engines"
+import { afterAll, assert, describe, it, onTestFinished } from "vitest"
 
 import { program } from "./program.ts"
 
@@ -177,13 +184,30 @@ describe("coterie lead", () => {
         mode: 0o755
       })
       const stray = join(folder, "stray")
-      const script = `echo "runs $PPID"; (timeout 100 env -i ${stray} &); env -i setsid ${stray} & setsid --fork ${stray}; wait`
+      const script = `echo "runs $PPID"; (timeout 100 env -i ${stray} &); env -i setsid ${stray} & setsid --fork ${stray}; env -i setsid --fork ${stray}; wait`
       const run = lead(newStore(), script, "--hand-over=300ms")
-      const [watchdog, ...strays] = await run.prints(/runs (\d+)\nstray (\d+)\nstray (\d+)\nstray (\d+)/)
+      const [watchdog, ...strays] = await run.prints(
+        /runs (\d+)\nstray (\d+)\nstray (\d+)\nstray (\d+)\nstray (\d+)/
+      )
       if (fault === "a stop") run.child.kill("SIGTERM")
       else process.kill(watchdog, "SIGKILL")
       await once(run.child, "exit")
       assert.deepStrictEqual(strays.filter(isRunning), [])
+    }
+  )
+
+  it.skipIf(!requireEngine("valkey", "a daemon as the command").available)(
+    "a stop ends a real daemon, which has overwritten its environment with its title",
+    async () => {
+      const files = `--unixsocket ${folder}/valkey.sock --pidfile ${folder}/valkey.pid --dir ${folder}`
+      const daemon = `${requireVersions("valkey", "a daemon as the command")[0].program} --port 0 --daemonize yes ${files}`
+      const script = `${daemon}; until [ -S ${folder}/valkey.sock ] && [ -s ${folder}/valkey.pid ]; do sleep 0.05; done; echo "runs $(cat ${folder}/valkey.pid)"; exec sleep 100`
+      const run = lead(newStore(), script)
+      const [pid] = await run.prints(/runs (\d+)/)
+      onTestFinished(() => void (isRunning(pid) && process.kill(pid, "SIGKILL")))
+      run.child.kill("SIGTERM")
+      await once(run.child, "exit")
+      assert.isFalse(isRunning(pid))
     }
   )
 

@@ -2,15 +2,31 @@
  * Finds and ends a command and all that it has started.
  *
  * The command leads a session, and a process can leave a session only for a new one. So its descendants are the members of a few sessions:
- * its own, those that its descendants lead, and those of orphans that carry its mark in their environment. Without Linux's `/proc`, only the
- * command's process group is found.
+ * its own, those that its descendants lead, and those of orphans that carry its mark. Without Linux's `/proc`, only the command's process
+ * group is found.
+ *
+ * The mark is inherited in two ways. One is the environment, but a server that sets its process title overwrites what `/proc` shows of that.
+ * The other is the soft limit on file locks, which Linux does not enforce, but which `su` and `sudo` may reset.
  */
+import { spawnSync } from "node:child_process"
+import { randomInt } from "node:crypto"
 import { readdirSync, readFileSync, readlinkSync } from "node:fs"
 import { performance } from "node:perf_hooks"
 import { setTimeout } from "node:timers/promises"
 
 /** The environment variable that marks the descendants of one run of the command. */
 export const markVariable = "COTERIE_LEAD_RUN"
+
+/** A mark for one run of the command. */
+export const newMark = (): string => String(randomInt(2 ** 47, 2 ** 48 - 1))
+
+/** Gives this process the mark as its limit, for its children to inherit. Node cannot set limits; without `prlimit`, nothing happens. */
+export const setLimitToMark = (mark: string): void =>
+  void spawnSync("prlimit", [`--pid=${process.pid}`, `--locks=${mark}:`], {
+    env: { PATH: "/usr/bin:/bin" },
+    stdio: "ignore",
+    timeout: 1000
+  })
 
 /** A command and its descendants. */
 export interface Descendants {
@@ -37,7 +53,9 @@ export const descendantsOf = (command: number | undefined, mark: string): Descen
   const find = () => {
     const all = readProcesses()
     const orphans = readOrphans(all)
-    const daemons = orphans.filter(({ environ }) => environ.includes(`${markVariable}=${mark}\0`))
+    const daemons = orphans.filter(
+      ({ environ, lockLimit }) => lockLimit === mark || environ.includes(`${markVariable}=${mark}\0`)
+    )
     const found = inSessions(all, [...sessions, ...daemons.map(({ session }) => session)])
     // `/proc` may be missing, or hide the processes of other users.
     const isHidden =
@@ -136,7 +154,7 @@ const inSessions = (
     : inSessions(all, [...known, ...further.map(({ session }) => session)])
 }
 
-/** The processes that may be daemons of the command, with their environments: process 1 or another of our ancestors has adopted them. */
+/** The processes that may be daemons of the command, with what may mark them: process 1 or another of our ancestors has adopted them. */
 const readOrphans = (all: ReadonlyArray<ProcessEntry>) => {
   const byPid = new Map(all.map((entry) => [entry.pid, entry]))
   const lineage: Array<ProcessEntry> = []
@@ -156,7 +174,8 @@ const readOrphans = (all: ReadonlyArray<ProcessEntry>) => {
     name,
     pid,
     session,
-    environ: readProc(`${pid}/environ`)
+    environ: readProc(`${pid}/environ`),
+    lockLimit: /^Max file locks +(\d+)/m.exec(readProc(`${pid}/limits`))?.[1]
   }))
 }
 

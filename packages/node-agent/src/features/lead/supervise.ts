@@ -1,13 +1,11 @@
 /** Runs the command under a watchdog for as long as this process leads. */
-import { randomUUID } from "node:crypto"
-
 import { LeaderLease } from "@coterie/election"
 import { Deferred, Duration, Effect } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { environment } from "../../cli/process/environment.ts"
 import type { StopReason } from "../../cli/StopSignal.ts"
-import { descendantsOf, markVariable } from "./descendants.ts"
+import { descendantsOf, markVariable, newMark } from "./descendants.ts"
 import type { SignalRoute } from "./signals.ts"
 import { spawnWatchdog } from "./spawnWatchdog.ts"
 import type { Order, Report } from "./watchdog.ts"
@@ -47,7 +45,7 @@ export const supervise = Effect.fnUntraced(function* (
 
   onStart()
   let toldMillis = 0
-  const mark = randomUUID()
+  const mark = newMark()
   const watchdog = yield* startWatchdog(mark, signals, () =>
     Math.min(warningMillis, toldMillis - nowMillis())
   )

@@ -9,7 +9,7 @@ import { constants } from "node:os"
 import { clearTimeout, setTimeout } from "node:timers"
 
 import { keepDebuggerClosed } from "../../cli/process/keepDebuggerClosed.ts"
-import { type Descendants, descendantsOf, markVariable, send } from "./descendants.ts"
+import { type Descendants, descendantsOf, markVariable, send, setLimitToMark } from "./descendants.ts"
 import { ignored, passedOn } from "./signals.ts"
 
 /** What `coterie lead` tells the watchdog. A closed channel means `lost`. */
@@ -96,13 +96,15 @@ const look = () => {
 
 const run = (order: Extract<Order, { kind: "run" }>) => {
   ;({ handOverMillis, warningMillis } = order)
+  const mark = order.environment[markVariable] ?? ""
+  setLimitToMark(mark)
   if (!process.connected || now() >= leaseEndMillis - warningMillis)
     return end({ kind: "ended", code: 0, wasCut: true })
   const [program = "", ...words] = order.command
   const child = spawn(program, words, { detached: true, stdio: "inherit", env: order.environment })
   const { pid } = child
   if (pid !== undefined) {
-    command = { pid, descendants: descendantsOf(pid, order.environment[markVariable] ?? "") }
+    command = { pid, descendants: descendantsOf(pid, mark) }
     report({ kind: "started", pid })
   }
   child.on("error", ({ code: problem = "" }: NodeJS.ErrnoException) =>
