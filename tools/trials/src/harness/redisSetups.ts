@@ -53,3 +53,19 @@ export const stopReplication = Effect.fnUntraced(function* (setup: RedisSetup) {
   })
   return { failOver }
 })
+
+/** The replicas leave and come back as new ones. The primary loses nothing, but gets a new replication id, as it does by a backup. */
+export const renewReplicas = Effect.fnUntraced(function* (setup: RedisSetup) {
+  const { primary, replicas } = yield* setup.settled(tag)
+  const logIn = (password: string) =>
+    Effect.forEach(replicas, ({ command }) => command("CONFIG", "SET", "masterauth", password))
+  yield* logIn("wrong")
+  yield* primary.command("CONFIG", "SET", "repl-backlog-ttl", "1")
+  yield* primary.command("CLIENT", "KILL", "TYPE", "replica")
+  yield* Effect.repeat(Effect.delay(primary.command("INFO", "replication"), 200), {
+    until: (info) => String(info).includes("repl_backlog_active:0")
+  }).pipe(Effect.timeout("1 minute"))
+  yield* primary.command("CONFIG", "SET", "repl-backlog-ttl", "3600")
+  yield* logIn("")
+  yield* setup.settled(tag)
+})

@@ -1,4 +1,4 @@
-/** The faults of `--bad-days`, for hosts with `storeOutage`: long outages of the store, and a release whose work throws. */
+/** The faults of `--bad-days`, for hosts with `storeOutage`: long outages of the store, a maintenance window, and a release whose work throws. */
 import { Effect } from "effect"
 
 import { drawFrom } from "../harness/randomNumbers.ts"
@@ -18,7 +18,7 @@ const outageMillis = 10_000
 /** Goes through the faults, in an order that the seed determines. Fails with `Stuck` when the cluster does not do as promised. */
 export const goThroughBadDays = Effect.fnUntraced(function* (cluster: Cluster, seed: number) {
   const draw = drawFrom(seed)
-  const days = [longOutage, crashInOutage, coordinatorCrash, brokenRelease]
+  const days = [longOutage, crashInOutage, coordinatorCrash, maintenance, brokenRelease]
   while (days.length > 0) {
     yield* atRest(cluster)
     for (const day of days.splice(draw.below(days.length), 1)) yield* day(cluster, draw.below(6))
@@ -76,10 +76,23 @@ const coordinatorCrash = Effect.fnUntraced(function* (cluster: Cluster) {
   const { hosts } = cluster
   const victim = hosts.coordinator() ?? 0
   const from = announce(cluster, `kill -9 of ${hosts.names[victim]} (coordinator)`)
+  yield* cluster.store?.leaveGuardOpen ?? Effect.void
   yield* replace(cluster, victim, "kill")
   yield* waitFor(() => (hosts.coordinator() === undefined ? "no host coordinates" : undefined))
   if (now() - from >= storeOutage)
     return yield* new Stuck({ message: "the next coordinator waited for storeOutage" })
+}, Effect.scoped)
+
+const maintenance = Effect.fnUntraced(function* (cluster: Cluster) {
+  const { hosts, store } = cluster
+  announce(cluster, "all hosts stop in order, the store is administered, and they start again")
+  for (const host of allHosts) yield* Effect.promise(() => hosts.terminate(host))
+  yield* store?.administer ?? Effect.void
+  const from = now()
+  for (const host of allHosts) hosts.start(host)
+  yield* atRest(cluster)
+  if (now() - from >= storeOutage)
+    return yield* new Stuck({ message: "after an orderly stop, the shards waited for storeOutage" })
 })
 
 const brokenRelease = Effect.fnUntraced(function* (cluster: Cluster, variant: number) {

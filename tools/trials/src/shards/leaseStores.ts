@@ -1,6 +1,7 @@
 /** The stores in which the trial's lease lives, and what can happen to each. */
 import { renameSync, writeFileSync } from "node:fs"
 
+import { leaseLock } from "@coterie/election/store/postgres"
 import {
   type EngineNode,
   type EngineStartFailed,
@@ -9,7 +10,8 @@ import {
   startKubernetes
 } from "@coterie/tools-engines"
 import type { Wan } from "@coterie/tools-wan"
-import { Effect, Schedule } from "effect"
+import { Effect, Schedule, type Scope } from "effect"
+import { Client } from "pg"
 
 import { shardOptions } from "./protocol.ts"
 import { type Relay, relayAddress } from "./startRelay.ts"
@@ -34,6 +36,10 @@ export interface TrialStore {
   readonly restart?: Effect.Effect<void>
   /** Stops replication, and gives the fail-over that loses all writes since. */
   readonly stopReplication?: Effect.Effect<Effect.Effect<void>>
+  /** Administration that loses nothing. */
+  readonly administer?: Effect.Effect<unknown>
+  /** Leaves a transaction open that the coordinator's `leaseLock` guards, as a machine does that dies without closing its connections. */
+  readonly leaveGuardOpen?: Effect.Effect<void, never, Scope.Scope>
   /** Each host's way to the store, if it is not a TCP relay to `url`. */
   readonly relays?: ReadonlyArray<Relay>
 }
@@ -55,7 +61,17 @@ export const postgresStore = ({ node, query, url }: Postgres): TrialStore => ({
     query(`SELECT ${termIn("coterie_lease")} > ${termIn("backup")}`),
     (is) => is === "t"
   ),
-  restore: query("DELETE FROM coterie_lease; INSERT INTO coterie_lease TABLE backup")
+  restore: query("DELETE FROM coterie_lease; INSERT INTO coterie_lease TABLE backup"),
+  administer: query("VACUUM FULL coterie_lease"),
+  leaveGuardOpen: Effect.gen(function* () {
+    const { parameters, sql } = leaseLock(name, Number(yield* query(`SELECT ${termIn("coterie_lease")}`)))
+    const client = new Client(url).on("error", () => {})
+    yield* Effect.acquireRelease(
+      Effect.promise(() => client.connect()),
+      () => Effect.promise(() => client.end())
+    )
+    yield* Effect.promise(() => client.query("BEGIN").then(() => client.query(sql, [...parameters])))
+  })
 })
 
 interface LeaseObject {

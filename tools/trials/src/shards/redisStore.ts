@@ -5,6 +5,7 @@ import { Effect } from "effect"
 import {
   flush,
   type RedisSetupName,
+  renewReplicas,
   restartPrimary,
   startRedis,
   stopReplication
@@ -29,6 +30,7 @@ export const redisStore = Effect.fnUntraced(function* (name: RedisSetupName, wan
     empty: flush(setup),
     restart: Effect.orDie(restartPrimary(setup, 0)),
     stopReplication: Effect.map(stopReplication(setup), ({ failOver }) => Effect.orDie(failOver)),
+    administer: Effect.orDie(renewReplicas(setup)),
     // The fail-over takes the place of a restore.
     backUp: Effect.void,
     isBackupOutdated: Effect.succeed(true),
