@@ -83,6 +83,18 @@ const addressFor = Effect.fnUntraced(function* (target: () => string) {
   return `redis://127.0.0.1:${port}`
 })
 
+/** The server copies the primary, and then becomes a primary again. */
+const follow = ([replica]: RedisSetup["servers"], primaryUrl: string) =>
+  replica.command("REPLICAOF", "127.0.0.1", new URL(primaryUrl).port).pipe(
+    Effect.andThen(
+      replica.command("INFO", "replication").pipe(
+        Effect.filterOrFail((info) => info.includes("link_status:up")),
+        Effect.retry(often)
+      )
+    ),
+    Effect.andThen(replica.command("REPLICAOF", "NO", "ONE"))
+  )
+
 const setups = [
   ["redis", "single"],
   ["redis8", "sentinel"],
@@ -338,16 +350,6 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
         const [{ servers, url }, other] = yield* Effect.all(
           [0, 1].map(() => start("repl-diskless-sync-delay 0"))
         )
-        const follow = ([replica]: RedisSetup["servers"], primaryUrl: string) =>
-          replica.command("REPLICAOF", "127.0.0.1", new URL(primaryUrl).port).pipe(
-            Effect.andThen(
-              replica.command("INFO", "replication").pipe(
-                Effect.filterOrFail((info) => info.includes("link_status:up")),
-                Effect.retry(often)
-              )
-            ),
-            Effect.andThen(replica.command("REPLICAOF", "NO", "ONE"))
-          )
         const waitMillis = Effect.flatMap(open(url), (store) =>
           Effect.andThen(store.read("kept"), store.waitMillis("kept", { ttlMillis: 60_000 }))
         )
