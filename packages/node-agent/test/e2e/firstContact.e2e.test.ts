@@ -458,7 +458,7 @@ it.skipIf(lacks("redis"))(
 
 for (const [engine, scheme, flags, code, sentence] of [
   ["valkey", "valkey", ["--save", "", "--bind", "127.0.0.1", "--port"], 0, "is a single server"],
-  ["nats", "nats", ["--addr", "127.0.0.1", "--port"], 5, "is NATS without JetStream"]
+  ["nats", "nats", ["--addr", "127.0.0.1", "--port"], 0, "no server runs JetStream"]
 ] as const)
   it.skipIf(lacks(engine))(`a single ${engine} server gets one sentence`, long, (context) =>
     withEngines(

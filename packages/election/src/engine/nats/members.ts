@@ -2,10 +2,9 @@
  * `GroupMembers` over NATS JetStream 2.11 or newer. The one group is `meta`, its members are the servers, and its replica sets are the streams of
  * all accounts, named `ACCOUNT/STREAM`; consumers move with their stream. A new server joins by itself and votes at once.
  *
- * The system account needs `$SYS.REQ.SERVER.PING.{JSZ,VARZ}`, `$JS.API.SERVER.REMOVE`, `$JS.API.META.LEADER.STEPDOWN` and
- * `$JS.API.ACCOUNT.STREAM.{MOVE,CANCEL_MOVE}.*.*`. With `$JS.API.STREAM.NAMES`, `$JS.API.CONSUMER.NAMES.*` and `$SYS.REQ.USER.INFO` in the own
- * account, a dead server's streams and consumers are named. With `$SYS.REQ.SERVER.PING.HEALTHZ`, so are the streams that a running server
- * has failed to load.
+ * The system account needs `$SYS.REQ.SERVER.PING.{JSZ,VARZ,HEALTHZ}`, `$JS.API.SERVER.REMOVE`, `$JS.API.META.LEADER.STEPDOWN` and
+ * `$JS.API.ACCOUNT.STREAM.{MOVE,CANCEL_MOVE}.*.*`. The own account needs `$JS.API.STREAM.NAMES`, `$JS.API.CONSUMER.NAMES.*` and
+ * `$SYS.REQ.USER.INFO`, which show the streams and consumers that no server serves.
  */
 import { checkOptions } from "@coterie/membership/options"
 import { Effect, Layer } from "effect"
@@ -23,12 +22,13 @@ import {
 } from "../../members/MembersDriver.ts"
 import { makeConnections } from "./connections.ts"
 import { fenceTag } from "./core/placement.ts"
+import { unloadedAt } from "./core/unloaded.ts"
 import { decodeServerInfo } from "./greeting.ts"
+import { askEvidence } from "./members/askEvidence.ts"
 import { offlineAssets } from "./members/offlineAssets.ts"
 import { sendChange } from "./members/sendChange.ts"
 import { haveReached, lastSequences, leftoversIn, replicaSetsIn } from "./members/streamCopies.ts"
 import { type Link, metaLeaderIn, surveyAddresses, surveyJetStream } from "./members/surveyServers.ts"
-import { unloadedStreams } from "./members/unloadedStreams.ts"
 import { NatsOptions } from "./NatsOptions.ts"
 import { nameOfPeer } from "./peerNames.ts"
 import type { JetStreamReport, Peer, ServerReport } from "./reports.ts"
@@ -72,7 +72,7 @@ const observe = Effect.fnUntraced(function* (link: Link) {
   const peers = [{ name: meta.leader, peer: meta.peer, current: true }, ...(meta.replicas ?? [])]
   const members = peers.map((peer) => memberOf(peer, reports, addresses))
   const replicaSets = replicaSetsIn(reports, members, marks)
-  const unloaded = yield* unloadedStreams(link, reports, replicaSets)
+  const evidence = yield* askEvidence(link, reports, replicaSets)
   const confirming = reports.filter(({ data }) => data.meta_cluster?.leader === meta.leader)
   return {
     reading: {
@@ -86,7 +86,9 @@ const observe = Effect.fnUntraced(function* (link: Link) {
         ? { offlineSets: [], unlisted: [] }
         : yield* offlineAssets(link, reports, addresses))
     },
-    members: members.map((member) => ({ ...member, unloadedSets: unloaded.get(member.name) })),
+    members: members.map((member) =>
+      member.answers ? { ...member, ...unloadedAt(member.name, replicaSets, evidence) } : member
+    ),
     confirmedBy: members
       .filter(({ name }) => confirming.some(({ server }) => server.name === name))
       .map(({ id }) => id),

@@ -187,6 +187,7 @@ export const JetStreamReport = Schema.Struct({
     config: optional(
       Schema.Struct({
         ...byteLimits,
+        store_dir: optional(Text),
         /** In nanoseconds. */
         sync_interval: optional(Schema.Finite),
         sync_always: optional(Schema.Boolean),
@@ -231,6 +232,7 @@ export const ServerReport = Schema.Struct({
     leaf: optional(Schema.Struct({ remotes: listOf(Schema.Struct({ local_account: optional(Text) })) })),
     websocket: optional(Listener),
     mqtt: optional(Listener),
+    gateway: optional(Listener),
     slow_consumers: optional(Schema.Finite),
     slow_consumer_stats: optional(Schema.NullOr(Schema.Struct({ routes: optional(Schema.Finite) }))),
     /** Present where accounts come from a resolver. */

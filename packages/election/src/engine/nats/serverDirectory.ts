@@ -56,6 +56,7 @@ export const makeServerDirectory = (
       .filter(isAddress)
       .slice(0, unknownServersMax)
       .map((address) => `${new URL(options.url).protocol}//${address}`)
+      .concat(options.servers)
     const met = yield* Effect.forEach(
       urls,
       (url) =>

@@ -25,6 +25,7 @@ import {
   reasoned
 } from "./driver.ts"
 import { decodeStepDown } from "./replies.ts"
+import { decoderOf, RollCallReply } from "./reports.ts"
 
 /** Hands the group's leadership to the target, or without one to whomever the server picks. */
 export const transfer = (
@@ -37,7 +38,7 @@ export const transfer = (
       {
         read: readSettled(driver, name, wish.target),
         refuse: (reading) => refuse(reading, wish.target),
-        probe: wish.target === undefined ? probeAny(driver, name) : probeReplica(driver, name, wish.target),
+        probe: wish.target === undefined ? probeAny(driver, name) : probeTarget(driver, name, wish.target),
         send: () => send(driver, group, wish.target),
         verifyWindow: () => driver.options.verifyWindow,
         verifyInterval: driver.options.verifyInterval
@@ -57,6 +58,20 @@ const readSettled = (driver: Driver, name: string, target = ""): Effect.Effect<N
     times: 5
   })
 
+const decodeRollCall = decoderOf(RollCallReply)
+
+/** With `no_advertise`, and across gateways, the target's address may be unknown. A reply by way of the local server then shows that it runs. */
+const probeTarget = Effect.fnUntraced(function* (driver: Driver, name: string, target: string) {
+  const found = yield* Effect.result(driver.servers.find(target))
+  if (Result.isSuccess(found)) return yield* Effect.asVoid(probeReplica(driver, name, target))
+  const hasReplied = (replies: ReadonlyArray<string>) =>
+    decodeRollCall(replies.at(-1) ?? "")?.server.name === target
+  const request: NatsRequest =
+    driver.options.system === undefined ? { _tag: "RollCall" } : { _tag: "Report", report: "VARZ" }
+  const asking = driver.client.survey(request, driver.options.probeTimeout, hasReplied)
+  if (!hasReplied(yield* Effect.orElseSucceed(asking, () => []))) return yield* found.failure
+})
+
 /** Succeeds when another replica answers: a leader that lets go while nobody does would lead again, seconds later. */
 const probeAny = (driver: Driver, name: string): Effect.Effect<unknown, Reason> =>
   Effect.gen(function* () {
@@ -65,7 +80,7 @@ const probeAny = (driver: Driver, name: string): Effect.Effect<unknown, Reason> 
       const seen = health.get(id)
       return id !== status.self && seen !== undefined && unfitToLead(seen) === undefined
     })
-    const answers = yield* Effect.forEach(others, ({ id }) => Effect.result(probeReplica(driver, name, id)), {
+    const answers = yield* Effect.forEach(others, ({ id }) => Effect.result(probeTarget(driver, name, id)), {
       concurrency: others.length
     })
     if (answers.some(Result.isSuccess)) return

@@ -13,6 +13,8 @@ export interface MemberRemoval {
   readonly allowsFewer?: boolean | undefined
   /** Data that only the dead member held may be lost. */
   readonly acceptsLoss?: boolean | undefined
+  /** The removal goes on although the reading could not check all that it depends on. */
+  readonly acceptsUnchecked?: boolean | undefined
   /** Undo what can be undone, and change nothing else: remove a learner that was added, and cancel a stream's move. */
   readonly isCancelled?: boolean | undefined
 }

@@ -21,8 +21,10 @@ export interface GroupMember {
   readonly entriesBehind?: number | undefined
   /** The engine may place new replica sets on it. Absent where every member holds everything. */
   readonly acceptsNewData?: boolean | undefined
-  /** Replica sets that it should hold but has not loaded, and of which no other member shows a copy. Absent where that is not known. */
+  /** Replica sets that it has not loaded, though it may hold their only copy. Absent where that is not known. */
   readonly unloadedSets?: ReadonlyArray<string> | undefined
+  /** Facts on which its removal depends, and that the reading could not check; each with what that would need. */
+  readonly unchecked?: ReadonlyArray<{ readonly what: string; readonly needs: string }> | undefined
 }
 
 /** Data that only some members hold, such as a JetStream stream with its consumers. Members are given by id. */

@@ -17,7 +17,11 @@ export const checkRemoval = (removal: MemberRemoval, reading: MembersReading): R
   const roles = rolesIn(reading, removal)
   return {
     blockers: removalBlockers(removal, reading),
-    warnings: [...acceptedLoss(removal, reading, roles), ...warningsOf(removal, reading, roles)],
+    warnings: [
+      ...acceptedLoss(removal, reading, roles),
+      ...acceptedUnchecked(removal, roles),
+      ...warningsOf(removal, reading, roles)
+    ],
     steps: stepsOf(removal, reading, roles)
   }
 }
@@ -51,6 +55,11 @@ const acceptedLoss = ({ acceptsLoss }: MemberRemoval, reading: MembersReading, r
   const loss = acceptsLoss === true && roles.old?.answers === false ? lossWith(reading, roles) : undefined
   return loss === undefined ? [] : [loss]
 }
+
+const acceptedUnchecked = ({ acceptsUnchecked }: MemberRemoval, { old }: Roles) =>
+  (acceptsUnchecked === true ? (old?.unchecked ?? []) : []).map(
+    ({ needs, what }) => `not checked: ${what}; that needs ${needs}`
+  )
 
 const warningsOf = (removal: MemberRemoval, reading: MembersReading, roles: Roles) => {
   const { newcomer, old, others } = roles

@@ -31,7 +31,7 @@ export const removalBlockers = (removal: MemberRemoval, reading: MembersReading)
   const hasReturned = keepsSeat(removal, reading) && removal.isDead === true && roles.old?.answers === true
   if (hasReturned) return []
   return (roles.old === undefined && !isPending ? [dataIsLeft] : rules)
-    .map((rule) => rule({ ...roles, removal, reading }))
+    .flatMap((rule) => rule({ ...roles, removal, reading }))
     .filter((found) => typeof found === "object")
 }
 
@@ -40,7 +40,7 @@ export const votersAfter = ({ replacement }: MemberRemoval, { others }: Roles): 
   others.filter(({ isVoter }) => isVoter).length + (replacement === undefined ? 0 : 1)
 
 type Facts = Roles & { readonly removal: MemberRemoval; readonly reading: MembersReading }
-type Rule = (facts: Facts) => Blocker | false | undefined
+type Rule = (facts: Facts) => Blocker | ReadonlyArray<Blocker> | false | undefined
 
 const isGone = ({ old, removal }: Facts): boolean => old?.answers === false && removal.isDead === true
 
@@ -185,11 +185,19 @@ const dataIsNotLoaded: Rule = ({ old }) => {
   const sets = old?.answers === true ? (old.unloadedSets ?? []) : []
   return (
     sets.length > 0 && {
-      problem: `${old?.name} has not loaded ${someNames(sets)}, and no other member has a copy`,
+      problem: `${old?.name} has not loaded ${someNames(sets)}, and may hold the only copy`,
       remedy: "fix the cause that its log names, or stop it and add --dead --accept-loss"
     }
   )
 }
+
+/** Unknown means no. */
+const factsAreUnread: Rule = ({ old, removal }) =>
+  removal.acceptsUnchecked !== true &&
+  old?.unchecked?.map(({ needs, what }) => ({
+    problem: `could not check ${what}`,
+    remedy: `that needs ${needs}; --accept-unchecked skips this check`
+  }))
 
 /** An engine may drop a member from its list, and leave it in its replica sets. */
 const dataIsLeft: Rule = ({ held, reading, removal }) => {
@@ -218,5 +226,6 @@ const rules: ReadonlyArray<Rule> = [
   copiesHaveNoRoom,
   setsHaveNoQuorum,
   dataIsLost,
-  dataIsNotLoaded
+  dataIsNotLoaded,
+  factsAreUnread
 ]

@@ -57,9 +57,24 @@ const unloadedAt = (name: string) =>
 
 it("a member stays while it has not loaded a stream; another member's does not matter", () => {
   assert.deepStrictEqual(problems(unloadedAt("n1"), named("n4")), [
-    "n1 has not loaded APP/ORDERS, and no other member has a copy"
+    "n1 has not loaded APP/ORDERS, and may hold the only copy"
   ])
   assert.isEmpty(problems(unloadedAt("n2"), named("n4")))
+})
+
+it("a member stays while a fact about it is unchecked, unless exactly that is accepted", () => {
+  const members = three.with(0, member("n1", { unchecked: [{ what: "its streams", needs: "HEALTHZ" }] }))
+  const allowing = { ...named("n4"), acceptsLoss: true, allowsFewer: true, isDead: true }
+  assert.deepStrictEqual(check(members, allowing).blockers, [
+    {
+      problem: "could not check its streams",
+      remedy: "that needs HEALTHZ; --accept-unchecked skips this check"
+    }
+  ])
+  const accepting = { ...named("n4"), acceptsUnchecked: true }
+  assert.isEmpty(problems(members, accepting))
+  assert.include(check(members, accepting).warnings, "not checked: its streams; that needs HEALTHZ")
+  assert.isNotEmpty(problems(unloadedAt("n1"), accepting))
 })
 
 it("lists every blocker, not only the first", () => {

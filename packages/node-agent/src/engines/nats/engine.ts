@@ -9,6 +9,7 @@ import { recognize } from "./core/recognize.ts"
 
 /** Imported on demand, as each driver costs memory. */
 const sessionLayer = Effect.promise(() => import("./sessionLayer.ts"))
+const otherPorts = Effect.promise(() => import("./otherPorts.ts"))
 
 /** `backend.kind: nats` */
 export const nats = defineEngine({
@@ -31,7 +32,14 @@ export const nats = defineEngine({
       key: ["NATS_KEY"]
     },
     recognize,
-    configFor: (url, access) => ({ url, ...access }),
+    explainOtherPort: (engine, timeout) =>
+      Effect.flatMap(otherPorts, ({ explainOtherPort }) => explainOtherPort(engine, timeout)),
+    // With `no_advertise`, and across gateways, a server does not say where the others are.
+    configFor: (url, access, given = []) => ({
+      url,
+      ...(given.length > 1 && { servers: given.filter((other) => other !== url) }),
+      ...access
+    }),
     explain: ({ detail }, address) => {
       const [, verb, subject] = /Permissions Violation for (\w+) to "([^"]+)"/.exec(detail) ?? []
       if (subject !== undefined)

@@ -32,6 +32,9 @@ const loginOf = Effect.fnUntraced(function* (login: Login, key: string) {
     : { credentials: Redacted.make(yield* readNamed(credentials_file, `${key}.credentials_file`)) }
 })
 
+/** A server without a name goes by its id, which is new at each start. */
+const serverId = /^N[A-Z2-7]{55}$/
+
 /** Opens the driver of its groups. */
 export const open = Effect.fnUntraced(function* (engine: NatsConfig, key: string) {
   const groups = Context.get(yield* Layer.build(layerNats(yield* optionsOf(engine, key))), ConsensusGroups)
@@ -49,8 +52,17 @@ export const open = Effect.fnUntraced(function* (engine: NatsConfig, key: string
           : []
     })
   })
+  const restartObstacle = Effect.map(
+    Effect.orElseSucceed(urls, () => new Map<string, string>()),
+    (found) => {
+      const [, url] = [...found].find(([name]) => serverId.test(name)) ?? []
+      return url === undefined
+        ? undefined
+        : `the server at ${url} has no server_name, so it would return under another name; give it one`
+    }
+  )
   // JetStream takes 4 s to list its streams while one of them has no leader.
-  return { groups, nodes, inspectTimeout: Duration.seconds(5) } satisfies EngineSession
+  return { groups, nodes, restartObstacle, inspectTimeout: Duration.seconds(5) } satisfies EngineSession
 })
 
 /** The driver that changes its members. */

@@ -2,7 +2,7 @@
 import { Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
-import { asking } from "../../cli/runCommand.ts"
+import { acceptUnchecked, asking } from "../../cli/runCommand.ts"
 
 const load = () => import("./cli/decommission.ts")
 
@@ -31,7 +31,11 @@ const shared = {
     "allow-fewer",
     "Accept fewer than three voters or primaries, or fewer copies than wanted"
   ),
-  acceptsLoss: onOff("accept-loss", "With --dead: accept the loss of NATS streams that depend on that server")
+  acceptsLoss: onOff(
+    "accept-loss",
+    "With --dead: accept the loss of NATS streams that depend on that server"
+  ),
+  acceptsUnchecked: acceptUnchecked
 }
 
 /** `coterie decommission` */

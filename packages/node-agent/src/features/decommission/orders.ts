@@ -43,7 +43,7 @@ export const begin = Effect.fnUntraced(function* (
   const all = yield* ledger.read
   const running = all.find(isUnderWay)
   if (running !== undefined) return yield* repeat(ledger, running, { ...request, node, by })
-  const { acceptsLoss, allowsFewer, dryRun, isDead, replacement } = request
+  const { acceptsLoss, acceptsUnchecked, allowsFewer, dryRun, isDead, replacement } = request
   const stored = all.find((other) => other.node === node && other.state === "done")
   if (replacement !== undefined && stored?.replacement?.name === replacement.name && hasLeft(stored))
     return undefined
@@ -51,7 +51,7 @@ export const begin = Effect.fnUntraced(function* (
   const survey = yield* (yield* MemberDrivers).groups.survey
   const found = yield* resolveNode({ ...request, node, earlier }, survey)
   if (earlier !== undefined && found.isEmpty) return undefined
-  const consent = { isDead, allowsFewer, acceptsLoss }
+  const consent = { isDead, allowsFewer, acceptsLoss, acceptsUnchecked }
   const wanted = { node, by, consent, ...found.parts, ...(replacement && { replacement }), stepCounts: [] }
   const { operation, plan: checked } = yield* checkOperation(
     { ...wanted, ...(yield* planAgents(wanted)), state: "running" },
@@ -93,7 +93,7 @@ const repeat = Effect.fnUntraced(function* (
     return yield* refuse(
       `another operation is under way: ${commandOf(running)}; wait for it, or add --cancel to that command`
     )
-  const more = (["isDead", "allowsFewer", "acceptsLoss"] as const).filter(
+  const more = (["isDead", "allowsFewer", "acceptsLoss", "acceptsUnchecked"] as const).filter(
     (key) => request[key] === true && running.consent[key] !== true
   )
   if (more.length === 0) return undefined

@@ -63,10 +63,12 @@ export interface EngineAddress<Values = object> {
   }
   /** Tries a server that no kind has recognized. `engine` holds no login. */
   probe?(engine: Values, timeout: Duration.Duration): Effect.Effect<boolean>
+  /** One sentence about a port that no kind has recognized, if it is another port of this engine. `engine` holds no login. */
+  explainOtherPort?(engine: Values, timeout: Duration.Duration): Effect.Effect<string | undefined>
   /** One sentence about a server that accepts connections and does not answer, if it is of this kind. `engine` holds no login. */
   explainSilence?(engine: Values, timeout: Duration.Duration): Effect.Effect<string | undefined>
-  /** The values that `check` opens and `init` writes. Secrets are not written; the files that hold them are. */
-  configFor(url: string, access: Access): Values
+  /** The values that `check` opens and `init` writes. Secrets are not written; the files that hold them are. `given` are the URLs of all addresses on the command line. */
+  configFor(url: string, access: Access, given?: ReadonlyArray<string>): Values
   /** One sentence for a failure that trying again will not mend; undefined for any other. `address` is host:port. */
   explain?(problem: EngineProblem, address: string): string | undefined
   /** Ends the sentence about a refused login, such as "the permission status". */

@@ -10,7 +10,9 @@ export const Consent = Schema.Struct({
   /** Fewer than three voters or primaries may be left, and fewer copies than wanted. */
   allowsFewer: Schema.optional(Schema.Boolean),
   /** Streams that depend on a dead NATS server may be lost. */
-  acceptsLoss: Schema.optional(Schema.Boolean)
+  acceptsLoss: Schema.optional(Schema.Boolean),
+  /** The operation goes on although a fact that it depends on cannot be read. */
+  acceptsUnchecked: Schema.optional(Schema.Boolean)
 })
 /** What the operator allows. */
 export type Consent = typeof Consent.Type

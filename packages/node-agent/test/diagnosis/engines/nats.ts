@@ -32,6 +32,18 @@ const ofHealthy: Record<string, Edit> = {
     look.contacts.push({ address: "127.0.1.4:7040", info })
     for (const { data } of look.system.servers) data.remotes = 3
   },
+  "gateway-missing-on-one-server": ({ look }) =>
+    look.system.servers.forEach(
+      ({ data, server }) => (data.gateway = server.name === "n2" ? {} : { port: 7222 })
+    ),
+  "health-check-unanswered": ({ look }) =>
+    (look.system.health = look.system.health.filter(({ server }) => server.name !== "n2")),
+  "shared-store": (answers) => {
+    const { look } = answers
+    for (const name of ["n1", "n2"]) jsz(answers, name).config.store_dir = "/tmp/nats/jetstream"
+    const moved = JSON.stringify(look.contacts).replaceAll("127.0.1.2:", "127.0.1.1:")
+    look.contacts = JSON.parse(moved)
+  },
   "no-raft-group": eachCopy((copy, name) => (copy.cluster = { leader: name })),
   "too-few-replicas": eachCopy(({ config }) => (config.num_replicas = 5)),
   "damaged-files": eachCopy(({ state }, name) => name === "n2" && (state.lost = { msgs: [1] })),

@@ -1,15 +1,43 @@
 /** What the servers' own health checks complain of. */
 import type { NatsLook } from "../NatsSurvey.ts"
+import type { HealthReport } from "../reports.ts"
 import type { Asset } from "./assets.ts"
+
+/** The errors of a health check, sorted. */
+export const errorsIn = (report: HealthReport | undefined): ReadonlyArray<string> =>
+  (report?.data.errors ?? []).flatMap(({ error }) => error ?? []).toSorted()
 
 /** The errors of this server's health check, sorted. */
 export const errorsOf = ({ system }: NatsLook, name: string): ReadonlyArray<string> =>
-  (system?.health.find(({ server }) => server.name === name)?.data.errors ?? [])
-    .flatMap(({ error }) => error ?? [])
-    .toSorted()
+  errorsIn(system?.health.find(({ server }) => server.name === name))
 
 /** Whether the error says that JetStream is configured, but turned off. */
 export const isAboutOff = (error: string): boolean => error.includes("(10076)")
+
+/** Whether the error only says that a copy is catching up. Any error of a stream begins with "is not current". */
+export const isAboutProgress = (error: string): boolean =>
+  /is not current$|catching up$|node unhealthy$/.test(error)
+
+/** Whether the server is not current with the meta leader. Its health check then ends before it looks at any stream. */
+export const isAboutMeta = (error: string): boolean => /meta leader|still recovering/.test(error)
+
+/** The account, stream or consumer that an error is about. */
+export interface ErrorSubject {
+  readonly account?: string | undefined
+  readonly stream?: string | undefined
+  readonly consumer?: string | undefined
+}
+
+/** Empty for an error about the whole server. */
+export const subjectOfError = (error: string): ErrorSubject => {
+  const path = /^JetStream (?:can not lookup account|account|stream|consumer) (['"])(.+?)\1/.exec(error)?.[2]
+  const [account, stream, consumer] = path?.split(" > ") ?? []
+  return { account, stream, consumer }
+}
+
+/** Whether a health check of one stream says that the stream is not assigned to the server. */
+export const isAboutUnassigned = (error: string): boolean =>
+  /^JetStream (stream ".+" not found on account ".+"|account ".+" not found)$/.test(error)
 
 /** Whether the error says that the server's copy of this is not current. An error always names the account, and an asset's name may not. */
 export const isAbout = ({ kind, name }: Asset, error: string): boolean => {

@@ -7,9 +7,7 @@ import { natsRules } from "./rules/natsRules.ts"
 import { uncheckedOf } from "./unchecked.ts"
 
 /** The reading of a NATS cluster. */
-export const readingOf = (facts: NatsFacts): EngineReading => ({
-  members: facts.members,
-  groups: groupsOf(facts),
-  findings: applyRules(natsRules, facts),
-  unchecked: uncheckedOf(facts)
-})
+export const readingOf = (facts: NatsFacts): EngineReading => {
+  const judged = { groups: groupsOf(facts), findings: applyRules(natsRules, facts) }
+  return { members: facts.members, ...judged, unchecked: uncheckedOf(facts, judged) }
+}

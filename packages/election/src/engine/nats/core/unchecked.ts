@@ -1,7 +1,9 @@
 /** What a reading of NATS does not show. */
-import type { Unchecked } from "../../../EngineReading.ts"
+import type { EngineReading, Unchecked } from "../../../EngineReading.ts"
 import type { NatsFacts } from "./facts.ts"
+import { errorsIn, isAboutOff, isAboutProgress } from "./healthErrors.ts"
 import { inTouch } from "./routes.ts"
+import { unhealthy } from "./rules/health.ts"
 import { isRunning, unnamedContacts } from "./servers.ts"
 import { namesOf } from "./words.ts"
 
@@ -28,12 +30,15 @@ const neverChecked: ReadonlyArray<Unchecked> = [
   }
 ].map(({ needs, what }) => ({ what, needs, isLimit: true }))
 
+type Judged = Pick<EngineReading, "findings" | "groups">
+
 /** What this look failed to read, and then what no look reads. */
-export const uncheckedOf = (facts: NatsFacts): ReadonlyArray<Unchecked> =>
+export const uncheckedOf = (facts: NatsFacts, judged: Judged): ReadonlyArray<Unchecked> =>
   facts.entry === undefined
     ? []
     : [
         ...ofSystem(facts),
+        ...ofHealth(facts, judged),
         ...(facts.isCore ? [] : ofAccount(facts)),
         ...ofNetwork(facts),
         ...neverChecked
@@ -41,26 +46,81 @@ export const uncheckedOf = (facts: NatsFacts): ReadonlyArray<Unchecked> =>
 
 type Candidates = ReadonlyArray<Unchecked | false>
 
-const ofSystem = ({ streams, system }: NatsFacts): Candidates =>
-  system === undefined
-    ? [
-        {
-          what: `the servers' storage, health and settings, other accounts, and ${"found" in streams ? "dead servers without this account's streams" : "which servers are missing"}`,
-          needs: "the system account, with $SYS.REQ.SERVER.PING.{JSZ,VARZ,HEALTHZ}"
-        }
-      ]
+/** A permission is named only if the request was denied. Recordings of earlier releases don't say, and a denial is the usual cause. */
+const needsOf = (denied: NatsFacts["denied"], kind: string, subject: string): string =>
+  denied?.includes(kind) === false ? `an answer to ${subject} in time` : subject
+
+const ofSystem = (facts: NatsFacts): Candidates => {
+  const { system } = facts
+  return system === undefined
+    ? [withoutReports(facts)]
     : [
         system.servers.length === 0 && {
           what: "the servers' settings, connections and certificates",
-          needs: "$SYS.REQ.SERVER.PING.VARZ"
-        },
-        system.health.length === 0 && {
-          what: "the servers' own health checks",
-          needs: "$SYS.REQ.SERVER.PING.HEALTHZ"
+          needs: needsOf(facts.denied, "VARZ", "$SYS.REQ.SERVER.PING.VARZ")
         }
       ]
+}
 
-const ofAccount = ({ consumers, limits, streams, system }: NatsFacts): Candidates => [
+/** An operator who gives the system account counts on the check of all accounts. */
+const withoutReports = ({ denied, hasSystemLogin, isCore, members, streams }: NatsFacts): Unchecked => {
+  const what = isCore
+    ? "the servers' health and settings, and which servers are missing"
+    : `the servers' storage, health and settings, other accounts, and ${"found" in streams ? "dead servers without this account's streams" : "which servers are missing"}`
+  const subjects = "$SYS.REQ.SERVER.PING.{JSZ,VARZ,HEALTHZ}"
+  if (hasSystemLogin !== true) return { what, needs: `the system account, with ${subjects}` }
+  const needs =
+    denied?.includes("JSZ") === true
+      ? `valid credentials for the system account, with ${subjects}`
+      : "an answer to $SYS.REQ.SERVER.PING.JSZ, which only users of the system account get"
+  return { what, needs, ...(!isCore && { blocks: { stop: members.map(({ name }) => name) } }) }
+}
+
+/** A copy that looks current may be unable to serve, and only its server's health check shows that. So no other server may stop. */
+const ofHealth = (facts: NatsFacts, { findings, groups }: Judged): Candidates => {
+  const { isCore, later, members, meta, system } = facts
+  const healthOf = (name: string) =>
+    [...(later?.system?.health ?? []), ...(system?.health ?? [])].find(({ server }) => server.name === name)
+  const blocking = (unread: ReadonlyArray<string>) => {
+    const stop = members.map(({ name }) => name).filter((name) => unread.some((other) => other !== name))
+    return isCore ? undefined : { stop, handover: unread }
+  }
+  const reporting = (system?.jetStream ?? []).map(({ server }) => server.name)
+  const unread = reporting.filter((name) => healthOf(name) === undefined)
+  const isExplained = (name: string) =>
+    (meta !== undefined && meta.leader === undefined) ||
+    findings.some(
+      (one) => one.code === unhealthy.code && one.level !== "note" && one.members.includes(name)
+    ) ||
+    groups.some(({ copies }) => copies.some(({ member, state }) => member === name && state !== "current"))
+  return [
+    unread.length > 0 && {
+      what:
+        unread.length < reporting.length
+          ? `the health of ${namesOf(unread)}`
+          : "the servers' own health checks",
+      needs: needsOf(
+        unread.length < reporting.length ? [] : facts.denied,
+        "HEALTHZ",
+        "$SYS.REQ.SERVER.PING.HEALTHZ"
+      ),
+      blocks: blocking(unread)
+    },
+    ...reporting.map((name) => {
+      const error = errorsIn(healthOf(name)).find((one) => !isAboutProgress(one) && !isAboutOff(one))
+      return (
+        error !== undefined &&
+        !isExplained(name) && {
+          what: `whether the copies on ${name} can serve`,
+          needs: `a health check without the error "${error}"`,
+          blocks: blocking([name])
+        }
+      )
+    })
+  ]
+}
+
+const ofAccount = ({ consumers, denied, limits, streams, system }: NatsFacts): Candidates => [
   "failure" in streams && {
     what: system === undefined ? "the streams" : "streams whose servers are all down or cut off",
     needs: streams.failure === "forbidden" ? "$JS.API.{STREAM,CONSUMER}.LIST" : "an answer from JetStream"
@@ -69,24 +129,45 @@ const ofAccount = ({ consumers, limits, streams, system }: NatsFacts): Candidate
     what: "the consumers",
     needs: "$JS.API.CONSUMER.LIST.*"
   },
-  "found" in streams && limits === undefined && { what: "the account's limits", needs: "$JS.API.INFO" }
+  "found" in streams &&
+    limits === undefined && { what: "the account's limits", needs: needsOf(denied, "INFO", "$JS.API.INFO") }
 ]
+
+const isInOtherCluster = ({ contacts, entry, system }: NatsFacts, name: string): boolean => {
+  const known =
+    system?.jetStream.find(({ server }) => server.name === name)?.server ??
+    contacts.find(({ info }) => info?.server_name === name)?.info
+  return known !== undefined && known.cluster !== entry?.cluster
+}
 
 const ofNetwork = (facts: NatsFacts): Candidates => {
   const { contacts, entry, heardBy, members, unreadRoutes } = facts
   const isForwarded = members.some(({ isOutOfReach }) => isOutOfReach === true)
   const unreached = isForwarded ? [] : unnamedContacts(facts, members).map(({ address }) => address)
-  const running = members.filter(isRunning).length
-  const reached = new Set(contacts.flatMap(({ info, silence }) => (silence ? [] : (info?.server_id ?? []))))
+  const far = members.filter(({ name }) => isInOtherCluster(facts, name)).filter(isRunning)
+  const running = members.filter(isRunning).length - far.length
+  const reached = new Set(
+    contacts.flatMap(({ info, silence }) =>
+      silence || info === undefined || info.cluster !== entry?.cluster ? [] : info.server_id
+    )
+  )
   return [
     // With two servers, a dead route ends the quorum, which shows by itself.
     running > 2 &&
       ((heardBy?.size ?? 0) < running || inTouch(facts).length < running - 1) && {
         what: "whether every route still carries messages",
-        needs: reached.size < running ? "a connection to each server" : "$SYS.REQ.ACCOUNT.PING.STATZ",
+        needs:
+          reached.size < running
+            ? "a connection to each server"
+            : needsOf(facts.denied, "STATZ", "$SYS.REQ.ACCOUNT.PING.STATZ"),
         // After a reload, servers miss the roll call whatever the rights.
         ...(heardBy?.size === running && { isLimit: true })
       },
+    far.length > 0 && {
+      what: "whether the gateways, and the routes of the other clusters, still carry messages",
+      needs: "a check at a server of each cluster, and a message between them",
+      isLimit: true
+    },
     unreadRoutes.length > 0 && {
       what: `the routes' certificates at ${namesOf(unreadRoutes)}`,
       needs: "a connection to these ports"

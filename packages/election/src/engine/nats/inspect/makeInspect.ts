@@ -13,7 +13,7 @@ import { type Memory, remember } from "../core/memory.ts"
 import { needsSecondLook, planSearch, refusalOf } from "../core/nextQuestions.ts"
 import { judge } from "../diagnosis.ts"
 import type { Driver } from "../driver.ts"
-import { NatsSurvey } from "../NatsSurvey.ts"
+import { type NatsLook, NatsSurvey } from "../NatsSurvey.ts"
 import type { Inquiry } from "./askJetStream.ts"
 import { searchPorts } from "./searchPorts.ts"
 import { takeLook } from "./takeLook.ts"
@@ -26,14 +26,18 @@ const gapMillis = 1000
 /** Makes `inspect` for a driver. */
 export const makeInspect = (driver: Driver): NonNullable<ConsensusGroups["Service"]["inspect"]> => {
   let memory: Memory = { servers: new Map() }
-  const optional = unlessForbidden()
+  const { denied, optional } = unlessForbidden()
   return Effect.fnUntraced(
     function* ({ onAnswers, readsData = false, timeout }: InspectOptions) {
       const startMillis = yield* monotonicMillis
       // The rest is for the rules, and for the caller.
       const endMillis = startMillis + 0.92 * Duration.toMillis(timeout)
       const left = Effect.map(monotonicMillis, (now) => Duration.millis(Math.max(1, endMillis - now)))
-      const looking = takeLook({ driver, left, optional }, memory)
+      const looking = Effect.map(takeLook({ driver, left, optional }, memory), (look): NatsLook => ({
+        ...look,
+        denied: denied(),
+        hasSystemLogin: driver.options.system !== undefined
+      }))
       const look = yield* looking
       const refusal = refusalOf(look)
       if (refusal !== undefined)
@@ -56,17 +60,21 @@ export const makeInspect = (driver: Driver): NonNullable<ConsensusGroups["Servic
   )
 }
 
-const unlessForbidden = (): Inquiry["optional"] => {
+const unlessForbidden = () => {
   const forbiddenUntil = new Map<string, number>()
-  return (kind, request) =>
-    Effect.flatMap(monotonicMillis, (now) =>
-      now < (forbiddenUntil.get(kind) ?? 0)
-        ? Effect.undefined
-        : request.pipe(
-            Effect.tapErrorTag("Unauthorized", ({ detail }) =>
-              Effect.sync(() => /permission/i.test(detail) && forbiddenUntil.set(kind, now + forbiddenMillis))
-            ),
-            Effect.orElseSucceed(() => undefined)
+  const optional: Inquiry["optional"] = (kind, request) =>
+    Effect.flatMap(monotonicMillis, (now) => {
+      if (now < (forbiddenUntil.get(kind) ?? 0)) return Effect.undefined
+      forbiddenUntil.delete(kind)
+      return request.pipe(
+        Effect.tapErrorTag("Unauthorized", ({ detail }) =>
+          // Credentials that were refused are tried again at once.
+          Effect.sync(() =>
+            forbiddenUntil.set(kind, now + (/permission/i.test(detail) ? forbiddenMillis : 0))
           )
-    )
+        ),
+        Effect.orElseSucceed(() => undefined)
+      )
+    })
+  return { optional, denied: () => [...forbiddenUntil.keys()].toSorted() }
 }

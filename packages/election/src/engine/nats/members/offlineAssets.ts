@@ -1,10 +1,10 @@
 /** The streams and consumers that depend on a silent server. Only an account's own users can list those of which no running server has a copy. */
-import { Effect, Schema } from "effect"
+import { Effect } from "effect"
 
 import type { MembersReading } from "../../../members/core/MembersReading.ts"
-import { decodeAccount } from "../replies.ts"
 import type { JetStreamReport, ServerReport } from "../reports.ts"
-import { type Link, surveyConsumers } from "./surveyServers.ts"
+import { listConsumers, listStreams } from "./accountLists.ts"
+import { type Link, surveyStreams } from "./surveyServers.ts"
 
 /** Streams whose consumers are asked for at a time. */
 const concurrency = 16
@@ -12,20 +12,19 @@ const concurrency = 16
 /** Names are `ACCOUNT/STREAM` and `ACCOUNT/STREAM/CONSUMER`. */
 export const offlineAssets = Effect.fnUntraced(
   function* (link: Link, servers: ReadonlyArray<JetStreamReport>, settings: ReadonlyArray<ServerReport>) {
-    const account = yield* decodeAccount("USER.INFO", yield* ask(link, "$SYS.REQ.USER.INFO", ""))
-    const streams = yield* listNames(link, "$JS.API.STREAM.NAMES")
+    const { account, streams } = yield* listStreams(link)
     const consumers = yield* Effect.option(
       Effect.forEach(
         streams,
         (stream) =>
-          Effect.map(listNames(link, `$JS.API.CONSUMER.NAMES.${stream}`), (names) =>
-            names.map((name) => `${stream}/${name}`)
-          ),
+          Effect.map(listConsumers(link, stream), (names) => names.map((name) => `${stream}/${name}`)),
         { concurrency }
       )
     )
     // After the lists, so that what was created meanwhile does not look offline.
-    const accounts = (yield* surveyConsumers(link, servers)).flatMap(({ data }) => data.account_details ?? [])
+    const accounts = (yield* surveyStreams(link, servers, { consumer: true })).flatMap(
+      ({ data }) => data.account_details ?? []
+    )
     const online = new Set(accounts.flatMap(assetsOf))
     const others = new Set(accounts.map(({ id }) => id).filter((id) => id !== account))
     // With a resolver, a server loads an account only when it needs it.
@@ -52,32 +51,3 @@ const assetsOf = ({ id, stream_detail }: Account): ReadonlyArray<string> =>
     const stream = `${id}/${config.name}`
     return [stream].concat((consumer_detail ?? []).map(({ name }) => `${stream}/${name}`))
   })
-
-const ask = ({ connections, options }: Link, subject: string, payload: string) =>
-  connections.use({ address: options.url, account: "own" }, options.statusTimeout, async (connection) =>
-    (await connection.request(subject, payload, { timeout: 60_000 })).string()
-  )
-
-const listNames = Effect.fnUntraced(function* (link: Link, subject: string) {
-  const names: Array<string> = []
-  for (;;) {
-    const page = yield* decodePage(yield* ask(link, subject, JSON.stringify({ offset: names.length })))
-    const found = page.streams ?? page.consumers ?? []
-    names.push(...found)
-    if (found.length === 0 || names.length >= page.total) return names
-  }
-})
-
-const Names = Schema.optionalKey(Schema.NullOr(Schema.Array(Schema.String)))
-
-/** An error comes with a total of 0, and must not pass for an empty list. */
-const decodePage = Schema.decodeUnknownEffect(
-  Schema.fromJsonString(
-    Schema.Struct({
-      error: Schema.optionalKey(Schema.Never),
-      total: Schema.Int,
-      streams: Names,
-      consumers: Names
-    })
-  )
-)

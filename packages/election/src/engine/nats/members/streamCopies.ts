@@ -19,6 +19,10 @@ const copiesIn = (reports: ReadonlyArray<JetStreamReport>) =>
     ({ key }) => key
   )
 
+/** The streams of which a server has a copy. */
+export const servedIn = (reports: ReadonlyArray<JetStreamReport>): ReadonlySet<string> =>
+  new Set(copiesIn(reports).keys())
+
 /** The last sequence of each stream, which a good copy must have reached in a later survey. */
 export const lastSequences = (reports: ReadonlyArray<JetStreamReport>): ReadonlyMap<string, number> =>
   new Map(

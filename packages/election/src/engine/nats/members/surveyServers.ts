@@ -35,11 +35,15 @@ export const surveyJetStream = (link: Link, local: ServerInfo) =>
     }
   })
 
-/** The streams of these servers again, with their consumers. */
-export const surveyConsumers = (link: Link, servers: ReadonlyArray<JetStreamReport>) =>
+/** The streams of these servers again, and their consumers if asked for. */
+export const surveyStreams = (
+  link: Link,
+  servers: ReadonlyArray<JetStreamReport>,
+  { consumer = false } = {}
+) =>
   survey(link, {
     subject: "$SYS.REQ.SERVER.PING.JSZ",
-    payload: JSON.stringify({ ...streams, consumer: true }),
+    payload: JSON.stringify({ ...streams, consumer }),
     reply: JetStreamReport,
     ...answersOf<JetStreamReport>(servers)
   })
@@ -53,11 +57,15 @@ export const surveyAddresses = (link: Link, servers: ReadonlyArray<JetStreamRepo
     ...answersOf<ServerReport>(servers)
   })
 
-/** What these servers' health checks complain of. */
-export const surveyHealth = (link: Link, servers: ReadonlyArray<JetStreamReport>) =>
+/** What these servers' health checks complain of: in all, or about `only` one stream. */
+export const surveyHealth = (
+  link: Link,
+  servers: ReadonlyArray<JetStreamReport>,
+  only?: { readonly account: string; readonly stream: string }
+) =>
   survey(link, {
     subject: "$SYS.REQ.SERVER.PING.HEALTHZ",
-    payload: JSON.stringify({ details: true }),
+    payload: JSON.stringify({ details: true, ...only }),
     reply: HealthReport,
     ...answersOf<HealthReport>(servers)
   })

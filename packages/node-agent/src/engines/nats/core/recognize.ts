@@ -1,23 +1,39 @@
 /** Tells a NATS server by its greeting, which comes in plain text and says whether TLS follows. */
 import type { Recognized } from "../../../runtime/engines/EngineAddress.ts"
 
+/** The ports on which servers talk to each other, each with a field that only its greeting has. */
+const serverPorts = {
+  gateway: /"gateway":/,
+  route: /"(lnoc|route_pool_size)":/,
+  "leaf node": /"(info_on_connect|leafnode_urls)":/
+}
+
+const usualPort = "give its port for clients, usually 4222"
+
 /** Undefined for any other server. */
 export const recognize = (greeting: string): Recognized | undefined => {
   if (!greeting.startsWith("INFO {")) return undefined
   const says = (flag: string) => greeting.includes(`"${flag}":true`)
   const [, name] = /"server_name":"([^"\\]+)"/.exec(greeting) ?? []
   const server = { name, isSecure: says("tls_required") || says("tls_available") }
-  if (/"(gateway|leafnode_urls|route_pool_size|info_on_connect)":/.test(greeting))
-    return {
-      ...server,
-      unfit: "is a port on which NATS servers talk to each other; give the port for clients, usually 4222"
-    }
-  // The other servers of a cluster may have JetStream, and the diagnosis names those that have turned it off.
-  return says("jetstream") || greeting.includes('"cluster":"')
-    ? server
-    : {
-        ...server,
-        unfit:
-          "is NATS without JetStream; if it had JetStream, mend what its log names and restart it: a server turns JetStream off when its disk is full or cannot be written, or when it was removed; otherwise add a jetstream block, or give another server"
-      }
+  const [port] = Object.entries(serverPorts).find(([, field]) => field.test(greeting)) ?? []
+  if (port === undefined) return server
+  const [, advertised] = /"connect_urls":\["([\w.:[\]-]+)"/.exec(greeting) ?? []
+  return {
+    ...server,
+    unfit: `is the ${port} port of NATS; ${advertised === undefined ? usualPort : `try ${advertised}`}`
+  }
+}
+
+/** One sentence if the response to `GET /varz`, with an upgrade to WebSocket, comes from NATS. */
+export const explainHttpPort = (
+  { host, hostname }: { readonly host: string; readonly hostname: string },
+  response: string
+): string | undefined => {
+  if (!response.includes('"server_id":')) return undefined
+  if (response.includes("INFO {")) return `${host} is the WebSocket port of NATS; ${usualPort}`
+  const [, port] = /"port":\s*(\d+),/.exec(response) ?? []
+  return port === undefined || !response.includes('"max_payload":')
+    ? undefined
+    : `${host} is the monitoring port of NATS; try ${hostname}:${port}`
 }

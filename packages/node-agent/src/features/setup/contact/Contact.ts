@@ -17,6 +17,8 @@ export interface Contact {
   readonly address: string
   /** Without a login. */
   readonly url: string
+  /** Every address that was given, in the form of `url`. */
+  readonly urls?: ReadonlyArray<string> | undefined
   readonly access: Access
   /** How long one request may take. */
   readonly timeout: Duration.Duration

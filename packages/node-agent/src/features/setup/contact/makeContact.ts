@@ -54,7 +54,18 @@ const withLogin = Effect.fnUntraced(function* (
   const tls = isSecure ? defaults?.tls : undefined
   const { address } = target
   const url = urlOf(kind, isSecure, address)
-  const contact = { kind, isSecure, name, address, url, access: withTls(given, tls), ...limits, remarks: [] }
+  const urls = endpoints.targets.map((one) => urlOf(kind, isSecure, one.address))
+  const contact = {
+    kind,
+    isSecure,
+    name,
+    address,
+    url,
+    urls,
+    access: withTls(given, tls),
+    ...limits,
+    remarks: []
+  }
   const login = yield* chooseLogin(contact, target, defaults)
   const taken = [
     ...(endpoints.source === undefined ? [] : [{ what: "the address", source: endpoints.source }]),
@@ -124,7 +135,23 @@ const findServer = Effect.fnUntraced(function* (
     if (yield* kind.address.probe?.(engineOf(kind, found.isSecure), timeout) ?? Effect.succeed(false))
       return server
   }
-  return assumed[0] ?? (yield* found.failure)
+  return (
+    assumed[0] ??
+    (yield* refuseOtherPort(kinds, (kind) => engineOf(kind, found.isSecure), timeout, found.failure))
+  )
+})
+
+const refuseOtherPort = Effect.fnUntraced(function* (
+  kinds: ReadonlyArray<FindableKind>,
+  engineOf: (kind: FindableKind) => object,
+  timeout: Contact["timeout"],
+  otherwise: CliFailure
+) {
+  for (const kind of kinds) {
+    const detail = yield* kind.address.explainOtherPort?.(engineOf(kind), timeout) ?? Effect.undefined
+    if (detail !== undefined) return yield* new CliFailure({ code: exitCode.refused, detail })
+  }
+  return yield* otherwise
 })
 
 const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })

@@ -69,6 +69,9 @@ export const urlOfMember = (
 
 const refused = (detail: string) => new HandOverFailed({ kind: "refused", detail })
 
+const unknownAddress = (member: string): string =>
+  `the address of ${member} is not known, and a handover needs it; give every member's address with --engine`
+
 const lasting = new Set(["UnknownGroup", "Unauthorized", "Unsupported"])
 
 const failureOf = ({ message, reason }: ConsensusError) =>
@@ -85,6 +88,11 @@ const handOverAtLeader = Effect.fnUntraced(function* (contact: Contact) {
     lookup: (url: string) => Scope.provide(openNode(contact, url), scope)
   })
   const handOver: HandOver = {
+    // A restart hands the group back from its successor.
+    check: ({ group, reading, to }) => {
+      const hidden = [group.leader, to].find((name) => urlOfMember(contact, reading, name) === undefined)
+      return hidden === undefined ? Effect.succeed([]) : Effect.fail(refused(unknownAddress(hidden)))
+    },
     run: Effect.fnUntraced(function* ({ group, reading, to }) {
       const url = urlOfMember(contact, reading, group.leader) ?? contact.url
       const { groups } = yield* Effect.mapError(Cache.get(sessions, url), ({ detail }) => refused(detail))

@@ -8,8 +8,8 @@ import type { Contact } from "./Contact.ts"
 
 /** The session with the node at this URL. It closes with the scope. */
 export const openNode = Effect.fnUntraced(
-  function* ({ access, kind, timeout }: Contact, url: string) {
-    const engine = kind.address.configFor(url, access)
+  function* ({ access, kind, timeout, urls }: Contact, url: string) {
+    const engine = kind.address.configFor(url, access, urls)
     if (kind.open !== undefined)
       return withDefaults(yield* kind.open(engine, "backend", { lookTimeout: timeout }))
     const driver = kind.groups?.(engine, "backend")

@@ -58,7 +58,7 @@ export const runInit = Effect.fnUntraced(
     const fleet = {
       cluster: Option.getOrElse(flags.cluster, () => kind.name),
       kind: kind.name,
-      backendAt: (url: string) => kind.address.configFor(url, access),
+      backendAt: (url: string) => kind.address.configFor(url, access, contact.urls),
       settings: [...replaceLines(features, flags), ...(advice?.settings ?? [])],
       places
     }

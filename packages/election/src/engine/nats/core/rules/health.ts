@@ -2,12 +2,14 @@
 import { type Detection, rule } from "../../../../diagnosis/core/rule.ts"
 import { unreported } from "../assets.ts"
 import type { NatsFacts } from "../facts.ts"
-import { errorsOf, isAboutOff } from "../healthErrors.ts"
+import { errorsOf, isAboutMeta, isAboutOff, isAboutProgress, subjectOfError } from "../healthErrors.ts"
 import { graceMillis } from "../times.ts"
 import { namesOf } from "../words.ts"
 
-/** The states of the copies show these already, and with less flicker. Any error of a stream begins with "is not current". */
-const aboutProgress = /is not current$|catching up$|node unhealthy$|meta leader|still recovering/
+/** The states of the copies show these already, and with less flicker. */
+const isShownElsewhere = (error: string): boolean =>
+  isAboutProgress(error) || isAboutMeta(error) || isAboutOff(error)
+
 const aboutStorage =
   /(write|apply|assignment) error|could not be recovered|corrupt|permission denied|no space|read-only/i
 const lacksRoom = /assignment error: insufficient storage resources/
@@ -26,7 +28,7 @@ interface Failure extends Detection {
 }
 
 const failureOf = (facts: NatsFacts, name: string): ReadonlyArray<Failure> => {
-  const errors = errorsOf(facts, name).filter((error) => !aboutProgress.test(error) && !isAboutOff(error))
+  const errors = errorsOf(facts, name).filter((error) => !isShownElsewhere(error))
   const [first] = errors
   if (first === undefined) return []
   const repeated = new Set(facts.later === undefined ? [] : errorsOf(facts.later, name))
@@ -54,7 +56,7 @@ const failureOf = (facts: NatsFacts, name: string): ReadonlyArray<Failure> => {
 
 /** The error names only the streams that the server misses, and its log says nothing. */
 const missingAccount = ({ system }: NatsFacts, name: string, error: string): string | undefined => {
-  const account = /^JetStream (?:account|stream|consumer) '(.+?)(?: > |')/.exec(error)?.[1]
+  const { account } = subjectOfError(error)
   const report = system?.jetStream.find(({ server }) => server.name === name)?.data
   if (report === undefined || report.disabled === true) return undefined
   return (report.account_details ?? []).some(({ id }) => id === account) ? undefined : account
@@ -62,7 +64,8 @@ const missingAccount = ({ system }: NatsFacts, name: string, error: string): str
 
 /** The stream that an error is about, and the servers that report a copy of it. */
 const streamIn = ({ system }: NatsFacts, error: string) => {
-  const [, account, stream] = /^JetStream stream '(.+?) > (.+?)'/.exec(error) ?? []
+  const { account, consumer, ...about } = subjectOfError(error)
+  const stream = consumer === undefined ? about.stream : undefined
   const holders = (system?.jetStream ?? []).filter(({ data }) =>
     (data.account_details ?? [])
       .flatMap(({ id, stream_detail }) => (id === account ? (stream_detail ?? []) : []))

@@ -74,14 +74,25 @@ const renamed = rule({
   }
 })
 
+/** Each running server with its address, if that is known. Only the system account shows a server that is not advertised. */
+const runningServers = ({ contacts, entry, system }: NatsFacts) => {
+  const greeted = contacts.flatMap(({ address, info }) =>
+    info === undefined ? [] : [{ name: info.server_name, id: info.server_id, address }]
+  )
+  const reported = (system?.servers ?? [])
+    .filter(({ server }) => server.cluster === entry?.cluster && !greeted.some(({ id }) => id === server.id))
+    .map(({ data, server }) => ({ name: server.name, id: server.id, address: `${data.host}:${data.port}` }))
+  return [...greeted, ...reported.filter(({ id }) => id !== undefined)]
+}
+
 const duplicateName = rule({
   code: "nats.duplicateName",
   level: "problem",
   impairs: "copy",
   explains: ["copy.cutOff", "copy.behind"],
-  detect: ({ contacts }: NatsFacts) =>
-    [...Map.groupBy(contacts, ({ info }) => info?.server_name)].flatMap(([name, same]) =>
-      name === undefined || new Set(same.map(({ info }) => info?.server_id)).size < 2
+  detect: (facts: NatsFacts) =>
+    [...Map.groupBy(runningServers(facts), ({ name }) => name)].flatMap(([name, same]) =>
+      new Set(same.map(({ id }) => id)).size < 2
         ? []
         : [{ members: [name], addresses: same.map(({ address }) => address) }]
     ),
@@ -90,8 +101,42 @@ const duplicateName = rule({
   remedy: "give each its own server_name, and the former one if it had one",
   page: {
     meaning: "Two servers have the same `server_name`, so JetStream takes them for one peer.",
-    seen: "Their greetings have the same name and different ids.",
+    seen: "Their greetings or their `VARZ` have the same name and different ids.",
     remedy: "Give each server its own name, and the former one if it had one."
+  }
+})
+
+/** Containers have their own files, and show that by listening at the same address and port. */
+const findSharedStores = ({ members, system }: NatsFacts) => {
+  const servers = members.flatMap(
+    ({ address, host = URL.parse(`tcp://${address ?? ""}`)?.hostname, name }) => {
+      const directory = system?.jetStream.find(({ server }) => server.name === name)?.data.config?.store_dir
+      const varz = system?.servers.find(({ server }) => server.name === name)?.data
+      const ports = [varz?.port, varz?.cluster.cluster_port]
+      return host === undefined || host === "" || directory?.startsWith("/") !== true
+        ? []
+        : [{ name, host, directory, ports }]
+    }
+  )
+  return [...Map.groupBy(servers, ({ directory, host }) => `${host} ${directory}`).values()]
+    .filter((same) => same.length > 1 && new Set(same.flatMap(({ ports }) => ports)).size === 2 * same.length)
+    .map((same) => ({ members: same.map(({ name }) => name), subject: same[0]?.directory }))
+}
+
+const sharedStore = rule({
+  code: "nats.sharedStore",
+  level: "problem",
+  impairs: "copy",
+  explains: ["copy.cutOff", "copy.behind"],
+  detect: findSharedStores,
+  summary: ({ members, subject }) => `${namesOf(members)} store their data in the same directory, ${subject}`,
+  remedy: "back up the streams, then give each server its own store_dir",
+  page: {
+    meaning:
+      "Servers on one host have the same `store_dir`, so they overwrite each other's files. That is the default when none is set.",
+    seen: "`JSZ` shows the same absolute path for servers that listen on different ports of one host. That needs the system account. Containers on the host's network look the same, although each has its own files; mute the finding for them.",
+    remedy:
+      "Back up the streams with `nats stream backup`. Then give each server its own `store_dir`, and restart it."
   }
 })
 
@@ -172,5 +217,6 @@ export const membershipRules: ReadonlyArray<Rule<NatsFacts>> = [
   jetStreamOff,
   renamed,
   notMember,
-  duplicateName
+  duplicateName,
+  sharedStore
 ]

@@ -52,7 +52,8 @@ const settingsOf = ({ info, jsz, name, varz }: Server): MemberSettings => ({
     ...(varz && {
       max_connections: varz.max_connections?.toString(),
       websocket: onOrOff(varz.websocket?.port !== undefined),
-      mqtt: onOrOff(varz.mqtt?.port !== undefined)
+      mqtt: onOrOff(varz.mqtt?.port !== undefined),
+      gateway: varz.gateway?.port === undefined ? "missing" : "set"
     }),
     ...(jsz && jetStreamSettingsOf(jsz))
   }
@@ -112,22 +113,29 @@ const judgePayload = (difference: Difference, { ledStreams }: NatsFacts): Unlike
     : refusing(difference, largest.name, (max) => Number(max) + overheadBytes < meanSizeOf(largest.stream))
 }
 
+const judgeSetting = (difference: Difference, facts: NatsFacts): Unlike => {
+  if (difference.setting === "max_payload") return judgePayload(difference, facts)
+  return difference.setting === "gateway"
+    ? refusing(difference, "the other clusters", (value) => value === "missing")
+    : harmless(difference)
+}
+
 const settingsDiffer = rule({
   code: "nats.settingsDiffer",
   level: "note",
   detect: (facts: NatsFacts) =>
-    differences(serversOf(facts).map(settingsOf)).map((difference) =>
-      difference.setting === "max_payload" ? judgePayload(difference, facts) : harmless(difference)
-    ),
+    differences(serversOf(facts).map(settingsOf)).map((difference) => judgeSetting(difference, facts)),
   summary: describe,
-  remedy: ({ members, victim }) =>
-    victim === undefined
-      ? "unless a rolling change is under way, give all servers the same"
-      : `raise it on ${namesOf(members)}: publishers that connect there cannot send messages as large as those of stream ${victim}`,
+  remedy: ({ members, setting, victim }) => {
+    if (victim === undefined) return "unless a rolling change is under way, give all servers the same"
+    return setting === "gateway"
+      ? `give ${namesOf(members)} the others' gateway block, and restart: messages that are published there do not reach ${victim}`
+      : `raise it on ${namesOf(members)}: publishers that connect there cannot send messages as large as those of stream ${victim}`
+  },
   page: {
     meaning:
-      "The servers of a cluster differ in something that clients meet when they move to another server, or when another server leads. Every rolling change does that, so this is a note. It is a problem if a server's `max_payload` is below the mean size of a stream's messages.",
-    seen: "The greetings show the version, `max_payload`, `tls` and `tls.verify`. The system account adds `max_connections`, the `websocket` and `mqtt` listeners, `sync_interval`, `unique_tag`, `max_ha_assets` and `max_ack_pending`.",
+      "The servers of a cluster differ in something that clients meet when they move to another server, or when another server leads. Every rolling change does that, so this is a note. It is a problem if a server's `max_payload` is below the mean size of a stream's messages, or if a server lacks the `gateway` block that others of its cluster have.",
+    seen: "The greetings show the version, `max_payload`, `tls` and `tls.verify`. The system account adds `max_connections`, the `websocket`, `mqtt` and `gateway` listeners, `sync_interval`, `unique_tag`, `max_ha_assets` and `max_ack_pending`.",
     remedy:
       "Finish the rolling change, or give all servers the same value. The server that needs the change may restart."
   }

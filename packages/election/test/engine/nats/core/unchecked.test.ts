@@ -1,0 +1,46 @@
+import { assert, it } from "@effect/vitest"
+
+import { n2, readingOf, surveyOf } from "../../../support/natsSurvey.ts"
+
+const healthy = surveyOf(() => {})
+const failing = (error: string) => surveyOf(({ HEALTHZ }) => (n2(HEALTHZ).data.errors = [{ error }]))
+const marksOf = (look, later?) =>
+  readingOf(look, later).unchecked.flatMap(({ blocks, needs }) =>
+    blocks ? [[needs, blocks.stop?.join()]] : []
+  )
+
+it("no server may stop while the health checks are denied or late, and only a denial asks for a permission", () => {
+  const unread = surveyOf((answers) => (answers.HEALTHZ = []))
+  assert.deepStrictEqual(marksOf({ ...unread, denied: ["HEALTHZ"] }), [
+    ["$SYS.REQ.SERVER.PING.HEALTHZ", "n1,n2,n3"]
+  ])
+  assert.deepStrictEqual(marksOf({ ...unread, denied: [] }), [
+    ["an answer to $SYS.REQ.SERVER.PING.HEALTHZ in time", "n1,n2,n3"]
+  ])
+})
+
+it("an error that no finding explains keeps the other servers running, until it is gone or explained", () => {
+  const [recovering, novel] = ["JetStream is still recovering meta layer", "the words of a later version"]
+  for (const error of [recovering, novel])
+    assert.deepStrictEqual(marksOf(failing(error)), [
+      [`a health check without the error "${error}"`, "n1,n3"]
+    ])
+  assert.isEmpty(marksOf(failing(novel), healthy))
+  assert.isEmpty(marksOf(failing(novel), failing(novel)))
+  assert.isEmpty(marksOf(failing("JetStream stream 'APP > S' is not current: stream catching up")))
+})
+
+it("stops depend on the system account only if it was given", () => {
+  const without = { ...healthy, system: undefined, denied: ["JSZ"] }
+  assert.isEmpty(marksOf({ ...without, hasSystemLogin: false }))
+  assert.match(marksOf({ ...without, hasSystemLogin: true }).join(), /^valid credentials.*,n1,n2,n3$/)
+})
+
+it("the servers of another cluster are no sign of a missing permission", () => {
+  const supercluster = surveyOf(({ infos, JSZ }) => {
+    n2(infos).cluster = "west"
+    n2(JSZ).server.cluster = "west"
+  })
+  const { unchecked } = readingOf({ ...supercluster, heardBy: undefined, denied: [] })
+  assert.isEmpty(unchecked.filter(({ isLimit }) => isLimit !== true))
+})
