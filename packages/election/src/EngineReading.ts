@@ -39,6 +39,10 @@ export const EngineMember = Schema.Struct({
   address: Schema.optional(Schema.String),
   /** Default: the host of `address`. */
   host: Schema.optional(Schema.String),
+  /** The IP addresses of its host, if that is a name; empty if the name does not resolve. Coterie fills this in, so a driver need not. */
+  hostAddresses: Schema.optional(Schema.Array(Schema.String)),
+  /** Where members spell one host in several ways, the spelling that stands for all of them. Coterie fills this in too. */
+  canonicalHost: Schema.optional(Schema.String),
   zone: Schema.optional(Schema.String),
   version: Schema.optional(Schema.String),
   /** Differs after each start of its process. Absent while it is silent, or if the engine does not tell. */

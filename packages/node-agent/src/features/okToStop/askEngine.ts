@@ -3,16 +3,17 @@ import { Effect, References } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import type { Feature } from "../../Feature.ts"
-import { answerStop, type Selection } from "../../runtime/engines/core/answerStop.ts"
+import type { Selection } from "../../runtime/engines/core/answerStop.ts"
 import { openEngine } from "../setup/contact/openEngine.ts"
 import type { EngineFlags } from "../setup/flags.ts"
+import { answerFor } from "./answerFor.ts"
 import type { OkToStopReport } from "./api.ts"
 
 /** The answer of `check --without`. */
 export const askEngine = Effect.fnUntraced(
   function* (features: ReadonlyArray<Feature>, flags: EngineFlags, selection: Selection) {
     const { contact, reading } = yield* openEngine(features, flags)
-    const found = answerStop([{ name: contact.kind.title, reading }], selection)
+    const found = yield* answerFor([{ name: contact.kind.title, reading }], selection)
     if ("mistake" in found) return yield* new CliFailure({ code: exitCode.usage, detail: found.mistake })
     const report: OkToStopReport = { schema: "ok-to-stop/v1", ...found }
     return report

@@ -4,9 +4,10 @@ import { Duration, Effect, Layer } from "effect"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { NotThere } from "../../api/problems.ts"
 import { serve } from "../../api/Routes.ts"
-import { answerStop, type Selection } from "../../runtime/engines/core/answerStop.ts"
+import type { Selection } from "../../runtime/engines/core/answerStop.ts"
 import type { NamedReading } from "../../runtime/engines/core/chooseReadings.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
+import { answerFor } from "./answerFor.ts"
 import { OkToStopApi, type OkToStopReport, SelectionInvalid } from "./api.ts"
 
 /** Serves the route of `api.ts`. */
@@ -39,7 +40,7 @@ const answer = Effect.fnUntraced(function* (selection: Selection, reading: "fres
   const engines: ReadonlyArray<NamedReading> = yield* (yield* EngineHealth)[reading]
   if (engines.length === 0)
     return yield* new NotThere({ detail: "no agent manages an engine; set backend.kind" })
-  const found = answerStop(engines, selection)
+  const found = yield* answerFor(engines, selection)
   if ("mistake" in found) return yield* new SelectionInvalid({ detail: found.mistake })
   return { schema: "ok-to-stop/v1", ...found } satisfies OkToStopReport
 })

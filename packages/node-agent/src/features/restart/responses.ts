@@ -8,7 +8,10 @@ const Names = Schema.Array(Schema.String)
 export const RestartNode = Schema.Struct({
   name: Schema.String,
   aliases: Names,
+  /** The same for all nodes of a host. */
   host: Schema.optional(Schema.String),
+  /** Its own spelling of `host`, if that differs. */
+  advertisedHost: Schema.optional(Schema.String),
   zone: Schema.optional(Schema.String),
   port: Schema.optional(Schema.String),
   answers: Schema.Boolean,

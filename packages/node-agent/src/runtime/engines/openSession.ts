@@ -4,13 +4,14 @@ import { Context, Effect, Layer } from "effect"
 
 import type { EngineKind } from "./EngineKind.ts"
 import { engineProblemOf, type EngineSession } from "./EngineSession.ts"
+import { resolvingHosts } from "./resolveHosts.ts"
 
-/** The session, with the `inspect` of its groups unless it has its own. */
+/** The session, with the `inspect` of its groups unless it has its own. Its readings have the addresses of the members' hosts. */
 export const withDefaults = (session: EngineSession): EngineSession => {
-  const inspect = session.groups?.inspect
-  return session.inspect !== undefined || inspect === undefined
-    ? session
-    : { ...session, inspect: (options) => Effect.mapError(inspect(options), engineProblemOf) }
+  const ofGroups = session.groups?.inspect
+  const inspect: EngineSession["inspect"] =
+    session.inspect ?? (ofGroups && ((options) => Effect.mapError(ofGroups(options), engineProblemOf)))
+  return inspect === undefined ? session : { ...session, inspect: resolvingHosts(inspect) }
 }
 
 /** Opens an engine for the agent. It closes with the scope. */

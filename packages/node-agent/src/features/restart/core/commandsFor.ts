@@ -17,15 +17,19 @@ export const scopeOf = (template: ReadonlyArray<string>): Scope => {
 /** The command of each node by its name, or a sentence that says why there is none. A value never adds an argument or an option. */
 export const commandsFor = (
   template: ReadonlyArray<string>,
-  nodes: ReadonlyArray<Pick<RestartNode, "agent" | "host" | "name" | "port" | "zone">>,
+  nodes: ReadonlyArray<Pick<RestartNode, "advertisedHost" | "agent" | "host" | "name" | "port" | "zone">>,
   by: Scope = "node"
 ): ReadonlyMap<string, ReadonlyArray<string>> | string => {
   const commands = new Map<string, ReadonlyArray<string>>()
   const owners = new Map<string, { readonly name: string; readonly turn: string | undefined }>()
-  for (const { agent, host, name, port, zone } of nodes) {
+  // A command for a whole host must run once, however its nodes spell it.
+  const isForNode = scopeOf(template) === "node"
+  for (const { advertisedHost, agent, host, name, port, zone } of nodes) {
+    const turn = { node: name, host, zone }[by]
     const values: Readonly<Record<string, string | undefined>> = {
       node: name,
-      host,
+      // Agents of earlier releases keep the brackets of IPv6.
+      host: (isForNode ? (advertisedHost ?? host) : host)?.replace(/^\[(.*)\]$/, "$1"),
       zone,
       port,
       agent: agent?.id
@@ -41,9 +45,9 @@ export const commandsFor = (
       word.replaceAll(placeholder, (_, key: string) => values[key] ?? "")
     )
     const twin = owners.get(JSON.stringify(command))
-    if (twin !== undefined && twin.turn !== values[by])
+    if (twin !== undefined && twin.turn !== turn)
       return `${twin.name} and ${name} would get the same command; tell them apart with {node}, {host}, {port} or {agent}`
-    owners.set(JSON.stringify(command), { name, turn: values[by] })
+    owners.set(JSON.stringify(command), { name, turn })
     commands.set(name, command)
   }
   return commands

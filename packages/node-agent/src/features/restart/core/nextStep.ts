@@ -2,6 +2,7 @@
 import type { ReplicaGroup } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 
+import { unresolvedHosts } from "../../../runtime/engines/core/hosts.ts"
 import { lostFollowers, ranksFirst, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
 import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
@@ -62,13 +63,14 @@ const scopeAdvice = ({ by }: Order, plan: ReadonlyArray<PlannedTurn>): ReadonlyA
     : []
 
 /** A member of unknown place may stop in any turn. */
-const unplaced = ({ by, left }: Order, { nodes }: View): ReadonlyArray<string> => {
+const unplaced = ({ by, left }: Order, { nodes, reading }: View): ReadonlyArray<string> => {
   const unknown = nodes.filter(
     (node) => by !== "node" && node[by] === undefined && (node.answers || left.includes(node.name))
   )
-  return unknown.length === 0
-    ? []
-    : [`the ${by} of ${fewOf(unknown.map(({ name }) => name))} is not known; restart by node`]
+  return [
+    ...(unknown.length === 0 ? [] : [`the ${by} of ${fewOf(unknown.map(({ name }) => name))} is not known`]),
+    ...(by === "host" ? unresolvedHosts(reading.members) : [])
+  ].map((doubt) => `${doubt}; restart by node`)
 }
 
 const awaitReturn = (

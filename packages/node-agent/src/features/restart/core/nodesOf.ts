@@ -2,6 +2,7 @@
 import type { EngineMember, EngineReading, ReplicaGroup } from "@coterie/election"
 
 import type { NamedReading } from "../../../runtime/engines/core/chooseReadings.ts"
+import { advertisedHost, joinHosts } from "../../../runtime/engines/core/hosts.ts"
 import { groupNames, placeOf } from "../../../runtime/engines/core/survival.ts"
 import type { RestartNode } from "../responses.ts"
 
@@ -14,7 +15,7 @@ export const qualified = (
 
 /** One reading of all engines. An engine that cannot be read may have copies anywhere, so it spoils the view. */
 export const combineReadings = (engines: ReadonlyArray<NamedReading>): EngineReading => ({
-  members: engines.flatMap(({ reading }) => reading.members),
+  members: joinHosts(engines.flatMap(({ reading }) => reading.members)),
   groups: engines.flatMap(({ name, reading }) =>
     reading.groups.map((group) => qualified(engines, name, group))
   ),
@@ -34,6 +35,7 @@ export const nodesOf = ({ groups, members: all }: EngineReading): ReadonlyArray<
         aliases.concat(address ?? [], address?.split("://")[1] ?? [])
       ),
       host: members.map((member) => placeOf("host", member))[0],
+      ...(members[0]?.canonicalHost !== undefined && { advertisedHost: advertisedHost(members[0]) }),
       zone: members[0]?.zone,
       port: /:(\d+)\/?$/.exec(members[0]?.address ?? "")?.[1],
       answers: members.every(({ silence }) => silence === undefined),

@@ -2,6 +2,7 @@
 import type { EngineMember, EngineReading, Unchecked } from "@coterie/election"
 import { fewOf, listed } from "@coterie/election/rules"
 
+import { hostNamesOf, joinHosts, plainHost, unresolvedHosts } from "./hosts.ts"
 import { findingsOf, okToStop, type StopVerdict } from "./okToStop.ts"
 import { failureDomains, placeOf } from "./survival.ts"
 import { waiveUnread } from "./unreadFacts.ts"
@@ -12,6 +13,8 @@ export interface Selection {
   readonly nodes: ReadonlyArray<string>
   readonly hosts: ReadonlyArray<string>
   readonly zones: ReadonlyArray<string>
+  /** The addresses of those `hosts` that are names. */
+  readonly resolved?: ReadonlyMap<string, ReadonlyArray<string>> | undefined
   /** `--accept-unchecked` */
   readonly acceptsUnchecked?: boolean | undefined
 }
@@ -29,7 +32,9 @@ export const selectionOf = ({ members }: EngineReading, names: ReadonlyArray<str
   const byKind = Object.groupBy(names, (name) =>
     members.some((member) => isCalled(member, name))
       ? "node"
-      : (domains.find((domain) => domain.name === name)?.kind ?? "node")
+      : onHost(members, name).length > 0
+        ? "host"
+        : (domains.find((domain) => domain.name === name)?.kind ?? "node")
   )
   return { nodes: byKind.node ?? [], hosts: byKind.host ?? [], zones: byKind.zone ?? [] }
 }
@@ -44,7 +49,7 @@ export const answerStop = (
     const reasons = unread.map(({ name }) => `${name} cannot be read`)
     return { isOk: false, members: selection.nodes, reasons, notes: [] }
   }
-  const all = engines.flatMap(({ reading }) => reading.members)
+  const all = joinHosts(engines.flatMap(({ reading }) => reading.members))
   const { selected, unknown } = selectMembers(all, selection)
   // A partial view may lack the very members that were named.
   const partial = engines.flatMap(({ reading }) =>
@@ -60,8 +65,10 @@ export const answerStop = (
   if (unknown.length > 0)
     return { mistake: `the engine has no ${listed(unknown, "or")}; ${whatThereIs(all)}` }
   if (selected.length === 0) return { mistake: `name a node, a host or a zone; ${whatThereIs(all)}` }
+  // Each engine may have its own name for a host.
+  const hosts = selection.hosts.flatMap((name) => onHost(all, name, selection.resolved).flatMap(hostNamesOf))
   const verdicts = engines.flatMap(({ name, reading }) => {
-    const own = selectMembers(reading.members, selection).selected
+    const own = selectMembers(reading.members, { ...selection, hosts }).selected
     const prefix = engines.length > 1 ? `${name}: ` : ""
     const judged = selection.acceptsUnchecked === true ? waiveUnread(reading) : reading
     const { notes, reasons } = own.length === 0 ? { notes: [], reasons: [] } : okToStop(judged, own)
@@ -72,7 +79,10 @@ export const answerStop = (
       prefix
     }
   })
-  const reasons = verdicts.flatMap((verdict) => verdict.reasons)
+  const reasons = [
+    ...verdicts.flatMap((verdict) => verdict.reasons),
+    ...(hosts.length === 0 ? [] : unresolvedHosts(all)).map((doubt) => `${doubt}; name the nodes instead`)
+  ]
   if (reasons.length > 0) return { isOk: false, members: selected, reasons, notes: [] }
   const caveats = verdicts.flatMap(({ prefix, unchecked }) =>
     unchecked.map(({ needs, what }) => `${prefix}not checked: ${what}; that needs ${needs}`)
@@ -105,7 +115,7 @@ const unplaced = ({ members }: EngineReading, { hosts, zones }: Selection): Read
     })
 
 /** The names of the selected members, and the entries of the selection that match no member. */
-const selectMembers = (members: ReadonlyArray<EngineMember>, { hosts, nodes, zones }: Selection) => {
+const selectMembers = (members: ReadonlyArray<EngineMember>, { hosts, nodes, resolved, zones }: Selection) => {
   const entries = [
     ...nodes.map((name) => ({
       entry: `node ${name}`,
@@ -113,7 +123,7 @@ const selectMembers = (members: ReadonlyArray<EngineMember>, { hosts, nodes, zon
     })),
     ...hosts.map((name) => ({
       entry: `host ${name}`,
-      matches: members.filter((member) => placeOf("host", member) === name)
+      matches: onHost(members, name, resolved)
     })),
     ...zones.map((name) => ({ entry: `zone ${name}`, matches: members.filter(({ zone }) => zone === name) }))
   ]
@@ -121,6 +131,19 @@ const selectMembers = (members: ReadonlyArray<EngineMember>, { hosts, nodes, zon
     selected: [...new Set(entries.flatMap(({ matches }) => matches.map(({ name }) => name)))],
     unknown: entries.filter(({ matches }) => matches.length === 0).map(({ entry }) => entry)
   }
+}
+
+/** The members of the host with this name or address. A name that no member uses counts by its addresses. */
+const onHost = (
+  members: ReadonlyArray<EngineMember>,
+  given: string,
+  resolved?: Selection["resolved"]
+): ReadonlyArray<EngineMember> => {
+  const using = (host: string) => members.filter((member) => hostNamesOf(member).includes(plainHost(host)))
+  const direct = using(given)
+  const found = direct.length > 0 ? direct : (resolved?.get(given) ?? []).flatMap(using)
+  const places = new Set(found.map((member) => placeOf("host", member)))
+  return members.filter((member) => places.has(placeOf("host", member)))
 }
 
 /** Whether operators may mean the member by this name. */

@@ -2,6 +2,8 @@
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 import { fewOf, findingKey } from "@coterie/election/rules"
 
+import { advertisedHost, joinHosts } from "./hosts.ts"
+
 /** The members whose silence may be due to the way from here. One that loads, or is of another cluster, has answered. */
 export const unreachedMembers = ({ members }: EngineReading): ReadonlyArray<EngineMember> =>
   members.filter(
@@ -42,13 +44,22 @@ export const mergeReadings = (
     unchecked.filter(({ blocks }) => blocks !== undefined)
   )
   return {
-    members: own.members.map((member) => sources.get(member.name)?.member ?? member),
+    members: joinHosts(own.members.map((member) => withOwnAddresses(sources.get(member.name)?.member, member))),
     groups: firstOfEach([...own.groups, ...elsewhere], keyOf).map((group) =>
       mergeGroup(group, (member) => sources.get(member)?.groups.get(keyOf(group)))
     ),
     findings,
     unchecked: firstOfEach([...own.unchecked, ...marked], (fact) => JSON.stringify(fact))
   }
+}
+
+/** An agent resolves its own host's name differently, often to loopback, and an earlier release resolves nothing. */
+const withOwnAddresses = (theirs: EngineMember | undefined, own: EngineMember): EngineMember => {
+  if (theirs === undefined) return own
+  const { hostAddresses = [] } = own
+  return hostAddresses.length > 0 && advertisedHost(theirs) === advertisedHost(own)
+    ? { ...theirs, hostAddresses }
+    : theirs
 }
 
 const firstOfEach = <A>(all: ReadonlyArray<A>, keyOf: (one: A) => string): ReadonlyArray<A> =>

@@ -2,7 +2,7 @@
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 
-import { hostOf } from "../../../core/hostOf.ts"
+import { advertisedHost } from "./hosts.ts"
 
 /** What the loss of some members would do. */
 export interface Loss {
@@ -68,7 +68,7 @@ export const lossOf = (groups: ReadonlyArray<ReplicaGroup>, members: ReadonlyArr
 
 /** The host or the zone of a member, if it is known. */
 export const placeOf = (kind: FailureDomain["kind"], member: EngineMember): string | undefined =>
-  kind === "zone" ? member.zone : (member.host ?? hostOf(member.address))
+  kind === "zone" ? member.zone : (member.canonicalHost ?? advertisedHost(member))
 
 /** Every known host, then every known zone, each sorted by name. */
 export const failureDomains = ({ members }: Pick<EngineReading, "members">): ReadonlyArray<FailureDomain> =>

@@ -47,7 +47,7 @@ const cures = (facts: SharedFacts) =>
     })
 
 const places = {
-  host: "A host is the host in a member's address, so two names of one machine count as two hosts.",
+  host: "A host is the host in a member's address. A name and its address count as one host, and two addresses of one machine as two.",
   zone: "A zone is Valkey's `availability-zone`, the NATS tag `az:NAME`, or `node.zone` of the agent beside the member. `check` asks no agent, so it sees no zones of rqlite, etcd and Redis."
 }
 

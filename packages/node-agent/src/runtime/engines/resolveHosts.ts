@@ -1,0 +1,68 @@
+/** Resolves the names of an engine's hosts, so that a name and its address count as one host. */
+import { lookup } from "node:dns/promises"
+import { networkInterfaces } from "node:os"
+
+import { Duration, Effect } from "effect"
+
+import { advertisedHost, isAddress, plainHost, withHostAddresses } from "./core/hosts.ts"
+import type { EngineSession } from "./EngineSession.ts"
+
+type Inspect = NonNullable<EngineSession["inspect"]>
+
+/** The names get this long even after an inspection that has used all its time. */
+const lookupTimeMin = Duration.millis(500)
+
+/** A lookup cannot be cancelled, and holds one of Node's few worker threads. So each name has at most one lookup at a time. */
+const pending = new Map<string, Promise<ReadonlyArray<string>>>()
+
+const addressesOf = (name: string): Promise<ReadonlyArray<string>> => {
+  const answer =
+    pending.get(name) ??
+    lookup(name, { all: true })
+      .then((found) => found.map(({ address }) => plainHost(address)))
+      .catch(() => [])
+      .finally(() => pending.delete(name))
+  pending.set(name, answer)
+  return answer
+}
+
+/** The addresses of each host that is a name; none for a name that does not resolve in time. */
+export const resolveNames = Effect.fnUntraced(function* (
+  hosts: ReadonlyArray<string>,
+  timeout: Duration.Input
+) {
+  const names = new Set(hosts.filter((host) => !isAddress(host)))
+  const resolved = new Map<string, ReadonlyArray<string>>(Array.from(names, (name) => [name, []]))
+  const resolve = (name: string) =>
+    Effect.map(
+      Effect.promise(() => addressesOf(name)),
+      (addresses) => resolved.set(name, addresses)
+    )
+  if (names.size > 0) yield* Effect.timeoutOption(Effect.forEach(names, resolve, { concurrency: 4 }), timeout)
+  return resolved
+})
+
+/** The same `inspect`, with the addresses of the members' hosts. A name that stops resolving, as while its host is down, keeps its last addresses. */
+export const resolvingHosts = (inspect: Inspect): Inspect => {
+  let known: ReadonlyMap<string, ReadonlyArray<string>> = new Map()
+  return Effect.fnUntraced(function* (options) {
+    const [took, reading] = yield* Effect.timed(inspect(options))
+    const hosts = reading.members.flatMap((member) => advertisedHost(member) ?? [])
+    const timeLeft = Duration.subtract(options.timeout, took)
+    const found = yield* resolveNames(hosts, Duration.max(timeLeft, lookupTimeMin))
+    known = new Map(Array.from(found, ([name, now]) => [name, now.length > 0 ? now : (known.get(name) ?? [])]))
+    const members = withHostAddresses(reading.members, known, known.size === 0 ? [] : ownAddresses())
+    return { ...reading, members }
+  })
+}
+
+/** Sandboxes may forbid listing the interfaces, as systemd does without AF_NETLINK. */
+const ownAddresses = (): ReadonlyArray<string> => {
+  try {
+    return Object.values(networkInterfaces())
+      .flatMap((addresses) => addresses ?? [])
+      .flatMap(({ address, internal }) => (internal ? [] : [plainHost(address)]))
+  } catch {
+    return []
+  }
+}
