@@ -85,7 +85,18 @@ export const ReplicaCopy = Schema.Struct({
   /** It lives only in memory, so its member comes back without it. */
   isVolatile: Schema.optional(Schema.Boolean),
   /** The reader could not find out whether it is saved; `unchecked` says why. */
-  mayBeVolatile: Schema.optional(Schema.Boolean)
+  mayBeVolatile: Schema.optional(Schema.Boolean),
+  /** Of a key-value store that has no `position`. A restart compares these counts before and after it stops a leader. */
+  keys: Schema.optional(
+    Schema.Struct({
+      total: Schema.Finite,
+      withoutExpiry: Schema.Finite,
+      /** Evictions, and calls of commands that can remove a key, since the process started. */
+      removals: Schema.Finite,
+      /** How many keys the process loaded when it started, if it tells. */
+      loaded: Schema.optional(Schema.Finite)
+    })
+  )
 })
 /** One member's copy of a replica group. */
 export type ReplicaCopy = typeof ReplicaCopy.Type
@@ -107,6 +118,17 @@ export const ReplicaGroup = Schema.Struct({
   /** Rises with each change of leader. Only with `promotion`, where the engine counts them. */
   term: Schema.optional(Schema.Finite),
   copies: Schema.Array(ReplicaCopy),
+  /** A number that falls only when data is lost. A restart checks it after each turn. */
+  position: Schema.optional(
+    Schema.Struct({
+      /** What the engine calls it, such as "revision". */
+      name: Schema.String,
+      /** Absent while it cannot be read. */
+      value: Schema.optional(Schema.Finite),
+      /** Differs once a user has deleted the group and created it again. */
+      created: Schema.optional(Schema.String)
+    })
+  ),
   /** With `vote`: it also needs this many votes, if that is more than a majority. */
   votesMin: Schema.optional(Schema.Finite),
   /** With `vote`: only a fail-over needs it, so its loss is no outage. */

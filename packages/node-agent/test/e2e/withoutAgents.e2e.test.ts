@@ -32,6 +32,11 @@ it.live.skipIf(!requireEngine("etcd", "commands without agents").available)(
         yield* coterie("leader", "default", "--transfer", third.id, ...engine),
         /^0 |already leads/
       )
+      for (const flags of [["--dry-run"], []])
+        assert.match(
+          yield* coterie("restart", third.id, ...engine, ...flags, "--", "no-such-program"),
+          /^5 .*there is no program "no-such-program"/s
+        )
       const failed = yield* coterie("restart", third.id, ...engine, "--", "false", "{node}")
       assert.match(failed, /^1 .*now leads group default.*which may be down/s)
       assert.match(

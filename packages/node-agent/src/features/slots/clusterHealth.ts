@@ -1,7 +1,7 @@
 /** The Valkey Cluster as `store` shows it and `status` judges it, with what only an agent knows: its drains and pins. */
 import { Membership } from "@coterie/membership"
 import { clusterReading } from "@coterie/rebalancer/engine/valkey"
-import { Effect } from "effect"
+import { Duration, Effect } from "effect"
 
 import { clusterTable, withMarks } from "../../engines/valkey/health/core/clusterTable.ts"
 import { rearrange } from "../../engines/valkey/health/core/rearrange.ts"
@@ -9,6 +9,7 @@ import { reportSlotMetrics } from "../../engines/valkey/health/slotMetrics.ts"
 import { shardReport } from "../../engines/valkey/report/shardReport.ts"
 import { sentencesOf } from "../../runtime/engines/core/sentencesOf.ts"
 import { EngineHealth, type EngineReader, type EngineReport } from "../../runtime/engines/EngineHealth.ts"
+import { makeHostResolver } from "../../runtime/engines/resolveHosts.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { agentMarks } from "./core/agentMarks.ts"
 import { explainsBlockedMoves, slotDiagnosis } from "./core/slotDiagnosis.ts"
@@ -44,14 +45,18 @@ export const clusterState = (survey: "survey" | "recentSurvey") =>
 /** The reader for `EngineHealth`. It shares its survey with `store` and the metrics. */
 export const clusterReader = Effect.map(
   Effect.context<Membership | Overrides | Slots>(),
-  (services): EngineReader => ({
-    label,
-    rearrange,
-    read: readCluster("survey").pipe(
-      Effect.map(({ found, table }) => clusterReading(withMarks(found, table))),
-      Effect.provideContext(services)
-    )
-  })
+  (services): EngineReader => {
+    const resolveHosts = makeHostResolver()
+    return {
+      label,
+      rearrange,
+      read: readCluster("survey").pipe(
+        Effect.map(({ found, table }) => clusterReading(withMarks(found, table))),
+        Effect.flatMap((reading) => resolveHosts(reading, Duration.seconds(1))),
+        Effect.provideContext(services)
+      )
+    }
+  }
 )
 
 const findingsIn = (reports: ReadonlyArray<EngineReport>) =>

@@ -2,6 +2,7 @@
 import { lookup } from "node:dns/promises"
 import { networkInterfaces } from "node:os"
 
+import type { EngineReading } from "@coterie/election"
 import { Duration, Effect } from "effect"
 
 import { advertisedHost, isAddress, plainHost, withHostAddresses } from "./core/hosts.ts"
@@ -42,18 +43,31 @@ export const resolveNames = Effect.fnUntraced(function* (
   return resolved
 })
 
-/** The same `inspect`, with the addresses of the members' hosts. A name that stops resolving, as while its host is down, keeps its last addresses. */
-export const resolvingHosts = (inspect: Inspect): Inspect => {
+/**
+ * Returns a function that adds the addresses of the members' hosts to a reading. A name that stops resolving, as while its host is down, keeps
+ * its last addresses. Only a new name may take `patience`, so that a slow DNS server does not hold up every reading.
+ */
+export const makeHostResolver = () => {
   let known: ReadonlyMap<string, ReadonlyArray<string>> = new Map()
-  return Effect.fnUntraced(function* (options) {
-    const [took, reading] = yield* Effect.timed(inspect(options))
+  return Effect.fnUntraced(function* (reading: EngineReading, patience: Duration.Duration) {
     const hosts = reading.members.flatMap((member) => advertisedHost(member) ?? [])
-    const timeLeft = Duration.subtract(options.timeout, took)
-    const found = yield* resolveNames(hosts, Duration.max(timeLeft, lookupTimeMin))
-    known = new Map(Array.from(found, ([name, now]) => [name, now.length > 0 ? now : (known.get(name) ?? [])]))
+    const isNew = hosts.some((host) => !isAddress(host) && !known.has(host))
+    const found = yield* resolveNames(hosts, isNew ? Duration.max(patience, lookupTimeMin) : lookupTimeMin)
+    known = new Map(
+      Array.from(found, ([name, now]) => [name, now.length > 0 ? now : (known.get(name) ?? [])])
+    )
     const members = withHostAddresses(reading.members, known, known.size === 0 ? [] : ownAddresses())
     return { ...reading, members }
   })
+}
+
+/** The same `inspect`, with the addresses of the members' hosts. */
+export const resolvingHosts = (inspect: Inspect): Inspect => {
+  const resolve = makeHostResolver()
+  return (options) =>
+    Effect.flatMap(Effect.timed(inspect(options)), ([took, reading]) =>
+      resolve(reading, Duration.subtract(options.timeout, took))
+    )
 }
 
 /** Sandboxes may forbid listing the interfaces, as systemd does without AF_NETLINK. */

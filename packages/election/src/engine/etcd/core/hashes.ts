@@ -2,6 +2,7 @@
 import { listed } from "../../../diagnosis/core/names.ts"
 import type { Unchecked } from "../../../EngineReading.ts"
 import { type Digest, readBytesMax } from "../../raft/core/copyComparison.ts"
+import { choiceOfLeader } from "../../raft/core/raftReading.ts"
 import { namesOf } from "../../raft/core/wording.ts"
 import type { EtcdFacts, EtcdRunning, EtcdView } from "./EtcdFacts.ts"
 
@@ -44,8 +45,17 @@ export const uncompared = (facts: EtcdFacts): ReadonlyArray<Unchecked> => {
       }
     ]
   const what = `whether the keys of ${listed(namesOf(left))} are undamaged and equal to the others'`
-  return left.some((member) => member.isVoter && isSmall(member))
-    ? [{ what, needs: "the role root, one version, no compaction under way and an answer in time" }]
+  const voters = current.filter((member) => member.isVoter && isSmall(member))
+  // Hashes of different versions cannot be compared, and that must not hold up an upgrade.
+  const isUnread = voters.length > 1 && voters.some(({ id }) => facts.data?.hashes.has(id) !== true)
+  return left.some((member) => voters.includes(member))
+    ? [
+        {
+          what,
+          needs: "the role root, one version, no compaction under way and an answer in time",
+          ...(isUnread && { blocks: choiceOfLeader(facts) })
+        }
+      ]
     : [
         {
           what,

@@ -12,7 +12,13 @@ import { uncompared } from "./hashes.ts"
 /** The reading of the cluster whose group has this name. */
 export const judgeEtcd = (group: string, survey: EtcdSurvey): EngineReading => {
   const facts = etcdFacts(survey)
-  return raftReading(group, facts, { rules: etcdRules, unchecked: unchecked(facts), recovery, storageOf })
+  return raftReading(group, facts, {
+    rules: etcdRules,
+    unchecked: unchecked(facts),
+    recovery,
+    storageOf,
+    position
+  })
 }
 
 /** Whether a read has failed that may succeed after an election, or revisions differ that may only have been read at different times. */
@@ -21,6 +27,8 @@ export const isUnsureOfEtcd = ({ leader, running }: EtcdView): boolean =>
   (running.some(({ last }) => last.isConfirmed === false) ||
     (running.every(({ millisBetween }) => millisBetween === undefined) &&
       new Set(running.flatMap(({ last }) => last.revision ?? [])).size > 1))
+
+const position = { name: "revision", of: ({ revision }: EtcdState) => revision }
 
 const storageOf = (state: EtcdState): EngineMember["storage"] => {
   const quota = quotaOf(state)

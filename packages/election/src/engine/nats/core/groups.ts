@@ -64,11 +64,19 @@ const groupOf = (facts: NatsFacts, asset: Asset, context: Context): ReplicaGroup
       canLead: !excused.includes(member),
       state: stateOf(facts, asset, member, context)
     })),
+    ...positionOf(asset),
     recovery: kind === "group" ? metaRecovery : isLost ? lostRecovery : undefined,
     candidates: candidatesOf(facts, asset, context),
     ...(rule === "quorum" && leader === undefined && canElect(holders, context) && { isFailingOver: true }),
     ...(isVolatile(asset, context) && { isVolatile: true })
   }
+}
+
+/** Removing messages, even all of them, keeps a stream's last sequence. */
+const positionOf = ({ leader, stream }: Asset): Pick<ReplicaGroup, "position"> => {
+  if (stream === undefined) return {}
+  const value = leader === undefined ? undefined : stream.state.last_seq
+  return { position: { name: "last sequence", value, created: stream.created } }
 }
 
 const stateOf = (

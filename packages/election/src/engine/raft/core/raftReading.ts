@@ -16,13 +16,15 @@ export interface EngineParts<State extends NodeState, Facts> {
   /** How to go on if a majority of the voters is gone for good. */
   readonly recovery: string
   readonly storageOf: (state: State) => EngineMember["storage"]
+  /** The number that never falls, and how to read it from a member. */
+  readonly position: { readonly name: string; readonly of: (state: State) => number | undefined }
 }
 
 /** The reading of the cluster whose group has this name. */
 export const raftReading = <State extends NodeState, Facts extends RaftFacts<State>>(
   group: string,
   facts: Facts,
-  { recovery, rules, storageOf, unchecked }: EngineParts<State, Facts>
+  { position, recovery, rules, storageOf, unchecked }: EngineParts<State, Facts>
 ): EngineReading => ({
   members: facts.members.map((member) => memberOf(member, member.answers && storageOf(member.answers.last))),
   groups: [
@@ -32,6 +34,7 @@ export const raftReading = <State extends NodeState, Facts extends RaftFacts<Sta
       rule: "quorum",
       leader: facts.leader?.name,
       copies: facts.members.map((member) => copyOf(facts, member)),
+      position: { name: position.name, value: highestOf(facts, position.of) },
       ...(isElecting(facts) && { isFailingOver: true }),
       ...(facts.leader === undefined && {
         recovery: `bring the missing voters back with their data; only if they are gone for good, ${recovery}`
@@ -42,11 +45,28 @@ export const raftReading = <State extends NodeState, Facts extends RaftFacts<Sta
   unchecked: [...unchecked, ...unreadCertificates(facts), ...limits(facts)]
 })
 
+/** A member that has just started reports 0, or an old figure, until a leader has committed an entry. */
+const highestOf = <State extends NodeState>(
+  { leader, running }: ClusterView<State>,
+  read: (state: State) => number | undefined
+): number | undefined => {
+  const highest = Math.max(0, ...running.flatMap(({ last }) => read(last) ?? []))
+  return leader === undefined || highest === 0 ? undefined : highest
+}
+
 /** What a reading says that has not read the members' data. */
 export const dataUnread: Unchecked = {
   what: "whether the members' data is undamaged and equal",
   needs: "coterie check, which reads it",
   isLimit: true
+}
+
+/** The steps that depend on whether the copies are sound: those after which a damaged copy could lead. */
+export const choiceOfLeader = ({ members }: View): Unchecked["blocks"] => {
+  const voters = namesOf(members.filter(({ isVoter }) => isVoter))
+  // A member that hangs uses up the time for reading the others, and its restart must not be refused for that.
+  const isComplete = members.every(({ silence }) => silence === undefined)
+  return isComplete && voters.length > 1 ? { failover: voters, handover: voters } : undefined
 }
 
 const unreadCertificates = ({ handshakes, members, peers }: RaftFacts): ReadonlyArray<Unchecked> => {

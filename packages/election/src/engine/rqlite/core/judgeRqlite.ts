@@ -1,7 +1,7 @@
 /** From the survey of an rqlite cluster to its reading. */
 import { listed } from "../../../diagnosis/core/names.ts"
 import type { EngineMember, EngineReading, Unchecked } from "../../../EngineReading.ts"
-import { dataUnread, raftReading } from "../../raft/core/raftReading.ts"
+import { choiceOfLeader, dataUnread, raftReading } from "../../raft/core/raftReading.ts"
 import { namesOf } from "../../raft/core/wording.ts"
 import type { RqliteState, RqliteSurvey } from "../RqliteSurvey.ts"
 import { mayDiverge, uncompared } from "./divergence.ts"
@@ -21,7 +21,13 @@ import { logRules } from "./rules/log.ts"
 /** The reading of the cluster whose group has this name. */
 export const judgeRqlite = (group: string, survey: RqliteSurvey): EngineReading => {
   const facts = rqliteFacts(survey)
-  return raftReading(group, facts, { rules: rqliteRules, unchecked: unchecked(facts), recovery, storageOf })
+  return raftReading(group, facts, {
+    rules: rqliteRules,
+    unchecked: unchecked(facts),
+    recovery,
+    storageOf,
+    position
+  })
 }
 
 /** Whether something looks wrong that may pass in a moment. */
@@ -35,6 +41,8 @@ export const isUnsureOfRqlite = (view: RqliteView): boolean =>
     find(view).some(({ problemAfterMillis }) => problemAfterMillis === momentMillis)
   )
 
+const position = { name: "log index", of: ({ log }: RqliteState) => log?.committed }
+
 const storageOf = ({ health }: RqliteState): EngineMember["storage"] => {
   const usedBytes = health?.database?.sizeBytes
   return usedBytes === undefined ? undefined : { usedBytes }
@@ -44,7 +52,11 @@ const unchecked = (facts: RqliteFacts): ReadonlyArray<Unchecked> => {
   const blind = namesOf(facts.running.filter(({ last }) => last.counters === undefined))
   return [
     ...(facts.data === undefined ? [dataUnread] : uncompared(facts)),
-    blind.length > 0 && { what: `failed writes and backups of ${listed(blind)}`, needs: "GET /debug/vars" },
+    blind.length > 0 && {
+      what: `failed writes and backups of ${listed(blind)}`,
+      needs: "GET /debug/vars",
+      blocks: choiceOfLeader(facts)
+    },
     facts.running.some(({ last }) => last.counters?.reaped !== undefined) && {
       what: "nodes that rqlite has reaped, which serve stale reads if they still run",
       needs: "a check at each node's URL"

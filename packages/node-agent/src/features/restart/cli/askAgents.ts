@@ -1,7 +1,8 @@
 /** What a restart asks the agents. */
-import { Duration, type Effect } from "effect"
+import { Duration, Effect } from "effect"
 
 import { type Agent, ask } from "../../../cli/client/askAgent.ts"
+import { DecommissionGroup } from "../../decommission/api.ts"
 import { OkToStopApi } from "../../okToStop/api.ts"
 import { RestartApi } from "../api.ts"
 
@@ -13,6 +14,14 @@ export const askRestart = <A, E extends { readonly _tag: string; readonly messag
   question: (routes: Agent<typeof RestartApi>["restart"]) => Effect.Effect<A, E>,
   needs = answerTime
 ) => ask(RestartApi, (agent) => question(agent.restart), needs)
+
+/** The node that is being decommissioned or replaced, if there is one. Agents without that feature have none. */
+export const askLeavingNode = ask(DecommissionGroup, (agent) => agent.decommission.decommissions()).pipe(
+  Effect.map(
+    ({ operations }) => operations.find(({ state }) => state === "running" || state === "cancelling")?.member
+  ),
+  Effect.orElseSucceed(() => undefined)
+)
 
 /** Whether the nodes may stop now. */
 export const askOkToStop = (node: ReadonlyArray<string>) =>

@@ -16,7 +16,7 @@ import { orderOf } from "../core/orderOf.ts"
 import { progressFor, progressOfCommand, selectNodes } from "../core/progress.ts"
 import { type RestartProgress, RestartReport } from "../responses.ts"
 import { makeAgentsSite } from "./agentsSite.ts"
-import { askRestart } from "./askAgents.ts"
+import { askLeavingNode, askRestart } from "./askAgents.ts"
 import { holdTurn } from "./holdTurn.ts"
 import { checkPlan, showPlan } from "./showPlan.ts"
 import type { Site } from "./Site.ts"
@@ -84,6 +84,9 @@ const withAgents = Effect.fnUntraced(function* (wanted: Wanted, template: Readon
   if (wanted.dryRun) {
     if (typeof expected === "string") return yield* refused(expected)
     yield* showPlan(runFrom(site, expected))
+    const leaving = yield* askLeavingNode
+    if (leaving !== undefined)
+      return yield* refused(`${leaving} is being decommissioned or replaced; wait for that`)
     return yield* isTaken ? refused(`${unfinished.by} is restarting nodes`) : Effect.void
   }
   // The claim replaces an unfinished restart of other nodes, so a refusal must come before it.

@@ -10,6 +10,7 @@ import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import { atBest } from "../core/foresee.ts"
 import { nextStep } from "../core/nextStep.ts"
 import { planTurns } from "../core/planTurns.ts"
+import { whyNotRunnable } from "./runProgram.ts"
 import type { Run } from "./takeSteps.ts"
 
 const Lines = Schema.Array(Schema.String)
@@ -34,6 +35,10 @@ const RestartPlan = Schema.Struct({
 
 const refused = (reasons: ReadonlyArray<string>) =>
   new CliFailure({ code: exitCode.refused, detail: reasons.map(printable).join("\n") })
+
+/** A turn hands over before it runs its command. */
+const missingPrograms = <R>({ commands, order }: Run<R>): ReadonlyArray<string> =>
+  order.left.flatMap((node) => whyNotRunnable(commands.get(node) ?? []) ?? [])
 
 /** Leaders restart last, so a missing right would otherwise show only after all others have restarted. */
 const checkHandOvers = Effect.fnUntraced(function* <R>({ order, site, view }: Run<R>) {
@@ -63,7 +68,11 @@ const checkHandOvers = Effect.fnUntraced(function* <R>({ order, site, view }: Ru
 export const checkPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
   const step = nextStep(run.order, run.view)
   const rights = (yield* checkHandOvers(run)).filter(({ isLasting }) => isLasting).map(({ detail }) => detail)
-  const reasons = new Set([...(step._tag === "Refuse" ? step.reasons : []), ...rights])
+  const reasons = new Set([
+    ...(step._tag === "Refuse" ? step.reasons : []),
+    ...rights,
+    ...missingPrograms(run)
+  ])
   if (reasons.size > 0) return yield* refused([...reasons])
   for (const text of new Set(planTurns(run.order, run.view).flatMap(({ notes }) => notes)))
     yield* note(printable(`note: ${text}`))
@@ -106,7 +115,8 @@ export const showPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
   const others = "reasons" in step ? step.reasons : []
   const reasons = new Set([
     ...(held.length > 0 ? [`${fewOf(held)} may not stop now`] : others),
-    ...failures.map(({ detail }) => detail)
+    ...failures.map(({ detail }) => detail),
+    ...missingPrograms(run)
   ])
   if (reasons.size > 0) return yield* refused([...reasons])
 })

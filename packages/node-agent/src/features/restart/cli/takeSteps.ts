@@ -1,5 +1,6 @@
 /** Carries out what `nextStep` decides, until the restart is done. */
 import { fewOf, listed } from "@coterie/election/rules"
+import { monotonicMillis } from "@coterie/membership"
 import { Cause, Duration, Effect, Exit, Result } from "effect"
 
 import { afterChange, CliFailure, exitCode } from "../../../cli/exit.ts"
@@ -8,7 +9,8 @@ import { printable } from "../../../cli/print/table.ts"
 import { shellLine } from "../../../core/shellLine.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
-import { nextStep } from "../core/nextStep.ts"
+import { sampleOf } from "../core/checkData.ts"
+import { displaced, nextStep } from "../core/nextStep.ts"
 import type { Order, View } from "../core/Order.ts"
 import { countTurns, type PlannedTurn } from "../core/planTurns.ts"
 import { stoppedAt } from "../core/progress.ts"
@@ -45,9 +47,10 @@ export const takeSteps = <R>(run: Run<R>) => {
     const at = turn?.nodes[0] ?? left[0]
     const where =
       at === undefined ? "not all leaders are back where they were; " : stoppedAt(at, run.progress)
+    const isOver = at === undefined && displaced(run.order, run.view).length === 0
     return [
       ...(done.length === 0 ? [] : [`restarted ${listed(done)}`]),
-      where + run.site.howToGoOn(run.order, run.view)
+      ...(isOver ? [] : [where + run.site.howToGoOn(run.order, run.view)])
     ].join("\n")
   }
   return Effect.repeat(takeStep(run), { until: (isDone) => isDone }).pipe(
@@ -82,6 +85,8 @@ const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
   const step = nextStep(run.order, run.view)
   if (step._tag === "Wait") return yield* new NotYet({ reason: step.reasons.join("; ") })
   if ("reasons" in step) {
+    // The next run must not restart the node again: it could overwrite the files that still have the data.
+    if (step._tag === "Lost") yield* Effect.ignore(endTurn(run, Duration.zero))
     const code = step._tag === "Refuse" ? exitCode.refused : exitCode.internal
     return yield* new CliFailure({ code, detail: step.reasons.map(printable).join("\n") })
   }
@@ -102,7 +107,10 @@ const look = Effect.fnUntraced(function* <R>(run: Run<R>, reading: "fresh" | "th
     runId === undefined ? [] : [[name, runId] as const]
   )
   run.runIds = { ...run.runIds, ...Object.fromEntries(known) }
-  run.view = yield* run.site.read(reading)
+  const read = yield* Effect.result(run.site.read(reading))
+  const sample = sampleOf(Result.getOrUndefined(read), yield* monotonicMillis)
+  run.order = { ...run.order, samples: [...(run.order.samples ?? []), sample] }
+  run.view = yield* Effect.fromResult(read)
   const { ran } = run.order
   if (ran !== undefined)
     run.order = {
@@ -175,7 +183,10 @@ const beginTurn = Effect.fnUntraced(function* <R>(run: Run<R>, { members, nodes 
   })
 })
 
-const runCommands = Effect.fnUntraced(function* <R>(run: Run<R>, { nodes, notes }: PlannedTurn) {
+const runCommands = Effect.fnUntraced(function* <R>(
+  run: Run<R>,
+  { forfeited, members, nodes, notes }: PlannedTurn
+) {
   const { commands, limit, view } = run
   for (const text of notes) yield* note(printable(`  note: ${text}`))
   const before = view.nodes.map((node) =>
@@ -189,9 +200,15 @@ const runCommands = Effect.fnUntraced(function* <R>(run: Run<R>, { nodes, notes 
   // Only a quick answer will do: the reading must not grow old while the agents are waited for.
   const saved = yield* Effect.result(save(run, { started }, Duration.zero))
   if (Result.isFailure(saved)) return yield* save(run, {})
-  run.order = { ...run.order, ran: { before, groups: view.reading.groups, seenDown: silentIn(view) } }
-  // An engine without run ids may go down and come back while the command runs.
-  if (named.some(({ runId }) => runId === undefined))
+  run.order = {
+    ...run.order,
+    ran: { before, groups: view.reading.groups, forfeited, seenDown: silentIn(view) }
+  }
+  // An engine without run ids may go down and come back while the command runs. A primary's keys are counted until it stops.
+  const stopsPrimary = view.reading.groups.some(
+    ({ leader = "", rule }) => rule === "promotion" && members.includes(leader)
+  )
+  if (stopsPrimary || named.some(({ runId }) => runId === undefined))
     yield* Effect.forkScoped(Effect.forever(Effect.delay(Effect.ignore(look(run, "fresh")), "500 millis")))
   // The nodes of a host may share one command.
   for (const [line, command] of new Map(
@@ -208,15 +225,27 @@ const runCommands = Effect.fnUntraced(function* <R>(run: Run<R>, { nodes, notes 
   yield* Effect.ignore(save(run, { started: { ...started, succeeded } }, Duration.zero))
 }, Effect.scoped)
 
-const endTurn = Effect.fnUntraced(function* <R>(run: Run<R>) {
+const endTurn = Effect.fnUntraced(function* <R>(run: Run<R>, limit = run.limit) {
   const { nodes = [] } = run.order.turn ?? {}
   const done = [...run.order.done, ...nodes]
   const left = run.order.left.filter((name) => !nodes.includes(name))
-  run.order = { ...run.order, done, left, turn: undefined, ran: undefined, interrupted: undefined }
+  run.order = {
+    ...run.order,
+    done,
+    left,
+    turn: undefined,
+    ran: undefined,
+    samples: [],
+    interrupted: undefined
+  }
   // The agents forget a restart without nodes left, and it needs its turn until the leaders are back.
-  yield* save(run, {
-    drain: undefined,
-    alsoDrain: undefined,
-    ...(left.length > 0 && { done, left, started: undefined })
-  })
+  yield* save(
+    run,
+    {
+      drain: undefined,
+      alsoDrain: undefined,
+      ...(left.length > 0 && { done, left, started: undefined })
+    },
+    limit
+  )
 })

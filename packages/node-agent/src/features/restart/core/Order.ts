@@ -1,5 +1,5 @@
 /** What a restart decides from: the operator's order, and a view of the engine. */
-import type { EngineReading, ReplicaGroup } from "@coterie/election"
+import type { EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
 import type { RestartNode } from "../responses.ts"
 import type { Scope } from "./commandsFor.ts"
@@ -28,14 +28,25 @@ export interface Order {
   readonly interrupted?: string | undefined
   /** The turn that has begun. */
   readonly turn?: Turn | undefined
-  /** Once the turn's command has succeeded: all nodes and groups as they were before it, and the nodes that were seen down since. */
-  readonly ran?:
-    | {
-        readonly before: ReadonlyArray<RestartNode>
-        readonly groups?: ReadonlyArray<ReplicaGroup>
-        readonly seenDown: ReadonlyArray<string>
-      }
-    | undefined
+  /** Once the turn's command has begun. */
+  readonly ran?: Ran | undefined
+  /** One for each reading since the last turn ended, oldest first. */
+  readonly samples?: ReadonlyArray<Sample> | undefined
+}
+
+/** All nodes and groups as they were before the turn's command, and the nodes that were seen down since. */
+export interface Ran {
+  readonly before: ReadonlyArray<RestartNode>
+  readonly groups?: ReadonlyArray<ReplicaGroup>
+  /** The titles of the groups whose loss the operator has accepted. */
+  readonly forfeited?: ReadonlyArray<string>
+  readonly seenDown: ReadonlyArray<string>
+}
+
+/** By node, its process and its keys at one moment of the command line's clock. */
+export interface Sample {
+  readonly atMillis: number
+  readonly nodes: ReadonlyMap<string, Pick<RestartNode, "runId"> & Pick<ReplicaCopy, "keys">>
 }
 
 /** The engine at one moment. */

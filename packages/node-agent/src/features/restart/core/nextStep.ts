@@ -6,14 +6,15 @@ import { unresolvedHosts } from "../../../runtime/engines/core/hosts.ts"
 import { lostFollowers, ranksFirst, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
 import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
+import { checkData } from "./checkData.ts"
 import { atBest } from "./foresee.ts"
-import type { Order, Turn, View } from "./Order.ts"
+import type { Order, Ran, Sample, Turn, View } from "./Order.ts"
 import { type PlannedTurn, planTurns } from "./planTurns.ts"
 import { hasRestarted } from "./progress.ts"
 
-/** What to do now. `Refuse`: waiting would not help. `Abort`: the command has done what it must not. */
+/** What to do now. `Refuse`: waiting would not help. `Abort`: the command has done what it must not. `Lost`: data is missing. */
 export type Step =
-  | { readonly _tag: "Wait" | "Refuse" | "Abort"; readonly reasons: ReadonlyArray<string> }
+  | { readonly _tag: "Wait" | "Refuse" | "Abort" | "Lost"; readonly reasons: ReadonlyArray<string> }
   | { readonly _tag: "Begin" | "Run"; readonly turn: PlannedTurn }
   | { readonly _tag: "HandOver" | "HandBack"; readonly moves: ReadonlyArray<Move> }
   | { readonly _tag: "EndTurn" | "Done" }
@@ -23,13 +24,17 @@ const wait = (...reasons: ReadonlyArray<string>): Step => ({ _tag: "Wait", reaso
 /** `Run` comes only for a view on which `okToStop` says yes, apart from what the order accepts. */
 export const nextStep = (order: Order, view: View): Step => {
   const { left, ran, turn } = order
-  if (turn !== undefined && ran !== undefined) return awaitReturn(turn, ran, view)
+  if (turn !== undefined && ran !== undefined) return awaitReturn(turn, ran, order.samples ?? [], view)
   if (left.length === 0) return handBack(order, view)
   const missing = left.filter((name) => !view.nodes.some((node) => node.name === name))
   if (missing.length > 0) return wait(`the engine does not list ${fewOf(missing)}`)
   const plan = planTurns(order, view)
   const blockers = blockersOf(plan)
-  const lasting = [...unplaced(order, view), ...(blockers.length === 0 ? [] : lastingBlockers(order, view))]
+  const lasting = [
+    ...unplaced(order, view),
+    ...unwatchable(order, view),
+    ...(blockers.length === 0 ? [] : lastingBlockers(order, view))
+  ]
   if (lasting.length > 0) return { _tag: "Refuse", reasons: [...lasting, ...scopeAdvice(order, plan)] }
   if (view.obstacle !== undefined) return wait(view.obstacle)
   const [next] = plan
@@ -73,11 +78,31 @@ const unplaced = ({ by, left }: Order, { nodes, reading }: View): ReadonlyArray<
   ].map((doubt) => `${doubt}; restart by node`)
 }
 
-const awaitReturn = (
-  turn: Turn,
-  { before, groups = [], seenDown }: NonNullable<Order["ran"]>,
-  { nodes, reading }: View
-): Step => {
+/** The restart would run its command for such a node, and then wait for it in vain. */
+const unwatchable = (order: Order, { reading }: View): ReadonlyArray<string> => {
+  if (order.acceptsUnchecked || hasBegun(order)) return []
+  const named = reading.members.filter(
+    ({ name, silence }) => order.left.includes(name) && silence !== undefined
+  )
+  const unchecked = [
+    {
+      needs: "a route to each node's address",
+      among: named.filter(({ isOutOfReach }) => isOutOfReach === true)
+    },
+    {
+      needs: "credentials that each node accepts",
+      among: named.filter(({ silence }) => silence?.cause === "login")
+    }
+  ].map(({ among, needs }) => {
+    const stop = among.map(({ name }) => name)
+    return { what: `the return of ${fewOf(stop)} after a restart`, needs, blocks: { stop } }
+  })
+  return unreadFacts({ unchecked }, { stop: order.left })
+}
+
+const awaitReturn = (turn: Turn, ran: Ran, samples: ReadonlyArray<Sample>, view: View): Step => {
+  const { before, groups = [], seenDown } = ran
+  const { nodes, reading } = view
   const pairs = before.map((was) => ({ was, now: nodes.find(({ name }) => name === was.name) }))
   const stray = pairs.find(
     ({ now, was }) =>
@@ -105,7 +130,19 @@ const awaitReturn = (
       `the agent ${agent.id} ${now.agent === undefined ? "does not answer" : "has just started, and does not vote yet"}`
     ]
   })
-  return reasons.length === 0 ? { _tag: "EndTurn" } : wait(...reasons)
+  const back = pairs.flatMap(({ now, was: { name, runId } }) =>
+    now !== undefined &&
+    now.trouble === undefined &&
+    turn.members.includes(name) &&
+    hasRestarted(runId, now, seenDown.includes(name))
+      ? [name]
+      : []
+  )
+  const checks = checkData(ran, samples, view, back)
+  const losses = checks.flatMap(({ lost }) => lost ?? [])
+  if (losses.length > 0) return { _tag: "Lost", reasons: losses }
+  const open = [...reasons, ...checks.flatMap(({ pending }) => pending ?? [])]
+  return open.length === 0 ? { _tag: "EndTurn" } : wait(...open)
 }
 
 const has = ({ copies }: ReplicaGroup, wanted?: string): boolean =>

@@ -35,7 +35,7 @@ export const nodesOf = ({ groups, members: all }: EngineReading): ReadonlyArray<
         aliases.concat(address ?? [], address?.split("://")[1] ?? [])
       ),
       host: members.map((member) => placeOf("host", member))[0],
-      ...(members[0]?.canonicalHost !== undefined && { advertisedHost: advertisedHost(members[0]) }),
+      advertisedHost: members[0]?.canonicalHost === undefined ? undefined : advertisedHost(members[0]),
       zone: members[0]?.zone,
       port: /:(\d+)\/?$/.exec(members[0]?.address ?? "")?.[1],
       answers: members.every(({ silence }) => silence === undefined),

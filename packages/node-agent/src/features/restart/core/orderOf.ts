@@ -1,6 +1,7 @@
 /** The order with which a restart begins or goes on. */
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import type { RestartProgress } from "../responses.ts"
+import { atBest } from "./foresee.ts"
 import type { Order, View } from "./Order.ts"
 import { hasRestarted } from "./progress.ts"
 
@@ -9,8 +10,12 @@ export type Terms = Pick<Order, "acceptsLoss" | "acceptsUnchecked" | "allowsDown
 
 /** A turn at which an earlier run stopped is only waited for if its command succeeded and its nodes have restarted. Otherwise it runs again. */
 export const orderOf = (terms: Terms, { done, homes, left, started }: RestartProgress, view: View): Order => {
+  // A restart is not expected to fix a faulty copy, so handing back to one would be refused at the very end.
+  const faulty = atBest(view).reading.findings.flatMap(({ impairs, members }) =>
+    impairs === "copy" ? members : []
+  )
   const leaders = view.reading.groups.flatMap((group) =>
-    group.leader === undefined || view.draining.includes(group.leader)
+    group.leader === undefined || [...view.draining, ...faulty].includes(group.leader)
       ? []
       : [[titleOf(group), group.leader] as const]
   )

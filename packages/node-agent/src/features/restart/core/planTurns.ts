@@ -18,6 +18,8 @@ export interface PlannedTurn extends Turn {
   readonly reasons: ReadonlyArray<string>
   /** What clients will notice. */
   readonly notes: ReadonlyArray<string>
+  /** The titles of the groups whose data may be lost. */
+  readonly forfeited: ReadonlyArray<string>
 }
 
 /** The turns in their order. Those that nothing would clear come last, with their reasons. */
@@ -115,7 +117,14 @@ const planTurn = (order: Order, view: View, turn: Turn): PlannedTurn => {
     ...about(doubtful, "may be lost"),
     ...about(lost, "will be lost")
   ]
-  return { ...turn, moves, reasons: [...new Set(reasons)], notes: reasons.length === 0 ? notes : [] }
+  const forfeited = [...doubtful, ...lost].map(titleOf)
+  return {
+    ...turn,
+    moves,
+    forfeited,
+    reasons: [...new Set(reasons)],
+    notes: reasons.length === 0 ? notes : []
+  }
 }
 
 const about = (groups: ReadonlyArray<ReplicaGroup>, predicate: string): ReadonlyArray<string> =>

@@ -115,7 +115,10 @@ const unplaced = ({ members }: EngineReading, { hosts, zones }: Selection): Read
     })
 
 /** The names of the selected members, and the entries of the selection that match no member. */
-const selectMembers = (members: ReadonlyArray<EngineMember>, { hosts, nodes, resolved, zones }: Selection) => {
+const selectMembers = (
+  members: ReadonlyArray<EngineMember>,
+  { hosts, nodes, resolved, zones }: Selection
+) => {
   const entries = [
     ...nodes.map((name) => ({
       entry: `node ${name}`,

@@ -25,7 +25,7 @@ export const hostNamesOf = (member: EngineMember): ReadonlyArray<string> =>
 export const joinHosts = (members: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember> => {
   const sharers = new Map<string, ReadonlySet<EngineMember>>()
   for (const member of members) {
-    const joined = new Set([member, ...hostNamesOf(member).flatMap((name) => [...(sharers.get(name) ?? [])])])
+    const joined = new Set([member, ...hostNamesOf(member).flatMap((name) => Array.from(sharers.get(name) ?? []))])
     for (const name of [...joined].flatMap(hostNamesOf)) sharers.set(name, joined)
   }
   return members.map((member) => {
@@ -62,7 +62,9 @@ export const withHostAddresses = (
 export const unresolvedHosts = (members: ReadonlyArray<EngineMember>): ReadonlyArray<string> => {
   // The name of a stopped container does not resolve.
   const names = members
-    .filter(({ hostAddresses, isReachedByPeers }) => hostAddresses?.length === 0 && isReachedByPeers !== false)
+    .filter(
+      ({ hostAddresses, isReachedByPeers }) => hostAddresses?.length === 0 && isReachedByPeers !== false
+    )
     .flatMap((member) => advertisedHost(member) ?? [])
   const addresses = members.flatMap((member) => advertisedHost(member) ?? []).filter(isAddress)
   return names.length === 0 || addresses.length === 0

@@ -44,7 +44,9 @@ export const mergeReadings = (
     unchecked.filter(({ blocks }) => blocks !== undefined)
   )
   return {
-    members: joinHosts(own.members.map((member) => withOwnAddresses(sources.get(member.name)?.member, member))),
+    members: joinHosts(
+      own.members.map((member) => withOwnAddresses(sources.get(member.name)?.member, member))
+    ),
     groups: firstOfEach([...own.groups, ...elsewhere], keyOf).map((group) =>
       mergeGroup(group, (member) => sources.get(member)?.groups.get(keyOf(group)))
     ),

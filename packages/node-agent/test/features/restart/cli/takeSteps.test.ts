@@ -80,3 +80,15 @@ it.live("a restart by host counts turns, as its dry run does", () =>
     assert.include(yield* TestConsole.errorLines, "[2/3] b1 and b2")
   }).pipe(Effect.provide(TestConsole.layer))
 )
+
+    const at = (runId, value) => {
+      const view = viewOf("n2", runId)
+      const groups = [{ ...view.reading.groups[0], position: { name: "revision", value } }]
+      return { ...view, reading: { ...view.reading, groups } }
+    }
+
+it.live("stops when data is missing, and does not offer to restart that node again", () =>
+  Effect.gen(function* () {
+    assert.match(yield* restart([at("old", 9), at("old", 9), at("new", 1)]), /from 9 to 1 .*\nrestarted n1$/)
+  })
+)

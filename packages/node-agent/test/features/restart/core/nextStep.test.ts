@@ -263,3 +263,26 @@ it("waits for a fact that becomes unreadable halfway", () => {
   const blind = { ...view, reading: { ...view.reading, unchecked: unread({ stop: ["n2"] }) } }
   assert.include(nextStep(orderOf(plainTerms, { done: ["n1"], left: ["n2"] }, view), blind), { _tag: "Wait" })
 })
+
+it("returns no leadership to a faulty copy, instead of refusing at the very end", () => {
+  const findings = [
+    { code: "x.disk", level: "problem", members: ["p1"], summary: "full", impairs: "copy" } as const
+  ]
+  assert.include(simulate({ ...shards, findings }, ["p1"]), { end: "Done", handOverCount: 1 })
+})
+
+it.each([
+  [{ isOutOfReach: true, silence: { cause: "timedOut", detail: "" } }, /needs a route/],
+  [{ silence: { cause: "login", detail: "" } }, /needs credentials/],
+  [{ silence: { cause: "refused", detail: "" } }, /^Begin$/]
+])("begins only if it could see the node return: %j", (state, expected) => {
+  const reading = {
+    members: [{ name: "n1", ...state }, { name: "n2" }],
+    groups: [],
+    findings: [],
+    unchecked: []
+  }
+  const view = { ...viewOf({}), reading, nodes: nodesOf(reading) }
+  const step = nextStep(orderOf(plainTerms, { done: [], left: ["n1"] }, view), view)
+  assert.match([step._tag, ...(step.reasons ?? [])].join(), expected)
+})

@@ -5,6 +5,7 @@ import { applyRules } from "@coterie/election/rules"
 import { serverCommand } from "../../../core/valkeyCommands.ts"
 import { gapMillis } from "../../valkey/core/clusterReading.ts"
 import { quote } from "../../valkey/core/commandLine.ts"
+import { keyCountsOf } from "../../valkey/core/facts/keyCounts.ts"
 import { cannotWrite, replicasNeededBy, volatilityOf } from "../../valkey/core/facts/limits.ts"
 import { replicaState } from "../../valkey/core/facts/replication.ts"
 import { answers, fieldOf, moment, refusalOf, silenceOf } from "../../valkey/core/facts/serverFacts.ts"
@@ -162,7 +163,8 @@ const replicaGroup = (facts: SentinelFacts, group: Group): ReplicaGroup => {
         (canFailOver && isCandidate && !(answers(server) && cannotWrite(server.answer))),
       state: copyState(facts, group, server),
       ...(isCandidate && { rank }),
-      ...volatilityOf(server.answer)
+      ...volatilityOf(server.answer),
+      ...keyCountsOf(server.answer)
     }
   }
   const copies = servers.map(copyOf)

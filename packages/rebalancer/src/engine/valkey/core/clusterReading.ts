@@ -7,6 +7,7 @@ import { mayRunElsewhere } from "./facts/addresses.ts"
 import { isCutOff, isReachedByPeers, isSuspected, lacksVoters } from "./facts/bus.ts"
 import type { ClusterFacts, ClusterServer, ClusterShard } from "./facts/ClusterFacts.ts"
 import { failoverOf } from "./facts/failover.ts"
+import { keyCountsOf } from "./facts/keyCounts.ts"
 import { cannotWrite, replicasNeededBy, volatilityOf } from "./facts/limits.ts"
 import { readFacts } from "./facts/readFacts.ts"
 import { linkOf, replicaState } from "./facts/replication.ts"
@@ -147,7 +148,8 @@ const shardGroup = (
       !lacksVoters(facts, shard, replica) &&
       !(answers(replica) && cannotWrite(replica.answer)),
     state: replicaCopyState(facts, shard, replica, earlier),
-    ...volatilityOf(replica.answer)
+    ...volatilityOf(replica.answer),
+    ...keyCountsOf(replica.answer)
   })
   const isFailingOver =
     leading.state === "down" && !answers(primary) && failoverOf(facts, shard)?.isUnderWay === true
@@ -156,7 +158,10 @@ const shardGroup = (
     name,
     rule: "promotion",
     leader: primary.name,
-    copies: [{ ...leading, ...volatilityOf(primary.answer) }, ...replicas.map(copyOf)],
+    copies: [
+      { ...leading, ...volatilityOf(primary.answer), ...keyCountsOf(primary.answer) },
+      ...replicas.map(copyOf)
+    ],
     ...(needed > 0 && { copiesMin: needed + 1 }),
     ...(isFailingOver && { isFailingOver })
   }

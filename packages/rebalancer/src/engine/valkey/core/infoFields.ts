@@ -69,11 +69,17 @@ const kept = new Set<string>(names)
 /** Databases, replicas, commands that block, and those of `CLUSTER` that change something. */
 const families = /^(db\d|slave\d|cmdstat_(b[lrz]|xread|wait|cluster\|(add|forget|meet|migration|set|sync)))/
 
+/** The commands that can remove a key, if only by taking its last element. */
+export const removingCommands =
+  /^cmdstat_(del|unlink|getdel|flush|p?expire|rename|migrate|move|b?[lrsz]m?pop|b?[ls]move|[lsz]rem|ltrim|h(get)?del)/
+
 /** The answer without the fields that the diagnosis does not read. */
 export const leanAnswer = <Answer extends ServerStatus>(answer: Answer): Answer => ({
   ...answer,
   fields: Object.fromEntries(
-    Object.entries(answer.fields).filter(([name]) => kept.has(name) || families.test(name))
+    Object.entries(answer.fields).filter(
+      ([name]) => kept.has(name) || families.test(name) || removingCommands.test(name)
+    )
   )
 })
 

@@ -1,0 +1,99 @@
+/** Whether the data is back after a turn. */
+import type { ReplicaGroup } from "@coterie/election"
+import { fewOf } from "@coterie/election/rules"
+
+import { titleOf } from "../../../runtime/engines/core/leadership.ts"
+import { missingKeys } from "./missingKeys.ts"
+import type { Ran, Sample, View } from "./Order.ts"
+
+/** What is wrong with the data, one sentence each. */
+interface DataCheck {
+  /** What is missing, and where it may still be. */
+  readonly lost?: string
+  /** What cannot be checked yet. */
+  readonly pending?: string
+}
+
+/** A server may answer a moment before the engine lists its groups again. */
+const listingMillisMax = 30_000
+
+/** What the data check keeps of a view. A reading that has failed counts too, since it shows when a lone server stopped. */
+export const sampleOf = (view: View | undefined, atMillis: number): Sample => {
+  const copies = view?.reading.groups.flatMap((group) =>
+    group.copies.filter(({ keys }) => keys !== undefined)
+  )
+  const keysOf = new Map(copies?.map(({ keys, member }) => [member, keys]))
+  return {
+    atMillis,
+    nodes: new Map(view?.nodes.map(({ name, runId }) => [name, { runId, keys: keysOf.get(name) }]))
+  }
+}
+
+/** Checks the groups of the nodes that are `back`: restarted and caught up. It skips those whose loss the operator has accepted. */
+export const checkData = (
+  { before, forfeited = [], groups = [] }: Ran,
+  samples: ReadonlyArray<Sample>,
+  { reading }: View,
+  back: ReadonlyArray<string>
+): ReadonlyArray<DataCheck> => {
+  const byTitle = new Map(reading.groups.map((group) => [titleOf(group), group]))
+  const samplesOf = (name: string) => {
+    const old = before.find((node) => node.name === name)?.runId
+    return samples.map(({ atMillis, nodes }) => {
+      const { keys, runId } = nodes.get(name) ?? {}
+      return { atMillis, keys, isNew: runId !== undefined && runId !== old }
+    })
+  }
+  return groups
+    .filter((group) => !forfeited.includes(titleOf(group)))
+    .flatMap((was) => {
+      const name = was.copies.find(({ member }) => back.includes(member))?.member
+      if (name === undefined) return []
+      if (was.position === undefined) {
+        const { leader = "" } = was
+        // After a failover the server has copied the new primary's keys, whatever it loaded.
+        const now = reading.groups.find((group) => group.rule === "promotion" && group.leader === leader)
+        return now === undefined || !back.includes(leader) ? [] : checkKeys(now, samplesOf(leader))
+      }
+      const now = byTitle.get(titleOf(was))
+      if (now !== undefined) return checkPosition(was, now, name)
+      // A group with other copies is gone only if a user has deleted it.
+      if (was.copies.length > 1) return []
+      const since = samplesOf(name).filter(({ isNew }) => isNew)
+      return (since.at(-1)?.atMillis ?? 0) - (since[0]?.atMillis ?? 0) < listingMillisMax
+        ? [{ pending: `${name} does not have ${titleOf(was)} yet` }]
+        : [{ lost: `${titleOf(was)} is gone since ${name} restarted; ${inOldDirectory(name)}` }]
+    })
+}
+
+const inOldDirectory = (name: string): string =>
+  `the data may still be in the directory that ${name} used before, so check its configuration and its volumes`
+
+const checkPosition = (was: ReplicaGroup, now: ReplicaGroup, name: string): ReadonlyArray<DataCheck> => {
+  const [before, after] = [was.position, now.position]
+  // An agent of an earlier release reports no position.
+  if (before?.value === undefined || after === undefined) return []
+  // A client may create a lost group again, so a new one is the user's doing only if other copies stayed up.
+  if (was.copies.length > 1 && before.created !== after.created) return []
+  const what = `the ${before.name} of ${titleOf(was)}`
+  if (after.value === undefined) return [{ pending: `${what} cannot be read` }]
+  const fall = `${what} fell from ${before.value} to ${after.value} when ${name} restarted`
+  return after.value < before.value ? [{ lost: `data is missing: ${fall}; ${inOldDirectory(name)}` }] : []
+}
+
+const checkKeys = (
+  { copies, leader }: ReplicaGroup,
+  samples: Parameters<typeof missingKeys>[0]
+): ReadonlyArray<DataCheck> => {
+  const counts = missingKeys(samples)
+  if (counts === undefined) return []
+  const fuller = copies
+    .filter(({ keys, member }) => member !== leader && (keys?.total ?? 0) > counts.after)
+    .map(({ member }) => member)
+  const sentences = [
+    `keys are missing: ${leader} had ${counts.before} keys without expiry, and came back with ${counts.after}`,
+    "they may still be in a snapshot or an AOF that it did not load, so copy its data directory before it saves again",
+    ...(fuller.length === 0 ? [] : [`they are also on ${fewOf(fuller)}, but only until the next full sync`])
+  ]
+  return [{ lost: sentences.join("; ") }]
+}
