@@ -116,7 +116,7 @@ export class Operator {
     const draw = drawFrom(this.#plan.seed)
     const words = ["restart", this.#deployment.nameOf(leader), "--wait=30s", ...this.#coterie.restartCommand]
     const interruption = {
-      signal: draw.pick(["SIGINT", "SIGTERM", "SIGHUP"]),
+      signal: draw.pick(["SIGINT", "SIGTERM", "SIGHUP"] as const),
       afterMillis: draw.below(3000)
     } as const
     const outcome = await this.#change(words, { interruption })

@@ -76,8 +76,8 @@ const table = {
   "one-older": { engines: ["nats"], decides: ["version"] },
 
   kubeadm: { engines: ["etcd"], decides: ["tls"], kind: "sound" },
-  // Only newer versions can serve HTTP at another port.
-  "no-metrics": { engines: ["etcd"], decides: ["version"] },
+  // A proxy without TLS hides the path.
+  "no-metrics": { engines: ["etcd"], decides: ["tls"] },
   "non-voter": { engines: ["etcd", "rqlite"], decides: ["members"] }
 } as const satisfies Readonly<Record<string, Traits>>
 

@@ -1,4 +1,7 @@
 /** etcd, through its JSON gateway. The writers' set is the keys that begin with a slash. */
+import { createServer, request } from "node:http"
+import { pipeline } from "node:stream"
+
 import { demand } from "../../diagnosis/Engine.ts"
 import { retry } from "../../diagnosis/faults.ts"
 import { keptConnections } from "../../harness/keptConnections.ts"
@@ -12,8 +15,20 @@ type Call = <Reply>(via: Node, path: string, json?: object) => Promise<Reply>
 const peerSchemeAt = (site: Site) => (site.has("kubeadm") ? "https" : "http")
 const peerUrl = (site: Site, node: Node) => `${peerSchemeAt(site)}://${node.address(1)}`
 
-/** Without `/metrics`, the advertised port serves only gRPC, and HTTP has a port that only the judge knows. */
-const httpOf = (site: Site, node: Node) => node.listener(site.has("no-metrics") ? 2 : 0)
+/** Where the member listens for clients. Without `/metrics`, a proxy has the advertised port. */
+const listenerOf = (site: Site, node: Node) => node.listener(site.has("no-metrics") ? 2 : 0)
+
+const startProxy = ({ host, port }: Node): void => {
+  const proxy = createServer((incoming, response) => {
+    const { headers, method, url: path } = incoming
+    if (path === "/metrics") return void response.writeHead(404).end()
+    const outgoing = request({ host: host.ip, port: port + 2, headers, method, path }, (answer) =>
+      pipeline(answer, response.writeHead(answer.statusCode ?? 502, answer.headers), () => undefined)
+    )
+    incoming.pipe(outgoing.on("error", () => response.destroy()))
+  })
+  proxy.listen(port, host.ip)
+}
 
 const tlsFlags = ({ isMutual, tls }: Site, prefix: string): ReadonlyArray<string> =>
   tls === undefined
@@ -31,7 +46,7 @@ const start = (site: Site, node: Node, members: ReadonlyArray<Node>, state: "new
     site.server,
     `--name=${node.name}`,
     `--data-dir=${node.data}`,
-    `--listen-client-urls=${schemeAt(site)}://${node.listener()}`,
+    `--listen-client-urls=${schemeAt(site)}://${listenerOf(site, node)}`,
     `--advertise-client-urls=${schemeAt(site)}://${node.address()}`,
     `--listen-peer-urls=${peerSchemeAt(site)}://${node.listener(1)}`,
     `--initial-advertise-peer-urls=${peerUrl(site, node)}`,
@@ -41,16 +56,20 @@ const start = (site: Site, node: Node, members: ReadonlyArray<Node>, state: "new
     ...tlsFlags(site, ""),
     ...(site.has("kubeadm")
       ? [...tlsFlags(site, "peer-"), `--listen-metrics-urls=http://127.0.0.1:${node.port + 3}`]
-      : []),
-    ...(site.has("no-metrics") ? [`--listen-client-http-urls=${schemeAt(site)}://${httpOf(site, node)}`] : [])
+      : [])
   ]
+  if (site.has("no-metrics")) startProxy(node)
   node.start()
 }
 
 const anonymousAt =
   (site: Site, headers: Readonly<Record<string, string>> = {}): Call =>
   (via, path, json = {}) =>
-    askJson(site, `${httpOf(site, via)}/v3/${path}`, { method: "POST", body: JSON.stringify(json), headers })
+    askJson(site, `${listenerOf(site, via)}/v3/${path}`, {
+      method: "POST",
+      body: JSON.stringify(json),
+      headers
+    })
 
 /** Gives root's client. A learner hands out no tokens, but accepts those of the voters. */
 const enableAuthentication = async (site: Site, voters: ReadonlyArray<Node>): Promise<Call> => {

@@ -68,7 +68,9 @@ export const clientAt = (site: Site, passwordOf: (node: Node) => string | undefi
   }
   const withConnection = keptConnections(
     async (node: Node) => {
-      const client = new Redis(node.port, node.host.ip, {
+      const client = new Redis({
+        host: node.host.ip,
+        port: node.port,
         lazyConnect: true,
         retryStrategy: null,
         enableReadyCheck: false,
