@@ -37,6 +37,9 @@ export const stopTogether = Effect.map(
       Effect.flatMap(Scope.fork(all), (own) => Effect.provideService(start, Scope.Scope, own))
 )
 
-/** Looks until the value satisfies the condition; the test's own timeout ends it otherwise. */
+/** Polls cost processor time even when time is virtual, so they get rarer as the wait grows long. */
+const polls = Schedule.min([Schedule.exponential("10 millis", 1.5), Schedule.spaced("200 millis")])
+
+/** Polls until the value satisfies the condition; the test's own timeout ends it otherwise. */
 export const eventually = <A, E>(look: Effect.Effect<A, E>, satisfies: (value: A) => boolean) =>
-  Effect.repeat(look, { schedule: Schedule.spaced("10 millis"), until: satisfies })
+  Effect.repeat(look, { schedule: polls, until: satisfies })

@@ -22,6 +22,7 @@ export {
 } from "./requireEngine.ts"
 export { selfSigned, selfSignedFor } from "./selfSigned.ts"
 export { hideStalls, withoutStalls } from "./withoutStalls.ts"
+export { withVirtualTime } from "./withVirtualTime.ts"
 export {
   type EtcdCluster,
   type EtcdClusterOptions,

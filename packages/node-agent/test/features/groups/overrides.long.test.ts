@@ -1,6 +1,6 @@
 /** The leadership of an engine's groups, steered from any node. */
 import { InMemoryGroups } from "@coterie/election"
-import { withoutStalls } from "@coterie/tools-engines"
+import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Context, Effect, Exit, Layer, References } from "effect"
 
@@ -61,7 +61,7 @@ const startStore = Effect.fnUntraced(function* (
 const quiet = Effect.provideService(References.MinimumLogLevel, "None")
 
 describe("coterie leader GROUP --transfer NODE", () => {
-  it.live("reaches the agent beside the leader from any node; events and history name who asked", () =>
+  it.effect("reaches the agent beside the leader from any node; events and history name who asked", () =>
     Effect.gen(function* () {
       const { at, run } = yield* startStore({ keys: [newSwimKey()] })
       const hands = yield* run("n4", "leader", "orders", "--transfer", "n2", "--reason", "disk swap")
@@ -82,10 +82,10 @@ describe("coterie leader GROUP --transfer NODE", () => {
         assert.match(out, /^\S+Z +orders +db2 +db1 +\d+ +.+ requested it \(disk swap\)$/m, node)
         assert.lengthOf(out.split("\n"), 2, "each change is there once")
       }
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 
-  it.live("waits for a node that is a member already and still starts", () =>
+  it.effect("waits for a node that is a member already and still starts", () =>
     Effect.gen(function* () {
       const groups = { orders: { leader: "db1", voters: ["db1", "db2", "db3"] } }
       const world = Layer.succeedContext(yield* Layer.build(InMemoryGroups.layer({ groups })))
@@ -103,20 +103,20 @@ describe("coterie leader GROUP --transfer NODE", () => {
       const { url } = Context.get(n1, ApiServer)
       const hands = yield* runCommand(["leader", "orders", "--transfer", "n2", "--endpoint", url])
       assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 
-  it.live("so does coterie why group", () =>
+  it.effect("so does coterie why group", () =>
     Effect.gen(function* () {
       const { run } = yield* startStore({ keys: [newSwimKey()] })
       const { out } = yield* eventually(run("n4", "why", "group", "orders"), ({ exit }) =>
         Exit.isSuccess(exit)
       )
       assert.match(out, /^leader +db1\n[^]*^source +n1$/m, "as the agent beside the leader sees it")
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 
-  it.live("refuses a node that drains, from any node, and names those that can lead", () =>
+  it.effect("refuses a node that drains, from any node, and names those that can lead", () =>
     Effect.gen(function* () {
       const { at, run, world } = yield* startStore({ keys: [newSwimKey()] })
       yield* Context.get(at("n2"), Health).drain
@@ -131,10 +131,10 @@ describe("coterie leader GROUP --transfer NODE", () => {
         refused.out
       )
       assert.lengthOf(yield* world.transfers, 0)
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 
-  it.live("--stay has the agents keep it there, until the next hand-over by hand", () =>
+  it.effect("--stay has the agents keep it there, until the next hand-over by hand", () =>
     Effect.gen(function* () {
       const { at, run } = yield* startStore({ keys: [newSwimKey()] }, "leased")
       const decided = (node: string, sentence: RegExp) =>
@@ -163,10 +163,10 @@ describe("coterie leader GROUP --transfer NODE", () => {
       yield* eventually(run("n4", "status"), ({ out }) =>
         /^operators +automatic moves are paused until \S+Z$/m.test(out)
       )
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 
-  it.live("pins and unpins a group with a long name", () =>
+  it.effect("pins and unpins a group with a long name", () =>
     Effect.gen(function* () {
       const group = `orders/${"x".repeat(300)}/eu`
       const { run } = yield* startStore({ keys: [newSwimKey()] }, "leased", "200ms", group)
@@ -174,10 +174,10 @@ describe("coterie leader GROUP --transfer NODE", () => {
       assert.match((yield* run("n3", "pin")).out, /group orders\/x+~[0-9a-f]{16}~x+\/eu .*db2/)
       assert.isTrue(Exit.isSuccess((yield* run("n2", "unpin", "group", group)).exit))
       assert.strictEqual((yield* run("n3", "pin")).out, "nothing is pinned")
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 
-  it.live("between agents without keys says where to run it instead", () =>
+  it.effect("between agents without keys says where to run it instead", () =>
     Effect.gen(function* () {
       const { run, world } = yield* startStore({ plaintext: true })
       const refused = yield* run("n3", "leader", "orders", "--transfer", "n2")
@@ -185,14 +185,14 @@ describe("coterie leader GROUP --transfer NODE", () => {
       assert.lengthOf(yield* world.transfers, 0)
       const hands = yield* run("n1", "leader", "orders", "--transfer", "n2")
       assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 })
 
 const codeOf = ({ exit }: Ran) => (Exit.isSuccess(exit) ? 0 : (Cause.squash(exit.cause) as CliFailure).code)
 
 describe("a hand-over of a group", () => {
-  it.live("reaches the leader from an agent whose own engine is dead; an unknown group fails", () =>
+  it.effect("reaches the leader from an agent whose own engine is dead; an unknown group fails", () =>
     Effect.gen(function* () {
       const { run, world } = yield* startStore({ keys: [newSwimKey()] })
       const unknown = yield* run("n1", "leader", "nosuch", "--transfer", "n2")
@@ -201,10 +201,10 @@ describe("a hand-over of a group", () => {
       assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
       assert.strictEqual(codeOf(unknown), 1)
       assert.strictEqual(codeOf(yield* run("n3", "leader", "nosuch", "--transfer", "n2")), 1)
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 
-  it.live("goes by a drain or an undrain that another node has just confirmed", () =>
+  it.effect("goes by a drain or an undrain that another node has just confirmed", () =>
     Effect.gen(function* () {
       const { run } = yield* startStore({ keys: [newSwimKey()] }, "leased", "200ms")
       const transfer = run("n1", "leader", "orders", "--transfer", "n3")
@@ -214,10 +214,10 @@ describe("a hand-over of a group", () => {
       yield* run("n2", "undrain", "n3")
       const hands = yield* transfer
       assert.match(hands.out, /^leader +db3$/m, JSON.stringify(hands))
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 
-  it.live("that failed is not the cause of the next election", () =>
+  it.effect("that failed is not the cause of the next election", () =>
     Effect.gen(function* () {
       const { run, world } = yield* startStore({ keys: [newSwimKey()] })
       yield* world.script("orders", { _tag: "Unchanged" })
@@ -225,7 +225,7 @@ describe("a hand-over of a group", () => {
       yield* world.elect("orders", "db2")
       const { out } = yield* eventually(run("n4", "history", "orders"), (ran) => ran.out.includes("db2"))
       assert.match(out, /db2 +db1 +\d+ +elected$/m)
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 })
 
@@ -238,7 +238,7 @@ describe("what operators ask about the store", () => {
     ["why", "group", "orders"]
   ]
 
-  it.live("has the same answer at every node, also where no engine is", () =>
+  it.effect("has the same answer at every node, also where no engine is", () =>
     Effect.gen(function* () {
       const { run } = yield* startStore({ keys: [newSwimKey()] })
       for (const question of questions) {
@@ -253,10 +253,10 @@ describe("what operators ask about the store", () => {
           all.every(({ err, ok, out }) => ok && err === "" && /db1/.test(out) && out === all[0]?.out)
         )
       }
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 
-  it.live("is followed at any node as the agents decide", () =>
+  it.effect("is followed at any node as the agents decide", () =>
     Effect.gen(function* () {
       const { at } = yield* startStore({ keys: [newSwimKey()] })
       let text = ""
@@ -271,16 +271,16 @@ describe("what operators ask about the store", () => {
       const before = yield* eventually(told, (count) => count > 0)
       yield* Context.get(at("n1"), AgentBlocks).locality?.evaluateNow ?? Effect.void
       yield* eventually(told, (count) => count > before)
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 
-  it.live("says whom to ask for the rest where agents have no keys", () =>
+  it.effect("says whom to ask for the rest where agents have no keys", () =>
     Effect.gen(function* () {
       const { run } = yield* startStore({ plaintext: true })
       yield* eventually(run("n2", "decisions"), ({ err }) =>
         err.includes("this is only n2's view: ask n1 and n3 for the rest, or set membership.keys_file")
       )
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 })
 

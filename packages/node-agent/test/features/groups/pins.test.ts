@@ -3,7 +3,7 @@ import { Election } from "@coterie/election"
 import { Membership, PeerCalls } from "@coterie/membership"
 import { Shards } from "@coterie/rebalancer"
 import { ShardReport } from "@coterie/rebalancer/api/ShardsApi"
-import { withoutStalls } from "@coterie/tools-engines"
+import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Context, Effect, Exit, Layer, References, Schema } from "effect"
 
@@ -58,7 +58,7 @@ const failureOf = (exit: Exit.Exit<void, unknown>): string =>
   Exit.isFailure(exit) ? String(Cause.squash(exit.cause)) : "no failure"
 
 describe("coterie pin shard", () => {
-  it.live("has the shard go to a node and stay there until coterie unpin, from any node", () =>
+  it.effect("has the shard go to a node and stay there until coterie unpin, from any node", () =>
     Effect.gen(function* () {
       const { ownerOf, run } = yield* startPrograms
       const owner = yield* eventually(ownerOf("2"), (node) => node !== undefined)
@@ -86,6 +86,6 @@ describe("coterie pin shard", () => {
         "unpinned shard 2 of rooms; it may move again"
       )
       assert.strictEqual((yield* run("n2", "pin")).out, "nothing is pinned")
-    }).pipe(Effect.provideService(References.MinimumLogLevel, "None"), withoutStalls)
+    }).pipe(Effect.provideService(References.MinimumLogLevel, "None"), withVirtualTime)
   )
 })

@@ -1,7 +1,7 @@
 import { join } from "node:path"
 
 import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
-import { freePorts, withoutStalls } from "@coterie/tools-engines"
+import { freePorts, withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, References, Scope } from "effect"
 
@@ -83,7 +83,7 @@ const refusal = (election: Election) =>
   Effect.map(Effect.flip(configOf("n1", "state", election)), ({ message }) => message)
 
 describe("election.strategy: lease", () => {
-  it.live(
+  it.effect(
     "takes over the voters' decisions as the manual says, and then nodes come and go without an edit",
     () =>
       Effect.gen(function* () {
@@ -117,10 +117,10 @@ describe("election.strategy: lease", () => {
         yield* first.stop
         const next = yield* leaderAmong(rest)
         assert.include(yield* next.run("drain"), `drained: ${[drained, first.id].toSorted().join(", ")}`)
-      }).pipe(quietly, withoutStalls)
+      }).pipe(quietly, withVirtualTime)
   )
 
-  it.live("says in the status when the store is down, and does not start with one that can never work", () =>
+  it.effect("says in the status when the store is down, and does not start with one that can never work", () =>
     Effect.gen(function* () {
       const { start } = yield* makeFleet
       const [port] = yield* Effect.promise(() => freePorts(1))
@@ -131,7 +131,7 @@ describe("election.strategy: lease", () => {
       )
       assert.match(failure.message, /election\.store/)
       assert.notInclude(failure.message, "secret")
-    }).pipe(quietly, withoutStalls)
+    }).pipe(quietly, withVirtualTime)
   )
 
   it.effect("needs a store and no voters, and no other strategy takes a store", () =>

@@ -18,7 +18,7 @@ import {
 import { HeartbeatMembership, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
 import { skippable } from "@coterie/membership/testing"
 import { makeMemoryNetwork } from "@coterie/membership/testing"
-import { withoutStalls } from "@coterie/tools-engines"
+import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import {
   Cause,
@@ -70,7 +70,6 @@ const makeCluster = Effect.gen(function* () {
     }).pipe(Layer.provide(network.layer(self)))
   const start = Effect.fnUntraced(function* (self: string, aheadMillis: number = 0) {
     const scope = yield* Scope.fork(outer)
-    // Several times what a slow disk takes to keep a promise.
     const election = LeasedQuorumElection.layer({ lease: "2 seconds", defer: "50 millis" }).pipe(
       Layer.provide([
         HeartbeatLeaseTransport.layer,
@@ -88,9 +87,9 @@ const makeCluster = Effect.gen(function* () {
       decisions: Context.get(services, Decisions),
       election: Context.get(services, Election),
       pause: (millis: number) =>
-        Context.get(services, Decisions)
-          .decide({ _tag: "pause", untilMillis: Date.now() + aheadMillis + millis })
-          .pipe(withClockAhead(aheadMillis)),
+        Effect.flatMap(Clock.currentTimeMillis, (now) =>
+          Context.get(services, Decisions).decide({ _tag: "pause", untilMillis: now + millis })
+        ).pipe(withClockAhead(aheadMillis)),
       stop: Scope.close(scope, Exit.void)
     }
   })
@@ -132,9 +131,9 @@ const places = {
 for (const [place, made] of Object.entries(places)) {
   describe(`Decisions ${place}`, () => {
     for (const { name, run } of decisionsContract) {
-      it.live(name, ({ skip }) =>
+      it.effect(name, ({ skip }) =>
         quietly(Effect.flatMap(made, (context) => Effect.provideContext(skippable(run, skip), context))).pipe(
-          withoutStalls
+          withVirtualTime
         )
       )
     }
@@ -158,7 +157,7 @@ const EarlyDecided = Schema.Struct({
 })
 
 describe("decisions on the voters' disks", () => {
-  it.live("reach a node of an early release in a form whose digest it accepts, and other nodes whole", () =>
+  it.effect("reach a node of an early release in a form whose digest it accepts, and other nodes whole", () =>
     Effect.gen(function* () {
       const { membershipOf, start } = yield* makeCluster
       const agents = [yield* start("a"), yield* start("b")]
@@ -186,10 +185,10 @@ describe("decisions on the voters' disks", () => {
             ({ drainedServers }) => drainedServers?.[0]?.servers.length === 2
           )
         )
-    }).pipe(quietly, withoutStalls)
+    }).pipe(quietly, withVirtualTime)
   )
 
-  it.live(
+  it.effect(
     "are made at any node, known at all, and hold under the next leader and after a restart of all",
     () =>
       Effect.gen(function* () {
@@ -209,10 +208,10 @@ describe("decisions on the voters' disks", () => {
         for (const agent of followers) yield* agent.stop
         const [again] = yield* startAll
         assert.deepStrictEqual((yield* again.decisions.read).drained, ["x", "y"])
-      }).pipe(quietly, withoutStalls)
+      }).pipe(quietly, withVirtualTime)
   )
 
-  it.live("are not to be had from an election without fencing tokens", () =>
+  it.effect("are not to be had from an election without fencing tokens", () =>
     Effect.gen(function* () {
       const layer = LeaderDecisions.layer.pipe(
         Layer.provide([QuorumElection.layer(), StoreNote.layer()]),
@@ -228,7 +227,7 @@ describe("decisions on the voters' disks", () => {
         Exit.isFailure(exit) ? Cause.pretty(exit.cause) : "",
         "needs an election with fencing tokens"
       )
-    }).pipe(quietly, withoutStalls)
+    }).pipe(quietly, withVirtualTime)
   )
 })
 
@@ -238,7 +237,7 @@ describe("a batch", () => {
     { _tag: "pin", space: "rooms", shard: 1, node: "y" }
   ] as const
 
-  it.live("whose write was not confirmed is recognized when it is sent again, and stored once", () =>
+  it.effect("whose write was not confirmed is recognized when it is sent again, and stored once", () =>
     Effect.gen(function* () {
       let confirms = false
       const unconfirming = Layer.effect(
@@ -265,10 +264,10 @@ describe("a batch", () => {
       )
       const decided = yield* Context.get(services, Decisions).decideAll({ decisions, expectedVersion: 0 })
       assert.deepStrictEqual([confirms, decided.version, decided.drained], [true, 2, ["x"]])
-    }).pipe(quietly, withoutStalls)
+    }).pipe(quietly, withVirtualTime)
   )
 
-  it.live("that does not fit into the note is refused whole", () =>
+  it.effect("that does not fit into the note is refused whole", () =>
     Effect.gen(function* () {
       const service = Context.get(yield* besideLease, Decisions)
       yield* service.read
@@ -279,10 +278,10 @@ describe("a batch", () => {
       const refused = yield* Effect.flip(service.decideAll({ decisions: many, expectedVersion: 0 }))
       assert.strictEqual(refused._tag, "DecisionRefused")
       assert.strictEqual((yield* service.read).version, 0)
-    }).pipe(quietly, withoutStalls)
+    }).pipe(quietly, withVirtualTime)
   )
 
-  it.live("is refused whole by a leader of an earlier release", () =>
+  it.effect("is refused whole by a leader of an earlier release", () =>
     Effect.gen(function* () {
       const { membershipOf } = yield* makeCluster
       const store = yield* Layer.build(LeaseStore.layerMemory)
@@ -318,7 +317,7 @@ describe("a batch", () => {
         [refused._tag, refused.detail],
         ["DecisionRefused", "is it of an older release?"]
       )
-    }).pipe(quietly, withoutStalls)
+    }).pipe(quietly, withVirtualTime)
   )
 })
 
@@ -343,7 +342,7 @@ describe("where the clocks are minutes apart", () => {
     }))
   )
 
-  it.live("a pause holds at every node, and ends after its time, whichever node was asked", () =>
+  it.effect("a pause holds at every node, and ends after its time, whichever node was asked", () =>
     Effect.gen(function* () {
       const { agents } = yield* startApart
       for (const asked of agents) {
@@ -352,27 +351,27 @@ describe("where the clocks are minutes apart", () => {
           assert.isNotNull((yield* hasVersion(agent, long.version)).paused)
           assert.isNotNull((yield* agent.decisions.read).paused)
         }
-        const begun = performance.now()
+        const begun = yield* Clock.currentTimeMillis
         const { version } = yield* asked.pause(300)
         for (const agent of agents) yield* unpaused(agent, version)
-        assert.isAtLeast(performance.now() - begun, 299)
+        assert.isAtLeast((yield* Clock.currentTimeMillis) - begun, 300)
       }
-    }).pipe(quietly, withoutStalls)
+    }).pipe(quietly, withVirtualTime)
   )
 
-  it.live("the next leader ends a pause, and not early", () =>
+  it.effect("the next leader ends a pause, and not early", () =>
     Effect.gen(function* () {
       const { agents } = yield* startApart
       const leader = yield* leaderOf(agents)
-      const begun = performance.now()
+      const begun = yield* Clock.currentTimeMillis
       const { version } = yield* leader.pause(3000)
       yield* leader.stop
       for (const agent of agents) if (agent !== leader) yield* unpaused(agent, version)
-      assert.isAtLeast(performance.now() - begun, 2999)
-    }).pipe(quietly, withoutStalls)
+      assert.isAtLeast((yield* Clock.currentTimeMillis) - begun, 3000)
+    }).pipe(quietly, withVirtualTime)
   )
 
-  it.live("a node reports the decisions made since its start, and no earlier ones", () =>
+  it.effect("a node reports the decisions made since its start, and no earlier ones", () =>
     Effect.gen(function* () {
       const { agents, start } = yield* startApart
       const leader = yield* leaderOf(agents)
@@ -387,6 +386,6 @@ describe("where the clocks are minutes apart", () => {
       yield* hasVersion(restarted, 1)
       yield* leader.decisions.decide({ _tag: "drain", node: "y" })
       assert.deepStrictEqual(yield* Fiber.join(late), { _tag: "drain", node: "y" })
-    }).pipe(quietly, withoutStalls)
+    }).pipe(quietly, withVirtualTime)
   )
 })

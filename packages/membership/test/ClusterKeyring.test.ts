@@ -1,5 +1,6 @@
+import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Exit, Layer, Redacted, References, Schedule } from "effect"
+import { Context, Effect, Exit, Layer, Redacted, Schedule } from "effect"
 
 import { makeClusterKeyring } from "../src/ClusterKeyring.ts"
 import { Membership, PeerCalls, Swim, SwimMembership } from "../src/index.ts"
@@ -41,14 +42,11 @@ const startThree = Effect.fnUntraced(function* (saves: Partial<Record<string, Sa
   return { a, b, c, network }
 })
 
-const quietly = <A, E, R>(effect: Effect.Effect<A, E, R>) =>
-  Effect.provideService(effect, References.MinimumLogLevel, "None")
-
 const install = () => ({ _tag: "install", key: Redacted.make(newKey()) }) as const
 
 describe("the keys of a cluster", () => {
-  it.live("are rotated everywhere from one node", () =>
-    quietly(
+  it.effect("are rotated everywhere from one node", () =>
+    withVirtualTime(
       Effect.gen(function* () {
         const { a, c } = yield* startThree()
         const [old] = yield* c.own.list
@@ -68,8 +66,8 @@ describe("the keys of a cluster", () => {
     )
   )
 
-  it.live("are not changed where that would lock a member out", () =>
-    quietly(
+  it.effect("are not changed where that would lock a member out", () =>
+    withVirtualTime(
       Effect.gen(function* () {
         const { a, b } = yield* startThree()
         const [old] = yield* a.own.list
@@ -83,8 +81,8 @@ describe("the keys of a cluster", () => {
     )
   )
 
-  it.live("name a member that is silent, and wait for it before the next step", () =>
-    quietly(
+  it.effect("name a member that is silent, and wait for it before the next step", () =>
+    withVirtualTime(
       Effect.gen(function* () {
         const { a, network } = yield* startThree()
         for (const other of ["a", "b"]) network.part(["c"], [other])
@@ -100,8 +98,8 @@ describe("the keys of a cluster", () => {
     )
   )
 
-  it.live("stay as they were on a member that cannot keep them", () =>
-    quietly(
+  it.effect("stay as they were on a member that cannot keep them", () =>
+    withVirtualTime(
       Effect.gen(function* () {
         const { a, b } = yield* startThree({ b: () => Effect.fail("the disk is full") })
         const before = yield* b.own.list
@@ -115,8 +113,8 @@ describe("the keys of a cluster", () => {
     )
   )
 
-  it.live("are removed at a second try where the first was not heard", () =>
-    quietly(
+  it.effect("are removed at a second try where the first was not heard", () =>
+    withVirtualTime(
       Effect.gen(function* () {
         // What a keeps is kept before the others are asked.
         let whenKept = Effect.void
@@ -146,10 +144,10 @@ describe("the keys of a cluster", () => {
     )
   )
 
-  it.live(
+  it.effect(
     "are not used or removed while a member is dead, unless by force",
     () =>
-      quietly(
+      withVirtualTime(
         Effect.gen(function* () {
           const { a, b, c, network } = yield* startThree()
           const [old] = yield* a.own.list
@@ -177,12 +175,11 @@ describe("the keys of a cluster", () => {
           assert.deepStrictEqual(yield* b.own.list, [{ keyId, primary: true }])
           assert.lengthOf(yield* c.own.list, 2)
         })
-      ),
-    30_000
+      )
   )
 
-  it.live("are changed from one member at a time: a key is not removed beside its use", () =>
-    quietly(
+  it.effect("are changed from one member at a time: a key is not removed beside its use", () =>
+    withVirtualTime(
       Effect.gen(function* () {
         const { a, b, c } = yield* startThree()
         const { keyId } = yield* a.cluster.change(install())
@@ -207,8 +204,8 @@ describe("the keys of a cluster", () => {
     )
   )
 
-  it.live("are listed once for all who ask at the same time, and afresh after that", () =>
-    quietly(
+  it.effect("are listed once for all who ask at the same time, and afresh after that", () =>
+    withVirtualTime(
       Effect.gen(function* () {
         const { a } = yield* startThree()
         const [one, two] = yield* Effect.all([a.cluster.list, a.cluster.list], { concurrency: "unbounded" })

@@ -1,5 +1,6 @@
 import { InMemoryGroups } from "@coterie/election"
 import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
+import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Logger, Schedule } from "effect"
 
@@ -49,11 +50,10 @@ const startAgents = Effect.gen(function* () {
 })
 
 describe("locality.probe: swim", () => {
-  it.live("fills coterie rtt --matrix with round trips over SWIM, at one agent those of all", () =>
+  it.effect("fills coterie rtt --matrix with round trips over SWIM, at one agent those of all", () =>
     Effect.gen(function* () {
       const url = yield* startAgents
       const rtt = (...flags: ReadonlyArray<string>) => runCommand(["rtt", ...flags, "--endpoint", url])
-      // Looks are rare: a round trip during which this process was busy does not count.
       const links = yield* Effect.repeat(
         Effect.map(rtt("--json"), ({ out }) => (JSON.parse(out) as RttReport).links),
         {
@@ -63,8 +63,7 @@ describe("locality.probe: swim", () => {
         }
       )
       for (const { from, p50Ms, to } of links) {
-        // Timers of Node may be up to 1 ms early.
-        assert.isAtLeast(p50Ms, 2 * (oneWayMillis - 1), `${from} to ${to}`)
+        assert.isAtLeast(p50Ms, 2 * oneWayMillis, `${from} to ${to}`)
         assert.isBelow(p50Ms, 250, `${from} to ${to}: the engine's round trip`)
       }
       const [header, ...rows] = (yield* rtt("--matrix")).out.split("\n").map((line) => line.split(/ +/))
@@ -75,6 +74,6 @@ describe("locality.probe: swim", () => {
           assert.match(cell, row === column ? /^-$/ : /^\d+(\.\d+)?ms/)
       }
       assert.lengthOf(rows, nodes.length)
-    }).pipe(Effect.scoped, Effect.provide(Logger.layer([])))
+    }).pipe(Effect.provide(Logger.layer([])), withVirtualTime)
   )
 })

@@ -1,5 +1,5 @@
 import { makeMemoryNetwork } from "@coterie/membership/testing"
-import { withoutStalls } from "@coterie/tools-engines"
+import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Logger } from "effect"
 
@@ -9,7 +9,7 @@ import { Agent } from "../../../src/compat/Agent.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
-/** On a busy machine the first to lead may be another than the smallest, which takes over after the cooldown; a slow disk needs time for a promise. */
+/** The first to lead may be another than the smallest, which takes over after the cooldown. */
 const quickly = { lease: "2s", cooldown: "1s" }
 
 /** Starts agents with these voters. */
@@ -38,7 +38,7 @@ const standingsAt = ({ election }: AgentBlocks["Service"]) =>
   )
 
 describe("election.voters", () => {
-  it.live("names who may lead, with heartbeats", () =>
+  it.effect("names who may lead, with heartbeats", () =>
     Effect.gen(function* () {
       const peers = ["n1", "n2", "n3"].map((id) => ({ id, address: `http://${id}` }))
       const network = yield* makeMemoryNetwork
@@ -63,10 +63,10 @@ describe("election.voters", () => {
       yield* start("n3")
       yield* eventually(follower.leadership, ({ leader }) => leader === "n2")
       yield* eventually(voter.quorum, ({ alive, needed }) => alive === 2 && needed === 2)
-    }).pipe(Effect.provide(Logger.layer([])), withoutStalls)
+    }).pipe(Effect.provide(Logger.layer([])), withVirtualTime)
   )
 
-  it.live("names who may lead, with SWIM, beside peers that only have addresses", () =>
+  it.effect("names who may lead, with SWIM, beside peers that only have addresses", () =>
     Effect.gen(function* () {
       const start = yield* makeSwimFleet
       const electionAt = Effect.fnUntraced(function* (id: string) {
@@ -80,12 +80,12 @@ describe("election.voters", () => {
       const follower = yield* electionAt("n1")
       yield* electionAt("n2")
       yield* eventually(follower.leadership, ({ leader }) => leader === "n2")
-    }).pipe(Effect.provide(Logger.layer([])), withoutStalls)
+    }).pipe(Effect.provide(Logger.layer([])), withVirtualTime)
   )
 })
 
 describe("lists of voters", () => {
-  it.live("made for heartbeats, without the node itself, leave all without a vote, and each says so", () => {
+  it.effect("made for heartbeats, without the node itself, leave all without a vote, and each says so", () => {
     const { count, layer } = makeWarnings()
     return Effect.gen(function* () {
       const start = yield* makeFleet
@@ -96,10 +96,10 @@ describe("lists of voters", () => {
       const asked = { name: "leader.explain", payload: null, timeout: "5 seconds" } as const
       const unasked = yield* Effect.flip(reachability.calls.call("n2", asked))
       assert.notStrictEqual(unasked.kind, "timeout", "they would ask each other for ever")
-    }).pipe(Effect.provide(layer), withoutStalls)
+    }).pipe(Effect.provide(layer), withVirtualTime)
   })
 
-  it.live("without a common voter elect a leader each, and every node warns of the other once", () => {
+  it.effect("without a common voter elect a leader each, and every node warns of the other once", () => {
     const { count, layer } = makeWarnings()
     return Effect.gen(function* () {
       const start = yield* makeFleet
@@ -111,10 +111,10 @@ describe("lists of voters", () => {
       yield* eventually(standingsAt(follower), (told) => told === "n1 leads, n2 otherVoters")
       yield* eventually(count("otherVoters"), (warned) => warned === 4)
       assert.strictEqual(yield* count("otherVoters", "n2"), 2, "n1 and n3 warn of n2")
-    }).pipe(Effect.provide(layer), withoutStalls)
+    }).pipe(Effect.provide(layer), withVirtualTime)
   })
 
-  it.live("that differ elect only where a majority of a list has that very list", () =>
+  it.effect("that differ elect only where a majority of a list has that very list", () =>
     Effect.gen(function* () {
       const start = yield* makeFleet
       const first = yield* start("n1", ["n1", "n2"])
@@ -127,6 +127,6 @@ describe("lists of voters", () => {
       assert.notStrictEqual((yield* leaderAt(first)).leader, "n1")
       yield* eventually(standingsAt(other), (told) => told === "n1 otherVoters, n2 leads, n3 lessPreferred")
       yield* eventually(standingsAt(first), (told) => told.endsWith("n3 otherVoters"))
-    }).pipe(Effect.provide(Logger.layer([])), withoutStalls)
+    }).pipe(Effect.provide(Logger.layer([])), withVirtualTime)
   )
 })
