@@ -55,7 +55,7 @@ export class PeerUnreachable extends Schema.TaggedError<PeerUnreachable>()("Peer
 const atLeast = (least: number) => Schema.Number.check(Schema.isGreaterThanOrEqualTo(least))
 
 const Options = Schema.Struct({
-  /** The number of failures in a row after which a peer is unreachable, at least 1. Default 5. */
+  /** The number of failures in a row after which a peer is unreachable, at least 1. Calls that overlap count as one. Default 5. */
   failuresMax: withDefault(atLeast(1), 5),
   /** How long calls to an unreachable peer fail at once. Then one call goes through. Default 10 s. */
   rest: duration("10 seconds"),
@@ -159,6 +159,7 @@ const makeCircuits = Effect.fnUntraced(function* ({ failuresMax, rest }: typeof 
   const unreachable = new Set<NodeId>()
   const lives = new Map<NodeId, number>()
   const keyOf = (peer: NodeId) => `${lives.get(peer) ?? 0} ${peer}`
+  const failures = new Map<NodeId, number>()
 
   const note = Effect.fnUntraced(function* (peer: NodeId, reach: PeerReach) {
     if (unreachable.has(peer) === (reach === "unreachable")) return
@@ -176,7 +177,7 @@ const makeCircuits = Effect.fnUntraced(function* ({ failuresMax, rest }: typeof 
     Effect.forkScoped({ startImmediately: true })
   )
   return {
-    guard: makeGuard(breaker, keyOf),
+    guard: makeGuard(breaker, keyOf, failures),
     unreachable,
     changes: Stream.fromPubSub(changes),
     reach: (peer: NodeId) =>
@@ -191,6 +192,7 @@ const makeCircuits = Effect.fnUntraced(function* ({ failuresMax, rest }: typeof 
     /** Drops what is counted of peers that are no members; a circuit of theirs that is open has rested by then. */
     forgetOthers: (members: ReadonlySet<NodeId>) => {
       for (const peer of lives.keys()) if (!members.has(peer) && !unreachable.has(peer)) lives.delete(peer)
+      for (const peer of failures.keys()) if (!members.has(peer)) failures.delete(peer)
     }
   }
 })
@@ -237,15 +239,20 @@ type Guard = Reachability["Service"]["guard"]
 
 /** The breaker sees a failure through its meaning, so what it fails with itself cannot be mistaken for the call's. */
 const makeGuard =
-  (breaker: CircuitBreaker.CircuitBreaker, keyOf: (peer: NodeId) => string): Guard =>
+  (
+    breaker: CircuitBreaker.CircuitBreaker,
+    keyOf: (peer: NodeId) => string,
+    failures: Map<NodeId, number>
+  ): Guard =>
   (peer, call, meaning = () => "unanswered") =>
-    Clock.clockWith((clock) =>
-      Effect.provideService(Effect.result(call), Clock.Clock, clock).pipe(
+    Clock.clockWith((clock) => {
+      const outcomeOf = countingOnce(failures, peer)
+      return Effect.provideService(Effect.result(call), Clock.Clock, clock).pipe(
         breaker.execute({
           key: keyOf(peer),
           classify: Exit.match({
-            onSuccess: (result) => outcomes[Result.isSuccess(result) ? "answered" : meaning(result.failure)],
-            onFailure: () => outcomes.unanswered
+            onSuccess: (result) => outcomeOf(Result.isSuccess(result) ? "answered" : meaning(result.failure)),
+            onFailure: () => outcomeOf("unanswered")
           })
         }),
         onSteadyClock,
@@ -255,7 +262,21 @@ const makeGuard =
         Effect.tapError(() => Metric.update(rejectedCalls, 1)),
         Effect.flatMap(Effect.fromResult)
       )
-    )
+    })
+
+/**
+ * Judges a call that begins now. Its failure counts only if no other call's has counted meanwhile. Otherwise one short stall of a peer
+ * would time out all open calls together, and open the circuit.
+ */
+const countingOnce = (failures: Map<NodeId, number>, peer: NodeId) => {
+  const before = failures.get(peer)
+  return (meaning: FailureMeaning) => {
+    if (meaning !== "unanswered") return outcomes[meaning]
+    if (failures.get(peer) !== before) return outcomes.unknown
+    failures.set(peer, (before ?? 0) + 1)
+    return outcomes.unanswered
+  }
+}
 
 /** The breaker reads the time of day, which may jump: here it is given the monotonic time instead. */
 const onSteadyClock = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>

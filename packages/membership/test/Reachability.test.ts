@@ -77,6 +77,24 @@ describe("Reachability", () => {
     }).pipe(Effect.scoped)
   )
 
+  it.effect("calls that fail side by side count as one failure, so a short stall blocks no later call", () =>
+    Effect.gen(function* () {
+      const { behaviour, call } = yield* world
+      const stall = Effect.gen(function* () {
+        const calls = yield* repeated(8, Effect.forkChild(call("b"), { startImmediately: true }))
+        yield* TestClock.adjust("1 second")
+        assert.deepStrictEqual(new Set(yield* Fiber.joinAll(calls)), new Set(["timeout"]))
+      })
+      behaviour.set("b", "silent")
+      yield* stall
+      behaviour.delete("b")
+      assert.strictEqual(yield* call("b"), "answered")
+      behaviour.set("b", "silent")
+      yield* repeated(5, stall)
+      assert.strictEqual(yield* call("b"), "circuit_open")
+    }).pipe(Effect.scoped)
+  )
+
   it.effect("a refusal proves the peer to be there, and a missing address proves nothing", () =>
     Effect.gen(function* () {
       const { behaviour, call, reachability } = yield* world
