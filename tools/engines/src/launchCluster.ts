@@ -51,7 +51,7 @@ export interface Launched<Node extends NodePlan> {
   readonly nodes: ReadonlyArray<{ readonly plan: Node; readonly node: EngineNode }>
 }
 
-/** Milliseconds a process gets to end when its cluster closes; its data goes anyway. */
+/** Milliseconds that a process with a `stopSignal` gets to end when its cluster closes. The others are killed: their data goes anyway. */
 const closeDeadlineMillis = 1000
 
 /** How often a start is tried when ports turn out to be taken. */
@@ -113,7 +113,7 @@ class Launch<Node extends NodePlan> {
 
   /** Ends every process; then the folder goes, or its logs stay when something failed. */
   async close(success: boolean): Promise<void> {
-    await Promise.all(this.#processes.map((process) => process.stop(closeDeadlineMillis)))
+    await Promise.all(this.#processes.map((process) => (process.spec.stopSignal === undefined ? process.kill() : process.stop(closeDeadlineMillis))))
     if (this.#directory === "") return
     if (success && !this.#failed) removeFolder(this.#directory)
     else keepLogs(this.#directory)

@@ -23,19 +23,24 @@ const admittedMillis = 15_000
 /** Then the test runs all the same: the load may be its own cluster's, or a stranger's. */
 export const waitMillisMax = 90_000
 
-/** Makes what a file calls before each of its tests. */
+/**
+ * Makes what a file calls before it loads, and before each of its tests. A test first looks back at the time since the previous admission,
+ * so a machine that has had room all along costs it no wait.
+ */
 export const makeAdmission = (cores: number, machine: Machine): (() => Promise<void>) => {
   const read = () => ({ atMillis: machine.nowMillis(), spareMillis: machine.spareMillis() })
-  const wait = async () => {
+  let last = read()
+  let admittedUntilMillis = -Infinity
+  const hasRoom = async () => {
+    const before = last
+    await machine.sleep(Math.max(0, before.atMillis + sampleMillis - machine.nowMillis()))
+    last = read()
+    return last.spareMillis - before.spareMillis >= cores * (last.atMillis - before.atMillis)
+  }
+  return async () => {
+    if (machine.nowMillis() < admittedUntilMillis) return
     const endMillis = machine.nowMillis() + waitMillisMax
-    for (let isSpare = false; !isSpare && machine.nowMillis() < endMillis;) {
-      const before = read()
-      await machine.sleep(sampleMillis)
-      const { atMillis, spareMillis } = read()
-      isSpare = spareMillis - before.spareMillis >= cores * (atMillis - before.atMillis)
-    }
+    for (let isSpare = false; !isSpare && machine.nowMillis() < endMillis;) isSpare = await hasRoom()
     admittedUntilMillis = machine.nowMillis() + admittedMillis
   }
-  let admittedUntilMillis = -Infinity
-  return () => (machine.nowMillis() < admittedUntilMillis ? Promise.resolve() : wait())
 }

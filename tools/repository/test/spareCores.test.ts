@@ -24,6 +24,15 @@ it("a test waits until the machine has room, and the short ones after it don't w
   assert.strictEqual(await admittedAt(), 32_500)
 })
 
+it("a test does not wait if the machine has had room since the previous one", async () => {
+  const { admittedAt, pass } = admissionOn((millis) => (millis < 20_000 ? 0.6 : 0.4))
+  assert.strictEqual(await admittedAt(), 1500)
+  pass(20_000)
+  assert.strictEqual(await admittedAt(), 21_500)
+  pass(20_000)
+  assert.isAbove(await admittedAt(), 41_500)
+})
+
 it("a test runs at last on a machine that never has room, and a later one waits again", async () => {
   const { admittedAt, pass } = admissionOn(() => 0)
   assert.strictEqual(await admittedAt(), waitMillisMax)

@@ -33,7 +33,9 @@ export const memberlist = async (): Promise<System | string> => {
   if (go === undefined) return "no Go on PATH; install Go to compare with memberlist"
   mkdirSync(fileURLToPath(new URL("../../.cache", import.meta.url)), { recursive: true })
   try {
-    await promisify(execFile)(go, ["build", "-o", built, "."], { cwd: sources, timeout: 300_000 })
+    // The flags of the engines' build, so that Go finds its standard library compiled already.
+    const flags = ["-trimpath", "-gcflags=all=-dwarf=false"]
+    await promisify(execFile)(go, ["build", ...flags, "-o", built, "."], { cwd: sources, timeout: 300_000 })
     return { name: "memberlist", command: [built] }
   } catch (cause) {
     return `its harness did not build: ${cause instanceof Error ? cause.message : String(cause)}`
