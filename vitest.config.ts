@@ -19,6 +19,9 @@ const endToEnd = files(".e2e")
 /** Slow files of any kind run only with COTERIE_LONG=1, which also gives simulations all their seeds. */
 const leftOut = process.env["COTERIE_LONG"] === "1" ? [] : [files(".long*")]
 
+/** CI names its runs. There, `packages:try` runs the same programs as this file. */
+const doubles = process.env["COTERIE_REPORT"] === undefined ? [] : ["**/pagePrograms.*"]
+
 /** Simulations only compute. */
 const simulations = files(".sim")
 
@@ -104,7 +107,7 @@ export default defineConfig({
         test: {
           name: "busy",
           include: busy,
-          exclude: leftOut,
+          exclude: [...leftOut, ...doubles],
           globalSetup,
           maxWorkers: cores,
           sequence: { groupOrder: 1 }

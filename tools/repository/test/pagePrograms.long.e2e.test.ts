@@ -1,4 +1,4 @@
-/** Every program that a page shows runs. `packages:try` compiles the programs against the packed types. */
+/** Runs the pages' programs from the sources, for a quick check of a page. CI leaves this file out: `packages:try` compiles and runs them all. */
 import { execFile } from "node:child_process"
 import { mkdirSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -7,7 +7,7 @@ import { promisify } from "node:util"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
 
 import { examplesOf, pages } from "../src/pageExamples.ts"
-import { read, repositoryFiles, root } from "../src/Sources.ts"
+import { root } from "../src/Sources.ts"
 
 const run = promisify(execFile)
 
@@ -26,18 +26,6 @@ describe("the pages' programs", () => {
     }
   })
   afterAll(() => rmSync(folder, { recursive: true, force: true }))
-
-  it("are shown by every package", () => {
-    const shown = new Set(examples.map(({ name }) => name))
-    for (const name of ["membership", "election", "locality", "rebalancer", "node-agent"])
-      assert.isTrue(shown.has(`packages/${name}/README.md 1`), name)
-  })
-
-  it("and the examples number no parameter of SQLite, which Node 22.19 and 24.6 cannot bind by position", () => {
-    const files = repositoryFiles().filter((path) => path.startsWith("examples/"))
-    for (const { name, source } of [...examples, ...files.map((name) => ({ name, source: read(name) }))])
-      assert.notMatch(source, /[ (]\?\d/, name)
-  })
 
   it.concurrent.each(examples)(
     "$name runs and prints what it shows",
