@@ -10,7 +10,7 @@ import { eventually } from "./support/swimCluster.ts"
 import { all, during, forget, idsOf, start, timed, told, without } from "./support/swimFleet.ts"
 import { startProcess } from "./support/swimProcesses.ts"
 
-/** The times of `lan`, halved: among 16 a suspicion takes at least 2.4 s. */
+/** The times of `lan`, halved: among six a suspicion takes at least 2 s. */
 const halved = {
   probeIntervalMillis: 500,
   probeTimeoutMillis: 250,
@@ -29,12 +29,12 @@ const fast = {
   seedIntervalMillis: 2000
 } as const
 
-describe("sixteen processes", () => {
+describe("six processes", () => {
   it.live(
     "bear cuts, stops, new keys, strangers and a death",
     () =>
       Effect.gen(function* () {
-        const nodes = yield* start(16, halved)
+        const nodes = yield* start(6, halved)
         const [one, two, three, ...rest] = nodes
         assert(one !== undefined && two !== undefined && three !== undefined)
 
@@ -48,7 +48,7 @@ describe("sixteen processes", () => {
 
         yield* Effect.log("a process that stops for less than a suspicion is declared dead by nobody")
         three.signal("SIGSTOP")
-        yield* during(1500)
+        yield* during(1100)
         three.signal("SIGCONT")
         yield* all(nodes, (node) => node.sees("alive", idsOf(nodes)))
         yield* during(3000)

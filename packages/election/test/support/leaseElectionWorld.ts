@@ -16,21 +16,7 @@ import {
 
 const members = ["a", "b", "c"] as const
 
-type Options = Omit<Parameters<typeof LeaseElection.layer>[0], "self">
-
-/** How the nodes are timed, and how time passes. */
-export interface LeaseWorldTiming {
-  readonly options: Options
-  /** A leader is given up after its time to live and the drift since it was last read, and that at most a poll after it renewed. */
-  readonly settling: Duration.Duration
-  readonly advance: (duration: Duration.Input) => Effect.Effect<void>
-}
-
-/** A fresh world; closes with its scope. */
-export const leaseElectionWorld = (timing: LeaseWorldTiming): Layer.Layer<ElectionWorld, never, LeaseStore> =>
-  Layer.effect(ElectionWorld, make(timing))
-
-const make = Effect.fnUntraced(function* ({ advance, options, settling }: LeaseWorldTiming) {
+const make = Effect.gen(function* () {
   const store = yield* LeaseStore
   const world = yield* Effect.scope
   const nodes = new Map<string, { readonly front: FaultyLeaseStore; readonly running: RunningElection }>()
@@ -48,16 +34,17 @@ const make = Effect.fnUntraced(function* ({ advance, options, settling }: LeaseW
 
   return ElectionWorld.of({
     members,
-    settling,
+    // A leader is given up after its time to live and the drift since it was last read, and that at most a poll after it renewed.
+    settling: Duration.seconds(13),
     start: Effect.fnUntraced(function* (id) {
       const front = makeFaultyLeaseStore(store)
-      const node = LeaseElection.layer({ self: id, ...options }).pipe(
+      const node = LeaseElection.layer({ self: id }).pipe(
         Layer.provide(Layer.succeed(LeaseStore, front.store))
       )
       const running = yield* Effect.provideService(runElection(node), Scope.Scope, world)
       nodes.set(id, { front, running })
       yield* weather
-      yield* advance("300 millis")
+      yield* TestClock.adjust("300 millis")
       return running.election
     }),
     crash: Effect.fnUntraced(function* (id) {
@@ -71,15 +58,11 @@ const make = Effect.fnUntraced(function* ({ advance, options, settling }: LeaseW
     stop: (id, how) => nodes.get(id)?.running.end(how) ?? Effect.void,
     cut: (from, to) => change(() => cuts.add(link(from, to))),
     heal: (from, to) => change(() => cuts.delete(link(from, to))),
-    advance
+    advance: TestClock.adjust
   })
 })
 
 const link = (from: string, to: string) => `${from} to ${to}`
 
 /** A world with the default timing, on the test clock. */
-export const testClockWorld: Layer.Layer<ElectionWorld, never, LeaseStore> = leaseElectionWorld({
-  options: {},
-  settling: Duration.seconds(13),
-  advance: TestClock.adjust
-})
+export const testClockWorld: Layer.Layer<ElectionWorld, never, LeaseStore> = Layer.effect(ElectionWorld, make)

@@ -133,16 +133,21 @@ export type Fault = readonly [
 
 class Shared extends Context.Service<Shared, Operator>()("@coterie/election/test/support/removals/Shared") {}
 
-/** Runs the faults one after the other on one cluster of each version, under a writer that must lose nothing. */
+/**
+ * Runs the faults one after the other on one cluster of each version, under a writer that must lose nothing. Of the common faults, an older
+ * version gets only the first: the others test our rules, and the contract of `GroupMembers` tests what those need of each version.
+ */
 export const describeFaults = (engine: ChangingEngine, faults: ReadonlyArray<Fault>): void => {
-  for (const { available, name, program } of requireVersions(engine, "removals")) {
+  const versions = requireVersions(engine, "removals")
+  for (const [index, { available, name, program }] of versions.entries()) {
+    const own = faults.filter((fault) => index === versions.length - 1 || commonFaults.indexOf(fault) < 1)
     const shared = Layer.effect(
       Shared,
       Effect.flatMap(startChangingCluster(engine, { program }), makeOperator)
     )
     describe.skipIf(!available)(`replacing a member of ${name}`, () => {
       layer(shared, { excludeTestServices: true, timeout: "2 minutes" })((it) => {
-        for (const [name, run] of faults)
+        for (const [name, run] of own)
           it.effect(name, () => Shared.use((operator) => underWriter(operator, run)))
       })
     })

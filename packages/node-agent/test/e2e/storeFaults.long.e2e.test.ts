@@ -1,5 +1,5 @@
 import { describeStoreFaults } from "./storeFaults.ts"
 
 describeStoreFaults("rqlite", "others")
-describeStoreFaults("etcd", "all")
-describeStoreFaults("nats", "all")
+describeStoreFaults("etcd", "ofEngine")
+describeStoreFaults("nats", "ofEngine")

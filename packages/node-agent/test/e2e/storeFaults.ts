@@ -49,6 +49,8 @@ interface Store {
 interface Fault {
   /** Also part of the usual tests. */
   readonly isQuick?: true
+  /** No driver takes part in what the agents say, so one engine is enough. */
+  readonly isOfAgents?: true
   readonly begin: (store: Store) => Promise<unknown>
   /** The first trouble that each agent names; one that is not let in sees another side of it. */
   readonly says: (store: Store) => string | RegExp
@@ -91,6 +93,7 @@ const faults: Readonly<Record<string, Fault>> = {
     end: ({ nodes }) => does(Effect.all([nodes[1].restart, nodes[2].restart], { concurrency: 2 }))
   },
   "an agent is gone": {
+    isOfAgents: true,
     isQuick: true,
     begin: ({ fleet, nodes }) => fleet.kill(nodes[2].id),
     says: ({ nodes: [, , { id }] }) =>
@@ -108,12 +111,14 @@ const faults: Readonly<Record<string, Fault>> = {
     end: startAgain
   },
   "two agents have the same url": {
+    isOfAgents: true,
     begin: ({ backend, fleet, nodes }) => fleet.start(nodes[2].id, { backend: backend(nodes[0].url) }),
     says: ({ nodes: [{ id: first }, , { id }] }) =>
       `${first} and ${id} both watch ${first}, and only ${first} decides: set backend.url of ${id} to the engine node beside it`,
     end: startAgain
   },
   "an agent has a wrong key": {
+    isOfAgents: true,
     isQuick: true,
     begin: ({ fleet, nodes }) => fleet.start(nodes[2].id, { isStranger: true }),
     says: ({ nodes: [, , { id }] }) =>
@@ -124,6 +129,7 @@ const faults: Readonly<Record<string, Fault>> = {
     end: startAgain
   },
   "an agent has its name in another case": {
+    isOfAgents: true,
     begin: ({ fleet, nodes: [, , { id }] }) => fleet.start(id, { id: id.toUpperCase() }),
     says: ({ nodes: [, , { id }] }) =>
       `agent ${id.toUpperCase()} is running at the address of ${id}: correct node.id there, or membership.peers everywhere`,
@@ -137,8 +143,14 @@ const faults: Readonly<Record<string, Fault>> = {
  */
 const knowMillis = 10_000
 
-/** Declares the cases for an engine: all, the quick ones, or the others. */
-export const describeStoreFaults = (engine: keyof typeof engines, which: "all" | "quick" | "others"): void =>
+const selections = {
+  quick: ({ isQuick }: Fault) => isQuick === true,
+  others: ({ isQuick }: Fault) => isQuick !== true,
+  ofEngine: ({ isOfAgents }: Fault) => isOfAgents !== true
+}
+
+/** Declares some of the cases for an engine. */
+export const describeStoreFaults = (engine: keyof typeof engines, which: keyof typeof selections): void =>
   describe.skipIf(!requireEngine(engine, "faults of a store").available)(
     `beside ${engine}, every agent says`,
     () => {
@@ -165,7 +177,7 @@ export const describeStoreFaults = (engine: keyof typeof engines, which: "all" |
       afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))
 
       for (const [name, fault] of Object.entries(faults).filter(
-        ([, { isQuick }]) => which === "all" || which === (isQuick === true ? "quick" : "others")
+        ([, one]) => selections[which](one)
       ))
         it(`when ${name}`, { timeout: 240_000 }, async () => {
           const took: Array<number> = []
@@ -175,6 +187,7 @@ export const describeStoreFaults = (engine: keyof typeof engines, which: "all" |
           assert.isBelow(Math.min(...took), knowMillis, "every agent knows in time")
         })
 
+      if (which !== "quick") return
       it("nothing after all agents were stopped at once, each in an orderly way, and started again", async () => {
         const { fleet, nodes } = store
         const stopped = [...fleet.agents.values()]

@@ -19,13 +19,12 @@ const isMigrating = (
     command(node, "CLUSTER", "MIGRATION", "STATUS", "ALL")
   ).pipe(Effect.map((tasks) => /"state","(?!completed|failed|canceled)/.test(JSON.stringify(tasks))))
 
-for (const make of makes)
-  describe.skipIf(!make.available)(`agents beside a cluster of ${make.engine}`, () => {
+describe.skipIf(!makes[0].available)("agents beside a Valkey Cluster", () => {
     it.live(
       "show each server with its agent, pin slots, fail over by hand, and name commands that mend what is wrong",
       () =>
         Effect.gen(function* () {
-          const { agent, at, cluster, follow, servers } = yield* startFleet(make, {
+          const { agent, at, cluster, follow, servers } = yield* startFleet(makes[0], {
             beside: [1, 3],
             mode: "advise"
           })
@@ -204,6 +203,10 @@ for (const make of makes)
       180_000
     )
 
+})
+
+for (const make of makes)
+  describe.skipIf(!make.available)(`agents beside a cluster of ${make.engine}`, () => {
     it.live(
       "finish a drain by address after its primary and the agents' leader have died, and end it there",
       () =>

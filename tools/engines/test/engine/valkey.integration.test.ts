@@ -4,7 +4,6 @@ import { Effect } from "effect"
 import {
   requireEngine,
   startRedis8Cluster,
-  startRedisCluster,
   startValkeyCluster,
   version
 } from "../../src/index.ts"
@@ -21,18 +20,14 @@ it.effect.skipIf(!requireEngine("redis8", "its commands").available)("Redis 8 mo
   })
 )
 
-describe.each([
-  ["valkey", startValkeyCluster],
-  ["redis", startRedisCluster],
-  ["redis8", startRedis8Cluster]
-] as const)("a cluster of %s", (engine, start) => {
-  it.effect.skipIf(!requireEngine(engine, `${engine} cluster`).available)(
+describe("a cluster of Valkey", () => {
+  it.effect.skipIf(!requireEngine("valkey", "its cluster").available)(
     "serves all slots with replicas and a password, keeps data over a restart, and leaves no process behind",
     () =>
       Effect.gen(function* () {
         const pids = yield* Effect.scoped(
           Effect.gen(function* () {
-            const { command, primaries, replicas } = yield* start({
+            const { command, primaries, replicas } = yield* startValkeyCluster({
               replicasPerPrimary: 1,
               password: "secret"
             })

@@ -12,7 +12,7 @@ import { type Coverage, coverageOf, gapsIn } from "./core/coverage.ts"
 import { eventsOf, type History } from "./core/History.ts"
 import { injectFault } from "./injectFault.ts"
 import { readLedger } from "./ledger.ts"
-import { planFaults, planStandbys } from "./planFaults.ts"
+import { type Fault, planFaults, planStandbys } from "./planFaults.ts"
 import { now, shardOptions } from "./protocol.ts"
 import {
   allHosts,
@@ -29,6 +29,8 @@ export interface ShardsTrialOptions extends ClusterOptions {
   readonly calmSeconds?: number
   /** Whether long outages of the store and a broken release take the place of the usual faults. Needs a store. */
   readonly badDays?: boolean
+  /** Keeps only these kinds of the seed's faults. Such a run need not reach the usual counts. Default: all kinds. */
+  readonly kinds?: ReadonlyArray<Fault["kind"]>
 }
 
 /** How a run went. */
@@ -41,7 +43,7 @@ export interface ShardsTrialResult {
 
 /** Runs the trial. Fails only when the machine cannot: a server or network namespaces are missing. */
 export const runShardsTrial = Effect.fnUntraced(function* (options: ShardsTrialOptions) {
-  const { badDays = false, place, seed } = options
+  const { badDays = false, kinds, place, seed } = options
   const startedAt = now()
   const folder = mkdtempSync(join(tmpdir(), `coterie-trial-shards-${seed}-${place}-`))
   const cluster = yield* startCluster({ ...options, timing: badDays ? badDayOptions : undefined }, folder)
@@ -56,7 +58,7 @@ export const runShardsTrial = Effect.fnUntraced(function* (options: ShardsTrialO
   const history = { shards: shardOptions.shards, hasState, events: cluster.hosts.events(), stored }
   const coverage = coverageOf(history)
   const violations = describeViolations(history)
-  const gaps = (badDays ? [] : gapsIn(coverage)).map((gap) => `TOO LITTLE HAPPENED: ${gap}`)
+  const gaps = (badDays || kinds !== undefined ? [] : gapsIn(coverage)).map((gap) => `TOO LITTLE HAPPENED: ${gap}`)
   const hasPassed = violations.length + stuck.length + gaps.length === 0
   if (hasPassed) rmSync(folder, { recursive: true })
   const faults = eventsOf(history.events, "Fault").map(({ at, description }) => ({ at, text: description }))
@@ -69,11 +71,12 @@ export const runShardsTrial = Effect.fnUntraced(function* (options: ShardsTrialO
 
 const goThroughFaults = Effect.fnUntraced(function* (
   cluster: Cluster,
-  { calmSeconds = 0, place, seed }: ShardsTrialOptions
+  { calmSeconds = 0, kinds, place, seed }: ShardsTrialOptions
 ) {
   yield* recover(cluster)
   yield* cluster.store?.backUp ?? Effect.void
   for (const fault of planFaults(seed, place)) {
+    if (kinds?.includes(fault.kind) === false) continue
     if (fault.awaitsRecovery) yield* recover(cluster)
     yield* injectFault(cluster, fault)
   }

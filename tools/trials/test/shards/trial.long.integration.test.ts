@@ -4,7 +4,7 @@ import { assert, describe, it } from "vitest"
 
 import { bundleHost } from "../../src/shards/bundleHost.ts"
 import type { Place } from "../../src/shards/planFaults.ts"
-import { runShardsTrial } from "../../src/shards/runShardsTrial.ts"
+import { runShardsTrial, type ShardsTrialOptions } from "../../src/shards/runShardsTrial.ts"
 
 const suite = "the trial of shards"
 const gates = [requireEngine("postgres", suite), requireCapability("network-namespaces", suite)]
@@ -12,8 +12,8 @@ const gates = [requireEngine("postgres", suite), requireCapability("network-name
 const isAvailable = gates.every(({ available }) => available)
 
 /** Empty when the run passed. Otherwise its command and what went wrong. */
-const failureOf = async (place: Place, seed: number) => {
-  const trial = Effect.flatMap(bundleHost, (program) => runShardsTrial({ place, seed, program }))
+const failureOf = async (place: Place, seed: number, options: Pick<ShardsTrialOptions, "kinds"> = {}) => {
+  const trial = Effect.flatMap(bundleHost, (program) => runShardsTrial({ ...options, place, seed, program }))
   const { failure } = await Effect.runPromise(Effect.scoped(trial))
   return failure.length === 0
     ? ""
@@ -36,7 +36,9 @@ it.skipIf(!isAvailable || !requireKubernetes(suite).available)(
   `${suite} breaks no promise over Kubernetes`,
   { timeout: 600_000 },
   async () => {
-    const failure = await failureOf("kubernetes", 1)
+    // The runs above have the faults that don't touch the store.
+    const kinds = ["kill", "terminate", "storeDown", "emptied", "restored", "rotated"] as const
+    const failure = await failureOf("kubernetes", 1, { kinds })
     assert.isEmpty(failure, failure)
   }
 )
