@@ -144,38 +144,36 @@ describe("the keys of a cluster", () => {
     )
   )
 
-  it.effect(
-    "are not used or removed while a member is dead, unless by force",
-    () =>
-      withVirtualTime(
-        Effect.gen(function* () {
-          const { a, b, c, network } = yield* startThree()
-          const [old] = yield* a.own.list
-          const { keyId } = yield* a.cluster.change(install())
-          for (const other of ["a", "b"]) network.part(["c"], [other])
-          yield* Effect.forEach([a, b], ({ membership }) =>
-            Effect.repeat(membership.members, {
-              until: (seen) => seen.some(({ id, state }) => id === "c" && state === "dead"),
-              schedule: Schedule.spaced("50 millis")
-            })
-          )
-          const unknown = yield* Effect.flip(a.cluster.change({ _tag: "use", keyId: "deadbeef" }))
-          assert.strictEqual(unknown.detail, "a, b would not understand key deadbeef; install it first")
-          const steps = [
-            { _tag: "use", keyId },
-            { _tag: "remove", keyId: old?.keyId ?? "" }
-          ] as const
-          for (const step of steps) {
-            const before = yield* b.own.list
-            const refused = yield* Effect.flip(a.cluster.change(step))
-            assert.match(refused.detail, /^c would miss this while dead, .* repeat with --force$/)
-            assert.deepStrictEqual(yield* b.own.list, before)
-            yield* a.cluster.change(step, true)
-          }
-          assert.deepStrictEqual(yield* b.own.list, [{ keyId, primary: true }])
-          assert.lengthOf(yield* c.own.list, 2)
-        })
-      )
+  it.effect("are not used or removed while a member is dead, unless by force", () =>
+    withVirtualTime(
+      Effect.gen(function* () {
+        const { a, b, c, network } = yield* startThree()
+        const [old] = yield* a.own.list
+        const { keyId } = yield* a.cluster.change(install())
+        for (const other of ["a", "b"]) network.part(["c"], [other])
+        yield* Effect.forEach([a, b], ({ membership }) =>
+          Effect.repeat(membership.members, {
+            until: (seen) => seen.some(({ id, state }) => id === "c" && state === "dead"),
+            schedule: Schedule.spaced("50 millis")
+          })
+        )
+        const unknown = yield* Effect.flip(a.cluster.change({ _tag: "use", keyId: "deadbeef" }))
+        assert.strictEqual(unknown.detail, "a, b would not understand key deadbeef; install it first")
+        const steps = [
+          { _tag: "use", keyId },
+          { _tag: "remove", keyId: old?.keyId ?? "" }
+        ] as const
+        for (const step of steps) {
+          const before = yield* b.own.list
+          const refused = yield* Effect.flip(a.cluster.change(step))
+          assert.match(refused.detail, /^c would miss this while dead, .* repeat with --force$/)
+          assert.deepStrictEqual(yield* b.own.list, before)
+          yield* a.cluster.change(step, true)
+        }
+        assert.deepStrictEqual(yield* b.own.list, [{ keyId, primary: true }])
+        assert.lengthOf(yield* c.own.list, 2)
+      })
+    )
   )
 
   it.effect("are changed from one member at a time: a key is not removed beside its use", () =>

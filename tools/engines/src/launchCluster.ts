@@ -113,7 +113,11 @@ class Launch<Node extends NodePlan> {
 
   /** Ends every process; then the folder goes, or its logs stay when something failed. */
   async close(success: boolean): Promise<void> {
-    await Promise.all(this.#processes.map((process) => (process.spec.stopSignal === undefined ? process.kill() : process.stop(closeDeadlineMillis))))
+    await Promise.all(
+      this.#processes.map((process) =>
+        process.spec.stopSignal === undefined ? process.kill() : process.stop(closeDeadlineMillis)
+      )
+    )
     if (this.#directory === "") return
     if (success && !this.#failed) removeFolder(this.#directory)
     else keepLogs(this.#directory)

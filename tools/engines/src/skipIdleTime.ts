@@ -11,7 +11,7 @@ export const skipIdleTime = async (
 ): Promise<void> => {
   let leftMillis = speedMax
   while (!signal.aborted) {
-    if ((await isIdle()) && !signal.aborted) leftMillis -= await advance(leftMillis)
+    if (await isIdle()) leftMillis -= await advance(leftMillis)
     if (leftMillis > 0) continue
     await pause(1)
     leftMillis = speedMax

@@ -176,9 +176,7 @@ export const describeStoreFaults = (engine: keyof typeof engines, which: keyof t
       })
       afterAll(() => Effect.runPromise(Scope.close(scope, Exit.void)))
 
-      for (const [name, fault] of Object.entries(faults).filter(
-        ([, one]) => selections[which](one)
-      ))
+      for (const [name, fault] of Object.entries(faults).filter(([, one]) => selections[which](one)))
         it(`when ${name}`, { timeout: 240_000 }, async () => {
           const took: Array<number> = []
           // A busy machine delays some attempts. An agent that is too slow is late in all of them.

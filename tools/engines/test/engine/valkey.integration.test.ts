@@ -1,12 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import {
-  requireEngine,
-  startRedis8Cluster,
-  startValkeyCluster,
-  version
-} from "../../src/index.ts"
+import { requireEngine, startRedis8Cluster, startValkeyCluster, version } from "../../src/index.ts"
 import { allGone, pidsOf } from "../processes.ts"
 
 it.skipIf(!requireEngine("valkey", "its version").available)("Valkey moves slots atomically", () => {

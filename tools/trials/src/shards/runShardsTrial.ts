@@ -58,7 +58,9 @@ export const runShardsTrial = Effect.fnUntraced(function* (options: ShardsTrialO
   const history = { shards: shardOptions.shards, hasState, events: cluster.hosts.events(), stored }
   const coverage = coverageOf(history)
   const violations = describeViolations(history)
-  const gaps = (badDays || kinds !== undefined ? [] : gapsIn(coverage)).map((gap) => `TOO LITTLE HAPPENED: ${gap}`)
+  const gaps = (badDays || kinds !== undefined ? [] : gapsIn(coverage)).map(
+    (gap) => `TOO LITTLE HAPPENED: ${gap}`
+  )
   const hasPassed = violations.length + stuck.length + gaps.length === 0
   if (hasPassed) rmSync(folder, { recursive: true })
   const faults = eventsOf(history.events, "Fault").map(({ at, description }) => ({ at, text: description }))

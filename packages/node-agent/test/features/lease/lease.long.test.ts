@@ -120,18 +120,20 @@ describe("election.strategy: lease", () => {
       }).pipe(quietly, withVirtualTime)
   )
 
-  it.effect("says in the status when the store is down, and does not start with one that can never work", () =>
-    Effect.gen(function* () {
-      const { start } = yield* makeFleet
-      const [port] = yield* Effect.promise(() => freePorts(1))
-      const agent = yield* start("n1", { strategy: "lease", store: `etcd:http://127.0.0.1:${port}` })
-      yield* eventually(agent.run("status"), (said) => said.includes("their lease store does not answer"))
-      const failure = yield* Effect.flip(
-        start("n2", { strategy: "lease", store: "postgres://u:secret@127.0.0.1,127.0.0.2/db" })
-      )
-      assert.match(failure.message, /election\.store/)
-      assert.notInclude(failure.message, "secret")
-    }).pipe(quietly, withVirtualTime)
+  it.effect(
+    "says in the status when the store is down, and does not start with one that can never work",
+    () =>
+      Effect.gen(function* () {
+        const { start } = yield* makeFleet
+        const [port] = yield* Effect.promise(() => freePorts(1))
+        const agent = yield* start("n1", { strategy: "lease", store: `etcd:http://127.0.0.1:${port}` })
+        yield* eventually(agent.run("status"), (said) => said.includes("their lease store does not answer"))
+        const failure = yield* Effect.flip(
+          start("n2", { strategy: "lease", store: "postgres://u:secret@127.0.0.1,127.0.0.2/db" })
+        )
+        assert.match(failure.message, /election\.store/)
+        assert.notInclude(failure.message, "secret")
+      }).pipe(quietly, withVirtualTime)
   )
 
   it.effect("needs a store and no voters, and no other strategy takes a store", () =>
