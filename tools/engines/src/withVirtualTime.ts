@@ -15,17 +15,11 @@ export const withVirtualTime = <A, E, R>(
   TestClock.testClockWith((clock) =>
     Effect.gen(function* () {
       yield* clock.setTime(yield* clock.withLive(Clock.currentTimeMillis))
-      yield* Effect.forkScoped(Effect.promise((signal) => skipIdleTime(toNextSleep(clock), signal)))
+      yield* skipIdleTime(clock)
       // The test's finalizers sleep too, so its scope closes first.
       return yield* Effect.scoped(Effect.provideService(test, Clock.Clock, inWholeMillis(clock)))
     }).pipe(Effect.scoped)
   )
-
-const toNextSleep = (clock: TestClock.TestClock) => (millisMax: number) => {
-  const { sleeps, timestamp } = clock.stateUnsafe()
-  const millis = Math.min((sleeps[0]?.[0] ?? Infinity) - timestamp, millisMax)
-  return Effect.runPromise(Effect.as(clock.adjust(millis), millis))
-}
 
 /** A real time of day has no fractions, and schemas rely on that. */
 const inWholeMillis = (clock: TestClock.TestClock): TestClock.TestClock => ({

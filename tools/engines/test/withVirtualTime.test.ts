@@ -4,6 +4,7 @@ import { type AddressInfo, connect, createServer } from "node:net"
 
 import { assert, it } from "@effect/vitest"
 import { Clock, Duration, Effect, Option } from "effect"
+import { TestClock } from "effect/testing"
 
 import { withVirtualTime } from "../src/withVirtualTime.ts"
 
@@ -30,6 +31,13 @@ it.effect("a deadline passes exactly on time, and the time of day has no fractio
     yield* Effect.sleep(0.5)
     assert.isTrue(Number.isInteger(yield* Clock.currentTimeMillis))
   }).pipe(withVirtualTime)
+)
+
+it.effect("tests that run side by side all get their time", () =>
+  Effect.forEach([300, 700], (millis) => {
+    const test = Effect.map(millisFor(Effect.sleep(millis)), (took) => assert.strictEqual(took, millis))
+    return Effect.provide(withVirtualTime(test), TestClock.layer())
+  }, { concurrency: 2 })
 )
 
 it.effect("time goes on for the test's finalizers", () =>
