@@ -1,5 +1,5 @@
 import { skippable } from "@coterie/membership/testing"
-import { selfSigned, withoutStalls } from "@coterie/tools-engines"
+import { selfSigned, withoutStalls, withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Fiber, Layer, Metric, Redacted, Schedule } from "effect"
 
@@ -67,17 +67,17 @@ for (const [name, options] of [
 }
 
 describe.concurrent("what the etcd driver sends", () => {
-  it.live("a transfer goes to the local member once, with the id as text that nothing rounded", () =>
+  it.effect("a transfer goes to the local member once, with the id as text that nothing rounded", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       assert.strictEqual((yield* groups.transferLeadership("default", two))._tag, "Moved")
       const sent = fake.asked(transferPath)
       assert.strictEqual(sent.length, 1)
       assert.include(sent[0], { node: one, method: "POST", body: `{"targetID":"${memberIdOf(two)}"}` })
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("the list of members is asked for without a quorum", () =>
+  it.effect("the list of members is asked for without a quorum", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       yield* groups.status("default")
@@ -85,10 +85,10 @@ describe.concurrent("what the etcd driver sends", () => {
         fake.asked(listPath).map(({ body, node }) => [node, body]),
         [[one, '{"linearizable":false}']]
       )
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("a probe is one request on a warm connection, to the member itself", () =>
+  it.effect("a probe is one request on a warm connection, to the member itself", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       const probes = () => fake.asked(statusPath).filter(({ node }) => node === three).length
@@ -98,10 +98,10 @@ describe.concurrent("what the etcd driver sends", () => {
       yield* groups.probe("default", three)
       assert.strictEqual(probes(), 4)
       assert.strictEqual(fake.asked(listPath).length, 1, "addresses are kept")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("every request is counted by path, and shown to the observer", () =>
+  it.effect("every request is counted by path, and shown to the observer", () =>
     Effect.gen(function* () {
       const { fake } = yield* startEtcdFake()
       const seen: Array<string> = []
@@ -113,12 +113,12 @@ describe.concurrent("what the etcd driver sends", () => {
       yield* groups.transferLeadership("default", two)
       assert.strictEqual(seen.length, fake.requests.length)
       assert.strictEqual(yield* counted("etcd_requests_total", { path: transferPath }), 1)
-    }).pipe(Effect.provideService(Metric.MetricRegistry, new Map()), withoutStalls)
+    }).pipe(Effect.provideService(Metric.MetricRegistry, new Map()), withVirtualTime)
   )
 })
 
 describe.concurrent("tokens", () => {
-  it.live("are asked for once, at the local member, and sent to all", () =>
+  it.effect("are asked for once, at the local member, and sent to all", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside({ user }, { auth })
       assert.strictEqual((yield* groups.transferLeadership("default", two))._tag, "Moved")
@@ -128,40 +128,40 @@ describe.concurrent("tokens", () => {
       assert.isTrue(
         fake.requests.every(({ path, token }) => (path === "/v3/auth/authenticate") === (token === undefined))
       )
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("that etcd forgot are renewed once, and the call is made again", () =>
+  it.effect("that etcd forgot are renewed once, and the call is made again", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside({ user }, { auth })
       yield* groups.status("default")
       fake.tokens.clear()
       yield* Effect.all([groups.status("default"), groups.probe("default", two)], { concurrency: 2 })
       assert.strictEqual(fake.asked("/v3/auth/authenticate").length, 2)
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("that are refused again at once are Unauthorized, not asked for without end", () =>
+  it.effect("that are refused again at once are Unauthorized, not asked for without end", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside({ user }, { auth })
       const refusal = JSON.stringify({ code: 16, message: "etcdserver: invalid auth token" })
       fake.misbehaviours.set(statusPath, { _tag: "Answers", status: 401, body: refusal })
       assert.strictEqual((yield* reasonOf(groups.status("default")))._tag, "Unauthorized")
       assert.isAtMost(fake.asked("/v3/auth/authenticate").length, 2)
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("are not needed while authentication is off, and got once it is on", () =>
+  it.effect("are not needed while authentication is off, and got once it is on", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside({ user }, { auth })
       fake.authEnabled = false
       assert.strictEqual((yield* groups.status("default")).leader, one)
       fake.authEnabled = true
       assert.strictEqual((yield* groups.status("default")).leader, one)
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("a wrong password and a missing user are Unauthorized, and the password is in no message", () =>
+  it.effect("a wrong password and a missing user are Unauthorized, and the password is in no message", () =>
     Effect.gen(function* () {
       const wrong = { username: "root", password: Redacted.make("hunter2") }
       const { fake, groups } = yield* beside({ user }, { auth: wrong })
@@ -170,12 +170,12 @@ describe.concurrent("tokens", () => {
       assert.notInclude(error.message, "hunter2")
       const nobody = yield* driverAt(fake.url(one))
       assert.strictEqual((yield* reasonOf(nobody.status("default")))._tag, "Unauthorized")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 })
 
 describe.concurrent("what a transfer makes of etcd's answers", () => {
-  it.live("success and another winner is MovedElsewhere", () =>
+  it.effect("success and another winner is MovedElsewhere", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       fake.transfers = { moveTo: three }
@@ -184,10 +184,10 @@ describe.concurrent("what a transfer makes of etcd's answers", () => {
         leader: three,
         term: 3
       })
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("success and no change is Unchanged after the window", () =>
+  it.effect("success and no change is Unchanged after the window", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       fake.transfers = "ignore"
@@ -195,10 +195,10 @@ describe.concurrent("what a transfer makes of etcd's answers", () => {
         _tag: "Unchanged",
         leader: one
       })
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("no answer is TimedOut, unless leadership is seen to have moved", () =>
+  it.effect("no answer is TimedOut, unless leadership is seen to have moved", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       fake.transfers = "hang"
@@ -220,7 +220,7 @@ describe.concurrent("what a transfer makes of etcd's answers", () => {
         { concurrency: 2 }
       )
       assert.strictEqual((yield* moving)[0]._tag, "Moved")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
   const answers: ReadonlyArray<readonly [number, unknown, ConsensusError["reason"]["_tag"]]> = [
@@ -239,26 +239,26 @@ describe.concurrent("what a transfer makes of etcd's answers", () => {
   ]
   for (const [status, body, tag] of answers) {
     const text = typeof body === "string" ? body : JSON.stringify(body)
-    it.live(`${status} ${text.slice(0, 70)} is ${tag}`, () =>
+    it.effect(`${status} ${text.slice(0, 70)} is ${tag}`, () =>
       Effect.gen(function* () {
         const { fake, groups } = yield* beside()
         fake.misbehaviours.set(transferPath, { _tag: "Answers", status, body: text })
         assert.strictEqual((yield* reasonOf(groups.transferLeadership("default", two)))._tag, tag)
-      }).pipe(withoutStalls)
+      }).pipe(withVirtualTime)
     )
   }
 
-  it.live("a hung target costs no transfer: the probe finds it", () =>
+  it.effect("a hung target costs no transfer: the probe finds it", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       yield* groups.probe("default", two)
       fake.hang(two)
       assert.strictEqual((yield* reasonOf(groups.transferLeadership("default", two)))._tag, "NotEligible")
       assert.strictEqual(fake.asked(transferPath).length, 0)
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("leadership that changed while the target was probed stops the transfer", () =>
+  it.effect("leadership that changed while the target was probed stops the transfer", () =>
     Effect.gen(function* () {
       const { fake } = yield* startEtcdFake()
       const elect = (_method: string, path: string, origin: string) => {
@@ -268,7 +268,7 @@ describe.concurrent("what a transfer makes of etcd's answers", () => {
       const reason = yield* reasonOf(groups.transferLeadership("default", two))
       assert.deepInclude(reason, { _tag: "NotLeader", leader: three })
       assert.strictEqual(fake.asked(transferPath).length, 0)
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 })
 
@@ -279,7 +279,7 @@ const idsIn = ({ leader, nonVoters, self, voters: voting }: GroupStatus) => ({
 })
 
 describe.concurrent("ids of replicas", () => {
-  it.live("are the names of the members, and hexadecimal where a name is missing or shared", () =>
+  it.effect("are the names of the members, and hexadecimal where a name is missing or shared", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       assert.deepStrictEqual(idsIn(yield* groups.status("default")), {
@@ -291,17 +291,17 @@ describe.concurrent("ids of replicas", () => {
       const all = [...voters, learner].map(hexOf)
       assert.deepStrictEqual(idsIn(yield* groups.status("default")), { self: all[0], leader: all[0], all })
       assert.strictEqual((yield* groups.transferLeadership("default", hexOf(two)))._tag, "Moved")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("a transfer takes the hexadecimal id of a member with a name too", () =>
+  it.effect("a transfer takes the hexadecimal id of a member with a name too", () =>
     Effect.gen(function* () {
       const { groups } = yield* beside()
       assert.include(yield* groups.transferLeadership("default", hexOf(two)), { _tag: "Moved", leader: two })
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("mean the member that has the name now, not the one that had it before", () =>
+  it.effect("mean the member that has the name now, not the one that had it before", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       yield* groups.probe("default", two)
@@ -311,12 +311,12 @@ describe.concurrent("ids of replicas", () => {
       yield* groups.probe("default", two)
       yield* groups.transferLeadership("default", two)
       assert.strictEqual(fake.leader, three)
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 })
 
 describe.concurrent("members of all kinds", () => {
-  it.live("one that was added and has not started votes, is unreachable, and is no target", () =>
+  it.effect("one that was added and has not started votes, is unreachable, and is no target", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       fake.unstarted.push("77")
@@ -327,10 +327,10 @@ describe.concurrent("members of all kinds", () => {
       assert.include(replica.detail, "has not started")
       assert.strictEqual((yield* reasonOf(groups.transferLeadership("default", "4d")))._tag, "NotEligible")
       assert.strictEqual(fake.asked(transferPath).length, 0)
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("one that advertises another member's URL is not measured there", () =>
+  it.effect("one that advertises another member's URL is not measured there", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       fake.advertised.set(two, [fake.url(one)])
@@ -338,10 +338,10 @@ describe.concurrent("members of all kinds", () => {
       assert.strictEqual(reason._tag, "ProtocolViolation")
       assert.include(reason.message, "--advertise-client-urls")
       assert.isFalse((yield* groups.reachability("default")).get(two)?.reachable)
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("one that moved is found again after one failed probe, and a new one at once", () =>
+  it.effect("one that moved is found again after one failed probe, and a new one at once", () =>
     Effect.gen(function* () {
       const { fake, groups, kill } = yield* beside()
       const other = yield* startEtcdFake()
@@ -352,15 +352,15 @@ describe.concurrent("members of all kinds", () => {
       yield* groups.probe("default", two)
       fake.unstarted.push("78")
       assert.strictEqual((yield* reasonOf(groups.probe("default", "4e")))._tag, "Unavailable")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("a group without a leader is being elected", () =>
+  it.effect("a group without a leader is being elected", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       fake.elect(undefined)
       assert.include(yield* groups.status("default"), { leader: undefined, electing: true, term: 3 })
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 })
 
@@ -390,27 +390,27 @@ describe.concurrent("an etcd that is not itself", () => {
   }
   for (const [name, [misbehaviour, tag]] of Object.entries(cases)) {
     for (const path of [statusPath, listPath]) {
-      it.live(`${name} from ${path} is ${tag}, and the next answer counts again`, () =>
+      it.effect(`${name} from ${path} is ${tag}, and the next answer counts again`, () =>
         Effect.gen(function* () {
           const { fake, groups } = yield* beside()
           fake.misbehaviours.set(path, misbehaviour)
           assert.strictEqual((yield* reasonOf(groups.status("default")))._tag, tag)
           fake.misbehaviours.clear()
           assert.strictEqual((yield* groups.status("default")).leader, one)
-        }).pipe(withoutStalls)
+        }).pipe(withVirtualTime)
       )
     }
   }
 
-  it.live("a token that is no text for a header is a ProtocolViolation", () =>
+  it.effect("a token that is no text for a header is a ProtocolViolation", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside({ user }, { auth })
       fake.misbehaviours.set("/v3/auth/authenticate", says(200, JSON.stringify({ token: "a\r\nx: y" })))
       assert.strictEqual((yield* reasonOf(groups.status("default")))._tag, "ProtocolViolation")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("an error is one line, and never as long as the answer", () =>
+  it.effect("an error is one line, and never as long as the answer", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       const body = `<h1>\n\u0007${"no ".repeat(10_000)}`
@@ -420,10 +420,10 @@ describe.concurrent("an etcd that is not itself", () => {
         assert.isBelow(message.length, 600)
         assert.notMatch(message, /\p{Cc}/u)
       }
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("a hung member does not cost the probes of the others", () =>
+  it.effect("a hung member does not cost the probes of the others", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       fake.hang(two)
@@ -431,12 +431,12 @@ describe.concurrent("an etcd that is not itself", () => {
       yield* groups.probe("default", three)
       assert.isUndefined(hung.pollUnsafe(), "the hung one is still awaited")
       assert.strictEqual((yield* Fiber.join(hung))._tag, "TimedOut")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 })
 
 describe.concurrent("TLS", () => {
-  it.live("works with the right authority and client certificate, and is Unavailable without", () =>
+  it.effect("works with the right authority and client certificate, and is Unavailable without", () =>
     Effect.gen(function* () {
       const { certificate, key } = yield* selfSigned
       const { fake } = yield* startEtcdFake({ tls: { certificate, key } })
@@ -448,10 +448,10 @@ describe.concurrent("TLS", () => {
       assert.strictEqual((yield* reasonOf(anonymous.status("default")))._tag, "Unavailable")
       const groups = yield* driverAt(fake.url(one), { tls })
       assert.strictEqual((yield* groups.transferLeadership("default", two))._tag, "Moved")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("credentials do not go to a member that advertises plain HTTP", () =>
+  it.effect("credentials do not go to a member that advertises plain HTTP", () =>
     Effect.gen(function* () {
       const { certificate, key } = yield* selfSigned
       const { fake } = yield* startEtcdFake({ tls: { certificate, key }, user })
@@ -461,7 +461,7 @@ describe.concurrent("TLS", () => {
       const groups = yield* driverAt(fake.url(one), { tls, auth })
       assert.strictEqual((yield* reasonOf(groups.probe("default", two)))._tag, "ProtocolViolation")
       assert.strictEqual(plain.fake.requests.length, 0)
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 })
 
@@ -472,7 +472,7 @@ describe.concurrent("round trips of the members", () => {
     return `${metric}_sum${to} ${sum}\n${metric}_count${to} ${count}\n`
   }
 
-  it.live("come from what each member's metrics gained since the last reading, learners' too", () =>
+  it.effect("come from what each member's metrics gained since the last reading, learners' too", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       assert.strictEqual(groups.capabilities.ownRtt, "matrix")
@@ -494,10 +494,10 @@ describe.concurrent("round trips of the members", () => {
         [millis(one, two), millis(one, three), millis(learner, one), millis(two, one)],
         [20, 256, 10, undefined]
       )
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("go on when a member gets another name", () =>
+  it.effect("go on when a member gets another name", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       const rows = present(groups.rttRows)("default")
@@ -506,10 +506,10 @@ describe.concurrent("round trips of the members", () => {
       fake.renamed.set(one, "first").set(two, "second")
       fake.metrics.set(one, records(two, 5, 1.02))
       assert.deepStrictEqual([...present((yield* rows).get("first")).keys()], ["second"])
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("a member that is gone has no row; with all of them silent the call fails", () =>
+  it.effect("a member that is gone has no row; with all of them silent the call fails", () =>
     Effect.gen(function* () {
       const { fake, groups, kill } = yield* beside()
       yield* kill(two)
@@ -518,6 +518,6 @@ describe.concurrent("round trips of the members", () => {
       fake.misbehaviours.set("/metrics", says(403, "forbidden"))
       const reason = yield* reasonOf(present(groups.rttRows)("default"))
       assert.strictEqual(reason._tag, "Unavailable")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 })

@@ -1,4 +1,4 @@
-import { withoutStalls } from "@coterie/tools-engines"
+import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Metric, Redacted, Schedule } from "effect"
 import { TestClock } from "effect/testing"
@@ -21,7 +21,7 @@ const reasonOf = <A>(call: Effect.Effect<A, ConsensusError>) =>
 const html: Misbehaviour = { _tag: "Answers", status: 200, body: "<html><body>It works!</body></html>" }
 
 describe.concurrent("what the driver sends", () => {
-  it.live(
+  it.effect(
     "a transfer waits, names its target in JSON of known length, and its content type has no charset",
     () =>
       Effect.gen(function* () {
@@ -33,19 +33,19 @@ describe.concurrent("what the driver sends", () => {
         assert.strictEqual(post?.headers["content-type"], "application/json")
         assert.strictEqual(post?.headers["content-length"], "10")
         assert.isUndefined(post?.headers["transfer-encoding"])
-      }).pipe(withoutStalls)
+      }).pipe(withVirtualTime)
   )
 
-  it.live("GET /nodes always says how long to wait, less than the driver itself does", () =>
+  it.effect("GET /nodes always says how long to wait, less than the driver itself does", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside({}, { nodesTimeout: Duration.seconds(5) })
       yield* groups.reachability("default")
       const [request] = yield* fake.requests
       assert.strictEqual(request?.query, "nonvoters&ver=2&timeout=4000ms")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("a probe is one request on a warm connection, to the replica itself", () =>
+  it.effect("a probe is one request on a warm connection, to the replica itself", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       const probes = Effect.map(fake.requests, (all) => all.filter(({ path }) => path === "/readyz"))
@@ -57,19 +57,19 @@ describe.concurrent("what the driver sends", () => {
       assert.isTrue((yield* probes).every(({ node, query }) => node === "3" && query === "noleader"))
       const lookups = (yield* fake.requests).filter(({ path }) => path === "/nodes")
       assert.strictEqual(lookups.length, 1, "addresses are kept")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("credentials go along, and nothing goes without them", () =>
+  it.effect("credentials go along, and nothing goes without them", () =>
     Effect.gen(function* () {
       const user = { username: "agent", password: "s3cret:ü" }
       const auth = { username: user.username, password: Redacted.make(user.password) }
       const { groups } = yield* beside({ user }, { auth })
       assert.strictEqual((yield* groups.transferLeadership("default", "2"))._tag, "Moved")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("every request is counted by method and path, and shown to the observer", () =>
+  it.effect("every request is counted by method and path, and shown to the observer", () =>
     Effect.gen(function* () {
       const fake = yield* startRqliteFake()
       const seen: Array<string> = []
@@ -86,7 +86,7 @@ describe.concurrent("what the driver sends", () => {
         "POST /leader local"
       ])
       assert.strictEqual(yield* counted("rqlite_requests_total", { method: "POST", path: "/leader" }), 1)
-    }).pipe(Effect.provideService(Metric.MetricRegistry, new Map()), withoutStalls)
+    }).pipe(Effect.provideService(Metric.MetricRegistry, new Map()), withVirtualTime)
   )
 })
 
@@ -98,39 +98,39 @@ const transfer = (options: RqliteFakeOptions = {}, driverOptions: Options = {}) 
   }))
 
 describe.concurrent("what a transfer makes of rqlite's answers", () => {
-  it.live("200 and another winner is MovedElsewhere", () =>
+  it.effect("200 and another winner is MovedElsewhere", () =>
     Effect.gen(function* () {
       const { fake, move } = yield* transfer()
       yield* fake.script({ _tag: "Elsewhere", leader: "3" })
       assert.deepStrictEqual(yield* move, { _tag: "MovedElsewhere", leader: "3", term: 3 })
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("200 and the old leader in a newer term is Unchanged, at once", () =>
+  it.effect("200 and the old leader in a newer term is Unchanged, at once", () =>
     Effect.gen(function* () {
       const { fake, move } = yield* transfer({}, { verifyWindow: Duration.minutes(1) })
       yield* fake.script({ _tag: "Unchanged" })
       assert.deepStrictEqual(yield* move, { _tag: "Unchanged", leader: "1" })
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("200 and nothing at all is Unchanged after the window", () =>
+  it.effect("200 and nothing at all is Unchanged after the window", () =>
     Effect.gen(function* () {
       const { fake, move } = yield* transfer()
       yield* fake.misbehave("/leader", { _tag: "Answers", status: 200, body: "" })
       assert.deepStrictEqual(yield* move, { _tag: "Unchanged", leader: "1" })
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("200 and nobody leading is Unknown after the window", () =>
+  it.effect("200 and nobody leading is Unknown after the window", () =>
     Effect.gen(function* () {
       const { fake, move } = yield* transfer()
       yield* fake.script({ _tag: "Leaderless" })
       assert.deepStrictEqual(yield* move, { _tag: "Unknown" })
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("the window is at least twice rqlite's election timeout", () =>
+  it.effect("the window is at least twice rqlite's election timeout", () =>
     Effect.gen(function* () {
       const { fake, move } = yield* transfer(
         { electionTimeout: "300 millis" },
@@ -139,10 +139,10 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
       yield* fake.misbehave("/leader", { _tag: "Answers", status: 200, body: "" })
       const [took] = yield* Effect.timed(move)
       assert.isAtLeast(Duration.toMillis(took), 600)
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("no answer is TimedOut, unless leadership is seen to have moved", () =>
+  it.effect("no answer is TimedOut, unless leadership is seen to have moved", () =>
     Effect.gen(function* () {
       const { fake, move } = yield* transfer()
       yield* fake.misbehave("/leader", { _tag: "Silent" })
@@ -150,24 +150,24 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
       yield* fake.misbehave("/leader", undefined)
       yield* fake.script({ _tag: "MovesSilently" })
       assert.deepStrictEqual(yield* move, { _tag: "Moved", leader: "2", term: 3 })
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("a timeout that rqlite reports is Moved all the same when the target is seen to lead", () =>
+  it.effect("a timeout that rqlite reports is Moved all the same when the target is seen to lead", () =>
     Effect.gen(function* () {
       const { fake, move } = yield* transfer()
       yield* fake.script({ _tag: "MovesLate" })
       assert.deepStrictEqual(yield* move, { _tag: "Moved", leader: "2", term: 3 })
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
   for (const status of [500, 200] as const) {
-    it.live(`another transfer under way, told with ${status}, is TransferInProgress`, () =>
+    it.effect(`another transfer under way, told with ${status}, is TransferInProgress`, () =>
       Effect.gen(function* () {
         const { fake, move } = yield* transfer()
         yield* fake.script({ _tag: "InProgress", status })
         assert.strictEqual((yield* reasonOf(move))._tag, "TransferInProgress")
-      }).pipe(withoutStalls)
+      }).pipe(withVirtualTime)
     )
   }
 
@@ -175,20 +175,20 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
     ["v8.39.2", "has no such call"],
     ["v8.40.3", "ignores the target"]
   ] as const) {
-    it.live(`${version} is Unsupported before anything is sent: it ${why}`, () =>
+    it.effect(`${version} is Unsupported before anything is sent: it ${why}`, () =>
       Effect.gen(function* () {
         const { fake, move } = yield* transfer({ version })
         assert.strictEqual((yield* reasonOf(move))._tag, "Unsupported")
         assert.isFalse((yield* fake.requests).some(({ method }) => method === "POST"))
-      }).pipe(withoutStalls)
+      }).pipe(withVirtualTime)
     )
   }
 
-  it.live("a version that nobody knows and that has no such call is Unsupported", () =>
+  it.effect("a version that nobody knows and that has no such call is Unsupported", () =>
     Effect.gen(function* () {
       const { move } = yield* transfer({ version: "unknown" })
       assert.strictEqual((yield* reasonOf(move))._tag, "Unsupported")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
   const answers: ReadonlyArray<
@@ -220,26 +220,26 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
     [html, "ProtocolViolation"]
   ]
   for (const [answer, tag] of answers) {
-    it.live(`${answer.status} "${answer.body.slice(0, 50)}" is ${tag}`, () =>
+    it.effect(`${answer.status} "${answer.body.slice(0, 50)}" is ${tag}`, () =>
       Effect.gen(function* () {
         const { fake, move } = yield* transfer()
         yield* fake.misbehave("/leader", answer)
         assert.strictEqual((yield* reasonOf(move))._tag, tag)
-      }).pipe(withoutStalls)
+      }).pipe(withVirtualTime)
     )
   }
 
-  it.live("a hung target costs no transfer: the probe finds it", () =>
+  it.effect("a hung target costs no transfer: the probe finds it", () =>
     Effect.gen(function* () {
       const { fake, groups, move } = yield* transfer()
       yield* groups.probe("default", "2")
       yield* fake.hang("2")
       assert.strictEqual((yield* reasonOf(move))._tag, "NotEligible")
       assert.isFalse((yield* fake.requests).some(({ method }) => method === "POST"))
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("leadership that changed while the target was probed stops the transfer", () =>
+  it.effect("leadership that changed while the target was probed stops the transfer", () =>
     Effect.gen(function* () {
       const fake = yield* startRqliteFake()
       const run = Effect.runSyncWith(yield* Effect.context())
@@ -252,22 +252,22 @@ describe.concurrent("what a transfer makes of rqlite's answers", () => {
         leader: "3"
       })
       assert.isFalse((yield* fake.requests).some(({ method }) => method === "POST"))
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 })
 
 describe.concurrent("an engine that is not itself", () => {
-  it.live("a store that is not open yet is Unavailable", () =>
+  it.effect("a store that is not open yet is Unavailable", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       yield* fake.setOpen("1", false)
       assert.strictEqual((yield* reasonOf(groups.status("default")))._tag, "Unavailable")
       yield* fake.setOpen("2", false)
       assert.strictEqual((yield* reasonOf(groups.probe("default", "2")))._tag, "Unavailable")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("a group without a leader is being elected, and both shapes of last_contact are read", () =>
+  it.effect("a group without a leader is being elected, and both shapes of last_contact are read", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       assert.include(yield* groups.status("default"), { leader: "1", electing: false })
@@ -275,7 +275,7 @@ describe.concurrent("an engine that is not itself", () => {
       assert.include(yield* groups.status("default"), { leader: "2", electing: false })
       yield* fake.elect(undefined)
       assert.include(yield* groups.status("default"), { leader: undefined, electing: true })
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
   const cases: Readonly<Record<string, readonly [Misbehaviour, ConsensusError["reason"]["_tag"]]>> = {
@@ -303,7 +303,7 @@ describe.concurrent("an engine that is not itself", () => {
     "503": [{ _tag: "Answers", status: 503, body: "store is not open" }, "Unavailable"]
   }
   for (const [name, [misbehaviour, tag]] of Object.entries(cases)) {
-    it.live(`${name} is ${tag}, for status and nodes alike, and the next answer counts again`, () =>
+    it.effect(`${name} is ${tag}, for status and nodes alike, and the next answer counts again`, () =>
       Effect.gen(function* () {
         const { fake, groups } = yield* beside()
         yield* fake.misbehave("/status", misbehaviour)
@@ -312,11 +312,11 @@ describe.concurrent("an engine that is not itself", () => {
         assert.strictEqual((yield* reasonOf(groups.reachability("default")))._tag, tag)
         yield* fake.misbehave("/status", undefined)
         assert.strictEqual((yield* groups.status("default")).leader, "1")
-      }).pipe(withoutStalls)
+      }).pipe(withVirtualTime)
     )
   }
 
-  it.live("an error is one line, and never as long as the answer", () =>
+  it.effect("an error is one line, and never as long as the answer", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       const body = `<h1>\n\u0007${"no ".repeat(10_000)}`
@@ -326,20 +326,20 @@ describe.concurrent("an engine that is not itself", () => {
         assert.isBelow(message.length, 500)
         assert.notMatch(message, /\p{Cc}/u)
       }
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("a hung replica does not cost the probes of the others, even before any address is known", () =>
+  it.effect("a hung replica does not cost the probes of the others, even before any address is known", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside({}, { nodesTimeout: Duration.minutes(1) })
       yield* fake.hang("2")
       const [took] = yield* Effect.timed(groups.probe("default", "3"))
       assert.isBelow(Duration.toSeconds(took), 30)
       assert.strictEqual((yield* reasonOf(groups.probe("default", "2")))._tag, "Unavailable")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("a replica that moved to another address is found again after one failed probe", () =>
+  it.effect("a replica that moved to another address is found again after one failed probe", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       const other = yield* startRqliteFake()
@@ -350,10 +350,10 @@ describe.concurrent("an engine that is not itself", () => {
       assert.strictEqual((yield* reasonOf(groups.probe("default", "2")))._tag, "Unavailable")
       yield* groups.probe("default", "2")
       assert.isTrue((yield* other.requests).length > 0)
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("a replica that rqlite cannot ask has no address: Unavailable, with rqlite's reason", () =>
+  it.effect("a replica that rqlite cannot ask has no address: Unavailable, with rqlite's reason", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       yield* fake.kill("3")
@@ -363,7 +363,7 @@ describe.concurrent("an engine that is not itself", () => {
       yield* fake.revive("3")
       const again = Schedule.spaced("50 millis")
       yield* Effect.retry(groups.probe("default", "3"), { schedule: again, times: 100 })
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
   it.effect("a replica that is back is probed a second later, though the time of day is set back", () =>
@@ -383,7 +383,7 @@ describe.concurrent("an engine that is not itself", () => {
 })
 
 describe.concurrent("round trips of the nodes", () => {
-  it.live("are the local node's own from 10.2.7 on, and Unsupported before", () =>
+  it.effect("are the local node's own from 10.2.7 on, and Unsupported before", () =>
     Effect.gen(function* () {
       const modern = yield* startRqliteFake({ version: "v10.2.7" })
       const groups = yield* driverAt(modern.url("1"))
@@ -404,6 +404,6 @@ describe.concurrent("round trips of the nodes", () => {
       assert.strictEqual(before.capabilities.ownRtt, "none")
       const failure = yield* Effect.flip(present(before.rttRows)("default"))
       assert.strictEqual(failure.reason._tag, "Unsupported")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 })

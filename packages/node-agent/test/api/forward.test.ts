@@ -1,4 +1,4 @@
-import { withoutStalls } from "@coterie/tools-engines"
+import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, References } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
@@ -53,7 +53,7 @@ const forwarded = (
 const quiet = Effect.provideService(References.MinimumLogLevel, "None")
 
 describe("a request for another node", () => {
-  it.live("is answered there, errors included", () =>
+  it.effect("is answered there, errors included", () =>
     Effect.gen(function* () {
       const { n1, n2 } = yield* pair({ keys: [newSwimKey()] })
       assert.strictEqual((yield* forwarded(n1, "n2", "/health/drain")).status, 202)
@@ -61,10 +61,10 @@ describe("a request for another node", () => {
       const refused = yield* forwarded(n1, "n2", "/v1/members/n1/force-leave")
       assert.strictEqual(refused.status, 409)
       assert.include(refused.text, "urn:coterie:member-not-dead")
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 
-  it.live("is refused between agents without keys", () =>
+  it.effect("is refused between agents without keys", () =>
     Effect.gen(function* () {
       const { n1, n2 } = yield* pair({ plaintext: true })
       const { status, text } = yield* forwarded(n1, "n2", "/health/drain")
@@ -80,14 +80,14 @@ describe("a request for another node", () => {
       )
       assert.strictEqual(asked.kind, "refused")
       assert.strictEqual((yield* Context.get(n2, Health).drainState)._tag, "Serving")
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 
-  it.live("is handed on only once", () =>
+  it.effect("is handed on only once", () =>
     Effect.gen(function* () {
       const { n1 } = yield* pair({ keys: [newSwimKey()] })
       const answer = yield* forwarded(n1, "n2", "/health/drain", { who: "alice", via: "n3" })
       assert.deepStrictEqual([answer.status, /try again/.test(answer.text)], [503, true])
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 })

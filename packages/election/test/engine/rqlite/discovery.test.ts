@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 
-import { withoutStalls } from "@coterie/tools-engines"
+import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 import { Effect, Metric } from "effect"
 
@@ -35,7 +35,7 @@ const skipped = (reason: string) => counted("rqlite_discovery_skipped_total", { 
 
 const isolated = Effect.provideService(Metric.MetricRegistry, new Map())
 
-it.live("groups are found by their records, which are read anew at each list", () =>
+it.effect("groups are found by their records, which are read anew at each list", () =>
   Effect.gen(function* () {
     const fake = yield* startRqliteFake()
     const { folder, write } = yield* dataFolder
@@ -54,20 +54,20 @@ it.live("groups are found by their records, which are read anew at each list", (
     assert.deepStrictEqual(yield* groups.list, [])
     const error = yield* Effect.flip(groups.status("orders"))
     assert.deepInclude(error.reason, { _tag: "UnknownGroup", known: [] })
-  }).pipe(withoutStalls)
+  }).pipe(withVirtualTime)
 )
 
-it.live("a group that no list has shown yet is looked for when it is asked for", () =>
+it.effect("a group that no list has shown yet is looked for when it is asked for", () =>
   Effect.gen(function* () {
     const fake = yield* startRqliteFake()
     const { folder, write } = yield* dataFolder
     const groups = yield* driver({ ...impatient, discovery: { folder } })
     write("one", record("orders", Number(new URL(fake.url("1")).port)))
     assert.strictEqual((yield* groups.status("orders")).self, "1")
-  }).pipe(withoutStalls)
+  }).pipe(withVirtualTime)
 )
 
-it.live("a record that cannot be used is counted by its reason and skipped, the others count", () =>
+it.effect("a record that cannot be used is counted by its reason and skipped, the others count", () =>
   Effect.gen(function* () {
     const { folder, write } = yield* dataFolder
     const groups = yield* driver({ discovery: { folder, recordsMax: 9, recordBytesMax: 1000 } })
@@ -97,10 +97,10 @@ it.live("a record that cannot be used is counted by its reason and skipped, the 
       "/b it is not valid JSON",
       "/g an earlier file names the group orders too"
     ])
-  }).pipe(isolated, withoutStalls)
+  }).pipe(isolated, withVirtualTime)
 )
 
-it.live("a record in snake case, as the Orama platform writes it, names its group", () =>
+it.effect("a record in snake case, as the Orama platform writes it, names its group", () =>
   Effect.gen(function* () {
     const fake = yield* startRqliteFake()
     const { folder, write } = yield* dataFolder
@@ -109,10 +109,10 @@ it.live("a record in snake case, as the Orama platform writes it, names its grou
     write("one", { cluster_id: "c1", namespace_name: "chat", local_ports: ports })
     assert.deepStrictEqual([yield* groups.list, yield* groups.skipped ?? Effect.undefined], [["chat"], []])
     assert.strictEqual((yield* groups.status("chat")).self, "2")
-  }).pipe(withoutStalls)
+  }).pipe(withVirtualTime)
 )
 
-it.live("a configured group wins over a record of its name", () =>
+it.effect("a configured group wins over a record of its name", () =>
   Effect.gen(function* () {
     const fake = yield* startRqliteFake()
     const { folder, write } = yield* dataFolder
@@ -124,14 +124,14 @@ it.live("a configured group wins over a record of its name", () =>
     })
     assert.deepStrictEqual(yield* groups.list, ["orders"])
     assert.strictEqual((yield* groups.status("orders")).self, "1")
-  }).pipe(withoutStalls)
+  }).pipe(withVirtualTime)
 )
 
-it.live("a data folder that cannot be read is Unavailable, with the path", () =>
+it.effect("a data folder that cannot be read is Unavailable, with the path", () =>
   Effect.gen(function* () {
     const groups = yield* driver({ discovery: { folder: "/no/such/folder" } })
     const { reason } = yield* Effect.flip(groups.list)
     assert.strictEqual(reason._tag, "Unavailable")
     assert.include(reason.message, "/no/such/folder")
-  }).pipe(withoutStalls)
+  }).pipe(withVirtualTime)
 )

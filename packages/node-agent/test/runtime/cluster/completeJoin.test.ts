@@ -1,4 +1,4 @@
-import { withoutStalls } from "@coterie/tools-engines"
+import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Context, Duration, Effect, References } from "effect"
 
@@ -21,7 +21,7 @@ const makeFleet = Effect.map(
 const isReady = (phase: string | undefined) => phase === undefined
 
 describe("on SWIM a node is ready", () => {
-  it.live("as the first of its cluster after a while, and as the second when it is in it", () =>
+  it.effect("as the first of its cluster after a while, and as the second when it is in it", () =>
     Effect.gen(function* () {
       const start = yield* makeFleet
       const key = newSwimKey()
@@ -33,10 +33,10 @@ describe("on SWIM a node is ready", () => {
       yield* eventually(Context.get(second, Health).startup, isReady)
       const { membership } = Context.get(second, AgentBlocks)
       assert.lengthOf(yield* membership.members, 2)
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 
-  it.live("but not while it has another key than its seeds", () =>
+  it.effect("but not while it has another key than its seeds", () =>
     Effect.gen(function* () {
       const start = yield* makeFleet
       yield* start("n1", newSwimKey())
@@ -49,6 +49,6 @@ describe("on SWIM a node is ready", () => {
       )
       yield* eventually(uptime, (time) => Duration.isGreaterThan(time, Duration.times(deadAfter, 5)))
       assert.strictEqual(yield* startup, "join")
-    }).pipe(withoutStalls)
+    }).pipe(withVirtualTime)
   )
 })

@@ -1,4 +1,4 @@
-import { freePorts, withoutStalls } from "@coterie/tools-engines"
+import { freePorts, withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, References } from "effect"
 
@@ -55,7 +55,7 @@ const statesOf = ({ membership }: AgentBlocks["Service"]) =>
 const quiet = Effect.provideService(References.MinimumLogLevel, "None")
 
 describe("agents on heartbeats with keys", () => {
-  it.live("hear each other, and rotate the keys", () =>
+  it.effect("hear each other, and rotate the keys", () =>
     Effect.gen(function* () {
       const keys = [newSwimKey()]
       const { n1, n2 } = yield* startPair({ n1: { keys }, n2: { keys } })
@@ -76,10 +76,10 @@ describe("agents on heartbeats with keys", () => {
         keys.find((key) => key.primary)
       )
       assert.strictEqual(primary?.keyId, keyId)
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 
-  it.live("do not hear a stranger on their port, whatever it claims", () =>
+  it.effect("do not hear a stranger on their port, whatever it claims", () =>
     Effect.gen(function* () {
       const keys = [newSwimKey()]
       const { n1, n2, peers } = yield* startPair({ n1: { keys }, n2: {} })
@@ -102,10 +102,10 @@ describe("agents on heartbeats with keys", () => {
         [yield* statesOf(n1), (yield* Effect.flip(n2.reachability.calls.call("n1", hello))).kind],
         ["alive dead", "refused"]
       )
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 
-  it.live.each([
+  it.effect.each([
     {
       listsItself: (peer: object) => ({ ...peer, id: "N2" }),
       says: "agent n1 is running but rejects this agent (N2 is not among the configured members of n1): correct node.id or cluster here, or membership.peers there; if this node was replaced or decommissioned, stop its agent"
@@ -122,15 +122,15 @@ describe("agents on heartbeats with keys", () => {
       const keys = [newSwimKey()]
       const { n2 } = yield* startPair({ n1: { keys }, n2: { keys, listsItself, name: "N2" } })
       yield* eventually(findTroubles(n2.services), (problems) => problems.join() === says)
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 
-  it.live("also hear those without, while they are told to", () =>
+  it.effect("also hear those without, while they are told to", () =>
     Effect.gen(function* () {
       const { n1, n2 } = yield* startPair({ n1: { keys: [newSwimKey()], plaintext: true }, n2: {} })
       for (const agent of [n1, n2]) yield* eventually(statesOf(agent), (states) => states === "alive alive")
       assert.isUndefined(n1.keyring, "keys must not cross the network in clear")
-    }).pipe(quiet, withoutStalls)
+    }).pipe(quiet, withVirtualTime)
   )
 })
 
