@@ -43,7 +43,8 @@ const millisToNextSleep = (clock: TestClock.TestClock): number => {
 /** Node's names for requests to the file system, the resolver and sockets. */
 const request = /Req|(Connect|Write|Send|Shutdown)Wrap/
 
-const requestsIn = (active: ReadonlyArray<string>): number => active.filter((name) => request.test(name)).length
+const requestsIn = (active: ReadonlyArray<string>): number =>
+  active.filter((name) => request.test(name)).length
 
 /** Makes a check that the event loop turns once without an event, an open request or a fiber that is about to run. */
 const makeIdleCheck = (): (() => Promise<boolean>) => {

@@ -34,10 +34,14 @@ it.effect("a deadline passes exactly on time, and the time of day has no fractio
 )
 
 it.effect("tests that run side by side all get their time", () =>
-  Effect.forEach([300, 700], (millis) => {
-    const test = Effect.map(millisFor(Effect.sleep(millis)), (took) => assert.strictEqual(took, millis))
-    return Effect.provide(withVirtualTime(test), TestClock.layer())
-  }, { concurrency: 2 })
+  Effect.forEach(
+    [300, 700],
+    (millis) => {
+      const test = Effect.map(millisFor(Effect.sleep(millis)), (took) => assert.strictEqual(took, millis))
+      return Effect.provide(withVirtualTime(test), TestClock.layer())
+    },
+    { concurrency: 2 }
+  )
 )
 
 it.effect("time goes on for the test's finalizers", () =>
