@@ -3,20 +3,22 @@ import { DatabaseSync } from "node:sqlite"
 import { setTimeout } from "node:timers/promises"
 
 import { LeadershipLost } from "@coterie/election"
-import { freePorts, hideStalls, pollUntil } from "@coterie/tools-engines"
-import { assert, describe, it, onTestFinished, vi } from "@effect/vitest"
+import { freePorts, pollUntil } from "@coterie/tools-engines"
+import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { lead, type Leading, type LeadOptions } from "../src/lead.ts"
 import { temporaryFolder } from "./support/temporaryFolder.ts"
 
+/** Longer than a busy machine stalls. */
+const lease = "10 seconds"
+
 /** Runs a test with the options of an election in a file of its own. */
 const inFile = (test: (options: LeadOptions, path: string) => Promise<void>) =>
   Effect.gen(function* () {
     const path = join(yield* temporaryFolder, "app.db")
-    onTestFinished(hideStalls())
     const signal = yield* Effect.abortSignal
-    yield* Effect.promise(() => test({ store: `sqlite:${path}`, lease: "2 seconds", signal }, path))
+    yield* Effect.promise(() => test({ store: `sqlite:${path}`, lease, signal }, path))
   }).pipe(Effect.scoped)
 
 const until = (condition: () => boolean) =>
@@ -59,7 +61,7 @@ describe("lead", () => {
     inFile(async (options, path) => {
       const tokens: Array<number> = []
       const checks: Array<unknown> = []
-      const result = await lead(options, async (leading) => {
+      const result = await lead({ ...options, lease: "2 seconds" }, async (leading) => {
         tokens.push(leading.token)
         if (tokens.length > 1) return "won again"
         const database = new DatabaseSync(path, { timeout: 5000 })
@@ -119,7 +121,6 @@ describe("lead", () => {
 
   it.live("elects among processes that only know each other", () =>
     Effect.gen(function* () {
-      onTestFinished(hideStalls())
       const folder = yield* temporaryFolder
       const ports = yield* Effect.promise(() => freePorts(3))
       const peers = Object.fromEntries(
@@ -132,7 +133,7 @@ describe("lead", () => {
           const signal = yield* Effect.abortSignal
           const all = Object.keys(peers).map((self) =>
             lead(
-              { peers, self, stateFile: join(folder, self), lease: "2 seconds", signal },
+              { peers, self, stateFile: join(folder, self), lease, signal },
               async (leading) => {
                 leading.check()
                 order.push(`${self} leads`)

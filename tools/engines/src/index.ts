@@ -21,7 +21,7 @@ export {
   type VersionGate
 } from "./requireEngine.ts"
 export { selfSigned, selfSignedFor } from "./selfSigned.ts"
-export { hideStalls, withoutStalls } from "./withoutStalls.ts"
+export { withoutStalls } from "./withoutStalls.ts"
 export { withVirtualTime } from "./withVirtualTime.ts"
 export {
   type EtcdCluster,

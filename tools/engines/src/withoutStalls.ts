@@ -4,28 +4,14 @@
  */
 import { clearTimeout, setInterval, setTimeout } from "node:timers"
 
-import { Clock, Context, Duration, Effect } from "effect"
+import { Clock, Duration, Effect } from "effect"
 
 /**
  * Runs a live test whose deadlines, leases and measured times leave out the stalls of a busy machine. The time of day stays the machine's.
- * It is not for tests of what a stall does, nor for a deadline that must pass before a timer that is not Effect's.
+ * Prefer `withVirtualTime`. This one is not for tests of what a stall does, nor for a deadline that must pass before a timer that is not Effect's.
  */
 export const withoutStalls = <A, E, R>(test: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.suspend(() => Effect.provideService(test, Clock.Clock, (shared ??= makeClock())))
-
-/** `withoutStalls` for a test of a promise API, which takes no clock: changes Effect's default one until the returned function is called. */
-export const hideStalls = (): (() => void) => {
-  const system = Context.get(Context.empty(), Clock.Clock)
-  const clock = (shared ??= makeClock())
-  const replaced = {
-    monotonicTimeNanosUnsafe: () => clock.monotonicTimeNanosUnsafe(),
-    sleep: (duration: Duration.Duration) => clock.sleep(duration)
-  }
-  Object.assign(system, replaced)
-  return () => {
-    for (const name of Object.keys(replaced)) Reflect.deleteProperty(system, name)
-  }
-}
 
 /** One for the process, as a test's finalizers may still sleep after it has returned. */
 let shared: Clock.Clock | undefined

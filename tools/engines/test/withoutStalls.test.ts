@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Option } from "effect"
 
-import { hideStalls, withoutStalls } from "../src/withoutStalls.ts"
+import { withoutStalls } from "../src/withoutStalls.ts"
 
 /** Work that needs another turn of the event loop after a stall of 300 ms. */
 const stalled = Effect.promise(async () => {
@@ -9,8 +9,6 @@ const stalled = Effect.promise(async () => {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 300)
   await new Promise((resolve) => setTimeout(resolve, 1))
 })
-
-const measure = async () => Duration.toMillis((await Effect.runPromise(Effect.timed(stalled)))[0])
 
 describe("withoutStalls", () => {
   it.live("counts a stall neither towards a deadline nor in a measured time", () =>
@@ -27,10 +25,4 @@ describe("withoutStalls", () => {
       assert.isAtLeast(performance.now() - began, 50)
     }).pipe(withoutStalls)
   )
-})
-
-it("hideStalls does the same for the default clock, until it is undone", async () => {
-  const undo = hideStalls()
-  assert.isBelow(await measure().finally(undo), 250)
-  assert.isAtLeast(await measure(), 299)
 })

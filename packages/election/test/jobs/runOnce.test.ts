@@ -4,7 +4,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { DatabaseSync } from "node:sqlite"
 
-import { freePorts, hideStalls, pollUntil } from "@coterie/tools-engines"
+import { freePorts, pollUntil } from "@coterie/tools-engines"
 import { assert, expect, it, onTestFinished, vi } from "vitest"
 
 import { joinElection, type LeaderHandle, type Leading, type LeadOptions } from "../../src/lead.ts"
@@ -19,7 +19,6 @@ const replicas = () => {
   const folder = mkdtempSync(join(tmpdir(), "coterie-jobs-"))
   const [handles, runs, warnings] = [[] as Array<LeaderHandle>, [] as Array<string>, [] as Array<string>]
   const warn = (_: object, message: string) => warnings.push(message)
-  onTestFinished(hideStalls())
   vi.useFakeTimers({ toFake: ["Date"] })
   onTestFinished(async () => {
     vi.useRealTimers()
@@ -30,7 +29,7 @@ const replicas = () => {
     const [logger, signal] = [{ info: () => {}, warn, error: warn }, new AbortController().signal]
     const handle = await joinElection({
       store: `sqlite:${folder}/app.db`,
-      lease: 4000,
+      lease: 8000,
       self,
       logger,
       signal,

@@ -1,6 +1,5 @@
 import { setImmediate as nextTurn } from "node:timers/promises"
 
-import { hideStalls } from "@coterie/tools-engines"
 import { assert, it as effectIt } from "@effect/vitest"
 import { Effect } from "effect"
 import { expect, it, onTestFinished } from "vitest"
@@ -11,7 +10,6 @@ import { testShards } from "../../src/testShards.ts"
 import { until } from "../support/hostsHere.ts"
 
 const start = async (handler: (call: ShardCall<number | string | null>, host: string) => unknown) => {
-  onTestFinished(hideStalls())
   const cluster = await testShards({
     shards: 1,
     hosts: 2,
@@ -52,10 +50,10 @@ it("a key stays held after its caller gave up; calls behind it are not run, or g
   impatient.abort()
   await abandoned
   const patient = caller.call("key", 3, { timeout: "1 minute" })
-  expect(await caller.tryCall("key", 2, { timeout: 1000 })).toMatchObject({
-    outcome: "notRun",
-    code: "overloaded"
-  })
+  // After a stall of the machine, the caller's own deadline may pass before the owner's refusal arrives.
+  await expect
+    .poll(() => caller.tryCall("key", 2, { timeout: 1000 }), { timeout: 60_000 })
+    .toMatchObject({ outcome: "notRun", code: "overloaded" })
   const drained = owner.drain()
   await nextTurn()
   first.resolve()

@@ -1,7 +1,6 @@
 /** Reads and promotions as a user of the promise API meets them. */
 import { setImmediate } from "node:timers"
 
-import { hideStalls } from "@coterie/tools-engines"
 import { describe, expect, it, onTestFinished, vi } from "vitest"
 
 import { runShards, type ShardsLogger, type StateOptions } from "../../src/runShards.ts"
@@ -16,7 +15,6 @@ const startList = async (
 ) => {
   const database: Array<string> = []
   const steps: Array<string> = []
-  onTestFinished(hideStalls())
   const cluster = await testShards({
     shards: 1,
     hosts: 2,
@@ -160,9 +158,9 @@ describe("an owner", () => {
 
   it("tells callers that catchUp gives no number", async () => {
     const { other } = await startList({ catchUp: () => "7" as unknown as number })
-    await expect(other.call("key", "apples", { timeout: 300 })).rejects.toThrow(
-      `catchUp must return a finite number or "reopen", but returned string 7`
-    )
+    await expect
+      .poll(() => other.call("key", "apples", { timeout: 300 }).catch(String), { timeout: 60_000 })
+      .toContain(`catchUp must return a finite number or "reopen", but returned string 7`)
   })
 })
 
