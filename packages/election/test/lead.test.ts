@@ -132,14 +132,11 @@ describe("lead", () => {
         Effect.gen(function* () {
           const signal = yield* Effect.abortSignal
           const all = Object.keys(peers).map((self) =>
-            lead(
-              { peers, self, stateFile: join(folder, self), lease, signal },
-              async (leading) => {
-                leading.check()
-                order.push(`${self} leads`)
-                await untilAborted(leading)
-              }
-            )
+            lead({ peers, self, stateFile: join(folder, self), lease, signal }, async (leading) => {
+              leading.check()
+              order.push(`${self} leads`)
+              await untilAborted(leading)
+            })
           )
           yield* Effect.promise(() => until(() => order.length === 1))
           return all
