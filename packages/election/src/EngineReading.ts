@@ -80,6 +80,8 @@ export const ReplicaCopy = Schema.Struct({
   state: Schema.Literals(["current", "behind", "cutOff", "down", "unknown"]),
   /** Whom this copy takes for the leader, if that is not the group's `leader`. */
   follows: Schema.optional(Schema.String),
+  /** The replica through which it gets the leader's writes. Such a copy does not count towards `copiesMin`. */
+  source: Schema.optional(Schema.String),
   /** Where the engine chooses the next leader, it prefers the lowest rank. Absent for a copy that it would never choose. */
   rank: Schema.optional(Schema.Finite),
   /** It lives only in memory, so its member comes back without it. */

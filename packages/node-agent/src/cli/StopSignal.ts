@@ -1,5 +1,5 @@
 /** The port to the signals that ask this process to stop. */
-import { Context, type Effect } from "effect"
+import { Context, type Effect, type Scope } from "effect"
 
 /** Which signal it was. */
 export type StopReason = "SIGTERM" | "SIGINT"
@@ -15,6 +15,11 @@ export class StopSignal extends Context.Service<
     readonly claim: Effect.Effect<Effect.Effect<StopReason>>
     /** From now on a second signal does nothing. For a command that limits the time of its own end. */
     readonly ignoreRepeats?: Effect.Effect<void>
+    /**
+     * Holds SIGINT, SIGTERM and SIGHUP back until the scope closes, however many come, and then stops the command. `onSignal` runs at the first.
+     * For a short step that must not be cut off.
+     */
+    readonly defer?: (onSignal: () => void) => Effect.Effect<void, never, Scope.Scope>
     /** Ends the process with this exit code after that time, whatever it is still doing. */
     endWithin(millis: number, exitCode: number): Effect.Effect<void>
   }

@@ -10,7 +10,7 @@ import { type Login, makeConnections } from "./sentinel/connections.ts"
 import { readFacts } from "./sentinel/core/facts.ts"
 import { planHandOver, unrestIn } from "./sentinel/core/planHandOver.ts"
 import { isInDoubt } from "./sentinel/core/reading.ts"
-import { type HandedOver, handOverCoordinated, handOverPaused } from "./sentinel/handOver.ts"
+import { type HandedOver, handOver } from "./sentinel/handOver.ts"
 import { HandOverError } from "./sentinel/HandOverError.ts"
 import { makeSurvey } from "./sentinel/makeSurvey.ts"
 import type { SentinelInspection } from "./sentinel/Survey.ts"
@@ -33,6 +33,11 @@ export interface SentinelOptions extends Pick<
   readonly sentinelLogin?: Login | undefined
 }
 
+interface HandOverOptions {
+  /** Goes on although the user's own permissions cannot be checked. Default false. */
+  readonly acceptsUnchecked?: boolean | undefined
+}
+
 /** The servers and their Sentinels. */
 export interface SentinelDriver {
   /** Whether the address belongs to a Cluster, which this driver does not read. */
@@ -45,9 +50,13 @@ export interface SentinelDriver {
   /** Says so while a fail-over is running, or the Sentinels disagree. */
   readonly unrest: Effect.Effect<string | undefined, ValkeyCommandFailed>
   /** Fails if `handOver` would refuse, and changes nothing. Returns a sentence for each thing that it could not check. */
-  checkHandOver(group: string, from: string): Effect.Effect<ReadonlyArray<string>, HandOverError>
-  /** Has the Sentinels replace the primary `from`. Once it has begun, it cannot be interrupted, and ends within about 30 s. */
-  handOver(group: string, from: string): Effect.Effect<HandedOver, HandOverError>
+  checkHandOver(
+    group: string,
+    from: string,
+    options?: HandOverOptions
+  ): Effect.Effect<ReadonlyArray<string>, HandOverError>
+  /** Has the Sentinels replace the primary `from`, and reads back that one primary is left, without a pause. Once it has begun, it cannot be interrupted, and ends within about 30 s. */
+  handOver(group: string, from: string, options?: HandOverOptions): Effect.Effect<HandedOver, HandOverError>
 }
 
 /** Enough to hear a Sentinel's greeting, and then wait for a member that hangs. */
@@ -65,14 +74,18 @@ export const makeSentinelDriver = Effect.fnUntraced(function* ({
   const take = makeSurvey(connections)
   const inspect: SentinelDriver["inspect"] = (timeout, isThorough = false) =>
     lookTwice((time) => take(time, isThorough), isInDoubt, timeout)
-  const prepare = Effect.fnUntraced(function* (group: string, from: string) {
+  const prepare = Effect.fnUntraced(function* (
+    group: string,
+    from: string,
+    { acceptsUnchecked = false }: HandOverOptions = {}
+  ) {
     const inspection = yield* Effect.mapError(
       inspect(lookTimeout, true),
       ({ message }) => new HandOverError({ kind: "notNow", detail: message })
     )
     const plan = planHandOver(inspection, group, from)
     if ("kind" in plan) return yield* new HandOverError(plan)
-    return { plan, ...(yield* chooseMethod(connections, plan)) }
+    return { plan, method: yield* chooseMethod(connections, plan, acceptsUnchecked) }
   })
   return {
     isCluster: (address) =>
@@ -92,10 +105,8 @@ export const makeSentinelDriver = Effect.fnUntraced(function* ({
         .shards.map(unrestIn)
         .find((reason) => reason !== undefined)
     ),
-    checkHandOver: (group, from) => Effect.map(prepare(group, from), ({ unchecked }) => unchecked),
-    handOver: (group, from) =>
-      Effect.flatMap(prepare(group, from), ({ isCoordinated, plan }) =>
-        isCoordinated ? handOverCoordinated(connections, plan) : handOverPaused(connections, plan)
-      )
+    checkHandOver: (...request) => Effect.map(prepare(...request), ({ plan }) => plan.unchecked),
+    handOver: (...request) =>
+      Effect.flatMap(prepare(...request), ({ method, plan }) => handOver(connections, plan, method))
   }
 })

@@ -99,7 +99,7 @@ describe.skipIf(requireVersions("redis", "refused hand-overs").length === 0)(
   "a hand-over that is not safe",
   () => {
     it.live(
-      "is refused, and leaves the primary serving",
+      "is refused or given up, and leaves the primary serving",
       () =>
         Effect.gen(function* () {
           const { driver, primary, replicas, sentinels, setDownAfter } = yield* start("redis")
@@ -122,10 +122,27 @@ describe.skipIf(requireVersions("redis", "refused hand-overs").length === 0)(
           yield* setDownAfter("10000")
           assert.notInclude(String(yield* primary.command("INFO", "commandstats")), "client|pause")
 
+          yield* primary.command("CONFIG", "SET", "replica-read-only", "no")
+          assert.include(yield* refusal, "replica-read-only no")
+          yield* primary.command("CONFIG", "SET", "replica-read-only", "yes")
+          yield* replicas[0].command("ACL", "SETUSER", "default", "-multi")
+          assert.include(yield* refusal, "their user default lacks +multi")
+          yield* replicas[0].command("ACL", "SETUSER", "default", "+@all")
+
           // A paused replica answers, but applies no writes.
           yield* replicas[0].command("CLIENT", "PAUSE", "60000", "WRITE")
           yield* primary.command("SET", "key", "1")
           assert.include((yield* Effect.flip(handOver)).detail, addressOf(replicas[0]))
+          assert.notInclude(String(yield* primary.command("INFO", "commandstats")), "client|pause")
+          yield* replicas[0].command("CLIENT", "UNPAUSE")
+
+          // No reading shows this name, so the handover begins.
+          for (const { command } of sentinels)
+            yield* command("SENTINEL", "SET", "main", "rename-command", "SLAVEOF", "wrong")
+          const { detail, kind } = yield* Effect.flip(patiently(handOver))
+          assert.strictEqual(kind, "unknown")
+          assert.include(detail, "rejected its promotion")
+          assert.include(detail, `${addressOf(primary)} is the only primary, and its writes are not paused`)
           assert.strictEqual(yield* primary.command("SET", "key", "2"), "OK")
         }),
       120_000

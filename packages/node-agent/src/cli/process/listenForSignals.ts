@@ -11,13 +11,16 @@ export const listenForSignals = (interrupt: () => void): StopSignal["Service"] =
   let claimed: ((reason: StopReason) => void) | undefined
   let received = false
   let ignoresRepeats = false
+  let deferTo: ((signal: StopReason) => void) | undefined
 
   const onSignal = (signal: StopReason) => {
+    if (deferTo !== undefined) return deferTo(signal)
     if (received && !ignoresRepeats) process.exit(exitCode.interrupted)
     received = true
     if (claimed === undefined) interrupt()
     else claimed(signal)
   }
+  const onHangUp = () => onSignal("SIGTERM")
   process.on("SIGTERM", onSignal)
   process.on("SIGINT", onSignal)
 
@@ -29,6 +32,22 @@ export const listenForSignals = (interrupt: () => void): StopSignal["Service"] =
       return Effect.promise(() => signalled)
     }),
     ignoreRepeats: Effect.sync(() => void (ignoresRepeats = true)),
+    defer: (onFirst) => {
+      let pending: StopReason | undefined
+      const begin = () => {
+        process.on("SIGHUP", onHangUp)
+        deferTo = (signal) => {
+          if (pending === undefined) onFirst()
+          pending = signal
+        }
+      }
+      const end = () => {
+        process.off("SIGHUP", onHangUp)
+        deferTo = undefined
+        if (pending !== undefined) onSignal(pending)
+      }
+      return Effect.acquireRelease(Effect.sync(begin), () => Effect.sync(end))
+    },
     endWithin: (millis, code) =>
       Effect.sleep(millis).pipe(
         Effect.andThen(Effect.sync(() => process.exit(code))),

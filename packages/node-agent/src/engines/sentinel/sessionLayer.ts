@@ -75,10 +75,18 @@ export const open = Effect.fnUntraced(function* (
     restartObstacle: driver.unrest.pipe(Effect.catch(({ message }) => Effect.succeed(message))),
     handOver: {
       choosesSuccessor: true,
-      check: ({ group: { leader = "", name } }) =>
-        Effect.mapError(driver.checkHandOver(name, leader), failureOf),
-      run: Effect.fnUntraced(function* ({ group: { leader = "", name }, warn = Effect.logWarning }) {
-        const done = yield* Effect.mapError(driver.handOver(name, leader), failureOf)
+      // The reading names the unread facts already.
+      check: ({ acceptsUnchecked, group: { leader = "", name } }) =>
+        Effect.mapBoth(driver.checkHandOver(name, leader, { acceptsUnchecked }), {
+          onSuccess: () => [],
+          onFailure: failureOf
+        }),
+      run: Effect.fnUntraced(function* ({
+        acceptsUnchecked,
+        group: { leader = "", name },
+        warn = Effect.logWarning
+      }) {
+        const done = yield* Effect.mapError(driver.handOver(name, leader, { acceptsUnchecked }), failureOf)
         for (const warning of done.warnings) yield* warn(warning)
         return done.leader
       })

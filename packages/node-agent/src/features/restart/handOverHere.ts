@@ -45,7 +45,12 @@ const attempt = Effect.fnUntraced(function* ({
       (acceptUnchecked === true ? undefined : unreadFacts(reading, handoverOf(group, to))[0])
     if (detail !== undefined) return yield* new HandOverFailed({ kind: "notNow", detail })
     // Writes may be paused, so the hand-over must end even if its caller is gone.
-    return { leader: yield* Effect.uninterruptible(handOver.run(move)), warnings }
+    const run = Effect.tapError(handOver.run(move), (failure) =>
+      failure.kind === "unknown"
+        ? Effect.logError("a handover failed", { group: group.name, detail: failure.detail })
+        : Effect.void
+    )
+    return { leader: yield* Effect.uninterruptible(run), warnings }
   }
   return yield* new HandOverFailed({ kind: "notNow", detail: `this agent cannot hand ${title} over now` })
 })

@@ -18,7 +18,7 @@ export interface Move {
 
 /** Leadership has not moved, or its outcome is not known. */
 export class HandOverFailed extends Data.TaggedError("HandOverFailed")<{
-  /** `refused`: waiting won't help, as with a missing right. `notNow`: it may work later. `unknown`: leadership may have moved. */
+  /** `refused`: waiting won't help, as with a missing right. `notNow`: it may work later. `unknown`: leadership may have moved, or writes were paused in vain. */
   readonly kind: "refused" | "notNow" | "unknown"
   /** One sentence, with the remedy if that is known. */
   readonly detail: string

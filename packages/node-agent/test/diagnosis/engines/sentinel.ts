@@ -11,6 +11,8 @@ const inEach =
 const answersOf = (members) => members.flatMap(({ answer }) => answer ?? [])
 const watchesIn = ({ sentinels }) => answersOf(sentinels).flatMap(({ watches }) => watches)
 const primaryIn = ({ servers }) => answersOf(servers).find(({ fields }) => fields.master_host === undefined)
+const replicasIn = ({ servers }) =>
+  answersOf(servers).filter(({ fields }) => fields.master_host !== undefined)
 
 const denying = (command: string, field: "settings" | "users") =>
   inEach(({ servers }) => {
@@ -38,6 +40,21 @@ export const sentinelSuite: Suite = {
       for (const { settings } of answersOf(survey.servers))
         Object.assign(settings, { requirepass: "set", masterauth: "set" })
       primaryIn(survey).settings.masterauth = "unset"
+    }),
+    "config-is-renamed": healthy(({ servers }) => {
+      for (const answer of answersOf(servers)) Object.assign(answer, { settings: null, renamed: ["CONFIG"] })
+    }),
+    "slaveof-is-renamed-on-a-replica": healthy((survey) => (replicasIn(survey)[0].renamed = ["SLAVEOF"])),
+    "sentinels-user-lacks-a-permission": healthy(({ servers }) => {
+      for (const answer of answersOf(servers))
+        answer.sentinelUser = { name: "sentinel", lacks: ["+config|rewrite"] }
+    }),
+    "min-replicas-and-a-replica-of-a-replica": healthy((survey) => {
+      const [primary, [middle, last]] = [primaryIn(survey), replicasIn(survey)]
+      const [host, port] = survey.servers.find(({ answer }) => answer === middle).address.split(":")
+      Object.assign(last.fields, { master_host: host, master_port: port })
+      primary.fields.min_slaves_good_slaves = "1"
+      primary.settings["min-replicas-to-write"] = "1"
     }),
     "primary-without-persistence": healthy((survey) => (primaryIn(survey).fields.aof_enabled = "0"))
   },

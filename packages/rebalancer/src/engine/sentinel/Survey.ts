@@ -35,6 +35,8 @@ const SentinelStatus = Schema.Struct({
   id: Schema.String,
   runId: Schema.String,
   version: Schema.String,
+  /** Its `availability-zone`. */
+  zone: Schema.optional(Schema.String),
   isTilted: Schema.Boolean,
   watches: Schema.Array(Watch)
 })

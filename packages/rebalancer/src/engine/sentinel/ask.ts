@@ -7,39 +7,78 @@ import { failoverSettings, healthSettings, readHealthSettings } from "../valkey/
 import { leanAnswer } from "../valkey/core/infoFields.ts"
 import { fieldsOf, formatAddress, listOf, readFields, readInfo, textOf } from "../valkey/core/replies.ts"
 import { readServerInfo } from "../valkey/core/serverInfo.ts"
-import type { Send } from "../valkey/ValkeyClient.ts"
+import type { Send, ValkeyCommandFailed } from "../valkey/ValkeyClient.ts"
 import { helloChannel } from "./connections.ts"
+import { promotionCommands, toPromote, unknownCommandIn } from "./core/permissions.ts"
 import type { Instance, SentinelStatus, Watch } from "./Survey.ts"
 
-/** With `isThorough`, it also reads what matters only after a fail-over: users and logins. */
+/** With `isThorough`, it also reads what matters only in or after a failover: users, credentials and what the Sentinels may do. */
 export const askServer = Effect.fnUntraced(function* (send: Send, address: string, isThorough: boolean) {
-  const denied: Array<string> = []
-  const ifGranted = (command: string, ...words: ReadonlyArray<string>) =>
-    Effect.catchIf(
-      send(address, command, ...words),
-      ({ isRefusal }) => isRefusal,
-      ({ detail }) => Effect.sync(() => void (detail.startsWith("NOPERM") && denied.push(command)))
-    )
+  const { denied, ifGranted, renamed } = noteRefusals(send, address)
   const [info, settings, users] = yield* Effect.all(
     [
       Effect.map(send(address, "INFO", "all"), textOf),
-      ifGranted("CONFIG GET", "replica-priority", ...healthSettings, ...(isThorough ? failoverSettings : [])),
+      ifGranted("CONFIG GET", ...ownSettings, ...healthSettings, ...(isThorough ? failoverSettings : [])),
       isThorough ? ifGranted("ACL USERS") : Effect.undefined
     ],
     { concurrency: "unbounded" }
   )
+  const fields = readFields(info)
+  const isWatched = isThorough && (yield* mayBeWatched(send, address, { fields }))
+  const sentinelUser = isWatched ? yield* askAboutPromotion(ifGranted) : undefined
   return leanAnswer<ServerStatus>({
     summary: readServerInfo(info),
-    fields: readFields(info),
+    fields,
     settings: settings === undefined ? undefined : readHealthSettings(settings),
     ...(users !== undefined && { users: listOf(users).map(textOf) }),
     modules: [...readEquipment(info).modules.keys()],
-    denied
+    denied,
+    ...(renamed.size > 0 && { renamed: [...renamed] }),
+    ...(sentinelUser && { sentinelUser })
   })
 })
 
+const ownSettings = ["replica-priority", "replica-read-only"]
+
+/** `ifGranted` gives undefined for a command that the server refuses, and notes why. */
+const noteRefusals = (send: Send, address: string) => {
+  const denied: Array<string> = []
+  const renamed = new Set<string>()
+  const note = ({ command, detail }: ValkeyCommandFailed) => {
+    if (detail.startsWith("NOPERM")) denied.push(command)
+    const name = unknownCommandIn(detail)
+    if (name !== undefined && promotionCommands.has(name)) renamed.add(name)
+    return Effect.undefined
+  }
+  const ifGranted = (command: string, ...words: ReadonlyArray<string>) =>
+    Effect.catchIf(send(address, command, ...words), ({ isRefusal }) => isRefusal, note)
+  return { denied, ifGranted, renamed }
+}
+
+/** Finds the Sentinels' user, and tries the commands of a promotion for that user without running them. */
+const askAboutPromotion = Effect.fnUntraced(function* (
+  ifGranted: ReturnType<typeof noteRefusals>["ifGranted"]
+) {
+  const listeners = textOf(yield* ifGranted("CLIENT LIST", "TYPE", "pubsub"))
+  const name = / name=sentinel-.* user=(\S+)/.exec(listeners)?.[1]
+  const verdicts = yield* Effect.forEach(
+    Object.values(toPromote),
+    (command) =>
+      name === undefined ? Effect.undefined : ifGranted("ACL DRYRUN", name, ...command.split(" ")),
+    { concurrency: "unbounded" }
+  )
+  if (name !== undefined && verdicts.some((verdict) => verdict !== undefined))
+    return { name, lacks: Object.keys(toPromote).filter((_, index) => (verdicts[index] ?? "OK") !== "OK") }
+  // Without arguments the command cannot run, and its error tells any user whether it exists.
+  return yield* Effect.as(ifGranted("SLAVEOF"), undefined)
+})
+
 /** False if no Sentinel is connected to the server. */
-export const mayBeWatched = (send: Send, address: string, { fields }: ServerStatus): Effect.Effect<boolean> =>
+export const mayBeWatched = (
+  send: Send,
+  address: string,
+  { fields }: Pick<ServerStatus, "fields">
+): Effect.Effect<boolean> =>
   fields["pubsub_channels"] === "0"
     ? Effect.succeed(false)
     : Effect.match(send(address, "PUBSUB NUMSUB", helloChannel), {
@@ -77,10 +116,12 @@ export const askSentinel = Effect.fnUntraced(function* (send: Send, address: str
       sentinels: sentinels.filter((peer) => !peer.address.endsWith(":0"))
     } satisfies Watch
   })
+  const { version, zone } = readServerInfo(info)
   return {
     id: textOf(id),
     runId: readInfo(info, "run_id") ?? "",
-    version: readServerInfo(info).version,
+    version,
+    ...(zone !== undefined && { zone }),
     isTilted: readInfo(info, "sentinel_tilt") === "1",
     watches: yield* Effect.forEach(listOf(primaries), watchOf, { concurrency: "unbounded" })
   } satisfies SentinelStatus

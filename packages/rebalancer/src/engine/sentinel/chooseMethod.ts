@@ -1,78 +1,90 @@
-/** Checks every right that a hand-over needs, before anything is paused. It changes nothing. */
+/** Checks every permission that a handover needs, before anything is paused. It changes nothing. */
+import { listed } from "@coterie/election/rules"
 import { Effect } from "effect"
 
-import { checkRights, need } from "../valkey/checkRights.ts"
+import { checkRights, need, type Precheck } from "../valkey/checkRights.ts"
 import { explainCommandFailure } from "../valkey/core/refusals.ts"
-import { textOf } from "../valkey/core/replies.ts"
 import type { Connections } from "./connections.ts"
+import { type Permissions, toCoordinate, toPause, toRelease } from "./core/permissions.ts"
 import { downAfterMillisMin, type Plan } from "./core/planHandOver.ts"
 import { HandOverError } from "./HandOverError.ts"
 
-/** Each right with a command that takes it. */
-type Rights = Readonly<Record<string, string>>
-
-const toPause: Rights = {
-  "+client|pause": "CLIENT PAUSE 1 WRITE",
-  "+client|unpause": "CLIENT UNPAUSE",
-  "+client|kill": "CLIENT KILL TYPE normal",
-  "+replicaof": "REPLICAOF NO ONE"
-}
-
-/** A Sentinel sends these in one transaction, which fails as a whole. */
-const toReconfigure: Rights = {
-  "+multi": "MULTI",
-  "+exec": "EXEC",
-  "+config|rewrite": "CONFIG REWRITE",
-  "+client|kill": "CLIENT KILL TYPE normal"
-}
-const toPromote: Rights = { ...toReconfigure, "+slaveof": "SLAVEOF NO ONE" }
-const toCoordinate: Rights = {
-  ...toReconfigure,
-  "+failover": "FAILOVER",
-  "+client|pause": "CLIENT PAUSE 1 WRITE"
-}
+/** Either the Sentinel coordinates the failover, or Coterie pauses the primary and later demotes it with this command. */
+export type Method =
+  | { readonly isCoordinated: true }
+  | { readonly isCoordinated: false; readonly demotion: string }
 
 const refuse = (detail: string) => new HandOverError({ kind: "refused", detail })
 
-/** Whether the Sentinel can coordinate the fail-over, and a sentence for each thing that could not be checked. */
-export const chooseMethod = Effect.fnUntraced(function* (connections: Connections, plan: Plan) {
-  const { candidates, canCoordinate, downAfterMillis, name, primary } = plan
-  const check = (user: string | undefined, rights: Rights, servers: Plan["candidates"]) =>
-    checkRights(
-      connections.toServer,
-      servers.flatMap(({ address }) =>
-        Object.entries(rights).map(([right, command]) => need(address, user, right, command))
-      )
-    )
-  yield* requireFailoverRight(connections, plan)
-  const user = yield* userOfSentinels(connections, plan)
-  const ofSentinels = (rights: Rights, servers: Plan["candidates"]) =>
-    user === undefined
-      ? Effect.succeed({
-          blockers: [],
-          unchecked: ["the rights of the Sentinels' own user are not checked; that needs +client|list"]
-        })
-      : check(user, rights, servers)
-  const coordinated = canCoordinate ? yield* ofSentinels(toCoordinate, [primary, ...candidates]) : undefined
-  if (coordinated?.blockers.length === 0) return { isCoordinated: true, unchecked: coordinated.unchecked }
+const isGranted = ({ blockers, unchecked }: Precheck): boolean => blockers.length + unchecked.length === 0
 
+/** The candidates are checked too, because a restart may hand the role on or back. */
+const check = (
+  { toServer }: Connections,
+  { candidates, primary }: Plan,
+  user: string | undefined,
+  permissions: Permissions
+) =>
+  checkRights(
+    toServer,
+    [primary, ...candidates].flatMap(({ address }) =>
+      Object.entries(permissions).map(([right, command]) => need(address, user, right, command))
+    )
+  )
+
+/** Prefers the coordinated failover, which does not depend on this process. */
+export const chooseMethod = Effect.fnUntraced(function* (
+  connections: Connections,
+  plan: Plan,
+  acceptsUnchecked: boolean
+): Effect.fn.Return<Method, HandOverError> {
+  const { canCoordinate, sentinelUser } = plan
+  yield* requireFailoverRight(connections, plan)
+  const isCoordinated =
+    canCoordinate &&
+    sentinelUser !== undefined &&
+    isGranted(yield* check(connections, plan, sentinelUser, toCoordinate)) &&
+    isGranted(yield* check(connections, plan, connections.options.username, toRelease))
+  return isCoordinated
+    ? { isCoordinated }
+    : { isCoordinated, demotion: yield* checkOwnPause(connections, plan, acceptsUnchecked) }
+})
+
+/** Returns the command that demotes the primary. */
+const checkOwnPause = Effect.fnUntraced(function* (
+  connections: Connections,
+  plan: Plan,
+  acceptsUnchecked: boolean
+) {
+  const { downAfterMillis, name, primary, sentinelUser } = plan
+  const own = (permissions: Permissions) =>
+    check(connections, plan, connections.options.username, permissions)
   if (downAfterMillis < downAfterMillisMin)
     return yield* refuse(
       `down-after-milliseconds of ${name} is ${downAfterMillis}, so the Sentinels could take the paused primary for dead; run SENTINEL SET ${name} down-after-milliseconds 5000 on each`
     )
-  const { username } = connections.options
-  const [own, rewrite, theirs] = yield* Effect.all([
-    check(username, toPause, [primary]),
-    check(username, { "+config|rewrite": "CONFIG REWRITE" }, [primary]),
-    ofSentinels(toPromote, candidates)
+  const [pause, rewrite, byNewName, byOldName] = yield* Effect.all([
+    own(toPause),
+    own({ "+config|rewrite": "CONFIG REWRITE" }),
+    own({ "+replicaof": "REPLICAOF NO ONE" }),
+    own({ "+slaveof": "SLAVEOF NO ONE" })
   ])
-  const [blocker] = [own, rewrite, theirs].flatMap(({ blockers }) => blockers)
+  const usesOldName = !isGranted(byNewName) && isGranted(byOldName)
+  const demotion = usesOldName ? byOldName : byNewName
+  const [blocker] = [pause, demotion, rewrite].flatMap(({ blockers }) => blockers)
   if (blocker !== undefined) return yield* refuse(`${blocker.problem}; ${blocker.remedy}`)
-  if (own.unchecked.length > 0)
+  // Where `ACL DRYRUN` works, a command that it cannot check does not exist.
+  const isCertain = sentinelUser !== undefined || primary.answer.renamed?.includes("CLIENT") === true
+  const lacks = [...(isGranted(pause) ? [] : ["CLIENT"]), ...(isGranted(demotion) ? [] : ["REPLICAOF"])]
+  if (lacks.length > 0 && isCertain)
     return yield* refuse(
-      `the rights for a hand-over cannot be checked on ${primary.name}; that needs Redis 7 or later, +acl|dryrun, and CLIENT and REPLICAOF under their own names`
+      `a handover needs ${listed(lacks)}, which a server of ${name} has renamed; restrict commands with ACLs instead`
     )
-  return { isCoordinated: false, unchecked: theirs.unchecked }
+  if (lacks.length > 0 && !acceptsUnchecked)
+    return yield* refuse(
+      `could not check the permissions for a handover of ${name}; that needs Redis 7 or later and +acl|dryrun; --accept-unchecked skips this check`
+    )
+  return usesOldName ? "SLAVEOF" : "REPLICAOF"
 })
 
 /** A Sentinel checks the right before it looks the name up, and no primary has an empty name. */
@@ -85,10 +97,3 @@ const requireFailoverRight = ({ toSentinel }: Connections, { sentinel }: Plan) =
           detail: explainCommandFailure(failure)
         })
   )
-
-/** The user as which the Sentinels log in to the servers; undefined if that cannot be read. */
-const userOfSentinels = ({ toServer }: Connections, { primary }: Plan) =>
-  Effect.match(toServer(primary.address, "CLIENT LIST", "TYPE", "pubsub"), {
-    onSuccess: (reply) => / name=sentinel-.* user=(\S+)/.exec(textOf(reply))?.[1],
-    onFailure: () => undefined
-  })

@@ -1,23 +1,42 @@
-/** Has the Sentinels fail a primary over without losing an acknowledged write. They choose the successor, and they promote it. */
+/**
+ * Has the Sentinels fail a primary over without losing an acknowledged write. They choose the successor, and they promote it.
+ * Once writes may have been paused, every failure is `unknown`, so that no caller repeats it, and says which state it has left.
+ */
 import { fewOf } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Result, Schedule } from "effect"
 
 import { explainCommandFailure } from "../valkey/core/refusals.ts"
-import { formatAddress, listOf, parseAddress, readFields, textOf } from "../valkey/core/replies.ts"
-import type { ValkeyCommandFailed } from "../valkey/ValkeyClient.ts"
-import { readInstance } from "./ask.ts"
+import { parseAddress } from "../valkey/core/replies.ts"
+import type { Method } from "./chooseMethod.ts"
 import type { Connections } from "./connections.ts"
-import { isAt, isFailingOver } from "./core/facts.ts"
-import type { Plan } from "./core/planHandOver.ts"
+import { faultsIn, primariesIn } from "./core/aftermath.ts"
+import { isAt } from "./core/facts.ts"
+import type { Candidate, Plan } from "./core/planHandOver.ts"
 import { HandOverError } from "./HandOverError.ts"
+import {
+  awaitCatchUp,
+  awaitPromotion,
+  infoAt,
+  isUnderWay,
+  namedPrimaries,
+  poll,
+  type Promotion,
+  promotionMillis,
+  readAftermath,
+  sentinelsUnderWay,
+  showsPause
+} from "./watchFailover.ts"
 
 /** The pause ends by itself after this time, should this process die. */
 const pauseMillis = 25_000
-const promotionMillis = 20_000
-const catchUpMillis = 1000
+const catchUpMillis = 1500
 /** Sentinels tell each other of the new primary within 2 s. */
 const agreementMillis = 3000
+/** Clients have left the old primary once it has rejected no write for this long. */
+const quietMillis = 2000
+/** By default, HAProxy takes 6 s to drop a server. */
+const departureMillis = 12_000
 
 /** A hand-over that is done. */
 export interface HandedOver {
@@ -27,181 +46,221 @@ export interface HandedOver {
   readonly warnings: ReadonlyArray<string>
 }
 
-type Candidate = Plan["candidates"][number]
+const notNow = (detail: string) => new HandOverError({ kind: "notNow", detail })
+const unknown = (...sentences: ReadonlyArray<string>) =>
+  new HandOverError({ kind: "unknown", detail: sentences.join("; ") })
 
-const failed = (kind: HandOverError["kind"], detail: string) => new HandOverError({ kind, detail })
+const namesOf = (servers: ReadonlyArray<Candidate>): string => fewOf(servers.map(({ name }) => name))
 
-/** Undefined if the request fails or is slow: a promotion closes our connections too. */
-const briefly = <A>(request: Effect.Effect<A, unknown>): Effect.Effect<A | undefined> =>
-  Effect.orElseSucceed(Effect.timeout(Effect.interruptible(request), "1 second"), () => undefined)
+/** Tries twice, because a Sentinel closes our connection when it reconfigures the server. */
+const toPrimary = (
+  { toServer }: Connections,
+  { primary }: Plan,
+  command: string,
+  ...words: ReadonlyArray<string>
+) =>
+  Effect.retry(toServer(primary.address, command, ...words), {
+    while: ({ isRefusal }) => !isRefusal,
+    schedule: Schedule.recurs(1)
+  })
 
-/** The first value that `look` gives; undefined if there is none in time. */
-const within = Effect.fnUntraced(function* <A>(millis: number, look: Effect.Effect<A | undefined>) {
-  for (
-    const end = (yield* monotonicMillis) + millis;
-    (yield* monotonicMillis) < end;
-    yield* Effect.sleep(20)
-  ) {
-    const found = yield* look
-    if (found !== undefined) return found
-  }
-  return undefined
+/** Once writes are paused, it cannot be interrupted. */
+export const handOver = Effect.fnUntraced(function* (connections: Connections, plan: Plan, method: Method) {
+  // A replica that lags now would only make the pause fail.
+  const { lagging } = yield* awaitCatchUp(connections, plan, catchUpMillis)
+  if (lagging.length > 0)
+    return yield* notNow(
+      `${namesOf(lagging)} did not catch up in time, so ${plan.primary.name} stays the primary`
+    )
+  return yield* Effect.uninterruptible(
+    method.isCoordinated ? coordinated(connections, plan) : paused(connections, plan, method.demotion)
+  )
 })
 
-const replicationAt = ({ toServer }: Connections, address: string) =>
-  briefly(Effect.map(toServer(address, "INFO", "replication"), (reply) => readFields(textOf(reply))))
-
-/** `SENTINEL FAILOVER ... COORDINATED`: the primary pauses and waits for its successor by itself. */
-export const handOverCoordinated = Effect.fnUntraced(function* (connections: Connections, plan: Plan) {
-  yield* askForFailover(connections, plan, "COORDINATED")
-  const successor = yield* awaitPromotion(connections, plan)
-  const warnings = [...(yield* awaitAgreement(connections, plan, successor))]
-  return { leader: successor.name, warnings } satisfies HandedOver
-}, Effect.uninterruptible)
-
-/** For other versions. After a plain `SENTINEL FAILOVER`, the old primary would go on accepting writes for about 10 s, and then drop them. */
-export const handOverPaused = Effect.fnUntraced(function* (connections: Connections, plan: Plan) {
-  const { address } = plan.primary
-  const send = (command: string, ...words: ReadonlyArray<string>) =>
-    Effect.retry(connections.toServer(address, command, ...words), {
-      while: ({ isRefusal }) => !isRefusal,
-      schedule: Schedule.recurs(1)
-    })
-  const pausedAt = yield* monotonicMillis
-  const { offset, successor } = yield* Effect.gen(function* () {
-    yield* Effect.mapError(send("CLIENT PAUSE", String(pauseMillis), "WRITE"), (failure) =>
-      failed("notNow", explainCommandFailure(failure))
-    )
-    const offset = yield* awaitCatchUp(connections, plan, pausedAt)
-    yield* askForFailover(connections, plan)
-    return { offset, successor: yield* awaitPromotion(connections, plan) }
-  }).pipe(
-    // A fail-over that has begun cannot be called off, so the pause stays while one may be running.
-    Effect.tapError(({ kind }) => (kind === "unknown" ? Effect.void : Effect.ignore(send("CLIENT UNPAUSE"))))
+/** `SENTINEL FAILOVER ... COORDINATED`: the Sentinel pauses the primary, which waits for its successor by itself. */
+const coordinated = Effect.fnUntraced(function* (connections: Connections, plan: Plan) {
+  const pauses = Effect.map(
+    infoAt(connections, plan.primary.address, "commandstats"),
+    (info) => info && (info["cmdstat_client|pause"] ?? "")
   )
+  const pausesBefore = yield* pauses
+  const refusal = yield* askForFailover(connections, plan, "COORDINATED")
+  if (refusal !== undefined) return yield* notNow(refusal)
+  const promotion = yield* awaitPromotion(connections, plan)
+  // The Sentinel must win an election before it pauses anything.
+  if (promotion.outcome === "givenUp" && pausesBefore !== undefined && (yield* pauses) === pausesBefore)
+    return yield* notNow(whyNot(plan, promotion))
+  if (promotion.outcome !== "promoted") {
+    // The primary would wait for its successor until `failover-timeout`.
+    if (promotion.outcome === "open") yield* Effect.ignore(toPrimary(connections, plan, "FAILOVER ABORT"))
+    return yield* giveUp(connections, plan, whyNot(plan, promotion), promotion.outcome === "disobeyed")
+  }
+  const disagreement = yield* awaitAgreement(connections, plan, promotion.successor)
+  // The Sentinel ends the pause itself, unless its transaction fails.
+  const look = Effect.map(infoAt(connections, plan.primary.address, "clients"), showsPause)
+  const isPaused = yield* poll(1000, look, (is) => !is)
+  const released = isPaused ? yield* release(connections, plan) : { isReleased: true, warnings: [] }
+  return yield* finish(connections, plan, promotion.successor, {
+    ...released,
+    warnings: [...disagreement, ...released.warnings]
+  })
+})
 
-  const lastOffset = Number((yield* replicationAt(connections, address))?.["master_repl_offset"] ?? offset)
+/** After a plain `SENTINEL FAILOVER`, the old primary would go on accepting writes for about 10 s, and then drop them. */
+const paused = Effect.fnUntraced(function* (connections: Connections, plan: Plan, demotion: string) {
+  const pausedAt = yield* monotonicMillis
+  const { isCaughtUp, offset } = yield* pauseAndFailOver(connections, plan, pausedAt)
+  const promotion = yield* awaitPromotion(connections, plan)
+  if (promotion.outcome !== "promoted")
+    return yield* giveUp(connections, plan, whyNot(plan, promotion), promotion.outcome === "disobeyed")
+
+  const { successor } = promotion
+  const last = yield* infoAt(connections, plan.primary.address, "replication")
   const { host, port } = parseAddress(successor.address)
-  yield* Effect.mapError(send("REPLICAOF", host, String(port)), (failure) =>
-    failed(
-      "unknown",
-      `${successor.name} is the primary now, but ${explainCommandFailure(failure)}; make it a replica before its pause ends, or writes to it will be lost`
+  // The pause is all that keeps writes from the old primary, so it stays.
+  yield* Effect.mapError(toPrimary(connections, plan, demotion, host, String(port)), (failure) =>
+    unknown(
+      `${successor.name} is the primary now, but ${explainCommandFailure(failure)}`,
+      `it is a second primary, paused for up to ${pauseMillis / 1000} s`,
+      `run REPLICAOF ${host} ${port} and CLIENT UNPAUSE there, or writes to it will be lost`
     )
   )
   const heldMillis = (yield* monotonicMillis) - pausedAt
   // Clients that reconnect must be sent to the new primary.
   const disagreement = yield* awaitAgreement(connections, plan, successor)
-  const warnings = yield* Effect.forEach(
-    [
-      [send("CLIENT KILL", "TYPE", "normal"), "its clients get errors until they reconnect"],
-      [send("CLIENT UNPAUSE"), "its pause ends by itself"],
-      [send("CONFIG REWRITE"), "after a restart it is a second primary until the Sentinels notice"]
-    ] as const,
-    ([request, effect]) => orWarning(request, effect)
-  )
-  // During a pause, only a ping of 14 bytes, at most once a second, enters the stream of writes.
-  if (heldMillis >= pauseMillis || lastOffset - offset > 14 * Math.ceil(heldMillis / 1000))
-    return yield* failed(
-      "unknown",
-      `${successor.name} is the primary now, but the pause of ${address} ended too early, so writes may be lost`
-    )
-  return { leader: successor.name, warnings: [...disagreement, ...warnings.flat()] } satisfies HandedOver
-}, Effect.uninterruptible)
-
-const orWarning = (request: Effect.Effect<unknown, ValkeyCommandFailed>, effect: string) =>
-  Effect.match(request, {
-    onSuccess: () => [],
-    onFailure: (failure) => [`${explainCommandFailure(failure)}; ${effect}`]
+  const { isReleased, warnings } = yield* release(connections, plan)
+  const done = yield* finish(connections, plan, successor, {
+    isReleased,
+    warnings: [...disagreement, ...warnings]
   })
-
-/** Waits until every candidate has all writes of the paused primary, and returns that offset. */
-const awaitCatchUp = Effect.fnUntraced(function* (connections: Connections, plan: Plan, pausedAt: number) {
-  const { candidates, primary } = plan
-  const own = yield* replicationAt(connections, primary.address)
-  if (own?.["role"] !== "master")
-    return yield* failed("notNow", `${primary.name} does not serve as a primary`)
-  const offset = Number(own["master_repl_offset"])
-  const lags = ({ address }: Candidate) =>
-    Effect.map(
-      replicationAt(connections, address),
-      (its) =>
-        its === undefined ||
-        its["master_replid"] !== own["master_replid"] ||
-        Number(its["master_repl_offset"]) < offset
-    )
-  let lagging = candidates
-  const look = Effect.map(
-    Effect.suspend(() => Effect.filter(lagging, lags, { concurrency: "unbounded" })),
-    (left) => {
-      lagging = left
-      return left.length === 0 ? true : undefined
-    }
-  )
-  yield* within(catchUpMillis, look)
-  const isLate = (yield* monotonicMillis) - pausedAt > plan.downAfterMillis / 2
-  if (lagging.length === 0 && !isLate) return offset
-  const slow = fewOf((lagging.length > 0 ? lagging : candidates).map(({ name }) => name))
-  // Another operator's hand-over may rely on this pause.
-  return yield* (yield* isUnderWay(connections, plan)) === true
-    ? failed("unknown", `another fail-over of ${plan.name} has begun`)
-    : failed("notNow", `${slow} did not catch up in time, so ${primary.name} stays the primary`)
+  // During a pause, only a ping of 14 bytes, at most once a second, enters the stream of writes.
+  const hasLeaked = Number(last?.["master_repl_offset"]) - offset > 14 * Math.ceil(heldMillis / 1000)
+  if (isCaughtUp && !hasLeaked && heldMillis < pauseMillis) return done
+  const cause = isCaughtUp
+    ? `the pause of ${plan.primary.name} ended too early`
+    : "another failover promoted it before it was known to have caught up"
+  return yield* unknown(`${successor.name} is the primary now, but ${cause}, so writes may be lost`)
 })
 
-/** Goes on if a fail-over is running already, or if the answer is lost: the Sentinel then shows whether one has begun. */
-const askForFailover = Effect.fnUntraced(function* (
+/** Returns once a failover is running, with the offset at which the primary is paused. */
+const pauseAndFailOver = Effect.fnUntraced(function* (
+  connections: Connections,
+  plan: Plan,
+  pausedAt: number
+) {
+  yield* Effect.catchTag(
+    toPrimary(connections, plan, "CLIENT PAUSE", String(pauseMillis), "WRITE"),
+    "ValkeyCommandFailed",
+    (failure) =>
+      failure.isRefusal
+        ? notNow(explainCommandFailure(failure))
+        : giveUp(connections, plan, explainCommandFailure(failure))
+  )
+  const { lagging, offset } = yield* awaitCatchUp(connections, plan, catchUpMillis)
+  const isCaughtUp = lagging.length === 0
+  const isLate = (yield* monotonicMillis) - pausedAt > plan.downAfterMillis / 2
+  const obstacle =
+    isCaughtUp && !isLate
+      ? yield* askForFailover(connections, plan)
+      : `${namesOf(isCaughtUp ? plan.candidates : lagging)} did not catch up in time`
+  // Another operator's handover may rely on this pause.
+  if (obstacle !== undefined && (yield* isUnderWay(connections, plan, plan.sentinel)) !== true)
+    return yield* giveUp(connections, plan, obstacle)
+  return { isCaughtUp, offset }
+})
+
+/** Returns the Sentinel's refusal. If a failover is running already, or the response is lost, the Sentinel later shows whether one has begun. */
+const askForFailover = (
   { toSentinel }: Connections,
   { name, sentinel }: Plan,
   ...words: ReadonlyArray<string>
+) =>
+  Effect.match(toSentinel(sentinel, "SENTINEL FAILOVER", name, ...words), {
+    onSuccess: () => undefined,
+    onFailure: (failure) =>
+      failure.isRefusal && !failure.detail.startsWith("INPROG") ? explainCommandFailure(failure) : undefined
+  })
+
+const whyNot = ({ name, sentinel }: Plan, promotion: Promotion): string => {
+  if (promotion.outcome === "disobeyed")
+    return `${promotion.replica} rejected its promotion by the Sentinel ${sentinel}; compare rename-command on the servers and the Sentinels, check the Sentinels' permissions, and end the failover with SENTINEL RESET ${name} on that Sentinel`
+  return promotion.outcome === "givenUp"
+    ? `the Sentinel ${sentinel} gave the failover up; its log says why`
+    : `the Sentinels promoted no replica within ${promotionMillis / 1000} s`
+}
+
+/** Ends the pause of a handover that has failed, and fails with the state that is left. With `isDead`, the failover that is open promotes nobody. */
+const giveUp = Effect.fnUntraced(function* (
+  connections: Connections,
+  plan: Plan,
+  reason: string,
+  isDead: boolean = false
 ) {
-  const asked = yield* Effect.result(toSentinel(sentinel, "SENTINEL FAILOVER", name, ...words))
-  if (Result.isSuccess(asked) || asked.failure.detail.startsWith("INPROG")) return
-  const detail = explainCommandFailure(asked.failure)
-  if (asked.failure.isRefusal) return yield* failed("notNow", detail)
+  const isReleased = yield* Effect.isSuccess(toPrimary(connections, plan, "CLIENT UNPAUSE"))
+  const left = yield* settled(connections, plan, isReleased)
+  const faults = faultsIn(plan, left)
+  const [primary] = primariesIn(left)
+  const open = (yield* sentinelsUnderWay(connections, plan)).filter((one) => !isDead || one !== plan.sentinel)
+  return yield* unknown(
+    `the handover of ${plan.name} failed: ${reason}`,
+    ...(faults.length > 0 ? faults : [`${primary} is the only primary, and its writes are not paused`]),
+    ...(open.length > 0 && left.roles.get(plan.primary.name) === "primary"
+      ? [
+          `a failover is still open at ${fewOf(open)}: if it promotes a replica, writes to ${plan.primary.name} are lost until you run REPLICAOF there, or the Sentinels do`
+        ]
+      : [])
+  )
 })
 
-/** Whether the Sentinel is failing the primary over, or has done so; undefined if it does not tell. */
-const isUnderWay = ({ toSentinel }: Connections, { name, primary, sentinel }: Plan) =>
-  briefly(
-    Effect.map(toSentinel(sentinel, "SENTINEL MASTER", name), (reply) => {
-      const seen = readInstance(reply)
-      return isFailingOver({ primary: seen }) || !isAt(primary, seen.address)
-    })
+/** Reads the servers until nothing is wrong, or for as long as a sound failover could still be spreading. */
+const settled = (connections: Connections, plan: Plan, isReleased: boolean) =>
+  poll(
+    agreementMillis,
+    readAftermath(connections, plan, isReleased),
+    (left) => faultsIn(plan, left).length === 0
   )
 
-/** The primary that each Sentinel gives its clients; undefined where one does not answer. */
-const namedPrimaries = ({ toSentinel }: Connections, { name, sentinels }: Plan) =>
-  Effect.forEach(
-    sentinels,
-    (sentinel) =>
-      Effect.map(briefly(toSentinel(sentinel, "SENTINEL GET-MASTER-ADDR-BY-NAME", name)), (reply) => {
-        const [host, port] = listOf(reply).map(textOf)
-        return host === undefined ? undefined : formatAddress(host, Number(port))
-      }),
-    { concurrency: "unbounded" }
-  )
-
-/** Only a Sentinel's word counts. A replica that has crashed may come back as an empty primary, which nobody must follow. */
-const awaitPromotion = Effect.fnUntraced(function* (connections: Connections, plan: Plan) {
-  const { candidates, name, primary, sentinel } = plan
-  const look = Effect.gen(function* () {
-    const isGoingOn = yield* isUnderWay(connections, plan)
-    const named = yield* namedPrimaries(connections, plan)
-    const promoted = candidates.find((candidate) => named.some((address) => isAt(candidate, address)))
-    return promoted ?? (isGoingOn === false ? ("givenUp" as const) : undefined)
+/** Sends the old primary's clients away, and ends its pause. */
+const release = Effect.fnUntraced(function* (connections: Connections, plan: Plan) {
+  const warnings = yield* Effect.match(toPrimary(connections, plan, "CLIENT KILL", "TYPE", "normal"), {
+    onSuccess: () => [],
+    onFailure: (failure) => [`${explainCommandFailure(failure)}; its clients get errors until they reconnect`]
   })
-  const outcome = yield* within(promotionMillis, look)
-  if (outcome === "givenUp")
-    return yield* failed(
-      "notNow",
-      `the Sentinel ${sentinel} gave the fail-over of ${name} up; its log says why`
-    )
-  return (
-    outcome ??
-    (yield* failed(
-      "unknown",
-      `the Sentinels promoted no replica of ${name} within ${promotionMillis / 1000} s; if they still do, writes to ${primary.name} may be lost`
-    ))
+  return { warnings, isReleased: yield* Effect.isSuccess(toPrimary(connections, plan, "CLIENT UNPAUSE")) }
+})
+
+/** Saves the old primary's new role, and reads back what the handover has left. */
+const finish = Effect.fnUntraced(function* (
+  connections: Connections,
+  plan: Plan,
+  { name: leader }: Candidate,
+  { isReleased, warnings }: { readonly isReleased: boolean; readonly warnings: ReadonlyArray<string> }
+) {
+  const saved = yield* Effect.result(toPrimary(connections, plan, "CONFIG REWRITE"))
+  const faults = faultsIn(plan, yield* settled(connections, plan, isReleased))
+  if (faults.length > 0) return yield* unknown(`the Sentinels have promoted ${leader}`, ...faults)
+  if (Result.isSuccess(saved)) return { leader, warnings } satisfies HandedOver
+  const unsaved = `${explainCommandFailure(saved.failure)}; after a restart it may be a second primary until the Sentinels notice`
+  if (yield* awaitDeparture(connections, plan)) return { leader, warnings: [...warnings, unsaved] }
+  return yield* unknown(
+    `${leader} is the primary now, but clients still send their writes to ${plan.primary.name}`,
+    unsaved,
+    "move those clients before you restart it, or their writes will be lost"
   )
+})
+
+/** Whether the clients stop writing to the old primary. It rejects their writes now, but might accept and drop them after a restart. */
+const awaitDeparture = Effect.fnUntraced(function* (connections: Connections, { primary }: Plan) {
+  const rejected = Effect.map(
+    infoAt(connections, primary.address, "errorstats"),
+    (info) => info?.["errorstat_READONLY"]
+  )
+  const isQuiet = Effect.zipWith(
+    rejected,
+    Effect.delay(rejected, quietMillis),
+    (before, after) => before === after
+  )
+  return yield* poll(departureMillis - quietMillis, isQuiet, (is) => is)
 })
 
 /** Reads back whom the Sentinels give their clients. Returns a warning if some of them still name another server. */
@@ -211,9 +270,9 @@ const awaitAgreement = Effect.fnUntraced(function* (
   successor: Candidate
 ) {
   const look = Effect.map(namedPrimaries(connections, plan), (named) =>
-    named.every((address) => isAt(successor, address)) ? true : undefined
+    named.every((address) => isAt(successor, address))
   )
-  return (yield* within(agreementMillis, look)) === true
+  return (yield* poll(agreementMillis, look, (is) => is))
     ? []
     : [`not all Sentinels name ${successor.name} as the primary of ${plan.name} yet; run coterie check`]
 })

@@ -60,7 +60,11 @@ export const ServerStatus = Schema.Struct({
   /** The names of its modules. */
   modules: Schema.optional(Names),
   /** The optional commands that it refused for lack of a right, such as `ACL USERS`. */
-  denied: Schema.optional(Names)
+  denied: Schema.optional(Names),
+  /** Only outside a Cluster: the commands of a Sentinel's promotion that it does not know, such as `CONFIG`. */
+  renamed: Schema.optional(Names),
+  /** Only under Sentinel: the Sentinels' user, and the permissions for a promotion that this user lacks. */
+  sentinelUser: Schema.optional(Schema.Struct({ name: Schema.String, lacks: Names }))
 })
 /** What any server says, whether it is in a cluster or not. */
 export type ServerStatus = typeof ServerStatus.Type

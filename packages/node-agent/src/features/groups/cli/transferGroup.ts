@@ -3,6 +3,7 @@ import { Duration, Effect } from "effect"
 
 import { ask, orEngine } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { noteLeftToAgent } from "../../../cli/print/noteLeftToAgent.ts"
 import { printReport } from "../../../cli/print/output.ts"
 import { fieldLines } from "../../../cli/print/table.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
@@ -37,7 +38,9 @@ export const moveGroup = Effect.fnUntraced(function* ({
     transferTimeout
   )
   // Only agents keep a pin.
-  const report = yield* stay ? transfer : orEngine(transfer)
+  const report = yield* Effect.onInterrupt(stay ? transfer : orEngine(transfer), () =>
+    noteLeftToAgent(`group ${group}`)
+  )
   yield* reportTransfer(report)
 })
 
@@ -54,7 +57,9 @@ export const reportTransfer = Effect.fnUntraced(function* (report: GroupTransfer
     case "unknown":
       return yield* new CliFailure({
         code: exitCode.underWay,
-        detail: `still in progress: group ${group} has no known leader yet; check with coterie leader ${group}`
+        detail:
+          report.note ??
+          `still in progress: group ${group} has no known leader yet; check with coterie leader ${group}`
       })
   }
 })
@@ -65,6 +70,7 @@ export const describeGroupTransfer = ({
   leader = "no node",
   next,
   note,
+  outcome,
   stays,
   term
 }: GroupTransferReport): ReadonlyArray<string> => [
@@ -73,7 +79,7 @@ export const describeGroupTransfer = ({
   ...(next === undefined
     ? []
     : [`${next.leader} takes over again in ${shortDuration(next.inMs)}; --stay keeps ${leader}`]),
-  ...(note === undefined ? [] : [note])
+  ...(note === undefined || outcome === "unknown" ? [] : [note])
 ]
 
 /** Keeps the leader of a group nowhere. */

@@ -4,6 +4,7 @@ import { fewOf } from "@coterie/election/rules"
 import { Duration, Effect, Hash } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
+import { noteLeftToAgent } from "../../../cli/print/noteLeftToAgent.ts"
 import { note } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
@@ -72,7 +73,7 @@ const askSession = Effect.fnUntraced(function* (
     (agent) =>
       agent.handOver({ payload: { title: titleOf(group), to, dryRun, acceptUnchecked: acceptsUnchecked } }),
     transferTime
-  )
+  ).pipe(Effect.onInterrupt(() => (dryRun ? Effect.void : noteLeftToAgent(titleOf(group)))))
   if (warn !== undefined) for (const sentence of report.warnings ?? []) yield* warn(sentence)
   return report.failure === undefined ? report : yield* new HandOverFailed(report.failure)
 })

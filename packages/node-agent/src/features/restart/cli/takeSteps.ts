@@ -151,7 +151,7 @@ const handOver = Effect.fnUntraced(function* <R>(run: Run<R>, move: Move) {
   }
   const { failure } = result
   if (failure._tag === "CliFailure") return yield* failure
-  // Such an engine may promote a replica while the old leader takes writes. The next reading would not show that loss.
+  // Such an engine may promote a replica while the old leader takes writes. The next reading would not show that loss, and another try would pause writes again.
   if (failure.kind === "unknown" && run.view.chooserOf(move.group) === "engine")
     return yield* new CliFailure({ code: exitCode.underWay, detail: printable(failure.detail) })
   if (failure.kind !== "refused") return failure.detail

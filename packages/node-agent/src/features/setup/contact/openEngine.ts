@@ -18,6 +18,7 @@ import { urlOf } from "../core/target.ts"
 import type { EngineFlags } from "../flags.ts"
 import { atAnyMember } from "./atAnyMember.ts"
 import { type Contact, explainProblem } from "./Contact.ts"
+import { despiteSignals } from "./despiteSignals.ts"
 import { openNode } from "./openNode.ts"
 import { readEndpoints } from "./readEndpoints.ts"
 
@@ -40,6 +41,7 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
     return judgeLooks(yield* takeLooks({ ...contact, deadlineMillis }, session, source), source).reading
   }).pipe(Effect.scoped)
   const inspect = session.inspect?.({ timeout: session.inspectTimeout ?? usualInspectTimeout })
+  const handOver = session.handOver ?? (session.groups && (yield* handOverAtLeader(contact)))
   return {
     contact,
     reading: judgement.reading,
@@ -51,7 +53,7 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
         ? thorough
         : Effect.mapError(inspect, (problem) => explainProblem(contact, problem)),
     obstacle: session.restartObstacle ?? Effect.undefined,
-    handOver: session.handOver ?? (session.groups && (yield* handOverAtLeader(contact)))
+    handOver: handOver?.choosesSuccessor === true ? despiteSignals(handOver) : handOver
   }
 })
 

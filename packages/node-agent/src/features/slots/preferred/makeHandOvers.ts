@@ -1,16 +1,19 @@
 /** Carries hand-overs out, one at a time, for operators and for placement. */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
 import { fewOf, listed } from "@coterie/election/rules"
-import { monotonicMillis } from "@coterie/membership"
+import { Membership, monotonicMillis } from "@coterie/membership"
 import { Effect, Metric, Semaphore } from "effect"
 
 import { MutationRefused, NotThere, TargetUnfit, TransferConflict } from "../../../api/problems.ts"
+import { setLabel } from "../../../runtime/cluster/memberLabels.ts"
 import { namesOf } from "../../../runtime/engines/core/agentsBeside.ts"
-import type { HandOver, HandOverFailed, Move } from "../../../runtime/engines/HandOver.ts"
+import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
+import { type HandOver, HandOverFailed, type Move } from "../../../runtime/engines/HandOver.ts"
 import { Groups } from "../../groups/Groups.ts"
 import type { LeaderCause } from "../../groups/history/LeaderChange.ts"
 import type { Primaries } from "../../groups/Primaries.ts"
 import { failoversTotal } from "../primaries/failoversTotal.ts"
+import { failedLabel, hasFailure, withFailure } from "./core/failedHandOvers.ts"
 import { successorsIn } from "./core/preferences.ts"
 import { type LeaderWatch, primariesIn } from "./watchLeaders.ts"
 
@@ -34,15 +37,47 @@ const refusalOf = ({ detail, kind }: HandOverFailed) =>
 
 const count = (outcome: string) => Metric.update(Metric.withAttributes(failoversTotal, { outcome }), 1)
 
+const requireFacts = ({ acceptsUnchecked, group, reading, to }: Move) => {
+  const reasons = acceptsUnchecked === true ? [] : unreadFacts(reading, handoverOf(group, to))
+  return reasons.length === 0
+    ? Effect.void
+    : new HandOverFailed({ kind: "refused", detail: reasons.join("; ") })
+}
+
+/** The handovers that paused writes and failed, at this agent and at the others. */
+const shareFailures = Effect.gen(function* () {
+  const membership = yield* Membership
+  let failed: string | undefined
+
+  const noteFailure = Effect.fnUntraced(function* (group: ReplicaGroup, detail: string) {
+    failed = withFailure(failed, group)
+    yield* Effect.logError("a handover failed", { group: group.name, detail })
+    yield* setLabel(membership, failedLabel, failed)
+    yield* count("unknown")
+  })
+
+  /** Whether some agent has paused the group's present primary for a handover that failed. */
+  const hasFailed = (group: ReplicaGroup) =>
+    Effect.map(membership.members, (members) =>
+      [failed, ...members.map(({ metadata }) => metadata[failedLabel])].some((label) =>
+        hasFailure(label, group)
+      )
+    )
+
+  return { hasFailed, noteFailure }
+})
+
 /** `port` gives the engine's hand-over with the newest login. */
 export const makeHandOvers = Effect.fnUntraced(function* (port: () => HandOver, watch: LeaderWatch) {
   const [{ observer }, turn] = [yield* Groups, yield* Semaphore.make(1)]
+  const { hasFailed, noteFailure } = yield* shareFailures
   let askedAtMillis = -Infinity
 
   /** Returns the new primary. The servers go on when the caller gives up, so it records the outcome in any case. */
   const run = Effect.fnUntraced(function* (move: Move, cause: LeaderCause) {
     const { name: group, term: fromTerm } = move.group
     askedAtMillis = yield* monotonicMillis
+    yield* requireFacts(move)
     const end = yield* observer.noteHandOver({ group, cause, ...(fromTerm !== undefined && { fromTerm }) })
     const warnings: Array<string> = []
     const warn = (sentence: string) =>
@@ -50,8 +85,8 @@ export const makeHandOvers = Effect.fnUntraced(function* (port: () => HandOver, 
         Effect.sync(() => warnings.push(sentence)),
         Effect.logWarning(sentence)
       )
-    const leader = yield* Effect.tapError(port().run({ ...move, warn }), ({ kind }) =>
-      kind === "unknown" ? count(kind) : Effect.andThen(end(undefined), count("denied"))
+    const leader = yield* Effect.tapError(port().run({ ...move, warn }), ({ detail, kind }) =>
+      kind === "unknown" ? noteFailure(move.group, detail) : Effect.andThen(end(undefined), count("denied"))
     )
     yield* Effect.andThen(count("moved"), watch.refresh)
     const term = primariesIn(watch.latest()).find(({ name }) => name === group)?.term
@@ -64,7 +99,8 @@ export const makeHandOvers = Effect.fnUntraced(function* (port: () => HandOver, 
     const group = yield* groupNamed(reading, wanted.group)
     const to = yield* requireSuccessor(group, memberCalled(reading, wanted.to) ?? wanted.to)
     const head = { group: group.name, to }
-    return yield* run({ reading, group, to }, cause).pipe(
+    // The route has refused unread facts, unless the operator accepts them.
+    return yield* run({ reading, group, to, acceptsUnchecked: true }, cause).pipe(
       Effect.map(
         (done) => ({ ...head, ...done, outcome: done.leader === to ? "moved" : "movedElsewhere" }) as const
       ),
@@ -94,7 +130,7 @@ export const makeHandOvers = Effect.fnUntraced(function* (port: () => HandOver, 
     )
   }, turn.withPermits(1))
 
-  return { askedAtMillis: () => askedAtMillis, promote, run, stepDown, turn }
+  return { askedAtMillis: () => askedAtMillis, hasFailed, promote, run, stepDown, turn }
 })
 
 /** The engine chooses, so a target that it would pass over is refused. */

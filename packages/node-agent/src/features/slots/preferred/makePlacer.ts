@@ -27,6 +27,8 @@ export const makePlacer = Effect.fnUntraced(function* (
   let failures = { count: 0, detail: "" }
 
   const waitsFor = Effect.fnUntraced(function* (wanted: Preference, reading: EngineReading) {
+    if (yield* handOvers.hasFailed(wanted.group))
+      return `a handover paused writes and failed, so the agents don't try again; fix the cause, and run coterie leader ${wanted.group.name} --transfer ${wanted.to}`
     const [now, cooldownMillis] = [yield* monotonicMillis, Duration.toMillis(settings().cooldown)]
     const hold = placementHold({
       mode: settings().mode,

@@ -3,7 +3,7 @@ import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@co
 import { fewOf } from "@coterie/election/rules"
 
 import { absence } from "./absence.ts"
-import { groupNames, survives } from "./survival.ts"
+import { groupNames, isDirect, survives } from "./survival.ts"
 
 /** An engine may promote a replica that lacks writes, or whose state we could not read. */
 export const stoppages = (
@@ -97,7 +97,9 @@ const whyStopped = (
     )
   if (down.length > 0) return `, because ${absence(reading, down)}`
   const needed = Math.min(...groups.map(({ copiesMin = 1 }) => copiesMin))
-  if (needed > 1) return `, because the engine is set to refuse writes with fewer than ${needed} copies`
+  const isChained = groups.some((group) => group.copies.some((copy) => !isDirect(group, copy)))
+  if (needed > 1)
+    return `, because the engine is set to refuse writes with fewer than ${needed} copies${isChained ? ", and the replica of a replica does not count" : ""}`
   if (groups.some((group) => survives({ ...group, copies: group.copies.map(asCurrent) }, gone))) return ""
   if (groups.every(({ copies }) => copies.every(({ member }) => gone.has(member))))
     return ", because no copy would remain"

@@ -40,12 +40,16 @@ export const majorityOf = (count: number): number => Math.floor(count / 2) + 1
 export const takesPart = ({ leader, rule }: ReplicaGroup, { state }: ReplicaCopy): boolean =>
   state === "unknown" ? leader !== undefined || rule === "vote" : state === "current" || state === "behind"
 
+/** Whether the copy leads, or gets its writes from the leader itself. After a planned handover, its source may be the leader. */
+export const isDirect = ({ leader }: ReplicaGroup, { member, source = leader }: ReplicaCopy): boolean =>
+  member === leader || source === leader
+
 /** Whether the group would work without these members, after a fail-over if it needs one. */
 export const survives = (group: ReplicaGroup, gone: ReadonlySet<string>): boolean => {
   const remaining = group.copies.filter((copy) => !gone.has(copy.member) && takesPart(group, copy))
   if (group.rule === "promotion")
     return (
-      remaining.length >= (group.copiesMin ?? 1) &&
+      remaining.filter((copy) => isDirect(group, copy)).length >= (group.copiesMin ?? 1) &&
       remaining.some(
         ({ canLead, member, state }) => member === group.leader || (canLead && state === "current")
       )

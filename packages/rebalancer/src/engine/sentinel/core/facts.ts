@@ -97,6 +97,14 @@ export const membersOf = ({ primary, replicas }: Group): ReadonlyArray<WatchedSe
   ...replicas
 ]
 
+/** The commands of a promotion that some server of the group does not know by their usual names. */
+export const renamedIn = (group: Group): ReadonlyArray<string> =>
+  [...new Set(membersOf(group).flatMap(({ answer }) => answer?.renamed ?? []))].toSorted()
+
+/** The replica from which a server gets its writes; undefined if it follows the primary itself, or none of the group. */
+export const sourceOf = ({ replicas }: Group, { answer }: WatchedServer): WatchedServer | undefined =>
+  replicas.find((replica) => replica.primaryId !== undefined && isAt(replica, followedBy(answer)))
+
 const serversIn = ({ earlier, servers }: SentinelInspection): ReadonlyArray<WatchedServer> => {
   const headOf = (address: string, seen: ReadonlyArray<string>): string => {
     const server = servers.find((other) => isAt(other, address))

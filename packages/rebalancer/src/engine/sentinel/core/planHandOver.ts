@@ -1,8 +1,9 @@
 /** Whether a primary may be handed over now, and how. */
+import type { EngineReading } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 
 import { answers, type Answering } from "../../valkey/core/facts/serverFacts.ts"
-import type { SentinelInspection } from "../Survey.ts"
+import type { Instance, SentinelInspection } from "../Survey.ts"
 import {
   type Group,
   instanceIn,
@@ -17,18 +18,26 @@ import {
 import { copyState, sentinelReading } from "./reading.ts"
 import { hasQuorum, voterState, votesNeeded } from "./vote.ts"
 
+/** A replica that the Sentinel could choose. */
+export type Candidate = Answering<WatchedServer>
+
 /** A hand-over that may begin. */
 export interface Plan {
   readonly name: string
   readonly primary: Answering<WatchedServer>
-  /** Every replica that the Sentinel could choose. */
-  readonly candidates: ReadonlyArray<Answering<WatchedServer>>
+  /** All that answer. */
+  readonly replicas: ReadonlyArray<Answering<WatchedServer>>
+  readonly candidates: ReadonlyArray<Candidate>
   /** The Sentinel that is asked. Two operators choose the same one, so that it refuses the second. */
   readonly sentinel: string
   /** All that answer, and so must learn of the new primary. */
   readonly sentinels: ReadonlyArray<string>
-  /** Whether the Sentinel and the servers have `SENTINEL FAILOVER ... COORDINATED`. */
+  /** Whether the reading shows that `SENTINEL FAILOVER ... COORDINATED` works, given the permissions. */
   readonly canCoordinate: boolean
+  /** The Sentinels' user at the servers; undefined if its permissions cannot be read. */
+  readonly sentinelUser: string | undefined
+  /** A sentence for each unread fact on which the handover depends. */
+  readonly unchecked: ReadonlyArray<string>
   /** The shortest of the Sentinels' `down-after-milliseconds`. */
   readonly downAfterMillis: number
 }
@@ -76,30 +85,79 @@ export const planHandOver = (inspection: SentinelInspection, name: string, from:
     return notNow(
       `the Sentinels might promote ${fewOf(lagging.map((one) => one.name))}, which is not in sync`
     )
-  if (!candidates.some((replica) => isUp(instanceIn(view, replica))))
+  if (!candidates.some((replica) => isEligible(instanceIn(view, replica))))
     return replicas.every((replica) => priorityOf(group, replica) === 0)
       ? refused(`${name} has no replica with a replica-priority above 0`)
       : notNow(`the Sentinels reach no replica of ${name} that they could promote`)
-  const harm = sentinelReading(inspection).findings.find(
-    ({ impairs, members }) => impairs === "copy" && candidates.some((one) => members.includes(one.name))
-  )
-  if (harm !== undefined)
-    return (harm.level === "note" ? notNow : refused)(
-      `the Sentinels might promote an unfit replica: ${harm.summary}`
-    )
-  const versions = [
-    view.of.answer?.version,
-    ...[primary, ...candidates].map((one) => one.answer?.summary.version)
-  ]
+  const reading = sentinelReading(inspection)
+  const servers = [primary, ...candidates].filter(answers)
+  const harm = unfitCandidate(reading, candidates) ?? writableReplicas(servers)
+  if (harm !== undefined) return harm
+  const unchecked = reading.unchecked.filter(({ blocks }) => blocks?.handover?.includes(from) === true)
   return {
     name,
     primary,
+    replicas: replicas.filter(answers),
     candidates: candidates.filter(answers),
     sentinel: view.of.address,
     sentinels: views.map(({ of }) => of.address),
-    canCoordinate: versions.every((version = "") => Number(/^Valkey (\d+)/.exec(version)?.[1]) >= 9),
+    canCoordinate: unchecked.length === 0 && canCoordinate(reading, view, primary, servers),
+    sentinelUser: servers.flatMap(({ answer }) => answer.sentinelUser?.name ?? [])[0],
+    unchecked: unchecked.map(({ needs, what }) => `not checked: ${what}; that needs ${needs}`),
     downAfterMillis: Math.min(...views.map(({ downAfterMillis }) => downAfterMillis))
   }
+}
+
+const unfitCandidate = (
+  { findings }: EngineReading,
+  candidates: ReadonlyArray<WatchedServer>
+): Refusal | undefined => {
+  const harm = findings.find(
+    ({ impairs, members }) => impairs === "copy" && candidates.some(({ name }) => members.includes(name))
+  )
+  return (
+    harm &&
+    (harm.level === "note" ? notNow : refused)(
+      `the Sentinels might promote an unfit replica: ${harm.summary}`
+    )
+  )
+}
+
+/** The candidates count too, because a restart may hand the role on or back. */
+const writableReplicas = (servers: ReadonlyArray<Candidate>): Refusal | undefined => {
+  const writable = servers.filter(({ answer }) => answer.settings?.["replica-read-only"] === "no")
+  return writable.length === 0
+    ? undefined
+    : refused(
+        `with replica-read-only no, ${fewOf(writable.map(({ name }) => name))} would go on accepting writes after a handover, and no other server would get them; run CONFIG SET replica-read-only yes there`
+      )
+}
+
+const isEligible = (replica: Instance | undefined): boolean => isUp(replica) && replica?.priority !== 0
+
+/**
+ * The Sentinel pauses the primary, and sends it `FAILOVER TO` with the Sentinel's own address for the replica. The primary must list the replica
+ * under exactly that address, and must be able to log in there. Otherwise the pause lasts for `failover-timeout`.
+ */
+const canCoordinate = (
+  { findings }: EngineReading,
+  view: View,
+  primary: Answering<WatchedServer>,
+  servers: ReadonlyArray<Answering<WatchedServer>>
+): boolean => {
+  const versions = [view.of.answer?.version ?? "", ...servers.map(({ answer }) => answer.summary.version)]
+  const linked = new Set(
+    primary.answer.links.filter(({ isOnline }) => isOnline).map(({ address }) => address)
+  )
+  const isKnownAndLinked = (replica: WatchedServer) => {
+    const entries = view.replicas.filter(({ address }) => isAt(replica, address))
+    return entries.length > 0 && entries.every(({ address }) => linked.has(address))
+  }
+  return (
+    versions.every((version) => Number(/^Valkey (\d+)/.exec(version)?.[1]) >= 9) &&
+    servers.every((server) => server === primary || isKnownAndLinked(server)) &&
+    !findings.some(({ blocksRejoin, members }) => blocksRejoin === true && members.includes(primary.name))
+  )
 }
 
 /** The Sentinel's priority may be 10 s old, and it may promote a replica that it does not list (`replica-announced no`). */

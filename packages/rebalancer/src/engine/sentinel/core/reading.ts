@@ -1,5 +1,5 @@
 /** Servers outside a Cluster, and their Sentinels, in the form that the one diagnosis reads. */
-import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup, Unchecked } from "@coterie/election"
+import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
 
 import { serverCommand } from "../../../core/valkeyCommands.ts"
@@ -9,7 +9,6 @@ import { keyCountsOf } from "../../valkey/core/facts/keyCounts.ts"
 import { cannotWrite, replicasNeededBy, volatilityOf } from "../../valkey/core/facts/limits.ts"
 import { replicaState } from "../../valkey/core/facts/replication.ts"
 import { answers, fieldOf, moment, refusalOf, silenceOf } from "../../valkey/core/facts/serverFacts.ts"
-import { uncheckedAtServers } from "../../valkey/core/unchecked.ts"
 import type { SentinelInspection, Survey } from "../Survey.ts"
 import {
   type Group,
@@ -21,9 +20,11 @@ import {
   readFacts,
   type Sentinel,
   type SentinelFacts,
+  sourceOf,
   type WatchedServer
 } from "./facts.ts"
 import { sentinelRules } from "./rules.ts"
+import { uncheckedIn } from "./unchecked.ts"
 import { hasQuorum, isUnreached, voterState, votesNeeded } from "./vote.ts"
 
 /** Each primary with its replicas is a group, and so is the vote of its Sentinels. */
@@ -41,7 +42,7 @@ export const sentinelReading = (inspection: SentinelInspection): EngineReading =
       ...shards.filter((group) => group.sentinels.length > 0).map((group) => voteGroup(facts, group))
     ],
     findings: applyRules(sentinelRules, facts, earlier && { facts: earlier, millisAgo: gapMillis }),
-    unchecked: [...uncheckedSentinels(facts), ...uncheckedAtServers(facts)]
+    unchecked: uncheckedIn(facts)
   }
 }
 
@@ -90,7 +91,7 @@ const sentinelMember = (facts: SentinelFacts, sentinel: Sentinel): EngineMember 
     name: address,
     address,
     aliases,
-    ...(answer && { version: `${answer.version} Sentinel`, runId: answer.runId }),
+    ...(answer && { version: `${answer.version} Sentinel`, runId: answer.runId, zone: answer.zone }),
     ...(failure && { silence: failure, ...aboutSilent(facts, sentinel) }),
     ...(failure?.cause === "login" && {
       remedy:
@@ -155,6 +156,7 @@ const replicaGroup = (facts: SentinelFacts, group: Group): ReplicaGroup => {
   const canFailOver = hasQuorum(group)
   const copyOf = (server: WatchedServer): ReplicaCopy => {
     const rank = priorityOf(group, server)
+    const source = server === primary ? undefined : sourceOf(group, server)
     const isCandidate = rank !== 0 && views.some((view) => instanceIn(view, server) !== undefined)
     return {
       member: server.name,
@@ -164,7 +166,8 @@ const replicaGroup = (facts: SentinelFacts, group: Group): ReplicaGroup => {
       state: copyState(facts, group, server),
       ...(isCandidate && { rank }),
       ...volatilityOf(server.answer),
-      ...keyCountsOf(server.answer)
+      ...keyCountsOf(server.answer),
+      ...(source && { source: source.name })
     }
   }
   const copies = servers.map(copyOf)
@@ -194,10 +197,3 @@ const voteGroup = (facts: SentinelFacts, group: Group): ReplicaGroup => ({
     state: facts.isOutOfReach ? "unknown" : voterState(group, sentinel)
   }))
 })
-
-const uncheckedSentinels = ({ unheard }: SentinelFacts): ReadonlyArray<Unchecked> => {
-  const right = unheard === "denied" ? ", or the rights +subscribe &__sentinel__:hello" : ""
-  return unheard === undefined
-    ? []
-    : [{ what: "the Sentinels, if there are any", needs: `the address of a Sentinel${right}` }]
-}

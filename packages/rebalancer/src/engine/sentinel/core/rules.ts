@@ -3,7 +3,7 @@ import { differences, fewOf, listed, plural, type Rule, rule } from "@coterie/el
 
 import { answers, moment } from "../../valkey/core/facts/serverFacts.ts"
 import { serverRules } from "../../valkey/core/rules/allRules.ts"
-import { type Group, isAt, membersOf, priorityOf, type SentinelFacts } from "./facts.ts"
+import { type Group, isAt, membersOf, priorityOf, renamedIn, type SentinelFacts } from "./facts.ts"
 import { isUnreached, missedBy, votesNeeded } from "./vote.ts"
 
 /** Sentinels hear of each other's news, and reconnect, within this many ms. */
@@ -78,6 +78,55 @@ const noCandidate = rule({
     meaning: "The Sentinels have no replica that they may promote.",
     seen: "The primary has no replica, or `INFO` shows priority 0 on each.",
     remedy: "Add a replica, or set `replica-priority` above 0 on one, and keep it with `CONFIG REWRITE`."
+  }
+})
+
+const cannotPromote = rule({
+  code: "sentinel.cannotPromote",
+  level: "problem",
+  impairs: "copy",
+  detect: (facts: SentinelFacts) =>
+    inWatched(facts, (group) => {
+      const closed = membersOf(group).flatMap((server) => {
+        const user = server.answer?.sentinelUser
+        const isClosed = user !== undefined && user.lacks.length > 0 && priorityOf(group, server) !== 0
+        return isClosed ? [{ server: server.name, ...user }] : []
+      })
+      const permissions = [...new Set(closed.flatMap(({ lacks }) => lacks))].toSorted().join(" ")
+      const members = closed.map(({ server }) => server)
+      return closed.slice(0, 1).map(({ name }) => ({ members, permissions, user: name }))
+    }),
+  summary: ({ members, permissions, user }) =>
+    `the Sentinels could not promote ${fewOf(members)}: their user ${user} lacks ${permissions}`,
+  remedy: ({ permissions, user }) =>
+    `run ACL SETUSER ${user} ${permissions} on every server, and add it to their configuration`,
+  page: {
+    meaning:
+      "The Sentinels' user lacks a permission that a promotion takes. A Sentinel promotes in one transaction, so a failover to that server times out.",
+    seen: "`coterie check` finds the user with `CLIENT LIST`, and tries the commands with `ACL DRYRUN`. That needs `+client|list +acl|dryrun`.",
+    remedy: "Grant the Sentinels' user `+multi +slaveof +config|rewrite +client|kill +exec` on every server."
+  }
+})
+
+const commandRenamed = rule({
+  code: "sentinel.commandRenamed",
+  level: "note",
+  detect: (facts: SentinelFacts) =>
+    inWatched(facts, (group) => {
+      const commands = renamedIn(group)
+      const members = membersOf(group).flatMap(({ answer, name }) => (answer?.renamed ? [name] : []))
+      return commands.length === 0 ? [] : [{ members, commands }]
+    }),
+  summary: ({ commands, group, members }) =>
+    `${listed(commands)} ${commands.length === 1 ? "is" : "are"} renamed on ${fewOf(members)}, so a failover of ${group.name} works only if the Sentinels were told`,
+  remedy: ({ commands, group }) =>
+    `restrict commands with ACLs instead, or run SENTINEL SET ${group.name} rename-command ${commands[0]} NEW-NAME on each Sentinel`,
+  page: {
+    meaning:
+      "A server has renamed or disabled a command with which Sentinels promote a replica. Unless they know the new name, every failover times out. Sentinels don't show which names they know, so stopping or handing over the primary needs `--accept-unchecked`.",
+    seen: "The server does not know `CONFIG`, `SLAVEOF`, `CLIENT`, `MULTI` or `EXEC`.",
+    remedy:
+      "Restrict commands with ACLs instead of `rename-command`, or tell each Sentinel the new name with `SENTINEL SET name rename-command`."
   }
 })
 
@@ -218,9 +267,11 @@ export const sentinelRules: ReadonlyArray<Rule<SentinelFacts>> = [
   disagree,
   tooFew,
   noCandidate,
+  cannotPromote,
   cutOff,
   tilt,
   ...serverRules.map(inEachGroup),
+  commandRenamed,
   settingsDiffer,
   unwatched
 ]

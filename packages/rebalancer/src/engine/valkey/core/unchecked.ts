@@ -3,7 +3,8 @@ import type { Unchecked } from "@coterie/election"
 
 import { isSuspected } from "./facts/bus.ts"
 import type { ClusterFacts, ClusterServer } from "./facts/ClusterFacts.ts"
-import { fieldOf, type ServerFacts } from "./facts/serverFacts.ts"
+import { replicasNeededBy } from "./facts/limits.ts"
+import { type Answer, fieldOf, namesOf, type ServerFacts, type Shard } from "./facts/serverFacts.ts"
 import { rightFor } from "./refusals.ts"
 
 const neverChecked: ReadonlyArray<Unchecked> = [
@@ -44,13 +45,48 @@ const missing = (
   gaps: ReadonlyArray<Unchecked & { readonly isMissing: boolean }>
 ): ReadonlyArray<Unchecked> => gaps.flatMap(({ isMissing, ...gap }) => (isMissing ? [gap] : []))
 
+const lacksSettings = (answer: Answer): boolean =>
+  answer.settings === undefined && fieldOf(answer, "loading") !== "1"
+
+/** It refused `CONFIG GET`, but not for lack of a permission. */
+const lacksConfig = (answer: Answer): boolean =>
+  lacksSettings(answer) && answer.denied?.includes("CONFIG GET") === false
+
+const serversOf = (
+  shards: ReadonlyArray<Shard>,
+  isUnread: (answer: Answer) => boolean
+): ReadonlyArray<string> =>
+  shards
+    .map(({ primary, replicas }) => [primary, ...replicas])
+    .filter((servers) => servers.some(({ answer }) => answer !== undefined && isUnread(answer)))
+    .flatMap(namesOf)
+
+/** Holds back a change of primary in each shard in which a server has not told the fact. */
+const blocksPromotion = (shards: ReadonlyArray<Shard>, isUnread: (answer: Answer) => boolean) => {
+  const servers = serversOf(shards, isUnread)
+  return { failover: servers, handover: servers }
+}
+
+/** For each fact, the shards whose change of primary depends on it. */
+type Dependents = Readonly<Record<"settings" | "users", ReadonlyArray<Shard>>>
+
 /** What is unchecked at any Valkey or Redis, whether it runs in a cluster or not. */
-export const uncheckedAtServers = (facts: ServerFacts): ReadonlyArray<Unchecked> => [
+export const uncheckedAtServers = (facts: ServerFacts, dependents: Dependents): ReadonlyArray<Unchecked> => [
   ...missing([
     {
-      isMissing: loadedIn(facts).some(({ answer }) => answer.settings === undefined),
+      isMissing: facts.answering.some(({ answer }) => lacksSettings(answer)),
       what: "the servers' settings, such as those for snapshots and replication",
-      needs: "the right +config|get"
+      needs: facts.answering.some(({ answer }) => lacksConfig(answer))
+        ? "the command CONFIG, under that name"
+        : "the right +config|get",
+      blocks: {
+        ...blocksPromotion(dependents.settings, lacksSettings),
+        // `INFO` shows that `min-replicas-to-write` is set, but not how many replicas it demands.
+        stop: serversOf(
+          facts.shards.filter(({ replicas }) => replicas.length > 1),
+          (answer) => lacksSettings(answer) && replicasNeededBy(answer) > 0
+        )
+      }
     },
     {
       isMissing: facts.answering.some(({ answer }) => fieldOf(answer, "paused_actions") === undefined),
@@ -61,7 +97,8 @@ export const uncheckedAtServers = (facts: ServerFacts): ReadonlyArray<Unchecked>
     {
       isMissing: facts.answering.some(({ answer }) => answer.users === undefined),
       what: "whether all servers have the same users",
-      ...lacking(facts, "ACL USERS", "coterie check with +acl|users")
+      ...lacking(facts, "ACL USERS", "coterie check with +acl|users"),
+      blocks: blocksPromotion(dependents.users, ({ denied = [] }) => denied.includes("ACL USERS"))
     }
   ]),
   ...neverChecked
@@ -78,7 +115,8 @@ export const uncheckedIn = (facts: ClusterFacts): ReadonlyArray<Unchecked> => [
     {
       isMissing: loadedIn(facts).some(({ answer }) => fieldOf(answer, "cluster_state") === undefined),
       what: "whether the servers say CLUSTERDOWN",
-      needs: "the right +cluster|info"
+      needs: "the right +cluster|info",
+      blocks: { stop: namesOf(facts.servers) }
     },
     {
       isMissing: !isGranted(facts, "CLUSTER LINKS") && facts.servers.some(isUnexplained),
@@ -98,5 +136,9 @@ export const uncheckedIn = (facts: ClusterFacts): ReadonlyArray<Unchecked> => [
       )
     }
   ]),
-  ...uncheckedAtServers(facts)
+  // In a Cluster, `+acl|users` is optional.
+  ...uncheckedAtServers(facts, {
+    settings: facts.shards.filter(({ replicas }) => replicas.length > 0),
+    users: []
+  })
 ]
