@@ -3,11 +3,11 @@
  *
  * Options name the place where the processes meet, and nothing else is to be assembled; the election is the same as that of the layers.
  */
-import { OptionInvalid } from "@coterie/membership/options"
-import { Cause, Duration, Effect, Exit, Fiber, Layer, Predicate } from "effect"
+import { Cause, Duration, Effect, Exit, Fiber, Layer } from "effect"
 
 import { Election } from "./Election.ts"
 import { makeScheduledJobs } from "./jobs/scheduledJobs.ts"
+import { checkSignal } from "./lead/checkSignal.ts"
 import { checkLeadOptions, electionAt, type LeadOptions } from "./lead/electionAt.ts"
 import { refuseShards } from "./lead/holderAddress.ts"
 import { makeLeadWork, type Patience, WorkFailed } from "./lead/leadWork.ts"
@@ -40,7 +40,7 @@ export const lead = <A>(
 ): Promise<A | undefined> => run(options, makeLeadWork(work))
 
 /**
- * Takes part in the election of `lead`, for code that is not one function, such as the jobs of a scheduler. It stops as `lead` does, and at
+ * Takes part in the election of `lead`, for code that is not one function, such as a server's handlers. It stops as `lead` does, and at
  * `stop()`. Resolves without waiting for the store or a leader, and rejects if an option is wrong.
  */
 export const joinElection = (options: LeadOptions): Promise<LeaderHandle> =>
@@ -52,7 +52,7 @@ export const joinElection = (options: LeadOptions): Promise<LeaderHandle> =>
     }
     const logError = (message: string, cause: unknown) =>
       Effect.runSync(Effect.provide(Effect.logError(message, cause), layerLogger(options.logger)))
-    const { runOnce, serve } = makeScheduledJobs(options.peers === undefined)
+    const { runOnce, serve } = makeScheduledJobs(options.store)
     const { follow, handle, hold } = makeHandle({ runOnce, stop }, logError)
     let hasJoined = false
     const watch = (election: Election["Service"]) => {
@@ -83,7 +83,7 @@ interface Program<A> {
 const run = async <A>(options: LeadOptions, program: Program<A>): Promise<A | undefined> => {
   const { handOver, name } = await Effect.runPromise(checkLeadOptions(options))
   checkLogger("lead", options.logger)
-  checkSignal(options.signal)
+  checkSignal("lead", options.signal)
   const grace = Duration.times(handOver, 2)
   const stop =
     options.signal === undefined
@@ -114,11 +114,6 @@ const run = async <A>(options: LeadOptions, program: Program<A>): Promise<A | un
   } finally {
     stop.ended()
   }
-}
-
-const checkSignal = (signal: unknown): void => {
-  if (signal !== undefined && !Predicate.hasProperty(signal, "addEventListener"))
-    throw new OptionInvalid({ of: "lead", option: "signal", detail: "signal must be an AbortSignal" })
 }
 
 const untilAborted = (signal: AbortSignal): Effect.Effect<void> =>

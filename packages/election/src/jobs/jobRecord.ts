@@ -1,23 +1,14 @@
 /** The last tick of each scheduled job, in one note beside the lease. Only the leader writes it, and it does so before it runs the job. */
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { OptionInvalid } from "@coterie/membership/options"
-import { Clock, DateTime, Duration, Effect, Option, Random, Schema, Stream } from "effect"
+import { Clock, Duration, Effect, Option, Random, Stream } from "effect"
 
 import { Election } from "../Election.ts"
 import { LeaderLease } from "../LeaderLease.ts"
 import { LeaseStore } from "../LeaseStore.ts"
 import { jobsMax, judgeTick, type Tick, type Verdict, wasMissed, withTick } from "./core/ticks.ts"
-
-const noteName = "jobs"
-
-const Note = Schema.fromJsonString(
-  Schema.Struct({
-    version: Schema.Literal(1),
-    ticks: Schema.Array(
-      Schema.Struct({ job: Schema.String, atMillis: Schema.Int, periodMillis: Schema.Int, id: Schema.String })
-    )
-  })
-)
+import { readTicks } from "./jobNotes.ts"
+import { fieldsOf } from "./tickFields.ts"
 
 /** A tick of this job at this moment. */
 export const makeTick = Effect.fnUntraced(function* (job: string, period: Duration.Duration) {
@@ -48,8 +39,7 @@ export interface JobRecord {
 export const openJobRecord = Effect.fnUntraced(function* (name: string) {
   const { changes, self } = yield* Election
   const store = Option.getOrUndefined(yield* Effect.serviceOption(LeaseStore))
-  const notes = store?.notes
-  if (store === undefined || notes === undefined) return undefined
+  if (store?.notes === undefined) return undefined
 
   let hasFollowed = false
   yield* Stream.runForEach(changes, ({ leader }) =>
@@ -57,24 +47,21 @@ export const openJobRecord = Effect.fnUntraced(function* (name: string) {
   ).pipe(Effect.forkScoped({ startImmediately: true }))
 
   const judge = Effect.fnUntraced(function* (tick: Tick, wasLeading: boolean) {
-    const note = yield* notes.read(name, noteName)
-    const ticks = note === undefined ? [] : yield* ticksIn(note.text)
+    const { replace, ticks } = yield* Effect.provideService(readTicks(name), LeaseStore, store)
     const context = { nowMillis: yield* Clock.currentTimeMillis, isCatchUp: hasFollowed && !wasLeading }
-    return { from: note?.version ?? 0, ticks, verdict: judgeTick(ticks, tick, context) }
+    return { replace, ticks, verdict: judgeTick(ticks, tick, context) }
   })
 
   const claim = Effect.fnUntraced(function* (tick: Tick, wasLeading: boolean, replaced: Tick | undefined) {
     const { term } = yield* LeaderLease
-    const [lease, { from, ticks, verdict }] = yield* Effect.all([store.read(name), judge(tick, wasLeading)])
+    const [lease, { replace, ticks, verdict }] = yield* Effect.all([store.read(name), judge(tick, wasLeading)])
     if (lease?.holder === undefined || lease.epoch !== term) return undefined
     if (verdict === "done") return "done"
     if (verdict === "expired" || verdict === "unknown")
       return yield* Effect.as(warn(verdict, tick), "skipped" as const)
     const next = withTick(ticks, tick)
     if (next === undefined) return yield* recordFull(name)
-    const text = yield* Effect.orDie(Schema.encodeEffect(Note)({ version: 1, ticks: next }))
-    if (!(yield* notes.write(name, noteName, { by: { holder: lease.holder, epoch: term }, from, text })))
-      return undefined
+    if (!(yield* replace({ ticks: next }, { holder: lease.holder, epoch: term }))) return undefined
     if (verdict === "dueDespiteFuture") yield* warn(verdict, tick)
     if (replaced !== undefined && wasMissed(ticks, replaced)) yield* warn("expired", replaced)
     return "run"
@@ -97,16 +84,6 @@ export const openJobRecord = Effect.fnUntraced(function* (name: string) {
   return record
 })
 
-const ticksIn = (text: string): Effect.Effect<ReadonlyArray<Tick>> =>
-  Effect.matchEffect(Schema.decodeEffect(Note)(text), {
-    onSuccess: ({ ticks }) => Effect.succeed(ticks),
-    onFailure: () =>
-      Effect.logWarning("the record of scheduled jobs cannot be read, and will be replaced").pipe(
-        logSeldom("record of jobs unreadable"),
-        Effect.as([])
-      )
-  })
-
 const warnings = {
   dueDespiteFuture:
     "the job's last tick is recorded in the future, so it may run twice; check the clocks of all machines",
@@ -115,8 +92,8 @@ const warnings = {
     "the job is not caught up, because the store has no record of it; an earlier leader may have run it"
 } satisfies Partial<Record<Verdict, string>>
 
-const warn = (verdict: keyof typeof warnings, { atMillis, job }: Tick) =>
-  Effect.logWarning(warnings[verdict], { job, due: DateTime.formatIso(DateTime.makeUnsafe(atMillis)) })
+const warn = (verdict: keyof typeof warnings, tick: Tick) =>
+  Effect.logWarning(warnings[verdict], fieldsOf(tick))
 
 const recordFull = (name: string) =>
   new OptionInvalid({

@@ -1,15 +1,16 @@
 /** `runOnce` of the handle: keeps the latest tick of each job, and runs it when this process leads and the record allows it. */
-import { checkOptions, OptionInvalid, Time, wrongOption } from "@coterie/membership/options"
-import { DateTime, Duration, Effect, Fiber, Latch, Predicate, Schema } from "effect"
+import { checkOptions, OptionInvalid, Time } from "@coterie/membership/options"
+import { Duration, Effect, Fiber, Latch, Predicate, Schema } from "effect"
 
 import { Election } from "../Election.ts"
 import type { Leading } from "../lead/promiseWork.ts"
 import { LeaderLease } from "../LeaderLease.ts"
 import { retryDelay } from "../leadership/untilKnown.ts"
 import { isBefore, type Tick } from "./core/ticks.ts"
+import { type HandleWatch, makeHandleWatch } from "./handleWarnings.ts"
+import { periodProblem } from "./jobOptions.ts"
 import { type JobRecord, makeTick, openJobRecord } from "./jobRecord.ts"
-
-const periodRange = { minimum: Duration.millis(100), maximum: Duration.days(366) }
+import { fieldsOf } from "./tickFields.ts"
 
 const Options = Schema.Struct({
   /** The name of the job, the same in every process: 1 to 64 letters, digits, spaces and `._:/-`. */
@@ -20,13 +21,7 @@ const Options = Schema.Struct({
   ),
   /** The shortest time between two ticks, 100 ms to 366 days. Ticks less than half a period apart count as one tick. */
   period: Time
-}).check(
-  Schema.makeFilter((options) =>
-    Duration.between(options.period, periodRange)
-      ? undefined
-      : wrongOption(options, "period", "must be 100 ms to 366 days")
-  )
-)
+}).check(Schema.makeFilter((options) => periodProblem(options)))
 
 /** Identifies a scheduled job. One election serves up to 200 jobs, and needs a `store` for them. */
 export type JobOptions = (typeof Options)["~type.make.in"]
@@ -52,14 +47,16 @@ interface Jobs {
   running: number
   /** Told of each tick that a later one replaces. */
   onReplaced?: ((tick: Tick) => void) | undefined
+  /** Gives the warnings that only this way of running jobs needs. */
+  watch?: HandleWatch
 }
 
 /** `runOnce`, and the effect that runs its jobs in the election of this name. When that is interrupted, running jobs get `handOver` to end. */
-export const makeScheduledJobs = (hasStore: boolean) => {
+export const makeScheduledJobs = (store: unknown) => {
   const jobs: Jobs = { pending: new Map(), ticked: Latch.makeUnsafe(), isLeading: false, running: 0 }
 
   const runOnce = async (options: JobOptions, job: Pending["job"]): Promise<void> => {
-    if (!hasStore)
+    if (store === undefined)
       throw refusal("peers", "needs a store, which keeps the job's last tick; peers keep no such record")
     if (!Predicate.isFunction(job)) throw refusal("job", "the second argument must be the job, a function")
     const { name, period } = Effect.runSync(checkOptions("runOnce", Options, options))
@@ -71,6 +68,7 @@ export const makeScheduledJobs = (hasStore: boolean) => {
     if (isNext) jobs.onReplaced?.(last.tick)
     const replaced = isNext ? last.tick : last?.replaced
     jobs.pending.set(name, { tick, job, caller, replaced, wasLeading: jobs.isLeading })
+    jobs.watch?.ticked(tick)
     jobs.ticked.openUnsafe()
     return caller?.promise
   }
@@ -79,6 +77,7 @@ export const makeScheduledJobs = (hasStore: boolean) => {
     const election = yield* Election
     const record = yield* openJobRecord(name)
     if (record === undefined) return yield* Effect.never
+    jobs.watch = yield* makeHandleWatch({ store, name }, record)
     return yield* election.whileLeader(runPending(jobs, record, handOver)).pipe(Effect.ignore, Effect.forever)
   }, Effect.scoped)
 
@@ -133,10 +132,10 @@ const endLeading = Effect.fnUntraced(function* (jobs: Jobs, handOver: Duration.D
   jobs.onReplaced = undefined
 })
 
-const warnOfSkip = ({ atMillis, job }: Tick) =>
+const warnOfSkip = (tick: Tick) =>
   Effect.logWarning(
     "the job was skipped, because the hand-over is waiting for a running job; give a long job an election of its own",
-    { job, due: DateTime.formatIso(DateTime.makeUnsafe(atMillis)) }
+    fieldsOf(tick)
   )
 
 /** Starts the job if this process records its tick. False if the tick must be claimed again. */
@@ -152,6 +151,7 @@ const claimAndStart = Effect.fnUntraced(function* (
   const claim = yield* Effect.catchTag(record.claim(tick, wasLeading, replaced), "OptionInvalid", (full) =>
     Effect.as(fail(due, full), "skipped")
   )
+  if (claim !== undefined) jobs.watch?.settled(tick)
   if (claim === "run")
     yield* Effect.forkDetach(counted(jobs, runJob(due, leading)), { startImmediately: true })
   else if (claim !== undefined || jobs.pending.has(tick.job)) release(due)

@@ -34,6 +34,8 @@ export interface LeaderHandle {
    * Runs a scheduled job in one process. Every process calls it at each tick of its own scheduler. On the leader, the promise settles as
    * the job does. Elsewhere it resolves at once, and the process runs the job if it becomes the leader within a period and finds the tick
    * unrecorded; a failure is then logged.
+   *
+   * @deprecated Use `openJobs` of `@coterie/election/jobs`. Here, a job runs only if the leader has it too.
    */
   readonly runOnce: (options: JobOptions, job: (leading: Leading) => unknown) => Promise<void>
   /**

@@ -2,8 +2,9 @@
 import { Election } from "@coterie/election"
 import { electionAt } from "@coterie/election/lead/electionAt"
 import { refuseShards } from "@coterie/election/lead/holderAddress"
+import { makeTickLease, type TickLease } from "@coterie/election/runTick"
 import { OptionInvalid } from "@coterie/membership/options"
-import { Console, Deferred, type Duration, Effect, Option, References, Schema, Stream } from "effect"
+import { Console, Deferred, Effect, flow, identity, Option, References, Schema, Stream } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { Timeout } from "../../cli/options.ts"
@@ -36,6 +37,8 @@ export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
   // `timeout` and npm deliver one signal twice. Ending at the second would cut `--hand-over` short, and leave the lease held.
   yield* ignoreRepeats
   const holder = skipIfHeld ? yield* watchForHolder : undefined
+  const lease = makeTickLease(settings.name, settings.lease)
+  const wrap = flow(Option.isSome(flags.period) ? lease.wrap : identity, holder?.wrap ?? identity)
 
   const code = yield* Effect.gen(function* () {
     const election = yield* Election
@@ -44,7 +47,7 @@ export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
         election,
         Option.getOrElse(listen, () => sidecarAddress)
       )
-    const once = yield* onceOf(flags, settings, holder?.held)
+    const once = yield* onceOf(flags, { lease, name: settings.name }, holder?.held)
     // cron mails whatever a job prints.
     if (isTerminal || once === undefined) yield* Effect.forkScoped(sayWhoLeads(election))
     const work =
@@ -54,7 +57,7 @@ export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
     return yield* Effect.raceFirst(work, refuseShards(election, settings.name))
   }).pipe(
     Effect.scoped,
-    Effect.provide(electionAt(settings, holder?.wrap)),
+    Effect.provide(electionAt(settings, wrap)),
     Effect.catchDefect((defect) => (isWrongOption(defect) ? Effect.fail(defect) : Effect.die(defect))),
     Effect.mapError((error) =>
       isWrongOption(error) ? new CliFailure({ code: exitCode.usage, detail: error.message }) : error
@@ -73,23 +76,19 @@ const signalCodes = { SIGINT: 130, SIGTERM: 143 } satisfies Record<StopReason, n
 interface Once {
   /** Each ends the wait with an exit code. */
   readonly giveUp: ReadonlyArray<Effect.Effect<number, CliFailure>>
-  readonly claim: ScheduledRun["claim"] | undefined
+  readonly scheduled: ScheduledRun | undefined
 }
 
 /** Undefined unless a flag says that the command runs at most once. */
 const onceOf = Effect.fnUntraced(function* (
   { period }: LeadFlags,
-  { lease, name }: { readonly lease: Duration.Duration; readonly name: string },
+  { lease, name }: { readonly lease: TickLease; readonly name: string },
   held: Effect.Effect<void> | undefined
 ) {
   const scheduled = Option.isSome(period) ? yield* scheduledRun(name, period.value, lease) : undefined
-  const giveUp = [
-    ...(scheduled === undefined ? [] : [scheduled.giveUp]),
-    ...(held === undefined
-      ? []
-      : [Effect.as(held, exitCode.ok), failWithoutStore(yield* Election, yield* Timeout)])
-  ]
-  return giveUp.length === 0 ? undefined : ({ giveUp, claim: scheduled?.claim } satisfies Once)
+  const giveUp =
+    held === undefined ? [] : [Effect.as(held, exitCode.ok), failWithoutStore(yield* Election, yield* Timeout)]
+  return scheduled === undefined && held === undefined ? undefined : ({ giveUp, scheduled } satisfies Once)
 })
 
 /** Runs the command whenever this process leads, until it ends by itself or by a signal. `quit` ends only the wait. */
@@ -99,8 +98,12 @@ const runCommand = Effect.fnUntraced(function* (
   once: Once | undefined
 ) {
   const election = yield* Election
+  let wasStopped = false
   const reasonsToGiveUp = [
-    Effect.map(supervision.stopped, (signal) => signalCodes[signal]),
+    Effect.map(supervision.stopped, (signal) => {
+      wasStopped = true
+      return signalCodes[signal]
+    }),
     quit,
     ...(once?.giveUp ?? [])
   ]
@@ -110,14 +113,14 @@ const runCommand = Effect.fnUntraced(function* (
       hasStarted ? Effect.never : exit
     )
     const lead = Effect.gen(function* () {
-      const skipCode = yield* once?.claim ?? Effect.undefined
-      if (skipCode !== undefined) return skipCode
       const { code, problem, wasCut } = yield* supervise(supervision, () => (hasStarted = true))
       if (problem !== undefined)
         yield* Console.error(`coterie: cannot run ${supervision.command[0]}: ${inWords(problem)}`)
-      return wasCut ? undefined : code
+      return { code: wasCut ? undefined : code, wasStopped }
     })
-    const run = Effect.catchTag(election.whileLeader(lead), "LeadershipLost", () => Effect.undefined)
+    const run =
+      once?.scheduled?.(lead) ??
+      Effect.catchTag(election.whileLeader(Effect.map(lead, ({ code }) => code)), "LeadershipLost", () => Effect.undefined)
     const code = yield* Effect.raceFirst(giveUp, run)
     if (code !== undefined) return code
     if (!hasStarted) continue

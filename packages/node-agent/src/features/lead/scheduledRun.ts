@@ -1,64 +1,45 @@
-/** `--period`: the start of this process is a tick of a scheduled job, and the command runs only if this process records that tick. */
-import { Election, LeaderLease } from "@coterie/election"
-import { makeTick, openJobRecord } from "@coterie/election/jobRecord"
-import { monotonicMillis } from "@coterie/membership"
-import { Clock, Duration, Effect, Schedule } from "effect"
+/** `--period`: the start of this process is a tick of a scheduled job, as a call of `runOnce` is. */
+import { Election, type LeaderLease, LeaseStore } from "@coterie/election"
+import { makeTick } from "@coterie/election/jobRecord"
+import { type Ending, runTick, signed, type TickLease } from "@coterie/election/runTick"
+import { type Duration, Effect, Option } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 
-const pollMillis = 500
+/** How the command ended. */
+export interface CommandEnd {
+  /** Undefined if the command was stopped because the lease was not renewed. */
+  readonly code: number | undefined
+  /** Whether it was told to stop. */
+  readonly wasStopped: boolean
+}
 
-/** Joins the job that has the election's name. */
-export const scheduledRun = Effect.fnUntraced(function* (
-  name: string,
-  period: Duration.Duration,
-  lease: Duration.Duration
-) {
-  const { explainWait = Effect.undefined, quorum } = yield* Election
-  const record = yield* openJobRecord(name)
-  if (record === undefined)
-    return yield* new CliFailure({ code: exitCode.usage, detail: "--period needs a store that keeps notes" })
-  const made = yield* makeTick(name, period)
+/** Runs the command if this process records its tick, and gives the exit code; undefined if the lease was lost. */
+export type ScheduledRun = (command: Effect.Effect<CommandEnd, CliFailure, LeaderLease>) => Effect.Effect<number | undefined, CliFailure, Election>
+
+/** Joins the job that has the election's name. The job's lease is released when the scope closes. */
+export const scheduledRun = Effect.fnUntraced(function* (name: string, period: Duration.Duration, lease: TickLease) {
+  const store = yield* Effect.serviceOption(LeaseStore)
+  if (Option.isNone(store)) return yield* new CliFailure({ code: exitCode.usage, detail: "--period needs a store" })
+  yield* Effect.addFinalizer(() => lease.release)
+  const made = signed(yield* makeTick(name, period), (yield* Election).self)
   // On a busy machine, loading this program and opening the store take seconds.
   const tick = { ...made, atMillis: made.atMillis - Math.round(1000 * process.uptime()) }
 
-  /**
-   * Ends with 0 once another process has recorded the tick, and fails when the period is over. A lease that is expiring is waited for even
-   * then: each process counts that time anew, so with a short period no later run would ever get the lease. So is a silent store, as the
-   * period may be over before the first call to it has returned.
-   */
-  const giveUp = Effect.gen(function* () {
-    let heldMillis = 0
-    let silentMillis = 0
-    let lookedAtMillis = yield* monotonicMillis
-    while (!(yield* record.isDone(tick))) {
-      const { present } = yield* quorum
-      const nowMillis = yield* monotonicMillis
-      if (!present) silentMillis += nowMillis - lookedAtMillis
-      lookedAtMillis = nowMillis
-      heldMillis = present && (yield* explainWait) === undefined ? heldMillis + pollMillis : 0
-      const mayChange = (present ? heldMillis : silentMillis) <= Duration.toMillis(lease) + pollMillis
-      if (!mayChange && (yield* Clock.currentTimeMillis) - tick.atMillis >= tick.periodMillis) {
-        const [code, reason] = present
-          ? [exitCode.underWay, "this process could not record its tick"]
-          : [exitCode.unreachable, "the store did not answer"]
-        const detail = `${reason} within ${Duration.format(period)}, so the command was not run here`
-        return yield* new CliFailure({ code, detail })
-      }
-      yield* Effect.sleep(pollMillis)
-    }
-    return exitCode.ok
-  })
-
-  /** Undefined if the command is to run, and otherwise the exit code. */
-  const claim = LeaderLease.use(({ check }) => Effect.andThen(check, record.claim(tick, false))).pipe(
-    Effect.repeat({ until: (outcome) => outcome !== undefined, schedule: Schedule.spaced("100 millis") }),
-    Effect.map((outcome) =>
-      outcome === "run" ? undefined : outcome === "done" ? exitCode.ok : exitCode.underWay
-    )
-  )
-  return { giveUp, claim }
+  const run: ScheduledRun = Effect.fnUntraced(function* (command) {
+    const result = yield* runTick({ tick, lease, run: Effect.map(command, (end) => ({ ...end, ...endingOf(end) })) })
+    if (result._tag === "Ran") return result.ending.code
+    if (result._tag === "Lost") return undefined
+    if (result._tag === "Elsewhere") return exitCode.ok
+    return yield* new CliFailure({
+      code: result.isStoreDown === true ? exitCode.unreachable : exitCode.underWay,
+      detail: `the command was not run here, because ${result.reason}`
+    })
+  }, Effect.provideService(LeaseStore, store.value))
+  return run
 })
 
-/** The tick of this process. */
-export type ScheduledRun = Effect.Success<ReturnType<typeof scheduledRun>>
+const endingOf = ({ code, wasStopped }: CommandEnd): Ending => {
+  if (code === undefined || wasStopped) return { outcome: "interrupted" }
+  return code === 0 ? { outcome: "succeeded" } : { outcome: "failed", error: `exit code ${code}` }
+}

@@ -1,0 +1,98 @@
+/** Scheduled jobs for programs that do not use Effect: every replica calls `runOnce` at each tick of its scheduler, and one of them runs the job. */
+import { OptionInvalid } from "@coterie/membership/options"
+import { Context, Duration, Effect, Exit, Layer, Predicate, Scheduler, Scope } from "effect"
+
+import { checkJobOptions, checkJobsOptions, leaseNameOf, type OpenJobsOptions, type RunOnceOptions } from "./jobs/jobOptions.ts"
+import { makeJobRunner, type RunResult } from "./jobs/jobRunner.ts"
+import { type JobStatus, readJobStatus } from "./jobs/jobStatus.ts"
+import { checkSignal } from "./lead/checkSignal.ts"
+import { openStore } from "./lead/openStore.ts"
+import { checkLogger, layerLogger } from "./lead/programLogger.ts"
+import type { Leading } from "./lead/promiseWork.ts"
+import { untilProcessStops } from "./lead/untilProcessStops.ts"
+import type { LeaseStore } from "./LeaseStore.ts"
+import { layerSuspendClock } from "./SuspendClock.ts"
+
+export { type OpenJobsOptions, type RunOnceOptions } from "./jobs/jobOptions.ts"
+export { type RunResult } from "./jobs/jobRunner.ts"
+export { type JobStatus } from "./jobs/jobStatus.ts"
+export { type Leading } from "./lead/promiseWork.ts"
+
+/** What `openJobs` returns. */
+export interface Jobs {
+  /**
+   * Call it in every replica at each tick. One call runs `job` with `{ signal, token, check }`, and then resolves with `"here"` or rejects
+   * with the job's error. The others resolve with `"elsewhere"` as soon as the tick is recorded. `"skipped"` comes with a warning.
+   */
+  readonly runOnce: (options: RunOnceOptions, job: (leading: Leading) => unknown) => Promise<RunResult>
+  /** Reads how the last run of the job with this name went, in whichever replica. For a run without an outcome, that takes up to 10 s. */
+  readonly status: (name: string) => Promise<JobStatus>
+  /** Starts no more jobs, waits for the running ones, and closes the connections to the store. */
+  readonly stop: () => Promise<void>
+}
+
+/**
+ * Opens the scheduled jobs of an application. Resolves without waiting for the store, and rejects if an option is wrong. Without
+ * `options.signal`, SIGTERM and SIGINT call `stop()`, and then end the process unless it has listeners of its own for them.
+ */
+export const openJobs = async (options: OpenJobsOptions): Promise<Jobs> => {
+  if (!Predicate.isObject(options)) throw refusal("openJobs", "", "the argument must be { store, name }")
+  checkLogger("openJobs", options.logger)
+  checkSignal("openJobs", options.signal)
+  const scope = Scope.makeUnsafe()
+  const close = Scope.close(scope, Exit.void)
+  const { run, runner, settings } = await Effect.runPromise(
+    Effect.onError(Scope.provide(open(options), scope), () => close),
+    { scheduler }
+  )
+
+  const { ended, signal } =
+    options.signal === undefined
+      ? untilProcessStops(2 * Duration.toMillis(settings.handOver) + lastWordsMillis)
+      : { signal: options.signal, ended: () => {} }
+  let stopped: Promise<void> | undefined
+  const stop = (): Promise<void> => {
+    signal.removeEventListener("abort", onAbort)
+    return (stopped ??= run(Effect.andThen(runner.stop, close)).finally(ended))
+  }
+  const onAbort = () => void stop()
+  if (signal.aborted) onAbort()
+  else signal.addEventListener("abort", onAbort)
+
+  const runOnce = Effect.fnUntraced(function* (given: RunOnceOptions, job: (leading: Leading) => unknown) {
+    if (!Predicate.isFunction(job)) return yield* refusal("runOnce", "job", "the second argument must be the job, a function")
+    const { name, period } = yield* checkJobOptions(given)
+    return yield* runner.runOnce(yield* leaseNameOf("runOnce", settings.name, name), period, (leading) =>
+      Effect.promise(async () => job(leading))
+    )
+  })
+  const status = Effect.fnUntraced(function* (name: string) {
+    if (stopped !== undefined) return yield* refusal("status", "", "the jobs were stopped")
+    return yield* readJobStatus(yield* leaseNameOf("status", settings.name, name), Duration.seconds(10))
+  })
+  return { runOnce: (given, job) => run(runOnce(given, job)), status: (name) => run(status(name)), stop }
+}
+
+/** Time to log and to record the outcome of a job that a stop no longer waits for. */
+const lastWordsMillis = 1000
+
+/** Effect's own scheduler uses `setImmediate`. Under a test's fake timers, `runOnce` would then never resolve. */
+const scheduler = new Scheduler.MixedScheduler("async", (task) => {
+  let isCancelled = false
+  void Promise.resolve().then(() => isCancelled || task())
+  return () => void (isCancelled = true)
+})
+
+const open = Effect.fnUntraced(function* (options: OpenJobsOptions) {
+  const base = yield* Layer.build(Layer.merge(layerLogger(options.logger), layerSuspendClock))
+  return yield* Effect.gen(function* () {
+    const settings = yield* checkJobsOptions(options)
+    const store = yield* Layer.build(yield* openStore(settings.store, settings.lease))
+    const runner = yield* Effect.provide(makeJobRunner(settings), store)
+    const context = Context.merge(base, store)
+    const run = <A, E>(effect: Effect.Effect<A, E, LeaseStore>) => Effect.runPromiseWith(context)(effect, { scheduler })
+    return { run, runner, settings }
+  }).pipe(Effect.provide(base))
+})
+
+const refusal = (of: string, option: string, detail: string) => new OptionInvalid({ of, option, detail })

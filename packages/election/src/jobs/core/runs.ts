@@ -1,0 +1,53 @@
+/** What became of the last runs of one job. */
+import { holderName, nodeOf } from "../../core/leaseContenderState.ts"
+import { isBefore, type Tick } from "./ticks.ts"
+
+/** How a run ended. */
+export interface Ending {
+  readonly outcome: "succeeded" | "failed" | "interrupted"
+  /** Why it failed. */
+  readonly error?: string
+}
+
+/** A run that has ended, by the `id` and `atMillis` of its tick. */
+export interface Run extends Ending {
+  readonly id: string
+  readonly atMillis: number
+  readonly endedAtMillis: number
+  readonly durationMillis: number
+}
+
+/** The latest runs, oldest first, and the last one that succeeded. */
+export interface Runs {
+  readonly recent: ReadonlyArray<Run>
+  readonly lastSuccess?: Run
+}
+
+/** Enough for a process that was cut off for a few periods to learn that its tick has run. */
+const recentMax = 5
+
+/** The runs after one more has ended. */
+export const withRun = (runs: Runs, run: Run): Runs => ({
+  ...runs,
+  recent: [...runs.recent.filter(({ id }) => id !== run.id), run].slice(-recentMax),
+  ...(run.outcome === "succeeded" && { lastSuccess: run })
+})
+
+/** Whether a recent run was for this tick, as any process saw it. */
+export const hasRun = ({ recent }: Runs, tick: Tick): boolean =>
+  recent.some(({ atMillis }) => !isBefore({ ...tick, atMillis }, tick) && !isBefore(tick, { ...tick, atMillis }))
+
+/** The tick with the name of its process in its id. One write then records both, in a note that earlier releases still read. */
+export const signed = (tick: Tick, self: string): Tick => ({ ...tick, id: holderName(self, tick.id) })
+
+/** The process that recorded the tick. Undefined for an earlier release, which records no outcome either. */
+export const signerOf = ({ id }: Tick): string | undefined => (id.includes("#") ? nodeOf(id) : undefined)
+
+const errorLengthMax = 200
+
+/** The part of an error's message that may be stored: the start of its first line, without the credentials in URLs. */
+export const shortError = (message: string): string => {
+  const [line = ""] = message.trim().split("\n", 1)
+  const text = line.slice(0, 10 * errorLengthMax).replaceAll(/:\/\/\S*@/g, "://***@").replaceAll(/(password=)[^\s&]*/gi, "$1***")
+  return text.length > errorLengthMax ? `${text.slice(0, errorLengthMax - 1)}…` : text
+}

@@ -1,0 +1,65 @@
+/** The two notes beside a lease that jobs use: `jobs` has the last tick of each job, and `outcomes` says how the last runs ended. */
+import { logSeldom } from "@coterie/membership/logSeldom"
+import { Effect, Schema } from "effect"
+
+import { type Holder, LeaseStore, type LeaseStoreError } from "../LeaseStore.ts"
+import type { Runs } from "./core/runs.ts"
+import type { Tick } from "./core/ticks.ts"
+
+/** Earlier releases replace this note if they cannot read it, and drop fields that they don't know. So it must stay as it is. */
+const TicksNote = Schema.Struct({
+  version: Schema.Literal(1),
+  ticks: Schema.Array(
+    Schema.Struct({ job: Schema.String, atMillis: Schema.Int, periodMillis: Schema.Int, id: Schema.String })
+  )
+})
+
+const Run = Schema.Struct({
+  id: Schema.String,
+  atMillis: Schema.Int,
+  endedAtMillis: Schema.Int,
+  durationMillis: Schema.Int,
+  outcome: Schema.Literals(["succeeded", "failed", "interrupted"]),
+  error: Schema.optionalKey(Schema.String)
+})
+
+const OutcomesNote = Schema.Struct({
+  version: Schema.Literal(1),
+  recent: Schema.Array(Run),
+  lastSuccess: Schema.optionalKey(Run)
+})
+
+/** A note as it was read. */
+type Opened<A> = A & {
+  /** False if the note has changed since, or `by` does not hold the lease. */
+  readonly replace: (next: A, by: Holder) => Effect.Effect<boolean, LeaseStoreError>
+}
+
+const reader =
+  <A extends object>(note: string, schema: Schema.Codec<A, unknown>, empty: A) =>
+  (name: string): Effect.Effect<Opened<A>, LeaseStoreError, LeaseStore> =>
+    Effect.gen(function* () {
+      const { notes, system } = yield* LeaseStore
+      if (notes === undefined) return yield* Effect.die(new Error(`jobs need notes, and ${system} keeps none`))
+      const found = yield* notes.read(name, note)
+      const unreadable = Effect.logWarning(
+        "the record of scheduled jobs cannot be read, and will be replaced",
+        { name, note }
+      ).pipe(logSeldom(`note unreadable: ${name} ${note}`), Effect.as(empty))
+      const value =
+        found === undefined
+          ? empty
+          : yield* Effect.catch(Schema.decodeEffect(Schema.fromJsonString(schema))(found.text), () => unreadable)
+      const replace = (next: A, by: Holder) =>
+        Effect.flatMap(
+          Effect.orDie(Schema.encodeEffect(Schema.fromJsonString(schema))({ ...next, version: 1 })),
+          (text) => notes.write(name, note, { by, from: found?.version ?? 0, text })
+        )
+      return { ...value, replace }
+    })
+
+/** Reads the last tick of each job beside the lease of this name. */
+export const readTicks = reader<{ readonly ticks: ReadonlyArray<Tick> }>("jobs", TicksNote, { ticks: [] })
+
+/** Reads the last runs of the job whose lease has this name. */
+export const readRuns = reader<Runs>("outcomes", OutcomesNote, { recent: [] })

@@ -1,0 +1,83 @@
+/** The options of `openJobs` and of its `runOnce`. */
+import { hostname } from "node:os"
+import process from "node:process"
+
+import { NodeId } from "@coterie/membership"
+import { checkOptions, duration, OptionInvalid, type OptionsInput, Time, timeProblem, wrongOption } from "@coterie/membership/options"
+import { Duration, Effect, Schema } from "effect"
+
+import { placeOptions, placeProblem } from "../lead/meetingPlace.ts"
+import { isKubernetes, kubernetesLease } from "../lead/openStore.ts"
+import type { LoggerOption } from "../lead/programLogger.ts"
+
+const Name = Schema.String.check(
+  Schema.makeFilter(
+    (name) => /^[A-Za-z0-9][\w.-]*$/.test(name) || "expected letters, digits and ._-, with a letter or a digit first"
+  )
+)
+
+/** The limit of `lead`, so that the name of a job's lease is valid there too. */
+const leaseNameLengthMax = 64
+
+const Options = Schema.Struct({
+  /** The store that all replicas reach, as for `lead`: a URL, or your `pg` pool. */
+  store: Schema.requiredKey(placeOptions.store),
+  /** The name of the application, the same in every replica: letters, digits and `._-`. */
+  name: Name.check(Schema.isMaxLength(leaseNameLengthMax - 2)),
+  /** The name of this process, which `coterie jobs` shows. Default: the host name and the process id. */
+  self: Schema.optionalKey(NodeId),
+  /** How long the next run waits after a crash, 500 ms to 1 day. Default 10 s, and 15 s with `kubernetes:`. */
+  lease: Schema.optionalKey(Time),
+  /** How long a stop waits for a running job before it aborts the job's `signal`. It then waits as long again. Default 10 s. */
+  handOver: duration("10 seconds")
+}).check(Schema.makeFilter((options) => placeProblem(options) ?? timeProblem(options)))
+
+/** An option that is `undefined` counts as unset, and an unknown option causes a warning. */
+export type OpenJobsOptions = OptionsInput<typeof Options> &
+  LoggerOption & {
+    /** Calls `stop()` when it is aborted. Without it, SIGTERM and SIGINT do that. */
+    readonly signal?: AbortSignal | undefined
+  }
+
+/** The options with every default filled in. A wrong option is a defect, `OptionInvalid`. */
+export const checkJobsOptions = Effect.fnUntraced(function* (input: OpenJobsOptions) {
+  const options = yield* checkOptions("openJobs", Options, input)
+  const known = [...Object.keys(Options.fields), "signal", "logger"]
+  const unknown = Object.keys(input).filter((key) => !known.includes(key))
+  if (unknown.length > 0)
+    yield* Effect.logWarning(`openJobs: ignores ${unknown.join(", ")}; the options are ${known.join(", ")}`)
+  const {
+    lease = isKubernetes(options.store) ? kubernetesLease : Duration.seconds(10),
+    self = `${hostname()}-${process.pid}`
+  } = options
+  return { ...options, lease, self }
+})
+
+const periodRange = { minimum: Duration.millis(100), maximum: Duration.days(366) }
+
+/** What is wrong with a job's period, if anything. */
+export const periodProblem = (options: { readonly period: Duration.Duration }): ReturnType<typeof wrongOption> | undefined =>
+  Duration.between(options.period, periodRange) ? undefined : wrongOption(options, "period", "must be 100 ms to 366 days")
+
+const JobOptions = Schema.Struct({
+  /** The name of the job: letters, digits and `._-`. Its lease is named `APPLICATION.JOB`, in at most 64 characters. */
+  name: Name,
+  /** The shortest time between two ticks, 100 ms to 366 days. Ticks less than half a period apart count as one tick. */
+  period: Time
+}).check(Schema.makeFilter((options) => periodProblem(options)))
+
+/** Identifies a scheduled job. Every replica must pass the same values. */
+export type RunOnceOptions = (typeof JobOptions)["~type.make.in"]
+
+/** The name of a job's lease. A wrong name is a defect, `OptionInvalid`. */
+export const leaseNameOf = Effect.fnUntraced(function* (of: string, application: string, job: string) {
+  yield* checkOptions(of, Schema.Struct({ name: Name }), { name: job })
+  const name = `${application}.${job}`
+  if (name.length <= leaseNameLengthMax) return name
+  const detail = `name is too long: ${name} has ${name.length} characters, and may have ${leaseNameLengthMax}`
+  return yield* Effect.die(new OptionInvalid({ of, option: "name", detail }))
+})
+
+/** The job's options. A wrong option is a defect, `OptionInvalid`. */
+export const checkJobOptions = (input: RunOnceOptions): Effect.Effect<typeof JobOptions.Type> =>
+  checkOptions("runOnce", JobOptions, input)

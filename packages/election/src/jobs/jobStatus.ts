@@ -1,0 +1,80 @@
+/** How a job's last run went. It only reads. */
+import { monotonicMillis } from "@coterie/membership"
+import { DateTime, Duration, Effect } from "effect"
+
+import { type Lease, nodeOf } from "../core/leaseContenderState.ts"
+import { LeaseStore, type LeaseStoreError } from "../LeaseStore.ts"
+import { signerOf } from "./core/runs.ts"
+import { readRuns, readTicks } from "./jobNotes.ts"
+
+/** The last run of a job. Times are in ISO 8601, by the clock of the process that ran it. What is not known is `null`. */
+export interface JobStatus {
+  /** The name of the job's lease, `APPLICATION.JOB`. */
+  readonly name: string
+  /** When the last run was due; `null` if the store has no record of the job. */
+  readonly lastTick: string | null
+  /** The `self` of the process that ran it. */
+  readonly ranOn: string | null
+  /**
+   * `succeeded`, `failed`, `running` or `interrupted`. It is `unknown` if an earlier release ran the job, or if the lease is too long to see
+   * a renewal in time.
+   */
+  readonly outcome: "succeeded" | "failed" | "running" | "interrupted" | "unknown" | null
+  /** How long it took. */
+  readonly durationMillis: number | null
+  /** Why it failed: the first line of the error's message, up to 200 characters. */
+  readonly error: string | null
+  /** When the last successful run ended. */
+  readonly lastSuccess: string | null
+}
+
+const pollMillis = 200
+
+/** A holder renews after a third of its lease, and retries soon. The minimum allows for a busy machine. */
+const renewalMillisOf = ({ ttlMillis }: Lease): number => Math.max(2000, 0.6 * ttlMillis)
+
+/** Reads the status of the job with this lease. For a run without an outcome, it waits up to `patience` to see the lease renewed. */
+export const readJobStatus = Effect.fnUntraced(function* (
+  name: string,
+  patience: Duration.Duration
+): Effect.fn.Return<JobStatus, LeaseStoreError, LeaseStore> {
+  const endMillis = (yield* monotonicMillis) + Duration.toMillis(patience)
+  let first: { readonly lease: Lease; readonly atMillis: number } | undefined
+  for (;;) {
+    const atMillis = yield* monotonicMillis
+    const { held, status } = yield* readOnce(name)
+    if (held === undefined) return status
+    if (first?.lease.epoch !== held.epoch) first = { lease: held, atMillis: yield* monotonicMillis }
+    if (held.seq !== first.lease.seq) return { ...status, outcome: "running", ranOn: nodeOf(held.holder ?? "") }
+    if (atMillis - first.atMillis >= renewalMillisOf(held)) return status
+    if (atMillis >= endMillis) return { ...status, outcome: "unknown" }
+    yield* Effect.sleep(pollMillis)
+  }
+})
+
+/** The status, supposing that the job is not running. `held` is the lease if its holder may still be running the job. */
+const readOnce = Effect.fnUntraced(function* (
+  name: string
+) {
+  // In this order: a run that has released its lease has recorded its outcome.
+  const tick = (yield* readTicks(name)).ticks.find(({ job }) => job === name)
+  const lease = yield* LeaseStore.use((store) => store.read(name))
+  const { lastSuccess, recent } = yield* readRuns(name)
+  const run = recent.find(({ id }) => id === tick?.id)
+  const signer = tick && signerOf(tick)
+  const status: JobStatus = {
+    name,
+    lastTick: timeOf(tick?.atMillis),
+    ranOn: signer ?? null,
+    outcome: tick === undefined ? null : (run?.outcome ?? (signer === undefined ? "unknown" : "interrupted")),
+    durationMillis: run?.durationMillis ?? null,
+    error: run?.error ?? null,
+    lastSuccess: timeOf(lastSuccess?.endedAtMillis)
+  }
+  const holder = lease?.holder === undefined ? undefined : nodeOf(lease.holder)
+  const mayRun = tick !== undefined && run === undefined && holder !== undefined && holder === (signer ?? holder)
+  return { status, held: mayRun ? lease : undefined }
+})
+
+const timeOf = (millis: number | undefined): string | null =>
+  millis === undefined ? null : DateTime.formatIso(DateTime.makeUnsafe(millis))
