@@ -5,7 +5,7 @@ import { Duration, Effect } from "effect"
 export const retryDelay = Duration.millis(100)
 
 /** Repeats the effect until its result is not undefined. */
-export const untilKnown = <A, E>(ask: Effect.Effect<A | undefined, E>): Effect.Effect<A, E> =>
+export const untilKnown = <A, E, R>(ask: Effect.Effect<A | undefined, E, R>): Effect.Effect<A, E, R> =>
   Effect.filterOrElse(
     ask,
     (known) => known !== undefined,
