@@ -7,7 +7,7 @@ import { builtInFeatures } from "./features/builtIn.ts"
 const description = "Checks and maintains a cluster, and keeps its leaders, slots and shards well placed"
 
 const byTask: CommandsByTask = {
-  "Without an agent": ["check", "explain", "restart", "lead", "dev"],
+  "Without an agent": ["check", "explain", "restart", "lead", "jobs", "dev"],
   "Set up agents": ["init", "join", "agent", "config", "reload", "keyring", "token"],
   "Look at the cluster": ["status", "store", "members", "events", "history", "why", "sql"],
   "Place leaders": ["leader", "groups", "decisions", "rtt", "locality"],

@@ -28,7 +28,7 @@ export const exitMeanings: ReadonlyArray<readonly [code: number, meaning: string
   ],
   [
     exitCode.degraded,
-    "With check or --fail-on: not healthy. With ok-to-stop or check --without: the node may not stop"
+    "With check or --fail-on: not healthy. With ok-to-stop or check --without: the node may not stop. With jobs --max-age: a job is overdue"
   ],
   [exitCode.refused, "Refused; nothing was changed"],
   [exitCode.underWay, "Not finished: timed out, or something cannot move. The request may still take effect"],

@@ -5,6 +5,7 @@
 import { decommission } from "./decommission/feature.ts"
 import { drain } from "./drain/feature.ts"
 import { groups } from "./groups/feature.ts"
+import { jobs } from "./jobs/feature.ts"
 import { keyring } from "./keyring/feature.ts"
 import { lead } from "./lead/feature.ts"
 import { lease } from "./lease/feature.ts"
@@ -37,6 +38,7 @@ export const builtInFeatures = [
   restart,
   lease,
   lead,
+  jobs,
   sql,
   ui
 ] as const

@@ -1,6 +1,7 @@
 /** The flags of `coterie lead`. */
 import { Argument, type Command, Flag } from "effect/cli"
 
+import { storeFlags } from "../../cli/storeFlags.ts"
 import { durationBetween, HostPort } from "../../config/configValues.ts"
 
 const text = (name: string, metavar: string, description: string) =>
@@ -8,16 +9,7 @@ const text = (name: string, metavar: string, description: string) =>
 
 /** The flags as the command declares them. */
 export const leadFlags = {
-  store: Flag.optional(
-    text(
-      "store",
-      "URL",
-      "Where the lease is: redis://, postgres://, etcd:, rqlite:, sqlite: or kubernetes: (env COTERIE_STORE)"
-    )
-  ),
-  storeFile: Flag.optional(
-    text("store-file", "FILE", "File with the store's URL; use it if the URL has a password")
-  ),
+  ...storeFlags,
   name: Flag.optional(
     text("name", "NAME", "Name of the election; give each program its own (default leader)")
   ),

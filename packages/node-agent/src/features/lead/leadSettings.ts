@@ -1,5 +1,5 @@
 /** Checks what `coterie lead` is given before it waits: a mistake must not stay hidden until the day on which this process leads. */
-import { accessSync, constants, readFileSync, statSync } from "node:fs"
+import { accessSync, constants, statSync } from "node:fs"
 import { delimiter, join } from "node:path"
 
 import { isKubernetes, kubernetesLease } from "@coterie/election/lead/openStore"
@@ -7,6 +7,7 @@ import { Duration, Effect, Option } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { environment } from "../../cli/process/environment.ts"
+import { storeOf } from "../../cli/storeFlags.ts"
 import type { LeadFlags } from "./flags.ts"
 import { watchdogProblem } from "./spawnWatchdog.ts"
 
@@ -37,20 +38,6 @@ export const leadSettings = Effect.fnUntraced(function* (flags: LeadFlags) {
     self: Option.getOrUndefined(flags.self)
   }
 })
-
-const storeOf = ({ store, storeFile }: LeadFlags): Effect.Effect<string, CliFailure> => {
-  if (Option.isNone(storeFile)) {
-    const url = Option.getOrElse(store, () => environment["COTERIE_STORE"] ?? "")
-    return url === ""
-      ? usage("name a store with --store, --store-file or COTERIE_STORE, such as redis://10.0.0.1:6379")
-      : Effect.succeed(url)
-  }
-  if (Option.isSome(store)) return usage("--store cannot be combined with --store-file")
-  return Effect.try({
-    try: () => readFileSync(storeFile.value, "utf8").trim(),
-    catch: (cause) => usage(`cannot read --store-file: ${String(cause)}`)
-  })
-}
 
 const checkCommand = (program: string): Effect.Effect<void, CliFailure> => {
   if (process.platform === "win32")

@@ -1,21 +1,11 @@
 /** `coterie check --format`: the report for Nagios and for Prometheus. */
 import type { EngineMember, Finding } from "@coterie/election"
 
-import { exitCode } from "../../../cli/exit.ts"
 import { noteLines, problemLines } from "../../../cli/print/describeProblems.ts"
+import { gauges, type PluginResult, pluginResult, type Sample } from "../../../cli/print/monitoringFormats.ts"
 import { plain } from "../../../cli/print/output.ts"
-import { printable } from "../../../cli/print/table.ts"
 import type { CheckReport } from "./CheckReport.ts"
 import { type CheckView, verdictOf } from "./describeCheck.ts"
-
-/** The states of the Monitoring Plugins convention. Each one's index is its exit code. */
-const states = ["OK", "WARNING", "CRITICAL", "UNKNOWN"] as const
-
-/** A plugin's output and exit code. */
-interface PluginResult {
-  readonly code: number
-  readonly lines: ReadonlyArray<string>
-}
 
 const levels = ["outage", "problem", "note"] as const
 
@@ -24,14 +14,6 @@ const countOf = (findings: ReadonlyArray<Finding>, wanted: Finding["level"]): nu
 
 const answering = (members: ReadonlyArray<EngineMember>): number =>
   members.filter(({ silence }) => silence === undefined).length
-
-/** Nagios takes all that follows a bar for performance data. */
-const withoutBars = (text: string): string => printable(text).replaceAll("|", "¦")
-
-const result = (state: (typeof states)[number], [first = "", ...more]: ReadonlyArray<string>, data = "") => ({
-  code: states.indexOf(state),
-  lines: [`COTERIE ${state} - ${withoutBars(first)}${data}`, ...more.map(withoutBars)]
-})
 
 /** An outage is critical, any other problem is a warning, and an open verdict is unknown. */
 export const nagiosReport = (report: CheckReport, { reading, title }: CheckView): PluginResult => {
@@ -49,7 +31,7 @@ export const nagiosReport = (report: CheckReport, { reading, title }: CheckView)
     `members_answering=${answering(members)};;;0;${members.length}`,
     ...(sizes.length === 0 ? [] : [`storage_used=${Math.max(...sizes).toFixed(1)}%`])
   ]
-  return result(
+  return pluginResult(
     ({ ok: "OK", degraded, unknown: "UNKNOWN" } as const)[status],
     [
       `${title} at ${url}: ${verdictOf(report, reading)}${worst === undefined ? "" : `: ${worst.summary}`}`,
@@ -60,30 +42,9 @@ export const nagiosReport = (report: CheckReport, { reading, title }: CheckView)
   )
 }
 
-/** By the convention, a service that does not answer is critical, and a check that cannot be made is unknown. */
-export const nagiosFailure = ({
-  code,
-  detail
-}: {
-  readonly code: number
-  readonly detail: string
-}): PluginResult => result(code === exitCode.unreachable ? "CRITICAL" : "UNKNOWN", detail.split("\n"))
-
-type Sample = readonly [labels: Readonly<Record<string, string>>, value: number | boolean | undefined]
-
-const quoted = (text: string): string => `"${text.replaceAll(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`
-
 /** Prometheus's text format. `target` tells the clusters of one collector apart. Without a report, there is only `coterie_check_up 0`. */
 export const prometheusLines = (target: string, report: CheckReport | undefined): ReadonlyArray<string> => {
-  const gauge = (name: string, help: string, samples: ReadonlyArray<Sample>) => {
-    const lines = samples.flatMap(([labels, value]) => {
-      const pairs = Object.entries({ target, ...labels }).map(([key, text]) => `${key}=${quoted(text)}`)
-      return value === undefined ? [] : `coterie_check_${name}{${pairs.join(",")}} ${Number(value)}`
-    })
-    return lines.length === 0
-      ? []
-      : [`# HELP coterie_check_${name} ${help}`, `# TYPE coterie_check_${name} gauge`, ...lines]
-  }
+  const gauge = gauges("coterie_check", { target })
   const up = gauge("up", "Whether the engine could be read.", [[{}, report !== undefined]])
   if (report === undefined) return up
   const { engine, findings, members, muted = [], status } = report

@@ -4,6 +4,7 @@ import { Console, Effect, Option, References, Result } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { Json } from "../../../cli/options.ts"
+import { nagiosFailure, printPluginResult } from "../../../cli/print/monitoringFormats.ts"
 import { note, plain, printReport } from "../../../cli/print/output.ts"
 import { printAgain } from "../../../cli/print/printAgain.ts"
 import { printable } from "../../../cli/print/table.ts"
@@ -14,7 +15,7 @@ import type { CheckFlags } from "../flags.ts"
 import { CheckReport } from "./CheckReport.ts"
 import { describeCheck } from "./describeCheck.ts"
 import { type Checked, checkFile, checkLive } from "./gatherCheck.ts"
-import { nagiosFailure, nagiosReport, prometheusLines } from "./monitoring.ts"
+import { nagiosReport, prometheusLines } from "./monitoring.ts"
 import { saveRecording } from "./recordingFile.ts"
 import { reportOf } from "./reportOf.ts"
 
@@ -117,12 +118,11 @@ const failureOf = ({ okToStop: stop, problems, status }: CheckReport) => {
 const showNagios = Effect.fnUntraced(function* <R>(
   check: Effect.Effect<Effect.Success<Prepared["check"]>, CliFailure, R>
 ) {
-  const { code, lines } = yield* check.pipe(
+  const result = yield* check.pipe(
     Effect.tap(({ saved }) => saved),
     Effect.match({ onSuccess: ({ report, view }) => nagiosReport(report, view), onFailure: nagiosFailure })
   )
-  yield* Console.log(lines.join("\n"))
-  if (code !== 0) return yield* new CliFailure({ code, detail: "" })
+  yield* printPluginResult(result)
 })
 
 /** If the configuration cannot be read, each check tries it again. Only a wrong command line fails, which shows at its first run. */

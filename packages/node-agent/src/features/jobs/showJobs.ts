@@ -1,0 +1,69 @@
+/** `coterie jobs`. */
+import { type JobStatus, readJobStatus, storeToRead } from "@coterie/election/jobStatus"
+import { checkLeadOptions } from "@coterie/election/lead/electionAt"
+import { OptionInvalid } from "@coterie/membership/options"
+import { Clock, Console, Duration, Effect, Option, References, Result, Schema } from "effect"
+
+import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { Json, Timeout } from "../../cli/options.ts"
+import { nagiosFailure, printPluginResult } from "../../cli/print/monitoringFormats.ts"
+import { note, printReport } from "../../cli/print/output.ts"
+import { storeOf } from "../../cli/storeFlags.ts"
+import { describeSuccess, jobLines, nagiosJobs, prometheusJobs } from "./describeJobs.ts"
+import type { JobsFlags } from "./flags.ts"
+import { JobsReport, type ReportedJob } from "./JobsReport.ts"
+
+/** Prints the report in the format that was asked for. */
+export const showJobs = Effect.fnUntraced(function* (given: JobsFlags) {
+  const flags = { ...given, names: [...new Set(given.names)] }
+  const read = yield* Effect.result(readJobs(flags))
+  const nowMillis = yield* Clock.currentTimeMillis
+  const format = Option.getOrUndefined(flags.format)
+  if (format === "nagios")
+    return yield* printPluginResult(
+      Result.match(read, { onSuccess: (jobs) => nagiosJobs(jobs, nowMillis), onFailure: nagiosFailure })
+    )
+  if (format === "prometheus") {
+    // It succeeds whatever was read, so that `jobs ... > new && mv new old` does not keep the metrics of a healthy past.
+    yield* Console.log(prometheusJobs(flags.names, Result.getOrUndefined(read)).join("\n"))
+    return yield* Result.isFailure(read) ? note(`coterie: ${read.failure.detail}`) : Effect.void
+  }
+  const jobs = yield* Effect.fromResult(read)
+  yield* printReport(JobsReport, { schema: "jobs/v1", jobs }, (paint) => jobLines(jobs, nowMillis, paint))
+  if (jobs.some(({ lastTick, name }) => lastTick === null && !name.includes(".")))
+    yield* note("coterie: a job of openJobs is named APPLICATION.JOB")
+  const overdue = jobs.filter(({ isOverdue }) => isOverdue === true)
+  const detail = overdue.map((job) => describeSuccess(job, nowMillis)).join("; ")
+  if (overdue.length > 0) return yield* new CliFailure({ code: exitCode.degraded, detail })
+})
+
+const readJobs = Effect.fnUntraced(
+  function* (flags: JobsFlags) {
+    if (Option.isSome(flags.format) && (yield* Json))
+      return yield* new CliFailure({ code: exitCode.usage, detail: "--format cannot be combined with --json" })
+    const [store, timeout] = [yield* storeOf(flags), yield* Timeout]
+    for (const name of flags.names) yield* checkLeadOptions({ store, name })
+    const statuses = yield* Effect.forEach(flags.names, (name) => readJobStatus(name, timeout), {
+      concurrency: 32
+    }).pipe(
+      Effect.provide(storeToRead(store)),
+      Effect.mapError(({ message }) => new CliFailure({ code: exitCode.unreachable, detail: message }))
+    )
+    const nowMillis = yield* Clock.currentTimeMillis
+    return statuses.map((status) => judge(status, flags.maxAge, nowMillis))
+  },
+  Effect.catchDefect((defect) =>
+    Schema.is(OptionInvalid)(defect)
+      ? new CliFailure({ code: exitCode.usage, detail: defect.detail })
+      : Effect.die(defect)
+  ),
+  // The standard output is for the report.
+  Effect.provideService(References.MinimumLogLevel, "None")
+)
+
+const judge = (status: JobStatus, maxAge: JobsFlags["maxAge"], nowMillis: number): ReportedJob => {
+  if (Option.isNone(maxAge)) return status
+  // A time far in the future must not silence the alarm until then.
+  const ageMillis = status.lastSuccess === null ? Infinity : Math.abs(nowMillis - Date.parse(status.lastSuccess))
+  return { ...status, isOverdue: ageMillis > Duration.toMillis(maxAge.value) }
+}
