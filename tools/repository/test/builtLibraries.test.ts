@@ -35,6 +35,7 @@ const builtFiles = (pattern) =>
 
 it.each([
   ["@coterie/election/lead", 220],
+  ["@coterie/election/jobs", 220],
   ["@coterie/rebalancer/runShards", 290],
   ["@coterie/locality/openReads", 200]
 ])("%s loads at most %i modules", (path, most) => {
@@ -45,7 +46,7 @@ it.each([
 
 it("lead, runShards, openReads and all that they import on demand load no barrel, no driver, and not Node's undici", () => {
   const light = paths.filter((path) =>
-    /\/(lead|runShards|openReads|store|fence)\b|engine\/(etcd|rqlite)/.test(path)
+    /\/(lead|jobs|runShards|openReads|store|fence)\b|engine\/(etcd|rqlite)/.test(path)
   )
   const onDemand = builtFiles("{bootstrap,serveShards}*.js")
   assert.isAbove(onDemand.length, 2)

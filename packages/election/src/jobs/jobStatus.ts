@@ -1,9 +1,11 @@
 /** How a job's last run went. It only reads. */
 import { monotonicMillis } from "@coterie/membership"
-import { DateTime, Duration, Effect } from "effect"
+import { DateTime, Duration, Effect, Layer } from "effect"
 
 import { type Lease, nodeOf } from "../core/leaseContenderState.ts"
+import { openStore } from "../lead/openStore.ts"
 import { LeaseStore, type LeaseStoreError } from "../LeaseStore.ts"
+import { isUnused, ReadOnly } from "../store/readOnly.ts"
 import { signerOf } from "./core/runs.ts"
 import { readRuns, readTicks } from "./jobNotes.ts"
 
@@ -27,6 +29,10 @@ export interface JobStatus {
   /** When the last successful run ended. */
   readonly lastSuccess: string | null
 }
+
+/** The store of this URL, opened so that it creates no file and no table. */
+export const storeToRead = (url: string): Layer.Layer<LeaseStore, LeaseStoreError> =>
+  Layer.provide(Layer.unwrap(openStore(url)), Layer.succeed(ReadOnly, true))
 
 const pollMillis = 200
 
@@ -57,24 +63,28 @@ const readOnce = Effect.fnUntraced(function* (
   name: string
 ) {
   // In this order: a run that has released its lease has recorded its outcome.
-  const tick = (yield* readTicks(name)).ticks.find(({ job }) => job === name)
+  const { ticks } = yield* Effect.catchIf(readTicks(name), isUnused, () => Effect.succeed({ ticks: [] }))
+  const tick = ticks.find(({ job }) => job === name)
+  if (tick === undefined) return { status: { name, ...noRecord }, held: undefined }
   const lease = yield* LeaseStore.use((store) => store.read(name))
   const { lastSuccess, recent } = yield* readRuns(name)
-  const run = recent.find(({ id }) => id === tick?.id)
-  const signer = tick && signerOf(tick)
+  const run = recent.find(({ id }) => id === tick.id)
+  const signer = signerOf(tick)
   const status: JobStatus = {
     name,
-    lastTick: timeOf(tick?.atMillis),
+    lastTick: timeOf(tick.atMillis),
     ranOn: signer ?? null,
-    outcome: tick === undefined ? null : (run?.outcome ?? (signer === undefined ? "unknown" : "interrupted")),
+    outcome: run?.outcome ?? (signer === undefined ? "unknown" : "interrupted"),
     durationMillis: run?.durationMillis ?? null,
     error: run?.error ?? null,
     lastSuccess: timeOf(lastSuccess?.endedAtMillis)
   }
   const holder = lease?.holder === undefined ? undefined : nodeOf(lease.holder)
-  const mayRun = tick !== undefined && run === undefined && holder !== undefined && holder === (signer ?? holder)
+  const mayRun = run === undefined && holder !== undefined && holder === (signer ?? holder)
   return { status, held: mayRun ? lease : undefined }
 })
+
+const noRecord = { lastTick: null, ranOn: null, outcome: null, durationMillis: null, error: null, lastSuccess: null }
 
 const timeOf = (millis: number | undefined): string | null =>
   millis === undefined ? null : DateTime.formatIso(DateTime.makeUnsafe(millis))

@@ -6,6 +6,7 @@ import type { LeaseStoreError } from "../LeaseStore.ts"
 import { createLeaseTable, leaseTable, type SqlStatement } from "./leaseSql.ts"
 import type { PostgresFailed, RunStatement } from "./postgresClient.ts"
 import { isCreatedMeanwhile, states } from "./postgresStates.ts"
+import { noTable, ReadOnly } from "./readOnly.ts"
 
 type Reason = LeaseStoreError["reason"]
 
@@ -35,12 +36,14 @@ export interface PostgresTable {
 /** The table in this schema; `undefined` leaves it where the search path finds one, else in `public`. */
 export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement, schema: string | undefined) {
   const known = yield* Ref.make<Place | undefined>(undefined)
+  const isReadOnly = yield* ReadOnly
   let wasThere = false
   const find = Effect.gen(function* () {
     const { isThere, role, schema: chosen } = yield* choose(run, schema)
     const place = { role, table: tableIn(chosen) }
     if (!isThere) {
       if (wasThere) return yield* new ProtocolViolation({ detail: `${place.table} was there and is gone` })
+      if (isReadOnly) return yield* new ProtocolViolation({ detail: `${noTable}: ${place.table}` })
       yield* create(run, place, chosen)
     }
     wasThere = true

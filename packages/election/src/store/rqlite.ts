@@ -15,6 +15,7 @@ import { RqliteAuth } from "../engine/rqlite/RqliteOptions.ts"
 import { LeaseStore, type LeaseStoreError } from "../LeaseStore.ts"
 import { makeEndpoints } from "./endpoints.ts"
 import { createLeaseTable, leaseTable, type SqlStatement } from "./leaseSql.ts"
+import { ReadOnly } from "./readOnly.ts"
 import { makeSqlLeaseStore } from "./sqlLeaseStore.ts"
 import { onceDone } from "./storeCall.ts"
 
@@ -40,7 +41,7 @@ export const layerRqlite = (options: (typeof RqliteLeaseOptions)["~type.make.in"
 
 const make = Effect.fnUntraced(function* (options: typeof RqliteLeaseOptions.Type) {
   const { execute, query } = yield* makeSql(options)
-  const created = yield* onceDone(execute(createLeaseTable(leaseTable)))
+  const created = (yield* ReadOnly) ? Effect.void : yield* onceDone(execute(createLeaseTable(leaseTable)))
   return makeSqlLeaseStore({
     system: "rqlite",
     timeout: options.timeout,

@@ -9,6 +9,7 @@ import { Duration, Effect, Layer, Schema } from "effect"
 
 import { LeaseStore, type LeaseStoreError } from "../LeaseStore.ts"
 import { createLeaseTable, leaseTable } from "./leaseSql.ts"
+import { ReadOnly } from "./readOnly.ts"
 import { attempt, numbered, openDatabase } from "./sqliteFile.ts"
 import { makeSqlLeaseStore } from "./sqlLeaseStore.ts"
 import { makeStoreCall } from "./storeCall.ts"
@@ -33,9 +34,10 @@ export const layerSqlite = (
 const openTimeMin = Duration.seconds(2)
 
 const make = Effect.fnUntraced(function* ({ path, timeout }: typeof SqliteLeaseOptions.Type) {
+  const isReadOnly = yield* ReadOnly
   const database = yield* Effect.acquireRelease(
     attempt(
-      () => openDatabase(path, createLeaseTable(leaseTable).sql),
+      () => openDatabase(path, isReadOnly ? undefined : createLeaseTable(leaseTable).sql),
       Duration.max(timeout, openTimeMin)
     ).pipe(makeStoreCall("sqlite", Duration.infinity)("open")),
     (open) => Effect.sync(() => open.close())

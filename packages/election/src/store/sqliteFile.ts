@@ -9,11 +9,12 @@ import type { SqlStatement, SqlValue } from "./leaseSql.ts"
 /** Calls block the process, so SQLite itself waits only a moment for a lock; the rest of the waiting is not done in SQLite. */
 const busyTimeoutMillis = 20
 
-/** Opens a file that other processes write too, and runs the statements that make its tables. */
-export const openDatabase = (path: string, createTables: string): DatabaseSync => {
+/** Opens a file that other processes write too, and runs the statements that make its tables. Without those, it is opened only to read. */
+export const openDatabase = (path: string, createTables: string | undefined): DatabaseSync => {
   let database: DatabaseSync | undefined
   try {
-    database = new DatabaseSync(path)
+    database = new DatabaseSync(path, { readOnly: createTables === undefined })
+    if (createTables === undefined) return database
     database.exec(`PRAGMA busy_timeout = ${busyTimeoutMillis}; PRAGMA journal_mode = WAL`)
     // An epoch that a power cut took back would be given out twice.
     database.exec("PRAGMA synchronous = FULL")

@@ -1,4 +1,4 @@
-/** `runOnce` through the handle, on a real SQLite file. `bench -- cron` runs it in real processes on other stores. */
+/** `runOnce` through the handle, on a real SQLite file. */
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -217,4 +217,24 @@ it("refuses wrong options, also on a follower, and peers", async () => {
   )
   const peer = await start("p0", { store: undefined, peers, stateFile: join(folder, "votes") })
   await expect(peer.tick()).rejects.toThrow(/runOnce: needs a store/)
+})
+
+it("warns of a job that the leader lacks, a period after its tick", async () => {
+  const { start, warnings } = replicas()
+  const [a, b] = [await start("a"), await start("b")]
+  const often = { ...report, period: 100 }
+  await a.tick()
+  await b.tick(often)
+  await b.tick({ ...often, name: "invoice" })
+  await until(() => warnings.length > 0)
+  expect(warnings).toEqual([expect.stringMatching(/^no process has recorded the job's tick.*openJobs/)])
+})
+
+it("warns once of two handles with one name and different jobs", async () => {
+  const { start, warnings } = replicas()
+  const [a, b, other] = [await start("a"), await start("b"), await start("c", { name: "other" })]
+  await Promise.all([a.tick(), other.tick({ ...report, name: "mail" })])
+  assert.isEmpty(warnings)
+  for (const name of ["invoice", "mail"]) await b.tick({ ...report, name })
+  expect(warnings).toEqual([expect.stringMatching(/^two handles in this process have one name/)])
 })

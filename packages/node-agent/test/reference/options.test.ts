@@ -11,8 +11,13 @@ import { type Shape, shapeOf, statesDefault } from "./optionShape.ts"
  */
 const listed = [
   ["`lead` and `joinElection`", "election/src/lead/electionAt.ts", "LeadOptions"],
-  ["`runOnce`", "election/src/jobs/scheduledJobs.ts", "JobOptions"],
+  ["`runOnce` of the handle", "election/src/jobs/scheduledJobs.ts", "JobOptions"],
   ["`LeaderHandle`", "election/src/leadership/leaderHandle.ts", "LeaderHandle", "members"],
+
+  ["`openJobs`", "election/src/jobs/jobOptions.ts", "OpenJobsOptions"],
+  ["What `openJobs` returns", "election/src/jobs.ts", "Jobs", "members"],
+  ["`runOnce`", "election/src/jobs/jobOptions.ts", "RunOnceOptions"],
+  ["`JobStatus`", "election/src/jobs/jobStatus.ts", "JobStatus", "members"],
 
   ["`runShards`", "rebalancer/src/runShards.ts", "RunShardsOptions"],
   ["What `runShards` returns", "rebalancer/src/runShards.ts", "RunningShards", "members"],

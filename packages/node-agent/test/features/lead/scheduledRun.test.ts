@@ -1,4 +1,5 @@
 import { LeaseElection, LeaseStore } from "@coterie/election"
+import { makeTickLease } from "@coterie/election/runTick"
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect, Fiber, Layer, References } from "effect"
 import { TestClock } from "effect/testing"
@@ -21,11 +22,12 @@ const silentStore = (delay) =>
 for (const delay of ["0 seconds", "3 seconds"])
   it.effect(`--period gives a silent store a little over one lease, when each look takes ${delay}`, () =>
     Effect.gen(function* () {
-      const { giveUp } = yield* scheduledRun("backup", Duration.seconds(1), lease)
-      const waiting = yield* Effect.forkChild(Effect.timed(Effect.flip(giveUp)))
+      const run = yield* scheduledRun("backup", Duration.seconds(1), makeTickLease("backup", lease))
+      const waiting = yield* Effect.forkChild(Effect.timed(Effect.flip(run(Effect.never))))
       yield* TestClock.adjust("2 minutes")
-      const [took, { code }] = yield* Fiber.join(waiting)
+      const [took, { code, detail }] = yield* Fiber.join(waiting)
       assert.strictEqual(code, 3)
+      assert.match(detail, /the store did not answer for 1\d\.\d s$/)
       assert.isAbove(Duration.toSeconds(took), 10)
       assert.isAtMost(Duration.toSeconds(took), 14)
     }).pipe(

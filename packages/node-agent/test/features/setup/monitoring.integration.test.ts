@@ -3,7 +3,8 @@ import { spawnSync } from "node:child_process"
 import { locateCompanion, requireEngine } from "@coterie/tools-engines"
 import { expect, it } from "vitest"
 
-import { nagiosFailure, nagiosReport, prometheusLines } from "../../../src/features/setup/check/monitoring.ts"
+import { nagiosFailure } from "../../../src/cli/print/monitoringFormats.ts"
+import { nagiosReport, prometheusLines } from "../../../src/features/setup/check/monitoring.ts"
 import { checked } from "../../support/checkReports.ts"
 import { groupOf, membersOn, readingOf } from "../../support/engineReadings.ts"
 

@@ -1,0 +1,101 @@
+/** `openJobs` as an application's own tests use it: with no server, and with fake timers. `jobRunner.test.ts` has the faults. */
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from "vitest"
+
+import { openJobs } from "../src/jobs.ts"
+
+beforeEach(() => void vi.useFakeTimers({ now: Date.parse("2030-01-01T03:00:00Z") }))
+afterEach(() => void vi.useRealTimers())
+
+const hour = 3_600_000
+const report = { name: "report", period: "1 hour" }
+
+const open = async (options = {}) => {
+  const lines = []
+  const log = (level) => (fields, message) => lines.push({ level, message, ...fields })
+  const logger = { info: log("info"), warn: log("warn"), error: log("error") }
+  const jobs = await openJobs({ store: "sqlite::memory:", name: "shop", self: "a", logger, ...options })
+  onTestFinished(jobs.stop)
+  return { ...jobs, lines }
+}
+
+it("runs a job once for each tick, with rising tokens, and logs only the runs", async () => {
+  const { lines, runOnce } = await open()
+  const tokens = []
+  const tick = () => runOnce(report, ({ check, token }) => (check(), tokens.push(token)))
+  expect([await tick(), await tick()]).toEqual(["here", "elsewhere"])
+  await vi.advanceTimersByTimeAsync(hour)
+  expect(await tick()).toBe("here")
+  expect(tokens).toEqual([1, 2])
+  expect(lines).toEqual(
+    ["03", "04"].map((due, index) => ({
+      level: "info",
+      message: "the job succeeded",
+      job: "shop.report",
+      due: `2030-01-01T${due}:00:00.000Z`,
+      token: index + 1,
+      durationMillis: expect.any(Number)
+    }))
+  )
+  expect(vi.getTimerCount()).toBe(0)
+})
+
+it("rejects with the job's error, does not repeat the job, and keeps its last success and a short message", async () => {
+  const { lines, runOnce, status } = await open()
+  expect(await status("report")).toMatchObject({ name: "shop.report", outcome: null })
+  await runOnce(report, () => "output")
+  await vi.advanceTimersByTimeAsync(hour)
+  const error = new Error(`cannot reach postgres://app:s3cr3t@db/shop ${"x".repeat(50_000)}\nsecond line`)
+  const failed = runOnce(report, () => new Promise((_, reject) => setTimeout(reject, 60_000, error))).catch((cause) => cause)
+  await vi.advanceTimersByTimeAsync(60_000)
+  expect(await failed).toBe(error)
+  expect(await runOnce(report, () => expect.unreachable())).toBe("elsewhere")
+  expect(await status("report")).toEqual({
+    name: "shop.report",
+    lastTick: "2030-01-01T04:00:00.000Z",
+    ranOn: "a",
+    outcome: "failed",
+    durationMillis: expect.any(Number),
+    error: expect.stringMatching(/^cannot reach postgres:\/\/\*\*\*@db\/shop x{163}…$/),
+    lastSuccess: "2030-01-01T03:00:00.000Z"
+  })
+  expect(lines.at(-1)).toMatchObject({ level: "error", message: "the job failed", err: error })
+})
+
+it.each([undefined, null, "text", Object.create(null)])("passes on a thrown %o", async (thrown) => {
+  const { runOnce, status } = await open()
+  await expect(runOnce(report, () => Promise.reject(thrown))).rejects.toBe(thrown)
+  expect(await status("report")).toMatchObject({ outcome: "failed", error: thrown === "text" ? thrown : null })
+})
+
+it("stops by its signal, after a tick that came just before; a later tick is skipped with a warning", async () => {
+  const controller = new AbortController()
+  const { lines, runOnce, status, stop } = await open({ signal: controller.signal })
+  const before = runOnce(report, () => {})
+  controller.abort()
+  expect(await before).toBe("here")
+  await stop()
+  expect(await runOnce({ ...report, name: "mail" }, () => expect.unreachable())).toBe("skipped")
+  expect(lines.at(-1)).toMatchObject({ level: "warn", message: "the job was skipped", job: "shop.mail" })
+  await expect(status("report")).rejects.toThrow("the jobs were stopped")
+})
+
+it.each([
+  [{ name: undefined }, /openJobs: .*name/],
+  [{ name: "my shop" }, /openJobs: name must be letters, digits/],
+  [{ store: undefined }, /openJobs: .*store/],
+  [{ store: "mysql://db" }, /openJobs: store must begin with/],
+  [{ store: "sqlite:/no/such/directory/app.db" }, /no\/such\/directory/],
+  [{ lease: 10 }, /lease must be 500 ms to 1 day/],
+  [{ logger: {} }, /logger must be/],
+  [{ signal: true }, /signal must be an AbortSignal/]
+])("refuses %o", (options, message) => expect(open(options)).rejects.toThrow(message))
+
+it("warns of an unknown option, and refuses a wrong job", async () => {
+  const { lines, runOnce } = await open({ handover: 5 })
+  expect(lines[0].message).toMatch(/^openJobs: ignores handover; the options are .*handOver/)
+  const run = (options) => runOnce({ ...report, ...options }, () => expect.unreachable())
+  await expect(run({ period: 30 })).rejects.toThrow("runOnce: period must be 100 ms to 366 days, not 30 ms")
+  await expect(run({ name: "daily report" })).rejects.toThrow(/runOnce: name must be letters, digits/)
+  await expect(run({ name: "x".repeat(60) })).rejects.toThrow(/has 65 characters, and may have 64/)
+  await expect(runOnce(report)).rejects.toThrow(/must be the job/)
+})
