@@ -8,7 +8,7 @@
  * A process that is told to stop finishes the jobs that it has begun; others go on with the rest at once. When a process dies in the middle of a
  * job, that job is marked `interrupted`: only you know whether it may run again.
  *
- * For a job on a fixed schedule, `runOnce` of `@coterie/election/lead` is enough, and needs no table.
+ * For a job on a fixed schedule, `openJobs` of `@coterie/election/jobs` is enough, and needs no table.
  */
 import { DatabaseSync } from "node:sqlite"
 import { setTimeout } from "node:timers/promises"

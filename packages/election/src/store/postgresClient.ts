@@ -83,7 +83,7 @@ const openPool = (
 ): Effect.Effect<Pool, never, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.sync(() => {
-      const pool = new pg.Pool({ ...config, max: 2 })
+      const pool = new pg.Pool({ ...config, max: 2, allowExitOnIdle: true })
       // Of an idle connection: the next statement opens a new one, and fails if it cannot.
       pool.on("error", () => {})
       return pool

@@ -72,6 +72,8 @@ export const makeConnect = Effect.fnUntraced(function* ({ family, tls }: RedisPl
       close()
     })
     client.once("end", close)
+    // Every call has a timer. An idle connection must not keep a script alive.
+    client.once("connect", () => client.stream.unref())
     open.set(address, { send, close })
     return send
   }
@@ -87,6 +89,8 @@ const mayBeReplaced = /^(READONLY|NOREPLICAS|MASTERDOWN|LOADING) /
 
 const connectionOptions = {
   protocol: 2,
+  // The connection of a daily job is idle for longer than firewalls remember it.
+  keepAlive: 30_000,
   connectionName: "coterie",
   enableReadyCheck: false,
   maxRetriesPerRequest: 0,
