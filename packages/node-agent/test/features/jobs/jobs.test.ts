@@ -53,8 +53,8 @@ it("shows each job's last run and last success", async () => {
   expect(`\n${out}`).toMatchInlineSnapshot(`
     "
     JOB           LAST TICK             RAN ON  DURATION  LAST SUCCESS  OUTCOME
-    shop.report   2030-01-02T03:00:00Z  web-1   1ms       3h ago        succeeded
-    shop.invoice  2030-01-02T03:00:01Z  web-1   4ms       1d3h ago      failed: no paper | ink
+    shop.report   2030-01-02T03:00:00Z  web-1   1.5s      3h ago        succeeded
+    shop.invoice  2030-01-02T03:00:00Z  web-1   1.5s      1d3h ago      failed: no paper | ink
     backup        2030-01-02T01:00:00Z  -       -         -             unknown
     shop          -                     -       -         -             no record"
   `)
@@ -91,11 +91,11 @@ it("--format prometheus gives 0 as the time of a success that never was, and exi
     [
       "coterie_jobs_up{name="shop.invoice"} 1",
       "coterie_jobs_up{name="shop.none"} 1",
-      "coterie_jobs_last_tick_timestamp_seconds{name="shop.invoice"} 1893553201.5",
+      "coterie_jobs_last_tick_timestamp_seconds{name="shop.invoice"} 1893553200",
       "coterie_jobs_last_tick_timestamp_seconds{name="shop.none"} 0",
       "coterie_jobs_last_success_timestamp_seconds{name="shop.invoice"} 1893466800",
       "coterie_jobs_last_success_timestamp_seconds{name="shop.none"} 0",
-      "coterie_jobs_last_duration_seconds{name="shop.invoice"} 0.004",
+      "coterie_jobs_last_duration_seconds{name="shop.invoice"} 1.5",
       "coterie_jobs_last_outcome{name="shop.invoice",outcome="failed"} 1",
       "coterie_jobs_overdue{name="shop.invoice"} 0",
       "coterie_jobs_overdue{name="shop.none"} 1",
