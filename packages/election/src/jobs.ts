@@ -2,7 +2,13 @@
 import { OptionInvalid } from "@coterie/membership/options"
 import { Context, Duration, Effect, Exit, Layer, Predicate, Scheduler, Scope } from "effect"
 
-import { checkJobOptions, checkJobsOptions, leaseNameOf, type OpenJobsOptions, type RunOnceOptions } from "./jobs/jobOptions.ts"
+import {
+  checkJobOptions,
+  checkJobsOptions,
+  leaseNameOf,
+  type OpenJobsOptions,
+  type RunOnceOptions
+} from "./jobs/jobOptions.ts"
 import { makeJobRunner, type RunResult } from "./jobs/jobRunner.ts"
 import { type JobStatus, readJobStatus } from "./jobs/jobStatus.ts"
 import { checkSignal } from "./lead/checkSignal.ts"
@@ -18,7 +24,7 @@ export { type RunResult } from "./jobs/jobRunner.ts"
 export { type JobStatus } from "./jobs/jobStatus.ts"
 export { type Leading } from "./lead/promiseWork.ts"
 
-/** What `openJobs` returns. */
+/** The scheduled jobs of an application, in one of its replicas. */
 export interface Jobs {
   /**
    * Call it in every replica at each tick. One call runs `job` with `{ signal, token, check }`, and then resolves with `"here"` or rejects
@@ -60,7 +66,8 @@ export const openJobs = async (options: OpenJobsOptions): Promise<Jobs> => {
   else signal.addEventListener("abort", onAbort)
 
   const runOnce = Effect.fnUntraced(function* (given: RunOnceOptions, job: (leading: Leading) => unknown) {
-    if (!Predicate.isFunction(job)) return yield* refusal("runOnce", "job", "the second argument must be the job, a function")
+    if (!Predicate.isFunction(job))
+      return yield* refusal("runOnce", "job", "the second argument must be the job, a function")
     const { name, period } = yield* checkJobOptions(given)
     return yield* runner.runOnce(yield* leaseNameOf("runOnce", settings.name, name), period, (leading) =>
       Effect.promise(async () => job(leading))
@@ -73,8 +80,8 @@ export const openJobs = async (options: OpenJobsOptions): Promise<Jobs> => {
   return { runOnce: (given, job) => run(runOnce(given, job)), status: (name) => run(status(name)), stop }
 }
 
-/** Time to log and to record the outcome of a job that a stop no longer waits for. */
-const lastWordsMillis = 1000
+/** Time to log what a stop has given up. */
+const lastWordsMillis = 50
 
 /** Effect's own scheduler uses `setImmediate`. Under a test's fake timers, `runOnce` would then never resolve. */
 const scheduler = new Scheduler.MixedScheduler("async", (task) => {
@@ -90,7 +97,8 @@ const open = Effect.fnUntraced(function* (options: OpenJobsOptions) {
     const store = yield* Layer.build(yield* openStore(settings.store, settings.lease))
     const runner = yield* Effect.provide(makeJobRunner(settings), store)
     const context = Context.merge(base, store)
-    const run = <A, E>(effect: Effect.Effect<A, E, LeaseStore>) => Effect.runPromiseWith(context)(effect, { scheduler })
+    const run = <A, E>(effect: Effect.Effect<A, E, LeaseStore>) =>
+      Effect.runPromiseWith(context)(effect, { scheduler })
     return { run, runner, settings }
   }).pipe(Effect.provide(base))
 })

@@ -45,7 +45,9 @@ it("rejects with the job's error, does not repeat the job, and keeps its last su
   await runOnce(report, () => "output")
   await vi.advanceTimersByTimeAsync(hour)
   const error = new Error(`cannot reach postgres://app:s3cr3t@db/shop ${"x".repeat(50_000)}\nsecond line`)
-  const failed = runOnce(report, () => new Promise((_, reject) => setTimeout(reject, 60_000, error))).catch((cause) => cause)
+  const failed = runOnce(report, () => new Promise((_, reject) => setTimeout(reject, 60_000, error))).catch(
+    (cause) => cause
+  )
   await vi.advanceTimersByTimeAsync(60_000)
   expect(await failed).toBe(error)
   expect(await runOnce(report, () => expect.unreachable())).toBe("elsewhere")
@@ -64,7 +66,10 @@ it("rejects with the job's error, does not repeat the job, and keeps its last su
 it.each([undefined, null, "text", Object.create(null)])("passes on a thrown %o", async (thrown) => {
   const { runOnce, status } = await open()
   await expect(runOnce(report, () => Promise.reject(thrown))).rejects.toBe(thrown)
-  expect(await status("report")).toMatchObject({ outcome: "failed", error: thrown === "text" ? thrown : null })
+  expect(await status("report")).toMatchObject({
+    outcome: "failed",
+    error: thrown === "text" ? thrown : null
+  })
 })
 
 it("stops by its signal, after a tick that came just before; a later tick is skipped with a warning", async () => {

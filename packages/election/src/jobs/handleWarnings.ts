@@ -44,7 +44,11 @@ export const makeHandleWatch = Effect.fnUntraced(function* ({ name, store }: Pla
     )
     if (rival === undefined || (own.hasWarned && rival.hasWarned)) return Effect.void
     own.hasWarned = rival.hasWarned = true
-    return Effect.logWarning(twoHandles, { name, jobs: [...own.jobs.keys()], otherJobs: [...rival.jobs.keys()] })
+    return Effect.logWarning(twoHandles, {
+      name,
+      jobs: [...own.jobs.keys()],
+      otherJobs: [...rival.jobs.keys()]
+    })
   })
 
   const watch: HandleWatch = {

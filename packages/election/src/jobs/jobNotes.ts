@@ -40,7 +40,9 @@ const reader =
   (name: string): Effect.Effect<Opened<A>, LeaseStoreError, LeaseStore> =>
     Effect.gen(function* () {
       const { notes, system } = yield* LeaseStore
-      if (notes === undefined) return yield* Effect.die(new Error(`jobs need notes, and ${system} keeps none`))
+      if (notes === undefined)
+        return yield* Effect.die(new Error(`jobs need notes, and ${system} keeps none`))
+      const json = Schema.fromJsonString(schema)
       const found = yield* notes.read(name, note)
       const unreadable = Effect.logWarning(
         "the record of scheduled jobs cannot be read, and will be replaced",
@@ -49,10 +51,10 @@ const reader =
       const value =
         found === undefined
           ? empty
-          : yield* Effect.catch(Schema.decodeEffect(Schema.fromJsonString(schema))(found.text), () => unreadable)
+          : yield* Schema.decodeEffect(json)(found.text).pipe(Effect.catch(() => unreadable))
       const replace = (next: A, by: Holder) =>
         Effect.flatMap(
-          Effect.orDie(Schema.encodeEffect(Schema.fromJsonString(schema))({ ...next, version: 1 })),
+          Effect.orDie(Schema.encodeEffect(json)({ ...next, version: 1 })),
           (text) => notes.write(name, note, { by, from: found?.version ?? 0, text })
         )
       return { ...value, replace }

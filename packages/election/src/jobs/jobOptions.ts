@@ -3,7 +3,15 @@ import { hostname } from "node:os"
 import process from "node:process"
 
 import { NodeId } from "@coterie/membership"
-import { checkOptions, duration, OptionInvalid, type OptionsInput, Time, timeProblem, wrongOption } from "@coterie/membership/options"
+import {
+  checkOptions,
+  duration,
+  OptionInvalid,
+  type OptionsInput,
+  Time,
+  timeProblem,
+  wrongOption
+} from "@coterie/membership/options"
 import { Duration, Effect, Schema } from "effect"
 
 import { placeOptions, placeProblem } from "../lead/meetingPlace.ts"
@@ -12,7 +20,8 @@ import type { LoggerOption } from "../lead/programLogger.ts"
 
 const Name = Schema.String.check(
   Schema.makeFilter(
-    (name) => /^[A-Za-z0-9][\w.-]*$/.test(name) || "expected letters, digits and ._-, with a letter or a digit first"
+    (name) =>
+      /^[A-Za-z0-9][\w.-]*$/.test(name) || "expected letters, digits and ._-, with a letter or a digit first"
   )
 )
 
@@ -56,8 +65,12 @@ export const checkJobsOptions = Effect.fnUntraced(function* (input: OpenJobsOpti
 const periodRange = { minimum: Duration.millis(100), maximum: Duration.days(366) }
 
 /** What is wrong with a job's period, if anything. */
-export const periodProblem = (options: { readonly period: Duration.Duration }): ReturnType<typeof wrongOption> | undefined =>
-  Duration.between(options.period, periodRange) ? undefined : wrongOption(options, "period", "must be 100 ms to 366 days")
+export const periodProblem = (options: {
+  readonly period: Duration.Duration
+}): ReturnType<typeof wrongOption> | undefined =>
+  Duration.between(options.period, periodRange)
+    ? undefined
+    : wrongOption(options, "period", "must be 100 ms to 366 days")
 
 const JobOptions = Schema.Struct({
   /** The name of the job: letters, digits and `._-`. Its lease is named `APPLICATION.JOB`, in at most 64 characters. */

@@ -54,7 +54,10 @@ export const openJobRecord = Effect.fnUntraced(function* (name: string) {
 
   const claim = Effect.fnUntraced(function* (tick: Tick, wasLeading: boolean, replaced: Tick | undefined) {
     const { term } = yield* LeaderLease
-    const [lease, { replace, ticks, verdict }] = yield* Effect.all([store.read(name), judge(tick, wasLeading)])
+    const [lease, { replace, ticks, verdict }] = yield* Effect.all([
+      store.read(name),
+      judge(tick, wasLeading)
+    ])
     if (lease?.holder === undefined || lease.epoch !== term) return undefined
     if (verdict === "done") return "done"
     if (verdict === "expired" || verdict === "unknown")

@@ -1,15 +1,16 @@
 /** The jobs of one process: gives each tick an election of its own, and ends them in order when the process stops. */
 import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, References } from "effect"
 
+import type { Leading } from "../lead/promiseWork.ts"
 import { LeaderLease } from "../LeaderLease.ts"
 import { untilKnown } from "../leadership/untilKnown.ts"
-import type { Leading } from "../lead/promiseWork.ts"
 import { LeaseElection } from "../LeaseElection.ts"
 import { LeaseStore } from "../LeaseStore.ts"
 import { type Ending, signed } from "./core/runs.ts"
 import type { Tick } from "./core/ticks.ts"
 import { makeTick } from "./jobRecord.ts"
-import { findRecorded, type NotRun, runTick } from "./runTick.ts"
+import { findRecorded, type NotRun } from "./recordTick.ts"
+import { runTick } from "./runTick.ts"
 import { fieldsOf } from "./tickFields.ts"
 import { makeTickLease, type TickLease } from "./tickLease.ts"
 
@@ -17,149 +18,150 @@ import { makeTickLease, type TickLease } from "./tickLease.ts"
 export type RunResult = "here" | "elsewhere" | "skipped"
 
 /** The checked options of `openJobs`. */
-export interface RunnerSettings {
+interface RunnerSettings {
   readonly self: string
   readonly lease: Duration.Duration
   readonly handOver: Duration.Duration
 }
 
 /** A job. It is never interrupted, only told by its `signal`. */
-type Job<E> = (leading: Leading) => Effect.Effect<unknown, E>
+type Job = (leading: Leading) => Effect.Effect<unknown>
 
 /** A call of `runOnce` that has not returned. */
 interface Call {
   readonly tick: Tick
+  readonly job: Job
+  readonly lease: TickLease
   readonly controller: AbortController
   readonly returned: Deferred.Deferred<void>
-  isRunning: boolean
+  /** The job, once it has started. */
+  run?: "running" | Exit.Exit<unknown>
 }
 
 /** What the calls of one process share. */
 interface Runner extends RunnerSettings {
-  readonly store: LeaseStore["Service"]
   /** Oldest first. */
   readonly calls: Set<Call>
   readonly stopping: Deferred.Deferred<void>
-  /** Completes when a stop no longer waits for jobs. */
-  readonly abandoned: Deferred.Deferred<void>
+  /** Completes when a stop waits no longer. */
+  readonly stopped: Deferred.Deferred<void>
 }
 
 /** After a stop, a tick has this long to be recorded. That is enough if the job's lease is free. */
 const lastChance = Duration.seconds(1)
 
-/** Runs jobs by the leases in a store that keeps notes. It makes no call to the store between ticks. */
+const leftToOthers = { _tag: "Skipped", reason: "this process is stopping, and saw no other process run it" } as const
+
+/** Runs jobs by their leases in the store. It makes no call to the store between ticks. */
 export const makeJobRunner = Effect.fnUntraced(function* (settings: RunnerSettings) {
   const store = yield* LeaseStore
-  const [stopping, abandoned] = [yield* Deferred.make<void>(), yield* Deferred.make<void>()]
-  const runner: Runner = { ...settings, store, stopping, abandoned, calls: new Set() }
-  const { calls, handOver, self } = runner
+  const [stopping, stopped] = [yield* Deferred.make<void>(), yield* Deferred.make<void>()]
+  const runner: Runner = { ...settings, stopping, stopped, calls: new Set() }
+  const { calls, handOver } = runner
 
-  /** `name` is that of the job's lease. Fails as the job does. */
-  const runOnce = Effect.fnUntraced(function* <E>(name: string, period: Duration.Duration, job: Job<E>) {
-    const tick = signed(yield* makeTick(name, period), self)
-    if (Deferred.isDoneUnsafe(abandoned)) return yield* report(tick, stopped)
-    const call: Call = { tick, controller: new AbortController(), returned: Deferred.makeUnsafe(), isRunning: false }
+  /** `name` is that of the job's lease. Dies as the job does. */
+  const runOnce = Effect.fnUntraced(function* (name: string, period: Duration.Duration, job: Job) {
+    const tick = signed(yield* makeTick(name, period), settings.self)
+    if (Deferred.isDoneUnsafe(stopped)) return yield* report(tick, leftToOthers)
+    const lease = makeTickLease(name, settings.lease)
+    const call: Call = { tick, job, lease, controller: new AbortController(), returned: Deferred.makeUnsafe() }
     calls.add(call)
-    const answer = Deferred.isDoneUnsafe(stopping) ? watchOthers(tick) : takePart(runner, call, job)
-    return yield* answer.pipe(
+    const decide = Deferred.isDoneUnsafe(stopping) ? watchOthers(tick) : takePart(runner, call)
+    // A job may still be running then, and a release would let the next run start beside it at once.
+    const abandon = Effect.andThen(Deferred.await(stopped), lease.abandon)
+    return yield* Effect.raceFirst(decide, Effect.as(abandon, leftToOthers)).pipe(
+      Effect.flatMap((notRun) => answer(call, notRun)),
       Effect.provideService(LeaseStore, store),
       Effect.ensuring(Effect.sync(() => calls.delete(call))),
       Effect.ensuring(Deferred.succeed(call.returned, undefined))
     )
   })
 
-  const untilReturned = (some: Iterable<Call>) =>
-    Effect.suspend(() => Effect.forEach([...some], ({ returned }) => Deferred.await(returned)))
-
   /** Running jobs get `handOver` to end, and as long again after their signal. */
   const stop = Effect.gen(function* () {
     yield* Deferred.succeed(stopping, undefined)
-    const begun = [...calls]
-    yield* Effect.timeoutOption(untilReturned(begun), handOver)
-    for (const { controller } of begun) controller.abort()
-    yield* Effect.timeoutOption(untilReturned(begun), handOver)
-    yield* Deferred.succeed(abandoned, undefined)
+    yield* Effect.timeoutOption(untilReturned(calls), handOver)
+    for (const { controller } of calls) controller.abort()
+    yield* Effect.timeoutOption(untilReturned(calls), handOver)
+    yield* Deferred.succeed(stopped, undefined)
     yield* untilReturned(calls)
   })
 
   return { runOnce, stop }
 })
 
-const stopped = { _tag: "Skipped", reason: "this process is stopping, and saw no other process run it" } as const
+/** Waits for the calls of this moment. A scheduler may add new ones for ever. */
+const untilReturned = (calls: ReadonlySet<Call>): Effect.Effect<unknown> =>
+  Effect.forEach([...calls], ({ returned }) => Deferred.await(returned))
 
-const report = (tick: Tick, result: NotRun): Effect.Effect<RunResult> =>
-  result._tag === "Elsewhere"
+const answer = ({ run, tick }: Call, notRun: NotRun | undefined): Effect.Effect<RunResult> => {
+  if (run === undefined) return report(tick, notRun ?? leftToOthers)
+  if (run !== "running") return Effect.as(run, "here")
+  return Effect.as(Effect.logWarning("the job ignores its signal, and is no longer waited for", fieldsOf(tick)), "here")
+}
+
+const report = (tick: Tick, notRun: NotRun): Effect.Effect<RunResult> =>
+  notRun._tag === "Elsewhere"
     ? Effect.succeed("elsewhere")
-    : Effect.as(Effect.logWarning("the job was skipped", { ...fieldsOf(tick), reason: result.reason }), "skipped")
+    : Effect.as(Effect.logWarning("the job was skipped", { ...fieldsOf(tick), reason: notRun.reason }), "skipped")
 
 /** A scheduler goes on ticking while its process stops. Such a tick is left to the other processes. */
-const watchOthers = (tick: Tick): Effect.Effect<RunResult, never, LeaseStore> =>
-  untilKnown(findRecorded(tick)).pipe(
-    Effect.timeoutOrElse({ duration: lastChance, orElse: () => Effect.succeed(stopped) }),
-    Effect.flatMap((result) => report(tick, result))
-  )
+const watchOthers = (tick: Tick): Effect.Effect<NotRun, never, LeaseStore> =>
+  Effect.timeoutOrElse(untilKnown(findRecorded(tick)), { duration: lastChance, orElse: () => Effect.succeed(leftToOthers) })
 
-const takePart = Effect.fnUntraced(function* <E>(runner: Runner, call: Call, job: Job<E>) {
-  const { tick } = call
+/** Undefined if the job was started here. */
+const takePart = Effect.fnUntraced(function* (runner: Runner, call: Call) {
+  const { lease, tick } = call
   // A process whose clock is late needs no election.
   const recorded = yield* findRecorded(tick)
-  if (recorded !== undefined) return yield* report(tick, recorded)
+  if (recorded !== undefined) return recorded
 
-  const lease = makeTickLease(tick.job, runner.lease)
   const ofJob = () => [...runner.calls].filter((other) => other.tick.job === tick.job)
-  let exit: Exit.Exit<unknown, E> = Exit.void
-  const result = yield* runTick({
-    tick,
-    lease,
-    run: runJob(runner, call, lease, (leading) =>
-      Effect.onExit(job(leading), (ended) => Effect.sync(() => void (exit = ended)))
-    ),
-    giveUp: Deferred.await(runner.stopping).pipe(
-      Effect.andThen(Effect.sleep(Duration.min(lastChance, runner.handOver))),
-      Effect.as(stopped.reason)
-    ),
-    isRunningHere: () => ofJob().some(({ isRunning }) => isRunning),
-    isQueued: () => ofJob()[0] !== call
-  }).pipe(Effect.ensuring(lease.release), Effect.provide(electionFor(runner, tick.job, lease), { local: true }))
-
-  if (result._tag === "Elsewhere" || result._tag === "Skipped") return yield* report(tick, result)
-  return yield* Effect.as(exit, "here" as const)
-})
-
-const electionFor = ({ lease: ttl, self, store }: Runner, name: string, lease: TickLease) =>
-  LeaseElection.layer({ self, name, ttl, poll: Math.min(500, Duration.toMillis(ttl) / 20) }).pipe(
-    Layer.provide(Layer.succeed(LeaseStore, lease.wrap(store))),
+  const election = LeaseElection.layer({
+    self: runner.self,
+    name: tick.job,
+    ttl: lease.length,
+    poll: Math.min(500, Duration.toMillis(lease.length) / 20)
+  }).pipe(
+    Layer.provide(Layer.succeed(LeaseStore, lease.wrap(yield* LeaseStore))),
     // Each run is logged, which says more than "this node leads".
     Layer.provide(Layer.succeed(References.MinimumLogLevel, "Warn"))
   )
+  const result = yield* runTick({
+    tick,
+    lease,
+    run: runJob(call, Deferred.await(runner.stopped)),
+    giveUp: Deferred.await(runner.stopping).pipe(
+      Effect.andThen(Effect.sleep(Duration.min(lastChance, runner.handOver))),
+      Effect.as(leftToOthers.reason)
+    ),
+    isRunningHere: () => ofJob().some(({ run }) => run === "running"),
+    isQueued: () => ofJob()[0] !== call
+  }).pipe(Effect.ensuring(lease.release), Effect.provide(election, { local: true }))
+  return result._tag === "Ran" || result._tag === "Lost" ? undefined : result
+})
 
-/** Runs the job, and logs how it ended. If the lease is lost, this aborts the job's signal and still waits for the job. */
-const runJob = Effect.fnUntraced(function* <E>(runner: Runner, call: Call, lease: TickLease, job: Job<E>) {
+/** If the lease is lost, this aborts the job's signal, and still waits for the job until `giveUp`. */
+const runJob = Effect.fnUntraced(function* (call: Call, giveUp: Effect.Effect<void>) {
   const { check, term } = yield* LeaderLease
   const runSync = Effect.runSyncWith(yield* Effect.context())
-  const { controller, tick } = call
-  const { signal } = controller
-  const fields = { ...fieldsOf(tick), token: term }
-  const logged = Effect.gen(function* () {
-    const [took, exit] = yield* Effect.timed(Effect.exit(job({ signal, token: term, check: () => runSync(check) })))
-    call.isRunning = false
-    const timed = { ...fields, durationMillis: Math.round(Duration.toMillis(took)) }
-    if (signal.aborted) return yield* Effect.as(Effect.logWarning("the job was interrupted", timed), interrupted)
-    if (Exit.isSuccess(exit)) return yield* Effect.as(Effect.logInfo("the job succeeded", timed), succeeded)
-    yield* Effect.logError("the job failed", timed, exit.cause)
-    return failed(Cause.squash(exit.cause))
+  const { controller, job, tick } = call
+  const leading: Leading = { signal: controller.signal, token: term, check: () => runSync(check) }
+  const run = Effect.gen(function* () {
+    call.run = "running"
+    const [took, exit] = yield* Effect.timed(Effect.exit(job(leading)))
+    call.run = exit
+    const fields = { ...fieldsOf(tick), token: term, durationMillis: Math.round(Duration.toMillis(took)) }
+    if (controller.signal.aborted) return yield* Effect.as(Effect.logWarning("the job was interrupted", fields), interrupted)
+    if (Exit.isSuccess(exit)) return yield* Effect.as(Effect.logInfo("the job succeeded", fields), succeeded)
+    return yield* Effect.as(Effect.logError("the job failed", fields, exit.cause), failed(Cause.squash(exit.cause)))
   })
-  const abandon = Effect.gen(function* () {
-    yield* Deferred.await(runner.abandoned)
-    // A release would let the next run start beside this one at once.
-    lease.abandon()
-    yield* Effect.logWarning("the job ignores its signal, and is no longer waited for", fields)
-    return interrupted
-  })
-  call.isRunning = true
-  const running = yield* Effect.forkDetach(logged)
-  const ended = Effect.raceFirst(Fiber.join(running), abandon)
-  return yield* Effect.onInterrupt(ended, () => Effect.andThen(Effect.sync(() => controller.abort()), ended))
+  return yield* Effect.acquireUseRelease(Effect.forkDetach(run, { startImmediately: true }), Fiber.join, (running) =>
+    Effect.suspend(() => {
+      if (call.run === "running") controller.abort()
+      return Effect.asVoid(Effect.raceFirst(Fiber.await(running), giveUp))
+    })
+  )
 })
 
 const succeeded: Ending = { outcome: "succeeded" }

@@ -51,7 +51,8 @@ export const readJobStatus = Effect.fnUntraced(function* (
     const { held, status } = yield* readOnce(name)
     if (held === undefined) return status
     if (first?.lease.epoch !== held.epoch) first = { lease: held, atMillis: yield* monotonicMillis }
-    if (held.seq !== first.lease.seq) return { ...status, outcome: "running", ranOn: nodeOf(held.holder ?? "") }
+    if (held.seq !== first.lease.seq)
+      return { ...status, outcome: "running", ranOn: nodeOf(held.holder ?? "") }
     if (atMillis - first.atMillis >= renewalMillisOf(held)) return status
     if (atMillis >= endMillis) return { ...status, outcome: "unknown" }
     yield* Effect.sleep(pollMillis)
@@ -59,9 +60,7 @@ export const readJobStatus = Effect.fnUntraced(function* (
 })
 
 /** The status, supposing that the job is not running. `held` is the lease if its holder may still be running the job. */
-const readOnce = Effect.fnUntraced(function* (
-  name: string
-) {
+const readOnce = Effect.fnUntraced(function* (name: string) {
   // In this order: a run that has released its lease has recorded its outcome.
   const { ticks } = yield* Effect.catchIf(readTicks(name), isUnused, () => Effect.succeed({ ticks: [] }))
   const tick = ticks.find(({ job }) => job === name)
@@ -71,20 +70,25 @@ const readOnce = Effect.fnUntraced(function* (
   const run = recent.find(({ id }) => id === tick.id)
   const signer = signerOf(tick)
   const status: JobStatus = {
+    ...noRecord,
     name,
     lastTick: timeOf(tick.atMillis),
     ranOn: signer ?? null,
-    outcome: run?.outcome ?? (signer === undefined ? "unknown" : "interrupted"),
-    durationMillis: run?.durationMillis ?? null,
-    error: run?.error ?? null,
-    lastSuccess: timeOf(lastSuccess?.endedAtMillis)
+    outcome: signer === undefined ? "unknown" : "interrupted",
+    ...(run && { outcome: run.outcome, durationMillis: run.durationMillis, error: run.error ?? null }),
+    ...(lastSuccess && { lastSuccess: timeOf(lastSuccess.endedAtMillis) })
   }
-  const holder = lease?.holder === undefined ? undefined : nodeOf(lease.holder)
-  const mayRun = run === undefined && holder !== undefined && holder === (signer ?? holder)
-  return { status, held: mayRun ? lease : undefined }
+  const isRunnersLease = lease?.holder !== undefined && (signer === undefined || nodeOf(lease.holder) === signer)
+  return { status, held: run === undefined && isRunnersLease ? lease : undefined }
 })
 
-const noRecord = { lastTick: null, ranOn: null, outcome: null, durationMillis: null, error: null, lastSuccess: null }
+const noRecord = {
+  lastTick: null,
+  ranOn: null,
+  outcome: null,
+  durationMillis: null,
+  error: null,
+  lastSuccess: null
+}
 
-const timeOf = (millis: number | undefined): string | null =>
-  millis === undefined ? null : DateTime.formatIso(DateTime.makeUnsafe(millis))
+const timeOf = (millis: number): string => DateTime.formatIso(DateTime.makeUnsafe(millis))

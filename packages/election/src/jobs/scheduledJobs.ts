@@ -1,6 +1,6 @@
 /** `runOnce` of the handle: keeps the latest tick of each job, and runs it when this process leads and the record allows it. */
 import { checkOptions, OptionInvalid, Time } from "@coterie/membership/options"
-import { Duration, Effect, Fiber, Latch, Predicate, Schema } from "effect"
+import { type Duration, Effect, Fiber, Latch, Predicate, Schema } from "effect"
 
 import { Election } from "../Election.ts"
 import type { Leading } from "../lead/promiseWork.ts"

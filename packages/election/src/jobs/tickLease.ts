@@ -4,7 +4,7 @@
  * That election often ends while a takeover is under way, because another process has recorded the tick. If the takeover then succeeded
  * unnoticed, the next tick would wait for a holder that is gone. So this watches the calls to the store, and releases whatever was taken.
  */
-import { Duration, Effect, Schedule, Semaphore } from "effect"
+import { Deferred, type Duration, Effect, Schedule, Semaphore } from "effect"
 
 import { retryDelay } from "../leadership/untilKnown.ts"
 import type { Holder, LeaseStore } from "../LeaseStore.ts"
@@ -21,13 +21,14 @@ export interface TickLease {
   readonly holder: () => Holder | undefined
   /** Stops contending and releases the lease. Run it before the election closes. */
   readonly release: Effect.Effect<void>
-  /** Stops contending, and leaves the lease to expire. */
-  readonly abandon: () => void
+  /** Stops contending, and leaves the lease to expire. Also ends a release that is under way. */
+  readonly abandon: Effect.Effect<void>
 }
 
 /** Watches the lease of this name. */
 export const makeTickLease = (name: string, length: Duration.Duration): TickLease => {
   const oneAtATime = Semaphore.makeUnsafe(1)
+  const abandoned = Deferred.makeUnsafe<void>()
   let isOver = false
   let held: Holder | undefined
   /** The last takeover that was not refused. If it has had no answer, it may have succeeded. */
@@ -64,6 +65,7 @@ export const makeTickLease = (name: string, length: Duration.Duration): TickLeas
     return oneAtATime.withPermit(releaseOnce).pipe(
       Effect.retry({ times: 2, schedule: Schedule.spaced(retryDelay) }),
       Effect.timeout(length),
+      Effect.raceFirst(Deferred.await(abandoned)),
       Effect.catch(({ message }) =>
         Effect.logWarning("the job's lease could not be released, so its next run may start one lease late", {
           job: name,
@@ -73,5 +75,10 @@ export const makeTickLease = (name: string, length: Duration.Duration): TickLeas
     )
   })
 
-  return { length, wrap, holder: () => held, release, abandon: () => void (isOver = true) }
+  const abandon = Effect.sync(() => {
+    isOver = true
+    Deferred.doneUnsafe(abandoned, Effect.void)
+  })
+
+  return { length, wrap, holder: () => held, release, abandon }
 }

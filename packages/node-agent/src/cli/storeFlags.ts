@@ -11,7 +11,9 @@ import { environment } from "./process/environment.ts"
 export const storeFlags = {
   store: Flag.String("store").pipe(
     Flag.withMetavar("URL"),
-    Flag.withDescription("Where the lease is: redis://, postgres://, etcd:, rqlite:, sqlite: or kubernetes: (env COTERIE_STORE)"),
+    Flag.withDescription(
+      "Where the lease is: redis://, postgres://, etcd:, rqlite:, sqlite: or kubernetes: (env COTERIE_STORE)"
+    ),
     Flag.optional
   ),
   storeFile: Flag.String("store-file").pipe(
@@ -24,7 +26,10 @@ export const storeFlags = {
 const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
 
 /** The store's URL, from the flags or the environment. */
-export const storeOf = ({ store, storeFile }: Command.Command.Config.Infer<typeof storeFlags>): Effect.Effect<string, CliFailure> => {
+export const storeOf = ({
+  store,
+  storeFile
+}: Command.Command.Config.Infer<typeof storeFlags>): Effect.Effect<string, CliFailure> => {
   if (Option.isNone(storeFile)) {
     const url = Option.getOrElse(store, () => environment["COTERIE_STORE"] ?? "")
     return url === ""
@@ -37,4 +42,3 @@ export const storeOf = ({ store, storeFile }: Command.Command.Config.Infer<typeo
     catch: (cause) => usage(`cannot read --store-file: ${String(cause)}`)
   })
 }
-

@@ -64,6 +64,7 @@ const shapeOfCall = (
   if (name === "withDefault") return { ...of(first), isOptional: true, fallback: at(second) }
   if (/^Schema\.optional(Key)?$/.test(name)) return { ...of(first), isOptional: true }
   if (/^Schema\.(Literals|Union|RedactedFromValue)$/.test(name)) return of(first)
+  if (name === "Schema.requiredKey") return { ...of(first), isOptional: false }
   if (name === "Schema.Redacted") return { type: "`Redacted`" }
   if (name === "Schema.declare") return of(guardedType(first))
   if (name === "Schema.Struct") {

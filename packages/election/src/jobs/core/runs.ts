@@ -35,7 +35,9 @@ export const withRun = (runs: Runs, run: Run): Runs => ({
 
 /** Whether a recent run was for this tick, as any process saw it. */
 export const hasRun = ({ recent }: Runs, tick: Tick): boolean =>
-  recent.some(({ atMillis }) => !isBefore({ ...tick, atMillis }, tick) && !isBefore(tick, { ...tick, atMillis }))
+  recent.some(
+    ({ atMillis }) => !isBefore({ ...tick, atMillis }, tick) && !isBefore(tick, { ...tick, atMillis })
+  )
 
 /** The tick with the name of its process in its id. One write then records both, in a note that earlier releases still read. */
 export const signed = (tick: Tick, self: string): Tick => ({ ...tick, id: holderName(self, tick.id) })
@@ -48,6 +50,9 @@ const errorLengthMax = 200
 /** The part of an error's message that may be stored: the start of its first line, without the credentials in URLs. */
 export const shortError = (message: string): string => {
   const [line = ""] = message.trim().split("\n", 1)
-  const text = line.slice(0, 10 * errorLengthMax).replaceAll(/:\/\/\S*@/g, "://***@").replaceAll(/(password=)[^\s&]*/gi, "$1***")
+  const text = line
+    .slice(0, 10 * errorLengthMax)
+    .replaceAll(/:\/\/\S*@/g, "://***@")
+    .replaceAll(/(password=)[^\s&]*/gi, "$1***")
   return text.length > errorLengthMax ? `${text.slice(0, errorLengthMax - 1)}…` : text
 }

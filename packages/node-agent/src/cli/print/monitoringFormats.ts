@@ -17,7 +17,11 @@ export interface PluginResult {
 const withoutBars = (text: string): string => printable(text).replaceAll("|", "¦")
 
 /** The first line is the summary, and `data` follows it. */
-export const pluginResult = (state: (typeof states)[number], [first = "", ...more]: ReadonlyArray<string>, data = ""): PluginResult => ({
+export const pluginResult = (
+  state: (typeof states)[number],
+  [first = "", ...more]: ReadonlyArray<string>,
+  data = ""
+): PluginResult => ({
   code: states.indexOf(state),
   lines: [`COTERIE ${state} - ${withoutBars(first)}${data}`, ...more.map(withoutBars)]
 })
@@ -33,7 +37,10 @@ export const nagiosFailure = ({
 
 /** Prints a plugin's output, and ends with its exit code. */
 export const printPluginResult = ({ code, lines }: PluginResult): Effect.Effect<void, CliFailure> =>
-  Effect.andThen(Console.log(lines.join("\n")), code === 0 ? Effect.void : new CliFailure({ code, detail: "" }))
+  Effect.andThen(
+    Console.log(lines.join("\n")),
+    code === 0 ? Effect.void : new CliFailure({ code, detail: "" })
+  )
 
 /** One value of a gauge; left out if it is undefined. */
 export type Sample = readonly [labels: Readonly<Record<string, string>>, value: number | boolean | undefined]
@@ -41,7 +48,9 @@ export type Sample = readonly [labels: Readonly<Record<string, string>>, value: 
 const quoted = (text: string): string => `"${text.replaceAll(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`
 
 /** Makes the lines of gauges whose names begin with `prefix`, and which all have the `common` labels. */
-export const gauges = (prefix: string, common: Sample[0] = {}) => (name: string, help: string, samples: ReadonlyArray<Sample>): ReadonlyArray<string> => {
+export const gauges =
+  (prefix: string, common: Sample[0] = {}) =>
+  (name: string, help: string, samples: ReadonlyArray<Sample>): ReadonlyArray<string> => {
     const lines = samples.flatMap(([labels, value]) => {
       const pairs = Object.entries({ ...common, ...labels }).map(([key, text]) => `${key}=${quoted(text)}`)
       return value === undefined ? [] : `${prefix}_${name}{${pairs.join(",")}} ${Number(value)}`

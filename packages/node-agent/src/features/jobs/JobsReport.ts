@@ -19,4 +19,7 @@ const ReportedJob = Schema.Struct({
 export type ReportedJob = typeof ReportedJob.Type
 
 /** The jobs, in the order in which they were named. */
-export const JobsReport = Schema.Struct({ schema: Schema.Literal("jobs/v1"), jobs: Schema.Array(ReportedJob) })
+export const JobsReport = Schema.Struct({
+  schema: Schema.Literal("jobs/v1"),
+  jobs: Schema.Array(ReportedJob)
+})

@@ -9,7 +9,7 @@ import { Json, Timeout } from "../../cli/options.ts"
 import { nagiosFailure, printPluginResult } from "../../cli/print/monitoringFormats.ts"
 import { note, printReport } from "../../cli/print/output.ts"
 import { storeOf } from "../../cli/storeFlags.ts"
-import { describeSuccess, jobLines, nagiosJobs, prometheusJobs } from "./describeJobs.ts"
+import { ageMillis, describeSuccess, jobLines, nagiosJobs, prometheusJobs } from "./describeJobs.ts"
 import type { JobsFlags } from "./flags.ts"
 import { JobsReport, type ReportedJob } from "./JobsReport.ts"
 
@@ -40,7 +40,10 @@ export const showJobs = Effect.fnUntraced(function* (given: JobsFlags) {
 const readJobs = Effect.fnUntraced(
   function* (flags: JobsFlags) {
     if (Option.isSome(flags.format) && (yield* Json))
-      return yield* new CliFailure({ code: exitCode.usage, detail: "--format cannot be combined with --json" })
+      return yield* new CliFailure({
+        code: exitCode.usage,
+        detail: "--format cannot be combined with --json"
+      })
     const [store, timeout] = [yield* storeOf(flags), yield* Timeout]
     for (const name of flags.names) yield* checkLeadOptions({ store, name })
     const statuses = yield* Effect.forEach(flags.names, (name) => readJobStatus(name, timeout), {
@@ -64,6 +67,7 @@ const readJobs = Effect.fnUntraced(
 const judge = (status: JobStatus, maxAge: JobsFlags["maxAge"], nowMillis: number): ReportedJob => {
   if (Option.isNone(maxAge)) return status
   // A time far in the future must not silence the alarm until then.
-  const ageMillis = status.lastSuccess === null ? Infinity : Math.abs(nowMillis - Date.parse(status.lastSuccess))
-  return { ...status, isOverdue: ageMillis > Duration.toMillis(maxAge.value) }
+  const millis =
+    status.lastSuccess === null ? Infinity : Math.abs(ageMillis(status.lastSuccess, nowMillis))
+  return { ...status, isOverdue: millis > Duration.toMillis(maxAge.value) }
 }

@@ -87,7 +87,9 @@ const onceOf = Effect.fnUntraced(function* (
 ) {
   const scheduled = Option.isSome(period) ? yield* scheduledRun(name, period.value, lease) : undefined
   const giveUp =
-    held === undefined ? [] : [Effect.as(held, exitCode.ok), failWithoutStore(yield* Election, yield* Timeout)]
+    held === undefined
+      ? []
+      : [Effect.as(held, exitCode.ok), failWithoutStore(yield* Election, yield* Timeout)]
   return scheduled === undefined && held === undefined ? undefined : ({ giveUp, scheduled } satisfies Once)
 })
 
@@ -120,7 +122,11 @@ const runCommand = Effect.fnUntraced(function* (
     })
     const run =
       once?.scheduled?.(lead) ??
-      Effect.catchTag(election.whileLeader(Effect.map(lead, ({ code }) => code)), "LeadershipLost", () => Effect.undefined)
+      Effect.catchTag(
+        election.whileLeader(Effect.map(lead, ({ code }) => code)),
+        "LeadershipLost",
+        () => Effect.undefined
+      )
     const code = yield* Effect.raceFirst(giveUp, run)
     if (code !== undefined) return code
     if (!hasStarted) continue

@@ -26,13 +26,21 @@ beforeAll(async () => {
   await jobs.runOnce({ name: "invoice", period: "1 day" }, () => {})
   vi.setSystemTime("2030-01-02T03:00:00Z")
   await jobs.runOnce({ name: "report", period: "1 day" }, () => {})
-  await jobs.runOnce({ name: "invoice", period: "1 day" }, () => Promise.reject(new Error("no paper | ink"))).catch(() => {})
+  await jobs
+    .runOnce({ name: "invoice", period: "1 day" }, () => Promise.reject(new Error("no paper | ink")))
+    .catch(() => {})
   // Durations come from the real monotonic clock.
-  sql("app.db", "UPDATE coterie_lease SET holder = json_set(holder, '$.recent[#-1].durationMillis', 1500) WHERE name LIKE '%#outcomes'")
+  sql(
+    "app.db",
+    "UPDATE coterie_lease SET holder = json_set(holder, '$.recent[#-1].durationMillis', 1500) WHERE name LIKE '%#outcomes'"
+  )
   statuses = [await jobs.status("report"), await jobs.status("invoice")]
   await jobs.stop()
   // As the earlier release records a tick.
-  const note = { version: 1, ticks: [{ job: "backup", atMillis: Date.parse("2030-01-02T01:00:00Z"), periodMillis: 1000, id: "k3x" }] }
+  const note = {
+    version: 1,
+    ticks: [{ job: "backup", atMillis: Date.parse("2030-01-02T01:00:00Z"), periodMillis: 1000, id: "k3x" }]
+  }
   sql("app.db", `INSERT INTO coterie_lease VALUES('backup#jobs', '${JSON.stringify(note)}', 1, 1, 1)`)
   vi.setSystemTime("2030-01-02T06:00:00Z")
 })
@@ -76,16 +84,30 @@ it.each([
 })
 
 it.each([
-  [[store, "shop.report"], 0, "OK - shop.report last succeeded 3h ago | overdue=0;;;0;1 'shop.report_success_age'=10800s"],
+  [
+    [store, "shop.report"],
+    0,
+    "OK - shop.report last succeeded 3h ago | overdue=0;;;0;1 'shop.report_success_age'=10800s"
+  ],
   [[store, "shop.invoice"], 1, "WARNING - shop.invoice: failed: no paper ¦ ink |"],
   [[store, "shop.invoice", "--max-age=26h"], 2, "CRITICAL - shop.invoice last succeeded 1d3h ago |"],
   [["--store=mysql://db", "shop.report"], 3, "UNKNOWN - store must begin with"]
 ])("--format nagios, case %#", async (words, code, summary) => {
-  expect(await jobs(...words, "--format=nagios")).toMatchObject({ code, out: expect.stringContaining(`COTERIE ${summary}`) })
+  expect(await jobs(...words, "--format=nagios")).toMatchObject({
+    code,
+    out: expect.stringContaining(`COTERIE ${summary}`)
+  })
 })
 
 it("--format prometheus gives 0 as the time of a success that never was, and exits with 0", async () => {
-  const { code, out } = await jobs(store, "shop.invoice", "shop.none", "shop.none", "--format=prometheus", "--max-age=28h")
+  const { code, out } = await jobs(
+    store,
+    "shop.invoice",
+    "shop.none",
+    "shop.none",
+    "--format=prometheus",
+    "--max-age=28h"
+  )
   expect(code).toBe(0)
   expect(out.split("\n").filter((line) => !/^#|last_outcome.* 0$/.test(line))).toMatchInlineSnapshot(`
     [
@@ -105,8 +127,14 @@ it("--format prometheus gives 0 as the time of a success that never was, and exi
 
 it("creates no file and no table", async () => {
   const missing = `--store=sqlite:${folder}/missing.db`
-  expect(await jobs(missing, "backup")).toMatchObject({ code: 3, detail: expect.stringContaining("missing.db") })
-  expect(await jobs(missing, "backup", "--format=prometheus")).toMatchObject({ code: 0, out: expect.stringMatching(/\ncoterie_jobs_up\{name="backup"\} 0$/) })
+  expect(await jobs(missing, "backup")).toMatchObject({
+    code: 3,
+    detail: expect.stringContaining("missing.db")
+  })
+  expect(await jobs(missing, "backup", "--format=prometheus")).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/\ncoterie_jobs_up\{name="backup"\} 0$/)
+  })
   expect(existsSync(join(folder, "missing.db"))).toBe(false)
   sql("other.db", "CREATE TABLE users(id)")
   expect(await jobs(`--store=sqlite:${folder}/other.db`, "backup", "--max-age=1h")).toMatchObject({ code: 4 })

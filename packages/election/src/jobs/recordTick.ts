@@ -1,0 +1,85 @@
+/** What a tick reads and writes in the notes beside its job's lease. */
+import { logSeldom } from "@coterie/membership/logSeldom"
+import { Clock, Duration, Effect, Schedule } from "effect"
+
+import type { LeaseStore, LeaseStoreError } from "../LeaseStore.ts"
+import { type Ending, hasRun, type Run, shortError, withRun } from "./core/runs.ts"
+import { isBefore, judgeTick, type Tick } from "./core/ticks.ts"
+import { readRuns, readTicks } from "./jobNotes.ts"
+import { fieldsOf } from "./tickFields.ts"
+import type { TickLease } from "./tickLease.ts"
+
+/** Why this process did not run a tick. */
+export type NotRun =
+  | { readonly _tag: "Elsewhere" }
+  | { readonly _tag: "Skipped"; readonly reason: string; readonly isStoreDown?: boolean }
+
+const skipped = (reason: string): NotRun => ({ _tag: "Skipped", reason })
+
+const judge = Effect.fnUntraced(function* (tick: Tick) {
+  const { replace, ticks } = yield* readTicks(tick.job)
+  const verdict = judgeTick(ticks, tick, { nowMillis: yield* Clock.currentTimeMillis, isCatchUp: false })
+  const record = { ticks: [...ticks.filter(({ job }) => job !== tick.job), tick] }
+  if (verdict !== "done") return { verdict, settled: undefined, replace, record }
+  const isOvertaken = ticks.some((last) => last.job === tick.job && isBefore(tick, last))
+  const settled: NotRun =
+    isOvertaken && !hasRun(yield* readRuns(tick.job), tick)
+      ? skipped("a later tick has run, and the store shows no run of this tick")
+      : { _tag: "Elsewhere" }
+  return { verdict, settled, replace, record }
+})
+
+/** Undefined until another process has recorded this tick or a later one, and while the store does not answer. */
+export const findRecorded = (tick: Tick): Effect.Effect<NotRun | undefined, never, LeaseStore> =>
+  Effect.match(judge(tick), { onFailure: () => undefined, onSuccess: ({ settled }) => settled })
+
+/** One try to record the tick; undefined means try again. */
+export const recordTick = (tick: Tick, lease: TickLease): Effect.Effect<NotRun | "recorded" | undefined, never, LeaseStore> =>
+  Effect.gen(function* () {
+    const by = lease.holder()
+    if (by === undefined) return undefined
+    const { record, replace, settled, verdict } = yield* judge(tick)
+    if (settled !== undefined) return settled
+    if (verdict === "expired") return skipped("its period was over when this process got the job's lease")
+    if (!(yield* replace(record, by))) return undefined
+    if (verdict === "dueDespiteFuture") yield* Effect.logWarning(recordedInFuture, fieldsOf(tick))
+    return "recorded" as const
+  }).pipe(
+    Effect.catch(({ message }: LeaseStoreError) =>
+      Effect.logWarning("the job waits, because its tick cannot be recorded", {
+        job: tick.job,
+        reason: message
+      }).pipe(logSeldom(`tick not recorded: ${tick.job}`), Effect.as(undefined))
+    )
+  )
+
+const recordedInFuture =
+  "the job's last tick is recorded in the future, so it may run twice; check the clocks of all machines"
+
+/** Tries for as long as one lease lasts. Without the outcome, the run shows as interrupted. */
+export const recordOutcome = Effect.fnUntraced(function* (tick: Tick, lease: TickLease,
+  { error, outcome }: Ending,
+  took: Duration.Duration
+) {
+  const run: Run = {
+    id: tick.id,
+    atMillis: tick.atMillis,
+    endedAtMillis: Math.round(yield* Clock.currentTimeMillis),
+    durationMillis: Math.round(Duration.toMillis(took)),
+    outcome,
+    ...(error !== undefined && { error: shortError(error) })
+  }
+  const write = Effect.gen(function* () {
+    const { replace, ...runs } = yield* readRuns(tick.job)
+    const by = lease.holder()
+    return by !== undefined && (yield* replace(withRun(runs, run), by))
+  })
+  yield* Effect.orElseSucceed(write, () => false).pipe(
+    Effect.repeat({ until: (isWritten) => isWritten, schedule: Schedule.spaced("500 millis") }),
+    Effect.timeoutOrElse({
+      duration: lease.length,
+      orElse: () =>
+        Effect.logWarning("the job's outcome could not be recorded", { ...fieldsOf(tick), outcome })
+    })
+  )
+})
