@@ -53,9 +53,8 @@ const reader =
           ? empty
           : yield* Schema.decodeEffect(json)(found.text).pipe(Effect.catch(() => unreadable))
       const replace = (next: A, by: Holder) =>
-        Effect.flatMap(
-          Effect.orDie(Schema.encodeEffect(json)({ ...next, version: 1 })),
-          (text) => notes.write(name, note, { by, from: found?.version ?? 0, text })
+        Effect.flatMap(Effect.orDie(Schema.encodeEffect(json)({ ...next, version: 1 })), (text) =>
+          notes.write(name, note, { by, from: found?.version ?? 0, text })
         )
       return { ...value, replace }
     })

@@ -50,7 +50,10 @@ interface Runner extends RunnerSettings {
 /** After a stop, a tick has this long to be recorded. That is enough if the job's lease is free. */
 const lastChance = Duration.seconds(1)
 
-const leftToOthers = { _tag: "Skipped", reason: "this process is stopping, and saw no other process run it" } as const
+const leftToOthers = {
+  _tag: "Skipped",
+  reason: "this process is stopping, and saw no other process run it"
+} as const
 
 /** Runs jobs by their leases in the store. It makes no call to the store between ticks. */
 export const makeJobRunner = Effect.fnUntraced(function* (settings: RunnerSettings) {
@@ -64,7 +67,13 @@ export const makeJobRunner = Effect.fnUntraced(function* (settings: RunnerSettin
     const tick = signed(yield* makeTick(name, period), settings.self)
     if (Deferred.isDoneUnsafe(stopped)) return yield* report(tick, leftToOthers)
     const lease = makeTickLease(name, settings.lease)
-    const call: Call = { tick, job, lease, controller: new AbortController(), returned: Deferred.makeUnsafe() }
+    const call: Call = {
+      tick,
+      job,
+      lease,
+      controller: new AbortController(),
+      returned: Deferred.makeUnsafe()
+    }
     calls.add(call)
     const decide = Deferred.isDoneUnsafe(stopping) ? watchOthers(tick) : takePart(runner, call)
     // A job may still be running then, and a release would let the next run start beside it at once.
@@ -97,17 +106,26 @@ const untilReturned = (calls: ReadonlySet<Call>): Effect.Effect<unknown> =>
 const answer = ({ run, tick }: Call, notRun: NotRun | undefined): Effect.Effect<RunResult> => {
   if (run === undefined) return report(tick, notRun ?? leftToOthers)
   if (run !== "running") return Effect.as(run, "here")
-  return Effect.as(Effect.logWarning("the job ignores its signal, and is no longer waited for", fieldsOf(tick)), "here")
+  return Effect.as(
+    Effect.logWarning("the job ignores its signal, and is no longer waited for", fieldsOf(tick)),
+    "here"
+  )
 }
 
 const report = (tick: Tick, notRun: NotRun): Effect.Effect<RunResult> =>
   notRun._tag === "Elsewhere"
     ? Effect.succeed("elsewhere")
-    : Effect.as(Effect.logWarning("the job was skipped", { ...fieldsOf(tick), reason: notRun.reason }), "skipped")
+    : Effect.as(
+        Effect.logWarning("the job was skipped", { ...fieldsOf(tick), reason: notRun.reason }),
+        "skipped"
+      )
 
 /** A scheduler goes on ticking while its process stops. Such a tick is left to the other processes. */
 const watchOthers = (tick: Tick): Effect.Effect<NotRun, never, LeaseStore> =>
-  Effect.timeoutOrElse(untilKnown(findRecorded(tick)), { duration: lastChance, orElse: () => Effect.succeed(leftToOthers) })
+  Effect.timeoutOrElse(untilKnown(findRecorded(tick)), {
+    duration: lastChance,
+    orElse: () => Effect.succeed(leftToOthers)
+  })
 
 /** Undefined if the job was started here. */
 const takePart = Effect.fnUntraced(function* (runner: Runner, call: Call) {
@@ -152,15 +170,22 @@ const runJob = Effect.fnUntraced(function* (call: Call, giveUp: Effect.Effect<vo
     const [took, exit] = yield* Effect.timed(Effect.exit(job(leading)))
     call.run = exit
     const fields = { ...fieldsOf(tick), token: term, durationMillis: Math.round(Duration.toMillis(took)) }
-    if (controller.signal.aborted) return yield* Effect.as(Effect.logWarning("the job was interrupted", fields), interrupted)
+    if (controller.signal.aborted)
+      return yield* Effect.as(Effect.logWarning("the job was interrupted", fields), interrupted)
     if (Exit.isSuccess(exit)) return yield* Effect.as(Effect.logInfo("the job succeeded", fields), succeeded)
-    return yield* Effect.as(Effect.logError("the job failed", fields, exit.cause), failed(Cause.squash(exit.cause)))
+    return yield* Effect.as(
+      Effect.logError("the job failed", fields, exit.cause),
+      failed(Cause.squash(exit.cause))
+    )
   })
-  return yield* Effect.acquireUseRelease(Effect.forkDetach(run, { startImmediately: true }), Fiber.join, (running) =>
-    Effect.suspend(() => {
-      if (call.run === "running") controller.abort()
-      return Effect.asVoid(Effect.raceFirst(Fiber.await(running), giveUp))
-    })
+  return yield* Effect.acquireUseRelease(
+    Effect.forkDetach(run, { startImmediately: true }),
+    Fiber.join,
+    (running) =>
+      Effect.suspend(() => {
+        if (call.run === "running") controller.abort()
+        return Effect.asVoid(Effect.raceFirst(Fiber.await(running), giveUp))
+      })
   )
 })
 

@@ -78,7 +78,8 @@ const readOnce = Effect.fnUntraced(function* (name: string) {
     ...(run && { outcome: run.outcome, durationMillis: run.durationMillis, error: run.error ?? null }),
     ...(lastSuccess && { lastSuccess: timeOf(lastSuccess.endedAtMillis) })
   }
-  const isRunnersLease = lease?.holder !== undefined && (signer === undefined || nodeOf(lease.holder) === signer)
+  const isRunnersLease =
+    lease?.holder !== undefined && (signer === undefined || nodeOf(lease.holder) === signer)
   return { status, held: run === undefined && isRunnersLease ? lease : undefined }
 })
 

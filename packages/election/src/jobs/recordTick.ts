@@ -34,7 +34,10 @@ export const findRecorded = (tick: Tick): Effect.Effect<NotRun | undefined, neve
   Effect.match(judge(tick), { onFailure: () => undefined, onSuccess: ({ settled }) => settled })
 
 /** One try to record the tick; undefined means try again. */
-export const recordTick = (tick: Tick, lease: TickLease): Effect.Effect<NotRun | "recorded" | undefined, never, LeaseStore> =>
+export const recordTick = (
+  tick: Tick,
+  lease: TickLease
+): Effect.Effect<NotRun | "recorded" | undefined, never, LeaseStore> =>
   Effect.gen(function* () {
     const by = lease.holder()
     if (by === undefined) return undefined
@@ -57,7 +60,9 @@ const recordedInFuture =
   "the job's last tick is recorded in the future, so it may run twice; check the clocks of all machines"
 
 /** Tries for as long as one lease lasts. Without the outcome, the run shows as interrupted. */
-export const recordOutcome = Effect.fnUntraced(function* (tick: Tick, lease: TickLease,
+export const recordOutcome = Effect.fnUntraced(function* (
+  tick: Tick,
+  lease: TickLease,
   { error, outcome }: Ending,
   took: Duration.Duration
 ) {

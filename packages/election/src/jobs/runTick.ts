@@ -107,4 +107,3 @@ const watch = Effect.fnUntraced(function* <A extends Ending, E>(
     return { _tag: "Skipped", reason, isStoreDown: !present }
   }
 })
-

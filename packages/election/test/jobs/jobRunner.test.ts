@@ -31,7 +31,10 @@ const makeWorld = Effect.fnUntraced(function* (warnings) {
       ...Object.fromEntries(
         ["read", "takeOver", "renew", "release"].map((name) => [name, through(name, store[name])])
       ),
-      notes: { read: through("readNote", (...given) => store.notes.read(...given)), write: through("writeNote", (...given) => store.notes.write(...given)) }
+      notes: {
+        read: through("readNote", (...given) => store.notes.read(...given)),
+        write: through("writeNote", (...given) => store.notes.write(...given))
+      }
     }
     const runner = yield* Effect.provideService(makeJobRunner({ self, lease, handOver }), LeaseStore, own)
     const tick = ({ job = () => Effect.void, name = "app.report", period = minute } = {}) =>
@@ -54,15 +57,15 @@ const makeWorld = Effect.fnUntraced(function* (warnings) {
 })
 
 const inWorld = (body) => () => {
-    const warnings = []
-    const logger = Logger.make(({ logLevel, message: [text, fields] }) => {
-      if (logLevel !== "Info")
-        warnings.push(`${text}${fields?.reason === undefined ? "" : `: ${fields.reason}`}`)
-    })
-    return Effect.flatMap(makeWorld(warnings), Effect.fnUntraced(body)).pipe(
-      Effect.provide([LeaseStore.layerMemory, Logger.layer([logger])])
-    )
-  }
+  const warnings = []
+  const logger = Logger.make(({ logLevel, message: [text, fields] }) => {
+    if (logLevel !== "Info")
+      warnings.push(`${text}${fields?.reason === undefined ? "" : `: ${fields.reason}`}`)
+  })
+  return Effect.flatMap(makeWorld(warnings), Effect.fnUntraced(body)).pipe(
+    Effect.provide([LeaseStore.layerMemory, Logger.layer([logger])])
+  )
+}
 
 /** The results of the calls; undefined for a call that has not returned. */
 const results = (...fibers) => fibers.map((fiber) => fiber.pollUnsafe()?.value)
@@ -71,213 +74,220 @@ const untilAborted = ({ signal }) =>
   Effect.callback((resume) => signal.addEventListener("abort", () => resume(Effect.void)))
 const crash = (process) => void (process.fault = () => Effect.never)
 
-it.effect("one process runs a tick, the other returns while it runs, and between ticks nothing calls the store", inWorld(function* ({
-  a,
-  b,
-  calls,
-  runs,
-  status,
-  warnings
-}) {
-  const ticks = [yield* a.tick(takes(20)), yield* b.tick(takes(20))]
-  yield* pass(0.2)
-  expect(results(...ticks)).toEqual([undefined, "elsewhere"])
-  expect(yield* status()).toMatchObject({ outcome: "running", ranOn: "a", lastSuccess: null })
-  yield* pass(20)
-  expect(results(...ticks)).toEqual(["here", "elsewhere"])
-  expect(yield* status()).toMatchObject({
-    outcome: "succeeded",
-    durationMillis: 20_000,
-    lastSuccess: expect.stringContaining("T00:00:20")
+it.effect(
+  "one process runs a tick, the other returns while it runs, and between ticks nothing calls the store",
+  inWorld(function* ({ a, b, calls, runs, status, warnings }) {
+    const ticks = [yield* a.tick(takes(20)), yield* b.tick(takes(20))]
+    yield* pass(0.2)
+    expect(results(...ticks)).toEqual([undefined, "elsewhere"])
+    expect(yield* status()).toMatchObject({ outcome: "running", ranOn: "a", lastSuccess: null })
+    yield* pass(20)
+    expect(results(...ticks)).toEqual(["here", "elsewhere"])
+    expect(yield* status()).toMatchObject({
+      outcome: "succeeded",
+      durationMillis: 20_000,
+      lastSuccess: expect.stringContaining("T00:00:20")
+    })
+    calls.length = 0
+    yield* TestClock.adjust("1 hour")
+    expect([calls, runs.length, warnings]).toEqual([[], 1, []])
   })
-  calls.length = 0
-  yield* TestClock.adjust("1 hour")
-  expect([calls, runs.length, warnings]).toEqual([[], 1, []])
-}))
+)
 
-it.effect("a long job holds up its own next tick, and no other job", inWorld(function* ({ a, b, runs }) {
-  yield* a.tick(takes(70))
-  yield* TestClock.adjust(minute)
-  yield* Effect.all([b.tick(), a.tick(), b.tick({ name: "app.mail" })])
-  yield* pass(12)
-  expect(runs.map(({ atMillis, name }) => [name, Math.floor(atMillis / 1000)])).toEqual([
-    ["app.report", 0],
-    ["app.mail", 60],
-    ["app.report", 70]
-  ])
-}))
+it.effect(
+  "a long job holds up its own next tick, and no other job",
+  inWorld(function* ({ a, b, runs }) {
+    yield* a.tick(takes(70))
+    yield* TestClock.adjust(minute)
+    yield* Effect.all([b.tick(), a.tick(), b.tick({ name: "app.mail" })])
+    yield* pass(12)
+    expect(runs.map(({ atMillis, name }) => [name, Math.floor(atMillis / 1000)])).toEqual([
+      ["app.report", 0],
+      ["app.mail", 60],
+      ["app.report", 70]
+    ])
+  })
+)
 
-it.effect("warns of each tick that a long run outlasts, and does not pile up elections for them", inWorld(function* ({
-  a,
-  b,
-  runs,
-  warnings
-}) {
-  const period = Duration.seconds(1)
-  yield* a.tick({ ...takes(30), period })
-  const ticks = []
-  for (let second = 1; second <= 8; second++) ticks.push(yield* Effect.andThen(pass(1), b.tick({ period })))
-  yield* pass(2)
-  expect(results(...ticks).filter((result) => result === undefined)).toHaveLength(1)
-  yield* pass(3)
-  expect(new Set(results(...ticks))).toEqual(new Set(["skipped"]))
-  expect(warnings).toEqual(ticks.map(() => expect.stringMatching(/skipped: .*previous run may still hold/)))
-  expect(runs).toHaveLength(1)
-}))
+it.effect(
+  "warns of each tick that a long run outlasts, and does not pile up elections for them",
+  inWorld(function* ({ a, b, runs, warnings }) {
+    const period = Duration.seconds(1)
+    yield* a.tick({ ...takes(30), period })
+    const ticks = []
+    for (let second = 1; second <= 8; second++) ticks.push(yield* Effect.andThen(pass(1), b.tick({ period })))
+    yield* pass(2)
+    expect(results(...ticks).filter((result) => result === undefined)).toHaveLength(1)
+    yield* pass(3)
+    expect(new Set(results(...ticks))).toEqual(new Set(["skipped"]))
+    expect(warnings).toEqual(ticks.map(() => expect.stringMatching(/skipped: .*previous run may still hold/)))
+    expect(runs).toHaveLength(1)
+  })
+)
 
-it.effect("takes over a job's very first tick if the winner dies before recording it", inWorld(function* ({ a, b, runs }) {
-  a.fault = (operation, call) =>
-    Effect.tap(call, () => Effect.sync(() => operation === "takeOver" && crash(a)))
-  yield* a.tick()
-  yield* pass(0.1)
-  const tick = yield* b.tick()
-  yield* pass(11)
-  expect([results(tick), runs.map(({ self }) => self)]).toEqual([["here"], ["b"]])
-}))
+it.effect(
+  "takes over a job's very first tick if the winner dies before recording it",
+  inWorld(function* ({ a, b, runs }) {
+    a.fault = (operation, call) =>
+      Effect.tap(call, () => Effect.sync(() => operation === "takeOver" && crash(a)))
+    yield* a.tick()
+    yield* pass(0.1)
+    const tick = yield* b.tick()
+    yield* pass(11)
+    expect([results(tick), runs.map(({ self }) => self)]).toEqual([["here"], ["b"]])
+  })
+)
 
-it.effect("does not repeat a run that a crash interrupted, and runs again although the period is shorter than the lease", inWorld(function* ({
-  a,
-  b,
-  runs,
-  status
-}) {
-  const period = Duration.seconds(2)
-  yield* a.tick({ job: () => Effect.never, period })
-  yield* pass(0.1)
-  crash(a)
-  const late = yield* b.tick({ period })
-  expect(yield* status()).toMatchObject({ outcome: "interrupted", ranOn: "a" })
-  for (let tick = 1; tick <= 7; tick++) yield* Effect.andThen(b.tick({ period }), pass(2))
-  expect(results(late)).toEqual(["elsewhere"])
-  expect(runs.at(-1).self).toBe("b")
-}))
+it.effect(
+  "does not repeat a run that a crash interrupted, and runs again although the period is shorter than the lease",
+  inWorld(function* ({ a, b, runs, status }) {
+    const period = Duration.seconds(2)
+    yield* a.tick({ job: () => Effect.never, period })
+    yield* pass(0.1)
+    crash(a)
+    const late = yield* b.tick({ period })
+    expect(yield* status()).toMatchObject({ outcome: "interrupted", ranOn: "a" })
+    for (let tick = 1; tick <= 7; tick++) yield* Effect.andThen(b.tick({ period }), pass(2))
+    expect(results(late)).toEqual(["elsewhere"])
+    expect(runs.at(-1).self).toBe("b")
+  })
+)
 
 for (const [what, answer] of [
   ["is slow", (epoch) => Effect.delay(Effect.succeed(epoch), 1000)],
   ["is lost", () => Effect.delay(down, 1000)]
 ])
-  it.effect(`releases a lease that it took in vain, if the store's answer ${String(what)}`, inWorld(function* ({ a, b, store }) {
-    yield* Effect.andThen(a.tick(), pass(0.1))
-    // b reads the record just before a writes it, and the lease just after a has released it.
-    let isStale = true
-    b.fault = (operation, call) => {
-      if (operation === "takeOver") return Effect.flatMap(call, answer)
-      return operation === "readNote" && isStale ? ((isStale = false), Effect.undefined) : call
-    }
-    const tick = yield* b.tick()
-    yield* pass(2)
-    expect(results(tick)).toEqual(["elsewhere"])
-    expect(yield* store.read("app.report")).toMatchObject({ holder: undefined, epoch: 2 })
-  }))
+  it.effect(
+    `releases a lease that it took in vain, if the store's answer ${String(what)}`,
+    inWorld(function* ({ a, b, store }) {
+      yield* Effect.andThen(a.tick(), pass(0.1))
+      // b reads the record just before a writes it, and the lease just after a has released it.
+      let isStale = true
+      b.fault = (operation, call) => {
+        if (operation === "takeOver") return Effect.flatMap(call, answer)
+        return operation === "readNote" && isStale ? ((isStale = false), Effect.undefined) : call
+      }
+      const tick = yield* b.tick()
+      yield* pass(2)
+      expect(results(tick)).toEqual(["elsewhere"])
+      expect(yield* store.read("app.report")).toMatchObject({ holder: undefined, epoch: 2 })
+    })
+  )
 
-it.effect("tries a release again", inWorld(function* ({ a, store }) {
-  let failures = 1
-  a.fault = (operation, call) => (operation === "release" && failures-- > 0 ? down : call)
-  yield* a.tick()
-  yield* pass(1)
-  expect(yield* store.read("app.report")).toMatchObject({ holder: undefined })
-}))
+it.effect(
+  "tries a release again",
+  inWorld(function* ({ a, store }) {
+    let failures = 1
+    a.fault = (operation, call) => (operation === "release" && failures-- > 0 ? down : call)
+    yield* a.tick()
+    yield* pass(1)
+    expect(yield* store.read("app.report")).toMatchObject({ holder: undefined })
+  })
+)
 
-it.effect("runs a tick whose record was written although the answer was lost", inWorld(function* ({ a, runs }) {
-  let failures = 1
-  a.fault = (operation, call) =>
-    operation === "writeNote" && failures-- > 0 ? Effect.andThen(call, down) : call
-  const tick = yield* a.tick()
-  yield* pass(1)
-  expect([results(tick), runs.length]).toEqual([["here"], 1])
-}))
+it.effect(
+  "runs a tick whose record was written although the answer was lost",
+  inWorld(function* ({ a, runs }) {
+    let failures = 1
+    a.fault = (operation, call) =>
+      operation === "writeNote" && failures-- > 0 ? Effect.andThen(call, down) : call
+    const tick = yield* a.tick()
+    yield* pass(1)
+    expect([results(tick), runs.length]).toEqual([["here"], 1])
+  })
+)
 
 for (const result of ["elsewhere", "skipped"])
-  it.effect(`a process that was cut off until the next tick had run learns "${result}"`, inWorld(function* ({
-    a,
-    b,
-    warnings
-  }) {
-    const period = Duration.seconds(2)
-    b.fault = () => down
-    const tick = yield* b.tick({ period })
-    if (result === "elsewhere") yield* a.tick({ period })
-    yield* pass(2)
-    yield* Effect.andThen(a.tick({ period }), pass(0.5))
-    b.fault = (_, call) => call
+  it.effect(
+    `a process that was cut off until the next tick had run learns "${result}"`,
+    inWorld(function* ({ a, b, warnings }) {
+      const period = Duration.seconds(2)
+      b.fault = () => down
+      const tick = yield* b.tick({ period })
+      if (result === "elsewhere") yield* a.tick({ period })
+      yield* pass(2)
+      yield* Effect.andThen(a.tick({ period }), pass(0.5))
+      b.fault = (_, call) => call
+      yield* pass(1)
+      expect(results(tick)).toEqual([result])
+      expect(warnings.some((line) => line.includes("a later tick has run"))).toBe(result === "skipped")
+    })
+  )
+
+it.effect(
+  "a job that ignores the loss of its lease does not overlap with its next tick in that process",
+  inWorld(function* ({ a, runs, store, warnings }) {
+    const period = Duration.seconds(20)
+    const first = yield* a.tick({ ...takes(25), period })
+    yield* pass(0.1)
+    a.fault = () => down
+    yield* pass(15)
+    yield* store.release("app.report", yield* store.read("app.report"))
+    // Only the next tick reaches the store, and wins the lease.
+    let isFirst = true
+    a.fault = (operation, call) =>
+      operation === "takeOver" && isFirst ? ((isFirst = false), Effect.never) : call
     yield* pass(1)
-    expect(results(tick)).toEqual([result])
-    expect(warnings.some((line) => line.includes("a later tick has run"))).toBe(result === "skipped")
-  }))
+    yield* a.tick({ period })
+    yield* pass(11)
+    expect(results(first)).toEqual(["here"])
+    expect(warnings).toContain("the job was interrupted")
+    expect(runs.map(({ atMillis }) => Math.floor(atMillis / 1000))).toEqual([0, 25])
+  })
+)
 
-it.effect("a job that ignores the loss of its lease does not overlap with its next tick in that process", inWorld(function* ({
-  a,
-  runs,
-  store,
-  warnings
-}) {
-  const period = Duration.seconds(20)
-  const first = yield* a.tick({ ...takes(25), period })
-  yield* pass(0.1)
-  a.fault = () => down
-  yield* pass(15)
-  yield* store.release("app.report", yield* store.read("app.report"))
-  // Only the next tick reaches the store, and wins the lease.
-  let isFirst = true
-  a.fault = (operation, call) =>
-    operation === "takeOver" && isFirst ? ((isFirst = false), Effect.never) : call
-  yield* pass(1)
-  yield* a.tick({ period })
-  yield* pass(11)
-  expect(results(first)).toEqual(["here"])
-  expect(warnings).toContain("the job was interrupted")
-  expect(runs.map(({ atMillis }) => Math.floor(atMillis / 1000))).toEqual([0, 25])
-}))
+it.effect(
+  "a job counts as run even if its outcome cannot be recorded",
+  inWorld(function* ({ a, warnings }) {
+    const full = () =>
+      Effect.sync(() => void (a.fault = (operation, call) => (operation === "writeNote" ? down : call)))
+    const tick = yield* a.tick({ job: full })
+    yield* pass(11)
+    expect([results(tick), warnings]).toEqual([["here"], ["the job's outcome could not be recorded"]])
+  })
+)
 
-it.effect("a job counts as run even if its outcome cannot be recorded", inWorld(function* ({ a, warnings }) {
-  const full = () =>
-    Effect.sync(() => void (a.fault = (operation, call) => (operation === "writeNote" ? down : call)))
-  const tick = yield* a.tick({ job: full })
-  yield* pass(11)
-  expect([results(tick), warnings]).toEqual([["here"], ["the job's outcome could not be recorded"]])
-}))
+it.effect(
+  "a stop lets a job finish, aborts another after handOver, and leaves new ticks to other processes",
+  inWorld(function* ({ a, b, status, warnings }) {
+    yield* Effect.all([a.tick(takes(5)), a.tick({ name: "app.long", job: untilAborted })])
+    const stopped = yield* a.stop
+    const late = [yield* a.tick({ name: "app.mail" }), yield* a.tick({ name: "app.own" })]
+    yield* b.tick({ name: "app.mail" })
+    yield* pass(9)
+    expect([results(...late), stopped.pollUnsafe()]).toEqual([["elsewhere", "skipped"], undefined])
+    yield* pass(1.5)
+    expect(stopped.pollUnsafe()).toBeDefined()
+    expect([(yield* status()).outcome, (yield* status("app.long")).outcome]).toEqual([
+      "succeeded",
+      "interrupted"
+    ])
+    expect(warnings).toEqual([
+      expect.stringMatching(/skipped: this process is stopping/),
+      "the job was interrupted"
+    ])
+  })
+)
 
-it.effect("a stop lets a job finish, aborts another after handOver, and leaves new ticks to other processes", inWorld(function* ({
-  a,
-  b,
-  status,
-  warnings
-}) {
-  yield* Effect.all([a.tick(takes(5)), a.tick({ name: "app.long", job: untilAborted })])
-  const stopped = yield* a.stop
-  const late = [yield* a.tick({ name: "app.mail" }), yield* a.tick({ name: "app.own" })]
-  yield* b.tick({ name: "app.mail" })
-  yield* pass(9)
-  expect([results(...late), stopped.pollUnsafe()]).toEqual([["elsewhere", "skipped"], undefined])
-  yield* pass(1.5)
-  expect(stopped.pollUnsafe()).toBeDefined()
-  expect([(yield* status()).outcome, (yield* status("app.long")).outcome]).toEqual([
-    "succeeded",
-    "interrupted"
-  ])
-  expect(warnings).toEqual([
-    expect.stringMatching(/skipped: this process is stopping/),
-    "the job was interrupted"
-  ])
-}))
+it.effect(
+  "a stop does not wait for a run elsewhere",
+  inWorld(function* ({ a, b }) {
+    yield* a.tick(takes(100))
+    yield* TestClock.adjust(minute)
+    const [tick, stopped] = [yield* b.tick(), yield* b.stop]
+    yield* pass(1.5)
+    expect([results(tick), stopped.pollUnsafe()?._tag]).toEqual([["skipped"], "Success"])
+  })
+)
 
-it.effect("a stop does not wait for a run elsewhere", inWorld(function* ({ a, b }) {
-  yield* a.tick(takes(100))
-  yield* TestClock.adjust(minute)
-  const [tick, stopped] = [yield* b.tick(), yield* b.stop]
-  yield* pass(1.5)
-  expect([results(tick), stopped.pollUnsafe()?._tag]).toEqual([["skipped"], "Success"])
-}))
-
-it.effect("a stop gives up a job that ignores its signal, and leaves its lease to expire", inWorld(function* ({
-  a,
-  store,
-  warnings
-}) {
-  yield* a.tick({ job: () => Effect.never })
-  const stopped = yield* a.stop
-  yield* pass(21)
-  expect(stopped.pollUnsafe()).toBeDefined()
-  expect(warnings).toEqual([expect.stringMatching(/ignores its signal/)])
-  expect((yield* store.read("app.report")).holder).toMatch(/^a#/)
-}))
+it.effect(
+  "a stop gives up a job that ignores its signal, and leaves its lease to expire",
+  inWorld(function* ({ a, store, warnings }) {
+    yield* a.tick({ job: () => Effect.never })
+    const stopped = yield* a.stop
+    yield* pass(21)
+    expect(stopped.pollUnsafe()).toBeDefined()
+    expect(warnings).toEqual([expect.stringMatching(/ignores its signal/)])
+    expect((yield* store.read("app.report")).holder).toMatch(/^a#/)
+  })
+)

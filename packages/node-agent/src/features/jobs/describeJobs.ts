@@ -52,7 +52,7 @@ export const describeSuccess = ({ lastSuccess, lastTick, name }: ReportedJob, no
   return lastTick === null ? `${name} has no record` : `${name} has no successful run on record`
 }
 
-  const lastRun = (job: ReportedJob) => `${job.name}: ${outcomeOf(job)}`
+const lastRun = (job: ReportedJob) => `${job.name}: ${outcomeOf(job)}`
 
 /** An overdue job is critical. A job whose last run went wrong, or that has no record, is a warning. */
 export const nagiosJobs = (jobs: ReadonlyArray<ReportedJob>, nowMillis: number): PluginResult => {

@@ -67,7 +67,6 @@ const readJobs = Effect.fnUntraced(
 const judge = (status: JobStatus, maxAge: JobsFlags["maxAge"], nowMillis: number): ReportedJob => {
   if (Option.isNone(maxAge)) return status
   // A time far in the future must not silence the alarm until then.
-  const millis =
-    status.lastSuccess === null ? Infinity : Math.abs(ageMillis(status.lastSuccess, nowMillis))
+  const millis = status.lastSuccess === null ? Infinity : Math.abs(ageMillis(status.lastSuccess, nowMillis))
   return { ...status, isOverdue: millis > Duration.toMillis(maxAge.value) }
 }

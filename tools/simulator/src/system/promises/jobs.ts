@@ -12,14 +12,24 @@ export type JobReport = { readonly job: string; readonly tick: number } & (
 export type JobEvent = JobReport & { readonly process: string; readonly at: number }
 
 /** Judges a run that is over. `killed` has the processes that ended without a chance to warn. */
-export const checkJobs = (events: ReadonlyArray<JobEvent>, killed: ReadonlySet<string>): ReadonlyArray<Violation> => [
-  ...[...Map.groupBy(events, ({ job, tick }) => `tick ${tick} of ${job}`)].flatMap(([name, own]) => checkTick(name, own, killed)),
+export const checkJobs = (
+  events: ReadonlyArray<JobEvent>,
+  killed: ReadonlySet<string>
+): ReadonlyArray<Violation> => [
+  ...[...Map.groupBy(events, ({ job, tick }) => `tick ${tick} of ${job}`)].flatMap(([name, own]) =>
+    checkTick(name, own, killed)
+  ),
   ...[...Map.groupBy(events, ({ job }) => job).values()].flatMap(checkOverlap)
 ]
 
-const checkTick = (name: string, events: ReadonlyArray<JobEvent>, killed: ReadonlySet<string>): ReadonlyArray<Violation> => {
+const checkTick = (
+  name: string,
+  events: ReadonlyArray<JobEvent>,
+  killed: ReadonlySet<string>
+): ReadonlyArray<Violation> => {
   const all = (tag: JobEvent["_tag"]) => events.filter(({ _tag }) => _tag === tag)
-  const has = (tag: JobEvent["_tag"], { process }: JobEvent) => all(tag).some((one) => one.process === process)
+  const has = (tag: JobEvent["_tag"], { process }: JobEvent) =>
+    all(tag).some((one) => one.process === process)
   const violations: Array<Violation> = []
   const violate = (rule: string, { at }: JobEvent, detail: string) => violations.push({ rule, at, detail })
 
@@ -51,10 +61,18 @@ const checkOverlap = (events: ReadonlyArray<JobEvent>): ReadonlyArray<Violation>
     const { at, job, process } = event
     if (event._tag === "Ended") running.delete(process)
     if (event._tag === "Holds" && event.token < token)
-      violations.push({ rule: "overlap", at, detail: `${job} passes check() in ${process} after a later run has begun` })
+      violations.push({
+        rule: "overlap",
+        at,
+        detail: `${job} passes check() in ${process} after a later run has begun`
+      })
     if (event._tag !== "Began") continue
     if (running.has(process) || event.token <= token)
-      violations.push({ rule: "overlap", at, detail: `${job} began in ${process} with ${event.token}, beside or behind another run` })
+      violations.push({
+        rule: "overlap",
+        at,
+        detail: `${job} began in ${process} with ${event.token}, beside or behind another run`
+      })
     running.add(process)
     token = event.token
   }

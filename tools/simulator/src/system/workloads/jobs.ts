@@ -28,7 +28,8 @@ export const jobs: Workload<typeof Api> = {
     const leaseMillis = random.pick([1000, 2000, 4000])
     const handOverMillis = random.pick([500, 1500, 5000])
     const periodMillis = leaseMillis * random.pick([0.5, 1, 3])
-    for (const host of hosts) host.wallAheadMillis = periodMillis * random.between(-clockErrorMax, clockErrorMax)
+    for (const host of hosts)
+      host.wallAheadMillis = periodMillis * random.between(-clockErrorMax, clockErrorMax)
     const events: Array<JobEvent> = []
     const killed = new Set<string>()
     const record: Run["record"] = ({ isAlive, name }, report) => {
@@ -54,6 +55,9 @@ export const jobs: Workload<typeof Api> = {
           record(process, { _tag: "Warned", job: String(fields["job"]).slice(name.length + 1), tick })
         }
         const stopped = untilSigterm(process)
+        // Between ticks, only the scheduler's timer keeps the process alive.
+        const timer = { description: "the scheduler's timer", hasRef: () => true }
+        process.handles.add(timer)
         const opened = await api.openJobs({
           name,
           store: world.store.url,
@@ -63,9 +67,12 @@ export const jobs: Workload<typeof Api> = {
           logger: { ...logger, warn },
           signal: stopped
         })
-        await schedule(run, process, opened, stopped)
+        const calls = await schedule(run, process, opened, stopped)
+        process.handles.delete(timer)
+        await Promise.all(calls)
       },
-      leader: () => world.alive.find(({ name }) => name === events.findLast(({ _tag }) => _tag === "Began")?.process),
+      leader: () =>
+        world.alive.find(({ name }) => name === events.findLast(({ _tag }) => _tag === "Began")?.process),
       missing: (sinceMillis) =>
         events.some(({ _tag, at, job }) => _tag === "Began" && job === "report" && at >= sinceMillis)
           ? undefined
@@ -75,8 +82,8 @@ export const jobs: Workload<typeof Api> = {
   }
 }
 
-/** Ticks until the stop has ended, as a scheduler does that knows nothing of it. */
-const schedule = async (run: Run, process: Process, opened: Jobs, stopping: AbortSignal): Promise<void> => {
+/** Ticks until the stop has ended, as a scheduler does that knows nothing of it. Returns the calls that it made. */
+const schedule = async (run: Run, process: Process, opened: Jobs, stopping: AbortSignal): Promise<Array<Promise<void>>> => {
   const { host, random } = process
   const { periodMillis } = run
   const names = random.chance(1 / 3) ? ["report"] : ["report", "invoice"]
@@ -94,7 +101,7 @@ const schedule = async (run: Run, process: Process, opened: Jobs, stopping: Abor
     if (!stopped.signal.aborted && host.wallMillis() - dueMillis <= schedulerDelayMax * periodMillis)
       calls.push(...names.map((job) => call(run, process, opened, { job, tick })))
   }
-  await Promise.all(calls)
+  return calls
 }
 
 type Due = Pick<JobReport, "job" | "tick">
@@ -110,7 +117,12 @@ const call = async (run: Run, process: Process, opened: Jobs, due: Due): Promise
 }
 
 /** A job that hangs keeps its lease by design, so it hangs only in a process that is stopping. */
-const work = async (run: Run, process: Process, { check, signal, token }: Leading, due: Due): Promise<void> => {
+const work = async (
+  run: Run,
+  process: Process,
+  { check, signal, token }: Leading,
+  due: Due
+): Promise<void> => {
   const { random, world } = process
   const { periodMillis, record } = run
   record(process, { _tag: "Began", ...due, token })
