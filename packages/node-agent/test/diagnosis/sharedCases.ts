@@ -21,6 +21,19 @@ const edits = {
   "all-in-one-zone": (look) => look.reading.members.map((member) => (member.zone = "a")),
   "health-unreadable": (look) => (look.problem = { kind: "TimedOut", detail: "no answer" }),
   "login-sees-no-group": (look) => look.nodes.map((node) => (node.groups = [])),
+  "given-address-unreachable": (_, recording) =>
+    (recording.unanswered = [{ address: "10.0.0.9:2379", detail: "nothing listens" }]),
+  "given-address-may-be-of-a-member-that-is-down": (look, recording) => {
+    recording.unanswered = [{ address: "10.0.0.9:2379", detail: "nothing listens" }]
+    follower(look.reading).state = "down"
+    look.reading.members.find(({ name }) => name === follower(look.reading).member).silence = {
+      cause: "refused",
+      detail: "refused",
+      isOfPeerPort: true
+    }
+  },
+  "fewer-than-expected": (_, recording) => (recording.expected = 4),
+  "as-many-as-expected": (_, recording) => (recording.expected = 3),
   "asked-at-the-peer-port": (look, recording) =>
     (recording.url = `http://${look.reading.members[0].aliases[1]}`)
 }

@@ -58,9 +58,12 @@ it.skipIf(lacks("etcd"))(
           const found = await eventually(
             () => check([...args, "--save", file]),
             ({ stdout }) =>
-              /^etcd at .*: degraded\n! n3 does not answer.*\[member\.silent\]\n {2}start n3/.test(stdout)
+              /^etcd at .*: degraded: n3 does not answer.*\n! n3 does not answer.*\[member\.silent\]\n {2}start n3/.test(
+                stdout
+              )
           )
           expect(found.code).toBe(4)
+          expect(found.stdout.match(/(?<=^! the given address )\S+/gm)).toEqual([hangs])
           expect(found.stderr).toContain(`skipped: nothing listens at ${third}`)
           expect(found.stderr).toContain(`skipped: ${hangs} does not answer`)
 
@@ -77,11 +80,19 @@ it.skipIf(lacks("etcd"))(
         yield* Effect.promise(async () => {
           const from = (...args: ReadonlyArray<string>) => check(["--from", file, ...args])
           expect(await from()).toMatchObject({ code: 4, stdout: live.stdout })
-          const muted = await from("--ignore", "member.silent", "--without", "n1", "--json")
+          const muted = await from(
+            "--ignore",
+            "member.silent",
+            "--ignore",
+            "check.addressUnreachable",
+            "--without",
+            "n1",
+            "--json"
+          )
           expect(muted.code).toBe(4)
           expect(JSON.parse(muted.stdout)).toMatchObject({
             status: "ok",
-            muted: [{ members: ["n3"] }],
+            muted: [{ members: ["n3"] }, { subject: expect.any(String) }],
             okToStop: { isOk: false }
           })
           expect(await from("--ignore", "member.silnet")).toMatchObject({ code: 2, stdout: "" })

@@ -80,6 +80,15 @@ export const checkFlags = {
     Flag.atLeast(0)
   ),
   acceptsUnchecked: acceptUnchecked,
+  expect: Flag.Int("expect").pipe(
+    Flag.withMetavar("N"),
+    Flag.withDescription("Report a problem if fewer members answer"),
+    Flag.filter(
+      (count) => count >= 1,
+      (count) => `expected 1 or more, got ${count}`
+    ),
+    Flag.optional
+  ),
   ignore: Flag.String("ignore").pipe(
     Flag.withMetavar("CODE"),
     Flag.withDescription("Mute the findings with this code; may be repeated"),

@@ -80,7 +80,7 @@ it("of many groups, the table shows those in trouble, the leaderless first", () 
   for (const group of many.slice(10, 30)) group.copies[2].state = "cutOff"
   Object.assign(many[99], { leader: undefined, isFailingOver: true })
   const text = printed({ ...healthy, groups: many })
-  assert.match(text, /^e at u: degraded, with an outage; it is about to fail over by itself\n/)
+  assert.match(text, /^e at u: degraded, with an outage; it is about to fail over by itself: .*S99/)
   assert.match(
     text,
     /COPIES\nstream S99 +failing over .*\nstream S10 +n1 +n1 current, n2 current, n3 cut off\n/
@@ -113,7 +113,7 @@ it("a finding has one line with its code, and its remedy and command below", () 
     printed({ ...healthy, findings })
       .split("\n")
       .slice(0, 5),
-    ["e at u: degraded", "! n2 is full [e.full]", "  make room:", "    e compact·[2J", ""]
+    ["e at u: degraded: n2 is full", "! n2 is full [e.full]", "  make room:", "    e compact·[2J", ""]
   )
 })
 
@@ -131,18 +131,29 @@ it("members that cannot be reached from here leave the verdict open, unless a pr
     members: healthy.members.map((one, index) => Object.assign({}, one, index > 0 && unseen))
   }
   const text = printed(reading)
-  assert.match(text, /^e at u: unknown\nnote: n2 and n3 cannot be reached from here/)
+  assert.match(
+    text,
+    /^e at u: unknown: n2 and n3 cannot be reached from here.*\nnote: n2 and n3 cannot be reached from here/
+  )
   assert.match(text, /^n2 +not from here +voter +current/m)
   assert.notMatch(text, /^!|survives|Next/m)
   assert.isFalse(checked(reading, { without: ["n2"] }).report.okToStop.isOk)
   assert.strictEqual(checked({ ...reading, findings: [full] }).report.status, "degraded")
 })
 
+it("the reason for an open verdict is the note that leaves it open, not an earlier one", () => {
+  const findings = [
+    { code: "e.other", level: "note", members: [], summary: "unrelated" },
+    { code: "e.noTime", level: "note", impairs: "view", members: [], summary: "no time" }
+  ]
+  assert.match(printed({ ...healthy, findings }), /^e at u: unknown: no time\n/)
+})
+
 it.each([
-  ["problem", "e at u: degraded"],
-  ["outage", "e at u: degraded, with an outage"]
+  ["problem", "e at u: degraded: x"],
+  ["outage", "e at u: degraded, with an outage: x"]
 ] as const)("check's first line says whether requests fail now: %s", (level, expected) => {
-  const findings = [{ code: "e.x", level, members: [], summary: "" }]
+  const findings = [{ code: "e.x", level, members: [], summary: "x" }]
   assert.strictEqual(printed({ ...onHosts("h1", "h2", "h3"), findings }).split("\n")[0], expected)
 })
 

@@ -40,6 +40,8 @@ export const CheckReport = Schema.StructWithRest(
     url: Schema.String,
     /** `unknown` when no problem is known, but only part of the cluster could be read. */
     status: Schema.Literals(["ok", "degraded", "unknown"]),
+    /** The summary of the finding that decides the status; absent if that is `ok`. */
+    reason: Schema.optional(Schema.String),
     problems: Sentences,
     notes: Sentences,
     /** The same as data, the worst first. */

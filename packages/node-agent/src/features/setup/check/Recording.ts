@@ -38,6 +38,10 @@ export const Recording = Schema.Struct({
   time: Schema.String,
   /** A second login, for the engine's system account, was given. */
   hasSystemLogin: Schema.optional(Schema.Boolean),
+  /** The further addresses that were given, do not answer, and belong to no known member. */
+  unanswered: Schema.optional(Schema.Array(Schema.Struct({ address: Schema.String, detail: Schema.String }))),
+  /** The value of `--expect`. */
+  expected: Schema.optional(Schema.Int),
   /** The oldest first. */
   looks: Schema.NonEmptyArray(Look),
   /** The engine's own part of the report. */

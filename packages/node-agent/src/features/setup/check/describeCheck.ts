@@ -4,7 +4,7 @@ import { listed, plural } from "@coterie/election/rules"
 
 import { noteLines, problemLines, uncheckedLines } from "../../../cli/print/describeProblems.ts"
 import { describeStop } from "../../../cli/print/describeStop.ts"
-import type { Paint } from "../../../cli/print/output.ts"
+import { type Paint, plain } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { proseMillis } from "../../../core/shortDuration.ts"
 import { placeOf } from "../../../runtime/engines/core/survival.ts"
@@ -22,11 +22,9 @@ export interface CheckView {
 
 /** The verdict, the findings, and the tables. With `--without`, its answer is the verdict, and there is no table. */
 export const describeCheck = (report: CheckReport, view: CheckView, paint: Paint): ReadonlyArray<string> => {
-  const { findings, muted = [], notes, okToStop, problems, status, unchecked, url } = report
-  const { isVerbose, reading, section, title } = view
-  const verdict = printable(
-    `${title} at ${url}: ${(status === "ok" ? paint.good : paint.bad)(verdictOf(report, reading))}`
-  )
+  const { findings, muted = [], notes, okToStop, problems, status, unchecked } = report
+  const { isVerbose, reading, section } = view
+  const verdict = headline(report, view, paint)
   const found = [
     ...problemLines(problems, paint, findings),
     // The verdict has counted the muted findings, which the last note does too.
@@ -35,15 +33,13 @@ export const describeCheck = (report: CheckReport, view: CheckView, paint: Paint
   if (okToStop !== undefined) return [...describeStop(okToStop, paint, isVerbose), "", verdict, ...found]
   const caveats = uncheckedLines(unchecked, paint, isVerbose)
   const gain = status === "ok" ? (section?.gain ?? leaderGain(report.groups)) : undefined
-  const next = `Next: coterie init ${url}, with the same login, writes the agents' files.`
-  const advice = gain ?? (found.length + caveats.length === 0 ? next : undefined)
   return [
     verdict,
     ...(found.length === 0 || isVerbose ? survivalLines(report, reading) : []),
     ...found,
     ...(problems.length === 0 ? [] : [""]),
     ...tablesOf(report, view, paint),
-    ...(advice === undefined ? [] : [printable(advice)]),
+    ...(gain === undefined ? [] : [printable(gain)]),
     ...caveats,
     ...unmeasuredLines(report, view, paint)
   ]
@@ -60,8 +56,19 @@ const tablesOf = ({ groups }: CheckReport, { isVerbose, reading, section }: Chec
 const unmeasuredLines = ({ unmeasured }: CheckReport, { isVerbose }: CheckView, paint: Paint) =>
   isVerbose ? unmeasured.map((sentence) => `${paint.weak("not measured:")} ${printable(sentence)}`) : []
 
+/** The first line of each format: the engine, the verdict, and its reason. */
+export const headline = (
+  report: CheckReport,
+  { reading, title }: CheckView,
+  paint: Paint = plain
+): string => {
+  const { reason, status, url } = report
+  const verdict = (status === "ok" ? paint.good : paint.bad)(verdictOf(report, reading))
+  return printable(`${title} at ${url}: ${verdict}${reason === undefined ? "" : `: ${reason}`}`)
+}
+
 /** Such as "degraded, with an outage; 1 finding is muted". */
-export const verdictOf = ({ findings, muted = [], status }: CheckReport, { groups }: EngineReading): string =>
+const verdictOf = ({ findings, muted = [], status }: CheckReport, { groups }: EngineReading): string =>
   [
     findings.some(({ level }) => level === "outage") ? `${status}, with an outage` : status,
     ...(groups.some(({ isFailingOver }) => isFailingOver === true)

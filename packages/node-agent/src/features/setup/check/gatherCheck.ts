@@ -12,6 +12,7 @@ import type { Endpoints } from "../contact/readEndpoints.ts"
 import { checkEngine, type CheckOptions } from "./checkEngine.ts"
 import type { Judgement } from "./judgeLooks.ts"
 import { judgeRecording } from "./judgeRecording.ts"
+import { probeAddresses } from "./probeAddresses.ts"
 import type { Recording } from "./Recording.ts"
 import { readRecording } from "./recordingFile.ts"
 
@@ -31,14 +32,15 @@ export const checkLive = Effect.fnUntraced(function* (endpoints: Endpoints, opti
   const duration = yield* Timeout
   const detail = `the engine did not answer within ${Duration.format(duration)}; raise --timeout`
   return yield* Effect.timeoutOrElse(
-    atAnyMember(endpoints, (contact) => checkAt(contact, options)),
+    atAnyMember(endpoints, (contact) => checkAt(endpoints, contact, options)),
     { duration, orElse: () => new CliFailure({ code: exitCode.unreachable, detail }) }
   )
 }, Effect.scoped)
 
-const checkAt = Effect.fnUntraced(function* (contact: Contact, options: CheckOptions) {
+const checkAt = Effect.fnUntraced(function* (endpoints: Endpoints, contact: Contact, options: CheckOptions) {
   const { kind, remarks } = contact
-  const { judgement, recording, session } = yield* checkEngine(contact, options)
+  const findUnanswered = yield* probeAddresses(endpoints, contact)
+  const { judgement, recording, session } = yield* checkEngine(contact, options, findUnanswered)
   const { diagnosis } = judgement
   const hasOutage = [...diagnosis.findings, ...diagnosis.muted].some(({ level }) => level === "outage")
   const section = yield* (
@@ -49,7 +51,11 @@ const checkAt = Effect.fnUntraced(function* (contact: Contact, options: CheckOpt
 
 /** Fails with exit code 2 for a file that cannot be judged. */
 export const checkFile = Effect.fnUntraced(
-  function* (file: string, kinds: Readonly<Record<string, EngineKind>>, muted: ReadonlyArray<string>) {
+  function* (
+    file: string,
+    kinds: Readonly<Record<string, EngineKind>>,
+    options: Pick<CheckOptions, "expected" | "muted">
+  ) {
     const recording = yield* readRecording(file)
     const { engine, section, time } = recording
     const kind = Object.hasOwn(kinds, engine) ? kinds[engine] : undefined
@@ -59,7 +65,7 @@ export const checkFile = Effect.fnUntraced(
       kind,
       title: kind.title ?? engine,
       recording,
-      judgement: yield* judgeRecording(recording, kind, { muted }),
+      judgement: yield* judgeRecording(recording, kind, options),
       section: section && {
         ...section,
         lines: () => section.lines.map(printable),

@@ -1,6 +1,6 @@
 /** From looks to a diagnosis, and whether to look again. It is pure, so a recording is judged as the live cluster was. */
 import type { EngineReading, Finding } from "@coterie/election"
-import { findingKey } from "@coterie/election/rules"
+import { applyRules, findingKey } from "@coterie/election/rules"
 
 import {
   diagnose,
@@ -11,7 +11,8 @@ import { unreadable } from "../../../runtime/engines/core/rules/reading.ts"
 import type { EngineProblem } from "../../../runtime/engines/EngineSession.ts"
 import { checkGroups, type Source } from "./checkGroups.ts"
 import type { CheckedGroup } from "./CheckReport.ts"
-import type { Look } from "./Recording.ts"
+import { expectationRules } from "./core/expectations.ts"
+import type { Look, Recording } from "./Recording.ts"
 
 interface Seen {
   readonly reading: EngineReading
@@ -25,7 +26,9 @@ export interface Judgement extends Seen {
 }
 
 /** Where the looks come from, and how to judge them. */
-export type JudgeOptions = Source & Omit<DiagnoseOptions, "ageOf" | "ifGone">
+export type JudgeOptions = Source &
+  Omit<DiagnoseOptions, "ageOf" | "ifGone"> &
+  Pick<Recording, "expected" | "unanswered">
 
 /** Judges the last look. A note that was pending at the first look and is still there has lasted. */
 export const judgeLooks = (looks: readonly [Look, ...Array<Look>], options: JudgeOptions): Judgement => {
@@ -50,7 +53,10 @@ export const judgeLook = (look: Look, options: JudgeOptions): Judgement =>
 
 /** Whether the verdict rests on states that may pass by themselves. */
 export const needsSecondLook = ({ findings }: EngineDiagnosis): boolean => {
-  const problems = findings.filter(({ level }) => level !== "note")
+  // What the user expects does not change what the cluster shows.
+  const problems = findings.filter(
+    ({ code, level }) => level !== "note" && !expectationRules.some((rule) => rule.code === code)
+  )
   return (
     (findings.some(isPending) || problems.some(mayPass)) &&
     problems.every((one) => mayPass(one) || one.code.endsWith(".badLayout"))
@@ -83,7 +89,10 @@ const staysBehind = (before: EngineReading, now: EngineReading, { members }: Fin
 }
 
 const judge = (seen: Seen, options: JudgeOptions, hasLasted: (finding: Finding) => boolean): Judgement => {
-  const diagnosis = diagnose(seen.reading, {
+  const { expected, unanswered = [] } = options
+  const unmet = applyRules(expectationRules, { members: seen.reading.members, expected, unanswered })
+  const reading = { ...seen.reading, findings: [...seen.reading.findings, ...unmet] }
+  const diagnosis = diagnose(reading, {
     ...options,
     ageOf: (finding) => (hasLasted(finding) ? Infinity : 0),
     ifGone: (member) => `remove ${member} from the cluster`

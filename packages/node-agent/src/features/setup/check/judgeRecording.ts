@@ -8,9 +8,9 @@ import { damaged } from "./recordingFile.ts"
 
 /** Judges the recorded answers by this release's rules. Fails with a clause that follows the name of the file. */
 export const judgeRecording = Effect.fnUntraced(function* (
-  { engine, hasSystemLogin, looks, url }: Recording,
+  { engine, expected, hasSystemLogin, looks, unanswered, url }: Recording,
   kind: EngineKind,
-  options: Omit<JudgeOptions, "hasSystemLogin" | "kind" | "rearrange" | "url"> = {}
+  options: Omit<JudgeOptions, "hasSystemLogin" | "kind" | "rearrange" | "unanswered" | "url"> = {}
 ): Effect.fn.Return<Judgement, string> {
   const diagnosis = yield* kind.diagnosis ?? Effect.undefined
   const withReading = Effect.fnUntraced(function* (look: Look) {
@@ -29,6 +29,8 @@ export const judgeRecording = Effect.fnUntraced(function* (
     kind: { ...kind, title: kind.title ?? engine },
     url,
     hasSystemLogin,
+    expected: options.expected ?? expected,
+    unanswered,
     rearrange: diagnosis?.rearrange
   })
 })

@@ -5,7 +5,7 @@ import { noteLines, problemLines } from "../../../cli/print/describeProblems.ts"
 import { gauges, type PluginResult, pluginResult, type Sample } from "../../../cli/print/monitoringFormats.ts"
 import { plain } from "../../../cli/print/output.ts"
 import type { CheckReport } from "./CheckReport.ts"
-import { type CheckView, verdictOf } from "./describeCheck.ts"
+import { type CheckView, headline } from "./describeCheck.ts"
 
 const levels = ["outage", "problem", "note"] as const
 
@@ -16,10 +16,9 @@ const answering = (members: ReadonlyArray<EngineMember>): number =>
   members.filter(({ silence }) => silence === undefined).length
 
 /** An outage is critical, any other problem is a warning, and an open verdict is unknown. */
-export const nagiosReport = (report: CheckReport, { reading, title }: CheckView): PluginResult => {
-  const { findings, members, muted = [], notes, problems, status, url } = report
+export const nagiosReport = (report: CheckReport, view: CheckView): PluginResult => {
+  const { findings, members, muted = [], notes, problems, status } = report
   const degraded = countOf(findings, "outage") > 0 ? "CRITICAL" : "WARNING"
-  const worst = status === "ok" ? undefined : findings[0]
   const sizes = members.flatMap(({ storage }) =>
     storage?.limitBytes === undefined || storage.limitBytes <= 0
       ? []
@@ -34,7 +33,7 @@ export const nagiosReport = (report: CheckReport, { reading, title }: CheckView)
   return pluginResult(
     ({ ok: "OK", degraded, unknown: "UNKNOWN" } as const)[status],
     [
-      `${title} at ${url}: ${verdictOf(report, reading)}${worst === undefined ? "" : `: ${worst.summary}`}`,
+      headline(report, view),
       ...problemLines(problems, plain, findings),
       ...noteLines(notes, plain, findings)
     ],

@@ -9,6 +9,7 @@ import { sentencesOf } from "../../../runtime/engines/core/sentencesOf.ts"
 import { placeOf } from "../../../runtime/engines/core/survival.ts"
 import type { CheckReport } from "./CheckReport.ts"
 import type { Checked } from "./gatherCheck.ts"
+import type { Judgement } from "./judgeLooks.ts"
 
 /** Fails with exit code 2 if `without` names what the engine does not have. */
 export const reportOf = Effect.fnUntraced(function* (
@@ -24,10 +25,7 @@ export const reportOf = Effect.fnUntraced(function* (
       : answerStop([{ name: title, reading }], { ...selectionOf(reading, without), acceptsUnchecked })
   if (okToStop !== undefined && "mistake" in okToStop)
     return yield* new CliFailure({ code: exitCode.usage, detail: `--without: ${okToStop.mistake}` })
-  const isOpen =
-    verdict === "ok" &&
-    (reading.members.some(({ isOutOfReach }) => isOutOfReach === true) ||
-      findings.some((finding) => leavesVerdictOpen(finding, reading)))
+  const openReason = verdict === "ok" ? whyOpen(judgement) : undefined
   return {
     // Every report has had this field; an engine with shards fills it.
     shards: [],
@@ -35,7 +33,8 @@ export const reportOf = Effect.fnUntraced(function* (
     schema: "check/v1",
     engine: recording.engine,
     url: recording.url,
-    status: isOpen ? "unknown" : verdict,
+    status: openReason === undefined ? verdict : "unknown",
+    reason: verdict === "ok" ? openReason : findings[0]?.summary,
     ...sentencesOf(findings, muted),
     findings,
     muted,
@@ -47,6 +46,13 @@ export const reportOf = Effect.fnUntraced(function* (
     okToStop
   }
 })
+
+/** Why only part of the cluster could be read. Muting `member.outOfReach` does not close the verdict. */
+const whyOpen = ({ diagnosis: { findings }, reading }: Judgement): string | undefined =>
+  findings.find((finding) => leavesVerdictOpen(finding, reading))?.summary ??
+  (reading.members.some(({ isOutOfReach }) => isOutOfReach === true)
+    ? "some members cannot be reached from here"
+    : undefined)
 
 /** Most engines know no zones, and `check` asks no agent. */
 const unknownZones = ({ members }: EngineReading): EngineReading["unchecked"] =>

@@ -13,7 +13,7 @@ import { unknownCodes } from "../../../runtime/engines/knownRules.ts"
 import { allKinds, readEndpoints } from "../contact/readEndpoints.ts"
 import type { CheckFlags } from "../flags.ts"
 import { CheckReport } from "./CheckReport.ts"
-import { describeCheck } from "./describeCheck.ts"
+import { describeCheck, headline } from "./describeCheck.ts"
 import { type Checked, checkFile, checkLive } from "./gatherCheck.ts"
 import { nagiosReport, prometheusLines } from "./monitoring.ts"
 import { saveRecording } from "./recordingFile.ts"
@@ -51,8 +51,9 @@ const prepare = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, f
     return yield* usage(
       `--ignore: no finding has the code ${listed(unknown, "or")}; coterie explain lists all`
     )
+  const expected = Option.getOrUndefined(flags.expect)
   if (Option.isSome(flags.from)) {
-    const checked = yield* checkFile(flags.from.value, kinds, flags.ignore)
+    const checked = yield* checkFile(flags.from.value, kinds, { muted: flags.ignore, expected })
     return { target: checked.recording.url.replace(/^.*:\/\//, ""), check: finish(checked, flags) }
   }
   const { config, endpoints } = yield* readEndpoints(features, flags.urls, flags)
@@ -60,7 +61,7 @@ const prepare = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, f
   return {
     target: endpoints.targets[0].address,
     check: Effect.flatMap(
-      checkLive(endpoints, { muted, keepsAnswers: Option.isSome(flags.save) }),
+      checkLive(endpoints, { muted, expected, keepsAnswers: Option.isSome(flags.save) }),
       (checked) => finish(checked, flags)
     )
   }
@@ -147,7 +148,12 @@ const showMetrics = Effect.fnUntraced(function* <R>({
   readonly check: Effect.Effect<Effect.Success<Prepared["check"]>, CliFailure, R>
 }) {
   const result = yield* Effect.result(check)
-  yield* Console.log(prometheusLines(target, Result.getOrUndefined(result)?.report).join("\n"))
+  const reason = Result.match(result, {
+    onSuccess: ({ report, view }) => headline(report, view),
+    onFailure: ({ detail }) => printable(detail.replaceAll("\n", "; "))
+  })
+  const metrics = prometheusLines(target, Result.getOrUndefined(result)?.report)
+  yield* Console.log([`# ${reason}`, ...metrics].join("\n"))
   yield* Effect.fromResult(result).pipe(
     Effect.flatMap(({ saved }) => saved),
     Effect.catch(({ detail }) => note(detail.replace(/^/gm, "coterie: ")))

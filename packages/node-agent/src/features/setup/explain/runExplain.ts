@@ -8,6 +8,7 @@ import { tableLines } from "../../../cli/print/table.ts"
 import type { Feature } from "../../../Feature.ts"
 import { engineKindsOf } from "../../../runtime/engines/Engines.ts"
 import { rulesOf, sharedRules } from "../../../runtime/engines/knownRules.ts"
+import { expectationRules } from "../check/core/expectations.ts"
 import { checkRules } from "../check/core/rules.ts"
 import { levelOf, matchRules, pageOf, wrapped } from "./core/rulePage.ts"
 
@@ -29,7 +30,7 @@ const Explained = Schema.Struct({
 /** The shared rules, then those of each engine. Engines may share rules. */
 export const allRules = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>) {
   const own = yield* Effect.forEach(Object.values(engineKindsOf(features)), rulesOf)
-  const all: ReadonlyArray<RuleInfo> = [...sharedRules, ...checkRules, ...own.flat()]
+  const all: ReadonlyArray<RuleInfo> = [...sharedRules, ...expectationRules, ...checkRules, ...own.flat()]
   return all.filter((rule, index) => all.findIndex(({ code }) => code === rule.code) === index)
 })
 

@@ -16,6 +16,8 @@ export const lastRules: ReadonlyArray<Rule<SharedFacts>> = [silent, outOfReach, 
 
 /** The codes of the rules that only `check` applies. An agent knows them too, because `check -c` reads its `diagnosis.ignore`. */
 export const checkCodes = {
+  addressUnreachable: "check.addressUnreachable",
+  tooFewMembers: "check.tooFewMembers",
   noGroups: "check.noGroups",
   oneVoter: "check.oneVoter",
   peerPort: "check.peerPort"

@@ -96,7 +96,7 @@ const describeLoss = (
   lost: ReadonlyArray<ReplicaGroup>
 ): string => {
   if (within.length === members.length)
-    return `${members.length === 1 ? "the only member is" : "all members are"} ${kind === "host" ? "on" : "in"} ${kind} ${name}, so its loss stops everything`
+    return `${members.length === 1 ? "the only known member is" : "all members are"} ${kind === "host" ? "on" : "in"} ${kind} ${name}, so its loss stops everything`
   const isLost = new Set(lost)
   const [gone, halted] = [
     exposed.filter((group) => isLost.has(group)),
