@@ -6,9 +6,11 @@ import { isRefusal, type Outcome } from "./core/brokenDemands.ts"
 import type { Plan } from "./core/planSeed.ts"
 import { hasPassed, type SeedResult } from "./runSeeds.ts"
 
-const oneLine = (text: string, length: number): string => {
-  const line = text.replaceAll(/\s*\n\s*/g, " | ")
-  return line.length > length ? `…${line.slice(-length)}` : line
+/** Leaves out tables, the order of turns and progress, and shortens the rest in the middle. */
+const oneLine = (text: string): string => {
+  const lines = text.split("\n").filter((line) => !/\S {2,}\S|^\d+\. |^\[\d|^ +running /.test(line))
+  const line = lines.join("\n").replaceAll(/\s*\n\s*/g, " | ")
+  return line.length > 800 ? `${line.slice(0, 400)} … ${line.slice(-400)}` : line
 }
 
 const flagsOf = ({ engine, seed, settings, steps }: Plan): string =>
@@ -17,19 +19,22 @@ const flagsOf = ({ engine, seed, settings, steps }: Plan): string =>
 const describeOutcome = (outcome: Outcome): ReadonlyArray<string> => {
   const { code, command, isInterrupted, said } = outcome
   if (code === 0 || isInterrupted === true) return []
-  return [`  ${isRefusal(outcome) ? "refused" : "ended"} with ${code}: ${command}: ${oneLine(said, 400)}`]
+  return [`  ${isRefusal(outcome) ? "refused" : "ended"} with ${code}: ${command}: ${oneLine(said)}`]
 }
 
 /** The verdict, each refusal with its reason, and how to repeat a failure. */
 export const describeSeed = (result: SeedResult): string => {
-  const { broken, folder, outcomes, plan, reduced, seconds, unfinished, writes } = result
+  const { broken, folder, leftBehind, outcomes, plan, reduced, seconds, unfinished, writes } = result
   const verdict = hasPassed(result) ? "ok" : "FAILED"
   const counts = `${outcomes.length} commands, ${writes} writes, ${Math.round(seconds)} s`
   return [
     `${plan.engine} ${plan.seed} (${plan.settings.join(", ") || "stock"}): ${verdict}; ${counts}`,
     ...outcomes.flatMap(describeOutcome),
-    ...broken.map(({ command, demand, detail }) => `  BROKEN ${demand}: ${command}: ${oneLine(detail, 800)}`),
-    ...(unfinished === undefined ? [] : [`  UNFINISHED: ${oneLine(unfinished, 800)}`]),
+    ...broken.map(({ command, demand, detail }) => `  BROKEN ${demand}: ${command}: ${oneLine(detail)}`),
+    ...(leftBehind === undefined
+      ? []
+      : [`  ended early, because a failure left this: ${oneLine(leftBehind)}`]),
+    ...(unfinished === undefined ? [] : [`  UNFINISHED: ${oneLine(unfinished)}`]),
     ...(reduced === undefined ? [] : [`  settings that matter: ${reduced.settings.join(", ") || "none"}`]),
     ...(hasPassed(result) ? [] : [`  repeat: npm run trial:deployments -- ${flagsOf(reduced ?? plan)}`]),
     ...(existsSync(folder) ? [`  logs: ${folder}`] : [])

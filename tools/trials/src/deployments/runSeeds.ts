@@ -19,6 +19,8 @@ export interface History {
   readonly outcomes: ReadonlyArray<Outcome>
   /** The number of acknowledged writes. */
   readonly writes: number
+  /** What a failed command has left in need of repair, so that no further step could be taken. */
+  readonly leftBehind?: string | undefined
 }
 
 /** How a seed ended. */
@@ -71,10 +73,19 @@ export const runSeeds = Effect.fnUntraced(function* (options: TrialOptions) {
     const log = yield* runIsolated([process.execPath, seedProcess, JSON.stringify(job)], folder)
     const file = join(folder, "history.json")
     const history = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as History) : undefined
-    const { outcomes = [], writes = 0 } = history ?? {}
+    const { leftBehind, outcomes = [], writes = 0 } = history ?? {}
     const broken = outcomes.flatMap((outcome) => brokenDemands(outcome, plan.settings))
     const unfinished = history === undefined ? log || "it timed out" : undefined
-    return { plan, outcomes, writes, broken, unfinished, folder, seconds: (performance.now() - start) / 1000 }
+    return {
+      plan,
+      outcomes,
+      writes,
+      leftBehind,
+      broken,
+      unfinished,
+      folder,
+      seconds: (performance.now() - start) / 1000
+    }
   })
 
   const reduce = Effect.fnUntraced(function* (plan: Plan, { demand }: Violation) {

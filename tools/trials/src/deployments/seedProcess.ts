@@ -19,15 +19,16 @@ const runSeed = async (site: Site): Promise<History> => {
   const operator = new Operator(plan, deployment, coterie, timeline)
   await coterie.startAgents()
   const outcomes: Array<Outcome> = []
-  const history = () => ({ outcomes, writes: operator.writes })
+  const history = (leftBehind?: string) => ({ outcomes, writes: operator.writes, leftBehind })
   for (const step of plan.steps) {
     const unsettled = await operator.settle()
-    if (unsettled !== undefined && outcomes.some(({ code, kind }) => kind === "change" && code !== 0)) break
+    if (unsettled !== undefined && outcomes.at(-1)?.incomplete !== undefined) return history(unsettled)
     if (unsettled !== undefined) throw new Error(`the cluster is not whole before "${step}": ${unsettled}`)
     timeline.note(`-- ${step}`)
     for await (const outcome of operator.take(step)) {
       outcomes.push(outcome)
-      if (outcome.unserved !== undefined || brokenDemands(outcome, plan.settings).length > 0) return history()
+      if (brokenDemands(outcome, plan.settings).length > 0) return history()
+      if (outcome.unserved !== undefined) return history(outcome.unserved)
     }
   }
   return history()

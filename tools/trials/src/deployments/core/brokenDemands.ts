@@ -1,5 +1,5 @@
 /** The judge. It knows of Coterie only the exit code and the output; everything else was read from the servers. */
-import { type Setting, traits } from "./settings.ts"
+import { isSound, type Setting, traits } from "./settings.ts"
 
 /** One command, and what the servers showed afterwards. A field that describes a fault is absent if there was none. */
 export interface Outcome {
@@ -33,11 +33,10 @@ export interface Violation {
 }
 
 const mostPausedMillis = 30_000
-const [refused, otherLeader] = [5, 7]
+const refused = 5
 
-/** Whether Coterie must accept the deployment. */
-export const isSound = (settings: ReadonlyArray<Setting>): boolean =>
-  settings.every((setting) => traits[setting].kind === "sound")
+/** Sentinels choose the successor themselves. A handover to another replica than the named one ends with 7. */
+const isDone = (code: number): boolean => code === 0 || code === 7
 
 /** Whether Coterie said no, or could not begin. */
 export const isRefusal = ({ changed, code, isInterrupted, kind }: Outcome): boolean =>
@@ -53,9 +52,9 @@ const demands = {
   wrongYes: ({ code, incomplete, kind, unserved }) =>
     kind === "question" && code === 0 && (unserved ?? incomplete),
   wrongSuccess: ({ code, incomplete, kind, lost, skipped, unserved }) =>
-    kind === "change" && code === 0 && (unserved ?? lost ?? incomplete ?? skipped),
+    kind === "change" && isDone(code) && (unserved ?? lost ?? incomplete ?? skipped),
   silentDamage: (outcome) =>
-    outcome.code !== 0 &&
+    !isDone(outcome.code) &&
     outcome.unserved !== undefined &&
     !namesRepair(outcome.said) &&
     `${outcome.unserved}; ${ending(outcome)}`,
@@ -67,12 +66,8 @@ const demands = {
     ending(outcome),
   longPause: ({ pausedMillis = 0 }) =>
     pausedMillis > mostPausedMillis && `writes paused for ${Math.round(pausedMillis / 1000)} s`,
-  // Sentinels choose the successor themselves.
   soundRefused: (outcome, settings) =>
-    isSound(settings) &&
-    outcome.isInterrupted !== true &&
-    ![0, otherLeader].includes(outcome.code) &&
-    ending(outcome)
+    isSound(settings) && outcome.isInterrupted !== true && !isDone(outcome.code) && ending(outcome)
 } satisfies Record<string, (outcome: Outcome, settings: ReadonlyArray<Setting>) => string | false | undefined>
 
 /** The demands that this command has broken. */

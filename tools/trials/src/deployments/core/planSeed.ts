@@ -1,6 +1,6 @@
 /** Turns a seed into settings and an order of steps. Equal seeds give equal plans. */
 import { type Draw, drawFrom } from "../../harness/randomNumbers.ts"
-import { type EngineName, fits, seedsPerRound, type Setting, settingsOf } from "./settings.ts"
+import { type EngineName, fits, isSound, seedsPerRound, type Setting, settingsOf } from "./settings.ts"
 
 /** The names that `--steps` takes. */
 export const allSteps = ["check", "stop", "transfer", "restart", "interrupt", "decommission"] as const
@@ -25,12 +25,16 @@ const shuffled = <A>(items: ReadonlyArray<A>, draw: Draw): ReadonlyArray<A> =>
     .toSorted((a, b) => a.lot - b.lot)
     .map(({ item }) => item)
 
+/** Sound settings are kept together. Beside one that Coterie refuses, they would hardly be tried. */
+const spoils = (setting: Setting, held: ReadonlyArray<Setting>): boolean =>
+  held.length > 0 && isSound(held) !== isSound([setting])
+
 /** Deals all settings to the seeds of a round, like cards. If one fits nowhere, it deals again. */
 const deal = (engine: EngineName, draw: Draw): ReadonlyArray<ReadonlyArray<Setting>> => {
   const hands = Array.from({ length: seedsPerRound[engine] }, (): Array<Setting> => [])
   for (const setting of shuffled(settingsOf(engine), draw)) {
     const hand = hands
-      .toSorted((a, b) => a.length - b.length)
+      .toSorted((a, b) => Number(spoils(setting, a)) - Number(spoils(setting, b)) || a.length - b.length)
       .find((held) => held.length < mostSettings && fits(setting, held))
     if (hand === undefined) return deal(engine, draw)
     hand.push(setting)
@@ -43,7 +47,9 @@ export const planSeed = (engine: EngineName, seed: number): Plan => {
   if (seed === 0) return { engine, seed, settings: [], steps: allSteps }
   const [draw, size] = [drawFrom(seed), seedsPerRound[engine]]
   const dealt = deal(engine, drawFrom(Math.ceil(seed / size)))[(seed - 1) % size] ?? []
-  const more = shuffled(settingsOf(engine), draw).filter((setting) => fits(setting, dealt))
+  const more = shuffled(settingsOf(engine), draw).filter(
+    (setting) => fits(setting, dealt) && (isSound([setting]) || !isSound(dealt))
+  )
   return {
     engine,
     seed,

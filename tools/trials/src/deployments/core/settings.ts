@@ -91,6 +91,10 @@ export const traits: Readonly<Record<Setting, Traits>> = table
 export const settingsOf = (engine: EngineName): ReadonlyArray<Setting> =>
   (Object.keys(table) as ReadonlyArray<Setting>).filter((setting) => traits[setting].engines.includes(engine))
 
+/** Whether Coterie must accept the deployment. */
+export const isSound = (settings: ReadonlyArray<Setting>): boolean =>
+  settings.every((setting) => traits[setting].kind === "sound")
+
 /** Whether the setting can be added to the others. */
 export const fits = (setting: Setting, others: ReadonlyArray<Setting>): boolean =>
   others.every((other) => !traits[other].decides.some((what) => traits[setting].decides.includes(what)))

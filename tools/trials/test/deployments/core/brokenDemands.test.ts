@@ -12,6 +12,11 @@ it.each([
   ["wrongYes", "clients fail after a yes", { ...question, unserved }],
   ["wrongYes", "the node does not rejoin", { ...question, incomplete: "n1 receives no writes" }],
   ["wrongSuccess", "a write is lost", { ...change, lost: "main lost 1 of 9" }],
+  [
+    "wrongSuccess",
+    "a handover to another replica loses a write",
+    { ...change, code: 7, lost: "main lost 1 of 9" }
+  ],
   ["wrongSuccess", "two primaries are left", { ...change, unserved }],
   ["wrongSuccess", "a replica is cut off", { ...change, incomplete: "n1 receives no writes" }],
   ["wrongSuccess", "a node is left out", { ...change, skipped: "n2 did not restart" }],

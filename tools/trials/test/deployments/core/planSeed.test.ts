@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
 import { allSteps, planSeed } from "../../../src/deployments/core/planSeed.ts"
-import { fits, settingsOf } from "../../../src/deployments/core/settings.ts"
+import { fits, isSound, settingsOf } from "../../../src/deployments/core/settings.ts"
 
 describe.each([
   ["sentinel", 20],
@@ -18,6 +18,9 @@ describe.each([
     for (const first of [1, count + 1, 2 * count + 1])
       assert.sameMembers([...new Set(round(first).flatMap(({ settings }) => settings))], settingsOf(engine))
   })
+
+  it("include a sound deployment, which Coterie must accept", () =>
+    assert.isTrue(round(1).some(({ settings }) => isSound(settings))))
 
   it("have one to three settings that fit together, and every step", () => {
     for (const { seed, settings, steps } of [...round(1), ...round(count + 1)]) {
