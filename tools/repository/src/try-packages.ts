@@ -4,6 +4,7 @@
  * - Each alone with the newest `effect` that it allows, and all with the oldest: types, the README's example, the API of an embedded agent.
  * - The declarations of every export, without `skipLibCheck`.
  * - `lead` and `runShards` in one file of esbuild, and on Bun.
+ * - A CommonJS application with Jest, `signal-exit` and ioredis 5.
  * - `examples/custom-agent.ts` as a daemon and a command line, installed by pnpm.
  * - The install and start commands of `deploy/Dockerfile`.
  * - Every program of the READMEs and of `docs/` on the oldest Node that is supported.
@@ -21,6 +22,7 @@ import { installWithPnpm, pnpmVersion } from "./installWithPnpm.ts"
 import { examplesOf, pages } from "./pageExamples.ts"
 import { packageFolders as names } from "./release/Packages.ts"
 import { read, root } from "./Sources.ts"
+import { tryApplications } from "./tryApplications.ts"
 import { tryBundles } from "./tryBundles.ts"
 import { tryCustomAgent } from "./tryCustomAgent.ts"
 import { tryDockerfile } from "./tryDockerfile.ts"
@@ -185,6 +187,8 @@ const tryPackages = async (): Promise<void> => {
   console.log(
     "lead and runShards: run from one file of esbuild without pg, as ES module and as CommonJS, and on Bun"
   )
+  tryApplications(dependenciesOf(["rebalancer"], effectRange("rebalancer"), files), home)
+  console.log("CommonJS: installs beside ioredis 5, passes Jest 29 and 30, and ends at SIGTERM beside signal-exit")
   const shown = pages().flatMap(examplesOf)
   // A page shows this client. It comes last, so that nothing above could rely on it.
   symlinkSync(join(root, "node_modules/etcd3"), join(folder, "node_modules/etcd3"))
