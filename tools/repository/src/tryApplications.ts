@@ -43,8 +43,9 @@ require("@coterie/election/lead").lead({ store: "sqlite::memory:" }, async ({ si
 /** `packages` are the rebalancer and what it needs. Jest's configuration is the one in the manual. */
 export const tryApplications = (packages: Readonly<Record<string, string>>, home: string): void => {
   const [, jestConfig = ""] = /^## Jest\n[^]*?```js\n([^]*?)```/m.exec(read("docs/developers/project-setup.md")) ?? []
+  // In one folder, so that the second install only upgrades the first.
   for (const versions of generations) {
-    const folder = installInto(join(home, `jest-${versions.jest}`), { ...packages, ...transformers, ...versions })
+    const folder = installInto(join(home, "application"), { ...packages, ...transformers, ...versions })
     const files = {
       "package.json": "{}",
       "tsconfig.json": JSON.stringify({ compilerOptions: { module: "nodenext", isolatedModules: true } }),

@@ -46,6 +46,12 @@ const calls: Readonly<Record<string, readonly [ReadonlyArray<string>, number, Re
     /^$/,
     /a URL such as/
   ],
+  "a usage error hides the password of a misplaced URL": [
+    ["status", "--timeout", "redis://:s3/cret@127.0.0.1:1?sentinelPassword=s3cret"],
+    2,
+    /^$/,
+    /^(?![^]*cret)[^]*redis:\/\/:\*\*\*@127/
+  ],
   "an id of a key that is none is a usage error": [
     ["keyring", "use", "zzz"],
     2,

@@ -1,11 +1,12 @@
 import { requireEngine, startEtcdCluster, startPostgres, startRqliteCluster } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { Pool } from "pg"
 
 import { hostsHere, until } from "../support/hostsHere.ts"
 
 const stores = {
-  postgres: Effect.map(startPostgres(), ({ node, url }) => ({ node, store: url })),
+  postgres: Effect.map(startPostgres(), ({ node, url }) => ({ node, store: new Pool({ connectionString: url }) })),
   etcd: Effect.map(startEtcdCluster({ size: 1 }), ({ nodes: [node] }) => ({
     node,
     store: `etcd:${node.url}`

@@ -12,6 +12,17 @@ import { builtIns } from "../options.ts"
 import { StopSignal } from "../StopSignal.ts"
 import { listenForSignals } from "./listenForSignals.ts"
 
+/** The password of a URL, in its credentials or as a parameter. */
+const passwordInUrl = /(?<=\/\/[^:/]*):.+@|password=[^&]+/gi
+
+/** Prints an error. It may quote an argument, such as a URL that was given in the wrong place. */
+const complain = (message: string): Effect.Effect<void> =>
+  Console.error(
+    process.argv
+      .flatMap((argument) => argument.match(passwordInUrl) ?? [])
+      .reduce((rest, found) => rest.replaceAll(found, found.startsWith(":") ? ":***@" : "password=***"), message)
+  )
+
 /** Help that was asked for is data; what explains a mistake is not. */
 const presenter: CliOutput.Presenter = {
   present: Effect.fnUntraced(function* (event) {
@@ -22,7 +33,7 @@ const presenter: CliOutput.Presenter = {
     }
     const formatter = yield* CliOutput.Formatter
     const command = event.commandPath.join(" ")
-    yield* Console.error(formatter.formatErrors(event.errors))
+    yield* complain(formatter.formatErrors(event.errors))
     yield* Console.error(`\ncoterie: see ${command} --help`)
   })
 }
@@ -38,9 +49,9 @@ const exitCodeOf = <E>(exit: Exit.Exit<void, E>): Effect.Effect<number> => {
   // Such a command has said it all on the standard output.
   if (error instanceof CliFailure && error.detail === "") return Effect.succeed(error.code)
   if (Cause.hasDies(cause) || !(error instanceof Error))
-    return Effect.as(Console.error(`coterie: ${Cause.pretty(cause)}`), Runtime.getErrorExitCode(error))
+    return Effect.as(complain(`coterie: ${Cause.pretty(cause)}`), Runtime.getErrorExitCode(error))
   // A configuration has a line for each problem: each begins like the others.
-  return Effect.as(Console.error(error.message.replace(/^/gm, "coterie: ")), Runtime.getErrorExitCode(error))
+  return Effect.as(complain(error.message.replace(/^/gm, "coterie: ")), Runtime.getErrorExitCode(error))
 }
 
 const surroundings = Layer.mergeAll(
