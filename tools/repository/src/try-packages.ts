@@ -188,7 +188,9 @@ const tryPackages = async (): Promise<void> => {
     "lead and runShards: run from one file of esbuild without pg, as ES module and as CommonJS, and on Bun"
   )
   tryApplications(dependenciesOf(["rebalancer"], effectRange("rebalancer"), files), home)
-  console.log("CommonJS: installs beside ioredis 5, passes Jest 29 and 30, and ends at SIGTERM beside signal-exit")
+  console.log(
+    "CommonJS: installs beside ioredis 5, passes Jest 29 and 30, and ends at SIGTERM beside signal-exit"
+  )
   const shown = pages().flatMap(examplesOf)
   // A page shows this client. It comes last, so that nothing above could rely on it.
   symlinkSync(join(root, "node_modules/etcd3"), join(folder, "node_modules/etcd3"))

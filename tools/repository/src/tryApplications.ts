@@ -12,7 +12,12 @@ const generations = [
   { jest: "30.5.2", "signal-exit": "4.1.0" }
 ]
 
-const transformers = { "@swc/core": "1.16.32", "@swc/jest": "0.2.39", "ts-jest": "29.4.15", typescript: "5.9.3" }
+const transformers = {
+  "@swc/core": "1.16.32",
+  "@swc/jest": "0.2.39",
+  "ts-jest": "29.4.15",
+  typescript: "5.9.3"
+}
 
 const test = `
 import { lead } from "@coterie/election/lead"
@@ -42,7 +47,8 @@ require("@coterie/election/lead").lead({ store: "sqlite::memory:" }, async ({ si
 
 /** `packages` are the rebalancer and what it needs. Jest's configuration is the one in the manual. */
 export const tryApplications = (packages: Readonly<Record<string, string>>, home: string): void => {
-  const [, jestConfig = ""] = /^## Jest\n[^]*?```js\n([^]*?)```/m.exec(read("docs/developers/project-setup.md")) ?? []
+  const [, jestConfig = ""] =
+    /^## Jest\n[^]*?```js\n([^]*?)```/m.exec(read("docs/developers/project-setup.md")) ?? []
   // In one folder, so that the second install only upgrades the first.
   for (const versions of generations) {
     const folder = installInto(join(home, "application"), { ...packages, ...transformers, ...versions })
@@ -55,10 +61,17 @@ export const tryApplications = (packages: Readonly<Record<string, string>>, home
     }
     for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text)
     const flags = ["--runInBand", "--testTimeout=60000", `--cacheDirectory=${join(folder, "cache")}`]
-    assert.match(run(process.execPath, ["node_modules/jest/bin/jest.js", ...flags], folder).stderr, /2 passed/)
+    assert.match(
+      run(process.execPath, ["node_modules/jest/bin/jest.js", ...flags], folder).stderr,
+      /2 passed/
+    )
 
     const limits = { timeout: 60_000, killSignal: "SIGKILL" } as const
-    const { signal, stdout } = spawnSync(process.execPath, ["stopped.js"], { cwd: folder, encoding: "utf8", ...limits })
+    const { signal, stdout } = spawnSync(process.execPath, ["stopped.js"], {
+      cwd: folder,
+      encoding: "utf8",
+      ...limits
+    })
     assert.deepEqual({ signal, stdout }, { signal: "SIGTERM", stdout: "tidied up\nhook\n" })
   }
 }

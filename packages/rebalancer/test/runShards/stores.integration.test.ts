@@ -6,7 +6,10 @@ import { Pool } from "pg"
 import { hostsHere, until } from "../support/hostsHere.ts"
 
 const stores = {
-  postgres: Effect.map(startPostgres(), ({ node, url }) => ({ node, store: new Pool({ connectionString: url }) })),
+  postgres: Effect.map(startPostgres(), ({ node, url }) => ({
+    node,
+    store: new Pool({ connectionString: url })
+  })),
   etcd: Effect.map(startEtcdCluster({ size: 1 }), ({ nodes: [node] }) => ({
     node,
     store: `etcd:${node.url}`

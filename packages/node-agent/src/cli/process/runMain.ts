@@ -20,7 +20,10 @@ const complain = (message: string): Effect.Effect<void> =>
   Console.error(
     process.argv
       .flatMap((argument) => argument.match(passwordInUrl) ?? [])
-      .reduce((rest, found) => rest.replaceAll(found, found.startsWith(":") ? ":***@" : "password=***"), message)
+      .reduce(
+        (rest, found) => rest.replaceAll(found, found.startsWith(":") ? ":***@" : "password=***"),
+        message
+      )
   )
 
 /** Help that was asked for is data; what explains a mistake is not. */
