@@ -24,8 +24,8 @@ const admittedMillis = 15_000
 export const waitMillisMax = 90_000
 
 /**
- * Makes what a file calls before it loads, and before each of its tests. A test first looks back at the time since the previous admission,
- * so a machine that has had room all along costs it no wait.
+ * Makes what a file calls before it starts anything, and before each of its tests. A call first looks back at the time since the previous
+ * admission, or since the file began to load, so a machine that has had room all along costs no wait.
  */
 export const makeAdmission = (cores: number, machine: Machine): (() => Promise<void>) => {
   const read = () => ({ atMillis: machine.nowMillis(), spareMillis: machine.spareMillis() })
