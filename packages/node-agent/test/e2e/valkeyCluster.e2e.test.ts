@@ -26,6 +26,8 @@ describe.skipIf(!makes[0].available)("agents beside a Valkey Cluster", () => {
       Effect.gen(function* () {
         const { agent, at, cluster, follow, servers } = yield* startFleet(makes[0], {
           beside: [1, 3],
+          // Two voters have no leader while either stalls for a lease, and no agent dies here.
+          lease: "30s",
           mode: "advise"
         })
         assert.match(agent("n1").stderr(), /"agent.started".*"backend":"valkey".*"rebalancer":"advise"/)
@@ -106,7 +108,8 @@ describe.skipIf(!makes[0].available)("agents beside a Valkey Cluster", () => {
         assert.match(why.stdout, new RegExp(`owns slot ${slot}[^]*operators pinned it to the shard of ${b}`))
         assert.deepInclude(yield* coterie("pin", "slot", "16384"), { code: 2, stdout: "" })
         assert.deepInclude(yield* coterie("pin", "slot", "5", "n9"), { code: 5, stdout: "" })
-        assert.strictEqual((yield* coterie("unpin", "slot", String(slot))).code, 0)
+        const unpinned = yield* coterie("unpin", "slot", String(slot))
+        assert.strictEqual(unpinned.code, 0, unpinned.stderr)
         assert.strictEqual((yield* coterie("pin")).stdout, "nothing is pinned\n")
 
         const replicaOfB = addressOf(servers[4])
