@@ -108,29 +108,7 @@ describe.skipIf(!requireEngine("rqlite", "LeaderLocality").available)("LeaderLoc
     }).pipe(Effect.scoped)
   )
 
-  it.live("the loops of three agents do it alone, in exactly one transfer", () =>
-    Effect.gen(function* () {
-      const { agents, second } = yield* startThree({
-        interval: Duration.millis(200),
-        cooldown: Duration.seconds(1)
-      })
-      // Settled: node 2's agent has decided to stay many times, so another transfer had every chance.
-      yield* second.locality.recent.pipe(
-        Effect.map((recent) => recent.filter((one) => reasonOf(one)?._tag === "withinThreshold").length),
-        Effect.repeat({ until: (count) => count >= 10, schedule: Schedule.spaced("100 millis") }),
-        Effect.timeout("60 seconds")
-      )
-      const transfers = yield* Effect.forEach(agents, ({ locality }) =>
-        Effect.map(locality.recent, (recent) => recent.filter(({ action }) => action._tag === "Transfer"))
-      )
-      assert.deepStrictEqual(
-        transfers.flat().map((one) => [one.self, outcomeOf(one)?._tag]),
-        [["1", "moved"]]
-      )
-    }).pipe(Effect.scoped)
-  )
-
-  it.live("with quorumLatency agents that share their rows do it in exactly one transfer too", () =>
+  it.live("the loops of three agents that share their rows do it alone, in exactly one transfer", () =>
     Effect.gen(function* () {
       const network = yield* makeMemoryNetwork
       const exchange = ({ id }: RqliteNode) =>

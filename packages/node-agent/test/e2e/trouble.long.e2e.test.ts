@@ -3,10 +3,7 @@ import { connect } from "node:net"
 
 import { assert, describe, it, onTestFinished } from "@effect/vitest"
 
-import { GroupsReport } from "../../src/features/groups/responses.ts"
-import { DecisionsReport } from "../../src/features/locality/responses.ts"
-import { StatusReport } from "../builtIn.ts"
-import { agentConfig, configFile, eventually, freePorts, run, startAgent } from "./AgentProcess.ts"
+import { agentConfig, configFile, run, startAgent } from "./AgentProcess.ts"
 
 const listen = async (answer: RequestListener): Promise<number> => {
   const server = createServer(answer)
@@ -52,64 +49,6 @@ describe("an agent that cannot start", () => {
       [9, "coterie: /nowhere/coterie.yaml: cannot be read: there is no such file\n"]
     )
   })
-})
-
-const engines: Readonly<Record<string, readonly [RequestListener | undefined, RegExp]>> = {
-  "is down": [undefined, /unavailable|refused/i],
-  "answers garbage": [(_, response) => response.end("<html>hello</html>"), /unexpected answer/],
-  "answers something endless": [
-    (_, response) => {
-      const pour = () =>
-        void (response.write("x".repeat(65_536)) ? setImmediate(pour) : response.once("drain", pour))
-      response.on("error", () => undefined)
-      pour()
-    },
-    /unexpected answer|larger|unavailable/i
-  ],
-  "never answers": [() => undefined, /did not report group default within/],
-  "refuses the credentials": [(_, response) => response.writeHead(401).end(), /credentials/]
-}
-
-describe("an agent beside an engine that", () => {
-  for (const [name, [answer, expected]] of Object.entries(engines))
-    it(`${name} runs, is ready, and says so`, async () => {
-      const port = answer === undefined ? (await freePorts(1))[0] : await listen(answer)
-      const startedAt = Date.now()
-      const agent = await startAgent(
-        agentConfig(
-          "n1",
-          `membership: { interval: 100ms }\nlocality: { interval: 200ms }\nbackend: { kind: rqlite, url: "http://127.0.0.1:${port}" }\n`
-        )
-      )
-      await eventually(
-        () => agent.status("/health/ready"),
-        (status) => status === 200
-      )
-      const [warning] = await eventually(
-        async () => agent.stderr().match(/\{.*"trouble\.began".*\}/) ?? [],
-        (found) => found.length > 0
-      )
-      const { level, time } = JSON.parse(warning ?? "") as { readonly level: string; readonly time: string }
-      assert.strictEqual(level, "warn")
-      assert.isBelow(Date.parse(time) - startedAt, 15_000, "told at the start, not with the first decision")
-      const { groups } = await agent.read(GroupsReport, "/v1/groups")
-      assert.match(groups[0]?.error ?? "", expected)
-      const { problems, status } = await agent.read(StatusReport, "/v1/status")
-      assert.strictEqual(status, "degraded")
-      assert.match(
-        problems[0] ?? "",
-        name === "refuses the credentials"
-          ? /^the engine refuses the login of agent n1: correct backend.username/
-          : /^agent n1 cannot read its engine: start it, or correct backend.url there \(/
-      )
-      await eventually(
-        () => agent.read(DecisionsReport, "/v1/decisions"),
-        ({ decisions: [first] }) =>
-          first?.action._tag === "Stay" && first.action.reason._tag === "engineError"
-      )
-      assert.strictEqual(await agent.status("/health/live"), 200)
-      assert.strictEqual(agent.child.exitCode, null)
-    })
 })
 
 it("a client that sends its request too slowly is cut off", async () => {

@@ -85,16 +85,16 @@ describe.skipIf(!requireEngine("valkey", "moves during a rolling restart").avail
               ),
               Effect.forkScoped({ startImmediately: true })
             )
-            // While each node restarts, 100 slots go from one shard to the next.
-            const plan = nodes.map((_, round) => {
-              const [from, to] = [round % 3, (round + 1) % 3]
+            // While each primary restarts, 100 slots go from one shard to the next.
+            const plan = servers.primaries.map((_, round) => {
+              const [from, to] = [round, (round + 1) % 3]
               const own = [...slots.replicas.keys()].filter((slot) => slots.replicas[slot] === from)
               const [source = "", target = ""] = [from, to].map((index) => shards[index]?.id)
               return own
                 .slice(100 * round, 100 * (round + 1))
                 .map((slot): PlannedMove => ({ shard: slot, group: slot, source, target }))
             })
-            for (const [round, node] of nodes.entries()) {
+            for (const [round, node] of servers.primaries.entries()) {
               const moves = plan[round] ?? []
               const [failures] = yield* Effect.all(
                 [dispatcher.dispatchAll?.(moves) ?? Effect.die("one by one"), restart(servers, node)],
@@ -136,7 +136,7 @@ describe.skipIf(!requireEngine("valkey", "moves during a rolling restart").avail
               Effect.forkScoped({ startImmediately: true })
             )
             yield* Effect.forkScoped(rebalancer.run())
-            for (const [round, node] of nodes.entries()) {
+            for (const [round, node] of servers.primaries.entries()) {
               // The last third gets no keys, so balance takes some 40 moves at least.
               yield* fill(round % 2)
               yield* restart(servers, node)
