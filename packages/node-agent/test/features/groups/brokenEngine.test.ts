@@ -49,7 +49,10 @@ const startBeside = Effect.fnUntraced(function* (port: number) {
   })
   const lines: Array<string> = []
   const logger = Logger.layer([Logger.map(Logger.formatJson, (line) => void lines.push(line))])
-  const { url } = Context.get(yield* Layer.build(Layer.provide(Agent.layerWith({ config }), logger)), ApiServer)
+  const { url } = Context.get(
+    yield* Layer.build(Layer.provide(Agent.layerWith({ config }), logger)),
+    ApiServer
+  )
   const get = (path: string) =>
     Effect.promise(async () => {
       const response = await fetch(url + path)
@@ -65,7 +68,10 @@ describe("an agent beside an engine that", () => {
         const startedAt = yield* Clock.currentTimeMillis
         const { get, lines } = yield* startBeside(yield* portOf(answer))
         yield* eventually(get("/health/ready"), ({ code }) => code === 200)
-        const warning = yield* eventually(Effect.sync(() => lines.find((line) => line.includes('"trouble.began"'))), Boolean)
+        const warning = yield* eventually(
+          Effect.sync(() => lines.find((line) => line.includes('"trouble.began"'))),
+          Boolean
+        )
         assert.strictEqual(JSON.parse(warning).level, "WARN")
         assert.isBelow((yield* Clock.currentTimeMillis) - startedAt, 15_000, "told at the start")
         assert.match((yield* get("/v1/groups")).groups[0].error, expected)
@@ -77,7 +83,11 @@ describe("an agent beside an engine that", () => {
             ? /^the engine refuses the login of agent n1: correct backend.username/
             : /^agent n1 cannot read its engine: start it, or correct backend.url there \(/
         )
-        yield* eventually(get("/v1/decisions"), ({ decisions: [first] }) => first?.action._tag === "Stay" && first.action.reason._tag === "engineError")
+        yield* eventually(
+          get("/v1/decisions"),
+          ({ decisions: [first] }) =>
+            first?.action._tag === "Stay" && first.action.reason._tag === "engineError"
+        )
         assert.strictEqual((yield* get("/health/live")).code, 200)
       }).pipe(withVirtualTime)
     )
