@@ -16,7 +16,7 @@ import { Pool, type PoolConfig } from "pg"
 import { lead } from "../../src/lead.ts"
 import { openStore, type Store } from "../../src/lead/openStore.ts"
 import { LeaseStore } from "../../src/LeaseStore.ts"
-import { post } from "../support/leaseEngines.ts"
+import { post, urlsOf } from "../support/leaseEngines.ts"
 
 const open = (store: Store) =>
   Effect.map(Layer.build(Layer.unwrap(openStore(store))), Context.get(LeaseStore))
@@ -34,7 +34,8 @@ const tokenAt = (store: Store) => Effect.promise((signal) => lead({ store, signa
 
 const poolOf = (config: PoolConfig) =>
   Effect.acquireRelease(
-    Effect.sync(() => new Pool(config)),
+    // The server may stop before a connection has closed.
+    Effect.sync(() => new Pool(config).on("error", () => {})),
     (pool) => Effect.promise(() => pool.end())
   )
 
@@ -109,13 +110,12 @@ describe.skipIf(!requireEngine("rqlite", "the URL of rqlite").available)("the UR
   it.live("takes credentials, a CA and a client certificate", () =>
     Effect.gen(function* () {
       const { files } = yield* selfSigned
-      const {
-        nodes: [{ url }]
-      } = yield* startRqliteCluster({
+      const { nodes } = yield* startRqliteCluster({
         voters: 1,
         tls: { ...files, authority: files.certificate, verifyClient: true },
         users: [{ username: "app", password, perms: ["all"] }]
       })
+      const [url] = urlsOf(nodes)
       const ca = `?caFile=${files.certificate}`
       const tls = `${ca}&certFile=${files.certificate}&keyFile=${files.key}`
       // The node that answers has its credentials from another.
@@ -133,9 +133,8 @@ describe.skipIf(!requireEngine("etcd", "the URL of etcd").available)("the URL of
   it.live("takes a CA and a client certificate", () =>
     Effect.gen(function* () {
       const { files } = yield* selfSigned
-      const {
-        nodes: [{ url }]
-      } = yield* startEtcdCluster({ nodes: 1, tls: { ...files, verifyClient: true } })
+      const { nodes } = yield* startEtcdCluster({ nodes: 1, tls: { ...files, verifyClient: true } })
+      const [url] = urlsOf(nodes)
       const store = `etcd:${url}?caFile=${files.certificate}`
       assert.isNumber(yield* tokenAt(`${store}&certFile=${files.certificate}&keyFile=${files.key}`))
       assert.strictEqual((yield* refusal(store)).reason._tag, "Unavailable")
@@ -144,9 +143,8 @@ describe.skipIf(!requireEngine("etcd", "the URL of etcd").available)("the URL of
 
   it.live("takes credentials", () =>
     Effect.gen(function* () {
-      const {
-        nodes: [{ url }]
-      } = yield* startEtcdCluster({ nodes: 1, extraArguments: ["--bcrypt-cost=4"] })
+      const { nodes } = yield* startEtcdCluster({ nodes: 1, extraArguments: ["--bcrypt-cost=4"] })
+      const [url] = urlsOf(nodes)
       const admin = (path: string, body: object) => Effect.promise(() => post(`${url}/v3/auth/${path}`, body))
       yield* admin("user/add", { name: "root", password })
       yield* admin("user/grant", { user: "root", role: "root" })

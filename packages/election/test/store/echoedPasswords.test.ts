@@ -46,7 +46,7 @@ const postgres = () =>
   })
 
 describe("a password that the server repeats", () => {
-  it.live.each([
+  it.live.each<[string, string]>([
     ["ERR unknown command 'auth', with args beginning with: 'me' 's3cret", "unknown command 'auth'"],
     [`WRONGPASS refused ${password}`, "refused ***"]
   ])("is hidden for Redis: %s", ([reply, shown]) =>
