@@ -1,10 +1,10 @@
-import type { Election } from "@coterie/election"
-import type { Membership, PeerCalls } from "@coterie/membership"
 /**
  * The port to where every shard of the cluster is, since when and why. Any process may ask; the coordinator answers.
  *
  * To look up the owner of a key use `Shards.ownerOf`, which needs no network.
  */
+import type { Election } from "@coterie/election"
+import type { Membership, PeerCalls } from "@coterie/membership"
 import type { TimeInput } from "@coterie/membership/options"
 import { Context, type Effect, Layer } from "effect"
 

@@ -1,5 +1,5 @@
-import type { NodeId } from "@coterie/membership"
 /** What the owner of a key is asked, by a call or by a subscription. */
+import type { NodeId } from "@coterie/membership"
 import type { TimeInput } from "@coterie/membership/options"
 import type { Schema } from "effect"
 

@@ -1,6 +1,6 @@
+/** What a read at a copy of a shard's state takes, gives and fails with. */
 import type { ReadLevel } from "@coterie/election"
 import type { NodeId } from "@coterie/membership"
-/** What a read at a copy of a shard's state takes, gives and fails with. */
 import type { TimeInput } from "@coterie/membership/options"
 import { Schema } from "effect"
 
