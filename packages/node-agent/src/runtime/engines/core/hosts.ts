@@ -25,7 +25,10 @@ export const hostNamesOf = (member: EngineMember): ReadonlyArray<string> =>
 export const joinHosts = (members: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember> => {
   const sharers = new Map<string, ReadonlySet<EngineMember>>()
   for (const member of members) {
-    const joined = new Set([member, ...hostNamesOf(member).flatMap((name) => Array.from(sharers.get(name) ?? []))])
+    const joined = new Set([
+      member,
+      ...hostNamesOf(member).flatMap((name) => Array.from(sharers.get(name) ?? []))
+    ])
     for (const name of [...joined].flatMap(hostNamesOf)) sharers.set(name, joined)
   }
   return members.map((member) => {

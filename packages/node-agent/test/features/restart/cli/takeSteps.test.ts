@@ -81,11 +81,11 @@ it.live("a restart by host counts turns, as its dry run does", () =>
   }).pipe(Effect.provide(TestConsole.layer))
 )
 
-    const at = (runId, value) => {
-      const view = viewOf("n2", runId)
-      const groups = [{ ...view.reading.groups[0], position: { name: "revision", value } }]
-      return { ...view, reading: { ...view.reading, groups } }
-    }
+const at = (runId, value) => {
+  const view = viewOf("n2", runId)
+  const groups = [{ ...view.reading.groups[0], position: { name: "revision", value } }]
+  return { ...view, reading: { ...view.reading, groups } }
+}
 
 it.live("stops when data is missing, and does not offer to restart that node again", () =>
   Effect.gen(function* () {

@@ -39,10 +39,10 @@ const stream = (value, more = {}, created = "monday") => ({
   ...more
 })
 
-  const after = (before, ...now) => outcomeOf([viewOf("old", before), viewOf("new", ...now)])
+const after = (before, ...now) => outcomeOf([viewOf("old", before), viewOf("new", ...now)])
 
-    const withAcceptLoss = (more) =>
-      outcomeOf([viewOf("old", stream(70, more)), viewOf("new", stream(0, more))], { acceptsLoss: true })
+const withAcceptLoss = (more) =>
+  outcomeOf([viewOf("old", stream(70, more)), viewOf("new", stream(0, more))], { acceptsLoss: true })
 
 describe("a group's position", () => {
   const replicated = { leader: "n2", copies: ["n1", "n2", "n3"].map((name) => copyOf(name)) }

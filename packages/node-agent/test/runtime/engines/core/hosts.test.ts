@@ -42,18 +42,18 @@ it("judges each engine on a host, whatever that engine calls it", () => {
   assert.match(reasons.join(), /db0: .*db1: /)
 })
 
-  const hostsIn = (template, by) =>
-    [...commandsFor(template, nodesOf(mixed), by).values()].map(([host]) => host)
+const hostsIn = (template, by) =>
+  [...commandsFor(template, nodesOf(mixed), by).values()].map(([host]) => host)
 
 it("runs a host's command once, and gives a node's command that node's own spelling", () => {
   assert.deepStrictEqual(hostsIn(["{host}"], "host"), ["kv1", "kv1", "10.0.0.2", "kv1"])
   assert.deepStrictEqual(hostsIn(["{host}", "{node}"], "node"), ["10.0.0.1", "kv1", "10.0.0.2", "fd00::1"])
 })
 
-  const stepBy = (by, reading) => {
-    const view = { reading, nodes: nodesOf(reading), draining: [], chooserOf: () => undefined }
-    return nextStep(orderOf({ ...plainTerms, by }, { done: [], left: ["n2"] }, view), view)
-  }
+const stepBy = (by, reading) => {
+  const view = { reading, nodes: nodesOf(reading), draining: [], chooserOf: () => undefined }
+  return nextStep(orderOf({ ...plainTerms, by }, { done: [], left: ["n2"] }, view), view)
+}
 
 it("refuses by host only where a name that does not resolve stands beside addresses", () => {
   const doubtful = on(["kv1", "10.0.0.1"], { kv1: [] })
