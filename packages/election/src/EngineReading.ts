@@ -209,9 +209,7 @@ export const Unchecked = Schema.Struct({
       /** Stopping one of these members while it leads a group, so that the engine must replace it. */
       failover: MemberNames,
       /** Handing a group over from or to one of these members. */
-      handover: MemberNames,
-      /** Removing or replacing one of these members. */
-      removal: MemberNames
+      handover: MemberNames
     })
   )
 })

@@ -3,7 +3,7 @@ import type { ReplicaGroup } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
-import { missingKeys } from "./missingKeys.ts"
+import { type KeySample, missingKeys, uptimeIn } from "./missingKeys.ts"
 import type { Ran, Sample, View } from "./Order.ts"
 
 /** What is wrong with the data, one sentence each. */
@@ -59,8 +59,7 @@ export const checkData = (
       if (now !== undefined) return checkPosition(was, now, name)
       // A group with other copies is gone only if a user has deleted it.
       if (was.copies.length > 1) return []
-      const since = samplesOf(name).filter(({ isNew }) => isNew)
-      return (since.at(-1)?.atMillis ?? 0) - (since[0]?.atMillis ?? 0) < listingMillisMax
+      return uptimeIn(samplesOf(name)) < listingMillisMax
         ? [{ pending: `${name} does not have ${titleOf(was)} yet` }]
         : [{ lost: `${titleOf(was)} is gone since ${name} restarted; ${inOldDirectory(name)}` }]
     })
@@ -83,7 +82,7 @@ const checkPosition = (was: ReplicaGroup, now: ReplicaGroup, name: string): Read
 
 const checkKeys = (
   { copies, leader }: ReplicaGroup,
-  samples: Parameters<typeof missingKeys>[0]
+  samples: ReadonlyArray<KeySample>
 ): ReadonlyArray<DataCheck> => {
   const counts = missingKeys(samples)
   if (counts === undefined) return []

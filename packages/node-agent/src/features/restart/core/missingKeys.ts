@@ -15,8 +15,14 @@ const readingAgeMillis = 2000
 /** Two samples that are closer than this show noise, and not a rate. */
 const spanMillisMin = 500
 
-/** On a server whose clients remove keys at all, this many may go unseen, and this share of the rest. */
+/** A steady count may still dip by this many keys plus this share, unless clients have never removed as many. */
 const noise = { keys: 20, share: 0.02 }
+
+/** For how long the samples have shown the new process, in ms. */
+export const uptimeIn = (samples: ReadonlyArray<KeySample>): number => {
+  const times = samples.filter(({ isNew }) => isNew).map(({ atMillis }) => atMillis)
+  return (times.at(-1) ?? 0) - (times[0] ?? 0)
+}
 
 /** The keys without expiry before the stop, and all keys after the start, if more are missing than clients can have removed. Samples are oldest first. */
 export const missingKeys = (
@@ -30,18 +36,14 @@ export const missingKeys = (
   const fallPerMilli = Math.max(
     ...old.map((one) => (one.withoutExpiry - before) / Math.max(last.atMillis - one.atMillis, spanMillisMin))
   )
-  // Without the count of loaded keys, clients have had the new process too.
-  const sinceStart = now.loaded === undefined ? samples.filter(({ isNew }) => isNew) : []
-  const unseenMillis =
-    stopped.atMillis -
-    last.atMillis +
-    readingAgeMillis +
-    (sinceStart.at(-1)?.atMillis ?? 0) -
-    (sinceStart[0]?.atMillis ?? 0)
+  // Without the count of loaded keys, we count what is there now, so the removals since the start are allowed for too.
+  const sinceStart =
+    now.loaded === undefined ? { millis: uptimeIn(samples), removals: now.removals } : undefined
+  const unseenMillis = stopped.atMillis - last.atMillis + readingAgeMillis + (sinceStart?.millis ?? 0)
   const removable =
     2 * fallPerMilli * unseenMillis +
-    (last.removals > 0 ? noise.keys + noise.share * before : 0) +
-    (now.loaded === undefined ? now.removals : 0)
+    Math.min(last.removals, noise.keys + noise.share * before) +
+    (sinceStart?.removals ?? 0)
   const after = now.loaded ?? now.total
   return after + removable < before ? { before, after } : undefined
 }

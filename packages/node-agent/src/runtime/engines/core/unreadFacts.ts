@@ -4,7 +4,7 @@ import type { EngineReading, ReplicaGroup, Unchecked } from "@coterie/election"
 /** The kinds of step that a command would take, each with the members that it concerns. */
 type Steps = NonNullable<Unchecked["blocks"]>
 
-const kinds = ["stop", "failover", "handover", "removal"] as const
+const kinds = ["stop", "failover", "handover"] as const
 
 /** Why the steps are refused, one sentence for each unread fact. */
 export const unreadFacts = (
