@@ -7,9 +7,9 @@ import { deployTables } from "./deploy/deployTables.ts"
 import { electionBenchmark } from "./electionBenchmark.ts"
 import { executableBenchmark } from "./executableBenchmark.ts"
 import { failoverBenchmark, failoverTable } from "./failoverBenchmark.ts"
+import { cronTrial } from "./cron/cronTrial.ts"
 import { idleBenchmark, idleTable } from "./idleBenchmark.ts"
 import { importBenchmark } from "./importBenchmark.ts"
-import { cronTrial } from "./lead/cronTrial.ts"
 import { leadBenchmark } from "./lead/leadBenchmark.ts"
 import { localityBenchmark } from "./localityBenchmark.ts"
 import { localityTables } from "./localityTables.ts"
@@ -56,7 +56,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     const { broken, ...data } = await callsBenchmark({ rounds, scenarios, seconds })
     return { tables: callsTables({ ...data, broken }), data, broken }
   },
-  cron: ({ seconds = 30 }) => cronTrial(seconds),
+  cron: ({ rounds = 100, seconds = 2 }) => cronTrial(seconds, rounds),
   deploy: async ({ scenarios, seconds = 10, systems }) => {
     const data = await deployBenchmark({ scenarios, seconds, systems }, say)
     return { tables: deployTables(data), data, broken: missedGoals(data.rows, data.localReadsPerSecond) }

@@ -24,7 +24,7 @@ interface RunnerSettings {
   readonly handOver: Duration.Duration
 }
 
-/** A job. It is never interrupted, only told by its `signal`. */
+/** A job. Only its `signal` can end it, because it stands for a promise. */
 type Job = (leading: Leading) => Effect.Effect<unknown>
 
 /** A call of `runOnce` that has not returned. */
@@ -184,7 +184,7 @@ const runJob = Effect.fnUntraced(function* (call: Call, giveUp: Effect.Effect<vo
     (running) =>
       Effect.suspend(() => {
         if (call.run === "running") controller.abort()
-        return Effect.asVoid(Effect.raceFirst(Fiber.await(running), giveUp))
+        return Effect.andThen(Effect.raceFirst(Fiber.await(running), giveUp), Fiber.interrupt(running))
       })
   )
 })

@@ -70,8 +70,8 @@ const readOnce = Effect.fnUntraced(function* (name: string) {
   const run = recent.find(({ id }) => id === tick.id)
   const signer = signerOf(tick)
   const status: JobStatus = {
-    ...noRecord,
     name,
+    ...noRecord,
     lastTick: timeOf(tick.atMillis),
     ranOn: signer ?? null,
     outcome: signer === undefined ? "unknown" : "interrupted",
