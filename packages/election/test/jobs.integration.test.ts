@@ -2,7 +2,13 @@
 import { execFile } from "node:child_process"
 import { promisify } from "node:util"
 
-import { requireEngine, startEtcdCluster, startPostgres, startRedisSetup, startRqliteCluster } from "@coterie/tools-engines"
+import {
+  requireEngine,
+  startEtcdCluster,
+  startPostgres,
+  startRedisSetup,
+  startRqliteCluster
+} from "@coterie/tools-engines"
 import { describe, expect, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 
@@ -26,7 +32,9 @@ const script = `
 
 /** A busy machine may let a call time out. */
 const read = (store, effect) =>
-  Effect.retry(Effect.provide(effect, storeToRead(store)), { while: ({ reason }) => reason._tag === "TimedOut" })
+  Effect.retry(Effect.provide(effect, storeToRead(store)), {
+    while: ({ reason }) => reason._tag === "TimedOut"
+  })
 
 for (const [engine, start] of Object.entries(stores))
   describe.skipIf(!requireEngine(engine, "scheduled jobs").available)(`jobs in ${engine}`, () => {
@@ -36,11 +44,18 @@ for (const [engine, start] of Object.entries(stores))
         const status = read(store, readJobStatus("shop.report", Duration.seconds(10)))
         expect(yield* status).toMatchObject({ outcome: null })
         if (engine === "postgres" || engine === "rqlite") {
-          const { message } = yield* Effect.flip(read(store, LeaseStore.use((leases) => leases.read("any"))))
+          const { message } = yield* Effect.flip(
+            read(
+              store,
+              LeaseStore.use((leases) => leases.read("any"))
+            )
+          )
           expect(message).toContain("no such table")
         }
         const words = ["--conditions=@coterie/source", "--input-type=module", "-e", script, store]
-        const { stdout } = yield* Effect.promise((signal) => promisify(execFile)(process.execPath, words, { signal }))
+        const { stdout } = yield* Effect.promise((signal) =>
+          promisify(execFile)(process.execPath, words, { signal })
+        )
         expect(stdout).toMatch(/^here$/m)
         expect(yield* status).toMatchObject({ outcome: "succeeded", ranOn: "script" })
       })

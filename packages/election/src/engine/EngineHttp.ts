@@ -75,6 +75,8 @@ export interface EngineHttpOptions extends EngineHooks {
   readonly responseBytesMax: number
   /** Never use the proxy that the environment names. Default false. */
   readonly isDirect?: boolean
+  /** The nodes never change, so no timer has to forget them. That timer would keep a script alive. Default false. */
+  readonly hasFixedNodes?: boolean
 }
 
 /** Makes the client; its connections close with the scope, unused ones after a few minutes. */
@@ -88,7 +90,7 @@ export const makeEngineHttp = (options: EngineHttpOptions): Effect.Effect<Engine
     const undici = yield* loadUndici
     const lines = yield* RcMap.make({
       lookup: (key: LineKey) => openLine(undici, key, options),
-      idleTimeToLive: "5 minutes",
+      idleTimeToLive: options.hasFixedNodes === true ? Duration.infinity : "5 minutes",
       capacity: linesMax
     })
 

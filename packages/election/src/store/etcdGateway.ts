@@ -38,7 +38,7 @@ export const makeEtcdGateway = Effect.fnUntraced(function* (options: {
   readonly tls?: EngineTls | undefined
   readonly timeout: Duration.Duration
 }) {
-  const http = yield* makeEngineHttp({ engine: "etcd", responseBytesMax: 65_536 })
+  const http = yield* makeEngineHttp({ engine: "etcd", responseBytesMax: 65_536, hasFixedNodes: true })
   const { auth, timeout, tls, urls } = options
   const member = (origin: string) => ({ origin, client: makeEtcdClient<Route>(http, { origin, auth, tls }) })
   const atMember = makeEndpoints(Array.map(urls, member))

@@ -36,6 +36,7 @@ export const makeKubernetesApi = Effect.fnUntraced(function* (
   const { credentials, namespace, origin } = yield* findAccess(options)
   // The address of the cluster's own Service may be a public one, where no proxy leads.
   const http = yield* makeEngineHttp({
+    hasFixedNodes: true,
     engine: "kubernetes",
     responseBytesMax,
     isDirect: options.url === undefined

@@ -55,7 +55,7 @@ type Failure = LeaseStoreError["reason"]
 
 /** Statements by HTTP, one to a request. */
 const makeSql = Effect.fnUntraced(function* ({ auth, timeout, tls, urls }: typeof RqliteLeaseOptions.Type) {
-  const http = yield* makeEngineHttp({ engine: "rqlite", responseBytesMax: 262_144 })
+  const http = yield* makeEngineHttp({ engine: "rqlite", responseBytesMax: 262_144, hasFixedNodes: true })
   const headers = rqliteHeaders(auth, true)
   const atNode = makeEndpoints(urls)
   const ask = (origin: string, path: string, query: string, { parameters, sql }: SqlStatement) =>

@@ -23,5 +23,8 @@ export const countRoundTrips = Effect.fnUntraced(function* (url: string) {
     Effect.promise(() => once(proxy.listen(0, "127.0.0.1"), "listening")),
     () => Effect.sync(() => proxy.close())
   )
-  return { url: url.replace(address, `127.0.0.1:${(proxy.address() as AddressInfo).port}`), count: () => count }
+  return {
+    url: url.replace(address, `127.0.0.1:${(proxy.address() as AddressInfo).port}`),
+    count: () => count
+  }
 })

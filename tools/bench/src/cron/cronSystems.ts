@@ -23,9 +23,17 @@ const coterie = async ({ leaseMillis, periodMillis, run, store, warned }: CronSe
   const { openJobs } = await import("@coterie/election/jobs")
   const warn = (fields: Record<string, unknown>, message: string) =>
     message === "the job was skipped"
-      ? warned(String(fields["job"]).replace("shop.", ""), Math.round(Date.parse(String(fields["due"])) / periodMillis))
+      ? warned(
+          String(fields["job"]).replace("shop.", ""),
+          Math.round(Date.parse(String(fields["due"])) / periodMillis)
+        )
       : console.error(message, fields)
-  const { runOnce, stop } = await openJobs({ store, name: "shop", lease: leaseMillis, logger: { info() {}, warn, error: warn } })
+  const { runOnce, stop } = await openJobs({
+    store,
+    name: "shop",
+    lease: leaseMillis,
+    logger: { info() {}, warn, error: warn }
+  })
   return { onTick: (name, tick) => runOnce({ name, period: periodMillis }, () => run(name, tick)), stop }
 }
 
@@ -40,7 +48,9 @@ const redlock =
   (keptShare: number) =>
   async ({ leaseMillis, periodMillis, run, store }: CronSetting): Promise<Opened> => {
     const { Redis } = await import("ioredis")
-    const locks = new (createRequire(import.meta.url)("redlock") as Redlock)([new Redis(store)], { retryCount: 0 })
+    const locks = new (createRequire(import.meta.url)("redlock") as Redlock)([new Redis(store)], {
+      retryCount: 0
+    })
     const calls = new Set<Promise<void>>()
     const runLocked = async (job: string, tick: number) => {
       const lock = await locks.lock(job, leaseMillis).catch(() => undefined)
@@ -70,7 +80,11 @@ const bullmq = async ({ jobs, periodMillis, run, store }: CronSetting): Promise<
       await queue.setGlobalConcurrency(1)
       await queue.upsertJobScheduler(job, { pattern: `*/${periodMillis / 1000} * * * * *` })
       // The id of a scheduled job ends with the time at which it is due.
-      return new Worker(job, ({ id = "" }) => run(job, Math.round(Number(id.split(":").at(-1)) / periodMillis)), { connection })
+      return new Worker(
+        job,
+        ({ id = "" }) => run(job, Math.round(Number(id.split(":").at(-1)) / periodMillis)),
+        { connection }
+      )
     })
   )
   return { onTick: () => Promise.resolve(), stop: () => Promise.all(workers.map((worker) => worker.close())) }

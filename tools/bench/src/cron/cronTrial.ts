@@ -58,37 +58,46 @@ const makeReplicas = (common: Omit<ReplicaOptions, "jobs" | "lateMillis">) => {
   const events: Array<CronEvent> = []
   const alive = new Map<number, ChildProcess>()
   let count = 0
-  const start = Effect.fnUntraced(function* (jobs: ReadonlyArray<string>, lateMillis = 0) {
-    const replica = count++
-    const options = JSON.stringify({ ...common, jobs, lateMillis } satisfies ReplicaOptions)
-    const [command, ...words] = [...boundToUs, process.execPath, join(folder, "cronReplica.js"), options]
-    const child = yield* Effect.acquireRelease(
-      Effect.sync(() => spawn(command, words, { stdio: ["ignore", "pipe", "inherit"] })),
-      (started) => Effect.sync(() => started.kill("SIGKILL"))
-    )
-    child.once("close", () => alive.delete(replica))
-    createInterface({ input: child.stdout }).on("line", (line) => {
-      if (line === "up") alive.set(replica, child)
-      else events.push({ ...(JSON.parse(line) as CronLine), replica })
-    })
-    yield* waitFor(() => (alive.has(replica) ? undefined : "a replica has not started"))
-    return replica
-  }, (effect) => starting.withPermit(effect))
+  const start = Effect.fnUntraced(
+    function* (jobs: ReadonlyArray<string>, lateMillis = 0) {
+      const replica = count++
+      const options = JSON.stringify({ ...common, jobs, lateMillis } satisfies ReplicaOptions)
+      const [command, ...words] = [...boundToUs, process.execPath, join(folder, "cronReplica.js"), options]
+      const child = yield* Effect.acquireRelease(
+        Effect.sync(() => spawn(command, words, { stdio: ["ignore", "pipe", "inherit"] })),
+        (started) => Effect.sync(() => started.kill("SIGKILL"))
+      )
+      child.once("close", () => alive.delete(replica))
+      createInterface({ input: child.stdout }).on("line", (line) => {
+        if (line === "up") alive.set(replica, child)
+        else events.push({ ...(JSON.parse(line) as CronLine), replica })
+      })
+      yield* waitFor(() => (alive.has(replica) ? undefined : "a replica has not started"))
+      return replica
+    },
+    (effect) => starting.withPermit(effect)
+  )
   const stop = Effect.fnUntraced(function* (replica: number, signal: NodeJS.Signals = "SIGTERM") {
     alive.get(replica)?.kill(signal)
     yield* waitFor(() => (alive.has(replica) ? "a replica has not ended" : undefined))
   })
   /** The living replica that ran this job last, or else any. */
   const runnerOf = (name: string): number =>
-    events.findLast(({ job, kind, replica }) => kind === "began" && job === name && alive.has(replica))?.replica ?? Math.min(...alive.keys())
+    events.findLast(({ job, kind, replica }) => kind === "began" && job === name && alive.has(replica))
+      ?.replica ?? Math.min(...alive.keys())
   return { alive, events, runnerOf, start, stop }
 }
 
-const runFaults = Effect.fnUntraced(function* ([system, kind]: CronSetup, ticks: number, periodMillis: number) {
+const runFaults = Effect.fnUntraced(function* (
+  [system, kind]: CronSetup,
+  ticks: number,
+  periodMillis: number
+) {
   const { count, url: store } = yield* countRoundTrips(yield* stores[kind])
   const { alive, events, runnerOf, start, stop } = makeReplicas({ system, store, periodMillis, leaseMillis })
   const now = () => Date.now() / periodMillis
-  const until = (moment: number) => Effect.suspend(() => Effect.sleep(Math.max(0, moment - now()) * periodMillis))
+  const until = (moment: number) =>
+    Effect.suspend(() => Effect.sleep(Math.max(0, moment - now()) * periodMillis))
   const old = yield* Effect.all([start(releases.old), start(releases.old), start(releases.old)])
   const first = Math.ceil(now() + 0.1)
   const last = first + ticks - 1
@@ -113,12 +122,18 @@ const runFaults = Effect.fnUntraced(function* ([system, kind]: CronSetup, ticks:
   yield* until(last + 1.5)
   const [before = 0, after = 0] = yield* Effect.forEach(counts, Fiber.join)
   yield* Effect.forEach([...alive.keys()], (replica) => stop(replica), { concurrency: "unbounded" })
-  return summarize([system, kind], judgeCron({ events, crashes, periodMillis, leaseMillis, first, last }), (after - before) / ticks)
+  return summarize(
+    [system, kind],
+    judgeCron({ events, crashes, periodMillis, leaseMillis, first, last }),
+    (after - before) / ticks
+  )
 }, Effect.scoped)
 
 const summarize = ([system, store]: CronSetup, judged: ReadonlyArray<JudgedTick>, roundTrips: number) => {
   const skipped = judged.filter(({ runs }) => runs === 0)
-  const delays = judged.flatMap(({ delayMillis, job }) => (job === "long" ? [] : (delayMillis ?? []))).toSorted((one, other) => one - other)
+  const delays = judged
+    .flatMap(({ delayMillis, job }) => (job === "long" ? [] : (delayMillis ?? [])))
+    .toSorted((one, other) => one - other)
   return {
     system,
     store,
@@ -136,22 +151,50 @@ const summarize = ([system, store]: CronSetup, judged: ReadonlyArray<JudgedTick>
 }
 
 const header = [
-  ...["system", "store", "ticks of all jobs", "ran twice", "overlapped", "skipped, short jobs", "skipped, long job"],
-  ...["skipped with no warning", "skipped with no cause", "median delay, ms", "longest delay, ms", "round trips per tick"]
+  ...[
+    "system",
+    "store",
+    "ticks of all jobs",
+    "ran twice",
+    "overlapped",
+    "skipped, short jobs",
+    "skipped, long job"
+  ],
+  ...[
+    "skipped with no warning",
+    "skipped with no cause",
+    "median delay, ms",
+    "longest delay, ms",
+    "round trips per tick"
+  ]
 ]
 
 /** Runs the setups side by side, for so many ticks of `seconds`. */
 export const cronTrial = (seconds: number, ticks: number, setups: ReadonlyArray<CronSetup> = allSetups) =>
   Effect.gen(function* () {
     if (60 % seconds !== 0 || seconds > 3)
-      return yield* Effect.die(new Error("--seconds must be 1, 2 or 3, so that the long job ends within a lease"))
+      return yield* Effect.die(
+        new Error("--seconds must be 1, 2 or 3, so that the long job ends within a lease")
+      )
     yield* bundleReplica
-    const rows = yield* Effect.forEach(setups, (setup) => runFaults(setup, ticks, 1000 * seconds), { concurrency: "unbounded" })
+    const rows = yield* Effect.forEach(setups, (setup) => runFaults(setup, ticks, 1000 * seconds), {
+      concurrency: "unbounded"
+    })
     return {
-      tables: [markdownTable(header, rows.map((row) => Object.values(row).map(String)))],
+      tables: [
+        markdownTable(
+          header,
+          rows.map((row) => Object.values(row).map(String))
+        )
+      ],
       data: { rows },
       broken: rows
-        .filter((row) => row.system === "Coterie" && row.twice + row.overlaps + row.unwarned + row.unexplained > 0)
-        .map(({ store }) => `on ${store}, a job ran twice, overlapped itself, or was skipped with no warning or no cause`)
+        .filter(
+          (row) => row.system === "Coterie" && row.twice + row.overlaps + row.unwarned + row.unexplained > 0
+        )
+        .map(
+          ({ store }) =>
+            `on ${store}, a job ran twice, overlapped itself, or was skipped with no warning or no cause`
+        )
     }
   }).pipe(Effect.runPromise)

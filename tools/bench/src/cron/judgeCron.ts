@@ -45,10 +45,15 @@ const noticeMillis = 1000
 export const judgeCron = (history: CronHistory): ReadonlyArray<JudgedTick> => {
   const { crashes, events, first, last, leaseMillis, periodMillis } = history
   const later = (from: CronEvent, kind: CronLine["kind"]) =>
-    events.find((to) => to.kind === kind && to.replica === from.replica && to.job === from.job && to.tick === from.tick)?.atMillis
+    events.find(
+      (to) => to.kind === kind && to.replica === from.replica && to.job === from.job && to.tick === from.tick
+    )?.atMillis
   const runs = events
     .filter(({ kind }) => kind === "began")
-    .map((began) => ({ ...began, endMillis: later(began, "ended") ?? crashes.get(began.replica) ?? Infinity }))
+    .map((began) => ({
+      ...began,
+      endMillis: later(began, "ended") ?? crashes.get(began.replica) ?? Infinity
+    }))
   /** A call that a crash cut short may have held the lease. */
   const cutShort = events.flatMap((saw) => {
     const atMillis = crashes.get(saw.replica)
@@ -71,8 +76,13 @@ export const judgeCron = (history: CronHistory): ReadonlyArray<JudgedTick> => {
       tick,
       runs: began.length,
       isWarnedOf: own.some(({ kind }) => kind === "warned"),
-      wasBlocked: others([...runs, ...cutShort]).some(({ atMillis, endMillis }) => atMillis < overMillis && endMillis + noticeMillis > overMillis),
-      overlaps: others(runs).some(({ atMillis, endMillis }) => startMillis !== undefined && atMillis < startMillis && startMillis < endMillis),
+      wasBlocked: others([...runs, ...cutShort]).some(
+        ({ atMillis, endMillis }) => atMillis < overMillis && endMillis + noticeMillis > overMillis
+      ),
+      overlaps: others(runs).some(
+        ({ atMillis, endMillis }) =>
+          startMillis !== undefined && atMillis < startMillis && startMillis < endMillis
+      ),
       delayMillis: startMillis === undefined ? undefined : startMillis - tick * periodMillis
     }
   })

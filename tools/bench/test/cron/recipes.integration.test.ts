@@ -19,9 +19,14 @@ const store = `sqlite:${folder}/app.db`
 
 /** Saves the recipe that imports this package, with a tick each second, and returns its file. */
 const save = (imported, edit = (source) => source) => {
-  const [, source] = [...page.matchAll(/^```typescript\n([^]*?)^```/gm)].find(([block]) => block.includes(`"${imported}"`))
+  const [, source] = [...page.matchAll(/^```typescript\n([^]*?)^```/gm)].find(([block]) =>
+    block.includes(`"${imported}"`)
+  )
   const file = join(folder, `${imported.replaceAll(/\W/g, "")}.ts`)
-  writeFileSync(file, edit(source.replace("redis://localhost", store).replaceAll('"0 * * * *"', '"* * * * * *"')))
+  writeFileSync(
+    file,
+    edit(source.replace("redis://localhost", store).replaceAll('"0 * * * *"', '"* * * * * *"'))
+  )
   return file
 }
 
@@ -41,13 +46,17 @@ const run = async (input, lines) => {
   onTestFinished(() => void child.kill("SIGKILL"))
   let output = ""
   for (const stream of [child.stdout, child.stderr]) stream.on("data", (data) => (output += data))
-  await pollUntil(() => (lines.every((line) => line.test(output)) ? undefined : output), { timeoutMillis: 60_000 })
+  await pollUntil(() => (lines.every((line) => line.test(output)) ? undefined : output), {
+    timeoutMillis: 60_000
+  })
   child.kill("SIGTERM")
   expect(await once(child, "exit")).toEqual([null, "SIGTERM"])
 }
 
 it("NestJS runs the jobs of both providers, and the store shows the one that failed", async () => {
-  const file = save("@nestjs/schedule", (source) => source.replace('console.log("invoice")', 'Promise.reject(new Error("no paper"))'))
+  const file = save("@nestjs/schedule", (source) =>
+    source.replace('console.log("invoice")', 'Promise.reject(new Error("no paper"))')
+  )
   await run(file, [/^report$/m, /\[Jobs\].*the job failed/])
   const jobs = await openJobs({ store, name: "shop" })
   onTestFinished(jobs.stop)
@@ -56,7 +65,10 @@ it("NestJS runs the jobs of both providers, and the store shows the one that fai
 })
 
 it("node-cron runs the job, and SIGTERM ends the process", () =>
-  run(save("node-cron", (source) => source.replace('"shop"', '"other"')), [/^report$/m]))
+  run(
+    save("node-cron", (source) => source.replace('"shop"', '"other"')),
+    [/^report$/m]
+  ))
 
 describe("the guide's test", async () => {
   await import(save("vitest"))
