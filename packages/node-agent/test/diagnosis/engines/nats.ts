@@ -94,6 +94,14 @@ export const natsSuite: Suite = {
           silence: { cause: "refused", detail: "" }
         })))
     ],
+    "others-not-advertised": [
+      "nats/healthy-without-jetstream-without-the-system-account",
+      ({ look }) => {
+        look.contacts.length = 1
+        for (const info of [look.entry, look.contacts[0].info]) delete info.connect_urls
+        delete look.heardBy
+      }
+    ],
     "route-certificate-expired": ["nats/healthy-with-tls-on-routes", routeCertificate({ toMillis: 1 })],
     "route-certificate-of-another-ca": [
       "nats/route-certificate-copied-to-all-servers",

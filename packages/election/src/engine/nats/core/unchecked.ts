@@ -63,9 +63,9 @@ const ofSystem = (facts: NatsFacts): Candidates => {
 }
 
 /** An operator who gives the system account counts on the check of all accounts. */
-const withoutReports = ({ denied, hasSystemLogin, isCore, members, streams }: NatsFacts): Unchecked => {
+const withoutReports = ({ denied, entry, hasSystemLogin, isCore, members, streams }: NatsFacts): Unchecked => {
   const what = isCore
-    ? "the servers' health and settings, and which servers are missing"
+    ? `the servers' health and settings${entry?.cluster === undefined ? "" : ", and which servers are missing"}`
     : `the servers' storage, health and settings, other accounts, and ${"found" in streams ? "dead servers without this account's streams" : "which servers are missing"}`
   const subjects = "$SYS.REQ.SERVER.PING.{JSZ,VARZ,HEALTHZ}"
   if (hasSystemLogin !== true) return { what, needs: `the system account, with ${subjects}` }

@@ -74,25 +74,14 @@ const renamed = rule({
   }
 })
 
-/** Each running server with its address, if that is known. Only the system account shows a server that is not advertised. */
-const runningServers = ({ contacts, entry, system }: NatsFacts) => {
-  const greeted = contacts.flatMap(({ address, info }) =>
-    info === undefined ? [] : [{ name: info.server_name, id: info.server_id, address }]
-  )
-  const reported = (system?.servers ?? [])
-    .filter(({ server }) => server.cluster === entry?.cluster && !greeted.some(({ id }) => id === server.id))
-    .map(({ data, server }) => ({ name: server.name, id: server.id, address: `${data.host}:${data.port}` }))
-  return [...greeted, ...reported.filter(({ id }) => id !== undefined)]
-}
-
 const duplicateName = rule({
   code: "nats.duplicateName",
   level: "problem",
   impairs: "copy",
   explains: ["copy.cutOff", "copy.behind"],
-  detect: (facts: NatsFacts) =>
-    [...Map.groupBy(runningServers(facts), ({ name }) => name)].flatMap(([name, same]) =>
-      new Set(same.map(({ id }) => id)).size < 2
+  detect: ({ contacts }: NatsFacts) =>
+    [...Map.groupBy(contacts, ({ info }) => info?.server_name)].flatMap(([name, same]) =>
+      name === undefined || new Set(same.map(({ info }) => info?.server_id)).size < 2
         ? []
         : [{ members: [name], addresses: same.map(({ address }) => address) }]
     ),
@@ -101,7 +90,7 @@ const duplicateName = rule({
   remedy: "give each its own server_name, and the former one if it had one",
   page: {
     meaning: "Two servers have the same `server_name`, so JetStream takes them for one peer.",
-    seen: "Their greetings or their `VARZ` have the same name and different ids.",
+    seen: "Their greetings have the same name and different ids. They have no route to each other, so give both addresses.",
     remedy: "Give each server its own name, and the former one if it had one."
   }
 })
@@ -168,6 +157,24 @@ const notMember = rule({
   }
 })
 
+const othersUnknown = rule({
+  code: "nats.othersUnknown",
+  level: "note",
+  explainsAll: ["host.singlePointOfFailure"],
+  detect: ({ contacts, entry, isolation, members, system }: NatsFacts) =>
+    entry?.cluster !== undefined && members.length === 1 && contacts.length === 1 && (system ?? isolation) === undefined
+      ? [{ members: [entry.server_name], cluster: entry.cluster }]
+      : [],
+  summary: ({ cluster, members }) => `${namesOf(members)} advertises no other server of its cluster ${cluster}, so only it was checked`,
+  remedy: "give every server's address",
+  page: {
+    meaning:
+      "The server belongs to a cluster, but Coterie knows no other server. They may be down, or the cluster may have `no_advertise`.",
+    seen: "Its greeting names a cluster and no other address, and no stream has a copy elsewhere.",
+    remedy: "Give every server's address, or the system account."
+  }
+})
+
 /** A server that has run longer has deleted its orphans. A stream that it holds was then created or deleted between the two answers. */
 const orphanMillis = 60_000
 
@@ -218,5 +225,6 @@ export const membershipRules: ReadonlyArray<Rule<NatsFacts>> = [
   renamed,
   notMember,
   duplicateName,
-  sharedStore
+  sharedStore,
+  othersUnknown
 ]
