@@ -13,7 +13,7 @@ const noStreams = rule({
   detect: ({ assets, streams, system }: NatsFacts) =>
     system !== undefined &&
     "found" in streams &&
-    streams.silent.length === 0 &&
+    streams.silent.length + Object.keys(streams.unsupported).length === 0 &&
     !assets.some(({ kind }) => kind === "stream")
       ? [{ members: [] }]
       : [],
