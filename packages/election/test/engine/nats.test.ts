@@ -87,15 +87,17 @@ describe.concurrent("what the NATS driver sends", () => {
     }).pipe(withoutStalls)
   )
 
-  it.live("a target that nobody advertises gets the group only if it replies by way of the local server", () =>
-    Effect.gen(function* () {
-      const { fake, groups } = yield* beside()
-      fake.advertised = []
-      fake.replies.set(stepDownSubject, moving(fake, clusterOf("n2", { n1: {}, n3: {} })))
-      assert.strictEqual((yield* reasonOf(groups.transferLeadership("stream/S", "n2")))._tag, "NotEligible")
-      fake.replies.set("$SYS.REQ.ACCOUNT.PING.STATZ", { server: { name: "n2" } })
-      assert.strictEqual((yield* groups.transferLeadership("stream/S", "n2"))._tag, "Moved")
-    }).pipe(withoutStalls)
+  it.live(
+    "a target that nobody advertises gets the group only if it replies by way of the local server",
+    () =>
+      Effect.gen(function* () {
+        const { fake, groups } = yield* beside()
+        fake.advertised = []
+        fake.replies.set(stepDownSubject, moving(fake, clusterOf("n2", { n1: {}, n3: {} })))
+        assert.strictEqual((yield* reasonOf(groups.transferLeadership("stream/S", "n2")))._tag, "NotEligible")
+        fake.replies.set("$SYS.REQ.ACCOUNT.PING.STATZ", { server: { name: "n2" } })
+        assert.strictEqual((yield* groups.transferLeadership("stream/S", "n2"))._tag, "Moved")
+      }).pipe(withoutStalls)
   )
 
   it.live("servers are asked who they are without credentials, and only those of the group get some", () =>

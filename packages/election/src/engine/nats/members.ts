@@ -22,7 +22,7 @@ import {
 } from "../../members/MembersDriver.ts"
 import { makeConnections } from "./connections.ts"
 import { fenceTag } from "./core/placement.ts"
-import { unloadedAt } from "./core/unloaded.ts"
+import { unloadedAt } from "./members/core/unloaded.ts"
 import { decodeServerInfo } from "./greeting.ts"
 import { askEvidence } from "./members/askEvidence.ts"
 import { offlineAssets } from "./members/offlineAssets.ts"

@@ -63,7 +63,14 @@ const ofSystem = (facts: NatsFacts): Candidates => {
 }
 
 /** An operator who gives the system account counts on the check of all accounts. */
-const withoutReports = ({ denied, entry, hasSystemLogin, isCore, members, streams }: NatsFacts): Unchecked => {
+const withoutReports = ({
+  denied,
+  entry,
+  hasSystemLogin,
+  isCore,
+  members,
+  streams
+}: NatsFacts): Unchecked => {
   const what = isCore
     ? `the servers' health and settings${entry?.cluster === undefined ? "" : ", and which servers are missing"}`
     : `the servers' storage, health and settings, other accounts, and ${"found" in streams ? "dead servers without this account's streams" : "which servers are missing"}`

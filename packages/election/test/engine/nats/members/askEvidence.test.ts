@@ -10,7 +10,10 @@ const holding = (...names: Array<string>) => ({
   server,
   data: {
     account_details: [
-      { id: "APP", stream_detail: names.map((name) => ({ config: { name, num_replicas: 1 }, state: { last_seq: 0 } })) }
+      {
+        id: "APP",
+        stream_detail: names.map((name) => ({ config: { name, num_replicas: 1 }, state: { last_seq: 0 } }))
+      }
     ]
   }
 })
@@ -45,7 +48,10 @@ const evidenceOf = (changed: Record<string, object | undefined>) => {
 
 it.effect("a listed stream is unserved, unless it was created since the servers reported", () =>
   Effect.gen(function* () {
-    const { unserved } = yield* evidenceOf({ NAMES: { total: 2, streams: ["LOST", "NEW"] }, JSZ: holding("NEW") })
+    const { unserved } = yield* evidenceOf({
+      NAMES: { total: 2, streams: ["LOST", "NEW"] },
+      JSZ: holding("NEW")
+    })
     assert.deepStrictEqual(unserved, [{ name: "APP/LOST", health: [{ server, data: {} }] }])
   })
 )
@@ -54,7 +60,8 @@ it.effect("a denial or an error is no empty list, but an account without JetStre
   Effect.gen(function* () {
     const denied = yield* evidenceOf({ HEALTHZ: undefined, NAMES: undefined })
     assert.match(JSON.stringify(denied), /permission for .*HEALTHZ.*permission for .*STREAM.NAMES/)
-    const failing = (code: number) => evidenceOf({ NAMES: { total: 0, error: { code: 503, err_code: code, description: "why" } } })
+    const failing = (code: number) =>
+      evidenceOf({ NAMES: { total: 0, error: { code: 503, err_code: code, description: "why" } } })
     assert.match(JSON.stringify((yield* failing(10_008)).unserved), /needs.*an answer.*why/)
     assert.deepStrictEqual((yield* failing(10_039)).unserved, [])
   })

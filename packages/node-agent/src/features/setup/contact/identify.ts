@@ -105,7 +105,8 @@ export const identify = Effect.fnUntraced(function* (
   }
   const isSecure = attempts.some(
     (attempt) =>
-      isStalled(attempt) || (attempt.isSecure && !/^(ERR_SSL|EPROTO|ETIMEDOUT|ECONNRESET)/.test(attempt.error ?? ""))
+      isStalled(attempt) ||
+      (attempt.isSecure && !/^(ERR_SSL|EPROTO|ETIMEDOUT|ECONNRESET)/.test(attempt.error ?? ""))
   )
   return { kind: undefined, isSecure, failure: explainUnknownServer(target, kinds, attempts) }
 })

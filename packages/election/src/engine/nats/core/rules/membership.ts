@@ -162,10 +162,14 @@ const othersUnknown = rule({
   level: "note",
   explainsAll: ["host.singlePointOfFailure"],
   detect: ({ contacts, entry, isolation, members, system }: NatsFacts) =>
-    entry?.cluster !== undefined && members.length === 1 && contacts.length === 1 && (system ?? isolation) === undefined
+    entry?.cluster !== undefined &&
+    members.length === 1 &&
+    contacts.length === 1 &&
+    (system ?? isolation) === undefined
       ? [{ members: [entry.server_name], cluster: entry.cluster }]
       : [],
-  summary: ({ cluster, members }) => `${namesOf(members)} advertises no other server of its cluster ${cluster}, so only it was checked`,
+  summary: ({ cluster, members }) =>
+    `${namesOf(members)} advertises no other server of its cluster ${cluster}, so only it was checked`,
   remedy: "give every server's address",
   page: {
     meaning:

@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
 
-import { unloadedAt } from "../../../../src/engine/nats/core/unloaded.ts"
+import { unloadedAt } from "../../../../../src/engine/nats/members/core/unloaded.ts"
 
 const report = (name: string, ...errors: Array<string>) => ({
   server: { name },
