@@ -1,7 +1,7 @@
 /** What a running server should hold, but leaves out of its list of streams. That data cannot move, so it would be lost with the server. */
 import type { GroupMember, ReplicaSet } from "../../../../members/core/MembersReading.ts"
-import type { HealthReport } from "../../reports.ts"
 import { errorsIn, isAboutProgress, isAboutUnassigned, subjectOfError } from "../../core/healthErrors.ts"
+import type { HealthReport } from "../../reports.ts"
 
 /** What a question without an answer needs: a permission, or time. */
 export interface Unanswered {
