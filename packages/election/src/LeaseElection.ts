@@ -86,7 +86,9 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     Effect.andThen(until(Effect.map(node.query(isSteppingDown), (is) => !is)))
   )
   yield* Effect.acquireRelease(leaseElectionLoop.running(true), () => leaseElectionLoop.running(false))
-  yield* stepDownAtClose(stepDown, {
+  // A claim that is under way may still win the lease, which would then be held by a process that is gone.
+  const untilClaimed = until(node.query(({ pending }) => pending?.call._tag !== "TakeOver"))
+  yield* stepDownAtClose(Effect.andThen(untilClaimed, stepDown), {
     scope,
     leadership: view.leadership,
     announce: announceAll,
