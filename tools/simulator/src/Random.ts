@@ -30,10 +30,9 @@ export const makeRandom = (seed: number): Random => {
     next,
     between: (from, to) => from + next() * (to - from),
     chance: (probability) => next() < probability,
-    pick: (items) => {
-      const item = items[Math.floor(next() * items.length)]
-      if (item === undefined) throw new RangeError("cannot pick from an empty list")
-      return item
+    pick: <A>(items: ReadonlyArray<A>) => {
+      if (items.length === 0) throw new RangeError("cannot pick from an empty list")
+      return items[Math.floor(next() * items.length)] as A
     }
   }
 }

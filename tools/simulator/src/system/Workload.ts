@@ -10,17 +10,19 @@ export interface Entry {
 }
 
 /** A program that uses the product as a user does, and what is promised to it. */
-export interface Workload<Api extends Entry = never> {
+export interface Workload<Api extends Entry> {
   /** The module in `entries/` that each process loads. `Api` is its type. */
   readonly entry: URL
-  /** Draws the settings of one run from `world.random`, and adds its machines. */
-  readonly setUp: (world: World) => Scenario<Api>
+  /** Draws the settings of one run from `world.random`, and adds its machines. `load` is for processes that the workload starts itself. */
+  readonly setUp: (world: World, load: (process: Process) => Api) => Scenario<Api>
 }
 
 /** One run of a workload. */
 export interface Scenario<Api> {
   /** Each runs one process at a time. A process that ends is started again. */
   readonly hosts: ReadonlyArray<Host>
+  /** The command line of each process. */
+  readonly args?: ReadonlyArray<string>
   /** The scale of the faults. */
   readonly leaseMillis: number
   /** The name of the election, if its lease is in the store. An orderly stop must leave that lease free. */
@@ -35,6 +37,8 @@ export interface Scenario<Api> {
   readonly leader: () => Process | undefined
   /** Liveness: what has not happened since this true time, although it should; undefined when all is well. */
   readonly missing: (sinceMillis: number) => string | undefined
+  /** Last checks, once nothing is missing. */
+  readonly whenRecovered?: () => Promise<unknown>
   /** Safety: judges the run when it is over. */
   readonly violations: () => ReadonlyArray<Violation>
 }

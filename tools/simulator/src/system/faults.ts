@@ -7,17 +7,19 @@ import type { World } from "./world/World.ts"
 /** Strikes a process, or its surroundings, for so many ms. */
 type Fault = (victim: Process, millis: number) => void
 
+const neighboursOf = ({ host, world }: Process) => world.alive.filter((process) => process.host === host)
+
 const faults: Readonly<Record<string, Fault>> = {
   stop: (victim) => victim.terminate(),
   crash: (victim) => victim.end("SIGKILL"),
   powerCut: (victim, millis) => {
     victim.host.losePower(millis)
-    victim.end("SIGKILL")
+    for (const process of neighboursOf(victim)) process.end("SIGKILL")
   },
   pause: (victim, millis) => victim.pause(millis),
   suspend: (victim, millis) => {
     victim.host.suspend(millis)
-    victim.pause(millis)
+    for (const process of neighboursOf(victim)) process.pause(millis)
   },
   stalledDisk: ({ host, world }, millis) => void (host.disk.stalledUntilMillis = world.timeline.now + millis),
   isolate: ({ host, world }, millis) => world.network.cut((from, to) => from === host || to === host, millis),
@@ -54,7 +56,7 @@ export const injectFaults = async (
 ): Promise<void> => {
   const { random, timeline } = world
   const kinds = Object.entries(faults).filter(([name]) => name === "stop" || random.chance(0.4))
-  const gapMillis = leaseMillis * random.pick([1, 2, 4])
+  const gapMillis = leaseMillis * random.pick([1.5, 3, 6])
   while (world.isStormy) {
     await timeline.sleep(random.between(0, gapMillis))
     if (world.alive.length === 0) continue

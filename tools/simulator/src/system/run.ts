@@ -5,7 +5,7 @@ import { bundle } from "./bundle.ts"
 import { injectFaults } from "./faults.ts"
 import { calmAtMillis, checkEnding, checkStopping } from "./promises/ending.ts"
 import type { Violation } from "./promises/Violation.ts"
-import type { Entry, Scenario } from "./Workload.ts"
+import type { Entry, Scenario, Workload } from "./Workload.ts"
 import { type WorkloadName, workloads } from "./workloads/workloads.ts"
 import type { Host } from "./world/Host.ts"
 import type { Process } from "./world/Process.ts"
@@ -32,8 +32,8 @@ export interface Outcome {
 /** How long the faults go on. */
 const stormLeases = 15
 
-/** A run that takes more steps is in a loop. */
-const stepsMax = 5_000_000
+/** A run that takes more is in a busy loop, or waits for something that never happens. */
+const runMax = { steps: 2_000_000, millis: 600_000 }
 
 const bundles = new Map<WorkloadName, ReturnType<typeof bundle>>()
 
@@ -42,13 +42,13 @@ export const runSystem = async (
   { seed, stopAt, workload }: SystemRun,
   trace?: (line: string) => void
 ): Promise<Outcome> => {
-  const { entry, setUp } = workloads[workload]
+  const { entry, setUp } = workloads[workload] as unknown as Workload<Entry>
   const bundled = bundles.get(workload) ?? bundle(entry)
   bundles.set(workload, bundled)
-  const load = await bundled
+  const load = (await bundled) as Stage["load"]
   const world = new World(seed, trace)
   const { timeline } = world
-  const scenario = setUp(world) as Scenario<unknown>
+  const scenario = setUp(world, load)
   const stage: Stage = { world, scenario, load, isClosing: false }
   let isPastStart: boolean | undefined
   const script = async (): Promise<void> => {
@@ -63,14 +63,15 @@ export const runSystem = async (
     (cause: unknown) => world.violate("harness", inspect(cause))
   )
   void watchStops(stage)
+  const isStuck = () => timeline.steps > runMax.steps || timeline.now > runMax.millis
   const uncaught = (cause: unknown) => world.uncaught(cause)
   process.on("unhandledRejection", uncaught).on("uncaughtException", uncaught)
   try {
-    await timeline.runUntil(() => isOver || world.violations.length > 0 || timeline.steps > stepsMax)
+    await timeline.runUntil(() => isOver || world.violations.length > 0 || isStuck())
   } finally {
     process.off("unhandledRejection", uncaught).off("uncaughtException", uncaught)
   }
-  if (timeline.steps > stepsMax) world.violate("spins", `${world.running?.name} is in a busy loop`)
+  if (isStuck()) world.violate("stuck", `the run has not ended after ${timeline.steps} steps`)
   return {
     violations: [...world.violations, ...scenario.violations()].toSorted((one, other) => one.at - other.at),
     simulatedMillis: timeline.now,
@@ -81,8 +82,8 @@ export const runSystem = async (
 
 interface Stage {
   readonly world: World
-  readonly scenario: Scenario<unknown>
-  readonly load: (process: Process) => unknown
+  readonly scenario: Scenario<Entry>
+  readonly load: (process: Process) => Entry
   isClosing: boolean
 }
 
@@ -93,13 +94,13 @@ const supervise = async (stage: Stage, host: Host, delayMillis: number): Promise
   while (!stage.isClosing && !host.isOn) await world.timeline.sleep(100)
   if (stage.isClosing) return
   let api: Entry | undefined
-  let hasSettled = false
   const process = world.spawn(host, (started) => {
-    api = load(started) as Entry
-    void scenario.main(started, api).then(() => (hasSettled = true))
+    started.args = scenario.args ?? []
+    api = load(started)
+    void scenario.main(started, api).then(() => (started.hasSettled = true))
   })
   const ending = await process.ended
-  checkEnding(process, { ending, hasSettled, fibers: api?.liveFibers() ?? 0 }, scenario)
+  checkEnding(process, ending, api?.liveFibers() ?? 0, scenario)
   const { random } = world
   return supervise(stage, host, random.between(0, random.pick([50, 2 * scenario.leaseMillis])))
 }
@@ -107,7 +108,7 @@ const supervise = async (stage: Stage, host: Host, delayMillis: number): Promise
 const watchStops = async ({ scenario, world }: Stage): Promise<never> => {
   for (;;) {
     await world.timeline.sleep(100)
-    for (const process of world.alive) checkStopping(process, scenario.stopMillis)
+    for (const process of world.alive) checkStopping(process, scenario)
   }
 }
 
@@ -156,6 +157,7 @@ const close = async (stage: Stage): Promise<void> => {
   const { scenario, world } = stage
   const { random, timeline } = world
   await timeline.sleep(calmAtMillis(world.troubleUntilMillis) + 1 - timeline.now)
+  await scenario.whenRecovered?.()
   stage.isClosing = true
   const spreadMillis = random.pick([0, 20, scenario.leaseMillis])
   for (const process of world.alive)

@@ -2,8 +2,8 @@
 import { Effect } from "effect"
 
 import { drawFrom } from "../harness/randomNumbers.ts"
-import { eventsOf } from "./core/History.ts"
-import { missingService } from "./core/missingService.ts"
+import { eventsOf } from "@coterie/tools-simulator/promises/shards/History"
+import { missingService } from "@coterie/tools-simulator/promises/shards/missingService"
 import { now, shardOptions } from "./protocol.ts"
 import { allHosts, type Cluster, recover, Stuck, waitFor } from "./startCluster.ts"
 

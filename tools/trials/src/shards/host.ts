@@ -17,7 +17,7 @@ import {
 import { Pool } from "pg"
 
 import { drawFrom } from "../harness/randomNumbers.ts"
-import type { CallKind, Method, ProcessReport } from "./core/History.ts"
+import type { CallKind, Method, ProcessReport } from "@coterie/tools-simulator/promises/shards/History"
 import { openLedger } from "./ledger.ts"
 import { appendToLedger, type CopyAnswer, type LedgerCopy, ledgerState } from "./ledgerState.ts"
 import { serveLiveKeys, useLiveKeys, type Watch } from "./liveKeys.ts"

@@ -8,7 +8,7 @@ import type { OwnedShard, RunningShards, ShardCallFailed } from "@coterie/rebala
 import { WebSocket, WebSocketServer } from "ws"
 
 import type { Draw } from "../harness/randomNumbers.ts"
-import type { ChannelReport } from "./core/History.ts"
+import type { ChannelReport } from "@coterie/tools-simulator/promises/shards/History"
 import { type HostSettings, now } from "./protocol.ts"
 
 /** What a subscription asks. */

@@ -1,7 +1,7 @@
 /** What the trial and its hosts agree on. */
 import process from "node:process"
 
-import type { CallKind } from "./core/History.ts"
+import type { CallKind } from "@coterie/tools-simulator/promises/shards/History"
 
 /** Options of `runShards` in every host. The lease is short, so that a run takes well under a minute. */
 export const shardOptions = { name: "trial", shards: 12, lease: "1 second", handOver: 1000 } as const

@@ -2,7 +2,7 @@
 import { type RunningShards, ShardReadFailed } from "@coterie/rebalancer/runShards"
 
 import type { Draw } from "../harness/randomNumbers.ts"
-import type { Level, ProcessReport } from "./core/History.ts"
+import type { Level, ProcessReport } from "@coterie/tools-simulator/promises/shards/History"
 import type { CopyAnswer } from "./ledgerState.ts"
 import type { HostSettings } from "./protocol.ts"
 

@@ -119,7 +119,7 @@ export class TcpSocket extends Duplex implements Handle {
   }
 
   #aimAt(host: Host, port: number): void {
-    this.remoteAddress = host.address
+    this.remoteAddress = host === this.#process.host ? "127.0.0.1" : host.address
     this.remotePort = port
     this.#transmit = this.#process.world.network.pipe(this.#process.host, host)
   }

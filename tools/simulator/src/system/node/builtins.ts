@@ -1,10 +1,11 @@
 /** The built-in modules of a simulated process. None of them reaches the real network, disk or clock. */
+import { tracingChannel } from "node:diagnostics_channel"
 import { constants } from "node:os"
 import { deserialize, serialize } from "node:v8"
 
 import type { Process } from "../world/Process.ts"
 import { dgramOf } from "./dgram.ts"
-import { fsPromisesOf } from "./fs.ts"
+import { fsOf } from "./fs.ts"
 import type { globalsOf } from "./globals.ts"
 import { httpOf, netOf, tls } from "./net.ts"
 import { timerPromisesOf } from "./timers.ts"
@@ -18,13 +19,16 @@ const ignore = (): void => undefined
 export const builtinsOf = (simulated: Process, globals: ReturnType<typeof globalsOf>) => {
   const { host } = simulated
   const http = httpOf(simulated)
+  const fs = fsOf(simulated, globals.process.stderr)
   const models: Readonly<Record<string, object>> = {
     crypto: globals.crypto,
     dgram: dgramOf(simulated),
-    diagnostics_channel: { subscribe: ignore },
-    "fs/promises": fsPromisesOf(simulated),
+    diagnostics_channel: { subscribe: ignore, tracingChannel },
+    fs,
+    "fs/promises": fs.promises,
     http,
     https: { Agent: http["Agent"] },
+    module: { createRequire: () => () => ({ version: "0.0.0" }) },
     net: netOf(simulated),
     os: {
       constants,
@@ -37,10 +41,12 @@ export const builtinsOf = (simulated: Process, globals: ReturnType<typeof global
     timers: globals,
     "timers/promises": timerPromisesOf(globals),
     tls,
-    v8: { serialize, deserialize, promiseHooks: { createHook: () => ignore } }
+    v8: { serialize, deserialize, setFlagsFromString: ignore, promiseHooks: { createHook: () => ignore } }
   }
-  return (id: string): object => {
+  const require = (id: string): object => {
     const name = id.replace(/^node:/, "")
     return models[name] ?? (pure.test(name) ? process.getBuiltinModule(name) : undefined) ?? {}
   }
+  Object.assign(globals.process, { getBuiltinModule: require })
+  return require
 }

@@ -1,8 +1,10 @@
-/** As much of `node:fs/promises` as the product uses, on the disk of a simulated machine. */
+/** As much of `node:fs` as the product uses, on the disk of a simulated machine. */
+import { constants } from "node:fs"
+import { callbackify, promisify } from "node:util"
+
 import type { Process } from "../world/Process.ts"
 
-/** `node:fs/promises` of a process. */
-export const fsPromisesOf = (process: Process) => {
+const fsPromisesOf = (process: Process) => {
   const { disk } = process.host
   const operate = async <A>(operation: () => A): Promise<A> => {
     const handle = { description: "a disk operation", hasRef: () => true }
@@ -13,6 +15,9 @@ export const fsPromisesOf = (process: Process) => {
     return operation()
   }
   return {
+    access: () => operate(() => undefined),
+    rm: (path: string) => operate(() => void disk.files.delete(path)),
+    stat: (path: string) => operate(() => statsOf(disk.find(path).text.length)),
     mkdir: () => operate(() => undefined),
     readFile: (path: string, encoding?: unknown) =>
       operate(() => (encoding === undefined ? Buffer.from(disk.find(path).text) : disk.find(path).text)),
@@ -26,5 +31,32 @@ export const fsPromisesOf = (process: Process) => {
           close: () => operate(() => undefined)
         }
       })
+  }
+}
+
+const statsOf = (size: number) => ({ size: BigInt(size), mode: 0o600n, dev: 0n, isFile: () => true })
+
+/** `node:fs` of a process. A descriptor is the file's path, and `write` serves only the standard error output. */
+export const fsOf = (process: Process, stderr: { readonly write: (bytes: Uint8Array) => unknown }) => {
+  const { disk } = process.host
+  const promises = fsPromisesOf(process)
+  const writeLog = async (_: number, bytes: Uint8Array) => {
+    stderr.write(bytes)
+    return { bytesWritten: bytes.length }
+  }
+  return {
+    constants,
+    promises,
+    readFile: callbackify((path: string, _: unknown) => promises.readFile(path)),
+    stat: callbackify((path: string, _: unknown) => promises.stat(path)),
+    write: Object.assign(() => {}, { [promisify.custom]: writeLog }),
+    existsSync: (path: string) => disk.files.has(path),
+    fstatSync: () => ({ isFile: () => false }),
+    readFileSync: (path: string) => disk.find(path).text,
+    openSync: (path: string, flags: string) => (flags === "w" && disk.create(path), path),
+    writeSync: (path: string, text: string) => void (disk.find(path).text = text),
+    fsyncSync: (path: string) => disk.sync(path),
+    closeSync: () => {},
+    renameSync: (from: string, to: string) => disk.rename(from, to)
   }
 }

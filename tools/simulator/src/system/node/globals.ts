@@ -1,4 +1,5 @@
 /** The globals through which a process meets time, chance and its surroundings. */
+import { Readable, Writable } from "node:stream"
 import { format } from "node:util"
 
 import type { Process } from "../world/Process.ts"
@@ -27,7 +28,12 @@ export const globalNames = [
 export const globalsOf = (process: Process) => {
   const { host, world } = process
   const startMillis = host.monotonicMillis()
-  const print = (...args: ReadonlyArray<unknown>) => world.log(process.name, format(...args))
+  const own = nodeProcessOf(process, startMillis)
+  const [log, error] = [own.stdout, own.stderr].map(
+    (stream) =>
+      (...args: ReadonlyArray<unknown>) =>
+        stream.write(`${format(...args)}\n`)
+  )
   return {
     ...timersOf(process),
     Date: new Proxy(Date, {
@@ -39,8 +45,8 @@ export const globalsOf = (process: Process) => {
       now: () => host.monotonicMillis() - startMillis,
       eventLoopUtilization: () => ({ idle: host.monotonicMillis() - startMillis, active: 0, utilization: 0 })
     },
-    process: nodeProcessOf(process, print),
-    console: { log: print, info: print, warn: print, error: print, debug: print },
+    process: own,
+    console: { log, info: log, debug: log, warn: error, error },
     crypto: cryptoOf(process),
     fetch: undefined,
     mathRandom: () => process.random.next(),
@@ -48,20 +54,39 @@ export const globalsOf = (process: Process) => {
   } satisfies Record<(typeof globalNames)[number], unknown>
 }
 
-const nodeProcessOf = (simulated: Process, print: (text: unknown) => void) =>
-  Object.assign(simulated.events, {
-    pid: 100 + simulated.world.processes.indexOf(simulated),
+const nodeProcessOf = (simulated: Process, startMillis: number) => {
+  const { events, host, name, world } = simulated
+  const stream = (keep: (text: string) => void) =>
+    new Writable({
+      write: (bytes: Buffer, _, onWritten) => {
+        keep(bytes.toString())
+        if (simulated.isAlive) world.log(name, bytes.toString().trimEnd())
+        onWritten()
+      }
+    })
+  return Object.assign(events, {
+    pid: 100 + world.processes.indexOf(simulated),
     platform: "linux",
+    version: process.version,
     versions: process.versions,
     env: {},
-    argv: [],
-    stdout: { write: print },
-    stderr: { write: print },
-    emitWarning: print,
+    execArgv: [],
+    features: {},
+    argv: ["node", "coterie", ...simulated.args],
+    stdin: new Readable({ read: () => {} }),
+    stdout: stream((text) => (simulated.output += text)),
+    stderr: stream(() => {}),
+    emitWarning: (warning: unknown) => world.log(name, String(warning)),
+    geteuid: () => 1000,
+    uptime: () => (host.monotonicMillis() - startMillis) / 1000,
     cwd: () => "/",
     nextTick: process.nextTick.bind(process),
-    hrtime: { bigint: () => BigInt(Math.round(simulated.host.monotonicMillis() * 1e6)) },
+    hrtime: Object.assign(() => [0, 0], { bigint: () => BigInt(Math.round(host.monotonicMillis() * 1e6)) }),
     cpuUsage: () => ({ user: 0, system: 0 }),
     kill: () => simulated.end("SIGTERM"),
-    exit: () => simulated.end("exit")
+    exit: (code = 0) => {
+      simulated.exitCode ??= code
+      simulated.end("exit")
+    }
   })
+}

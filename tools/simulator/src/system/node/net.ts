@@ -2,6 +2,7 @@
 import { EventEmitter } from "node:events"
 import http from "node:http"
 import net from "node:net"
+import { TLSSocket } from "node:tls"
 
 import type { Process } from "../world/Process.ts"
 import { bindPort, systemError } from "./ports.ts"
@@ -14,6 +15,10 @@ interface Target {
 
 const connect = (process: Process, { host, port }: Target): TcpSocket =>
   new TcpSocket(process).connect(host ?? "localhost", Number(port))
+
+/** Node's HTTP server marks a connection with its parser, and with the response that it is writing. */
+const isIdleHttp = (socket: TcpSocket): boolean =>
+  Boolean(Reflect.get(socket, "parser")) && !Reflect.get(socket, "_httpMessage")
 
 /** Gives a server the methods by which it listens. */
 const listening = <Server extends EventEmitter>(process: Process, server: Server) => {
@@ -31,6 +36,7 @@ const listening = <Server extends EventEmitter>(process: Process, server: Server
     process.post(() => (bound === undefined ? socket.destroy() : server.emit("connection", socket)))
     return socket
   }
+  Object.defineProperty(server, "listening", { get: () => bound !== undefined })
   return Object.assign(server, {
     listen: (where: number | Target, ...rest: ReadonlyArray<unknown>) => {
       const onListening = rest.find((argument) => typeof argument === "function") as (() => void) | undefined
@@ -43,6 +49,7 @@ const listening = <Server extends EventEmitter>(process: Process, server: Server
       bound?.release()
       bound = undefined
       onClosed = callback
+      for (const socket of connections) if (isIdleHttp(socket)) socket.destroy()
       closeIfEmpty()
     },
     closeAllConnections: () => {
@@ -76,8 +83,8 @@ export const httpOf = (process: Process): Readonly<Record<string, unknown>> => {
     Server: http.Server,
     ServerResponse: http.ServerResponse,
     createServer: (options: http.ServerOptions = {}) => listening(process, http.createServer(options)),
-    request: (target: URL | http.RequestOptions, options: http.RequestOptions = {}) =>
-      target instanceof URL ? http.request(target, simulated(options)) : http.request(simulated(target))
+    request: (target: URL | string | http.RequestOptions, options: http.RequestOptions = {}) =>
+      target instanceof URL || typeof target === "string" ? http.request(target, simulated(options)) : http.request(simulated(target))
   }
 }
 
@@ -96,6 +103,7 @@ const readHello = (socket: TcpSocket, then: (identity: string) => void): void =>
 
 /** `node:tls` with pre-shared keys. */
 export const tls = {
+  TLSSocket,
   connect: ({ pskCallback, socket }: { socket: TcpSocket; pskCallback: () => { identity: string } }) => {
     socket.write(`${hello}${pskCallback().identity}\n`)
     readHello(socket, () => socket.emit("secureConnect"))

@@ -3,28 +3,21 @@ import type { Scenario } from "../Workload.ts"
 import type { Ending, Process } from "../world/Process.ts"
 import { serverTimeoutMillis } from "../world/Server.ts"
 
-/** What a process left when it ended. */
-export interface Remains {
-  readonly ending: Ending
-  /** Whether the program's `main` has settled, and so every promise that it waited for. */
-  readonly hasSettled: boolean
-  readonly fibers: number
-}
-
 /** When the requests that were made during a fault are over too. */
 export const calmAtMillis = (troubleUntilMillis: number): number => troubleUntilMillis + serverTimeoutMillis
 
 /** Checks a process that has just ended. */
-export const checkEnding = (process: Process, remains: Remains, scenario: Scenario<never>): void => {
-  const { name, terminated, world } = process
-  if (remains.ending === "idle") {
-    if (!remains.hasSettled) world.violate("openPromise", `${name} ran out of work with a promise still open`)
+export const checkEnding = (process: Process, ending: Ending, fibers: number, scenario: Scenario<never>): void => {
+  const { hasSettled, lingering, name, terminated, world } = process
+  if (ending === "idle") {
+    if (!hasSettled) world.violate("openPromise", `${name} ran out of work with a promise still open`)
     const left = [...process.handles].map(({ description }) => description)
-    if (remains.fibers > 0) left.push(`${remains.fibers} fibers`)
+    // A fiber may go on waiting for the user's own promise.
+    if (fibers > 0 && lingering === 0) left.push(`${fibers} fibers`)
     if (left.length > 0) world.violate("leftBehind", `${name} left ${left.join(", ")}`)
   }
   const { leaseName } = scenario
-  if (remains.ending === "SIGKILL" || leaseName === undefined) return
+  if (ending === "SIGKILL" || leaseName === undefined) return
   const sinceMillis = terminated?.atMillis ?? world.timeline.now - scenario.stopMillis
   // A request that the process has sent may still be on its way.
   world.timeline.after(arrivalMillis, () => {
@@ -36,12 +29,12 @@ export const checkEnding = (process: Process, remains: Remains, scenario: Scenar
 
 const arrivalMillis = 10
 
-/** Checks that a process ends in time after SIGTERM. Its clock may be slow, and it may need some turns to close its sockets. */
-export const checkStopping = (
-  { awakeMillis, handles, name, terminated, world }: Process,
-  stopMillis: number
-) => {
-  if (terminated === undefined || awakeMillis - terminated.awakeMillis < 1.03 * stopMillis + 100) return
+/** Checks that a stop resolves in time, and that the process ends soon after. Until then, a lease may be released and connections closed. */
+export const checkStopping = (process: Process, { leaseMillis, stopMillis }: Scenario<never>): void => {
+  const { awakeMillis, handles, hasSettled, host, name, terminated, world } = process
+  const limitMillis = hasSettled ? stopMillis + leaseMillis : stopMillis
+  if (terminated === undefined || (awakeMillis - terminated.awakeMillis) * host.clockRate < limitMillis + 50) return
   const left = [...handles].map(({ description }) => description).join(", ")
-  world.violate("slowStop", `${name} is alive more than ${stopMillis} ms after SIGTERM, with ${left}`)
+  if (hasSettled) world.violate("leftBehind", `${name} has stopped, but is kept alive by ${left}`)
+  else world.violate("slowStop", `${name} has not stopped within ${stopMillis} ms; it has ${left}`)
 }

@@ -26,7 +26,7 @@ export const lead: Workload<typeof Api> = {
   entry: new URL("../entries/election.ts", import.meta.url),
   setUp: (world) => {
     const { random, timeline } = world
-    const { hosts, leaseName, optionsOf } = drawPlace(world, 0.25)
+    const { hosts, leader, leaseName, optionsOf } = drawPlace(world, 0.25)
     const leaseMillis = random.pick([1000, 2000, 4000])
     const handOverMillis = random.pick([500, 1500, 5000])
     const handleShare = random.pick([0, 0.5, 1])
@@ -50,7 +50,7 @@ export const lead: Workload<typeof Api> = {
         const options = { ...optionsOf(process), lease: leaseMillis, handOver: handOverMillis }
         return (random.chance(handleShare) ? useHandle : useLead)(run, process, api, options)
       },
-      leader: () => world.alive.find(({ name }) => name === events.findLast(isLeads)?.process),
+      leader,
       missing: (sinceMillis) =>
         world.alive.length === hosts.length && world.alive.every((process) => run.stuck.has(process))
           ? undefined
@@ -59,8 +59,6 @@ export const lead: Workload<typeof Api> = {
     }
   }
 }
-
-const isLeads = ({ _tag }: LeaderEvent): boolean => _tag === "Leads"
 
 /** A process that is paused cannot report, so each new leader makes all others report. */
 const probeAll = ({ probes }: Run, first: Process): void => {

@@ -14,8 +14,14 @@ export const drawManner = ({ random, world }: Process, badShare: number): Manner
 /** Ends in this manner. A slow end takes up to twice `givenMillis`. */
 export const endAs = async (manner: Manner, process: Process, givenMillis: number): Promise<void> => {
   if (manner === "throws") throw new UserError("the user's code fails")
-  if (manner === "hangs") await process.sleep(Infinity)
-  if (manner === "slow") await process.sleep(process.random.between(0, 2 * givenMillis))
+  if (manner === "prompt") return
+  await linger(process, process.sleep(manner === "hangs" ? Infinity : process.random.between(0, 2 * givenMillis)))
+}
+
+/** Marks a wait of the user's code that ignores its signal. The product may keep a fiber for it after a stop. */
+export const linger = <A>(process: Process, promise: Promise<A>): Promise<A> => {
+  process.lingering++
+  return promise.finally(() => process.lingering--)
 }
 
 /** Whether `check()` returns. */

@@ -1,10 +1,11 @@
 /** The workloads by name. */
-import type { Workload } from "../Workload.ts"
+import { agents } from "./agents.ts"
 import { jobs } from "./jobs.ts"
 import { lead } from "./lead.ts"
+import { shards } from "./shards.ts"
 
 /** Every workload that `npm run sim -- system` and CI run. */
-export const workloads = { jobs, lead } satisfies Record<string, Workload>
+export const workloads = { lead, jobs, shards, agents }
 
 /** The name of a workload. */
 export type WorkloadName = keyof typeof workloads

@@ -30,6 +30,16 @@ export class Process {
   /** Resolves with how the process has ended. */
   readonly ended: Promise<Ending>
   isAlive = true
+  /** Its command line, after the program's name. */
+  args: ReadonlyArray<string> = []
+  /** What it has written to its standard output. */
+  output = ""
+  /** What it gave to `process.exit`. */
+  exitCode: number | undefined
+  /** Whether the program's `main` has settled, and so every promise that it waited for. */
+  hasSettled = false
+  /** How many of the user's callbacks are slow or hang at this moment. */
+  lingering = 0
   /** How many callbacks its event loop has run. */
   steps = 0
   /** When it received SIGTERM, in true time and by `awakeMillis`. */

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "vitest"
 
-import { checkHistory, graceMillis } from "../../../src/shards/core/checkHistory.ts"
-import { coverageOf, gapsIn } from "../../../src/shards/core/coverage.ts"
-import type { CallKind, HistoryEvent, Outcome, ProcessReport } from "../../../src/shards/core/History.ts"
+import { checkHistory, graceMillis } from "../../../../src/system/promises/shards/checkHistory.ts"
+import { coverageOf, gapsIn } from "../../../../src/system/promises/shards/coverage.ts"
+import type { CallKind, HistoryEvent, Outcome, ProcessReport } from "../../../../src/system/promises/shards/History.ts"
 
 /** Events in the order in which they are listed, 1 ms apart unless they name a time. */
 type Step = Partial<HistoryEvent>

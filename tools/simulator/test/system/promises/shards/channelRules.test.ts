@@ -1,7 +1,7 @@
 import { assert, it } from "vitest"
 
-import { channelRules, closingMillis, stalledChannel } from "../../../src/shards/core/channelRules.ts"
-import type { HistoryEvent } from "../../../src/shards/core/History.ts"
+import { channelRules, closingMillis, stalledChannel } from "../../../../src/system/promises/shards/channelRules.ts"
+import type { HistoryEvent } from "../../../../src/system/promises/shards/History.ts"
 
 const eventsIn = (steps: ReadonlyArray<object>) =>
   steps.map((step, at) => ({ at, id: "x", process: "a", awakeMillis: 0, shard: 0, ...step }) as HistoryEvent)

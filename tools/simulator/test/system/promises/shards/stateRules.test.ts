@@ -1,8 +1,8 @@
 import { assert, describe, it } from "vitest"
 
-import { checkHistory, graceMillis } from "../../../src/shards/core/checkHistory.ts"
-import { coverageOf, gapsIn } from "../../../src/shards/core/coverage.ts"
-import type { HistoryEvent, Level, ProcessReport } from "../../../src/shards/core/History.ts"
+import { checkHistory, graceMillis } from "../../../../src/system/promises/shards/checkHistory.ts"
+import { coverageOf, gapsIn } from "../../../../src/system/promises/shards/coverage.ts"
+import type { HistoryEvent, Level, ProcessReport } from "../../../../src/system/promises/shards/History.ts"
 
 const event = (at: number, report: ProcessReport): HistoryEvent => ({
   ...report,

@@ -1,0 +1,3 @@
+/** What a process of the workload `shards` imports. */
+export { liveFibers } from "./liveFibers.ts"
+export * from "@coterie/rebalancer/runShards"

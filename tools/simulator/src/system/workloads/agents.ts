@@ -1,0 +1,128 @@
+/** Whole agents beside an engine in memory, started and steered through their command line. */
+import { createHash } from "node:crypto"
+
+import type * as Api from "../entries/agent.ts"
+import { checkAgents, isDrainedByCommands } from "../promises/agents.ts"
+import { checkLeaders, type LeaderEvent, missingLeader } from "../promises/leader.ts"
+import type { Workload } from "../Workload.ts"
+import type { Host } from "../world/Host.ts"
+import type { Process } from "../world/Process.ts"
+import type { World } from "../world/World.ts"
+import { Engine } from "./agents/Engine.ts"
+import { Operator } from "./agents/Operator.ts"
+
+const leaseMillis = 2000
+const deadlineMillis = 25_000
+const configFile = "/etc/coterie.json"
+
+/** The workload. */
+export const agents: Workload<typeof Api> = {
+  entry: new URL("../entries/agent.ts", import.meta.url),
+  setUp: (world, load) => {
+    const { random, timeline } = world
+    const hosts = ["a", "b", "c"].map((name) => world.addHost(name))
+    const settings = drawSettings(world)
+    for (const host of hosts) writeConfig(host, hosts, settings)
+    const engine = new Engine(world, hosts)
+    const operator = new Operator(world, hosts, load)
+    const { commands } = operator
+    const leaders = watchLeaders(world)
+    const daemons: Array<Process> = []
+    const working = operator.work(random.chance(0.3))
+    world.log("run", JSON.stringify(settings))
+    return {
+      hosts,
+      args: ["agent", "--config", configFile],
+      leaseMillis,
+      leaseName: undefined,
+      stopMillis: deadlineMillis,
+      recoveryMillis: 60_000,
+      main: async (process, api) => {
+        daemons.push(process)
+        api.main({ ...engine.beside(process), onElection: (token) => void leaders.watch(process, token) })
+        checkExit(process, await process.ended)
+      },
+      leader: leaders.leader,
+      missing: (sinceMillis) =>
+        leaders.running() < hosts.length
+          ? "an agent has not started"
+          : missingLeader(leaders.events, sinceMillis, 2 * leaseMillis),
+      whenRecovered: () => working.then(() => checkDrains(world, operator, hosts)),
+      violations: () => [
+        ...checkLeaders(leaders.events, leaseMillis),
+        ...checkAgents(
+          { mode: settings.mode, commands, transfers: engine.transfers, elections: engine.elections },
+          Math.min(...daemons.map(({ terminated }) => terminated?.atMillis ?? timeline.now))
+        )
+      ]
+    }
+  }
+}
+
+const drawSettings = ({ random, store }: World) => ({
+  mode: random.pick(["advise", "act"] as const),
+  membership: random.pick(["heartbeat", "swim"]),
+  election: random.chance(0.7) ? { strategy: "leased" } : { strategy: "lease", store: store.url }
+})
+
+const writeConfig = (host: Host, hosts: ReadonlyArray<Host>, settings: ReturnType<typeof drawSettings>): void => {
+  const scheme = settings.membership === "swim" ? "" : "http://"
+  const config = {
+    cluster: "app",
+    node: { id: host.name, stateFolder: "/state" },
+    peer: { listen: `${host.address}:7481` },
+    membership: {
+      mode: settings.membership,
+      interval: `${leaseMillis / 4}ms`,
+      deadAfter: `${leaseMillis}ms`,
+      keys: [createHash("sha256").update("simulator").digest("base64")],
+      peers: hosts.map(({ address, name }) => ({ id: name, address: `${scheme}${address}:7481` }))
+    },
+    election: { ...settings.election, lease: `${leaseMillis}ms` },
+    locality: { mode: settings.mode, interval: "2s", cooldown: "5s", persistence: "0s", settle: "0s" },
+    drain: { readinessDelay: "500ms", deadline: `${deadlineMillis}ms` }
+  }
+  host.disk.create(configFile).text = JSON.stringify(config)
+  host.disk.sync(configFile)
+  host.disk.sync("/etc")
+}
+
+/** Asks all agents, also the paused ones, whether they lead. */
+const watchLeaders = (world: World) => {
+  const events: Array<LeaderEvent> = []
+  const tokens = new Map<Process, () => number | undefined>()
+  const leaders = () => [...tokens].filter(([{ isAlive }, token]) => isAlive && token() !== undefined)
+  return {
+    events,
+    running: () => [...tokens.keys()].filter(({ isAlive }) => isAlive).length,
+    leader: () => leaders()[0]?.[0],
+    watch: async (process: Process, token: () => number | undefined): Promise<void> => {
+      const { timeline } = world
+      for (tokens.set(process, token); process.isAlive; await timeline.sleep(50)) {
+        const held = token()
+        const { awakeMillis, name } = process
+        const origin = { process: name, at: timeline.now, awakeMillis, troubleUntilMillis: Infinity }
+        if (held !== undefined) events.push({ _tag: "Leads", token: held, ...origin })
+      }
+    }
+  }
+}
+
+/** An agent ends only when it is told to, whatever its engine does. Without faults, its exit code is 0, or 130 before it has started. */
+const checkExit = ({ exitCode, name, terminated, world }: Process, ending: string): void => {
+  if (ending === "SIGKILL") return
+  if (terminated === undefined) world.violate("badExit", `${name} ended by itself with exit code ${exitCode}`)
+  else if (exitCode === 1 && world.troubleUntilMillis < terminated.atMillis)
+    world.violate("badExit", `${name} ended with exit code 1 after SIGTERM`)
+}
+
+/** What a command has confirmed holds at every agent, whatever has crashed since. */
+const checkDrains = async (world: World, operator: Operator, hosts: ReadonlyArray<Host>): Promise<void> => {
+  const { exitCode, output } = await operator.run(world.random.pick(hosts), "drain --json")
+  if (exitCode !== 0) return world.violate("noRecovery", `without a fault, drain exited with ${exitCode}`)
+  for (const { name } of hosts) {
+    const expected = isDrainedByCommands(operator.commands, name)
+    if (expected !== undefined && expected !== output.includes(`"node": "${name}"`))
+      world.violate("lostDecision", `${name} should ${expected ? "" : "not "}be drained, but drain lists ${output}`)
+  }
+}

@@ -1,0 +1,35 @@
+import { LeaseStore } from "@coterie/election"
+import { leaseStoreContract } from "@coterie/election/testing"
+import { Effect } from "effect"
+import { assert, describe, it } from "vitest"
+
+import { modelStore } from "../../src/system/entries/modelStore.ts"
+import { World } from "../../src/system/world/World.ts"
+
+/** Runs an effect in a process of a new world. */
+const inWorld = async <A, E>(use: (world: World) => Effect.Effect<A, E, LeaseStore>) => {
+  const world = new World(1)
+  const client = world.spawn(world.addHost("a"), ({ handles }) => {
+    handles.add({ description: "the test", hasRef: () => true })
+  })
+  const store = modelStore(world.store.connect(client))
+  const fiber = Effect.runFork(Effect.provideService(use(world), LeaseStore, store))
+  await world.timeline.runUntil(() => fiber.pollUnsafe() !== undefined)
+  return Effect.runPromise(fiber.pollUnsafe() ?? Effect.never)
+}
+
+describe("the model store", () => {
+  for (const { name, run } of leaseStoreContract) it(`${name}`, () => inWorld(() => Effect.scoped(run)))
+
+  it("applies a change whose client has given up, once it no longer hangs", () =>
+    inWorld((world) =>
+      Effect.gen(function* () {
+        const store = yield* LeaseStore
+        world.store.server.suffer("hangs", 7000)
+        const claim = { from: undefined, holder: "a", ttlMillis: 1000, epochMin: 1 }
+        yield* Effect.flip(store.takeOver("app", claim))
+        assert.isUndefined(world.store.peek((data) => data.read("app")))
+        assert.strictEqual((yield* store.read("app"))?.holder, "a")
+      })
+    ))
+})

@@ -1,0 +1,39 @@
+import { assert, describe, it } from "vitest"
+
+import { runSystem, type SystemRun } from "../../src/system/run.ts"
+import { replay, type Search, searchSystem } from "../../src/system/search.ts"
+import { workloadNames } from "../../src/system/workloads/workloads.ts"
+
+const isLong = process.env["COTERIE_LONG"] === "1"
+
+/** Runs that once broke a promise. A change to a workload gives its seeds other meanings: find them anew by undoing each fix. */
+const onceFailed: Readonly<Record<string, SystemRun>> = {
+  "a listener that never settles": { workload: "lead", seed: 8 },
+  "a stop during a claim of the lease": { workload: "lead", seed: 54, stopAt: 29 }
+}
+
+const freshSeed = () => 1 + Math.floor(Math.random() * 2 ** 30)
+
+const assertHolds = async (search: Search) => {
+  for await (const row of searchSystem(search)) assert.isUndefined(replay(row))
+}
+
+describe("the real code in the simulator", () => {
+  it.each(workloadNames)("gives the same trace for a seed of %s, whatever ran before", async (workload) => {
+    const run = { workload, seed: freshSeed(), stopAt: isLong ? undefined : 50 }
+    const { traceHash } = await runSystem(run)
+    const other = await runSystem({ ...run, seed: run.seed + 1, stopAt: 1 })
+    assert.notStrictEqual(other.traceHash, traceHash)
+    assert.strictEqual((await runSystem(run)).traceHash, traceHash, `seed ${run.seed}`)
+  })
+
+  it.each(Object.entries(onceFailed))("keeps its promises with %s", async (_, run) => {
+    assert.deepStrictEqual((await runSystem(run)).violations, [])
+  })
+
+  it("keeps its promises with fresh seeds", () =>
+    assertHolds({ workloads: workloadNames, firstSeed: freshSeed(), runs: Infinity, seconds: isLong ? 120 : 3 }))
+
+  it("stops in order at each step of a start", () =>
+    assertHolds({ workloads: ["lead"], firstSeed: freshSeed(), runs: 1, seconds: isLong ? 15 : 2, stopAt: "each" }))
+})
