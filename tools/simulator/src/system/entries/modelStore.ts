@@ -35,6 +35,6 @@ const notesOf = ({ notes }: LeaseStore["Service"]) => {
   return notes
 }
 
-/** What `openStore` calls. @public */
+/** What `openStore` calls. */
 export const layerRqlite = (): Layer.Layer<LeaseStore> =>
   Layer.sync(LeaseStore, () => modelStore(requestOfStore))

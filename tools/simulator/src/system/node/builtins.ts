@@ -21,6 +21,7 @@ export const builtinsOf = (simulated: Process, globals: ReturnType<typeof global
   const http = httpOf(simulated)
   const fs = fsOf(simulated, globals.process.stderr)
   const models: Readonly<Record<string, object>> = {
+    "@coterie/node-agent/package.json": { version: "0.0.0" },
     crypto: globals.crypto,
     dgram: dgramOf(simulated),
     diagnostics_channel: { subscribe: ignore, tracingChannel },
@@ -28,7 +29,7 @@ export const builtinsOf = (simulated: Process, globals: ReturnType<typeof global
     "fs/promises": fs.promises,
     http,
     https: { Agent: http["Agent"] },
-    module: { createRequire: () => () => ({ version: "0.0.0" }) },
+    module: { createRequire: () => require },
     net: netOf(simulated),
     os: {
       constants,

@@ -28,7 +28,7 @@ export const agents: Workload<typeof Api> = {
     const { commands } = operator
     const leaders = watchLeaders(world)
     const daemons: Array<Process> = []
-    const working = operator.work(random.chance(0.3))
+    const working = operator.work(leaders.running, random.chance(0.3))
     world.log("run", JSON.stringify(settings))
     return {
       hosts,
@@ -44,10 +44,10 @@ export const agents: Workload<typeof Api> = {
       },
       leader: leaders.leader,
       missing: (sinceMillis) =>
-        leaders.running() < hosts.length
+        leaders.running().length < hosts.length
           ? "an agent has not started"
           : missingLeader(leaders.events, sinceMillis, 2 * leaseMillis),
-      whenRecovered: () => working.then(() => checkDrains(world, operator, hosts)),
+      whenRecovered: () => working.then(() => checkDrains(world, operator, engine, hosts)),
       violations: () => [
         ...checkLeaders(leaders.events, leaseMillis),
         ...checkAgents(
@@ -94,7 +94,7 @@ const watchLeaders = (world: World) => {
   const leaders = () => [...tokens].filter(([{ isAlive }, token]) => isAlive && token() !== undefined)
   return {
     events,
-    running: () => [...tokens.keys()].filter(({ isAlive }) => isAlive).length,
+    running: () => [...tokens.keys()].filter(({ isAlive }) => isAlive),
     leader: () => leaders()[0]?.[0],
     watch: async (process: Process, token: () => number | undefined): Promise<void> => {
       const { timeline } = world
@@ -116,13 +116,17 @@ const checkExit = ({ exitCode, name, terminated, world }: Process, ending: strin
     world.violate("badExit", `${name} ended with exit code 1 after SIGTERM`)
 }
 
-/** What a command has confirmed holds at every agent, whatever has crashed since. */
-const checkDrains = async (world: World, operator: Operator, hosts: ReadonlyArray<Host>): Promise<void> => {
-  const { exitCode, output } = await operator.run(world.random.pick(hosts), "drain --json")
+/** What a command has confirmed still holds, whatever has crashed since, and a drain that is reported as done has moved the group. */
+const checkDrains = async (world: World, operator: Operator, engine: Engine, hosts: ReadonlyArray<Host>) => {
+  const run = (line: string) => operator.run(world.random.pick(hosts), line)
+  const { exitCode, output } = await run("drain --json")
   if (exitCode !== 0) return world.violate("noRecovery", `without a fault, drain exited with ${exitCode}`)
+  const { drained } = JSON.parse(output) as { readonly drained: ReadonlyArray<string> }
   for (const { name } of hosts) {
-    const expected = isDrainedByCommands(operator.commands, name)
-    if (expected !== undefined && expected !== output.includes(`"node": "${name}"`))
-      world.violate("lostDecision", `${name} should ${expected ? "" : "not "}be drained, but drain lists ${output}`)
+    const isDrained = drained.includes(name)
+    if (isDrainedByCommands(operator.commands, name) === !isDrained)
+      world.violate("lostDecision", `${name} is ${isDrained ? "" : "not "}drained, against what the commands said`)
+    if (isDrained && (await run(`drain ${name} --wait`)).exitCode === 0 && engine.leader === name)
+      world.violate("falseClaim", `drain --wait says that ${name} is empty, but it leads the group`)
   }
 }

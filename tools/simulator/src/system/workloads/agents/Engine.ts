@@ -33,6 +33,11 @@ export class Engine {
     })
   }
 
+  /** The node that leads the group. */
+  get leader(): string | undefined {
+    return Effect.runSync(this.#groups.leadership("db")).leader
+  }
+
   /** The way from an agent to its node. */
   beside(agent: Process): Pick<Surroundings, "engine" | "request"> {
     const node = this.#groups.at(agent.host.name)

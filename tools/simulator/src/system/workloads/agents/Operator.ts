@@ -21,11 +21,11 @@ export class Operator {
     this.#load = load
   }
 
-  /** Runs commands until the storm is over. With `onlyLooks`, they change nothing. */
-  async work(onlyLooks: boolean): Promise<void> {
+  /** Runs commands until the storm is over, each beside an agent that has started. With `onlyLooks`, they change nothing. */
+  async work(agents: () => ReadonlyArray<Process>, onlyLooks: boolean): Promise<void> {
     const { random, timeline } = this.#world
     for (;;) {
-      await timeline.sleep(random.between(1000, 6000))
+      await timeline.sleep(random.between(500, 4000))
       if (!this.#world.isStormy) return
       const { name } = random.pick(this.#hosts)
       const looks = ["status", "members", "groups", "why leader", `ok-to-stop ${name}`]
@@ -38,8 +38,8 @@ export class Operator {
         `pin group db ${name}`,
         "unpin group db"
       ]
-      const host = random.pick(this.#hosts)
-      if (host.isOn) await this.run(host, random.pick(onlyLooks || random.chance(0.2) ? looks : changes))
+      const hosts = agents().flatMap(({ host }) => (host.isOn ? [host] : []))
+      if (hosts.length > 0) await this.run(random.pick(hosts), random.pick(onlyLooks || random.chance(0.2) ? looks : changes))
     }
   }
 
