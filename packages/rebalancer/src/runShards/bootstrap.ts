@@ -171,7 +171,10 @@ export const leaseOf = ({
 
 /** Meets the other processes. Fails when a port or a file cannot be opened. */
 export const bootstrap = (options: RunOptions): Layer.Layer<Election | Membership | PeerCalls, unknown> =>
-  Layer.unwrap(Effect.andThen(warnOfUnused(options), choose(options))).pipe(Layer.provide(layerSuspendClock))
+  Layer.unwrap(Effect.andThen(warnOfUnused(options), choose(options))).pipe(
+    // Merged, because the leases of shards and the ages of copies must count a suspension too.
+    Layer.provideMerge(layerSuspendClock)
+  )
 
 const warnOfUnused = (options: RunOptions): Effect.Effect<void> =>
   options.peers !== undefined && options.host !== undefined
