@@ -24,7 +24,6 @@ export const firstAnswerTimeout = "1 second"
 export const followHolder = Effect.fnUntraced(function* (follower: Follower) {
   const { lease, name, secret, self } = follower
   const holders = yield* Election
-  const membership = yield* Membership
   const confirmed = holders.confirmedChanges ?? holders.changes
   // The election reports problems with the store.
   const refresh = Effect.retry(secret.refresh, Schedule.spaced(retryAfter))
@@ -51,8 +50,6 @@ export const followHolder = Effect.fnUntraced(function* (follower: Follower) {
     if (Option.isSome(living) && isOfLead(living.value))
       return yield* nameTaken("runShards", name, living.value)
   }
-  // Others need not wait until they miss this process.
-  yield* Effect.addFinalizer(() => membership.leave)
   return Election.of({
     ...holders,
     self,
