@@ -87,8 +87,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
   )
   yield* Effect.acquireRelease(leaseElectionLoop.running(true), () => leaseElectionLoop.running(false))
   // A claim that is under way may still win the lease, which would then be held by a process that is gone.
-  const untilClaimed = until(node.query(({ pending }) => pending?.call._tag !== "TakeOver"))
-  yield* stepDownAtClose(Effect.andThen(untilClaimed, stepDown), {
+  yield* stepDownAtClose(Effect.andThen(until(node.query(hasNoClaim)), stepDown), {
     scope,
     leadership: view.leadership,
     announce: announceAll,
@@ -112,6 +111,8 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     )
   })
 })
+
+const hasNoClaim = ({ pending }: ContenderState): boolean => pending?.call._tag !== "TakeOver"
 
 const vacancyMillis = ({ role }: ContenderState): number =>
   role._tag === "Holding" ? (role.vacancyMillis ?? 0) : 0

@@ -1,6 +1,6 @@
 import { LeaseStore } from "@coterie/election"
 import { leaseStoreContract } from "@coterie/election/testing"
-import { Effect } from "effect"
+import { Effect, Exit } from "effect"
 import { assert, describe, it } from "vitest"
 
 import { modelStore } from "../../src/system/entries/modelStore.ts"
@@ -19,7 +19,9 @@ const inWorld = async <A, E>(use: (world: World) => Effect.Effect<A, E, LeaseSto
 }
 
 describe("the model store", () => {
-  for (const { name, run } of leaseStoreContract) it(`${name}`, () => inWorld(() => Effect.scoped(run)))
+  it.each(leaseStoreContract)("$name", async ({ run }) => {
+    assert.deepStrictEqual(await inWorld(() => Effect.exit(Effect.asVoid(Effect.scoped(run)))), Exit.void)
+  })
 
   it("applies a change whose client has given up, once it no longer hangs", () =>
     inWorld((world) =>

@@ -14,8 +14,11 @@ const onceFailed: Readonly<Record<string, SystemRun>> = {
 
 const freshSeed = () => 1 + Math.floor(Math.random() * 2 ** 30)
 
-const assertHolds = async (search: Search) => {
-  for await (const row of searchSystem(search)) assert.isUndefined(replay(row))
+/** How to repeat each run that broke a promise. */
+const failuresOf = async (search: Search) => {
+  const failures = []
+  for await (const row of searchSystem(search)) failures.push(replay(row) ?? "")
+  return failures.join("\n").trim()
 }
 
 describe("the real code in the simulator", () => {
@@ -31,9 +34,19 @@ describe("the real code in the simulator", () => {
     assert.deepStrictEqual((await runSystem(run)).violations, [])
   })
 
-  it("keeps its promises with fresh seeds", () =>
-    assertHolds({ workloads: workloadNames, firstSeed: freshSeed(), runs: Infinity, seconds: isLong ? 120 : 3 }))
+  it("keeps its promises with fresh seeds", async () => {
+    const seconds = isLong ? 120 : 3
+    assert.strictEqual(
+      await failuresOf({ workloads: workloadNames, firstSeed: freshSeed(), runs: Infinity, seconds }),
+      ""
+    )
+  })
 
-  it("stops in order at each step of a start", () =>
-    assertHolds({ workloads: ["lead"], firstSeed: freshSeed(), runs: 1, seconds: isLong ? 15 : 2, stopAt: "each" }))
+  it("stops in order at each step of a start", async () => {
+    const seconds = isLong ? 15 : 2
+    assert.strictEqual(
+      await failuresOf({ workloads: ["lead"], firstSeed: freshSeed(), runs: 1, seconds, stopAt: "each" }),
+      ""
+    )
+  })
 })

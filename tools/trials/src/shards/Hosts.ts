@@ -4,7 +4,12 @@ import { once } from "node:events"
 import { appendFileSync, closeSync, openSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 
-import { eventsOf, type HistoryEvent, type TrialReport } from "@coterie/tools-simulator/promises/shards/History"
+import {
+  eventsOf,
+  type HistoryEvent,
+  type TrialReport
+} from "@coterie/tools-simulator/promises/shards/History"
+
 import { type Command, type HostSettings, now } from "./protocol.ts"
 
 /** How to start a host. */

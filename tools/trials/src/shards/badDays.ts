@@ -1,9 +1,9 @@
+import { eventsOf } from "@coterie/tools-simulator/promises/shards/History"
+import { missingService } from "@coterie/tools-simulator/promises/shards/missingService"
 /** The faults of `--bad-days`, for hosts with `storeOutage`: long outages of the store, a maintenance window, and a release whose work throws. */
 import { Effect } from "effect"
 
 import { drawFrom } from "../harness/randomNumbers.ts"
-import { eventsOf } from "@coterie/tools-simulator/promises/shards/History"
-import { missingService } from "@coterie/tools-simulator/promises/shards/missingService"
 import { now, shardOptions } from "./protocol.ts"
 import { allHosts, type Cluster, recover, Stuck, waitFor } from "./startCluster.ts"
 

@@ -14,10 +14,10 @@ import {
   runShards,
   type ShardCallResult
 } from "@coterie/rebalancer/runShards"
+import type { CallKind, Method, ProcessReport } from "@coterie/tools-simulator/promises/shards/History"
 import { Pool } from "pg"
 
 import { drawFrom } from "../harness/randomNumbers.ts"
-import type { CallKind, Method, ProcessReport } from "@coterie/tools-simulator/promises/shards/History"
 import { openLedger } from "./ledger.ts"
 import { appendToLedger, type CopyAnswer, type LedgerCopy, ledgerState } from "./ledgerState.ts"
 import { serveLiveKeys, useLiveKeys, type Watch } from "./liveKeys.ts"

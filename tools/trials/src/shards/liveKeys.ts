@@ -5,10 +5,10 @@ import type { AddressInfo } from "node:net"
 import { setTimeout as sleep } from "node:timers/promises"
 
 import type { OwnedShard, RunningShards, ShardCallFailed } from "@coterie/rebalancer/runShards"
+import type { ChannelReport } from "@coterie/tools-simulator/promises/shards/History"
 import { WebSocket, WebSocketServer } from "ws"
 
 import type { Draw } from "../harness/randomNumbers.ts"
-import type { ChannelReport } from "@coterie/tools-simulator/promises/shards/History"
 import { type HostSettings, now } from "./protocol.ts"
 
 /** What a subscription asks. */

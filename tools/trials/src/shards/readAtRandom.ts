@@ -1,8 +1,8 @@
 /** One read of a host, at a random shard and level. */
 import { type RunningShards, ShardReadFailed } from "@coterie/rebalancer/runShards"
+import type { Level, ProcessReport } from "@coterie/tools-simulator/promises/shards/History"
 
 import type { Draw } from "../harness/randomNumbers.ts"
-import type { Level, ProcessReport } from "@coterie/tools-simulator/promises/shards/History"
 import type { CopyAnswer } from "./ledgerState.ts"
 import type { HostSettings } from "./protocol.ts"
 

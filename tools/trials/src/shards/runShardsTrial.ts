@@ -3,13 +3,13 @@ import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 
-import { Effect } from "effect"
-
-import { badDayOptions, goThroughBadDays } from "./badDays.ts"
 import { stalledChannel } from "@coterie/tools-simulator/promises/shards/channelRules"
 import { checkHistory } from "@coterie/tools-simulator/promises/shards/checkHistory"
 import { type Coverage, coverageOf, gapsIn } from "@coterie/tools-simulator/promises/shards/coverage"
 import { eventsOf, type History } from "@coterie/tools-simulator/promises/shards/History"
+import { Effect } from "effect"
+
+import { badDayOptions, goThroughBadDays } from "./badDays.ts"
 import { injectFault } from "./injectFault.ts"
 import { readLedger } from "./ledger.ts"
 import { type Fault, planFaults, planStandbys } from "./planFaults.ts"

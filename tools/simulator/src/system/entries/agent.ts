@@ -26,11 +26,13 @@ export interface Surroundings {
 
 /** Runs the command line of the process. Only the daemon needs surroundings. */
 export const main = (surroundings?: Surroundings): void => {
-  const consensusGroups = surroundings && Layer.succeed(ConsensusGroups, remoteEngine(surroundings))
-  const withEngine: typeof groups = {
-    ...groups,
-    layer: (config, parts) => groups.layer?.(config, { ...parts, consensusGroups })
+  const given = surroundings && {
+    consensusGroups: Layer.succeed(ConsensusGroups, remoteEngine(surroundings))
   }
+  const withEngine = {
+    ...groups,
+    layer: (config, parts) => groups.layer?.(config, { ...parts, ...given })
+  } as typeof groups
   const watch = defineFeature({
     name: "watch",
     layer: () =>

@@ -47,8 +47,8 @@ export const fsOf = (process: Process, stderr: { readonly write: (bytes: Uint8Ar
   return {
     constants,
     promises,
-    readFile: callbackify((path: string, _: unknown) => promises.readFile(path)),
-    stat: callbackify((path: string, _: unknown) => promises.stat(path)),
+    readFile: callbackify((path: string, _options: unknown) => promises.readFile(path)),
+    stat: callbackify((path: string, _options: unknown) => promises.stat(path)),
     write: Object.assign(() => {}, { [promisify.custom]: writeLog }),
     existsSync: (path: string) => disk.files.has(path),
     fstatSync: () => ({ isFile: () => false }),

@@ -18,7 +18,8 @@ const connect = (process: Process, { host, port }: Target): TcpSocket =>
 
 /** Node's HTTP server marks a connection with its parser, and with the response that it is writing. */
 const isIdleHttp = (socket: TcpSocket): boolean =>
-  Boolean(Reflect.get(socket, "parser")) && !Reflect.get(socket, "_httpMessage")
+  Boolean(Reflect.get(socket, "parser")) &&
+  ((Reflect.get(socket, "_httpMessage") as unknown) ?? null) === null
 
 /** Gives a server the methods by which it listens. */
 const listening = <Server extends EventEmitter>(process: Process, server: Server) => {
@@ -84,7 +85,9 @@ export const httpOf = (process: Process): Readonly<Record<string, unknown>> => {
     ServerResponse: http.ServerResponse,
     createServer: (options: http.ServerOptions = {}) => listening(process, http.createServer(options)),
     request: (target: URL | string | http.RequestOptions, options: http.RequestOptions = {}) =>
-      target instanceof URL || typeof target === "string" ? http.request(target, simulated(options)) : http.request(simulated(target))
+      target instanceof URL || typeof target === "string"
+        ? http.request(target, simulated(options))
+        : http.request(simulated(target))
   }
 }
 

@@ -38,7 +38,11 @@ export const checkAgents = (history: AgentsHistory, firstStopAt: number): Readon
     })),
     ...commands
       .filter(({ exitCode }) => exitCode === 1 || exitCode === 2)
-      .map(({ at, exitCode, line }) => ({ rule: "commandFailed", at, detail: `${line} exited with ${exitCode}` }))
+      .map(({ at, exitCode, line }) => ({
+        rule: "commandFailed",
+        at,
+        detail: `${line} exited with ${exitCode}`
+      }))
   ]
 }
 

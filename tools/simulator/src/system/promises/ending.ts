@@ -7,7 +7,12 @@ import { serverTimeoutMillis } from "../world/Server.ts"
 export const calmAtMillis = (troubleUntilMillis: number): number => troubleUntilMillis + serverTimeoutMillis
 
 /** Checks a process that has just ended. */
-export const checkEnding = (process: Process, ending: Ending, fibers: number, scenario: Scenario<never>): void => {
+export const checkEnding = (
+  process: Process,
+  ending: Ending,
+  fibers: number,
+  scenario: Scenario<never>
+): void => {
   const { hasSettled, lingering, name, terminated, world } = process
   if (ending === "idle") {
     if (!hasSettled) world.violate("openPromise", `${name} ran out of work with a promise still open`)
@@ -33,7 +38,8 @@ const arrivalMillis = 10
 export const checkStopping = (process: Process, { leaseMillis, stopMillis }: Scenario<never>): void => {
   const { awakeMillis, handles, hasSettled, host, name, terminated, world } = process
   const limitMillis = hasSettled ? stopMillis + leaseMillis : stopMillis
-  if (terminated === undefined || (awakeMillis - terminated.awakeMillis) * host.clockRate < limitMillis + 50) return
+  if (terminated === undefined || (awakeMillis - terminated.awakeMillis) * host.clockRate < limitMillis + 50)
+    return
   const left = [...handles].map(({ description }) => description).join(", ")
   if (hasSettled) world.violate("leftBehind", `${name} has stopped, but is kept alive by ${left}`)
   else world.violate("slowStop", `${name} has not stopped within ${stopMillis} ms; it has ${left}`)

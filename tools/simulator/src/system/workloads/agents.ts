@@ -65,7 +65,11 @@ const drawSettings = ({ random, store }: World) => ({
   election: random.chance(0.7) ? { strategy: "leased" } : { strategy: "lease", store: store.url }
 })
 
-const writeConfig = (host: Host, hosts: ReadonlyArray<Host>, settings: ReturnType<typeof drawSettings>): void => {
+const writeConfig = (
+  host: Host,
+  hosts: ReadonlyArray<Host>,
+  settings: ReturnType<typeof drawSettings>
+): void => {
   const scheme = settings.membership === "swim" ? "" : "http://"
   const config = {
     cluster: "app",
@@ -125,7 +129,10 @@ const checkDrains = async (world: World, operator: Operator, engine: Engine, hos
   for (const { name } of hosts) {
     const isDrained = drained.includes(name)
     if (isDrainedByCommands(operator.commands, name) === !isDrained)
-      world.violate("lostDecision", `${name} is ${isDrained ? "" : "not "}drained, against what the commands said`)
+      world.violate(
+        "lostDecision",
+        `${name} is ${isDrained ? "" : "not "}drained, against what the commands said`
+      )
     if (isDrained && (await run(`drain ${name} --wait`)).exitCode === 0 && engine.leader === name)
       world.violate("falseClaim", `drain --wait says that ${name} is empty, but it leads the group`)
   }

@@ -1,11 +1,11 @@
 /** Processes that run shards, with or without standbys, and that call, read and subscribe to them. The trial's checker judges them. */
 import { shardOfKey } from "@coterie/rebalancer/core/shardOfKey"
+
+import type * as Api from "../entries/shards.ts"
 import { stalledChannel } from "../promises/shards/channelRules.ts"
 import { checkHistory } from "../promises/shards/checkHistory.ts"
 import type { HistoryEvent, ProcessReport } from "../promises/shards/History.ts"
 import { missingService, recoveryMillis } from "../promises/shards/missingService.ts"
-
-import type * as Api from "../entries/shards.ts"
 import type { Workload } from "../Workload.ts"
 import type { Process } from "../world/Process.ts"
 import type { World } from "../world/World.ts"
@@ -58,20 +58,18 @@ export const shards: Workload<typeof Api> = {
       },
       whenRecovered: () => {
         events.push({ _tag: "CalmBurst", prefix: "burst", at: world.timeline.now })
-        const burst = (client: Client) => keys.map((_, shard) => client.call("burst", shard, "read", 5000))
-        return Promise.all(world.alive.map((one) => inTurnOf(one, clients.get(one), burst)))
+        return Promise.all([...clients].map(([process, client]) => burst(process, client)))
       },
       violations: () => checkHistory({ shards: shardCount, hasState, events, stored: shared.ledger.stored })
     }
   }
 }
 
-const inTurnOf = async (
-  process: Process,
-  client: Client | undefined,
-  act: (client: Client) => ReadonlyArray<Promise<void>>
-): Promise<unknown> =>
-  client && Promise.race([process.ended, process.sleep(0).then(() => Promise.all(act(client)))])
+/** Calls every shard once, in a turn of the process. */
+const burst = (process: Process, client: Client): Promise<unknown> => {
+  const callAll = () => Promise.all(keys.map((_, shard) => client.call("burst", shard, "read", 5000)))
+  return Promise.race([process.ended, process.sleep(0).then(callAll)])
+}
 
 const drawSettings = ({ random }: World, hasStore: boolean) => {
   const leaseMillis = random.pick([1000, 2000])

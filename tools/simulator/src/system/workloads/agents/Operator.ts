@@ -39,7 +39,8 @@ export class Operator {
         "unpin group db"
       ]
       const hosts = agents().flatMap(({ host }) => (host.isOn ? [host] : []))
-      if (hosts.length > 0) await this.run(random.pick(hosts), random.pick(onlyLooks || random.chance(0.2) ? looks : changes))
+      if (hosts.length > 0)
+        await this.run(random.pick(hosts), random.pick(onlyLooks || random.chance(0.2) ? looks : changes))
     }
   }
 

@@ -1,6 +1,5 @@
 /** The user's code that calls, reads and subscribes. It goes on during a stop, until the shards have ended. */
 import type { CallKind, Level, Method } from "../../promises/shards/History.ts"
-
 import type { Member, Shards } from "./Member.ts"
 
 /** A client of the shards in one process. */
@@ -48,7 +47,9 @@ export class Client {
     const { keys, process, record } = this.#member
     const id = this.#idOf(prefix)
     record({ _tag: "Called", id, kind, limitMillis })
-    const limit = process.random.chance(0.8) ? { timeout: limitMillis } : { signal: this.#abortIn(limitMillis) }
+    const limit = process.random.chance(0.8)
+      ? { timeout: limitMillis }
+      : { signal: this.#abortIn(limitMillis) }
     const result = await this.#shards.tryCall(keys[shard] ?? "", { id, kind }, limit)
     const { outcome } = result
     if (outcome !== "answered") {
@@ -93,7 +94,11 @@ export class Client {
     const { keys, leaseMillis, process, record } = this.#member
     const { random } = process
     const onReopen = () => record({ _tag: "Reopened", id })
-    for await (const { position = 0 } of this.#shards.subscribe(random.pick(keys), { id, kind }, { onReopen })) {
+    for await (const { position = 0 } of this.#shards.subscribe(
+      random.pick(keys),
+      { id, kind },
+      { onReopen }
+    )) {
       record({ _tag: "Item", id, number: position })
       if (random.chance(0.04)) return undefined
       if (random.chance(0.1)) await process.sleep(random.between(0, leaseMillis))

@@ -1,7 +1,7 @@
 /** One process of the workload `shards`, and what it exchanges with the others. */
 import type { RunningShards } from "@coterie/rebalancer/runShards"
-import type { CallKind, ProcessReport } from "../../promises/shards/History.ts"
 
+import type { CallKind, ProcessReport } from "../../promises/shards/History.ts"
 import type { Process } from "../../world/Process.ts"
 import type { Ledger } from "./Ledger.ts"
 

@@ -21,20 +21,22 @@ export const runShard = async (member: Member, shard: number, owned: Owned): Pro
   for (const probe of earlier) probe()
   member.probes.set(shard, [...earlier.slice(-3), () => handled("probe")])
   signal.addEventListener("abort", () => record({ _tag: "Ended", shard, token }))
-  owned.answer(
-    ({ question }) => {
-      handled(question.id)
-      return answer(member, shard, owned, question)
-    },
-    { oneAtATime: process.random.chance(0.1) && !process.world.isStormy }
-  )
+  owned.answer(({ question }) => {
+    handled(question.id)
+    return answer(member, shard, owned, question)
+  })
   serveStreams(member, shard, owned)
   await process.sleep(Infinity, signal)
   await endAs(manner, process, member.handOverMillis)
 }
 
 /** Neither `check()` nor the signal guards a write: only the token does. */
-const answer = async (member: Member, shard: number, owned: Owned, { id, kind }: Question): Promise<Answer> => {
+const answer = async (
+  member: Member,
+  shard: number,
+  owned: Owned,
+  { id, kind }: Question
+): Promise<Answer> => {
   const { ledger, process, record } = member
   const { catchUp, token } = owned
   if (kind === "throw") throw new UserError(id)
@@ -50,7 +52,11 @@ const answer = async (member: Member, shard: number, owned: Owned, { id, kind }:
 }
 
 /** A stream that resumes yields the ticks of the true clock: all owners agree on them, as on a committed log. Others count from 1. */
-const serveStreams = ({ leaseMillis, process, record }: Member, shard: number, { stream, token }: Owned): void =>
+const serveStreams = (
+  { leaseMillis, process, record }: Member,
+  shard: number,
+  { stream, token }: Owned
+): void =>
   stream(async function* ({ last, question: { id, kind }, resume, signal }) {
     const { timeline } = process.world
     const tickMillis = leaseMillis / 4
@@ -69,7 +75,9 @@ const serveStreams = ({ leaseMillis, process, record }: Member, shard: number, {
   })
 
 /** The option `state`. */
-export const stateOf = (member: Member): StateOptions<Copy, string, Readonly<Copy> & { readonly id: string }> => {
+export const stateOf = (
+  member: Member
+): StateOptions<Copy, string, Readonly<Copy> & { readonly id: string }> => {
   const { badShare, handOverMillis, ledger, process } = member
   const misbehave = (share: number) => endAs(drawManner(process, share), process, handOverMillis)
   /** A load may take any time, so Coterie cannot tell one that hangs from one that is slow. */

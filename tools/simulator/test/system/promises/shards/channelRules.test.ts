@@ -1,6 +1,10 @@
 import { assert, it } from "vitest"
 
-import { channelRules, closingMillis, stalledChannel } from "../../../../src/system/promises/shards/channelRules.ts"
+import {
+  channelRules,
+  closingMillis,
+  stalledChannel
+} from "../../../../src/system/promises/shards/channelRules.ts"
 import type { HistoryEvent } from "../../../../src/system/promises/shards/History.ts"
 
 const eventsIn = (steps: ReadonlyArray<object>) =>

@@ -2,7 +2,12 @@ import { assert, describe, it } from "vitest"
 
 import { checkHistory, graceMillis } from "../../../../src/system/promises/shards/checkHistory.ts"
 import { coverageOf, gapsIn } from "../../../../src/system/promises/shards/coverage.ts"
-import type { CallKind, HistoryEvent, Outcome, ProcessReport } from "../../../../src/system/promises/shards/History.ts"
+import type {
+  CallKind,
+  HistoryEvent,
+  Outcome,
+  ProcessReport
+} from "../../../../src/system/promises/shards/History.ts"
 
 /** Events in the order in which they are listed, 1 ms apart unless they name a time. */
 type Step = Partial<HistoryEvent>
