@@ -12,6 +12,7 @@ import { build, type Plugin } from "rolldown"
 import { builtinsOf } from "./node/builtins.ts"
 import { globalNames, globalsOf } from "./node/globals.ts"
 import type { Process } from "./world/Process.ts"
+import type { World } from "./world/World.ts"
 
 const modelStore = fileURLToPath(new URL("entries/modelStore.ts", import.meta.url))
 
@@ -25,7 +26,7 @@ const models: Plugin = {
 }
 
 /** Bundles a module of `entries/`. The result evaluates it in a process, and returns its exports. */
-export const bundle = async (entry: URL): Promise<(process: Process) => unknown> => {
+export const bundle = async (entry: URL): Promise<(process: Process, world: World) => unknown> => {
   const { output } = await build({
     input: fileURLToPath(entry),
     platform: "node",
@@ -39,9 +40,9 @@ export const bundle = async (entry: URL): Promise<(process: Process) => unknown>
   })
   const parameters = ["exports", "require", "globalThis", ...globalNames]
   const evaluate = compileFunction(output[0].code, parameters, { filename: "coterie.js" })
-  return (process) => {
+  return (process, world) => {
     const exports = {}
-    const globals = globalsOf(process)
+    const globals = globalsOf(process, world)
     const global = Object.create(globalThis, Object.getOwnPropertyDescriptors(globals)) as unknown
     const given = globalNames.map((name) => globals[name])
     Reflect.apply(evaluate, undefined, [exports, builtinsOf(process, globals), global, ...given])

@@ -5,21 +5,22 @@ import { serverTroubles } from "./world/Server.ts"
 import type { World } from "./world/World.ts"
 
 /** Strikes a process, or its surroundings, for so many ms. */
-type Fault = (victim: Process, millis: number) => void
+type Fault = (victim: Process, millis: number, world: World) => void
 
-const neighboursOf = ({ host, world }: Process) => world.alive.filter((process) => process.host === host)
+const neighboursOf = ({ host }: Process, world: World) =>
+  world.alive.filter((process) => process.host === host)
 
 const faults: Readonly<Record<string, Fault>> = {
   stop: (victim) => victim.terminate(),
   crash: (victim) => victim.end("SIGKILL"),
-  powerCut: (victim, millis) => {
+  powerCut: (victim, millis, world) => {
     victim.host.losePower(millis)
-    for (const process of neighboursOf(victim)) process.end("SIGKILL")
+    for (const process of neighboursOf(victim, world)) process.end("SIGKILL")
   },
   pause: (victim, millis) => victim.pause(millis),
-  suspend: (victim, millis) => {
+  suspend: (victim, millis, world) => {
     victim.host.suspend(millis)
-    for (const process of neighboursOf(victim)) process.pause(millis)
+    for (const process of neighboursOf(victim, world)) process.pause(millis)
   },
   stalledDisk: ({ host, world }, millis) => void (host.disk.stalledUntilMillis = world.timeline.now + millis),
   isolate: ({ host, world }, millis) => world.network.cut((from, to) => from === host || to === host, millis),
@@ -44,7 +45,7 @@ const faults: Readonly<Record<string, Fault>> = {
   ...Object.fromEntries(
     serverTroubles.map((kind): [string, Fault] => [
       `server ${kind}`,
-      ({ world }, millis) => world.random.pick(world.servers).suffer(kind, millis)
+      (_, millis, { random, servers }) => random.pick(servers).suffer(kind, millis)
     ])
   )
 }
@@ -69,7 +70,7 @@ export const injectFaults = async (
         world.log("fault", `${name} at ${victim.name} for ${Math.round(millis)} ms`)
         world.troubleUntilMillis = Math.max(world.troubleUntilMillis, timeline.now + millis)
       }
-      strike(victim, millis)
+      strike(victim, millis, world)
     })
   }
 }

@@ -3,7 +3,7 @@ import { inspect } from "node:util"
 
 import { bundle } from "./bundle.ts"
 import { injectFaults } from "./faults.ts"
-import { calmAtMillis, checkEnding, checkStopping } from "./promises/ending.ts"
+import { calmAtMillis, checkLeaseIsFree, checkLeftovers, checkStopping } from "./promises/ending.ts"
 import type { Violation } from "./promises/Violation.ts"
 import type { Entry, Scenario, Workload } from "./Workload.ts"
 import { type WorkloadName, workloads } from "./workloads/workloads.ts"
@@ -45,9 +45,10 @@ export const runSystem = async (
   const { entry, setUp } = workloads[workload] as unknown as Workload<Entry>
   const bundled = bundles.get(workload) ?? bundle(entry)
   bundles.set(workload, bundled)
-  const load = (await bundled) as Stage["load"]
+  const evaluate = await bundled
   const world = new World(seed, trace)
   const { timeline } = world
+  const load = (process: Process) => evaluate(process, world) as Entry
   const scenario = setUp(world, load)
   const stage: Stage = { world, scenario, load, isClosing: false }
   let isPastStart: boolean | undefined
@@ -100,7 +101,8 @@ const supervise = async (stage: Stage, host: Host, delayMillis: number): Promise
     void scenario.main(started, api).then(() => (started.hasSettled = true))
   })
   const ending = await process.ended
-  checkEnding(process, ending, api?.liveFibers() ?? 0, scenario)
+  checkLeftovers(process, ending, api?.liveFibers() ?? 0)
+  if (ending !== "SIGKILL") checkLeaseIsFree(process, world, scenario)
   const { random } = world
   return supervise(stage, host, random.between(0, random.pick([50, 2 * scenario.leaseMillis])))
 }

@@ -3,6 +3,7 @@ import { Readable, Writable } from "node:stream"
 import { format } from "node:util"
 
 import type { Process } from "../world/Process.ts"
+import type { World } from "../world/World.ts"
 import { cryptoOf } from "./crypto.ts"
 import { timersOf } from "./timers.ts"
 
@@ -25,8 +26,8 @@ export const globalNames = [
 ] as const
 
 /** The globals of a process. */
-export const globalsOf = (process: Process) => {
-  const { host, world } = process
+export const globalsOf = (process: Process, world: World) => {
+  const { host } = process
   const startMillis = host.monotonicMillis()
   const own = nodeProcessOf(process, startMillis)
   const [log, error] = [own.stdout, own.stderr].map(
@@ -65,7 +66,7 @@ const nodeProcessOf = (simulated: Process, startMillis: number) => {
       }
     })
   return Object.assign(events, {
-    pid: 100 + world.processes.indexOf(simulated),
+    pid: 100 + Number(name.replace(/\D/g, "")),
     platform: "linux",
     version: process.version,
     versions: process.versions,

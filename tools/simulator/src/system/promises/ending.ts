@@ -2,27 +2,30 @@
 import type { Scenario } from "../Workload.ts"
 import type { Ending, Process } from "../world/Process.ts"
 import { serverTimeoutMillis } from "../world/Server.ts"
+import type { World } from "../world/World.ts"
 
 /** When the requests that were made during a fault are over too. */
 export const calmAtMillis = (troubleUntilMillis: number): number => troubleUntilMillis + serverTimeoutMillis
 
-/** Checks a process that has just ended. */
-export const checkEnding = (
-  process: Process,
-  ending: Ending,
-  fibers: number,
+/** Checks what a process that has ended by itself has left. */
+export const checkLeftovers = (process: Process, ending: Ending, fibers: number): void => {
+  const { handles, hasSettled, lingering, name, world } = process
+  if (ending !== "idle") return
+  if (!hasSettled) world.violate("openPromise", `${name} ran out of work with a promise still open`)
+  const left = [...handles].map(({ description }) => description)
+  // A fiber may go on waiting for the user's own promise.
+  if (fibers > 0 && lingering === 0) left.push(`${fibers} fibers`)
+  if (left.length > 0) world.violate("leftBehind", `${name} left ${left.join(", ")}`)
+}
+
+/** Checks that a process that has just stopped in order does not hold the lease, unless a fault came between. */
+export const checkLeaseIsFree = (
+  { name, terminated }: Process,
+  world: World,
   scenario: Scenario<never>
 ): void => {
-  const { hasSettled, lingering, name, terminated, world } = process
-  if (ending === "idle") {
-    if (!hasSettled) world.violate("openPromise", `${name} ran out of work with a promise still open`)
-    const left = [...process.handles].map(({ description }) => description)
-    // A fiber may go on waiting for the user's own promise.
-    if (fibers > 0 && lingering === 0) left.push(`${fibers} fibers`)
-    if (left.length > 0) world.violate("leftBehind", `${name} left ${left.join(", ")}`)
-  }
   const { leaseName } = scenario
-  if (ending === "SIGKILL" || leaseName === undefined) return
+  if (leaseName === undefined) return
   const sinceMillis = terminated?.atMillis ?? world.timeline.now - scenario.stopMillis
   // A request that the process has sent may still be on its way.
   world.timeline.after(arrivalMillis, () => {

@@ -83,7 +83,12 @@ export const jobs: Workload<typeof Api> = {
 }
 
 /** Ticks until the stop has ended, as a scheduler does that knows nothing of it. Returns the calls that it made. */
-const schedule = async (run: Run, process: Process, opened: Jobs, stopping: AbortSignal): Promise<Array<Promise<void>>> => {
+const schedule = async (
+  run: Run,
+  process: Process,
+  opened: Jobs,
+  stopping: AbortSignal
+): Promise<Array<Promise<void>>> => {
   const { host, random } = process
   const { periodMillis } = run
   const names = random.chance(1 / 3) ? ["report"] : ["report", "invoice"]

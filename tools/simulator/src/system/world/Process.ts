@@ -2,8 +2,8 @@
 import { EventEmitter } from "node:events"
 
 import { makeRandom, type Random } from "../../Random.ts"
+import type { Environment } from "./Environment.ts"
 import type { Host } from "./Host.ts"
-import type { World } from "./World.ts"
 
 /** A timer, a socket or a disk operation of the product. */
 export interface Handle {
@@ -22,7 +22,7 @@ export class Process {
   /** `b2` is the second process on the machine `b`. */
   readonly name: string
   readonly host: Host
-  readonly world: World
+  readonly world: Environment
   readonly random: Random
   readonly handles = new Set<Handle>()
   /** The listeners of Node's `process`. */
@@ -50,7 +50,7 @@ export class Process {
   #pausedMillis = 0
   #backlog: Array<() => void> = []
 
-  constructor(world: World, host: Host, name: string) {
+  constructor(world: Environment, host: Host, name: string) {
     this.world = world
     this.host = host
     this.name = name

@@ -1,7 +1,7 @@
 /** A database server that processes reach over the network. It never loses a change that it has applied. */
+import type { Environment } from "./Environment.ts"
 import type { Host } from "./Host.ts"
 import type { Process } from "./Process.ts"
-import type { World } from "./World.ts"
 
 /**
  * - `hangs`: requests wait, and are applied when the trouble ends.
@@ -17,10 +17,10 @@ export const serverTimeoutMillis = 5000
 /** A server on a machine of its own. */
 export class Server {
   readonly host: Host
-  readonly #world: World
+  readonly #world: Environment
   #trouble: { readonly kind: (typeof serverTroubles)[number]; readonly untilMillis: number } | undefined
 
-  constructor(world: World, host: Host) {
+  constructor(world: Environment, host: Host) {
     this.#world = world
     this.host = host
   }
