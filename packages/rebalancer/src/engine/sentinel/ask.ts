@@ -9,7 +9,7 @@ import { fieldsOf, formatAddress, listOf, readFields, readInfo, textOf } from ".
 import { readServerInfo } from "../valkey/core/serverInfo.ts"
 import type { Send, ValkeyCommandFailed } from "../valkey/ValkeyClient.ts"
 import { helloChannel } from "./connections.ts"
-import { promotionCommands, toPromote, unknownCommandIn } from "./core/permissions.ts"
+import { toPromote, unknownCommandIn } from "./core/permissions.ts"
 import type { Instance, SentinelStatus, Watch } from "./Survey.ts"
 
 /** With `isThorough`, it also reads what matters only in or after a failover: users, credentials and what the Sentinels may do. */
@@ -47,7 +47,7 @@ const noteRefusals = (send: Send, address: string) => {
   const note = ({ command, detail }: ValkeyCommandFailed) => {
     if (detail.startsWith("NOPERM")) denied.push(command)
     const name = unknownCommandIn(detail)
-    if (name !== undefined && promotionCommands.has(name)) renamed.add(name)
+    if (name !== undefined) renamed.add(name)
     return Effect.undefined
   }
   const ifGranted = (command: string, ...words: ReadonlyArray<string>) =>

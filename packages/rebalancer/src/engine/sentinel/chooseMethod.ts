@@ -56,7 +56,7 @@ const checkOwnPause = Effect.fnUntraced(function* (
   plan: Plan,
   acceptsUnchecked: boolean
 ) {
-  const { downAfterMillis, name, primary, sentinelUser } = plan
+  const { candidates, downAfterMillis, name, primary } = plan
   const own = (permissions: Permissions) =>
     check(connections, plan, connections.options.username, permissions)
   if (downAfterMillis < downAfterMillisMin)
@@ -74,11 +74,17 @@ const checkOwnPause = Effect.fnUntraced(function* (
   const [blocker] = [pause, demotion, rewrite].flatMap(({ blockers }) => blockers)
   if (blocker !== undefined) return yield* refuse(`${blocker.problem}; ${blocker.remedy}`)
   // Where `ACL DRYRUN` works, a command that it cannot check does not exist.
-  const isCertain = sentinelUser !== undefined || primary.answer.renamed?.includes("CLIENT") === true
+  const isCertain =
+    [primary, ...candidates].every(({ answer }) => answer.sentinelUser !== undefined) ||
+    primary.answer.renamed?.includes("CLIENT") === true
   const lacks = [...(isGranted(pause) ? [] : ["CLIENT"]), ...(isGranted(demotion) ? [] : ["REPLICAOF"])]
+  const remedy =
+    isGranted(pause) && byOldName.unchecked.length === 0
+      ? "grant the user +slaveof instead"
+      : "restrict commands with ACLs instead"
   if (lacks.length > 0 && isCertain)
     return yield* refuse(
-      `a handover needs ${listed(lacks)}, which a server of ${name} has renamed; restrict commands with ACLs instead`
+      `a handover needs ${listed(lacks)}, which a server of ${name} has renamed; ${remedy}`
     )
   if (lacks.length > 0 && !acceptsUnchecked)
     return yield* refuse(

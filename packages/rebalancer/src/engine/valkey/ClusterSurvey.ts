@@ -61,7 +61,7 @@ export const ServerStatus = Schema.Struct({
   modules: Schema.optional(Names),
   /** The optional commands that it refused for lack of a right, such as `ACL USERS`. */
   denied: Schema.optional(Names),
-  /** Only outside a Cluster: the commands of a Sentinel's promotion that it does not know, such as `CONFIG`. */
+  /** Only outside a Cluster: the commands that it did not know, such as `CONFIG`. */
   renamed: Schema.optional(Names),
   /** Only under Sentinel: the Sentinels' user, and the permissions for a promotion that this user lacks. */
   sentinelUser: Schema.optional(Schema.Struct({ name: Schema.String, lacks: Names }))

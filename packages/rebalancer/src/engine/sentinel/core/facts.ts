@@ -10,6 +10,7 @@ import {
 } from "../../valkey/core/facts/serverFacts.ts"
 import type { Instance, SentinelInspection, SentinelStatus, Survey, Surveyed, Watch } from "../Survey.ts"
 import { followedBy } from "./members.ts"
+import { promotionCommands } from "./permissions.ts"
 
 /** A server, whose name and id are its address. Its `primaryId` is the head of its chain of replication. */
 export interface WatchedServer extends Server {
@@ -97,9 +98,9 @@ export const membersOf = ({ primary, replicas }: Group): ReadonlyArray<WatchedSe
   ...replicas
 ]
 
-/** The commands of a promotion that some server of the group does not know by their usual names. */
-export const renamedIn = (group: Group): ReadonlyArray<string> =>
-  [...new Set(membersOf(group).flatMap(({ answer }) => answer?.renamed ?? []))].toSorted()
+/** The commands of a promotion that one of these servers does not know by their usual names. */
+export const renamedAt = (servers: ReadonlyArray<WatchedServer>): ReadonlyArray<string> =>
+  promotionCommands.filter((name) => servers.some(({ answer }) => answer?.renamed?.includes(name) === true))
 
 /** The replica from which a server gets its writes; undefined if it follows the primary itself, or none of the group. */
 export const sourceOf = ({ replicas }: Group, { answer }: WatchedServer): WatchedServer | undefined =>

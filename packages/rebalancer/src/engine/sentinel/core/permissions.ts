@@ -29,8 +29,8 @@ export const toRelease: Permissions = {
 export const toPause: Permissions = { ...toRelease, "+client|pause": "CLIENT PAUSE 1 WRITE" }
 
 /** The names of the commands in `toPromote`. */
-export const promotionCommands: ReadonlySet<string> = new Set(
-  Object.values(toPromote).map((command) => command.replace(/ .*/, ""))
+export const promotionCommands: ReadonlyArray<string> = Object.values(toPromote).map((command) =>
+  command.replace(/ .*/, "")
 )
 
 /** The command that a server does not know, from its error for that command or for `ACL DRYRUN`. */

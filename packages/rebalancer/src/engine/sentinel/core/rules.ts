@@ -3,7 +3,7 @@ import { differences, fewOf, listed, plural, type Rule, rule } from "@coterie/el
 
 import { answers, moment } from "../../valkey/core/facts/serverFacts.ts"
 import { serverRules } from "../../valkey/core/rules/allRules.ts"
-import { type Group, isAt, membersOf, priorityOf, renamedIn, type SentinelFacts } from "./facts.ts"
+import { type Group, isAt, membersOf, priorityOf, renamedAt, type SentinelFacts } from "./facts.ts"
 import { isUnreached, missedBy, votesNeeded } from "./vote.ts"
 
 /** Sentinels hear of each other's news, and reconnect, within this many ms. */
@@ -113,8 +113,10 @@ const commandRenamed = rule({
   level: "note",
   detect: (facts: SentinelFacts) =>
     inWatched(facts, (group) => {
-      const commands = renamedIn(group)
-      const members = membersOf(group).flatMap(({ answer, name }) => (answer?.renamed ? [name] : []))
+      const commands = renamedAt(membersOf(group))
+      const members = membersOf(group).flatMap((server) =>
+        renamedAt([server]).length > 0 ? [server.name] : []
+      )
       return commands.length === 0 ? [] : [{ members, commands }]
     }),
   summary: ({ commands, group, members }) =>

@@ -4,7 +4,7 @@ import { listed } from "@coterie/election/rules"
 
 import { namesOf } from "../../valkey/core/facts/serverFacts.ts"
 import { uncheckedAtServers } from "../../valkey/core/unchecked.ts"
-import { type Group, membersOf, renamedIn, type SentinelFacts } from "./facts.ts"
+import { type Group, membersOf, renamedAt, type SentinelFacts } from "./facts.ts"
 
 const serversIn = (groups: ReadonlyArray<Group>): ReadonlyArray<string> => namesOf(groups.flatMap(membersOf))
 
@@ -30,9 +30,9 @@ const unreadSentinels = ({ shards, unheard }: SentinelFacts): ReadonlyArray<Unch
 
 /** No command shows what a Sentinel was told with `rename-command`. */
 const unreadNames = (watched: ReadonlyArray<Group>): ReadonlyArray<Unchecked> => {
-  const groups = watched.filter((group) => renamedIn(group).length > 0)
+  const groups = watched.filter((group) => renamedAt(membersOf(group)).length > 0)
   if (groups.length === 0) return []
-  const commands = listed([...new Set(groups.flatMap(renamedIn))].toSorted())
+  const commands = listed(renamedAt(groups.flatMap(membersOf)))
   const servers = serversIn(groups)
   return [
     {
@@ -47,7 +47,9 @@ const unreadNames = (watched: ReadonlyArray<Group>): ReadonlyArray<Unchecked> =>
 const unreadPermissions = (watched: ReadonlyArray<Group>): ReadonlyArray<Unchecked> => {
   const groups = watched.filter((group) =>
     membersOf(group).some(({ answer }) =>
-      (answer?.denied ?? []).some((command) => command === "CLIENT LIST" || command === "ACL DRYRUN")
+      [...(answer?.denied ?? []), ...(answer?.renamed ?? [])].some((command) =>
+        ["CLIENT LIST", "ACL DRYRUN", "ACL"].includes(command)
+      )
     )
   )
   return groups.length === 0
@@ -55,7 +57,7 @@ const unreadPermissions = (watched: ReadonlyArray<Group>): ReadonlyArray<Uncheck
     : [
         {
           what: "whether the Sentinels' user may promote a replica",
-          needs: "the permissions +client|list +acl|dryrun",
+          needs: "+client|list and +acl|dryrun",
           blocks: { handover: serversIn(groups) }
         }
       ]

@@ -26,6 +26,7 @@ describe("a reading outside a Cluster", () => {
       ["failover", "handover"]
     ],
     ["unread permissions", ({ c }) => (c.denied = ["ACL DRYRUN"]), ["handover"]],
+    ["a renamed ACL", ({ c }) => (c.renamed = ["ACL"]), ["handover"]],
     ["Sentinels that demand a password", refuseLogin, ["failover"]],
     [
       "Sentinels that were not heard",
