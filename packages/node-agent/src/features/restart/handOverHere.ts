@@ -1,10 +1,12 @@
 /** Hands a group over through this agent's session with the engine. */
+import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { titleOf, whyUnfit } from "../../runtime/engines/core/leadership.ts"
 import { handoverOf, unreadFacts } from "../../runtime/engines/core/unreadFacts.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
 import { HandOverFailed } from "../../runtime/engines/HandOver.ts"
+import { noteFailedHandOver } from "../../runtime/engines/noteFailedHandOver.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { qualified } from "./core/nodesOf.ts"
 import type { HandOverReport, HandOverRequest } from "./responses.ts"
@@ -45,9 +47,10 @@ const attempt = Effect.fnUntraced(function* ({
       (acceptUnchecked === true ? undefined : unreadFacts(reading, handoverOf(group, to))[0])
     if (detail !== undefined) return yield* new HandOverFailed({ kind: "notNow", detail })
     // Writes may be paused, so the hand-over must end even if its caller is gone.
+    const membership = yield* Membership
     const run = Effect.tapError(handOver.run(move), (failure) =>
-      failure.kind === "unknown"
-        ? Effect.logError("a handover failed", { group: group.name, detail: failure.detail })
+      failure.kind === "unknown" && handOver.choosesSuccessor === true
+        ? noteFailedHandOver(membership, group, failure.detail)
         : Effect.void
     )
     return { leader: yield* Effect.uninterruptible(run), warnings }

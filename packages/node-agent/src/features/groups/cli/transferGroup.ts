@@ -67,7 +67,7 @@ export const reportTransfer = Effect.fnUntraced(function* (report: GroupTransfer
 /** Who leads a group after a transfer. */
 export const describeGroupTransfer = ({
   group,
-  leader = "no node",
+  leader = "unknown",
   next,
   note,
   outcome,

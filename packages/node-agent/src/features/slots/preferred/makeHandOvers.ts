@@ -5,15 +5,15 @@ import { Membership, monotonicMillis } from "@coterie/membership"
 import { Effect, Metric, Semaphore } from "effect"
 
 import { MutationRefused, NotThere, TargetUnfit, TransferConflict } from "../../../api/problems.ts"
-import { setLabel } from "../../../runtime/cluster/memberLabels.ts"
 import { namesOf } from "../../../runtime/engines/core/agentsBeside.ts"
+import { failedLabel, hasFailure, withFailure } from "../../../runtime/engines/core/failedHandOvers.ts"
 import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
 import { type HandOver, HandOverFailed, type Move } from "../../../runtime/engines/HandOver.ts"
+import { noteFailedHandOver } from "../../../runtime/engines/noteFailedHandOver.ts"
 import { Groups } from "../../groups/Groups.ts"
 import type { LeaderCause } from "../../groups/history/LeaderChange.ts"
 import type { Primaries } from "../../groups/Primaries.ts"
 import { failoversTotal } from "../primaries/failoversTotal.ts"
-import { failedLabel, hasFailure, withFailure } from "./core/failedHandOvers.ts"
 import { successorsIn } from "./core/preferences.ts"
 import { type LeaderWatch, primariesIn } from "./watchLeaders.ts"
 
@@ -47,12 +47,12 @@ const requireFacts = ({ acceptsUnchecked, group, reading, to }: Move) => {
 /** The handovers that paused writes and failed, at this agent and at the others. */
 const shareFailures = Effect.gen(function* () {
   const membership = yield* Membership
+  /** The agent's tags may leave no room for the label. */
   let failed: string | undefined
 
   const noteFailure = Effect.fnUntraced(function* (group: ReplicaGroup, detail: string) {
     failed = withFailure(failed, group)
-    yield* Effect.logError("a handover failed", { group: group.name, detail })
-    yield* setLabel(membership, failedLabel, failed)
+    yield* noteFailedHandOver(membership, group, detail)
     yield* count("unknown")
   })
 

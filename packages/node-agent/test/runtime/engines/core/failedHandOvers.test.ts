@@ -1,6 +1,6 @@
 import { assert, describe, it } from "vitest"
 
-import { hasFailure, withFailure } from "../../../src/features/slots/preferred/core/failedHandOvers.ts"
+import { hasFailure, withFailure } from "../../../../src/runtime/engines/core/failedHandOvers.ts"
 
 describe("the label of failed handovers", () => {
   it("holds a group until its primary changes, and no other group", () => {
