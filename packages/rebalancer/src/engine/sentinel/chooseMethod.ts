@@ -50,13 +50,18 @@ export const chooseMethod = Effect.fnUntraced(function* (
     : { isCoordinated, demotion: yield* checkOwnPause(connections, plan, acceptsUnchecked) }
 })
 
+/** Where `ACL DRYRUN` works, a command that it cannot check does not exist. */
+const showsRenaming = ({ candidates, primary }: Plan): boolean =>
+  [primary, ...candidates].every(({ answer }) => answer.sentinelUser !== undefined) ||
+  primary.answer.renamed?.includes("CLIENT") === true
+
 /** Returns the command that demotes the primary. */
 const checkOwnPause = Effect.fnUntraced(function* (
   connections: Connections,
   plan: Plan,
   acceptsUnchecked: boolean
 ) {
-  const { candidates, downAfterMillis, name, primary } = plan
+  const { downAfterMillis, name } = plan
   const own = (permissions: Permissions) =>
     check(connections, plan, connections.options.username, permissions)
   if (downAfterMillis < downAfterMillisMin)
@@ -73,16 +78,12 @@ const checkOwnPause = Effect.fnUntraced(function* (
   const demotion = usesOldName ? byOldName : byNewName
   const [blocker] = [pause, demotion, rewrite].flatMap(({ blockers }) => blockers)
   if (blocker !== undefined) return yield* refuse(`${blocker.problem}; ${blocker.remedy}`)
-  // Where `ACL DRYRUN` works, a command that it cannot check does not exist.
-  const isCertain =
-    [primary, ...candidates].every(({ answer }) => answer.sentinelUser !== undefined) ||
-    primary.answer.renamed?.includes("CLIENT") === true
   const lacks = [...(isGranted(pause) ? [] : ["CLIENT"]), ...(isGranted(demotion) ? [] : ["REPLICAOF"])]
   const remedy =
     isGranted(pause) && byOldName.unchecked.length === 0
       ? "grant the user +slaveof instead"
       : "restrict commands with ACLs instead"
-  if (lacks.length > 0 && isCertain)
+  if (lacks.length > 0 && showsRenaming(plan))
     return yield* refuse(
       `a handover needs ${listed(lacks)}, which a server of ${name} has renamed; ${remedy}`
     )
