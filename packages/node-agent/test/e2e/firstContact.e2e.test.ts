@@ -247,7 +247,16 @@ it.skipIf(lacks("nats"))("NATS, also without a quorum", long, (context) =>
       const args = [addressOf(nodes[0])]
       yield* Effect.promise(async () => {
         await expectSentence([`nats://nobody:s3cr3t@${args[0]}`], 5, "refuses the login")
-        await expectSentence([`127.0.0.1:${nodes[0].ports["cluster"]}`], 5, "give the port for clients")
+        await expectSentence(
+          [`127.0.0.1:${nodes[0].ports["cluster"]}`],
+          5,
+          `route port of NATS; try ${args[0]}`
+        )
+        await expectSentence(
+          [`127.0.0.1:${nodes[0].ports["monitor"]}`],
+          5,
+          `monitoring port of NATS; try ${args[0]}`
+        )
         await expectSentence(
           [`${systemUser.username}:${systemUser.password}@${args[0]}`],
           5,
