@@ -59,7 +59,7 @@ export const recordTick = (
 const recordedInFuture =
   "the job's last tick is recorded in the future, so it may run twice; check the clocks of all machines"
 
-/** Tries for as long as one lease lasts. Without the outcome, the run shows as interrupted. */
+/** Tries for 10 s. Without the outcome, the run shows as interrupted. */
 export const recordOutcome = Effect.fnUntraced(function* (
   tick: Tick,
   lease: TickLease,
@@ -82,7 +82,7 @@ export const recordOutcome = Effect.fnUntraced(function* (
   yield* Effect.orElseSucceed(write, () => false).pipe(
     Effect.repeat({ until: (isWritten) => isWritten, schedule: Schedule.spaced("500 millis") }),
     Effect.timeoutOrElse({
-      duration: lease.length,
+      duration: "10 seconds",
       orElse: () =>
         Effect.logWarning("the job's outcome could not be recorded", { ...fieldsOf(tick), outcome })
     })

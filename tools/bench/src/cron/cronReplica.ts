@@ -33,7 +33,7 @@ process.on("SIGTERM", () => void stop().then(() => process.exit()))
 console.log("up")
 
 for (let tick = Math.ceil(Date.now() / periodMillis); ; tick++) {
-  await setTimeout(tick * periodMillis - Date.now())
+  await setTimeout(Math.max(0, tick * periodMillis - Date.now()))
   for (const job of jobs) {
     say("saw", job, tick)
     void onTick(job, tick).then(() => say("returned", job, tick))

@@ -57,6 +57,7 @@ const starting = Semaphore.makeUnsafe(1)
 const makeReplicas = (common: Omit<ReplicaOptions, "jobs" | "lateMillis">) => {
   const events: Array<CronEvent> = []
   const alive = new Map<number, ChildProcess>()
+  const failures: Array<string> = []
   let count = 0
   const start = Effect.fnUntraced(
     function* (jobs: ReadonlyArray<string>, lateMillis = 0) {
@@ -67,7 +68,10 @@ const makeReplicas = (common: Omit<ReplicaOptions, "jobs" | "lateMillis">) => {
         Effect.sync(() => spawn(command, words, { stdio: ["ignore", "pipe", "inherit"] })),
         (started) => Effect.sync(() => started.kill("SIGKILL"))
       )
-      child.once("close", () => alive.delete(replica))
+      child.once("close", (code) => {
+      alive.delete(replica)
+      if (code !== null && code !== 0) failures.push(`a replica of ${common.system} exited with ${code}`)
+    })
       createInterface({ input: child.stdout }).on("line", (line) => {
         if (line === "up") alive.set(replica, child)
         else events.push({ ...(JSON.parse(line) as CronLine), replica })
@@ -85,7 +89,7 @@ const makeReplicas = (common: Omit<ReplicaOptions, "jobs" | "lateMillis">) => {
   const runnerOf = (name: string): number =>
     events.findLast(({ job, kind, replica }) => kind === "began" && job === name && alive.has(replica))
       ?.replica ?? Math.min(...alive.keys())
-  return { alive, events, runnerOf, start, stop }
+  return { alive, events, failures, runnerOf, start, stop }
 }
 
 const runFaults = Effect.fnUntraced(function* (
@@ -94,7 +98,7 @@ const runFaults = Effect.fnUntraced(function* (
   periodMillis: number
 ) {
   const { count, url: store } = yield* countRoundTrips(yield* stores[kind])
-  const { alive, events, runnerOf, start, stop } = makeReplicas({ system, store, periodMillis, leaseMillis })
+  const { alive, events, failures, runnerOf, start, stop } = makeReplicas({ system, store, periodMillis, leaseMillis })
   const now = () => Date.now() / periodMillis
   const until = (moment: number) =>
     Effect.suspend(() => Effect.sleep(Math.max(0, moment - now()) * periodMillis))
@@ -116,12 +120,13 @@ const runFaults = Effect.fnUntraced(function* (
     const victim = runnerOf(job)
     crashes.set(victim, Date.now())
     yield* stop(victim, "SIGKILL")
-    yield* start(releases.new, index === 0 ? periodMillis / 6 : 0)
+    yield* start(releases.new, index === 0 ? Math.round(periodMillis / 6) : 0)
   }
 
   yield* until(last + 1.5)
   const [before = 0, after = 0] = yield* Effect.forEach(counts, Fiber.join)
   yield* Effect.forEach([...alive.keys()], (replica) => stop(replica), { concurrency: "unbounded" })
+  if (failures.length > 0) return yield* Effect.die(new Error(failures.join("; ")))
   return summarize(
     [system, kind],
     judgeCron({ events, crashes, periodMillis, leaseMillis, first, last }),
@@ -146,6 +151,7 @@ const summarize = ([system, store]: CronSetup, judged: ReadonlyArray<JudgedTick>
     unexplained: skipped.filter(({ wasBlocked }) => !wasBlocked).length,
     medianMillis: delays[Math.floor(delays.length / 2)] ?? Number.NaN,
     slowestMillis: delays.at(-1) ?? Number.NaN,
+    schedulerMillis: Math.max(...judged.map(({ schedulerMillis }) => schedulerMillis)),
     roundTrips: Math.round(roundTrips)
   }
 }
@@ -165,7 +171,7 @@ const header = [
     "skipped with no cause",
     "median delay, ms",
     "longest delay, ms",
-    "round trips per tick"
+    "latest scheduler, ms", "round trips per tick"
   ]
 ]
 

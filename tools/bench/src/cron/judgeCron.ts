@@ -36,6 +36,8 @@ export interface JudgedTick {
   /** Whether it began while another run of the job was going. */
   readonly overlaps: boolean
   readonly delayMillis: number | undefined
+  /** How late the last replica saw it. From half a period on, the guarantee does not hold. */
+  readonly schedulerMillis: number
 }
 
 /** A waiting replica notices a released lease within this time. */
@@ -83,6 +85,7 @@ export const judgeCron = (history: CronHistory): ReadonlyArray<JudgedTick> => {
         ({ atMillis, endMillis }) =>
           startMillis !== undefined && atMillis < startMillis && startMillis < endMillis
       ),
+      schedulerMillis: Math.max(...own.flatMap(({ atMillis, kind }) => (kind === "saw" ? atMillis - tick * periodMillis : []))),
       delayMillis: startMillis === undefined ? undefined : startMillis - tick * periodMillis
     }
   })
