@@ -9,7 +9,7 @@ import {
   startRedisSetup,
   startRqliteCluster
 } from "@coterie/tools-engines"
-import { describe, expect, it } from "@effect/vitest"
+import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 
 import { openJobs } from "../src/jobs.ts"
@@ -42,7 +42,7 @@ for (const [engine, start] of Object.entries(stores))
       Effect.gen(function* () {
         const store = yield* start
         const status = read(store, readJobStatus("shop.report", Duration.seconds(10)))
-        expect(yield* status).toMatchObject({ outcome: null })
+        assert.deepInclude(yield* status, { outcome: null })
         if (engine === "postgres" || engine === "rqlite") {
           const { message } = yield* Effect.flip(
             read(
@@ -50,14 +50,14 @@ for (const [engine, start] of Object.entries(stores))
               LeaseStore.use((leases) => leases.read("any"))
             )
           )
-          expect(message).toContain("no such table")
+          assert.include(message, "no such table")
         }
         const words = ["--conditions=@coterie/source", "--input-type=module", "-e", script, store]
         const { stdout } = yield* Effect.promise((signal) =>
           promisify(execFile)(process.execPath, words, { signal })
         )
-        expect(stdout).toMatch(/^here$/m)
-        expect(yield* status).toMatchObject({ outcome: "succeeded", ranOn: "script" })
+        assert.match(stdout, /^here$/m)
+        assert.deepInclude(yield* status, { outcome: "succeeded", ranOn: "script" })
       })
     )
   })
@@ -73,10 +73,10 @@ describe.skipIf(!requireEngine("redis", "scheduled jobs").available)("after Redi
         ({ stop }) => Effect.promise(stop)
       )
       const tick = Effect.promise(() => jobs.runOnce({ name: "report", period: "1d" }, () => {}))
-      expect(yield* tick).toBe("here")
+      assert.strictEqual(yield* tick, "here")
       yield* servers[0].node.restart
-      expect(yield* tick).toBe("elsewhere")
-      expect(warnings).toContainEqual(expect.stringContaining("the server has lost the lease"))
+      assert.strictEqual(yield* tick, "elsewhere")
+      assert.include(warnings.join(), "the server has lost the lease")
     })
   )
 })

@@ -60,7 +60,7 @@ const makeReplicas = (common: Omit<ReplicaOptions, "jobs" | "lateMillis">) => {
   const failures: Array<string> = []
   let count = 0
   const start = Effect.fnUntraced(
-    function* (jobs: ReadonlyArray<string>, lateMillis = 0) {
+    function* (jobs: ReadonlyArray<string>, lateMillis: number) {
       const replica = count++
       const options = JSON.stringify({ ...common, jobs, lateMillis } satisfies ReplicaOptions)
       const [command, ...words] = [...boundToUs, process.execPath, join(folder, "cronReplica.js"), options]
@@ -69,9 +69,9 @@ const makeReplicas = (common: Omit<ReplicaOptions, "jobs" | "lateMillis">) => {
         (started) => Effect.sync(() => started.kill("SIGKILL"))
       )
       child.once("close", (code) => {
-      alive.delete(replica)
-      if (code !== null && code !== 0) failures.push(`a replica of ${common.system} exited with ${code}`)
-    })
+        alive.delete(replica)
+        if (code !== null && code !== 0) failures.push(`a replica of ${common.system} exited with ${code}`)
+      })
       createInterface({ input: child.stdout }).on("line", (line) => {
         if (line === "up") alive.set(replica, child)
         else events.push({ ...(JSON.parse(line) as CronLine), replica })
@@ -98,19 +98,26 @@ const runFaults = Effect.fnUntraced(function* (
   periodMillis: number
 ) {
   const { count, url: store } = yield* countRoundTrips(yield* stores[kind])
-  const { alive, events, failures, runnerOf, start, stop } = makeReplicas({ system, store, periodMillis, leaseMillis })
+  const { alive, events, failures, runnerOf, start, stop } = makeReplicas({
+    system,
+    store,
+    periodMillis,
+    leaseMillis
+  })
   const now = () => Date.now() / periodMillis
   const until = (moment: number) =>
     Effect.suspend(() => Effect.sleep(Math.max(0, moment - now()) * periodMillis))
-  const old = yield* Effect.all([start(releases.old), start(releases.old), start(releases.old)])
+  const old = yield* Effect.all([start(releases.old, 0), start(releases.old, 0), start(releases.old, 0)])
   const first = Math.ceil(now() + 0.1)
   const last = first + ticks - 1
-  const countAt = (moment: number) => Effect.forkChild(Effect.map(until(moment), count))
-  const counts = yield* Effect.all([countAt(first - 0.1), countAt(last + 0.9)])
+  const countAt = (moment: number) => Effect.map(until(moment), count)
+  const counting = yield* Effect.forkChild(
+    Effect.zipWith(countAt(first - 0.1), countAt(last + 0.9), (before, after) => after - before)
+  )
 
   for (const [index, replica] of old.entries()) {
     yield* until(first + ticks * (0.05 + 0.08 * index))
-    yield* start(releases.new)
+    yield* start(releases.new, 0)
     yield* stop(replica)
   }
 
@@ -124,13 +131,13 @@ const runFaults = Effect.fnUntraced(function* (
   }
 
   yield* until(last + 1.5)
-  const [before = 0, after = 0] = yield* Effect.forEach(counts, Fiber.join)
+  const roundTrips = yield* Fiber.join(counting)
   yield* Effect.forEach([...alive.keys()], (replica) => stop(replica), { concurrency: "unbounded" })
   if (failures.length > 0) return yield* Effect.die(new Error(failures.join("; ")))
   return summarize(
     [system, kind],
     judgeCron({ events, crashes, periodMillis, leaseMillis, first, last }),
-    (after - before) / ticks
+    roundTrips / ticks
   )
 }, Effect.scoped)
 
@@ -157,22 +164,19 @@ const summarize = ([system, store]: CronSetup, judged: ReadonlyArray<JudgedTick>
 }
 
 const header = [
-  ...[
-    "system",
-    "store",
-    "ticks of all jobs",
-    "ran twice",
-    "overlapped",
-    "skipped, short jobs",
-    "skipped, long job"
-  ],
-  ...[
-    "skipped with no warning",
-    "skipped with no cause",
-    "median delay, ms",
-    "longest delay, ms",
-    "latest scheduler, ms", "round trips per tick"
-  ]
+  "system",
+  "store",
+  "ticks of all jobs",
+  "ran twice",
+  "overlapped",
+  "skipped, short jobs",
+  "skipped, long job",
+  "skipped with no warning",
+  "skipped with no cause",
+  "median delay, ms",
+  "longest delay, ms",
+  "latest scheduler, ms",
+  "round trips per tick"
 ]
 
 /** Runs the setups side by side, for so many ticks of `seconds`. */

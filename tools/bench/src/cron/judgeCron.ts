@@ -43,6 +43,8 @@ export interface JudgedTick {
 /** A waiting replica notices a released lease within this time. */
 const noticeMillis = 1000
 
+const spanOf = ({ atMillis, job, tick }: CronEvent, endMillis: number) => ({ job, tick, atMillis, endMillis })
+
 /** Judges each tick that a replica saw. */
 export const judgeCron = (history: CronHistory): ReadonlyArray<JudgedTick> => {
   const { crashes, events, first, last, leaseMillis, periodMillis } = history
@@ -52,16 +54,13 @@ export const judgeCron = (history: CronHistory): ReadonlyArray<JudgedTick> => {
     )?.atMillis
   const runs = events
     .filter(({ kind }) => kind === "began")
-    .map((began) => ({
-      ...began,
-      endMillis: later(began, "ended") ?? crashes.get(began.replica) ?? Infinity
-    }))
+    .map((began) => spanOf(began, later(began, "ended") ?? crashes.get(began.replica) ?? Infinity))
   /** A call that a crash cut short may have held the lease. */
   const cutShort = events.flatMap((saw) => {
     const atMillis = crashes.get(saw.replica)
     return saw.kind !== "saw" || atMillis === undefined || later(saw, "returned") !== undefined
       ? []
-      : { ...saw, endMillis: atMillis + 1.1 * leaseMillis + 2 * periodMillis }
+      : spanOf(saw, atMillis + 1.1 * leaseMillis + 2 * periodMillis)
   })
 
   const counted = events.filter(({ tick }) => tick >= first && tick <= last)
@@ -85,7 +84,9 @@ export const judgeCron = (history: CronHistory): ReadonlyArray<JudgedTick> => {
         ({ atMillis, endMillis }) =>
           startMillis !== undefined && atMillis < startMillis && startMillis < endMillis
       ),
-      schedulerMillis: Math.max(...own.flatMap(({ atMillis, kind }) => (kind === "saw" ? atMillis - tick * periodMillis : []))),
+      schedulerMillis: Math.max(
+        ...own.flatMap(({ atMillis, kind }) => (kind === "saw" ? atMillis - tick * periodMillis : []))
+      ),
       delayMillis: startMillis === undefined ? undefined : startMillis - tick * periodMillis
     }
   })

@@ -50,25 +50,24 @@ const run = async (input, lines) => {
     timeoutMillis: 60_000
   })
   child.kill("SIGTERM")
-  expect(await once(child, "exit")).toEqual([null, "SIGTERM"])
+  return once(child, "exit")
 }
 
 it("NestJS runs the jobs of both providers, and the store shows the one that failed", async () => {
   const file = save("@nestjs/schedule", (source) =>
     source.replace('console.log("invoice")', 'Promise.reject(new Error("no paper"))')
   )
-  await run(file, [/^report$/m, /\[Jobs\].*the job failed/])
+  expect(await run(file, [/^report$/m, /\[Jobs\].*the job failed/])).toEqual([null, "SIGTERM"])
   const jobs = await openJobs({ store, name: "shop" })
   onTestFinished(jobs.stop)
   expect(await jobs.status("report")).toMatchObject({ outcome: "succeeded" })
   expect(await jobs.status("invoice")).toMatchObject({ outcome: "failed", error: "no paper" })
 })
 
-it("node-cron runs the job, and SIGTERM ends the process", () =>
-  run(
-    save("node-cron", (source) => source.replace('"shop"', '"other"')),
-    [/^report$/m]
-  ))
+it("node-cron runs the job, and SIGTERM ends the process", async () => {
+  const file = save("node-cron", (source) => source.replace('"shop"', '"other"'))
+  expect(await run(file, [/^report$/m])).toEqual([null, "SIGTERM"])
+})
 
 describe("the guide's test", async () => {
   await import(save("vitest"))

@@ -96,14 +96,15 @@ const schedule = async (
   const stop = () => void opened.stop().then(() => stopped.abort())
   if (stopping.aborted) stop()
   else stopping.addEventListener("abort", stop)
+  const isTicking = () => !stopped.signal.aborted
   const calls: Array<Promise<void>> = []
   let tick = Math.floor(host.wallMillis() / periodMillis)
-  while (!stopped.signal.aborted) {
+  while (isTicking()) {
     const dueMillis = ++tick * periodMillis
-    while (host.wallMillis() < dueMillis && !stopped.signal.aborted)
+    while (host.wallMillis() < dueMillis && isTicking())
       await process.sleep(dueMillis - host.wallMillis(), stopped.signal)
     // A scheduler that was paused drops the tick.
-    if (!stopped.signal.aborted && host.wallMillis() - dueMillis <= schedulerDelayMax * periodMillis)
+    if (isTicking() && host.wallMillis() - dueMillis <= schedulerDelayMax * periodMillis)
       calls.push(...names.map((job) => call(run, process, opened, { job, tick })))
   }
   return calls
