@@ -45,6 +45,12 @@ export const EngineMember = Schema.Struct({
   canonicalHost: Schema.optional(Schema.String),
   zone: Schema.optional(Schema.String),
   version: Schema.optional(Schema.String),
+  /** What it is, in the engine's own word, such as "primary" or "Sentinel". Only where that does not depend on the group. */
+  role: Schema.optional(Schema.String),
+  /** Of a replica: the address that it replicates from, and by how many bytes it is behind its primary. */
+  replication: Schema.optional(
+    Schema.Struct({ source: Schema.String, lagBytes: Schema.optional(Schema.Finite) })
+  ),
   /** Differs after each start of its process. Absent while it is silent, or if the engine does not tell. */
   runId: Schema.optional(Schema.String),
   /** Absent when it answers. */

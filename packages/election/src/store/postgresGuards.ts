@@ -23,8 +23,10 @@ export const endingGuards = (store: Store, table: PostgresTable, timeout: Durati
         yield* Effect.logWarning("ended a former leader's transaction, which had the lease locked")
     },
     // The takeover itself reports any other problem.
-    Effect.catch(({ _tag }) =>
-      _tag === "Unauthorized" ? Effect.fail(new Unauthorized({ detail: mayNotEnd })) : Effect.void
+    Effect.catchTag(
+      "Unauthorized",
+      () => Effect.fail(new Unauthorized({ detail: mayNotEnd })),
+      () => Effect.void
     ),
     makeStoreCall("postgres", timeout)("takeOver")
   )
@@ -35,10 +37,8 @@ export const endingGuards = (store: Store, table: PostgresTable, timeout: Durati
       if (from === undefined) return store.takeOver(name, claim)
       // Well before the store or the election gives the takeover up.
       const blockedMillis = Math.min(Duration.toMillis(timeout) / 4, Math.max(ttlMillis / 10, 50))
-      return Effect.raceFirst(
-        store.takeOver(name, claim),
-        Effect.andThen(Effect.delay(endGuards(holder, from.ttlMillis), blockedMillis), Effect.never)
-      )
+      const unblock = Effect.delay(endGuards(holder, from.ttlMillis), blockedMillis)
+      return Effect.raceFirst(store.takeOver(name, claim), Effect.andThen(unblock, Effect.never))
     }
   }
 }

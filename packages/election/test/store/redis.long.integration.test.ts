@@ -216,7 +216,7 @@ for (const [engine, topology] of setups) {
                   const { primary } = yield* settled("{coterie}")
                   const [one, other] = servers.slice(0, 3).filter((server) => server !== primary)
                   const { replicas } = yield* settled((yield* settled("b")).primary === one ? "b" : "c")
-                  const failOverTo = (server) =>
+                  const failOverTo = (server: RedisSetup["servers"][number]) =>
                     Effect.andThen(
                       Effect.ignoreCause(server.command("CLUSTER", "FAILOVER")),
                       primary.command("CLUSTER", "SLOTS")
@@ -347,9 +347,8 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
     "takes a released lease at once after a new replica, but waits if the server has been a replica",
     () =>
       Effect.gen(function* () {
-        const [{ servers, url }, other] = yield* Effect.all(
-          [0, 1].map(() => start("repl-diskless-sync-delay 0"))
-        )
+        const { servers, url } = yield* start("repl-diskless-sync-delay 0")
+        const other = yield* start("repl-diskless-sync-delay 0")
         const waitMillis = Effect.flatMap(open(url), (store) =>
           Effect.andThen(store.read("kept"), store.waitMillis("kept", { ttlMillis: 60_000 }))
         )

@@ -3,7 +3,7 @@ import type { EngineMember, ReplicaCopy, ReplicaGroup, SilenceCause } from "@cot
 
 import type { Paint } from "../../cli/print/output.ts"
 import { tableLines } from "../../cli/print/table.ts"
-import { sizeOf } from "../../core/shortBytes.ts"
+import { shortBytes, sizeOf } from "../../core/shortBytes.ts"
 
 /** A column of the table, by its heading. One without any cell is left out. */
 export type MemberColumns = Readonly<Record<string, (member: EngineMember) => string | undefined>>
@@ -30,6 +30,10 @@ export const describeMembers = (
     MEMBER: ({ name }) => name,
     ADDRESS: ({ address, name }) => (address === name ? undefined : address),
     ANSWERS: (member) => answerOf(member, paint),
+    ROLE: ({ role }) => role,
+    FOLLOWS: ({ replication }) => replication?.source,
+    LAG: ({ replication }) =>
+      replication?.lagBytes === undefined ? undefined : shortBytes(replication.lagBytes),
     ...more,
     SIZE: ({ storage }) => sizeOf(storage),
     ZONE: ({ zone }) => zone,

@@ -31,6 +31,7 @@ export const sentinelSuite: Suite = {
   edits: {
     "a-sentinel-in-tilt": healthy(({ sentinels }) => (sentinels[0].answer.isTilted = true)),
     "a-sentinel-that-watches-nothing": healthy(({ sentinels }) => (sentinels[0].answer.watches = [])),
+    "copied-id": healthy(({ sentinels }) => (sentinels[2].answer.id = sentinels[1].answer.id)),
     "down-after-differs": healthy((survey) => (watchesIn(survey)[0].downAfterMillis = 30_000)),
     "quorum-takes-all-sentinels": healthy((survey) => {
       for (const watch of watchesIn(survey)) watch.quorum = 3

@@ -54,7 +54,17 @@ const fill = (cluster: Cluster, names: ReadonlyArray<string>, part: number, fiel
     )
 }
 
+/** Each host has two servers. */
+const saveToOneFile = ({ survey }: Cluster, processId: (index: number) => number) => {
+  for (const [index, { answer }] of survey.servers.entries()) {
+    Object.assign(answer.settings, { dir: "/data", dbfilename: "dump.rdb" })
+    Object.assign(answer.fields, { aof_enabled: "0", process_id: String(processId(index)) })
+  }
+}
+
 const changes: Record<string, (cluster: Cluster) => unknown> = {
+  "shared-snapshot-file": (c) => saveToOneFile(c, (index) => 100 + index),
+  "same-path-in-containers": (c) => saveToOneFile(c, () => 1),
   "nearly-at-maxmemory": (c) => fill(c, ["a", "a2"], 0.96),
   "replica-too-small": (c) => fill(c, ["a2"], 2),
   "cache-that-evicts": (c) => fill(c, ["a", "a2"], 1, { maxmemory_policy: "allkeys-lru", evicted_keys: "7" }),

@@ -7,6 +7,8 @@ import { builtInEngines } from "../../../src/engines/builtIn.ts"
 import { describeCheck } from "../../../src/features/setup/check/describeCheck.ts"
 import { unfindable } from "../../../src/features/setup/core/target.ts"
 import { answerStop, selectionOf } from "../../../src/runtime/engines/core/answerStop.ts"
+import { sentinelSuite } from "../../diagnosis/engines/sentinel.ts"
+import { casesOf, judge } from "../../diagnosis/Suite.ts"
 import { checked } from "../../support/checkReports.ts"
 
 const onHosts = (...hosts: ReadonlyArray<string>): EngineReading => {
@@ -88,6 +90,14 @@ it("of many groups, the table shows those in trouble, the leaderless first", () 
   assert.include(text, "and 16 more groups in trouble")
   assert.notInclude(text, "stream S0 ")
   assert.include(printed({ ...healthy, groups: many }, { isVerbose: true }), "stream S0 ")
+})
+
+it("under Sentinel, the table has roles, whom each replica follows, and its lag", async () => {
+  const { recording } = casesOf(sentinelSuite).find(({ name }) => name === "sentinel/healthy")
+  const text = printed((await judge(sentinelSuite, recording)).reading)
+  assert.match(text, /^MEMBER +ANSWERS +ROLE +FOLLOWS +LAG +STATE /m)
+  assert.match(text, /^(\S+) +yes +primary +- +- +current [^]*^\S+ +yes +replica +\1 +\S+B +current /m)
+  assert.lengthOf(text.match(/^\S+ +yes +Sentinel +- +- +current /gm), 3)
 })
 
 it("shows the size of the data against its limit", () => {

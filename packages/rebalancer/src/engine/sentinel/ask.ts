@@ -24,7 +24,7 @@ export const askServer = Effect.fnUntraced(function* (send: Send, address: strin
     { concurrency: "unbounded" }
   )
   const fields = readFields(info)
-  const isWatched = isThorough && (yield* mayBeWatched(send, address, { fields }))
+  const isWatched = isThorough && (yield* countListeners(send, address, { fields })) !== 0
   const sentinelUser = isWatched ? yield* askAboutPromotion(ifGranted) : undefined
   return leanAnswer<ServerStatus>({
     summary: readServerInfo(info),
@@ -73,17 +73,17 @@ const askAboutPromotion = Effect.fnUntraced(function* (
   return yield* Effect.as(ifGranted("SLAVEOF"), undefined)
 })
 
-/** False if no Sentinel is connected to the server. */
-export const mayBeWatched = (
+/** How many clients of the server listen for Sentinels, as each Sentinel does; undefined if it does not tell. */
+export const countListeners = (
   send: Send,
   address: string,
   { fields }: Pick<ServerStatus, "fields">
-): Effect.Effect<boolean> =>
+): Effect.Effect<number | undefined> =>
   fields["pubsub_channels"] === "0"
-    ? Effect.succeed(false)
+    ? Effect.succeed(0)
     : Effect.match(send(address, "PUBSUB NUMSUB", helloChannel), {
-        onSuccess: (reply) => listOf(reply)[1] !== 0,
-        onFailure: () => true
+        onSuccess: (reply) => Number(listOf(reply)[1]),
+        onFailure: () => undefined
       })
 
 /** Asks about all the primaries that it watches. */

@@ -4,7 +4,7 @@ import { Clock, Duration, Effect, FiberSet, Latch, Result } from "effect"
 import type { ServerStatus } from "../valkey/ClusterSurvey.ts"
 import { causeOf, withGreeting } from "../valkey/readGreeting.ts"
 import { ValkeyCommandFailed } from "../valkey/ValkeyClient.ts"
-import { askSentinel, askServer, mayBeWatched } from "./ask.ts"
+import { askSentinel, askServer, countListeners } from "./ask.ts"
 import { type Connections, listenForSentinels } from "./connections.ts"
 import { membersIn, neighboursOf, peersOf, senderOf, serversOf } from "./core/members.ts"
 import type { SentinelStatus, Survey, Surveyed } from "./Survey.ts"
@@ -75,7 +75,7 @@ const makeSearch = Effect.fnUntraced(function* (
 
   /** A server does not know its Sentinels, but they greet each other through it. */
   const listenAt = Effect.fnUntraced(function* (address: string, answer: ServerStatus) {
-    if (!(yield* mayBeWatched(toServer, address, answer))) return
+    if ((yield* countListeners(toServer, address, answer)) === 0) return
     unheard ??= "silent"
     if ((yield* listenForSentinels(options, address, onHello)).includes("NOPERM")) unheard = "denied"
   })
@@ -101,7 +101,17 @@ const makeSearch = Effect.fnUntraced(function* (
     }
   )
 
-  const finish = Effect.map(done, () => {
+  /** Sentinels with the same id list neither each other nor, at any one moment, both. Then a server has more listeners than were found. */
+  const findUnlisted = Effect.gen(function* () {
+    const { address, answer } = [...servers.values()].find((server) => server.answer !== undefined) ?? {}
+    if (!isThorough || address === undefined || answer === undefined || sentinels.size === 0) return
+    const listeners = yield* inTime(address, countListeners(toServer, address, answer))
+    if ((listeners ?? 0) <= sentinels.size) return
+    const listen = listenForSentinels(options, address, onHello)
+    yield* Effect.timeoutOption(listen, yield* atMost(helloMillis))
+  }).pipe(Effect.ignore)
+
+  const finish = Effect.map(Effect.all([done, findUnlisted, done]), () => {
     const asked: Survey = {
       servers: [...servers.values()],
       sentinels: [...sentinels.values()],

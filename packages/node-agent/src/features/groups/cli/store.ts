@@ -44,11 +44,11 @@ const describeStore = (
 }
 
 const roleColumn = ({ replication = [] }: StoreReport): MemberColumns => ({
-  ROLE: ({ name }) =>
+  ROLE: ({ name, role }) =>
     replication
       .filter(({ primary, replicas }) => primary === name || replicas.includes(name))
       .map(({ group, primary }) => `${primary === name ? "primary" : "replica"} of ${group}`)
-      .join(", ") || undefined
+      .join(", ") || role
 })
 
 /** Prints every change of leaders. */

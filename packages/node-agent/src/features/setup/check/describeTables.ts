@@ -31,9 +31,13 @@ export const describeTables = (
     }
   }
   const [only, ...others] = groups
-  if (only === undefined || others.length > 0)
+  const hasRoles = members.some(({ role }) => role !== undefined)
+  if (only === undefined || others.length > 0 || hasRoles)
     return [
-      ...describeMembers(members, paint, { ...groupCounts(groups), ...fromHere }),
+      ...describeMembers(members, paint, {
+        ...(hasRoles ? stateColumn(groups) : groupCounts(groups)),
+        ...fromHere
+      }),
       ...groupTable(isVerbose ? groups : groups.filter(isTroubled), paint, isVerbose ? Infinity : groupsShown)
     ]
   return describeMembers(members, paint, {
@@ -44,6 +48,21 @@ export const describeTables = (
       return time && [...new Set([time.least, time.most].map(shortMillis))].join(" to ")
     }
   })
+}
+
+/** For members that have a role of their own: the state of each one's copy or vote, and the worst if it has several. */
+const stateColumn = (groups: ReadonlyArray<ReplicaGroup>): MemberColumns => {
+  const held = Map.groupBy(
+    groups.flatMap(({ copies }) => copies),
+    ({ member }) => member
+  )
+  return {
+    STATE: ({ name }) => {
+      const copies = held.get(name) ?? []
+      const worst = copies.find(({ state }) => state !== "current") ?? copies[0]
+      return worst && stateOf(worst)
+    }
+  }
 }
 
 const partIn = (

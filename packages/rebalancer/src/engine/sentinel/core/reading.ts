@@ -7,12 +7,13 @@ import { gapMillis } from "../../valkey/core/clusterReading.ts"
 import { quote } from "../../valkey/core/commandLine.ts"
 import { keyCountsOf } from "../../valkey/core/facts/keyCounts.ts"
 import { cannotWrite, replicasNeededBy, volatilityOf } from "../../valkey/core/facts/limits.ts"
-import { replicaState } from "../../valkey/core/facts/replication.ts"
+import { offsetOf, replicaState } from "../../valkey/core/facts/replication.ts"
 import { answers, fieldOf, moment, refusalOf, silenceOf } from "../../valkey/core/facts/serverFacts.ts"
 import type { SentinelInspection, Survey } from "../Survey.ts"
 import {
   type Group,
   instanceIn,
+  isAt,
   isFailingOver,
   isUp,
   membersOf,
@@ -23,6 +24,7 @@ import {
   sourceOf,
   type WatchedServer
 } from "./facts.ts"
+import { followedBy } from "./members.ts"
 import { sentinelRules } from "./rules.ts"
 import { uncheckedIn } from "./unchecked.ts"
 import { hasQuorum, isUnreached, voterState, votesNeeded } from "./vote.ts"
@@ -67,6 +69,7 @@ const serverMember = (facts: SentinelFacts, server: WatchedServer): EngineMember
     address,
     aliases,
     ...(answer && {
+      ...roleOf(facts, server),
       zone: answer.summary.zone,
       version: answer.summary.version,
       runId: fieldOf(answer, "run_id"),
@@ -81,6 +84,23 @@ const serverMember = (facts: SentinelFacts, server: WatchedServer): EngineMember
   }
 }
 
+/** By the server's own answer. */
+const roleOf = (
+  { servers }: SentinelFacts,
+  server: WatchedServer
+): Pick<EngineMember, "replication" | "role"> => {
+  const followed = followedBy(server.answer)
+  if (followed === undefined) return { role: "primary" }
+  const source = servers.find((other) => isAt(other, followed))?.name ?? followed
+  const primary = servers.find(({ id }) => id === server.primaryId)?.answer
+  // Offsets can be compared only within one history. The replica may have answered later than the primary.
+  const lagBytes =
+    primary !== undefined && fieldOf(primary, "master_replid") === fieldOf(server.answer, "master_replid")
+      ? Math.max(0, offsetOf(primary) - offsetOf(server.answer))
+      : undefined
+  return { role: "replica", replication: { source, lagBytes } }
+}
+
 /** Whether a Sentinel lets Coterie in, and no server does. */
 const hasOnlySentinelsLogin = ({ sentinels, servers }: SentinelFacts): boolean =>
   sentinels.some(({ answer }) => answer !== undefined) && servers.every(({ answer }) => answer === undefined)
@@ -91,7 +111,8 @@ const sentinelMember = (facts: SentinelFacts, sentinel: Sentinel): EngineMember 
     name: address,
     address,
     aliases,
-    ...(answer && { version: `${answer.version} Sentinel`, runId: answer.runId, zone: answer.zone }),
+    role: "Sentinel",
+    ...(answer && { version: answer.version, runId: answer.runId, zone: answer.zone }),
     ...(failure && { silence: failure, ...aboutSilent(facts, sentinel) }),
     ...(failure?.cause === "login" && {
       remedy:

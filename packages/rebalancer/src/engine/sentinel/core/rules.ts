@@ -3,6 +3,7 @@ import { differences, fewOf, listed, plural, type Rule, rule } from "@coterie/el
 
 import { answers, moment } from "../../valkey/core/facts/serverFacts.ts"
 import { serverRules } from "../../valkey/core/rules/allRules.ts"
+import { sharedFiles } from "../../valkey/core/rules/sharedFiles.ts"
 import { type Group, isAt, membersOf, priorityOf, renamedAt, type SentinelFacts } from "./facts.ts"
 import { isUnreached, missedBy, votesNeeded } from "./vote.ts"
 
@@ -212,6 +213,27 @@ const cutOff = rule({
   }
 })
 
+const duplicateId = rule({
+  code: "sentinel.duplicateId",
+  level: "problem",
+  explainsAll: ["sentinel.cutOff", "sentinel.tooFew", "group.noQuorum"],
+  detect: ({ sentinels }: SentinelFacts) =>
+    [...Map.groupBy(sentinels, ({ answer }) => answer?.id)]
+      .filter(([id, same]) => id !== undefined && same.length > 1)
+      .map(([, same]) => ({ members: same.map(({ address }) => address) })),
+  summary: ({ members }) =>
+    `the Sentinels ${fewOf(members)} have the same id, so they count as one in a failover`,
+  remedy:
+    "on all but one, stop the Sentinel, delete the line sentinel myid from its file, and start it; then run SENTINEL RESET * on each Sentinel, 30 s apart",
+  page: {
+    meaning:
+      "A Sentinel was set up from a copy of another's file. The two ignore each other, and the others take them for one Sentinel that keeps changing its address.",
+    seen: "Two processes give the same answer to `SENTINEL MYID`.",
+    remedy:
+      "Stop one of them, delete `sentinel myid` from its file, and start it. Then run `SENTINEL RESET *` on each Sentinel, 30 s apart."
+  }
+})
+
 const tilt = rule({
   code: "sentinel.tilt",
   level: "problem",
@@ -265,6 +287,7 @@ const inEachGroup = (shared: (typeof serverRules)[number]): Rule<SentinelFacts> 
 
 /** The rules for servers outside a Cluster, and for their Sentinels. */
 export const sentinelRules: ReadonlyArray<Rule<SentinelFacts>> = [
+  duplicateId,
   secondPrimary,
   disagree,
   tooFew,
@@ -273,6 +296,7 @@ export const sentinelRules: ReadonlyArray<Rule<SentinelFacts>> = [
   cutOff,
   tilt,
   ...serverRules.map(inEachGroup),
+  sharedFiles,
   commandRenamed,
   settingsDiffer,
   unwatched

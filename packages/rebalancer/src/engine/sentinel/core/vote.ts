@@ -53,7 +53,9 @@ export const voterState = (group: Group, sentinel: Sentinel): ReplicaCopy["state
   // One that takes the primary for dead still votes.
   const isCutOff =
     isUnreached(group, sentinel) || missedBy(group, sentinel).some((name) => name !== primary.name)
-  return answer.isTilted || !isInformed || isCutOff ? "cutOff" : "current"
+  // Sentinels with the same id have one vote.
+  const isCopy = group.sentinels.find((other) => other.answer?.id === answer.id) !== sentinel
+  return answer.isTilted || !isInformed || isCutOff || isCopy ? "cutOff" : "current"
 }
 
 /** Whether enough Sentinels are known to be ready for a fail-over. */

@@ -19,8 +19,12 @@ const secrets = ["masterauth", "masteruser", "requirepass"]
 
 /** They matter only after a fail-over or a restart, so agents at rest don't ask for them. */
 export const failoverSettings = [
+  "appenddirname",
+  "appendfilename",
   "cluster-databases",
   "cluster-require-full-coverage",
+  "dbfilename",
+  "dir",
   "notify-keyspace-events",
   "proto-max-bulk-len",
   ...secrets

@@ -1,4 +1,4 @@
-/** The fields of `INFO` and `CLUSTER INFO` that the diagnosis reads. A recording keeps no others: they are many, and some name files. */
+/** The fields of `INFO` and `CLUSTER INFO` that the diagnosis reads. A recording keeps no others, because they are many. */
 import type { ClusterSurvey, ServerStatus } from "../ClusterSurvey.ts"
 
 const names = [
@@ -43,6 +43,7 @@ const names = [
   "paused_actions",
   "paused_reason",
   "paused_timeout_milliseconds",
+  "process_id",
   "pubsub_channels",
   "rdb_current_bgsave_time_sec",
   "rdb_last_bgsave_status",

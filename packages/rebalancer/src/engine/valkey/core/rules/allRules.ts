@@ -13,6 +13,7 @@ import { memoryRules } from "./memory.ts"
 import { openSlots } from "./openSlots.ts"
 import { persistenceRules } from "./persistence.ts"
 import { replicationRules } from "./replication.ts"
+import { sharedFiles } from "./sharedFiles.ts"
 import { slotOwnerRules } from "./slotOwners.ts"
 import { unownedSlotRules } from "./unownedSlots.ts"
 
@@ -30,6 +31,7 @@ export const clusterRules: ReadonlyArray<Rule<ClusterFacts>> = [
   ...addressRules,
   ...failoverRules,
   ...serverRules,
+  sharedFiles,
   ...layoutRules,
   ...busRules,
   ...unownedSlotRules,
