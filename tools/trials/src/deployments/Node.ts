@@ -12,7 +12,7 @@ export interface Host {
 }
 
 /** HOST:PORT, with brackets around an IPv6 address. */
-export const addressOf = (host: string, port: number): string =>
+const addressOf = (host: string, port: number): string =>
   host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`
 
 /** It has no command at first. */

@@ -171,10 +171,10 @@ export class Operator {
     return { ...outcome, incomplete, lost: await this.#lost(words) }
   }
 
-  /** Agents would resume it in the next step. */
+  /** Agents would resume it in the next step. After SIGHUP, they keep its turn for 20 s. */
   async #forgetUnfinished({ code, command }: Ending): Promise<void> {
     if (code !== 0 && command.startsWith("restart") && this.#coterie.agent !== undefined)
-      await this.#coterie.run(["restart", "--cancel"])
+      while ((await this.#coterie.run(["restart", "--cancel"])).code !== 0) await pause(5000)
   }
 
   #unserved(millis: number): Promise<string | undefined> {

@@ -6,20 +6,29 @@ import { isRefusal, type Outcome } from "./core/brokenDemands.ts"
 import type { Plan } from "./core/planSeed.ts"
 import { hasPassed, type SeedResult } from "./runSeeds.ts"
 
-/** Leaves out tables, the order of turns and progress, and shortens the rest in the middle. */
-const oneLine = (text: string): string => {
-  const lines = text.split("\n").filter((line) => !/\S {2,}\S|^\d+\. |^\[\d|^ +running /.test(line))
-  const line = lines.join("\n").replaceAll(/\s*\n\s*/g, " | ")
-  return line.length > 800 ? `${line.slice(0, 400)} … ${line.slice(-400)}` : line
-}
+/** Without tables, the order of turns and progress. */
+const linesOf = (text: string): ReadonlyArray<string> =>
+  text
+    .split("\n")
+    .filter((line) => !/\S {2,}\S|^ *\d+\. |^\[\d|^ +running |^$/.test(line))
+    .map((line) => line.replace(/^(coterie:|!)? *(not ok to stop \S+: )?/, "").trim())
+
+const indented = (lines: ReadonlyArray<string>) => lines.map((line) => `    ${line}`)
 
 const flagsOf = ({ engine, seed, settings, steps }: Plan): string =>
   `--engine ${engine} --seed ${seed} --with ${settings.join() || "stock"} --steps ${steps.join()}`
 
-const describeOutcome = (outcome: Outcome): ReadonlyArray<string> => {
-  const { code, command, isInterrupted, said } = outcome
-  if (code === 0 || isInterrupted === true) return []
-  return [`  ${isRefusal(outcome) ? "refused" : "ended"} with ${code}: ${command}: ${oneLine(said)}`]
+/** Several commands are often refused for one reason, which is printed once. */
+const describeFailures = (outcomes: ReadonlyArray<Outcome>): ReadonlyArray<string> => {
+  const printed = new Set<string>()
+  return outcomes.flatMap((outcome) => {
+    const { code, command, isInterrupted, lost, said, unserved } = outcome
+    if (code === 0 || (isInterrupted === true && (lost ?? unserved) === undefined)) return []
+    const lines = linesOf(`${said}\n${lost ?? ""}`).filter(
+      (line) => !printed.has(line) && Boolean(printed.add(line))
+    )
+    return [`  ${isRefusal(outcome) ? "refused" : "ended"} with ${code}: ${command}`, ...indented(lines)]
+  })
 }
 
 /** The verdict, each refusal with its reason, and how to repeat a failure. */
@@ -29,12 +38,10 @@ export const describeSeed = (result: SeedResult): string => {
   const counts = `${outcomes.length} commands, ${writes} writes, ${Math.round(seconds)} s`
   return [
     `${plan.engine} ${plan.seed} (${plan.settings.join(", ") || "stock"}): ${verdict}; ${counts}`,
-    ...outcomes.flatMap(describeOutcome),
-    ...broken.map(({ command, demand, detail }) => `  BROKEN ${demand}: ${command}: ${oneLine(detail)}`),
-    ...(leftBehind === undefined
-      ? []
-      : [`  ended early, because a failure left this: ${oneLine(leftBehind)}`]),
-    ...(unfinished === undefined ? [] : [`  UNFINISHED: ${oneLine(unfinished)}`]),
+    ...describeFailures(outcomes),
+    ...broken.map(({ command, demand, detail }) => `  BROKEN ${demand}: ${command}: ${detail}`),
+    ...(leftBehind === undefined ? [] : [`  ended early, because a failure left this: ${leftBehind}`]),
+    ...(unfinished === undefined ? [] : [`  UNFINISHED: ${unfinished}`]),
     ...(reduced === undefined ? [] : [`  settings that matter: ${reduced.settings.join(", ") || "none"}`]),
     ...(hasPassed(result) ? [] : [`  repeat: npm run trial:deployments -- ${flagsOf(reduced ?? plan)}`]),
     ...(existsSync(folder) ? [`  logs: ${folder}`] : [])

@@ -45,7 +45,7 @@ export const isRefusal = ({ changed, code, isInterrupted, kind }: Outcome): bool
 /** Output that admits to a broken group names the command that repairs it. */
 const namesRepair = (said: string): boolean => /REPLICAOF|CLIENT UNPAUSE/.test(said)
 
-const ending = ({ code, said }: Outcome): string => `exit code ${code}: ${said}`
+const ending = ({ code }: Outcome): string => `exit code ${code}`
 
 /** Each gives how it is broken, or nothing. */
 const demands = {
