@@ -27,7 +27,22 @@ export const runShard = async (member: Member, shard: number, owned: Owned): Pro
   })
   serveStreams(member, shard, owned)
   await process.sleep(Infinity, signal)
+  if (member.hasState && process.random.chance(0.5)) void writeLate(member, shard, token)
   await endAs(manner, process, member.handOverMillis)
+}
+
+/** Goes on writing while the next owner starts, until the database refuses the token. */
+const writeLate = async (
+  { ledger, process, record }: Member,
+  shard: number,
+  token: number
+): Promise<void> => {
+  for (let count = 1; count <= 30; count++) {
+    const id = `late-${process.name}-${shard}-${token}-${count}`
+    const position = await ledger.append(process, { shard, token, id }).catch(() => undefined)
+    if (position === undefined) return
+    record({ _tag: "Committed", id, shard, token, position })
+  }
 }
 
 /** Neither `check()` nor the signal guards a write: only the token does. */
