@@ -9,6 +9,7 @@ import { enableCompileCache, getCompileCacheDir } from "node:module"
 import { join } from "node:path"
 
 import { runCachedScript } from "./cli/process/cachedScript.ts"
+import { skipWasmOptimizer } from "./cli/process/keepMemorySmall.ts"
 import { surviveHangUps } from "./cli/process/surviveHangUps.ts"
 
 /** Runs the command line. */
@@ -24,6 +25,7 @@ export const launch = (): void => {
   const asksEngine =
     (words[0] !== "config" && ["check", "explain", "init"].some((word) => words.includes(word))) ||
     process.argv.some((word) => word.startsWith("--engine"))
+  if (asksEngine && folder !== undefined) skipWasmOptimizer()
   const name = asksEngine ? "check" : "commands"
   // The build writes it beside this file. The sources have none.
   const script = join(import.meta.dirname, `${name}.cjs`)

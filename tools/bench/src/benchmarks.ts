@@ -1,6 +1,7 @@
 /** The benchmarks by name. */
 import type { BenchmarkReport } from "./BenchmarkReport.ts"
 import { callsBenchmark, callsTables } from "./callsBenchmark.ts"
+import { checkBenchmark } from "./check/checkBenchmark.ts"
 import { cronTrial } from "./cron/cronTrial.ts"
 import { missedGoals } from "./deploy/core/missedGoals.ts"
 import { deployBenchmark } from "./deploy/deployBenchmark.ts"
@@ -56,6 +57,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     const { broken, ...data } = await callsBenchmark({ rounds, scenarios, seconds })
     return { tables: callsTables({ ...data, broken }), data, broken }
   },
+  check: ({ nodes, rounds = 7, scenarios }) => checkBenchmark({ names: scenarios, rounds, size: nodes }),
   cron: ({ rounds = 100, seconds = 2 }) => cronTrial(seconds, rounds),
   deploy: async ({ scenarios, seconds = 10, systems }) => {
     const data = await deployBenchmark({ scenarios, seconds, systems }, say)

@@ -7,6 +7,7 @@ import { OptionInvalid } from "@coterie/membership/options"
 import { Effect, Predicate } from "effect"
 
 import { Unauthorized } from "../ConsensusGroups.ts"
+import { asciiLines } from "./asciiLines.ts"
 
 /** Where the kubelet puts the files of the pod's ServiceAccount. */
 const accountFolder = "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -70,7 +71,7 @@ const read = (option: string, file: string): Effect.Effect<string, Unreadable> =
     : ""
   const unreadable = (why: unknown) => ({ option, detail: `cannot read ${file} (${String(why)})${remedy}` })
   return Effect.tryPromise({
-    try: async () => (await readFile(file, "utf8")).trim(),
+    try: async () => asciiLines(await readFile(file)).trim(),
     catch: (cause) => unreadable(Predicate.hasProperty(cause, "code") ? cause.code : cause)
   }).pipe(
     Effect.filterOrFail(

@@ -2,6 +2,8 @@
 import { readFileSync } from "node:fs"
 import { createSecureContext } from "node:tls"
 
+import { asciiLines } from "./asciiLines.ts"
+
 /** Their names. */
 export const tlsParameters = ["caFile", "certFile", "keyFile", "servername"]
 
@@ -21,7 +23,7 @@ export const readTlsParameters = (
   const read = (name: "ca" | "cert" | "key"): TlsParameters => {
     const path = query.get(`${name}File`)
     try {
-      return path === undefined ? {} : { [name]: readFileSync(path, "utf8") }
+      return path === undefined ? {} : { [name]: asciiLines(readFileSync(path)) }
     } catch (cause) {
       throw wrong(`has a ${name}File that cannot be read: ${String(cause)}`)
     }

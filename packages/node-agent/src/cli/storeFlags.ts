@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs"
 import { Effect, Option } from "effect"
 import { type Command, Flag } from "effect/cli"
 
+import { decodeText } from "../config/files/decodeText.ts"
 import { CliFailure, exitCode } from "./exit.ts"
 import { environment } from "./process/environment.ts"
 
@@ -38,7 +39,14 @@ export const storeOf = ({
   }
   if (Option.isSome(store)) return usage("--store cannot be combined with --store-file")
   return Effect.try({
-    try: () => readFileSync(storeFile.value, "utf8").trim(),
+    try: () => readFileSync(storeFile.value),
     catch: (cause) => usage(`cannot read --store-file: ${String(cause)}`)
-  })
+  }).pipe(
+    Effect.flatMap((bytes) =>
+      Effect.mapError(Effect.fromResult(decodeText(bytes)), (detail) =>
+        usage(`--store-file: ${storeFile.value} ${detail}`)
+      )
+    ),
+    Effect.map((text) => text.trim())
+  )
 }

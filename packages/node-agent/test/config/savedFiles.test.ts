@@ -6,6 +6,7 @@ import { Effect, FileSystem, Redacted } from "effect"
 import { AgentConfig, loadConfig } from "../../src/AgentConfig.ts"
 import { secretFileNotices } from "../../src/config/checks/secretFileNotices.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
+import { readArmoured } from "../../src/config/files/readArmoured.ts"
 import { newSwimKey } from "../../src/config/sections/swimKey.ts"
 import { load, problemsOf } from "./problems.ts"
 
@@ -155,9 +156,20 @@ backend: { kind: rqlite, url: "http://127.0.0.1:4001", username: u, password_fil
 const tls = (ca: string) =>
   `cluster: prod\nbackend: { kind: etcd, url: "https://127.0.0.1:2379", tls: { ca: ${ca} } }\n`
 
+it.effect("a certificate has its original text in UTF-16, indented and with the line ends of old Macs", () =>
+  Effect.gen(function* () {
+    const files = yield* FileSystem.FileSystem
+    const pem = "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n"
+    const file = yield* files.makeTempFileScoped()
+    yield* files.writeFile(file, utf16(pem.replaceAll("\n", " \r  ")))
+    assert.strictEqual(yield* readArmoured(file), pem)
+  }).pipe(Effect.provide(NodeServices.layer))
+)
+
 describe("a file with a secret", () => {
   const ways: Readonly<Record<string, string | Uint8Array>> = {
     "of one line": "hunter2\n",
+    "with blanks and empty lines at its end": "hunter2 \t\n\n",
     "as Notepad saves it": "\ufeffhunter2\r\n",
     "as a redirection in PowerShell writes it": utf16("hunter2\r\n")
   }
@@ -172,11 +184,11 @@ describe("a file with a secret", () => {
 
   const strange: Readonly<Record<string, readonly [string, string]>> = {
     "is empty": ["\n", "~/password is empty"],
-    "ends with a space": [
-      "hunter2 \n",
-      "~/password has white space around the secret; the white space counts as part of the secret"
+    "begins with a space": [
+      " hunter2\n",
+      "~/password has white space before the secret; the white space counts as part of the secret"
     ],
-    "holds two lines": ["hunter2\n\n", "~/password has several lines; all of them count as the secret"]
+    "holds two lines": ["hunter2\nhunter3\n", "~/password has several lines; all of them count as the secret"]
   }
   for (const [name, [content, notice]] of Object.entries(strange))
     it.effect(`that ${name} is told of`, () =>

@@ -296,7 +296,7 @@ describe.skipIf(!makes[0].available)("a drain whose moves fail", () => {
         yield* Effect.promise(() => makeLead(agents, "n1"))
         const failed = yield* at("n2").coterie("drain", "n2", "--wait")
         assert.match(`${failed.code} ${failed.stderr}`, /^6 [^]*5462 slots cannot leave n2: .*migrateslots/i)
-        assert.lengthOf((failed.stdout + failed.stderr).match(/grant the agent's user/g), 1)
+        assert.lengthOf((failed.stdout + failed.stderr).match(/grant Coterie's user/g), 1)
         yield* allow("+cluster|migrateslots")
         const repeated = yield* at("n2").coterie("drain", "n2", "--wait")
         assert.include(repeated.stdout, "nothing is left there", repeated.stderr)

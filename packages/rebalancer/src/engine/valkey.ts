@@ -79,7 +79,11 @@ export const layerValkey = (
         Context.add(ValkeyServers, makeServers(cluster)),
         Context.add(ValkeyFailover, makeFailover(cluster, turn)),
         Context.add(ValkeySurvey, makeSurvey(cluster)),
-        Context.add(SlotMover, { ...dispatcher.mover, hurry: placement.hurry }),
+        Context.add(SlotMover, {
+          ...dispatcher.mover,
+          hurry: placement.hurry,
+          readPromptly: placement.readPromptly
+        }),
         Context.add(Placement, placement.service),
         Context.add(MigrationDispatcher, dispatcher.service),
         Context.add(ElectionGate, dispatcher.gate)

@@ -204,7 +204,7 @@ for (const { cli, engine, name, start } of kinds) {
             yield* servers.command(b, "ACL", "SETUSER", "coterie", `-${right}`)
             const { message } = yield* Effect.flip((yield* Placement).read)
             assert.include(message, `${addressOf(b)} refuses`)
-            assert.include(message, `grant the agent's user +${right} on every server`)
+            assert.include(message, `grant Coterie's user +${right} on every server`)
             yield* servers.command(b, "ACL", "SETUSER", "coterie", `+${right}`)
           }
         }).pipe(over(servers, { username: "coterie", password: Redacted.make("pw") }))

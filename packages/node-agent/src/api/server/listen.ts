@@ -15,6 +15,7 @@ import {
 import { PrometheusMetrics } from "effect/observability"
 
 import { AgentFailed } from "../../AgentFailed.ts"
+import { plainLines } from "../../config/files/readArmoured.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { Health } from "../../Health.ts"
 import type { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
@@ -78,7 +79,8 @@ const listener = ({ ops, tls }: RuntimeConfig["api"]) => {
   const followed = followFiles({
     key: "api.tls",
     paths: [tls.cert, tls.key],
-    use: ([cert = "", key = ""]) => useCertificate(server, tls, { cert, key })
+    use: ([cert = "", key = ""]) =>
+      useCertificate(server, tls, { cert: plainLines(cert), key: plainLines(key) })
   })
   return Layer.unwrap(Effect.as(followed, serveOn(server, ops, "api.ops")))
 }

@@ -1,4 +1,4 @@
-/** How the daemon sets up V8. A program that embeds an agent keeps its own settings. */
+/** How the program sets up V8. A program that embeds an agent keeps its own settings. */
 
 /** Trades peak speed for memory. Call it before the agent's code is loaded: V8 keeps what it took at the start. */
 export const keepMemorySmall = (): void => {
@@ -11,4 +11,11 @@ export const keepMemorySmall = (): void => {
   if (Number.parseInt(process.versions.node) >= 24) setFlagsFromString("--no-turbofan")
   // With a heap that may not grow, a compiler thread waits for a collection while the exit waits for that thread (nodejs/node#54918).
   process.once("exit", () => setFlagsFromString("--no-optimize-for-size"))
+}
+
+/** undici parses HTTP in WebAssembly. Optimizing that parser takes about 20 MB, which a few dozen requests don't repay. */
+export const skipWasmOptimizer = (): void => {
+  const { setFlagsFromString } = process.getBuiltinModule("node:v8")
+  setFlagsFromString("--no-wasm-dynamic-tiering")
+  setFlagsFromString("--no-wasm-tier-up")
 }

@@ -44,5 +44,5 @@ const strangeIn = Effect.fnUntraced(function* (file: string) {
   if (/[\r\n]/.test(secret)) return [`${file} has several lines; all of them count as the secret`]
   return secret === secret.trim()
     ? []
-    : [`${file} has white space around the secret; the white space counts as part of the secret`]
+    : [`${file} has white space before the secret; the white space counts as part of the secret`]
 })

@@ -5,9 +5,11 @@ import { loginKeyNames } from "../../config/sections/engineKeys.ts"
 import { defineEngine } from "../../runtime/engines/EngineKind.ts"
 import { groupedProblems, httpSchemes } from "../groupedKeys.ts"
 import { etcdKeys } from "./config.ts"
+import { recognize } from "./core/recognize.ts"
 
 /** Imported on demand, as each driver costs memory. */
 const sessionLayer = Effect.promise(() => import("./sessionLayer.ts"))
+const otherPorts = Effect.promise(() => import("./otherPorts.ts"))
 
 /** `backend.kind: etcd` */
 export const etcd = defineEngine({
@@ -26,7 +28,11 @@ export const etcd = defineEngine({
       cert: ["ETCDCTL_CERT"],
       key: ["ETCDCTL_KEY"]
     },
-    recognize: (answer, isSecure) => (/"etcdserver"\s*:/.test(answer) ? { isSecure } : undefined),
+    recognize,
+    explainOtherPort: (engine, timeout) =>
+      Effect.flatMap(otherPorts, ({ explainOtherPort }) => explainOtherPort(engine, timeout)),
+    memberBehindProxy: (engine, timeout) =>
+      Effect.flatMap(otherPorts, ({ memberBehindProxy }) => memberBehindProxy(engine, timeout)),
     probe: (engine, timeout) =>
       Effect.flatMap(sessionLayer, ({ answersOverGrpc }) => answersOverGrpc(engine, timeout)),
     explainSilence: (engine, timeout) =>

@@ -1,14 +1,9 @@
 /** Tells the monitoring port and the WebSocket port of NATS from other HTTP servers. */
-import { connect, isIP } from "node:net"
-import { connect as connectSecurely, type ConnectionOptions } from "node:tls"
+import { type Duration, Effect } from "effect"
 
-import { type Duration, Effect, Redacted } from "effect"
-
-import { readTls } from "../../runtime/engines/credentials.ts"
+import { askPort } from "../askPort.ts"
 import type { NatsConfig } from "./config.ts"
 import { explainHttpPort } from "./core/recognize.ts"
-
-const responseLengthMax = 65_536
 
 /** The monitoring port answers this request with its settings, and the WebSocket port with its greeting. */
 const requestTo = (address: string): string =>
@@ -26,30 +21,9 @@ const requestTo = (address: string): string =>
 export const explainOtherPort = (
   { tls, url }: NatsConfig,
   timeout: Duration.Duration
-): Effect.Effect<string | undefined> =>
-  Effect.gen(function* () {
-    const { key, ...rest } = yield* readTls(tls ?? { verify: true }, "backend")
-    return yield* ask(new URL(url), { ...rest, ...(key && { key: Redacted.value(key) }) })
-  }).pipe(
-    Effect.timeout(timeout),
-    Effect.orElseSucceed(() => undefined)
-  )
-
-const ask = (url: URL, tls: ConnectionOptions) =>
-  Effect.callback<string | undefined>((resume) => {
-    const place = { host: url.hostname.replace(/^\[|\]$/g, ""), port: Number(url.port) }
-    const socket =
-      url.protocol === "tls:"
-        ? connectSecurely({ ...place, ...(isIP(place.host) === 0 && { servername: place.host }), ...tls })
-        : connect(place)
-    let response = ""
-    socket.setEncoding("utf8").write(requestTo(url.host))
-    socket.on("data", (chunk: string) => {
-      response += chunk
-      if (response.length > responseLengthMax || explainHttpPort(url, response) !== undefined)
-        socket.destroy()
-    })
-    socket.on("error", () => undefined)
-    socket.on("close", () => resume(Effect.succeed(explainHttpPort(url, response))))
-    return Effect.sync(() => void socket.destroy())
-  })
+): Effect.Effect<string | undefined> => {
+  const port = new URL(url)
+  const explain = (response: string) => explainHttpPort(port, response)
+  const isEnough = (response: string) => explain(response) !== undefined
+  return Effect.map(askPort(port, tls, { request: requestTo(port.host), isEnough, timeout }), explain)
+}

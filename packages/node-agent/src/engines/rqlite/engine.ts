@@ -18,6 +18,7 @@ export const rqlite = defineEngine({
   address: {
     schemes: httpSchemes,
     usualPort: 4001,
+    peerPort: { name: "Raft", offset: 1 },
     recognize: (answer, isSecure) => (/^x-rqlite-version:/im.test(answer) ? { isSecure } : undefined),
     configFor: (url, access) => ({ url, ...access }),
     rights: "the permissions status and ready"

@@ -13,7 +13,8 @@ const secure = { isSecure: true, port: 6379 }
 
 /** How any Valkey or Redis is found, in a Cluster or not. */
 export const valkeyAddress = {
-  schemes: { valkey: plain, valkeys: secure, redis: plain, rediss: secure },
+  schemes: { valkey: plain, valkeys: secure, redis: plain, rediss: secure, tls: secure },
+  takesSockets: true,
   variables: { password: ["VALKEYCLI_AUTH", "REDISCLI_AUTH"] },
   recognize,
   explain
@@ -29,6 +30,7 @@ export const valkeyKind = (measureSlots?: MeasureSlots) =>
     check: (engine) => loginProblems(engine, { isUserOptional: true }),
     address: {
       ...valkeyAddress,
+      peerPort: { name: "cluster bus", offset: 10_000 },
       configFor: (url, access) => ({ url, ...access }),
       advice: {
         settings: [

@@ -51,7 +51,7 @@ const measurePlan = Effect.fnUntraced(function* (
   window: Duration.Duration
 ) {
   const cluster = Context.get(parts, ValkeyCluster)
-  const snapshot = yield* Context.get(parts, Placement).read
+  const snapshot = yield* Context.get(parts, SlotMover).readPromptly ?? Context.get(parts, Placement).read
   const names = primaryNames(shards)
   // One short reading may show an imbalance, but it must not add moves between the old primaries to those for a new one.
   const isGrowing = snapshot.nodes.some(
@@ -70,7 +70,7 @@ const measurePlan = Effect.fnUntraced(function* (
     plan: { ...planReport(planned), notes, obstacle: yield* cluster.obstacle },
     unmeasured: [
       keysOnly.length === 0
-        ? `the load beyond this ${Duration.toSeconds(window)} s; the agents measure it all the time`
+        ? `the load over more than ${Duration.toSeconds(window)} s; agents measure it continuously`
         : `processor time and traffic by slot, because cluster-slot-stats-enabled is off on ${fewOf(keysOnly)}; the plan balances keys and memory`
     ]
   }

@@ -15,6 +15,8 @@ export interface Recognized {
   readonly name?: string | undefined
   /** Why Coterie cannot work with it, as the end of a sentence that begins with its address. */
   readonly unfit?: string | undefined
+  /** Another port of the engine answers alike, so `explainOtherPort` is asked. */
+  readonly mayBeOtherPort?: boolean | undefined
 }
 
 /** What `init` writes and prints for an engine. */
@@ -44,6 +46,10 @@ export interface EngineAddress<Values = object> {
   readonly schemes: Readonly<Record<string, { readonly isSecure: boolean; readonly port: number }>>
   /** The port of most installations, for sentences. Default: that of the first scheme. */
   readonly usualPort?: number
+  /** The port for its peers, if that hangs up on a client: its name in sentences, and how far above the port for clients it usually is. */
+  readonly peerPort?: { readonly name: string; readonly offset: number }
+  /** Its driver takes the path of a Unix socket in place of host:port, as in `valkey:///run/valkey.sock`. */
+  readonly takesSockets?: boolean
   /** They apply where the flags give nothing. */
   readonly variables?: EngineVariables
   /** Its servers greet in plain text, and then switch to TLS by themselves. */
@@ -65,6 +71,8 @@ export interface EngineAddress<Values = object> {
   probe?(engine: Values, timeout: Duration.Duration): Effect.Effect<boolean>
   /** One sentence about a port that no kind has recognized, if it is another port of this engine. `engine` holds no login. */
   explainOtherPort?(engine: Values, timeout: Duration.Duration): Effect.Effect<string | undefined>
+  /** The URL of one member, if the address is a proxy that spreads its connections over several. `engine` holds no login. */
+  memberBehindProxy?(engine: Values, timeout: Duration.Duration): Effect.Effect<string | undefined>
   /** One sentence about a server that accepts connections and does not answer, if it is of this kind. `engine` holds no login. */
   explainSilence?(engine: Values, timeout: Duration.Duration): Effect.Effect<string | undefined>
   /** The values that `check` opens and `init` writes. Secrets are not written; the files that hold them are. `given` are the URLs of all addresses on the command line. */

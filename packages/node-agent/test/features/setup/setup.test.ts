@@ -29,6 +29,25 @@ describe("the address of an engine", () => {
     ["admin:a@b/c#d:100%@10.0.0.1:4001", { host: "10.0.0.1", username: "admin", password: "a@b/c#d:100%" }]
   ])("may be %j", (text, expected) => expect(parseTarget(text, kinds)).toMatchObject(expected))
 
+  const secure = { address: "h:6380", password: "a+b=", scheme: { isSecure: true } }
+  it.each([
+    ["rediss://default:a+b=@h:6380/3?ssl_cert_reqs=required", secure],
+    [`REDIS_URL="rediss://:a+b=@h:6380/"`, secure],
+    ["redis-cli --tls -u redis://default:a+b=@h:6380", secure],
+    ["h:6380,password=a+b=,ssl=True,abortConnect=False", secure],
+    ["redis://h:6380?ssl=true&password=a+b=", secure],
+    ["redis+tls://:a+b=@h:6380", secure],
+    ["redis://h?password=a@b,c", { address: "h:6379", password: "a@b,c", scheme: { isSecure: false } }],
+    ["'nats+tls://h'", { address: "h:4222", scheme: { isSecure: true } }],
+    ["etcd://h", { address: "h:2379", scheme: undefined }],
+    ["http://h:4001/?level=weak", { address: "h:4001" }],
+    ["/run/redis.sock", { address: "/run/redis.sock" }],
+    ["redis+unix://:pw@/run/redis.sock?db=2", { address: "/run/redis.sock", password: "pw" }],
+    ["unix:redis.sock", { address: "./redis.sock" }]
+  ])("may be pasted as %s", (text, expected) =>
+    expect(splitAddresses(text).map((one) => parseTarget(one, kinds))).toMatchObject([expected])
+  )
+
   it.each([
     ["u:s3cr3t@db", "needs a port"],
     ["postgres://u:s3cr3t@db:5432", "must begin with one of"],

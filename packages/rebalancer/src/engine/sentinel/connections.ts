@@ -1,7 +1,7 @@
 /** The connections to servers and to Sentinels, which may each have a login of their own. */
 import { Effect, Struct } from "effect"
 
-import { parseAddress, readInfo, textOf } from "../valkey/core/replies.ts"
+import { endpointOf, readInfo, textOf } from "../valkey/core/replies.ts"
 import { causeOf } from "../valkey/readGreeting.ts"
 import { connectionOptions, describeError, makeSend, type Send } from "../valkey/ValkeyClient.ts"
 import type { ValkeyOptions } from "../valkey/ValkeyOptions.ts"
@@ -60,7 +60,7 @@ export const listenForSentinels = Effect.fnUntraced(function* (
 ) {
   const { Redis } = yield* Effect.promise(() => import("ioredis"))
   const client = yield* Effect.acquireRelease(
-    Effect.sync(() => new Redis({ ...parseAddress(address), ...connectionOptions(options) })),
+    Effect.sync(() => new Redis({ ...endpointOf(address), ...connectionOptions(options) })),
     (open) => Effect.sync(() => open.disconnect())
   )
   return yield* Effect.callback<string>((resume) => {

@@ -59,7 +59,7 @@ export const ServerStatus = Schema.Struct({
   users: Schema.optional(Names),
   /** The names of its modules. */
   modules: Schema.optional(Names),
-  /** The optional commands that it refused for lack of a right, such as `ACL USERS`. */
+  /** The optional commands that it refused for lack of a permission, such as `ACL USERS`. */
   denied: Schema.optional(Names),
   /** Only outside a Cluster: the commands that it did not know, such as `CONFIG`. */
   renamed: Schema.optional(Names),

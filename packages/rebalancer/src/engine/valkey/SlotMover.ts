@@ -2,6 +2,7 @@
 import { Context, type Effect } from "effect"
 
 import type { DispatchFailed, PlannedMove } from "../../MigrationDispatcher.ts"
+import type { Placement } from "../../Placement.ts"
 import type { Precheck } from "./checkRights.ts"
 import type { Readiness } from "./core/readiness.ts"
 import type { ClusterUnreachable } from "./readCluster.ts"
@@ -38,6 +39,8 @@ export class SlotMover extends Context.Service<
     readonly forgetFailures: Effect.Effect<void>
     /** Has the next snapshot of `Placement` measure loads for a second instead of `window`, because an operator is waiting for moves. */
     readonly hurry: Effect.Effect<void>
+    /** A snapshot of `Placement` that waits for `window` only if a primary is busy and counts its load. `layerValkey` always gives it. */
+    readonly readPromptly?: Placement["Service"]["read"]
     /** Slots among which a job has found a very large key. Snapshots of `Placement` pin them while their primary has room. */
     readonly largeKeySlots?: Effect.Effect<ReadonlyArray<{ readonly first: number; readonly last: number }>>
     /** A slot that another tool left open, with the remedy; undefined when there is none. */

@@ -3,7 +3,7 @@ import { describeRedisError } from "@coterie/election/describeRedisError"
 import { Duration, Effect, Equal, Redacted, Schema, type Scope } from "effect"
 import type { Redis } from "ioredis"
 
-import { parseAddress } from "./core/replies.ts"
+import { endpointOf } from "./core/replies.ts"
 import type { ValkeyOptions } from "./ValkeyOptions.ts"
 
 /** The package `ioredis`, through which this engine talks to servers, is not installed. */
@@ -58,7 +58,7 @@ export const makeSend: (
     const openedWith = options()
     if (known !== undefined && hasSameLogin(known.openedWith, openedWith)) return known
     if (known !== undefined) retire(known.client)
-    const client = new Redis({ ...parseAddress(address), ...connectionOptions(openedWith) })
+    const client = new Redis({ ...endpointOf(address), ...connectionOptions(openedWith) })
     const connection: Connection = { client, openedWith, problem: undefined }
     connections.set(address, connection)
     client.on("error", (cause: unknown) => void (connection.problem = describeError(cause, openedWith)))

@@ -3,10 +3,10 @@ import { parseHostPort } from "@coterie/membership/hostPort"
 import { duration, timeProblem, withDefault, wrongOption } from "@coterie/membership/options"
 import { Duration, Schema } from "effect"
 
-/** `host:port`; an IPv6 host stands in brackets. */
+/** `host:port`, or the absolute path of a Unix socket. An IPv6 host stands in brackets. */
 const Address = Schema.String.check(
   Schema.makeFilter((text) =>
-    parseHostPort(text) === undefined
+    parseHostPort(text) === undefined && !text.startsWith("/")
       ? "expected an address such as 10.0.0.1:6379, valkey-1:6379 or [fd00::1]:6379"
       : undefined
   )

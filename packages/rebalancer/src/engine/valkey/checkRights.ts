@@ -49,7 +49,7 @@ export const checkRights = Effect.fnUntraced(function* (
     })),
     unchecked: [...Map.groupBy(unchecked, ({ user }) => user)].map(
       ([user, needs]) =>
-        `the user ${user} needs ${rightsIn(needs)} for later steps; that is not checked, because the agent's user lacks +acl|dryrun`
+        `the user ${user} needs ${rightsIn(needs)} for later steps; that is not checked, because Coterie's user lacks +acl|dryrun`
     )
   }
 })

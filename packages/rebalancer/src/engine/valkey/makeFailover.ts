@@ -73,6 +73,6 @@ const refused = ({ address, detail, message }: ValkeyCommandFailed): FailoverFai
   detail.startsWith("NOPERM")
     ? new FailoverFailed({
         kind: "denied",
-        detail: `${address} refuses CLUSTER FAILOVER; grant the agent's user +cluster|failover on every server`
+        detail: `${address} refuses CLUSTER FAILOVER; grant Coterie's user +cluster|failover on every server`
       })
     : new FailoverFailed({ kind: "blocked", detail: message })

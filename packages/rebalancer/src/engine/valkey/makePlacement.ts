@@ -19,6 +19,8 @@ export interface ClusterPlacement {
   readonly restart: (moved: ReadonlyArray<number>) => Effect.Effect<void>
   /** Has the snapshot under way, or else the next one, measure loads for a second at most. */
   readonly hurry: Effect.Effect<void>
+  /** A snapshot that waits for a second reading only if a primary has load to measure. */
+  readonly readPromptly: Placement["Service"]["read"]
 }
 
 /** Loads are measured over at least this long when an operator is waiting. A drain moves all slots, so rough loads will do. */
@@ -47,33 +49,39 @@ export const makePlacement = (cluster: Cluster): ClusterPlacement => {
     return { view, loads }
   })
 
-  const read = Effect.gen(function* () {
-    const first = yield* compare
-    // After a move, a fail-over or a restart it takes another reading to compare with.
-    const { loads, view } = first.loads._tag === "Known" ? first : yield* compare
-    if (loads._tag === "Known") {
-      const rules = rulesOf(options())
-      const { waits } = yield* cluster.readiness(view)
-      const snapshot = snapshotOf(view, loads.load, rules, cluster.slotsWithLargeKeys())
-      yield* judge.take(snapshot.shards.load)
-      return withWaits(snapshot, waits)
-    }
-    return yield* new PlacementUnavailable({ detail: explainUnknownLoads(view, loads.slots) })
+  const compareIfLoaded = Effect.gen(function* () {
+    const { reading, view } = yield* take
+    last = reading
+    const isLoaded = view.primaries.some(
+      ({ address, usage }) => usage.isIdle !== true && !reading.keysOnly.includes(address)
+    )
+    // Compared with itself, a reading shows keys and memory, and no rates.
+    const earlier = { ...reading, atMillis: reading.atMillis - 1000 }
+    return isLoaded ? yield* compare : { view, loads: loadsBetween(earlier, reading) }
   })
 
-  return {
-    service: {
-      isCpuRelative: true,
-      read: read.pipe(
-        Effect.mapError((error) =>
-          error._tag === "PlacementUnavailable"
-            ? error
-            : new PlacementUnavailable({ detail: explainError(error) })
-        ),
-        Effect.ensuring(hurried.close),
-        turn.withPermits(1)
-      )
+  const readBy = Effect.fnUntraced(
+    function* (measure: typeof compare) {
+      const first = yield* measure
+      // After a move, a fail-over or a restart it takes another reading to compare with.
+      const { loads, view } = first.loads._tag === "Known" ? first : yield* compare
+      if (loads._tag === "Known") {
+        const rules = rulesOf(options())
+        const { waits } = yield* cluster.readiness(view)
+        const snapshot = snapshotOf(view, loads.load, rules, cluster.slotsWithLargeKeys())
+        yield* judge.take(snapshot.shards.load)
+        return withWaits(snapshot, waits)
+      }
+      return yield* new PlacementUnavailable({ detail: explainUnknownLoads(view, loads.slots) })
     },
+    Effect.mapError(unavailable),
+    Effect.ensuring(hurried.close),
+    (read) => turn.withPermits(1)(read)
+  )
+
+  return {
+    service: { isCpuRelative: true, read: readBy(compare) },
+    readPromptly: readBy(compareIfLoaded),
     hurry: Effect.asVoid(hurried.open),
     restart: (moved) => {
       judge.expect(moved)
@@ -84,6 +92,11 @@ export const makePlacement = (cluster: Cluster): ClusterPlacement => {
     }
   }
 }
+
+const unavailable = (
+  error: PlacementUnavailable | Parameters<typeof explainError>[0]
+): PlacementUnavailable =>
+  error._tag === "PlacementUnavailable" ? error : new PlacementUnavailable({ detail: explainError(error) })
 
 /** Reads the counters, and switches them on where they are off and that is allowed. */
 const takeReading = Effect.fnUntraced(function* (cluster: Cluster) {

@@ -4,7 +4,7 @@ import { connect } from "node:net"
 import { type SilenceCause, silenceOf } from "@coterie/election"
 import { Effect } from "effect"
 
-import { parseAddress } from "./core/replies.ts"
+import { endpointOf } from "./core/replies.ts"
 import { ValkeyCommandFailed } from "./ValkeyClient.ts"
 
 /** Fails again; where the connection broke without a known cause, with the server's own words if it has any. */
@@ -23,7 +23,7 @@ export const withGreeting = Effect.fnUntraced(function* (failure: ValkeyCommandF
  */
 const readGreeting = (address: string): Effect.Effect<string | undefined> =>
   Effect.acquireUseRelease(
-    Effect.sync(() => connect(parseAddress(address))),
+    Effect.sync(() => connect(endpointOf(address))),
     (socket) =>
       Effect.callback<string | undefined>((resume) => {
         socket.once("data", (data) => resume(Effect.succeed(/^-(.{1,200})/.exec(String(data))?.[1])))

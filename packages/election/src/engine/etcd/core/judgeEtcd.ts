@@ -48,7 +48,7 @@ const unchecked = (facts: EtcdFacts): ReadonlyArray<Unchecked> => {
     ...(facts.data === undefined ? [dataUnread] : uncompared(facts)),
     ...(blind.length === 0 ? [] : [metrics]),
     {
-      what: "whether your own requests succeed: their logins, rights, sizes, watches and leases",
+      what: "whether your own requests succeed: their credentials, ACLs, sizes, watches and leases",
       needs: "their own errors",
       isLimit: true
     }

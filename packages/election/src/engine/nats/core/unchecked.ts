@@ -21,7 +21,7 @@ const neverChecked: ReadonlyArray<Unchecked> = [
     needs: "a comparison of their configuration files"
   },
   {
-    what: "whether your own requests succeed: their logins, rights, subjects and sizes, consumers' deliveries, and placing or scaling a stream",
+    what: "whether your own requests succeed: their credentials, ACLs, subjects and sizes, consumers' deliveries, and placing or scaling a stream",
     needs: "their own errors"
   },
   {

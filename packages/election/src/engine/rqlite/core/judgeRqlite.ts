@@ -62,7 +62,7 @@ const unchecked = (facts: RqliteFacts): ReadonlyArray<Unchecked> => {
       needs: "a check at each node's URL"
     },
     {
-      what: "whether your own statements succeed: their logins and rights, also when forwarded, SQLite's limits, PRAGMAs and full-text indexes, a full disk, and queued writes",
+      what: "whether your own statements succeed: their credentials and ACLs, also when forwarded, SQLite's limits, PRAGMAs and full-text indexes, a full disk, and queued writes",
       needs: "their own errors",
       isLimit: true
     }

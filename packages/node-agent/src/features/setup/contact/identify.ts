@@ -5,8 +5,8 @@ import { connect as connectSecurely, type ConnectionOptions } from "node:tls"
 import { Deferred, Duration, Effect, Latch } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { isEnough, question, recognize, type Server } from "../core/greeting.ts"
-import { anyOf, type FindableKind, type Target, usualPorts } from "../core/target.ts"
+import { isEnough, proxyIn, question, recognize, type Server } from "../core/greeting.ts"
+import { anyOf, type FindableKind, isSocket, type Target, usualPorts } from "../core/target.ts"
 
 /** What a server said until it had said enough, hung up, or the time was over. */
 interface Heard {
@@ -28,12 +28,14 @@ const answerLengthMax = 262_144
 
 const speaksHttp = ({ address }: FindableKind): boolean => "http" in address.schemes
 
-const listen = Effect.fnUntraced(function* ({ host, port, scheme }: Target, { timeout, request, tls }: Call) {
+const listen = Effect.fnUntraced(function* (target: Target, { timeout, request, tls }: Call) {
+  const { address, host, port, scheme } = target
+  const place = isSocket(target) ? { path: address } : { host, port }
   const socket = yield* Effect.acquireRelease(
     Effect.sync((): Socket =>
       tls
-        ? connectSecurely({ host, port, ...tls, ...(isIP(host) === 0 && { servername: host }) })
-        : connect({ host, port })
+        ? connectSecurely({ ...place, ...tls, ...(isIP(host) === 0 && { servername: host }) })
+        : connect(place)
     ),
     (open) => Effect.sync(() => open.destroy())
   )
@@ -74,6 +76,8 @@ const listen = Effect.fnUntraced(function* ({ host, port, scheme }: Target, { ti
 export interface UnknownServer {
   readonly kind: undefined
   readonly isSecure: boolean
+  /** It hung up without a word, as a port for peers does. */
+  readonly hasHungUp: boolean
   /** What to tell the operator. */
   readonly failure: CliFailure
 }
@@ -97,7 +101,9 @@ export const identify = Effect.fnUntraced(function* (
     // A reverse proxy needs the host's name.
     const needsHost =
       first.answer.startsWith("HTTP/") && recognize(kinds, first.answer, isSecure) === undefined
-    const heard = needsHost ? yield* listen(target, { ...call, request: question(target.address) }) : first
+    const heard = needsHost
+      ? yield* listen(target, { ...call, request: question(isSocket(target) ? "localhost" : target.address) })
+      : first
     const server = recognize(kinds, heard.answer, isSecure)
     if (server !== undefined) return server
     attempts.push({ ...heard, isSecure })
@@ -108,7 +114,8 @@ export const identify = Effect.fnUntraced(function* (
       isStalled(attempt) ||
       (attempt.isSecure && !/^(ERR_SSL|EPROTO|ETIMEDOUT|ECONNRESET)/.test(attempt.error ?? ""))
   )
-  return { kind: undefined, isSecure, failure: explainUnknownServer(target, kinds, attempts) }
+  const hasHungUp = attempts.every(({ answer }) => answer === "")
+  return { kind: undefined, isSecure, hasHungUp, failure: explainUnknownServer(target, kinds, attempts) }
 })
 
 const unreachable = (detail: string) => new CliFailure({ code: exitCode.unreachable, detail })
@@ -119,6 +126,10 @@ const explainNoConnection = (
   kinds: ReadonlyArray<FindableKind>,
   code: string | undefined
 ): string => {
+  if (code === "ENOENT")
+    return `there is no Unix socket at ${address}; check the path, and that the server runs`
+  if (code === "EACCES" && isSocket({ address }))
+    return `this user may not open ${address}; run check as a user of the socket's group`
   if (code === "ECONNREFUSED")
     return `nothing listens at ${address}; if the server has stopped, read its log, and check another member; ${usualPorts(kinds)}`
   return code === "ENOTFOUND" || code === "EAI_AGAIN"
@@ -158,6 +169,11 @@ const explainUnknownServer = (
 ): CliFailure => {
   if (attempts.some(({ answer }) => answer.includes("/openapi.json lists them")))
     return refused(`${address} is a Coterie agent, not an engine; use coterie status --endpoint ${address}`)
+  const [proxy] = attempts.flatMap(({ answer }) => proxyIn(answer) ?? [])
+  if (proxy !== undefined)
+    return refused(
+      `${address} is the proxy ${proxy}, and no engine answers through it; give the address of a member; ${usualPorts(kinds)}`
+    )
   if (attempts.some(isStalled))
     return unreachable(
       `${address} accepts TLS but does not answer in time; it may be busy, as etcd is during a defragmentation; run check at another member, or raise --timeout`

@@ -1,23 +1,44 @@
 /** From an address to an engine of a known kind, with the login and the TLS that it gets. */
-import { createSecureContext } from "node:tls"
-
 import { listed } from "@coterie/election/rules"
-import { Effect, Redacted, Result, Struct } from "effect"
+import { Effect, Result, Struct } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { readTls } from "../../../runtime/engines/credentials.ts"
 import type { Access } from "../../../runtime/engines/EngineAddress.ts"
 import type { Server } from "../core/greeting.ts"
-import { anyOf, type FindableKind, type Target, urlOf } from "../core/target.ts"
+import { anyOf, type FindableKind, isSocket, parseTarget, type Target, urlOf } from "../core/target.ts"
 import { chooseLogin } from "./chooseLogin.ts"
 import type { Contact } from "./Contact.ts"
-import { identify } from "./identify.ts"
+import { findServer } from "./findServer.ts"
 import type { Defaults } from "./readDefaults.ts"
 import type { Endpoints } from "./readEndpoints.ts"
 import { readAccess } from "./readLogin.ts"
 
-/** Fails with one sentence for a wrong flag or kind of server. */
+/** Fails with one sentence for a wrong flag or kind of server. Behind a load balancer it goes to one member, because the answers of several would mix. */
 export const makeContact = Effect.fnUntraced(function* (
+  endpoints: Endpoints,
+  target: Target,
+  limits: Pick<Contact, "deadlineMillis" | "timeout">
+) {
+  const contact = yield* contactAt(endpoints, target, limits)
+  const { access, address, isSecure, kind, timeout, url } = contact
+  const engine = kind.address.configFor(url, Struct.pick(access, ["tls"]))
+  const memberUrl = yield* kind.address.memberBehindProxy?.(engine, timeout) ?? Effect.undefined
+  const member = parseTarget(memberUrl ?? "", endpoints.kinds)
+  if (typeof member === "string" || isSocket(member) || member.scheme?.isSecure !== isSecure) return contact
+  const direct = yield* contactAt(
+    endpoints,
+    { ...member, ...Struct.pick(target, ["username", "password"]) },
+    limits
+  ).pipe(Effect.orElseSucceed(() => contact))
+  const proxy = `${address} is a proxy in front of several members of ${kind.title}`
+  const remark =
+    direct === contact
+      ? `${proxy}, so their answers may mix; run check where ${member.address} can be reached`
+      : `${proxy}; using ${member.address}`
+  return { ...direct, remarks: [...direct.remarks, remark] } satisfies Contact
+})
+
+const contactAt = Effect.fnUntraced(function* (
   endpoints: Endpoints,
   target: Target,
   limits: Pick<Contact, "deadlineMillis" | "timeout">
@@ -105,68 +126,6 @@ const findWithAnyTls = Effect.fnUntraced(function* (
   )
 })
 
-const findServer = Effect.fnUntraced(function* (
-  target: Target,
-  kinds: ReadonlyArray<FindableKind>,
-  { access, timeout }: Pick<Contact, "access" | "timeout">
-) {
-  const { kinds: named = [], isSecure = false } = target.scheme ?? {}
-  // A kind that cannot recognize its servers goes by the scheme alone.
-  const assumed = named
-    .filter(({ address }) => address.recognize === undefined)
-    .map((kind): Server => ({ kind, isSecure }))
-  if (assumed[0] !== undefined && assumed.length === named.length) return assumed[0]
-  const found = yield* identify(target, kinds, { timeout, tls: yield* tlsOptions(access) })
-  if (found.kind !== undefined) return found
-  const engineOf = (kind: FindableKind, hasTls: boolean) =>
-    kind.address.configFor(urlOf(kind, hasTls, target.address), Struct.pick(access, ["tls"]))
-  if (found.failure.code === exitCode.unreachable) {
-    const sentences = yield* Effect.forEach(
-      named.length === 0 ? kinds : named,
-      (kind) =>
-        kind.address.explainSilence?.(engineOf(kind, access.tls !== undefined), timeout) ?? Effect.undefined,
-      { concurrency: "unbounded" }
-    )
-    const detail = sentences.find((sentence) => sentence !== undefined) ?? found.failure.detail
-    return yield* new CliFailure({ code: exitCode.unreachable, detail })
-  }
-  for (const kind of kinds) {
-    const server: Server = { kind, isSecure: found.isSecure }
-    if (yield* kind.address.probe?.(engineOf(kind, found.isSecure), timeout) ?? Effect.succeed(false))
-      return server
-  }
-  return (
-    assumed[0] ??
-    (yield* refuseOtherPort(kinds, (kind) => engineOf(kind, found.isSecure), timeout, found.failure))
-  )
-})
-
-const refuseOtherPort = Effect.fnUntraced(function* (
-  kinds: ReadonlyArray<FindableKind>,
-  engineOf: (kind: FindableKind) => object,
-  timeout: Contact["timeout"],
-  otherwise: CliFailure
-) {
-  for (const kind of kinds) {
-    const detail = yield* kind.address.explainOtherPort?.(engineOf(kind), timeout) ?? Effect.undefined
-    if (detail !== undefined) return yield* new CliFailure({ code: exitCode.refused, detail })
-  }
-  return yield* otherwise
-})
-
-const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
-
-const tlsOptions = Effect.fnUntraced(function* ({ tls }: Access) {
-  if (tls === undefined) return {}
-  const { key, ...rest } = yield* Effect.mapError(readTls(tls, "backend"), ({ detail }) => usage(detail))
-  const options = { ...rest, ...(key && { key: Redacted.value(key) }) }
-  const secureContext = yield* Effect.try({
-    try: () => createSecureContext(options),
-    catch: () => usage("--tls-cert and --tls-key must be a certificate and its own key, without a passphrase")
-  })
-  return { secureContext, rejectUnauthorized: tls.verify }
-})
-
 /** A login that was meant for TLS must never travel in plain text. */
 const whyUnfit = (
   { address, scheme }: Target,
@@ -174,6 +133,8 @@ const whyUnfit = (
   { tls }: Access
 ): string | undefined => {
   const right = urlOf(kind, isSecure, address)
+  if (isSocket({ address }) && kind.address.takesSockets !== true)
+    return `is a Unix socket of ${kind.title}, which Coterie reads only over TCP; give a client URL with a host and a port`
   if (scheme?.kinds.includes(kind) === false)
     return `is ${kind.title}, not ${anyOf(scheme.kinds)}; use ${right}, or correct the port`
   if (!isSecure && (scheme?.isSecure === true || tls !== undefined))

@@ -1,4 +1,6 @@
 /** From the command line to the addresses at which an engine may answer. It contacts nothing. */
+import { resolve } from "node:path"
+
 import { listed } from "@coterie/election/rules"
 import { Effect, Option, Redacted } from "effect"
 
@@ -12,6 +14,7 @@ import { engineKindsOf } from "../../../runtime/engines/Engines.ts"
 import {
   type FindableKind,
   findableKinds,
+  isSocket,
   parseTarget,
   splitAddresses,
   type Target,
@@ -59,7 +62,7 @@ export const readEndpoints = Effect.fnUntraced(function* (
       const target = parseTarget(text, kinds)
       return typeof target === "string"
         ? Effect.fail(usage(`${source === undefined ? "" : `${source}: `}${target}${unfindable(all)}`))
-        : Effect.succeed(target)
+        : Effect.succeed(isSocket(target) ? { ...target, address: resolve(target.address) } : target)
     }
   )
   if (first === undefined) return yield* usage(noAddress)

@@ -24,3 +24,16 @@ export const recognize = (
     const found = kind.address.recognize?.(answer, isSecure)
     return found === undefined ? [] : [{ ...found, kind }]
   })[0]
+
+/** What well-known proxies say when they answer by themselves. */
+const proxies = {
+  Envoy: /^server: (istio-)?envoy|^-downstream protocol error/im,
+  nginx: /^server: (nginx|openresty)/im,
+  HAProxy: /No server is available to handle this request/,
+  Caddy: /^server: caddy/im,
+  "AWS Elastic Load Balancing": /^server: awselb/im
+}
+
+/** The name of the proxy that gave this answer. */
+export const proxyIn = (answer: string): string | undefined =>
+  Object.entries(proxies).find(([, words]) => words.test(answer))?.[0]

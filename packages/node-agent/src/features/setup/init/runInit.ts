@@ -4,6 +4,7 @@ import { join } from "node:path"
 import { listed, plural } from "@coterie/election/rules"
 import { Effect, Option, Redacted, References, Schema } from "effect"
 
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { noteLines } from "../../../cli/print/describeProblems.ts"
 import { note, type Paint, printReport } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"
@@ -18,6 +19,7 @@ import { atAnyMember } from "../contact/atAnyMember.ts"
 import { openNode } from "../contact/openNode.ts"
 import { readEndpoints } from "../contact/readEndpoints.ts"
 import { agentPlaces } from "../core/agentPlaces.ts"
+import { isSocket } from "../core/target.ts"
 import type { InitFlags } from "../flags.ts"
 import { configText, keysFile, schemaFile } from "./configText.ts"
 import { findMembers, isLocal } from "./findMembers.ts"
@@ -43,10 +45,14 @@ const InitReport = Schema.Struct({
 /** The longest list that `membership.peers` takes. */
 const agentsMax = 64
 
+const needsTcp = "agents reach an engine over TCP; give HOST:PORT in place of the Unix socket"
+
 /** Writes the files, and prints the next step. */
 export const runInit = Effect.fnUntraced(
   function* (features: ReadonlyArray<Feature>, flags: InitFlags) {
     const { endpoints } = yield* readEndpoints(features, flags.urls, flags)
+    if (endpoints.targets.some(isSocket))
+      return yield* new CliFailure({ code: exitCode.usage, detail: needsTcp })
     const contact = yield* atAnyMember(endpoints, Effect.succeed)
     for (const remark of contact.remarks) yield* note(`coterie: ${remark}`)
     const { kind } = contact

@@ -15,7 +15,7 @@ const blocksIn = (groups: ReadonlyArray<Group>) => ({
 /** Without the Sentinels' answers, a primary looks as if no replica could take over from it. */
 const unreadSentinels = ({ shards, unheard }: SentinelFacts): ReadonlyArray<Unchecked> => {
   if (unheard !== undefined) {
-    const right = unheard === "denied" ? ", or the rights +subscribe &__sentinel__:hello" : ""
+    const right = unheard === "denied" ? ", or the permissions +subscribe &__sentinel__:hello" : ""
     const needs = `the address of a Sentinel${right}`
     return [{ what: "the Sentinels, if there are any", needs, blocks: blocksIn(shards) }]
   }

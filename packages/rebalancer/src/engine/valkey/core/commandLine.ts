@@ -7,6 +7,7 @@ export const clientOf = ({ name }: ServerVersion): string => (name === "Valkey" 
 
 /** The client's options for an address. */
 export const hostAndPort = (address: string): string => {
+  if (address.startsWith("/")) return `-s ${quote(address)}`
   const { host, port } = parseAddress(address)
   return `-h ${quote(host)} -p ${port}`
 }

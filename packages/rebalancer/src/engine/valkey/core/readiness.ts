@@ -67,7 +67,7 @@ export const waitBetween = (waits: ReadonlyArray<SlotWait>, from: string, to: st
   waits.find(({ shard, sources }) => shard === to && sources.includes(from))
 
 const uncheckedCode =
-  "only the numbers of function libraries and functions are compared before slots move; grant the agent's user +function|list to compare their code"
+  "only the numbers of function libraries and functions are compared before slots move; grant Coterie's user +function|list to compare their code"
 
 /** Returns the end of the sentence "… gets no slots"; undefined when the target passes. */
 type Check = (target: Candidate, source: Candidate, owners: ReadonlyArray<Candidate>) => string | undefined

@@ -8,14 +8,14 @@ interface FailedCommand {
   readonly detail: string
 }
 
-/** Names the server and the cause, and the right that the agent's user lacks, if that is the cause. */
+/** Names the server and the cause, and the permission that the user lacks, if that is the cause. */
 export const explainCommandFailure = ({ address, command, detail, isRefusal }: FailedCommand): string => {
   if (!isRefusal) return `${address} does not answer: ${detail}`
   const remedy = detail.startsWith("NOPERM")
-    ? `; grant the agent's user ${rightFor(command)} on every server`
+    ? `; grant Coterie's user ${rightFor(command)} on every server`
     : ""
   return `${address} refuses ${command}: ${detail}${remedy}`
 }
 
-/** The right that allows a command, such as `+cluster|forget`. */
+/** The permission that allows a command, such as `+cluster|forget`. */
 export const rightFor = (command: string): string => `+${command.toLowerCase().replace(" ", "|")}`

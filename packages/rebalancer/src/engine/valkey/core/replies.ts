@@ -81,6 +81,10 @@ export const parseAddress = (address: string): { readonly host: string; readonly
   return { host: address.slice(0, colon).replaceAll(/^\[|\]$/g, ""), port: Number(address.slice(colon + 1)) }
 }
 
+/** Where to connect: at the path of a Unix socket, or at a host and a port. */
+export const endpointOf = (address: string): ReturnType<typeof parseAddress> | { readonly path: string } =>
+  address.startsWith("/") ? { path: address } : parseAddress(address)
+
 /** Reads `CLUSTER GETSLOTMIGRATIONS`, newest first. */
 export const readMigrations = (reply: unknown): ReadonlyArray<Migration> =>
   listOf(reply).map((entry) => {

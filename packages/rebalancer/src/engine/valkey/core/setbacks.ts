@@ -52,10 +52,10 @@ const grantReplication =
 
 /** The servers give causes as text only. */
 const remedies: ReadonlyArray<readonly [RegExp, string]> = [
-  [/NOPERM.*'cluster\|migration'/, "grant the agent's user +cluster|migration on every server"],
+  [/NOPERM.*'cluster\|migration'/, "grant Coterie's user +cluster|migration on every server"],
   [
     /NOPERM.*'cluster\|(migrateslots|getslotmigrations)'/,
-    "grant the agent's user +cluster|migrateslots +cluster|getslotmigrations on every server"
+    "grant Coterie's user +cluster|migrateslots +cluster|getslotmigrations on every server"
   ],
   [
     /NOAUTH|WRONGPASS|AUTH/,

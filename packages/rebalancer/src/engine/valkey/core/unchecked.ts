@@ -14,7 +14,7 @@ const neverChecked: ReadonlyArray<Unchecked> = [
     isLimit: true
   },
   {
-    what: "whether your own commands succeed: their logins, rights, scripts, buffers and maps of the slots",
+    what: "whether your own commands succeed: their credentials, ACLs, scripts, buffers and maps of the slots",
     needs: "their own errors",
     isLimit: true
   },
@@ -32,11 +32,11 @@ const isUnexplained = (server: ClusterServer): boolean =>
 const isGranted = ({ answering }: ServerFacts, command: string): boolean =>
   !answering.some(({ answer }) => answer.denied?.includes(command) === true)
 
-/** What a server was not asked, or is too old to tell, is a limit. A right that it denied is not. */
+/** What a server was not asked, or is too old to tell, is a limit. A permission that it denied is not. */
 const lacking = (facts: ServerFacts, command: string, otherwise: string) =>
   isGranted(facts, command)
     ? { needs: otherwise, isLimit: true }
-    : { needs: `the right ${rightFor(command)}` }
+    : { needs: `the permission ${rightFor(command)}` }
 
 const loadedIn = ({ answering }: ServerFacts) =>
   answering.filter(({ answer }) => fieldOf(answer, "loading") !== "1")
@@ -78,7 +78,7 @@ export const uncheckedAtServers = (facts: ServerFacts, dependents: Dependents): 
       what: "the servers' settings, such as those for snapshots and replication",
       needs: facts.answering.some(({ answer }) => lacksConfig(answer))
         ? "the command CONFIG, under that name"
-        : "the right +config|get",
+        : "the permission +config|get",
       blocks: {
         ...blocksPromotion(dependents.settings, lacksSettings),
         // `INFO` shows that `min-replicas-to-write` is set, but not how many replicas it demands.
@@ -97,7 +97,7 @@ export const uncheckedAtServers = (facts: ServerFacts, dependents: Dependents): 
     {
       isMissing: facts.answering.some(({ answer }) => answer.users === undefined),
       what: "whether all servers have the same users",
-      ...lacking(facts, "ACL USERS", "coterie check with +acl|users"),
+      ...lacking(facts, "ACL USERS", "coterie check, and the command ACL USERS"),
       blocks: blocksPromotion(dependents.users, ({ denied = [] }) => denied.includes("ACL USERS"))
     }
   ]),
@@ -115,13 +115,13 @@ export const uncheckedIn = (facts: ClusterFacts): ReadonlyArray<Unchecked> => [
     {
       isMissing: loadedIn(facts).some(({ answer }) => fieldOf(answer, "cluster_state") === undefined),
       what: "whether the servers say CLUSTERDOWN",
-      needs: "the right +cluster|info",
+      needs: "the permission +cluster|info",
       blocks: { stop: namesOf(facts.servers) }
     },
     {
       isMissing: !isGranted(facts, "CLUSTER LINKS") && facts.servers.some(isUnexplained),
       what: "whether a server that refuses connections runs at another address",
-      needs: "the right +cluster|links"
+      needs: "the permission +cluster|links"
     },
     {
       isMissing: facts.answering.some(
@@ -129,11 +129,7 @@ export const uncheckedIn = (facts: ClusterFacts): ReadonlyArray<Unchecked> => [
           node.slots.length > 0 && answer.summary.keys > 0 && answer.hiddenKeys === undefined
       ),
       what: "keys in slots that their server does not own",
-      ...lacking(
-        facts,
-        "CLUSTER SLOT-STATS",
-        "coterie check with +cluster|slot-stats, on Valkey 8 or Redis 8.2"
-      )
+      ...lacking(facts, "CLUSTER SLOT-STATS", "coterie check, and at least Valkey 8 or Redis 8.2")
     }
   ]),
   // In a Cluster, `+acl|users` is optional.

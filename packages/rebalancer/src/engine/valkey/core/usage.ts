@@ -14,6 +14,8 @@ export interface Usage {
   readonly evicts: boolean
   /** How long its main thread has worked since the start. */
   readonly busySeconds: number
+  /** Whether it has lately run hardly more commands than replication and monitoring cause. */
+  readonly isIdle?: boolean
   /** Whether a child process of Valkey is sending slots, or hangs after a migration that failed. */
   readonly hasMigrationFork?: boolean
 }
@@ -32,6 +34,8 @@ const notData = [
   "mem_cluster_slot_migration_output_buffer"
 ]
 
+const idleCommandsPerSecond = 50
+
 /** Reads the default sections of `INFO`. */
 export const readUsage = (info: string): Usage => {
   const count = (name: string): number => Number(readInfo(info, name) ?? 0)
@@ -45,6 +49,7 @@ export const readUsage = (info: string): Usage => {
     limitBytes: count("maxmemory") || count("total_system_memory") || Infinity,
     hasMaxmemory: count("maxmemory") > 0,
     evicts: count("maxmemory") > 0 && readInfo(info, "maxmemory_policy") !== "noeviction",
+    isIdle: count("instantaneous_ops_per_sec") < idleCommandsPerSecond,
     hasMigrationFork: count("slot_migration_fork_in_progress") > 0,
     // With I/O threads the main thread spins while it waits. Valkey 9.1 reports the time without that.
     busySeconds:

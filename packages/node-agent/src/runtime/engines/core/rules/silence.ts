@@ -44,7 +44,7 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
         },
   login: ({ at, detail, name }) => ({
     summary: `${name} runs${at}, but refuses the login (${detail})`,
-    remedy: "give Coterie's user the same password and rights on every member"
+    remedy: "give Coterie's user the same password and permissions on every member"
   }),
   loading: ({ name }) => ({ summary: `${name} is still loading its data` }),
   staleAddress: ({ at, detail, hasQuorum, name }) => ({
@@ -112,13 +112,13 @@ export const silent = rule({
 - \`timedOut\`: it does not answer in time, or there is no route to it.
 - \`nameNotFound\`: DNS does not have its name.
 - \`certificate\`: the TLS handshake fails.
-- \`login\`: it refuses the password or a right.
+- \`login\`: it refuses the password or a permission.
 - \`loading\`: it says that it is still loading its data.
 - \`staleAddress\`: another node answers at its address.
 - \`otherCluster\`: the node at its address belongs to another cluster.
 - \`unknown\`: only the other members say that it is gone.`,
     remedy:
-      "Start the member, or wait while it loads. If it runs, check the network, the address that it announces, its certificate, and that Coterie's user has the same password and rights on every member. Keep clients away from a node of another cluster. Remove a member only if it is gone for good, and the rest have a quorum."
+      "Start the member, or wait while it loads. If it runs, check the network, the address that it announces, its certificate, and that Coterie's user has the same password and permissions on every member. Keep clients away from a node of another cluster. Remove a member only if it is gone for good, and the rest have a quorum."
   }
 })
 

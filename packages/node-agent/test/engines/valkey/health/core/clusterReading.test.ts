@@ -503,9 +503,9 @@ describe("the findings about a Valkey Cluster", () => {
         ({ needs }) => needs
       ),
       [
-        "coterie check with +cluster|slot-stats, on Valkey 8 or Redis 8.2",
-        "the right +config|get",
-        "coterie check with +acl|users",
+        "coterie check, and at least Valkey 8 or Redis 8.2",
+        "the permission +config|get",
+        "coterie check, and the command ACL USERS",
         "reading all of the data",
         "their own errors",
         "monitoring over time"

@@ -69,7 +69,7 @@ it("tells which server may come back empty, where the settings cannot be read", 
 
 it.each([
   [1, /its log says why/],
-  [2, /for lack of a right/]
+  [2, /for lack of a permission/]
 ])(
   "does not take its own denied command for one of the replica's, with %i refusals between two looks",
   (rise, remedy) => {

@@ -182,7 +182,7 @@ const howToLink = (primary: Answering, replica: Answering): string => {
     return `it still connects to ${host}, the primary's former address; restart it, and keep its files`
   if (dialsTlsInPlain(answer)) return "it has tls-cluster without tls-replication: set tls-replication yes"
   if (isRefusingRights(primary))
-    return `its primary is refusing commands for lack of a right: see ACL LOG there, and give the replica's ${loginSetting(answer, "user")} +psync +sync +replconf +ping`
+    return `its primary is refusing commands for lack of a permission: see ACL LOG there, and give the replica's ${loginSetting(answer, "user")} +psync +sync +replconf +ping`
   return isRefusingLogins(primary)
     ? `its primary is refusing logins: check ${loginSetting(answer, "auth")} and ${loginSetting(answer, "user")} on the replica`
     : `its log says why it cannot sync with ${dialedBy(replica)}`

@@ -1,0 +1,121 @@
+import { type AddressInfo, connect, createServer, type Socket } from "node:net"
+import { join } from "node:path"
+
+import { requireEngine, startEtcdCluster, startValkeyCluster } from "@coterie/tools-engines"
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import { assert, describe, it } from "@effect/vitest"
+import { Duration, Effect, FileSystem, Option } from "effect"
+
+import { builtInEngines } from "../../../../src/engines/builtIn.ts"
+import { checkEngine } from "../../../../src/features/setup/check/checkEngine.ts"
+import { makeContact } from "../../../../src/features/setup/contact/makeContact.ts"
+import { findableKinds, parseTarget } from "../../../../src/features/setup/core/target.ts"
+import type { LoginFlags } from "../../../../src/features/setup/flags.ts"
+
+const none = Option.none()
+const flags: LoginFlags = {
+  username: none,
+  passwordFile: none,
+  credentialsFile: none,
+  systemUsername: none,
+  systemPasswordFile: none,
+  systemCredentialsFile: none,
+  tlsCa: none,
+  tlsCert: none,
+  tlsKey: none
+}
+
+const contactAt = (address: string) => {
+  const kinds = findableKinds(builtInEngines)
+  const target = parseTarget(address, kinds)
+  if (typeof target === "string") throw new Error(target)
+  const endpoints = {
+    kinds,
+    unfindable: "",
+    targets: [target] as const,
+    source: undefined,
+    flags,
+    defaults: []
+  }
+  const limits = { timeout: Duration.seconds(20), deadlineMillis: Number.MAX_SAFE_INTEGER }
+  return Effect.provide(makeContact(endpoints, target, limits), NodeServices.layer)
+}
+
+const refusalAt = (address: string) => Effect.map(Effect.flip(contactAt(address)), ({ detail }) => detail)
+
+const listen = Effect.fnUntraced(function* (serve: (socket: Socket) => void) {
+  const server = yield* Effect.acquireRelease(
+    Effect.sync(() => createServer((socket) => serve(socket.on("error", () => {})))),
+    (open) => Effect.sync(() => open.close())
+  )
+  yield* Effect.callback((resume) => void server.listen(0, "127.0.0.1", () => resume(Effect.void)))
+  return `127.0.0.1:${(server.address() as AddressInfo).port}`
+})
+
+const slow = { timeout: 120_000 }
+
+describe.skipIf(!requireEngine("etcd", "other ports of etcd").available)("etcd", () => {
+  it.live(
+    "is named at its peer port, and is read at one member behind a load balancer",
+    () =>
+      Effect.gen(function* () {
+        const { nodes } = yield* startEtcdCluster()
+        assert.include(
+          yield* refusalAt(`127.0.0.1:${nodes[1].ports["peer"]}`),
+          `is the peer port of etcd; try ${nodes[1].url}`
+        )
+        let turn = 0
+        const balancer = yield* listen((socket) => {
+          const member = connect(nodes[turn++ % 3].ports["client"], "127.0.0.1").on("error", () => {})
+          socket.pipe(member).pipe(socket)
+        })
+        const { remarks, url } = yield* contactAt(balancer)
+        assert.include(
+          nodes.map((node) => node.url),
+          url
+        )
+        assert.include(remarks.join(), "is a proxy in front of several members")
+      }),
+    slow
+  )
+})
+
+describe.skipIf(!requireEngine("valkey", "a Unix socket of Valkey").available)("Valkey", () => {
+  it.live(
+    "is read through a Unix socket",
+    () =>
+      Effect.gen(function* () {
+        const path = join(yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped(), "valkey.sock")
+        yield* startValkeyCluster({ primaries: 1, extraConfiguration: () => `unixsocket ${path}` })
+        const { judgement } = yield* checkEngine(yield* contactAt(`unix://${path}`))
+        assert.deepStrictEqual(
+          judgement.reading.members.map(({ silence }) => silence),
+          [undefined]
+        )
+        assert.strictEqual(judgement.diagnosis.verdict, "ok")
+      }).pipe(Effect.provide(NodeServices.layer)),
+    slow
+  )
+})
+
+it.live.each([
+  ["/proxy/health", '\r\n{"health":"true"}', "is a gRPC proxy of etcd"],
+  ["/metrics", "\r\netcd_server_has_leader 1\n", "is the metrics port of etcd"],
+  ["/version", "Server: nginx/1.27\r\n\r\n", "is the proxy nginx"]
+])(
+  "a port that answers only %s is named",
+  ([path, rest, sentence]) =>
+    Effect.gen(function* () {
+      const address = yield* listen((socket) =>
+        socket.once("data", (request) =>
+          socket.end(
+            String(request).startsWith(`GET ${path} `)
+              ? `HTTP/1.0 200 OK\r\n${rest}`
+              : "HTTP/1.0 404 Not Found\r\n\r\n"
+          )
+        )
+      )
+      assert.include(yield* refusalAt(address), sentence)
+    }),
+  slow
+)
