@@ -78,7 +78,9 @@ const bullmq = async ({ jobs, periodMillis, run, store }: CronSetting): Promise<
     jobs.map(async (job) => {
       const queue = new Queue(job, { connection })
       await queue.setGlobalConcurrency(1)
-      await queue.upsertJobScheduler(job, { pattern: `*/${periodMillis / 1000} * * * * *` })
+      // Replacing a scheduler fails if its next job is just being created.
+      if ((await queue.getJobSchedulersCount()) === 0)
+        await queue.upsertJobScheduler(job, { pattern: `*/${periodMillis / 1000} * * * * *` })
       // The id of a scheduled job ends with the time at which it is due.
       return new Worker(
         job,
