@@ -77,6 +77,12 @@ for (const { available, name, program } of requireVersions("etcd", "members with
           })
           // Newer versions refuse the reading already.
           assert.oneOf(refusal, ["Refused", "Unauthorized"])
+          const plan = yield* Effect.match(reader.read("default"), {
+            onFailure: ({ reason }) => reason._tag,
+            onSuccess: ({ reading }) =>
+              JSON.stringify(nextRemovalStep({ old: present(old), replacement }, reading))
+          })
+          assert.match(plan, /Blocked.*grant it the role root|^Unauthorized$/)
 
           const root = yield* membersAt("etcd", url, as("root"))
           const step = Effect.gen(function* () {

@@ -1,7 +1,7 @@
 /**
  * `GroupMembers` over etcd, through the JSON gateway or gRPC. A member's id is hexadecimal, as `etcdctl member list` prints it.
  *
- * Asks for status, the list of members, a member's command line and a transfer, and adds, promotes and removes members. With authentication on, the user needs the role `root`.
+ * Asks for status, the list of members, a member's command line, a hash and a transfer, and adds, promotes and removes members. With authentication on, the user needs the role `root`.
  */
 import { checkOptions } from "@coterie/membership/options"
 import { type Duration, Effect, Layer } from "effect"
@@ -27,6 +27,7 @@ import {
   untilCaughtUp
 } from "../../members/MembersDriver.ts"
 import { type EngineHooks, makeEngineHttp, type Silence } from "../EngineHttp.ts"
+import { hashCall } from "./askData.ts"
 import type { EtcdMember } from "./core/EtcdState.ts"
 import { etcdMemberCalls } from "./core/memberCalls.ts"
 import { startCommand } from "./core/startCommand.ts"
@@ -48,7 +49,7 @@ export const layerEtcdMembers = (
       const { responseBytesMax } = options
       const http = withGrpc(
         yield* makeEngineHttp({ ...hooks, engine: "etcd", responseBytesMax }),
-        etcdMemberCalls
+        new Map([...etcdMemberCalls, ...hashCall])
       )
       const clusters = new Map(
         options.groups.map(({ auth = options.auth, name, tls = options.tls, url }): [string, Cluster] => {
@@ -119,7 +120,12 @@ const observe = Effect.fnUntraced(function* (cluster: Cluster) {
       ? yield* readModel(cluster, first.member, first.at)
       : undefined
   return {
-    reading: { self, leader, joinsAs: "learner" },
+    reading: {
+      self,
+      leader,
+      joinsAs: "learner",
+      ...((yield* lacksRoot(cluster, origin)) && { missingPermission: "the role root" })
+    },
     members: answers.map(({ observed }) => observed),
     confirmedBy: answers.filter(({ agrees }) => agrees).map(({ observed }) => observed.id),
     send: (change) => send(cluster, origin, requestFor(change, listed)),
@@ -133,6 +139,18 @@ const observe = Effect.fnUntraced(function* (cluster: Cluster) {
     }
   } satisfies Observation
 })
+
+/** Hashing takes the same role as changing members. For a future revision it fails at once, after the role was checked. */
+const lacksRoot = ({ client, options }: Cluster, origin: string): Effect.Effect<boolean> => {
+  const body = { revision: String(Number.MAX_SAFE_INTEGER) }
+  return Effect.match(
+    client.ask(origin, { path: "/v3/maintenance/hashkv", body, timeout: options.statusTimeout }),
+    {
+      onSuccess: () => false,
+      onFailure: (error) => error._tag === "EtcdRefused" && error.failure._tag === "Unauthorized"
+    }
+  )
+}
 
 /** Only needed while a member waits to be started. */
 const readModel = ({ caller, options }: Cluster, member: EtcdMember, origin: string) =>

@@ -61,6 +61,8 @@ export interface MembersReading {
   readonly leftovers?:
     | ReadonlyArray<{ readonly name: string; readonly sets: ReadonlyArray<string> }>
     | undefined
+  /** The permission to change members that the driver's user is known to lack, such as "the role root". */
+  readonly missingPermission?: string | undefined
   /** Tells the group from another one whose members may have the same names and addresses: the JetStream domain. */
   readonly domain?: string | undefined
 }

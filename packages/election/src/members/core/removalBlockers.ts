@@ -44,6 +44,12 @@ type Rule = (facts: Facts) => Blocker | ReadonlyArray<Blocker> | false | undefin
 
 const isGone = ({ old, removal }: Facts): boolean => old?.answers === false && removal.isDead === true
 
+const permissionIsMissing: Rule = ({ reading: { missingPermission } }) =>
+  missingPermission !== undefined && {
+    problem: "the agents' user may not change the members",
+    remedy: `grant it ${missingPermission}`
+  }
+
 const oldIsSilent: Rule = ({ old, removal }) =>
   old?.answers === false &&
   removal.isDead !== true && {
@@ -215,6 +221,7 @@ const dataIsLeft: Rule = ({ held, reading, removal }) => {
 const namesOf = (sets: ReadonlyArray<ReplicaSet>): string => someNames(sets.map(({ name }) => name))
 
 const rules: ReadonlyArray<Rule> = [
+  permissionIsMissing,
   oldIsSilent,
   votersAreDown,
   quorumIsLost,

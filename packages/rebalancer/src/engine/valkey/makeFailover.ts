@@ -1,10 +1,12 @@
 /** Sends `CLUSTER FAILOVER`, and reads the servers until they show its outcome. */
 import { Effect, Option, Schedule, type Semaphore } from "effect"
 
-import { checkRights, need } from "./checkRights.ts"
+import { checkRights, need, type Precheck } from "./checkRights.ts"
 import { ownNode } from "./core/clusterNodes.ts"
 import { findMovingSlots, findObstacle } from "./core/clusterView.ts"
+import { rightFor } from "./core/refusals.ts"
 import type { Cluster } from "./makeCluster.ts"
+import { askPrimary } from "./observe.ts"
 import { askNodeList } from "./readCluster.ts"
 import type { ValkeyCommandFailed } from "./ValkeyClient.ts"
 import { FailoverFailed, type ValkeyFailover } from "./ValkeyFailover.ts"
@@ -26,6 +28,21 @@ export const makeFailover = (
   })
   const ownNodeAt = (address: string) =>
     Effect.match(askNodeList(send, address), { onSuccess: ownNode, onFailure: () => undefined })
+
+  /** `promote` first reads the primaries, which takes permissions of its own. */
+  const deniedReading = (address: string): Effect.Effect<Precheck["blockers"]> =>
+    Effect.match(askPrimary({ send, isTls: options().tls !== undefined }, address), {
+      onSuccess: () => [],
+      onFailure: ({ command, detail }) =>
+        detail.startsWith("NOPERM")
+          ? [
+              {
+                problem: `${address} refuses ${command}`,
+                remedy: `grant the agent's user ${rightFor(command)} on every server`
+              }
+            ]
+          : []
+    })
 
   const promote: ValkeyFailover["Service"]["promote"] = Effect.fnUntraced(function* (replica, primary) {
     const obstacle = yield* serversObstacle
@@ -55,11 +72,14 @@ export const makeFailover = (
     isMoving,
     movingSlots: Effect.match(observe, { onSuccess: findMovingSlots, onFailure: ({ message }) => message }),
     obstacle: Effect.flatMap(isMoving, (is) => (is ? Effect.succeed(slotsAreMoving) : serversObstacle)),
-    checkRights: (addresses) =>
-      checkRights(
+    checkRights: Effect.fnUntraced(function* (addresses) {
+      const { blockers, unchecked } = yield* checkRights(
         send,
         addresses.map((address) => need(address, options().username, "+cluster|failover", "CLUSTER FAILOVER"))
-      ),
+      )
+      const denied = yield* Effect.forEach(addresses, deniedReading, { concurrency: 8 })
+      return { blockers: [...blockers, ...denied.flat().slice(0, 1)], unchecked }
+    }),
     promote: (replica, primary) =>
       Effect.flatMap(turn.withPermitsIfAvailable(1)(promote(replica, primary)), (done) =>
         Option.isSome(done)

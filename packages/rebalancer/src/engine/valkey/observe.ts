@@ -53,7 +53,8 @@ export const observe = Effect.fnUntraced(function* (
   )
 })
 
-const askPrimary = Effect.fnUntraced(function* (asking: Asking, address: string) {
+/** Asks one server all that a `ClusterView` needs. */
+export const askPrimary = Effect.fnUntraced(function* (asking: Asking, address: string) {
   const { send } = asking
   const [server, shards, clusterInfo] = yield* Effect.all(
     [
