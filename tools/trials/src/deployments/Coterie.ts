@@ -115,7 +115,8 @@ export class Coterie {
     const printed = () => readFileSync(child.spec.logPath, "utf8").trim()
     if (interruption !== undefined) {
       while (child.exit === undefined && printed() === "") await pause(20)
-      await pause(interruption.afterMillis)
+      const at = performance.now() + interruption.afterMillis
+      while (child.exit === undefined && performance.now() < at) await pause(20)
       if (child.signal(interruption.signal)) this.#timeline.note(interruption.signal)
     }
     while (child.exit === undefined) await pause(50)

@@ -48,7 +48,7 @@ export interface Deployment {
   readonly whole: () => Promise<unknown>
   /** The members, as the engine lists them. */
   readonly listed: () => Promise<ReadonlyArray<string>>
-  /** Takes a step back to the first layout, where that matters. It is tried again until it resolves. */
+  /** Prepares the next step, for instance by restoring the first layout. It is tried again until it resolves. */
   readonly restore?: () => Promise<unknown>
   /** The node to decommission. Default: the leader of the last group. */
   readonly leaving?: Node | undefined

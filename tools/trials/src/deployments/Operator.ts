@@ -133,7 +133,9 @@ export class Operator {
     const words = ["decommission", nameOf(removed), "--allow-fewer"]
     const dryRun = await this.#ask([...words, "--dry-run"])
     yield dryRun
-    yield { ...(await this.#change(words, { removed })), followsCleanDryRun: dryRun.code === 0 }
+    // It would wait for ever behind a blocker.
+    const interruption = { signal: "SIGINT", afterMillis: 90_000 } as const
+    yield { ...(await this.#change(words, { interruption, removed })), followsCleanDryRun: dryRun.code === 0 }
   }
 
   /** A replica may still be catching up after the last step, so a no is asked again: once, or longer if it would break a demand. */

@@ -1,4 +1,6 @@
 /** Valkey and Redis Cluster. n1, n2 and n3 are primaries, and each has a replica in the next zone. */
+import { setTimeout as pause } from "node:timers/promises"
+
 import { demand } from "../../diagnosis/Engine.ts"
 import { retry } from "../../diagnosis/faults.ts"
 import { type Deployment, failureOf, type Group } from "../Deployment.ts"
@@ -69,6 +71,19 @@ const promoteFirst = async (send: Send, { leads, members }: Group): Promise<void
   demand(failure === undefined, `${failure}`)
 }
 
+/**
+ * Redis reuses the votes of a replica's last election for four node timeouts, and a second failover to that replica then fails.
+ * Gives a function that waits this time out if there was an election since its last call.
+ */
+const electionWaiter = (send: Send, node: Node) => {
+  let last: string | undefined
+  return async (): Promise<void> => {
+    const epoch = /current_epoch:\d+/.exec(await send(node, "CLUSTER INFO"))?.[0]
+    if (last !== undefined && epoch !== last) await pause(4 * nodeTimeoutMillis)
+    last = epoch
+  }
+}
+
 /** Starts the servers and forms the cluster. */
 export const cluster = async (site: Site): Promise<Deployment> => {
   const nodes = site.addNodes("123564")
@@ -84,6 +99,7 @@ export const cluster = async (site: Site): Promise<Deployment> => {
   await form(send, nodes, groups)
   for (const group of groups) await arrange(site, send, group)
 
+  const outlastElection = site.has("redis-8") ? electionWaiter(send, nodes[0] as Node) : undefined
   const whole = async () => {
     const members = nodes.filter(({ isRemoved }) => !isRemoved)
     for (const node of members) {
@@ -104,9 +120,12 @@ export const cluster = async (site: Site): Promise<Deployment> => {
     failoverMillis: nodeTimeoutMillis + 20_000,
     whole,
     listed: async () => (await send(nodes[0] as Node, "CLUSTER NODES")).match(/^\w{8}/gm) ?? [],
-    // A failover leaves two primaries in one zone.
     restore: async () => {
+      await outlastElection?.()
+      // A failover leaves two primaries in one zone, or on one host.
+      if (!site.isShared && !site.has("by-zone")) return
       for (const group of groups) await promoteFirst(send, group)
+      await outlastElection?.()
     }
   }
 }
