@@ -126,10 +126,7 @@ describe.skipIf(!makes[0].available)("agents beside a Valkey Cluster", () => {
         yield* grant("-acl|dryrun")
         assert.match(yield* restart("--dry-run"), /^0 [^]*\+cluster\|failover .*not checked/)
         yield* grant("-cluster|getslotmigrations")
-        assert.match(
-          yield* restart("--dry-run"),
-          /^5 [^]*grant the agent's user \+cluster\|getslotmigrations/
-        )
+        assert.match(yield* restart("--dry-run"), /^5 [^]*grant Coterie's user \+cluster\|getslotmigrations/)
         yield* grant("+cluster|getslotmigrations")
         yield* grant("+acl|dryrun")
         for (const flags of [["--dry-run"], []])

@@ -38,7 +38,7 @@ export const makeFailover = (
           ? [
               {
                 problem: `${address} refuses ${command}`,
-                remedy: `grant the agent's user ${rightFor(command)} on every server`
+                remedy: `grant Coterie's user ${rightFor(command)} on every server`
               }
             ]
           : []
