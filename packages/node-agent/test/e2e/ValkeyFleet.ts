@@ -42,13 +42,6 @@ const reading = "+info +config|get +cluster|shards +cluster|nodes +cluster|info 
 
 type Mode = "advise" | "act"
 
-interface FleetOptions {
-  readonly beside: ReadonlyArray<number>
-  readonly mode: Mode | ReadonlyArray<Mode>
-  /** Also the silence after which an agent is dead. */
-  readonly lease?: string
-}
-
 /** Where clients reach a server. */
 export const addressOf = ({ ports }: EngineNode) => `127.0.0.1:${ports["client"]}`
 
@@ -62,7 +55,7 @@ export const until = <A>(read: () => Promise<A>, holds: (value: A) => boolean) =
  */
 export const startFleet = Effect.fn(function* (
   make: (typeof makes)[number],
-  { beside, lease = "6s", mode }: FleetOptions
+  { beside, mode }: { readonly beside: ReadonlyArray<number>; readonly mode: Mode | ReadonlyArray<Mode> }
 ) {
   const cluster = yield* make.start({
     replicasPerPrimary: 1,
@@ -76,8 +69,8 @@ export const startFleet = Effect.fn(function* (
     const peers = ports.map((port, index) => `{ id: n${index + 1}, address: "http://127.0.0.1:${port}" }`)
     const started = beside.map(async (server, index) => {
       const settings = `
-membership: { interval: 500ms, deadAfter: ${lease}, keys_file: "${keys}", peers: [${peers.join(", ")}] }
-election: { lease: ${lease} }
+membership: { interval: 500ms, deadAfter: 6s, keys_file: "${keys}", peers: [${peers.join(", ")}] }
+election: { lease: 6s }
 backend: { kind: valkey, url: "valkey://localhost:${servers[server]?.ports["client"]}", username: coterie, password: secret }
 rebalancer: { mode: ${typeof mode === "string" ? mode : mode[index]}, interval: 2s }`
       const id = `n${index + 1}`

@@ -26,8 +26,6 @@ describe.skipIf(!makes[0].available)("agents beside a Valkey Cluster", () => {
       Effect.gen(function* () {
         const { agent, at, cluster, follow, servers } = yield* startFleet(makes[0], {
           beside: [1, 3],
-          // Two voters have no leader while either stalls for a lease, and no agent dies here.
-          lease: "30s",
           mode: "advise"
         })
         assert.match(agent("n1").stderr(), /"agent.started".*"backend":"valkey".*"rebalancer":"advise"/)
