@@ -2,13 +2,14 @@
  * Takes servers out of a Valkey or Redis Cluster. It is apart from `engine/valkey`, which never changes the cluster's members.
  *
  * The user needs `+info +cluster|shards +cluster|nodes +cluster|failover +cluster|reset +cluster|forget`, and `+acl|dryrun` for `checkRights`.
+ * With `min-replicas-to-write`, it also needs `+config|get`.
  */
 import { checkOptions } from "@coterie/membership/options"
 import { Effect, type Scope } from "effect"
 
 import { checkRights, type Precheck } from "../engine/valkey/checkRights.ts"
 import { rightFor } from "../engine/valkey/core/refusals.ts"
-import { readInfo, readShards, type Shard } from "../engine/valkey/core/replies.ts"
+import { fieldsOf, readInfo, readShards, type Shard, textOf } from "../engine/valkey/core/replies.ts"
 import { countSlots } from "../engine/valkey/core/slots.ts"
 import { askServer, askServers, hasPort, hasSlots, type ServerView } from "../engine/valkey/readCluster.ts"
 import {
@@ -102,16 +103,28 @@ const sendAll = (
 /** What one server says. In `shards`, a primary that has failed or was reset looks like an owner of its former shard's slots. */
 interface View extends ServerView {
   readonly shards: ReadonlyArray<Shard>
+  readonly replicasMin: ClusterServer["replicasMin"]
 }
 
-const readView = (send: Send, address: string, isTls: boolean): Effect.Effect<View, ValkeyCommandFailed> =>
-  Effect.zipWith(
-    send(address, "CLUSTER SHARDS"),
-    askServer(send, address, "replication"),
-    (shards, view) => ({
-      ...view,
-      shards: readShards(shards, address, isTls)
-    })
+const readView = Effect.fnUntraced(function* (
+  send: Send,
+  address: string,
+  isTls: boolean
+): Effect.fn.Return<View, ValkeyCommandFailed> {
+  const shards = readShards(yield* send(address, "CLUSTER SHARDS"), address, isTls)
+  const view = yield* askServer(send, address, "replication")
+  // `INFO` shows only whether the server demands any replicas.
+  const demandsAny = readInfo(view.info, "min_slaves_good_slaves") !== undefined
+  return { ...view, shards, replicasMin: demandsAny ? yield* readReplicasMin(send, address) : undefined }
+})
+
+const readReplicasMin = (send: Send, address: string) =>
+  send(address, "CONFIG GET", "min-replicas-to-write").pipe(
+    Effect.map((reply) => Number(textOf(fieldsOf(reply).get("min-replicas-to-write"))) || ("unread" as const)),
+    Effect.catchIf(
+      ({ isRefusal }) => isRefusal,
+      () => Effect.succeed("unread" as const)
+    )
   )
 
 const nodesIn = (views: ReadonlyArray<View | undefined>) =>
@@ -136,6 +149,7 @@ const serversIn = (views: ReadonlyMap<string, View | undefined>): ReadonlyArray<
       // Redis never marks a server without an address as failed, as nobody pings it.
       isFailed: listings.every(({ address, isOnline }) => !isOnline || !hasPort(address)),
       isInSync: readInfo(own?.info ?? "", "master_link_status") === "up",
-      knows: known.map((node) => node.id).filter((other) => other !== id)
+      knows: known.map((node) => node.id).filter((other) => other !== id),
+      replicasMin: own?.replicasMin
     }
   })

@@ -22,6 +22,8 @@ export interface ClusterServer {
   readonly isInSync: boolean
   /** Ids of the other servers that it lists; none when it is silent or was reset. */
   readonly knows: ReadonlyArray<string>
+  /** Its `min-replicas-to-write`, if it demands any; `unread` if it does not tell how many. */
+  readonly replicasMin?: number | "unread" | undefined
 }
 
 /** All that must be stored to take servers out. */
@@ -34,6 +36,8 @@ export interface ServerRemoval {
   readonly isDead?: boolean | undefined
   /** Fewer than three primaries may be left. */
   readonly allowsFewer?: boolean | undefined
+  /** The removal goes on although a server's `replicasMin` is `unread`. */
+  readonly acceptsUnchecked?: boolean | undefined
 }
 
 /** One command, for each of these addresses. */
@@ -164,8 +168,36 @@ const serverBlockers = (removal: ServerRemoval, all: Servers): ReadonlyArray<Blo
             "add a shard first, or add --allow-fewer"
           )
         ]
-      : [])
+      : []),
+    ...(removal.isWholeShard ? [] : leaving.flatMap((server) => tooFewReplicas(removal, server, staying)))
   ]
+}
+
+/** Any server that stays in the shard may be its primary, now or after a failover. A server that is dead or was reset counts for nothing already. */
+const tooFewReplicas = (
+  { acceptsUnchecked }: ServerRemoval,
+  { address, knows, shardPeers, slots }: ClusterServer,
+  staying: Servers
+): ReadonlyArray<Blocker> => {
+  const left = staying.filter(({ answers, id }) => answers && shardPeers.includes(id))
+  if (knows.length === 0 || (slots === 0 && left.every((server) => server.slots === 0))) return []
+  const strict = left.find(({ replicasMin = 0 }) => (replicasMin === "unread" ? 1 : replicasMin) >= left.length)
+  if (strict !== undefined)
+    return [
+      blocker(
+        `without ${address}, ${strict.address} would have fewer replicas than min-replicas-to-write, and refuse writes`,
+        "add a replica first, or lower that setting"
+      )
+    ]
+  const unread = left.find(({ replicasMin }) => replicasMin === "unread")
+  return unread === undefined || acceptsUnchecked === true
+    ? []
+    : [
+        blocker(
+          `could not check min-replicas-to-write of ${unread.address}`,
+          "that needs CONFIG GET; --accept-unchecked skips this check"
+        )
+      ]
 }
 
 /** The successor is a primary already, and not all servers have heard of it. */
