@@ -6,18 +6,17 @@ type Steps = NonNullable<Unchecked["blocks"]>
 
 const kinds = ["stop", "failover", "handover"] as const
 
+/** The unread facts on which the steps depend. */
+export const factsBlocking = ({ unchecked }: Pick<EngineReading, "unchecked">, steps: Steps): ReadonlyArray<Unchecked> =>
+  unchecked.filter(({ blocks = {} }) =>
+    kinds.some((kind) => (blocks[kind] ?? []).some((name) => (steps[kind] ?? []).includes(name)))
+  )
+
 /** Why the steps are refused, one sentence for each unread fact. */
-export const unreadFacts = (
-  { unchecked }: Pick<EngineReading, "unchecked">,
-  steps: Steps
-): ReadonlyArray<string> =>
-  unchecked
-    .filter(({ blocks = {} }) =>
-      kinds.some((kind) => (blocks[kind] ?? []).some((name) => (steps[kind] ?? []).includes(name)))
-    )
-    .map(
-      ({ needs, what }) => `could not check ${what}; that needs ${needs}; --accept-unchecked skips this check`
-    )
+export const unreadFacts = (reading: Pick<EngineReading, "unchecked">, steps: Steps): ReadonlyArray<string> =>
+  factsBlocking(reading, steps).map(
+    ({ needs, what }) => `could not check ${what}; that needs ${needs}; --accept-unchecked skips this check`
+  )
 
 /** The steps in the stop of these members. A member that is down already has nothing to lose. */
 export const stopOf = ({ groups, members }: EngineReading, names: ReadonlyArray<string>): Steps => {

@@ -3,6 +3,7 @@ import type { EngineMember, EngineReading, ReplicaGroup } from "@coterie/electio
 import type { ClusterFacts } from "@coterie/rebalancer/engine/valkey"
 
 import { majorityOf } from "../../../../runtime/engines/core/survival.ts"
+import { factsBlocking } from "../../../../runtime/engines/core/unreadFacts.ts"
 
 type Shard = ClusterFacts["shards"][number]
 type Server = ClusterFacts["servers"][number]
@@ -50,7 +51,7 @@ export interface AgentFacts {
 /** The shards in the order of their slots. `reading` is made of the same survey as `cluster`. */
 export const shardRoles = (
   cluster: ClusterFacts,
-  { groups, members }: EngineReading,
+  { groups, members, unchecked }: EngineReading,
   facts: AgentFacts
 ): ReadonlyArray<ShardRoles> => {
   const byName = new Map(members.map((member) => [member.name, member]))
@@ -62,7 +63,7 @@ export const shardRoles = (
       if (!answers(server)) return { ...role, unfit: "does not answer" }
       const reason = facts.leaving.some((leaving) => isNamed(role, leaving))
         ? "is about to stop"
-        : passedOver(shard, server, facts)
+        : (unreadAt(unchecked, server) ?? passedOver(shard, server, facts))
       return {
         ...role,
         unfit: unfitToLead(shard, server, group) ?? wouldLoseVote(cluster, shard, server, facts),
@@ -140,6 +141,12 @@ const tooSoon = ({ replicas }: Shard, { answer, id }: Answering, { promotedAgoMi
   return replicas.some((other) => secondsAgo(other.id) < 2 * timeoutSeconds)
     ? `would not get the primaries' votes yet, because its shard failed over twice less than ${2 * timeoutSeconds} s ago`
     : undefined
+}
+
+/** Only an operator can accept an unread fact. */
+const unreadAt = (unchecked: EngineReading["unchecked"], { name }: Server) => {
+  const [fact] = factsBlocking({ unchecked }, { handover: [name] })
+  return fact && `cannot be checked without ${fact.needs}`
 }
 
 const justStarted = "has been running for less than primaries.cooldown"

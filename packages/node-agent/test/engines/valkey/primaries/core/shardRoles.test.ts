@@ -65,6 +65,14 @@ describe("a replica", () => {
     cluster.says("a2", {}, { version: "Valkey 9.2.0" })
     assert.include(replicaOfA(cluster).passedOver, "another version")
   })
+
+  it("is left to operators while the settings of its shard cannot be read", () => {
+    const cluster = recorded()
+    Object.assign(cluster.server("a").answer, { settings: undefined, denied: ["CONFIG GET"] })
+    const [own, other] = rolesOf(cluster).map(({ replicas }) => replicas[0])
+    assert.include(own, { unfit: undefined, passedOver: "cannot be checked without the right +config|get" })
+    assert.isUndefined(other.passedOver)
+  })
 })
 
 describe("a shard", () => {
