@@ -91,9 +91,9 @@ const coordinated = Effect.fnUntraced(function* (connections: Connections, plan:
   if (promotion.outcome === "givenUp" && pausesBefore !== undefined && (yield* pauses) === pausesBefore)
     return yield* notNow(whyNot(plan, promotion))
   if (promotion.outcome !== "promoted") {
-    // The primary would wait for its successor until `failover-timeout`.
-    if (promotion.outcome === "open") yield* Effect.ignore(toPrimary(connections, plan, "FAILOVER ABORT"))
-    return yield* giveUp(connections, plan, whyNot(plan, promotion), promotion.outcome === "disobeyed")
+    const repairs = promotion.outcome === "open" ? yield* abortFailover(connections, plan) : []
+    const reason = [whyNot(plan, promotion), ...repairs].join("; ")
+    return yield* giveUp(connections, plan, reason, promotion.outcome === "disobeyed")
   }
   const disagreement = yield* awaitAgreement(connections, plan, promotion.successor)
   // The Sentinel ends the pause itself, unless its transaction fails.
@@ -104,6 +104,15 @@ const coordinated = Effect.fnUntraced(function* (connections: Connections, plan:
     ...released,
     warnings: [...disagreement, ...released.warnings]
   })
+})
+
+/** The primary would wait for its successor until `failover-timeout`, and `CLIENT UNPAUSE` does not end that. Returns the repair if it still waits. */
+const abortFailover = Effect.fnUntraced(function* (connections: Connections, plan: Plan) {
+  if (yield* Effect.isSuccess(toPrimary(connections, plan, "FAILOVER ABORT"))) return []
+  const info = yield* infoAt(connections, plan.primary.address, "replication")
+  return (info?.["master_failover_state"] ?? "no-failover") === "no-failover"
+    ? []
+    : [`${plan.primary.name} is waiting for its successor; run FAILOVER ABORT there, and grant Coterie's user +failover`]
 })
 
 /** After a plain `SENTINEL FAILOVER`, the old primary would go on accepting writes for about 10 s, and then drop them. */

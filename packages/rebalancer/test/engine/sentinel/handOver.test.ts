@@ -28,6 +28,7 @@ const run = Effect.fnUntraced(function* (method, onFailover, { hasStragglers = f
       role: state.primaries.has(address) ? "master" : "slave",
       master_replid: "one",
       master_repl_offset: 100,
+      master_failover_state: state.isOpen ? "waiting-for-sync" : "no-failover",
       paused_actions: address === "a:1" && state.isPaused ? "write" : "none",
       "cmdstat_client|pause": `calls=${state.pauses}`,
       errorstat_READONLY: `count=${hasStragglers ? state.rejected++ : 0}`
@@ -86,6 +87,13 @@ describe("a handover", () => {
         assert.deepStrictEqual([kind, isPaused], ["unknown", false])
         assert.include(detail, "a failover is still open at a:2")
       }
+    )
+  )
+
+  it.effect("names the repair of a failover that it may not abort", () =>
+    Effect.map(
+      run(coordinated, (state) => Object.assign(state, { isOpen: true }), { refuses: ["FAILOVER ABORT"] }),
+      ({ detail }) => assert.include(detail, "a:1 is waiting for its successor; run FAILOVER ABORT there")
     )
   )
 
