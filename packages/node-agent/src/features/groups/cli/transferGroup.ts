@@ -2,8 +2,8 @@
 import { Duration, Effect } from "effect"
 
 import { ask, orEngine } from "../../../cli/client/askAgent.ts"
+import { despiteSignals } from "../../../cli/despiteSignals.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { noteLeftToAgent } from "../../../cli/print/noteLeftToAgent.ts"
 import { printReport } from "../../../cli/print/output.ts"
 import { fieldLines } from "../../../cli/print/table.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
@@ -13,8 +13,8 @@ import { OverridesReport } from "../../drain/responses.ts"
 import { GroupPinsApi, GroupTransferApi } from "../api.ts"
 import { GroupTransferReport } from "../responses.ts"
 
-/** Maximum time for a group's transfer plus the check of its new leader. */
-const transferTimeout = Duration.seconds(30)
+/** Longer than the agents wait for each other, so that their report arrives. */
+const transferTimeout = Duration.seconds(60)
 
 /** The engine's driver waits for the outcome itself. */
 export const moveGroup = Effect.fnUntraced(function* ({
@@ -38,11 +38,13 @@ export const moveGroup = Effect.fnUntraced(function* ({
     transferTimeout
   )
   // Only agents keep a pin.
-  const report = yield* Effect.onInterrupt(stay ? transfer : orEngine(transfer), () =>
-    noteLeftToAgent(`group ${group}`)
-  )
+  const report = yield* despiteSignals(`group ${group}`, stay ? transfer : orEngine(transfer), outcomeOf)
   yield* reportTransfer(report)
 })
+
+const outcomeOf = ({ group, leader, note }: GroupTransferReport): string =>
+  [leader === undefined ? [] : `${leader} now leads group ${group}`, note ?? []].flat().join("; ") ||
+  `group ${group} has no known leader yet`
 
 /** Prints the outcome, and fails unless the wanted node leads. */
 export const reportTransfer = Effect.fnUntraced(function* (report: GroupTransferReport) {

@@ -1,6 +1,6 @@
 /** Answers the requests about primaries, at any agent: the agents' leader carries fail-overs out. */
 import { Membership } from "@coterie/membership"
-import { Effect, Ref } from "effect"
+import { Duration, Effect, Ref } from "effect"
 
 import { forwardTo } from "../../../api/forward.ts"
 import { jsonAnswer } from "../../../api/jsonAnswer.ts"
@@ -11,6 +11,9 @@ import { Groups } from "../Groups.ts"
 import type { Primaries } from "../Primaries.ts"
 import type { GroupTransferReport, PrimariesReport, StepDownReport } from "../responses.ts"
 import { callersCause } from "./noteTransfer.ts"
+
+/** A handover under Sentinel can take over 30 s, and only its response says what to repair. */
+const handoverTimeout = Duration.seconds(55)
 
 const ownPrimaries = Groups.use(({ primaries }) => Ref.get(primaries))
 
@@ -37,7 +40,7 @@ const atLeader = Effect.fnUntraced(function* <E>(
   const { election } = yield* AgentElection
   const leader = election === undefined ? self : (yield* election.leadership).leader
   if (leader === undefined) return yield* leaderUnavailable({ detail: "the agents have no leader" })
-  if (leader !== self) return yield* forwardTo(leader)
+  if (leader !== self) return yield* forwardTo(leader, handoverTimeout)
   const primaries = yield* ownPrimaries
   if (primaries === undefined)
     return yield* new NotThere({

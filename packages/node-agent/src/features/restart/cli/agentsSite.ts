@@ -4,7 +4,7 @@ import { fewOf } from "@coterie/election/rules"
 import { Duration, Effect, Hash } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
-import { noteLeftToAgent } from "../../../cli/print/noteLeftToAgent.ts"
+import { despiteSignals } from "../../../cli/despiteSignals.ts"
 import { note } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
@@ -19,7 +19,7 @@ import { NotYet } from "./waiting.ts"
 /** What asking an agent needs. */
 export type Asking = Effect.Services<ReturnType<typeof askOkToStop>>
 
-const transferTime = Duration.seconds(45)
+const transferTime = Duration.seconds(60)
 
 /** The agent that answers may be upgraded during the restart, so each answer says anew whether it has the facts to plan with. */
 export const makeAgentsSite = (): Site<Asking> => {
@@ -41,17 +41,12 @@ export const makeAgentsSite = (): Site<Asking> => {
       if (move.group.rule !== "promotion") return []
       return (yield* stepDown({ node: move.group.leader ?? "", dryRun: true })).unchecked ?? []
     }),
-    handOver: Effect.fnUntraced(function* (move) {
-      const id = routeOf(move.group)?.id
-      const { leader } = id === undefined ? yield* askSession(move, false) : yield* transfer(id, move.to)
-      return (
-        leader ??
-        (yield* new HandOverFailed({
-          kind: "unknown",
-          detail: `${titleOf(move.group)} has no known leader yet`
-        }))
-      )
-    }),
+    handOver: (move) => {
+      const [title, run] = [titleOf(move.group), askHandOver(move, routeOf(move.group)?.id)]
+      return chooserOf(move.group) === "engine"
+        ? despiteSignals(title, run, (leader) => `${leader} now leads ${title}`)
+        : run
+    },
     confirm: (turn, order, view) =>
       Effect.catchTag(
         routes === undefined ? confirmWithoutFacts(turn, order, view) : keepPrimariesAway(turn, view),
@@ -65,6 +60,13 @@ export const makeAgentsSite = (): Site<Asking> => {
   }
 }
 
+/** Returns the new leader. A group with an `id` has a route of its own. */
+const askHandOver = Effect.fnUntraced(function* (move: Move, id: string | undefined) {
+  const { leader } = id === undefined ? yield* askSession(move, false) : yield* transfer(id, move.to)
+  const detail = `${titleOf(move.group)} has no known leader yet`
+  return leader ?? (yield* new HandOverFailed({ kind: "unknown", detail }))
+})
+
 const askSession = Effect.fnUntraced(function* (
   { acceptsUnchecked, group, to, warn }: Move,
   dryRun: boolean
@@ -73,7 +75,7 @@ const askSession = Effect.fnUntraced(function* (
     (agent) =>
       agent.handOver({ payload: { title: titleOf(group), to, dryRun, acceptUnchecked: acceptsUnchecked } }),
     transferTime
-  ).pipe(Effect.onInterrupt(() => (dryRun ? Effect.void : noteLeftToAgent(titleOf(group)))))
+  )
   if (warn !== undefined) for (const sentence of report.warnings ?? []) yield* warn(sentence)
   return report.failure === undefined ? report : yield* new HandOverFailed(report.failure)
 })

@@ -3,6 +3,7 @@ import type { ConsensusError, EngineReading } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Cache, Duration, Effect, Scope } from "effect"
 
+import { despiteSignals } from "../../../cli/despiteSignals.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { Timeout } from "../../../cli/options.ts"
 import { note } from "../../../cli/print/output.ts"
@@ -18,7 +19,6 @@ import { urlOf } from "../core/target.ts"
 import type { EngineFlags } from "../flags.ts"
 import { atAnyMember } from "./atAnyMember.ts"
 import { type Contact, explainProblem } from "./Contact.ts"
-import { despiteSignals } from "./despiteSignals.ts"
 import { openNode } from "./openNode.ts"
 import { readEndpoints } from "./readEndpoints.ts"
 
@@ -53,8 +53,14 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
         ? thorough
         : Effect.mapError(inspect, (problem) => explainProblem(contact, problem)),
     obstacle: session.restartObstacle ?? Effect.undefined,
-    handOver: handOver?.choosesSuccessor === true ? despiteSignals(handOver) : handOver
+    handOver: handOver?.choosesSuccessor === true ? toItsEnd(handOver) : handOver
   }
+})
+
+const toItsEnd = (handOver: HandOver): HandOver => ({
+  ...handOver,
+  run: (move) =>
+    despiteSignals(titleOf(move.group), handOver.run(move), (leader) => `${leader} now leads ${titleOf(move.group)}`)
 })
 
 /** The member's URL. It has TLS if the given address has, so the login never travels in plain text. */

@@ -67,11 +67,13 @@ const shareFailures = Effect.gen(function* () {
   return { hasFailed, noteFailure }
 })
 
-/** `port` gives the engine's hand-over with the newest login. */
+/** `port` gives the engine's hand-over with the newest login. The scope closes only when no handover is running. */
 export const makeHandOvers = Effect.fnUntraced(function* (port: () => HandOver, watch: LeaderWatch) {
   const [{ observer }, turn] = [yield* Groups, yield* Semaphore.make(1)]
   const { hasFailed, noteFailure } = yield* shareFailures
   let askedAtMillis = -Infinity
+  // Nothing else waits for a request that another agent has forwarded, and an exit would cut its handover short.
+  yield* Effect.addFinalizer(() => turn.take(1))
 
   /** Returns the new primary. The servers go on when the caller gives up, so it records the outcome in any case. */
   const run = Effect.fnUntraced(function* (move: Move, cause: LeaderCause) {

@@ -2,14 +2,14 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber } from "effect"
 import { TestConsole } from "effect/testing"
 
-import { listenForSignals } from "../../../../src/cli/process/listenForSignals.ts"
-import { StopSignal } from "../../../../src/cli/StopSignal.ts"
-import { despiteSignals } from "../../../../src/features/setup/contact/despiteSignals.ts"
-import { HandOverFailed } from "../../../../src/runtime/engines/HandOver.ts"
+import { listenForSignals } from "../../src/cli/process/listenForSignals.ts"
+import { StopSignal } from "../../src/cli/StopSignal.ts"
+import { despiteSignals } from "../../src/cli/despiteSignals.ts"
+import { HandOverFailed } from "../../src/runtime/engines/HandOver.ts"
 
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const
 
-describe("a handover in this process", () => {
+describe("a handover", () => {
   for (const signal of signals)
     it.effect(`ends and says its outcome before ${signal} stops the command, even if it comes twice`, () =>
       Effect.gen(function* () {
@@ -23,10 +23,8 @@ describe("a handover in this process", () => {
         const stop = listenForSignals(() => command.interruptUnsafe())
         const send = Effect.sync(() => added(signal)[0](signal))
         const failure = new HandOverFailed({ kind: "unknown", detail: "run CLIENT UNPAUSE" })
-        const { run } = despiteSignals({
-          run: () => Effect.andThen(Effect.all([send, Effect.yieldNow, send]), failure)
-        })
-        const command = yield* run({ group: { kind: "group", name: "main" } }).pipe(
+        const handover = Effect.andThen(Effect.all([send, Effect.yieldNow, send]), failure)
+        const command = yield* despiteSignals("group main", handover, String).pipe(
           Effect.ignore,
           Effect.andThen(Effect.never),
           Effect.provideService(StopSignal, stop),
