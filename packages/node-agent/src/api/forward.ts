@@ -69,7 +69,10 @@ const putTo = Effect.fnUntraced(function* (node: string, { timeout, ...question 
  * Has another node's agent answer the request that is being answered here, and gives its answer. So the same path must mean the same on every
  * node. Where that is impossible the answer is a problem that says why.
  */
-export const forwardTo = Effect.fnUntraced(function* (node: string, timeout: Duration.Duration = answerTimeout) {
+export const forwardTo = Effect.fnUntraced(function* (
+  node: string,
+  timeout: Duration.Duration = answerTimeout
+) {
   const config = yield* CurrentConfig
   const { via } = yield* Caller
   if (via !== undefined)

@@ -17,7 +17,10 @@ export const despiteSignals = Effect.fnUntraced(function* <A, E extends { readon
   const signals = Option.getOrUndefined(yield* Effect.serviceOption(StopSignal))
   yield* signals?.defer?.(() => Deferred.doneUnsafe(signalled, Effect.void)) ?? Effect.void
   yield* Effect.forkScoped(
-    Effect.andThen(Deferred.await(signalled), say(`finishing the handover of ${title} first, within about 30 s`))
+    Effect.andThen(
+      Deferred.await(signalled),
+      say(`finishing the handover of ${title} first, within about 30 s`)
+    )
   )
   const result = yield* Effect.result(handover)
   if (yield* Deferred.isDone(signalled))

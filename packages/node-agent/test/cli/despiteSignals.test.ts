@@ -2,9 +2,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit, Fiber } from "effect"
 import { TestConsole } from "effect/testing"
 
+import { despiteSignals } from "../../src/cli/despiteSignals.ts"
 import { listenForSignals } from "../../src/cli/process/listenForSignals.ts"
 import { StopSignal } from "../../src/cli/StopSignal.ts"
-import { despiteSignals } from "../../src/cli/despiteSignals.ts"
 import { HandOverFailed } from "../../src/runtime/engines/HandOver.ts"
 
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const

@@ -120,7 +120,9 @@ const readView = Effect.fnUntraced(function* (
 
 const readReplicasMin = (send: Send, address: string) =>
   send(address, "CONFIG GET", "min-replicas-to-write").pipe(
-    Effect.map((reply) => Number(textOf(fieldsOf(reply).get("min-replicas-to-write"))) || ("unread" as const)),
+    Effect.map(
+      (reply) => Number(textOf(fieldsOf(reply).get("min-replicas-to-write"))) || ("unread" as const)
+    ),
     Effect.catchIf(
       ({ isRefusal }) => isRefusal,
       () => Effect.succeed("unread" as const)

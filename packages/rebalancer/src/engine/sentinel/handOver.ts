@@ -112,7 +112,9 @@ const abortFailover = Effect.fnUntraced(function* (connections: Connections, pla
   const info = yield* infoAt(connections, plan.primary.address, "replication")
   return (info?.["master_failover_state"] ?? "no-failover") === "no-failover"
     ? []
-    : [`${plan.primary.name} is waiting for its successor; run FAILOVER ABORT there, and grant Coterie's user +failover`]
+    : [
+        `${plan.primary.name} is waiting for its successor; run FAILOVER ABORT there, and grant Coterie's user +failover`
+      ]
 })
 
 /** After a plain `SENTINEL FAILOVER`, the old primary would go on accepting writes for about 10 s, and then drop them. */

@@ -181,7 +181,9 @@ const tooFewReplicas = (
 ): ReadonlyArray<Blocker> => {
   const left = staying.filter(({ answers, id }) => answers && shardPeers.includes(id))
   if (knows.length === 0 || (slots === 0 && left.every((server) => server.slots === 0))) return []
-  const strict = left.find(({ replicasMin = 0 }) => (replicasMin === "unread" ? 1 : replicasMin) >= left.length)
+  const strict = left.find(
+    ({ replicasMin = 0 }) => (replicasMin === "unread" ? 1 : replicasMin) >= left.length
+  )
   if (strict !== undefined)
     return [
       blocker(

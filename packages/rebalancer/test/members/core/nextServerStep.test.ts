@@ -84,12 +84,14 @@ it("a server that answers is reset once more after it is forgotten, as a MEET ma
   assert.deepStrictEqual(after({ ...dead, isFailed: true }), ["CLUSTER FORGET", undefined])
 })
 
+/** The shard of `a` has a second replica. */
+const withSpare = (replicasMin) => ({ a: { replicasMin }, a2: { shardPeers: ["a", "b2"] } })
+
 it("a server stays while its shard needs it for min-replicas-to-write", () => {
   const replica = { servers: ["a2"] }
   assert.include(step({ a: { replicasMin: 1 } }, replica), "a would have fewer replicas")
   assert.include(step({ a2: { replicasMin: 1 } }), "a2 would have fewer replicas")
   assert.include(step({ a: { replicasMin: "unread" } }, { ...replica, acceptsUnchecked: true }), "fewer")
-  const withSpare = (replicasMin) => ({ a: { replicasMin }, a2: { shardPeers: ["a", "b2"] } })
   assert.strictEqual(step(withSpare(1), replica), "reset a2")
   assert.include(step(withSpare(2), replica), "fewer")
   assert.include(step(withSpare("unread"), replica), "could not check")

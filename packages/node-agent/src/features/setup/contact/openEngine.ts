@@ -60,7 +60,11 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
 const toItsEnd = (handOver: HandOver): HandOver => ({
   ...handOver,
   run: (move) =>
-    despiteSignals(titleOf(move.group), handOver.run(move), (leader) => `${leader} now leads ${titleOf(move.group)}`)
+    despiteSignals(
+      titleOf(move.group),
+      handOver.run(move),
+      (leader) => `${leader} now leads ${titleOf(move.group)}`
+    )
 })
 
 /** The member's URL. It has TLS if the given address has, so the login never travels in plain text. */

@@ -7,7 +7,10 @@ type Steps = NonNullable<Unchecked["blocks"]>
 const kinds = ["stop", "failover", "handover"] as const
 
 /** The unread facts on which the steps depend. */
-export const factsBlocking = ({ unchecked }: Pick<EngineReading, "unchecked">, steps: Steps): ReadonlyArray<Unchecked> =>
+export const factsBlocking = (
+  { unchecked }: Pick<EngineReading, "unchecked">,
+  steps: Steps
+): ReadonlyArray<Unchecked> =>
   unchecked.filter(({ blocks = {} }) =>
     kinds.some((kind) => (blocks[kind] ?? []).some((name) => (steps[kind] ?? []).includes(name)))
   )
