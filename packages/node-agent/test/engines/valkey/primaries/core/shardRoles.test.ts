@@ -70,7 +70,10 @@ describe("a replica", () => {
     const cluster = recorded()
     Object.assign(cluster.server("a").answer, { settings: undefined, denied: ["CONFIG GET"] })
     const [own, other] = rolesOf(cluster).map(({ replicas }) => replicas[0])
-    assert.include(own, { unfit: undefined, passedOver: "cannot be checked without the permission +config|get" })
+    assert.include(own, {
+      unfit: undefined,
+      passedOver: "cannot be checked without the permission +config|get"
+    })
     assert.isUndefined(other.passedOver)
   })
 })
