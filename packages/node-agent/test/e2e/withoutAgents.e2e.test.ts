@@ -37,7 +37,10 @@ it.live.skipIf(!requireEngine("etcd", "commands without agents").available)(
           yield* coterie("restart", third.id, ...engine, ...flags, "--", "no-such-program"),
           /^5 .*there is no program "no-such-program"/s
         )
-      const failed = yield* coterie("restart", third.id, ...engine, "--", "false", "{node}")
+      const stale = ["--engine", "127.0.0.1:1"]
+      const failed = yield* coterie("restart", third.id, ...engine, ...stale, "--", "false", "{node}")
+      assert.include(failed, "left out: 127.0.0.1:1 cannot be read")
+      assert.match(failed, /coterie restart --engine \S+,http:\/\/127\.0\.0\.1:1,/)
       assert.match(failed, /^1 .*now leads group default.*which may be down/s)
       assert.match(
         failed,

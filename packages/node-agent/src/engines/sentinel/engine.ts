@@ -18,8 +18,6 @@ export const sentinel = defineEngine({
   address: {
     ...valkeyAddress,
     configFor: (url, access) => ({ url, ...access }),
-    loginHint:
-      "if the Sentinels have a login of their own, give it with --system-username and --system-password-file",
     variantOf: {
       kind: "valkey",
       test: (engine, timeout) =>

@@ -14,7 +14,7 @@ const tlsFile = (name: string, alias: string, description: string) =>
 
 const urls = Argument.String("address").pipe(
   Argument.withDescription(
-    "HOST:PORT or URL of any member of rqlite, etcd, NATS, Valkey or Redis, or a Unix socket of the last two; if you give several, the first that works is used"
+    "HOST:PORT or URL of any member of rqlite, etcd, NATS, Valkey or Redis, or a Unix socket of the last two; give several in case one is down"
   ),
   Argument.atLeast(0)
 )

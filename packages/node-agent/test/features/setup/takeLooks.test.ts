@@ -90,3 +90,16 @@ it.effect.each([
     assert.deepStrictEqual([diagnosis.verdict, left], [verdict, []])
   })
 )
+
+it("names the member that is down before it counts the members", () => {
+  const [n1, n2, n3] = membersOn("a", "b", "c")
+  const reading = readingOf(
+    [n1, n2, { ...n3, silence: { cause: "refused", detail: "" } }],
+    groupOf("db", { n1: "current", n2: "current", n3: "down" })
+  )
+  const { findings } = judgeLooks([{ reading }], { ...options, expected: 3 }).diagnosis
+  assert.deepStrictEqual(
+    findings.map(({ code }) => code),
+    ["member.silent", "check.tooFewMembers"]
+  )
+})

@@ -106,6 +106,8 @@ const retire = (client: Redis): void => {
 export const connectionOptions = ({ password, timeout, tls, username }: ValkeyOptions) => ({
   protocol: 2 as const,
   connectionName: "coterie",
+  // Each denied CLIENT SETINFO is an entry in the ACL LOG, and Redis 7.0 cannot grant it.
+  disableClientInfo: true,
   // Hosts may have IPv4 addresses, IPv6 addresses or both; by default ioredis asks for IPv4 only.
   family: 0,
   commandTimeout: Duration.toMillis(timeout),

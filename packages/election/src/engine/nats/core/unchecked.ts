@@ -165,7 +165,7 @@ const ofNetwork = (facts: NatsFacts): Candidates => {
         what: "whether every route still carries messages",
         needs:
           reached.size < running
-            ? "a connection to each server"
+            ? "each server's address, and a connection to it"
             : needsOf(facts.denied, "STATZ", "$SYS.REQ.ACCOUNT.PING.STATZ"),
         // After a reload, servers miss the roll call whatever the rights.
         ...(heardBy?.size === running && { isLimit: true })
@@ -187,7 +187,7 @@ const ofNetwork = (facts: NatsFacts): Candidates => {
       },
     unreached.length > 0 && {
       what: `whether clients can connect at ${namesOf(unreached)}`,
-      needs: "a network from which these advertised addresses answer"
+      needs: "a running server at each address, and a route to it"
     }
   ]
 }

@@ -114,7 +114,10 @@ const contact = Effect.fnUntraced(function* (
   if (Result.isSuccess(pinged)) return { address, info: pinged.success.server, silence: undefined }
   const { failure } = pinged
   const silence =
-    failure._tag === "Unauthorized" ? { cause: "login" as const, detail: failure.detail } : silenceOf(failure)
+    failure._tag === "Unauthorized"
+      ? { cause: "login" as const, detail: failure.detail }
+      : // The message of `Unavailable` speaks of the whole engine.
+        silenceOf(failure._tag === "Unavailable" ? failure.detail : failure)
   const mayGreet = !["nameNotFound", "refused", "timedOut"].includes(silence.cause)
   const info = mayGreet
     ? yield* Effect.orElseSucceed(within(yield* left)(greet(address)), () => undefined)

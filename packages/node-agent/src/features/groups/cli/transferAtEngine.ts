@@ -33,6 +33,8 @@ export const transferAtEngine = Effect.fnUntraced(
     if (handOver === undefined) return yield* refused(`${contact.kind.title} cannot hand leadership over`)
     const group = yield* findGroup(reading, wanted.group)
     const to = memberCalled(reading, wanted.to)
+    const names = reading.members.map(({ name }) => name)
+    if (!names.includes(to)) return yield* refused(`the engine has no node ${to}; nodes: ${fewOf(names)}`)
     if (group.leader === undefined)
       return yield* refused(`${titleOf(group)} has no leader; coterie check says why`)
     if (group.leader === to) return yield* refused(`${to} already leads ${titleOf(group)}`)

@@ -62,9 +62,11 @@ const howToGoOn =
     const others = view.nodes.flatMap(({ answers, name }) =>
       answers ? (urlOfMember(contact, view.reading, name) ?? []) : []
     )
+    // An engine that does not advertise its members needs every given address again.
+    const given = new Set([contact.url, ...(contact.urls ?? [])])
     const access = [
       "--engine",
-      [...new Set([contact.url, ...others])].slice(0, 3).join(","),
+      [...new Set([...given, ...others])].slice(0, Math.max(3, given.size)).join(","),
       ...loginWords(flags)
     ]
     const unchecked = order.acceptsUnchecked ? ["--accept-unchecked"] : []

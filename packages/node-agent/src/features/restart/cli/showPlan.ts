@@ -101,7 +101,7 @@ export const showPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
       ...(done.length === 0 ? [] : [`an earlier run has restarted ${fewOf(done)}`]),
       ...plan.flatMap(({ members, moves, nodes, notes, reasons }, index) => {
         const lines = new Set(nodes.map((node) => shellLine(commands.get(node) ?? [])))
-        const first = moves.length === 0 ? "" : `, after ${plural(moves.length, "hand-over")}`
+        const first = moves.length === 0 ? "" : `, after ${plural(moves.length, "handover")}`
         return [`${index + 1}. ${fewOf(members)}${first}: ${[...lines].join("; ")}`].concat(
           reasons.map((reason) => `   not ok to stop now: ${reason}`),
           notes.map((text) => `   note: ${text}`)

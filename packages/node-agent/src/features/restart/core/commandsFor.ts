@@ -37,7 +37,7 @@ export const commandsFor = (
     for (const [word, key = ""] of template.join(" ").matchAll(placeholder)) {
       const value = values[key]
       if (value === undefined)
-        return `the ${word} of ${name} is not known; restart it with a command of its own`
+        return `the ${word} of ${name} is not known; ${["host", "port"].includes(key) ? "give every member's address, or " : ""}restart it with a command of its own`
       if (value.startsWith("-"))
         return `the ${word} of ${name} begins with "-", and would be taken for an option`
     }

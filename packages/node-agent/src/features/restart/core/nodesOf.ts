@@ -2,7 +2,7 @@
 import type { EngineMember, EngineReading, ReplicaGroup } from "@coterie/election"
 
 import type { NamedReading } from "../../../runtime/engines/core/chooseReadings.ts"
-import { advertisedHost, joinHosts } from "../../../runtime/engines/core/hosts.ts"
+import { advertisedHost, joinHosts, resolvedAddressesOf } from "../../../runtime/engines/core/hosts.ts"
 import { groupNames, placeOf } from "../../../runtime/engines/core/survival.ts"
 import type { RestartNode } from "../responses.ts"
 
@@ -31,9 +31,9 @@ export const nodesOf = ({ groups, members: all }: EngineReading): ReadonlyArray<
     const runIds = members.flatMap(({ runId }) => runId ?? [])
     return {
       name,
-      aliases: members.flatMap(({ address, aliases = [] }) =>
-        aliases.concat(address ?? [], address?.split("://")[1] ?? [])
-      ),
+      aliases: members
+        .flatMap(({ address, aliases = [] }) => aliases.concat(address ?? [], address?.split("://")[1] ?? []))
+        .concat(members.flatMap(resolvedAddressesOf)),
       host: members.map((member) => placeOf("host", member))[0],
       advertisedHost: members[0]?.canonicalHost === undefined ? undefined : advertisedHost(members[0]),
       zone: members[0]?.zone,
@@ -56,5 +56,8 @@ const troubleOf = (
   const behind = groups.filter(({ copies }) =>
     copies.some(({ member, state }) => member === name && state !== "current")
   )
-  return behind.length === 0 ? undefined : `${name} has not caught up with ${groupNames(behind)}`
+  if (behind.length === 0) return undefined
+  return behind.every(({ rule }) => rule === "vote")
+    ? `${name} does not take part in ${groupNames(behind)} yet`
+    : `${name} has not caught up with ${groupNames(behind)}`
 }

@@ -54,9 +54,7 @@ export const judgeLook = (look: Look, options: JudgeOptions): Judgement =>
 /** Whether the verdict rests on states that may pass by themselves. */
 export const needsSecondLook = ({ findings }: EngineDiagnosis): boolean => {
   // What the user expects does not change what the cluster shows.
-  const problems = findings.filter(
-    ({ code, level }) => level !== "note" && !expectationRules.some((rule) => rule.code === code)
-  )
+  const problems = findings.filter((finding) => finding.level !== "note" && !isExpectation(finding))
   return (
     (findings.some(isPending) || problems.some(mayPass)) &&
     problems.every((one) => mayPass(one) || one.code.endsWith(".badLayout"))
@@ -97,8 +95,15 @@ const judge = (seen: Seen, options: JudgeOptions, hasLasted: (finding: Finding) 
     ageOf: (finding) => (hasLasted(finding) ? Infinity : 0),
     ifGone: (member) => `remove ${member} from the cluster`
   })
-  return { ...seen, diagnosis }
+  const findings = diagnosis.findings.toSorted((a, b) => positionOf(a) - positionOf(b))
+  return { ...seen, diagnosis: { ...diagnosis, findings } }
 }
+
+const isExpectation = ({ code }: Finding): boolean => expectationRules.some((rule) => rule.code === code)
+
+/** The first finding is the verdict's reason, and the cluster's own problems say more than an unmet expectation. */
+const positionOf = (finding: Finding): number =>
+  finding.level === "note" ? 2 : isExpectation(finding) ? 1 : 0
 
 const see = ({ nodes, nodesProblem, problem, reading, unreachable }: Look, source: Source): Seen => {
   const seen =

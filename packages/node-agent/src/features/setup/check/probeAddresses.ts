@@ -1,13 +1,20 @@
-/** Tries the other addresses that `check` was given. The engine may have forgotten a member, and then only the user knows of it. */
+/** Tries the other addresses that a command was given. The engine may have forgotten a member, and then only the user knows of it. */
 import type { EngineReading } from "@coterie/election"
 import { Duration, Effect, Fiber } from "effect"
 
+import { type CliFailure, exitCode } from "../../../cli/exit.ts"
 import { plainHost } from "../../../runtime/engines/core/hosts.ts"
 import { resolveNames } from "../../../runtime/engines/resolveHosts.ts"
 import { type Contact, timeLeft } from "../contact/Contact.ts"
 import { makeContact } from "../contact/makeContact.ts"
 import type { Endpoints } from "../contact/readEndpoints.ts"
 import { placesOf, unclaimed } from "./core/givenAddresses.ts"
+
+/** Another address has answered, so the advice on finding the engine, which follows the cause, does not apply. */
+const remedyFor = ({ code, detail }: CliFailure): string =>
+  code === exitCode.unreachable
+    ? `${detail.split("; ")[0]}; start that server, or correct or drop the address`
+    : detail
 
 /**
  * Starts the probes, so that they run beside the reading. The returned function waits only for the addresses that belong to no member of that
@@ -20,7 +27,7 @@ export const probeAddresses = Effect.fnUntraced(function* (endpoints: Endpoints,
   others.delete(contact.address)
   const probes = yield* Effect.forEach(others.values(), (target) =>
     makeContact(endpoints, target, { deadlineMillis, timeout }).pipe(
-      Effect.match({ onSuccess: () => undefined, onFailure: ({ detail }) => detail }),
+      Effect.match({ onSuccess: () => undefined, onFailure: remedyFor }),
       Effect.timeoutOrElse({
         duration,
         orElse: () =>

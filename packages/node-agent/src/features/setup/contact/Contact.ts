@@ -42,7 +42,9 @@ export const inTime = <A>(
 ) =>
   Effect.flatMap(timeLeft(contact), (left) => {
     const duration = Duration.min(timeout, left)
-    const detail = `no answer within ${Duration.format(duration)}`
+    const detail = Duration.isLessThan(left, timeout)
+      ? "no answer within the rest of --timeout"
+      : `no answer within ${Duration.format(duration)}`
     return Effect.timeoutOrElse(request, {
       duration,
       orElse: () => Effect.fail<EngineProblem>({ kind: "TimedOut", detail })

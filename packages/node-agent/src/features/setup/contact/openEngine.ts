@@ -14,6 +14,7 @@ import { usualInspectTimeout } from "../../../runtime/engines/EngineSession.ts"
 import { type HandOver, HandOverFailed } from "../../../runtime/engines/HandOver.ts"
 import { checkEngine } from "../check/checkEngine.ts"
 import { judgeLooks } from "../check/judgeLooks.ts"
+import { probeAddresses } from "../check/probeAddresses.ts"
 import { takeLooks } from "../check/takeLooks.ts"
 import { urlOf } from "../core/target.ts"
 import type { EngineFlags } from "../flags.ts"
@@ -30,10 +31,25 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
       detail: "-c and the flags for the engine's login require --engine ADDRESS"
     })
   const { endpoints } = yield* readEndpoints(features, flags.addresses, flags)
-  const { contact, judgement, recording, session } = yield* atAnyMember(endpoints, (found) =>
-    Effect.map(checkEngine(found), (checked) => ({ ...checked, contact: found }))
+  const {
+    contact,
+    judgement,
+    recording,
+    session,
+    unanswered = []
+  } = yield* atAnyMember(
+    endpoints,
+    Effect.fnUntraced(function* (found: Contact) {
+      const findUnanswered = yield* probeAddresses(endpoints, found)
+      const checked = yield* checkEngine(found)
+      return { ...checked, contact: found, unanswered: yield* findUnanswered(checked.judgement.reading) }
+    })
   )
-  for (const remark of contact.remarks) yield* note(printable(`coterie: ${remark}`))
+  // The engine may have forgotten a member that is down, and a restart would then pass it over in silence.
+  const leftOut = unanswered.map(
+    ({ address }) => `left out: ${address} cannot be read, and belongs to no known member`
+  )
+  for (const remark of [...contact.remarks, ...leftOut]) yield* note(printable(`coterie: ${remark}`))
   const source = { kind: contact.kind, url: contact.url, hasSystemLogin: recording.hasSystemLogin }
   const timeoutMillis = Duration.toMillis(yield* Timeout)
   const thorough = Effect.gen(function* () {

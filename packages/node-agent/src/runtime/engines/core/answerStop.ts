@@ -2,7 +2,7 @@
 import type { EngineMember, EngineReading, Unchecked } from "@coterie/election"
 import { fewOf, listed } from "@coterie/election/rules"
 
-import { hostNamesOf, joinHosts, plainHost, unresolvedHosts } from "./hosts.ts"
+import { hostNamesOf, joinHosts, plainHost, resolvedAddressesOf, unresolvedHosts } from "./hosts.ts"
 import { findingsOf, okToStop, type StopVerdict } from "./okToStop.ts"
 import { failureDomains, placeOf } from "./survival.ts"
 import { waiveUnread } from "./unreadFacts.ts"
@@ -150,5 +150,13 @@ const onHost = (
 }
 
 /** Whether operators may mean the member by this name. */
-export const isCalled = ({ address, aliases = [], name }: EngineMember, given: string): boolean =>
-  [name, address, address?.replace(/^\w+:\/\//, ""), ...aliases].includes(given)
+export const isCalled = (member: EngineMember, given: string): boolean => {
+  const { address, aliases = [], name } = member
+  return [
+    name,
+    address,
+    address?.replace(/^\w+:\/\//, ""),
+    ...aliases,
+    ...resolvedAddressesOf(member)
+  ].includes(given)
+}

@@ -21,6 +21,17 @@ export const advertisedHost = ({ address, host = hostOf(address) }: EngineMember
 export const hostNamesOf = (member: EngineMember): ReadonlyArray<string> =>
   [advertisedHost(member) ?? [], member.hostAddresses ?? []].flat().map(plainHost)
 
+/** HOST:PORT for each address that the member's host name has resolved to. */
+export const resolvedAddressesOf = ({
+  address = "",
+  hostAddresses = []
+}: EngineMember): ReadonlyArray<string> => {
+  const port = /:(\d+)\/?$/.exec(address)?.[1]
+  return port === undefined
+    ? []
+    : hostAddresses.map((host) => `${host.includes(":") ? `[${host}]` : host}:${port}`)
+}
+
 /** The members, with a `canonicalHost` for each one whose host another member spells differently. A name is preferred to an address. */
 export const joinHosts = (members: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember> => {
   const sharers = new Map<string, ReadonlySet<EngineMember>>()

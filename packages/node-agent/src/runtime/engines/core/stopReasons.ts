@@ -32,10 +32,11 @@ export const lastAddresses = (
     (isOutOfReach === true || (silence?.cause ?? "login") === "login") &&
     !findings.some((finding) => finding.cause !== undefined && finding.members.includes(name))
   const reached = members.filter(isReached).map(({ name }) => name)
+  if (reached.length === 0 || !reached.every((name) => gone.has(name))) return []
+  if (reached.length < members.length) return [`clients can connect only to ${fewOf(reached)}`]
   // Where all are reached and all stop, the groups say why not.
-  const isNews = reached.length < members.length || groups.length === 0
-  return reached.length > 0 && isNews && reached.every((name) => gone.has(name))
-    ? [`clients can connect only to ${fewOf(reached)}`]
+  return groups.length === 0
+    ? ["no known member would remain for clients; if there are more, give every member's address"]
     : []
 }
 

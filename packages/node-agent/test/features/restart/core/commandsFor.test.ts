@@ -11,7 +11,10 @@ it("keeps a name in one argument, and fills nothing into a name or a shell's var
 })
 
 it("refuses a value that is unknown or an option, and one command for two nodes", () => {
-  assert.include(commandsFor(["ssh", "{host}"], [{ name: "n1" }]), "the {host} of n1 is not known")
+  assert.include(
+    commandsFor(["ssh", "{host}"], [{ name: "n1" }]),
+    "the {host} of n1 is not known; give every member's address"
+  )
   assert.include(commandsFor(["ssh", "{node}"], [{ name: "-v" }]), "would be taken for an option")
   const neighbours = ["n1", "n2"].map((name) => ({ name, host: "h" }))
   assert.include(commandsFor(["ssh", "{host}"], neighbours), "n1 and n2 would get the same command")

@@ -4,7 +4,7 @@ import { commandsFor } from "../../../../src/features/restart/core/commandsFor.t
 import { nextStep } from "../../../../src/features/restart/core/nextStep.ts"
 import { nodesOf } from "../../../../src/features/restart/core/nodesOf.ts"
 import { orderOf } from "../../../../src/features/restart/core/orderOf.ts"
-import { answerStop } from "../../../../src/runtime/engines/core/answerStop.ts"
+import { answerStop, isCalled } from "../../../../src/runtime/engines/core/answerStop.ts"
 import { withHostAddresses } from "../../../../src/runtime/engines/core/hosts.ts"
 import { failureDomains } from "../../../../src/runtime/engines/core/survival.ts"
 import { plainTerms } from "../../../features/restart/core/simulatedEngine.ts"
@@ -62,4 +62,12 @@ it("refuses by host only where a name that does not resolve stands beside addres
   assert.deepStrictEqual(stopHost("10.0.0.1", doubtful).reasons, [`${doubt}; name the nodes instead`])
   assert.strictEqual(stepBy("node", doubtful)._tag, "Begin")
   assert.strictEqual(stepBy("host", on(["kv1", "kv2"], { kv1: [], kv2: [] }))._tag, "Begin")
+})
+
+it("knows a member that advertises a name by its address and port too", () => {
+  const member = { name: "db1:6379", address: "db1:6379", hostAddresses: ["10.0.0.1", "fd00::1"] }
+  const [node] = nodesOf({ members: [member], groups: [], findings: [], unchecked: [] })
+  const given = ["10.0.0.1:6379", "[fd00::1]:6379", "10.0.0.1:26379"]
+  for (const knows of [(one) => isCalled(member, one), (one) => node.aliases.includes(one)])
+    assert.deepStrictEqual(given.map(knows), [true, true, false])
 })

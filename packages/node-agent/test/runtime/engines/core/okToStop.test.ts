@@ -161,6 +161,10 @@ describe("okToStop", () => {
     )
   })
 
+  it("asks for the other addresses when it knows one member and no group", () => {
+    assert.match(okToStop(readingOf(membersOn("a")), ["n1"]).reasons.join(), /give every member's address$/)
+  })
+
   it("says that stopping a leader pauses writes", () => {
     assert.match(
       okToStop(readingOf(five, groupOf("db", current)), ["n1"]).notes.join(),

@@ -12,7 +12,7 @@ interface FailedCommand {
 export const explainCommandFailure = ({ address, command, detail, isRefusal }: FailedCommand): string => {
   if (!isRefusal) return `${address} does not answer: ${detail}`
   const remedy = detail.startsWith("NOPERM")
-    ? `; grant Coterie's user ${rightFor(command)} on every server`
+    ? `; grant Coterie's user ${rightFor(command)} on every ${command.startsWith("SENTINEL") ? "Sentinel" : "server"}`
     : ""
   return `${address} refuses ${command}: ${detail}${remedy}`
 }

@@ -23,7 +23,7 @@ const addressUnreachable = rule({
     unanswered.length <= members.filter(isUnlocated).length
       ? []
       : unanswered.map(({ address, detail }) => ({ members: [], subject: address, detail })),
-  summary: ({ subject }) => `the given address ${subject} cannot be read, and no member is known by it`,
+  summary: ({ subject }) => `the given address ${subject} cannot be read, and belongs to no known member`,
   remedy: ({ detail }) => detail,
   page: {
     meaning:
