@@ -8,8 +8,9 @@ const isLong = process.env["COTERIE_LONG"] === "1"
 
 /** Runs that once broke a promise. A change to a workload gives its seeds other meanings: find them anew by undoing each fix. */
 const onceFailed: Readonly<Record<string, SystemRun>> = {
-  "a listener that never settles": { workload: "lead", seed: 8 },
-  "a stop during a claim of the lease": { workload: "lead", seed: 54, stopAt: 29 }
+  "a listener that never settles": { workload: "lead", seed: 5 },
+  "a stop during a claim of the lease": { workload: "lead", seed: 54, stopAt: 29 },
+  "a coordinator that stops with a short handOver": { workload: "shards", seed: 49 }
 }
 
 const freshSeed = () => 1 + Math.floor(Math.random() * 2 ** 30)
