@@ -72,6 +72,19 @@ it.each([undefined, null, "text", Object.create(null)])("passes on a thrown %o",
   })
 })
 
+it.each([
+  [new Error("\u001B[31m\nInvalid \u001B[1mquery\u001B[0m\0!\r\nsecond line"), "Invalid query !"],
+  [new Error(`refused {"user":"app","password":"s3\\"cr3t"}`), `refused {"user":"app","password":***}`],
+  [new Error("password='s3 cr3t' PWD=s3cr3t /?api_key=s3cr3t&a=1"), "password=*** PWD=*** /?api_key=***&a=1"],
+  [new Error("Unexpected token: }"), "Unexpected token: }"],
+  [new Error("😀".repeat(200)), `${"😀".repeat(99)}\uFFFD…`],
+  [new AggregateError([new Error("connect ECONNREFUSED ::1:25")], ""), "connect ECONNREFUSED ::1:25"]
+])("keeps an error's message fit to print, case %#", async (thrown, error) => {
+  const { runOnce, status } = await open()
+  await expect(runOnce(report, () => Promise.reject(thrown))).rejects.toBe(thrown)
+  expect(await status("report")).toMatchObject({ error })
+})
+
 it("stops by its signal, after a tick that came just before; a later tick is skipped with a warning", async () => {
   const controller = new AbortController()
   const { lines, runOnce, status, stop } = await open({ signal: controller.signal })

@@ -194,6 +194,8 @@ const interrupted: Ending = { outcome: "interrupted" }
 
 /** Only a message is kept. Other values may be large, or hold the job's data. */
 const failed = (thrown: unknown): Ending => {
-  const message = Predicate.hasProperty(thrown, "message") ? thrown.message : thrown
+  // A host with several addresses, such as localhost, fails with an error for each and no message of its own.
+  const error: unknown = thrown instanceof AggregateError && thrown.message === "" ? thrown.errors[0] : thrown
+  const message = Predicate.hasProperty(error, "message") ? error.message : error
   return { outcome: "failed", ...(typeof message === "string" && message !== "" && { error: message }) }
 }

@@ -47,12 +47,20 @@ export const signerOf = ({ id }: Tick): string | undefined => (id.includes("#") 
 
 const errorLengthMax = 200
 
-/** The part of an error's message that may be stored: the start of its first line, without the credentials in URLs. */
+const colours = new RegExp(`${String.fromCodePoint(0x1b)}\\[[\\d;]*m`, "g")
+
+/** As in a query, a connection string or JSON. A quoted value may have been cut short. */
+const namedSecret = /((?:password|pwd|secret|token|api[_-]?key)(?:=|["']\s*:\s*))("(?:\\.|[^"])*"?|'(?:\\.|[^'])*'?|[^\s&]*)/gi
+
+/** The part of an error's message that may be stored: the start of its first line, without colours and without the usual credentials. */
 export const shortError = (message: string): string => {
-  const [line = ""] = message.trim().split("\n", 1)
+  const [line = ""] = message.replaceAll(colours, "").trim().split("\n", 1)
   const text = line
     .slice(0, 10 * errorLengthMax)
     .replaceAll(/:\/\/\S*@/g, "://***@")
-    .replaceAll(/(password=)[^\s&]*/gi, "$1***")
-  return text.length > errorLengthMax ? `${text.slice(0, errorLengthMax - 1)}…` : text
+    .replaceAll(namedSecret, "$1***")
+    .replaceAll(/\p{Cc}/gu, " ")
+    .trimEnd()
+  // Strict readers of JSON refuse half a surrogate pair.
+  return (text.length > errorLengthMax ? `${text.slice(0, errorLengthMax - 1)}…` : text).toWellFormed()
 }
