@@ -39,7 +39,7 @@ export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement,
   const isReadOnly = yield* ReadOnly
   let wasThere = false
   const find = Effect.gen(function* () {
-    const { isThere, role, schema: chosen } = yield* choose(run, schema)
+    const { isThere, role, schema: chosen } = yield* choose(run, schema, isReadOnly ? "SELECT" : "UPDATE")
     const place = { role, table: tableIn(chosen) }
     if (!isThere) {
       if (wasThere) return yield* new ProtocolViolation({ detail: `${place.table} was there and is gone` })
@@ -71,11 +71,11 @@ export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement,
 
 /**
  * The table that the search path finds, or else the one in `public`, is the one that processes without a `schema` use. So do earlier releases,
- * which ignore `schema` in a URL. A second table would have a second leader. It counts only when this user may write to it.
+ * which ignore `schema` in a URL. A second table would have a second leader. It counts only if this user has `privilege` on it.
  */
-const choose = Effect.fnUntraced(function* (run: RunStatement, schema: string | undefined) {
+const choose = Effect.fnUntraced(function* (run: RunStatement, schema: string | undefined, privilege: "SELECT" | "UPDATE") {
   const home = schema ?? defaultSchema
-  const { rows } = yield* Effect.mapError(run(lookUp(home)), (failure) => reasonOf(failure))
+  const { rows } = yield* Effect.mapError(run(lookUp(home, privilege)), (failure) => reasonOf(failure))
   const [{ at_home: isAtHome, on_path: onPath, role } = {}] = rows
   const isHome = typeof onPath !== "string" || (schema !== undefined && isAtHome === true)
   const found = isHome ? home : onPath
@@ -97,15 +97,15 @@ const choose = Effect.fnUntraced(function* (run: RunStatement, schema: string | 
   }
 })
 
-const lookUp = (home: string): SqlStatement => ({
+const lookUp = (home: string, privilege: string): SqlStatement => ({
   sql: `SELECT current_user AS role,
     EXISTS(SELECT 1 FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
       WHERE nspname = ?1 AND relname = '${leaseTable}') AS at_home,
     (SELECT nspname FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
       WHERE relname = '${leaseTable}' AND (pg_class.oid = to_regclass('${leaseTable}') OR nspname = '${defaultSchema}')
-        AND has_schema_privilege(pg_namespace.oid, 'USAGE') AND has_table_privilege(pg_class.oid, 'UPDATE')
+        AND has_schema_privilege(pg_namespace.oid, 'USAGE') AND has_table_privilege(pg_class.oid, ?2)
       ORDER BY nspname = '${defaultSchema}' LIMIT 1) AS on_path`,
-  parameters: [home]
+  parameters: [home, privilege]
 })
 
 const create = (run: RunStatement, { role, table }: Place, schema: string): Effect.Effect<void, Reason> =>

@@ -1,5 +1,7 @@
 /** A SQLite file that several processes share: how it is opened, and how a statement waits for the others. */
+import { existsSync, realpathSync } from "node:fs"
 import { DatabaseSync } from "node:sqlite"
+import { pathToFileURL } from "node:url"
 
 import { Data, Duration, Effect, Schedule } from "effect"
 
@@ -13,8 +15,8 @@ const busyTimeoutMillis = 20
 export const openDatabase = (path: string, createTables: string | undefined): DatabaseSync => {
   let database: DatabaseSync | undefined
   try {
-    database = new DatabaseSync(path, { readOnly: createTables === undefined })
-    if (createTables === undefined) return database
+    if (createTables === undefined) return new DatabaseSync(leavingNoTrace(path), { readOnly: true })
+    database = new DatabaseSync(path)
     database.exec(`PRAGMA busy_timeout = ${busyTimeoutMillis}; PRAGMA journal_mode = WAL`)
     // An epoch that a power cut took back would be given out twice.
     database.exec("PRAGMA synchronous = FULL")
@@ -27,6 +29,15 @@ export const openDatabase = (path: string, createTables: string | undefined): Da
     throw cause
   }
 }
+
+/**
+ * Without a write-ahead log, no process has the file open, and it is read as it is. Otherwise even a reader creates the log: that fails in
+ * a folder of another user, or leaves files that the owner cannot write.
+ */
+const leavingNoTrace = (path: string): string | URL =>
+  existsSync(path) && !existsSync(`${realpathSync(path)}-wal`)
+    ? new URL("?immutable=1", pathToFileURL(path))
+    : path
 
 /** The parameters of a statement by their names `?1`, `?2`. Node 22.19 and 24.6 cannot bind numbered parameters by position. */
 export const numbered = (parameters: SqlStatement["parameters"]): Record<string, SqlValue> =>

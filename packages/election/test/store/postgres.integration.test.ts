@@ -13,6 +13,7 @@ import { Client } from "pg"
 
 import { LeaseStore } from "../../src/index.ts"
 import { layerPostgres, leaseLock } from "../../src/store/postgres.ts"
+import { ReadOnly } from "../../src/store/readOnly.ts"
 import { leaseStoreContract } from "../../src/testing/index.ts"
 import { freeze } from "../support/freeze.ts"
 
@@ -104,6 +105,16 @@ describe.skipIf(!requireEngine("postgres", "the table of leases").available)("th
         const { sql } = leaseLock("x", 1, 'My "own"')
         assert.include(sql, 'FROM "My ""own""".coterie_lease ')
         assert.strictEqual(yield* server.query("SELECT to_regclass('public.coterie_lease') IS NULL"), "true")
+      })
+    )
+
+    it.effect("is found outside the configured schema by a reader who may not write to it", () =>
+      Effect.gen(function* () {
+        const server = yield* database("reader")
+        yield* (yield* openAs(server)).takeOver("x", claim)
+        yield* server.query("CREATE ROLE monitor LOGIN; GRANT SELECT ON coterie_lease TO monitor")
+        const reader = yield* Effect.provideService(openAs(server, "monitor", { schema: "app" }), ReadOnly, true)
+        assert.strictEqual((yield* warnings(reader.read("x"))).value?.holder, "a#1")
       })
     )
 

@@ -1,5 +1,5 @@
 /** `coterie jobs`, on a SQLite file that `openJobs` has written. */
-import { existsSync, mkdtempSync, rmSync } from "node:fs"
+import { existsSync, mkdtempSync, readdirSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { DatabaseSync } from "node:sqlite"
@@ -139,6 +139,14 @@ it("creates no file and no table", async () => {
   sql("other.db", "CREATE TABLE users(id)")
   expect(await jobs(`--store=sqlite:${folder}/other.db`, "backup", "--max-age=1h")).toMatchObject({ code: 4 })
   expect(sql("other.db", "SELECT name FROM sqlite_master")).toEqual([{ name: "users" }])
+})
+
+it("leaves no files beside the database, and reads the log of a process that has it open", async () => {
+  expect(await jobs(store, "shop.report")).toMatchObject({ code: 0 })
+  expect(readdirSync(folder).filter((file) => file.startsWith("app.db"))).toEqual(["app.db"])
+  const open = await openJobs({ store: `sqlite:${folder}/app.db`, name: "shop" })
+  await open.runOnce({ name: "mail", period: "1 day" }, () => {})
+  expect(await jobs(store, "shop.mail", "--max-age=1h").finally(open.stop)).toMatchObject({ code: 0 })
 })
 
 it("refuses a name that no job can have, and two formats", async () => {
