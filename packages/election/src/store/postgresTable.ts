@@ -73,7 +73,11 @@ export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement,
  * The table that the search path finds, or else the one in `public`, is the one that processes without a `schema` use. So do earlier releases,
  * which ignore `schema` in a URL. A second table would have a second leader. It counts only if this user has `privilege` on it.
  */
-const choose = Effect.fnUntraced(function* (run: RunStatement, schema: string | undefined, privilege: "SELECT" | "UPDATE") {
+const choose = Effect.fnUntraced(function* (
+  run: RunStatement,
+  schema: string | undefined,
+  privilege: "SELECT" | "UPDATE"
+) {
   const home = schema ?? defaultSchema
   const { rows } = yield* Effect.mapError(run(lookUp(home, privilege)), (failure) => reasonOf(failure))
   const [{ at_home: isAtHome, on_path: onPath, role } = {}] = rows

@@ -113,7 +113,11 @@ describe.skipIf(!requireEngine("postgres", "the table of leases").available)("th
         const server = yield* database("reader")
         yield* (yield* openAs(server)).takeOver("x", claim)
         yield* server.query("CREATE ROLE monitor LOGIN; GRANT SELECT ON coterie_lease TO monitor")
-        const reader = yield* Effect.provideService(openAs(server, "monitor", { schema: "app" }), ReadOnly, true)
+        const reader = yield* Effect.provideService(
+          openAs(server, "monitor", { schema: "app" }),
+          ReadOnly,
+          true
+        )
         assert.strictEqual((yield* warnings(reader.read("x"))).value?.holder, "a#1")
       })
     )

@@ -50,7 +50,8 @@ const errorLengthMax = 200
 const colours = new RegExp(`${String.fromCodePoint(0x1b)}\\[[\\d;]*m`, "g")
 
 /** As in a query, a connection string or JSON. A quoted value may have been cut short. */
-const namedSecret = /((?:password|pwd|secret|token|api[_-]?key)(?:=|["']\s*:\s*))("(?:\\.|[^"])*"?|'(?:\\.|[^'])*'?|[^\s&]*)/gi
+const namedSecret =
+  /((?:password|pwd|secret|token|api[_-]?key)(?:=|["']\s*:\s*))("(?:\\.|[^"])*"?|'(?:\\.|[^'])*'?|[^\s&]*)/gi
 
 /** The part of an error's message that may be stored: the start of its first line, without colours and without the usual credentials. */
 export const shortError = (message: string): string => {

@@ -146,7 +146,8 @@ it("leaves no files beside the database, and reads the log of a process that has
   expect(readdirSync(folder).filter((file) => file.startsWith("app.db"))).toEqual(["app.db"])
   const open = await openJobs({ store: `sqlite:${folder}/app.db`, name: "shop" })
   await open.runOnce({ name: "mail", period: "1 day" }, () => {})
-  expect(await jobs(store, "shop.mail", "--max-age=1h").finally(open.stop)).toMatchObject({ code: 0 })
+  expect(await jobs(store, "shop.mail", "--max-age=1h")).toMatchObject({ code: 0 })
+  await open.stop()
 })
 
 it("refuses a name that no job can have, and two formats", async () => {
