@@ -10,6 +10,7 @@ const isLong = process.env["COTERIE_LONG"] === "1"
 const onceFailed: Readonly<Record<string, SystemRun>> = {
   "a listener that never settles": { workload: "lead", seed: 5 },
   "a stop during a claim of the lease": { workload: "lead", seed: 54, stopAt: 29 },
+  "an owner whose machine is suspended": { workload: "shards", seed: 104 },
   "a coordinator that stops with a short handOver": { workload: "shards", seed: 49 }
 }
 
