@@ -14,8 +14,9 @@ import type { LeaseNote } from "../LeaseStore.ts"
  * these fields do not name does nothing until the witnesses have named it.
  *
  * A primary also gets a new replication id when its first replica or a backup connects, and an hour after the last has left. It has lost
- * nothing then, so it keeps the id in `server`. The field `process` proves that case: the process is the same, and has received nothing as a
- * replica since. A promotion shows in `master_replid2` as well, which `CONFIG RESETSTAT` does not reset.
+ * nothing then, so it goes by the id in `server` until the next take-over or renewal. That writes the new id, the only one that earlier
+ * releases trust. The field `process` proves that case: the process is the same, and has received nothing as a replica since. A promotion
+ * shows in `master_replid2` as well, which `CONFIG RESETSTAT` does not reset.
  *
  * Numbers stay text where they can, because Lua prints only 14 digits. Epochs and the notes' time rise with the server's clock, in ms.
  */
@@ -28,11 +29,14 @@ local runId = redis.call('INFO', 'server'):match('run_id:(%x+)')
 local received = redis.call('INFO', 'stats'):match('total_net_repl_input_bytes:(%d+)')
 local function processAs(id) return id .. '/' .. (runId or '') .. '/' .. (received or '') end
 local isUnchanged = runId and received and info:find('master_replid2:0+%s') and get('process') == processAs(get('server'))
-local replid = isUnchanged and get('server') or info:match('master_replid:(%x+)')
+local replid = info:match('master_replid:(%x+)')
 local configEpoch, named = table.remove(ARGV, 1), table.remove(ARGV, 1)
-local server = replid .. '/' .. configEpoch
+local server = (isUnchanged and get('server') or replid) .. '/' .. configEpoch
 local operation, knownAt, known = ARGV[1], ARGV[2], ARGV[3]
-local function stamp() set('server', replid, 'named', server, 'process', processAs(replid)) end
+local function stamp()
+  server = replid .. '/' .. configEpoch
+  set('server', replid, 'named', server, 'process', processAs(replid))
+end
 local function number(field) return tonumber(get(field)) or 0 end
 local function rising(least)
   local time = redis.call('TIME')
