@@ -14,6 +14,9 @@ import { makeStoreCall } from "./storeCall.ts"
 
 type Store = LeaseStore["Service"]
 
+/** Time for a session to end, and for the takeover to wait for the next one. */
+const pauseMillis = 25
+
 /** The store, whose takeovers end the transactions that block them. */
 export const endingGuards = (store: Store, table: PostgresTable, timeout: Duration.Duration): Store => {
   const endGuards = Effect.fnUntraced(
@@ -37,8 +40,9 @@ export const endingGuards = (store: Store, table: PostgresTable, timeout: Durati
       if (from === undefined) return store.takeOver(name, claim)
       // Well before the store or the election gives the takeover up.
       const blockedMillis = Math.min(Duration.toMillis(timeout) / 4, Math.max(ttlMillis / 10, 50))
-      const unblock = Effect.delay(endGuards(holder, from.ttlMillis), blockedMillis)
-      return Effect.raceFirst(store.takeOver(name, claim), Effect.andThen(unblock, Effect.never))
+      // A takeover waits for one transaction at a time, and a leader may have left a whole pool of them.
+      const unblock = Effect.forever(Effect.andThen(endGuards(holder, from.ttlMillis), Effect.sleep(pauseMillis)))
+      return Effect.raceFirst(store.takeOver(name, claim), Effect.delay(unblock, blockedMillis))
     }
   }
 }

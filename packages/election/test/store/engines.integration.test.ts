@@ -177,6 +177,22 @@ describe.skipIf(!requireEngine("postgres", "leases in PostgreSQL").available)("l
     })
   )
 
+  it.live("one takeover ends all the guarded transactions of a dead leader's pool", () =>
+    Effect.gen(function* () {
+      const { url } = yield* startPostgres()
+      const store = yield* open(layerPostgres({ url: Redacted.make(url), timeout: Duration.seconds(20) }))
+      const short = { ...claim, ttlMillis: 100 }
+      yield* store.takeOver("x", short)
+      const { parameters, sql } = leaseLock("x", 1)
+      for (let count = 0; count < 3; count++) {
+        const client = (yield* connect(url)).on("error", () => {})
+        yield* Effect.promise(() => client.query("BEGIN").then(() => client.query(sql, [...parameters])))
+      }
+      const next = { ...short, from: yield* store.read("x"), holder: "b#1", epochMin: 2 }
+      assert.strictEqual(yield* store.takeOver("x", next), 2)
+    })
+  )
+
   it.live("a user who may not create tables uses one that is there; a stranger is refused", () =>
     Effect.gen(function* () {
       const { query, url } = yield* startPostgres()
