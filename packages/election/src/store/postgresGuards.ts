@@ -41,7 +41,9 @@ export const endingGuards = (store: Store, table: PostgresTable, timeout: Durati
       // Well before the store or the election gives the takeover up.
       const blockedMillis = Math.min(Duration.toMillis(timeout) / 4, Math.max(ttlMillis / 10, 50))
       // A takeover waits for one transaction at a time, and a leader may have left a whole pool of them.
-      const unblock = Effect.forever(Effect.andThen(endGuards(holder, from.ttlMillis), Effect.sleep(pauseMillis)))
+      const unblock = Effect.forever(
+        Effect.andThen(endGuards(holder, from.ttlMillis), Effect.sleep(pauseMillis))
+      )
       return Effect.raceFirst(store.takeOver(name, claim), Effect.delay(unblock, blockedMillis))
     }
   }

@@ -360,7 +360,7 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
         assert.strictEqual(yield* a.waitMillis("kept", { ttlMillis: 60_000 }), 0)
         // Earlier releases wait unless this field has the current id.
         const written = yield* servers[0].command("HGET", "{coterie}:kept", "server")
-        assert.include(yield* servers[0].command("INFO", "replication"), `master_replid:${written}`)
+        assert.include(yield* servers[0].command("INFO", "replication"), `master_replid:${String(written)}`)
         yield* follow(servers, other.url)
         assert.isAbove(yield* waitMillis, 30_000)
       }).pipe(Effect.scoped)
