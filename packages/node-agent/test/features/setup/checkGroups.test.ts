@@ -26,3 +26,12 @@ it.for([
     [...codes]
   )
 })
+
+it("a node that lists no groups is called unread only if the engine has some", () => {
+  const problem = { kind: "Unavailable", detail: "no responder" } as const
+  const nodes = [{ name: "n1", url: "n1", groups: [], problem, probes: [], links: [] }]
+  const unmeasuredIn = (reading) =>
+    checkGroups({ kind: { title: "NATS" }, url: "nats://n1" }, nodes, reading, new Map()).unmeasured
+  assert.lengthOf(unmeasuredIn(healthy), 1)
+  assert.isEmpty(unmeasuredIn({ ...healthy, groups: [] }))
+})

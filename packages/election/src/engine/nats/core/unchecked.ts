@@ -7,7 +7,9 @@ import { unhealthy } from "./rules/health.ts"
 import { isRunning, unnamedContacts } from "./servers.ts"
 import { namesOf } from "./words.ts"
 
-const neverChecked: ReadonlyArray<Unchecked> = [
+const limit = (one: Unchecked): Unchecked => ({ ...one, isLimit: true })
+
+const neverCheckedInStores: ReadonlyArray<Unchecked> = [
   {
     what: "whether each server's store_dir still exists: a server that has lost it looks healthy, but cannot vote",
     needs: "a look at each server's disk or log"
@@ -15,7 +17,10 @@ const neverChecked: ReadonlyArray<Unchecked> = [
   {
     what: "whether the stored messages are undamaged and complete, and messages and consumers equal in all copies",
     needs: "reading every message from each copy"
-  },
+  }
+].map(limit)
+
+const neverChecked: ReadonlyArray<Unchecked> = [
   {
     what: "whether the servers have the same users, encryption key and login for routes, which NATS does not report",
     needs: "a comparison of their configuration files"
@@ -28,7 +33,7 @@ const neverChecked: ReadonlyArray<Unchecked> = [
     what: "free disk space and memory, slow requests, repeated elections and drifting clocks",
     needs: "monitoring over time"
   }
-].map(({ needs, what }) => ({ what, needs, isLimit: true }))
+].map(limit)
 
 type Judged = Pick<EngineReading, "findings" | "groups">
 
@@ -41,6 +46,7 @@ export const uncheckedOf = (facts: NatsFacts, judged: Judged): ReadonlyArray<Unc
         ...ofHealth(facts, judged),
         ...(facts.isCore ? [] : ofAccount(facts)),
         ...ofNetwork(facts),
+        ...(facts.isCore ? [] : neverCheckedInStores),
         ...neverChecked
       ].filter((one) => one !== false)
 

@@ -65,11 +65,13 @@ export const checkGroups = (
         nodes,
         views
       })
+  // An engine without groups, such as NATS without JetStream, refuses the request for them.
+  const hasNoGroups = isMute && inspected?.groups.length === 0 && notes.length === 0
   return {
     reading: { ...reading, findings: [...reading.findings, ...notes] },
     groups,
     unmeasured: [
-      ...unread.map(
+      ...(hasNoGroups ? [] : unread).map(
         ({ name, problem, url }) => `the groups of ${name} could not be read at ${url} (${problem?.detail})`
       ),
       ...(unlocated.length === 0 ? [] : [`${fewOf(unlocated)}: no advertised address answers from here`]),

@@ -27,7 +27,7 @@ export const probeAddresses = Effect.fnUntraced(function* (endpoints: Endpoints,
   others.delete(contact.address)
   const probes = yield* Effect.forEach(others.values(), (target) =>
     makeContact(endpoints, target, { deadlineMillis, timeout }).pipe(
-      Effect.match({ onSuccess: () => undefined, onFailure: remedyFor }),
+      Effect.match({ onSuccess: (other) => whyOtherEngine(other, contact), onFailure: remedyFor }),
       Effect.timeoutOrElse({
         duration,
         orElse: () =>
@@ -57,3 +57,9 @@ export const probeAddresses = Effect.fnUntraced(function* (endpoints: Endpoints,
     return unanswered.length === 0 ? undefined : unanswered
   })
 })
+
+/** The variants of an engine share their title. */
+const whyOtherEngine = ({ address, kind: found }: Contact, { kind }: Contact): string | undefined =>
+  found.title === kind.title
+    ? undefined
+    : `${address} is ${found.title}, not ${kind.title}; correct the address, or check each cluster by itself`

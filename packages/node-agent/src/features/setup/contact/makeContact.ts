@@ -75,7 +75,9 @@ const withLogin = Effect.fnUntraced(function* (
   const tls = isSecure ? defaults?.tls : undefined
   const { address } = target
   const url = urlOf(kind, isSecure, address)
-  const urls = endpoints.targets.map((one) => urlOf(kind, isSecure, one.address))
+  const urls = endpoints.targets
+    .filter((one) => !isSocket(one) || kind.address.takesSockets === true)
+    .map((one) => urlOf(kind, isSecure, one.address))
   const contact = {
     kind,
     isSecure,

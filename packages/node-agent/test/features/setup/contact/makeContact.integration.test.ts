@@ -8,6 +8,7 @@ import { Duration, Effect, FileSystem, Option } from "effect"
 
 import { builtInEngines } from "../../../../src/engines/builtIn.ts"
 import { checkEngine } from "../../../../src/features/setup/check/checkEngine.ts"
+import { probeAddresses } from "../../../../src/features/setup/check/probeAddresses.ts"
 import { makeContact } from "../../../../src/features/setup/contact/makeContact.ts"
 import { findableKinds, parseTarget } from "../../../../src/features/setup/core/target.ts"
 import type { LoginFlags } from "../../../../src/features/setup/flags.ts"
@@ -25,20 +26,27 @@ const flags: LoginFlags = {
   tlsKey: none
 }
 
-const contactAt = (address: string) => {
+const endpointsOf = (...addresses: ReadonlyArray<string>) => {
   const kinds = findableKinds(builtInEngines)
-  const target = parseTarget(address, kinds)
-  if (typeof target === "string") throw new Error(target)
-  const endpoints = {
+  const [first, ...others] = addresses.map((address) => {
+    const target = parseTarget(address, kinds)
+    if (typeof target === "string") throw new Error(target)
+    return target
+  })
+  return {
     kinds,
     unfindable: "",
-    targets: [target] as const,
+    targets: [first, ...others] as const,
     source: undefined,
     flags,
     defaults: []
   }
+}
+
+const contactAt = (...addresses: ReadonlyArray<string>) => {
+  const endpoints = endpointsOf(...addresses)
   const limits = { timeout: Duration.seconds(20), deadlineMillis: Number.MAX_SAFE_INTEGER }
-  return Effect.provide(makeContact(endpoints, target, limits), NodeServices.layer)
+  return Effect.provide(makeContact(endpoints, endpoints.targets[0], limits), NodeServices.layer)
 }
 
 const refusalAt = (address: string) => Effect.map(Effect.flip(contactAt(address)), ({ detail }) => detail)
@@ -117,5 +125,37 @@ it.live.each([
       )
       assert.include(yield* refusalAt(address), sentence)
     }),
+  slow
+)
+
+const natsPort = listen((socket) => socket.end('INFO {"server_name":"n1"}\r\n'))
+
+it.live(
+  "a Unix socket among the given addresses is not passed on to an engine that takes none",
+  () =>
+    Effect.gen(function* () {
+      const nats = yield* natsPort
+      assert.deepStrictEqual((yield* contactAt(nats, "/run/valkey.sock")).urls, [`nats://${nats}`])
+    }),
+  slow
+)
+
+it.live(
+  "a given address at which another engine answers counts as unanswered",
+  () =>
+    Effect.gen(function* () {
+      const [nats, alias] = [yield* natsPort, yield* natsPort]
+      const etcd = yield* listen((socket) =>
+        socket.once("data", () =>
+          socket.end('HTTP/1.0 200 OK\r\nAccess-Control-Allow-Origin: *\r\n\r\n{"etcdserver":"3.7.0"}')
+        )
+      )
+      const findUnanswered = yield* probeAddresses(endpointsOf(nats, alias, etcd), yield* contactAt(nats))
+      const unanswered = yield* findUnanswered({ members: [], groups: [], findings: [], unchecked: [] })
+      assert.deepStrictEqual(
+        unanswered?.map(({ detail }) => detail.split(";")[0]),
+        [`${etcd} is etcd, not NATS`]
+      )
+    }).pipe(Effect.provide(NodeServices.layer)),
   slow
 )

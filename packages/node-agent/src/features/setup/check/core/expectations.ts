@@ -43,7 +43,8 @@ const tooFewMembers = rule({
     answering(members) < expected ? [{ members: [] }] : [],
   summary: (_, { expected = 0, members }) =>
     `only ${answering(members)} of ${plural(expected, "expected member")} ${answering(members) === 1 ? "answers" : "answer"}`,
-  remedy: "start the missing members, or lower --expect",
+  remedy:
+    "start the missing members; if they run, give their addresses and check that they can be reached from here; or lower --expect",
   page: {
     meaning: "Fewer members answer than `--expect` demands.",
     seen: "Every member that answers counts, including replicas, learners and Sentinels.",
