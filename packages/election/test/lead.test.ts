@@ -81,6 +81,22 @@ describe("lead", () => {
     })
   )
 
+  it.live.each([
+    ["an error of its own", () => assert.fail("the successor has ended this session")],
+    ["the error of check", ({ check }) => check()]
+  ])("begins anew if the work wakes from a pause that outlasted the lease, and throws %s", ([, wake]) =>
+    inFile(async (options) => {
+      const signals = []
+      const result = await lead({ ...options, lease: "1 second" }, (leading) => {
+        if (signals.push(leading.signal) > 1) return signals[0].aborted
+        // No timer can run meanwhile, as in a frozen process.
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1100)
+        return wake(leading)
+      })
+      assert.isTrue(result, "the first signal was aborted")
+    })
+  )
+
   it.live("stops when told: the work ends first, and the next process need not wait for the lease", () =>
     inFile(async (options) => {
       const stop = new AbortController()

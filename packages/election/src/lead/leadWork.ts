@@ -79,10 +79,21 @@ const start = Effect.fnUntraced(function* <A>(
 ) {
   const { check, term, token = term } = yield* LeaderLease
   const runSync = Effect.runSyncWith(yield* Effect.context())
+  const controller = new AbortController()
+  const abort = () => controller.abort()
   return yield* promiseWork(
-    (signal) => work({ signal, token, check: () => runSync(check) }),
+    (interrupted) => {
+      interrupted.addEventListener("abort", abort)
+      return work({ signal: controller.signal, token, check: () => runSync(check) })
+    },
     // From `check`: the work noticed first.
     (cause) => (isLost(cause) ? cause : new WorkFailed({ cause })),
     giveUp
+  ).pipe(
+    // After a pause, the work can fail before the election notices the loss, as when a successor has ended its transaction.
+    Effect.tapErrorTag("WorkFailed", ({ cause }) =>
+      Effect.tapError(check, () => Effect.logWarning("work failed after leadership was lost", cause))
+    ),
+    Effect.tapErrorTag("LeadershipLost", () => Effect.sync(abort))
   )
 })
