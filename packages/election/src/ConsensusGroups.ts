@@ -126,7 +126,7 @@ export class TimedOut extends Schema.TaggedError<TimedOut>()("TimedOut", {
   detail: Schema.optionalKey(Schema.String)
 }) {
   override get message(): string {
-    return `no answer within ${this.afterMillis} ms${this.detail === undefined ? "" : `: ${this.detail}`}`
+    return `no answer within ${Math.round(this.afterMillis)} ms${this.detail === undefined ? "" : `: ${this.detail}`}`
   }
 }
 /** The engine refused the credentials or the permission is missing. */

@@ -18,7 +18,10 @@ export class LeaseStoreError extends Schema.TaggedError<LeaseStoreError>()("Leas
 }) {
   override get message(): string {
     const { operation, reason, store } = this
-    return `${operation} of a lease in ${store}: ${describeReason(reason)}`
+    const call = operation.endsWith("Note")
+      ? operation.replace("Note", " of a record")
+      : `${operation} of a lease`
+    return `${call} in ${store}: ${describeReason(reason)}`
   }
 }
 

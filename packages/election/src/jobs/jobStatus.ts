@@ -1,8 +1,9 @@
 /** How a job's last run went. It only reads. */
 import { monotonicMillis } from "@coterie/membership"
-import { DateTime, Duration, Effect, Layer } from "effect"
+import { DateTime, Duration, Effect, Layer, Result } from "effect"
 
 import { type Lease, nodeOf } from "../core/leaseContenderState.ts"
+import { silenceOf } from "../engine/core/silenceOf.ts"
 import { openStore } from "../lead/openStore.ts"
 import { LeaseStore, type LeaseStoreError } from "../LeaseStore.ts"
 import { isUnused, ReadOnly } from "../store/readOnly.ts"
@@ -39,7 +40,7 @@ const pollMillis = 200
 /** A holder renews after a third of its lease, and retries soon. The minimum allows for a busy machine. */
 const renewalMillisOf = ({ ttlMillis }: Lease): number => Math.max(2000, 0.6 * ttlMillis)
 
-/** Reads the status of the job with this lease. For a run without an outcome, it waits up to `patience` to see the lease renewed. */
+/** Reads the status of the job with this lease. It waits up to `patience` for a slow store, and to see the lease of a run without an outcome renewed. */
 export const readJobStatus = Effect.fnUntraced(function* (
   name: string,
   patience: Duration.Duration
@@ -48,13 +49,24 @@ export const readJobStatus = Effect.fnUntraced(function* (
   let first: { readonly lease: Lease; readonly atMillis: number } | undefined
   for (;;) {
     const atMillis = yield* monotonicMillis
-    const { held, status } = yield* readOnce(name)
+    const { held, status } = yield* readUntil(name, endMillis)
     if (held === undefined) return status
     if (first?.lease.epoch !== held.epoch) first = { lease: held, atMillis: yield* monotonicMillis }
     if (held.seq !== first.lease.seq)
       return { ...status, outcome: "running", ranOn: nodeOf(held.holder ?? "") }
     if (atMillis - first.atMillis >= renewalMillisOf(held)) return status
     if (atMillis >= endMillis) return { ...status, outcome: "unknown" }
+    yield* Effect.sleep(pollMillis)
+  }
+})
+
+/** A store's own timeout is short, because it is meant for renewals. So a read that timed out is repeated while another one fits. */
+const readUntil = Effect.fnUntraced(function* (name: string, endMillis: number) {
+  for (;;) {
+    const [took, read] = yield* Effect.timed(Effect.result(readOnce(name)))
+    const isSlow = Result.isFailure(read) && silenceOf(read.failure).cause === "timedOut"
+    const hasTime = (yield* monotonicMillis) + pollMillis + Duration.toMillis(took) <= endMillis
+    if (!isSlow || !hasTime) return yield* Effect.fromResult(read)
     yield* Effect.sleep(pollMillis)
   }
 })

@@ -303,3 +303,27 @@ it.effect(
     assert.match((yield* store.read("app.report")).holder, /^a#/)
   })
 )
+
+it.effect.each([
+  ["repeats a read that timed out", ["Command timed out"], "Success", 2],
+  ["gives up before its time is over", Array(9).fill("Command timed out"), "Failure", 4],
+  ["fails at once if the store refuses connections", ["ECONNREFUSED"], "Failure", 1]
+])("the status %s", ([, details, ending, reads]) =>
+  Effect.gen(function* () {
+    let count = 0
+    const read = Effect.fnUntraced(function* () {
+      const detail = details[count++]
+      if (detail === undefined) return undefined
+      yield* Effect.sleep(2000)
+      const reason = new Unavailable({ detail })
+      return yield* new LeaseStoreError({ store: "memory", operation: "readNote", reason })
+    })
+    const store = yield* LeaseStore
+    const reading = yield* readJobStatus("app.report", lease).pipe(
+      Effect.provideService(LeaseStore, { ...store, notes: { ...store.notes, read } }),
+      Effect.forkChild
+    )
+    yield* pass(10)
+    assert.deepStrictEqual([reading.pollUnsafe()?._tag, count], [ending, reads])
+  }).pipe(Effect.provide(LeaseStore.layerMemory))
+)
