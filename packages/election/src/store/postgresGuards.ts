@@ -4,7 +4,7 @@
  * A transaction that has run `leaseLock` holds its lock until it ends. If the leader's machine dies, PostgreSQL notices that only when TCP gives
  * up, after two hours by default. A timeout in the guard would also end the long transactions of a healthy leader, so the successor ends them.
  */
-import { Duration, Effect } from "effect"
+import { Duration, Effect, Fiber } from "effect"
 
 import { Unauthorized } from "../ConsensusGroups.ts"
 import type { LeaseStore } from "../LeaseStore.ts"
@@ -40,10 +40,10 @@ export const endingGuards = (store: Store, table: PostgresTable, timeout: Durati
       if (from === undefined) return store.takeOver(name, claim)
       // Well before the store or the election gives the takeover up.
       const blockedMillis = Math.min(Duration.toMillis(timeout) / 4, Math.max(ttlMillis / 10, 50))
+      // Detached: the takeover often returns first, which must not cut off the warning.
+      const endOne = Effect.flatMap(Effect.forkDetach(endGuards(holder, from.ttlMillis)), Fiber.join)
       // A takeover waits for one transaction at a time, and a leader may have left a whole pool of them.
-      const unblock = Effect.forever(
-        Effect.andThen(endGuards(holder, from.ttlMillis), Effect.sleep(pauseMillis))
-      )
+      const unblock = Effect.forever(Effect.andThen(endOne, Effect.sleep(pauseMillis)))
       return Effect.raceFirst(store.takeOver(name, claim), Effect.delay(unblock, blockedMillis))
     }
   }

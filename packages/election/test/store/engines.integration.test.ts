@@ -6,7 +6,7 @@ import {
   startRqliteCluster
 } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Duration, Effect, Layer, Redacted, Schedule } from "effect"
+import { Context, Duration, Effect, Layer, Logger, Redacted, Schedule } from "effect"
 import { Client } from "pg"
 
 import { LeaseStore } from "../../src/index.ts"
@@ -171,7 +171,13 @@ describe.skipIf(!requireEngine("postgres", "leases in PostgreSQL").available)("l
         times: 5
       })
       assert.include(refusal.message, "grant this user pg_signal_backend")
-      yield* Effect.retry(store.takeOver("x", next), { times: 5 })
+      const warned = Promise.withResolvers<unknown>()
+      const logger = Logger.layer([Logger.make(({ message }) => warned.resolve(message))])
+      yield* Effect.provide(Effect.retry(store.takeOver("x", next), { times: 5 }), logger)
+      assert.include(
+        String(yield* Effect.promise(() => warned.promise)),
+        "ended a former leader's transaction"
+      )
       assert.strictEqual((yield* store.read("x")).holder, "b's#1")
       yield* Effect.flip(Effect.tryPromise(() => client.query("COMMIT")))
     })
