@@ -20,7 +20,7 @@ export const checkLeftovers = (process: Process, ending: Ending, fibers: number)
 
 /** Checks that a process that has just stopped in order does not hold the lease, unless a fault came between. */
 export const checkLeaseIsFree = (
-  { name, terminated }: Process,
+  { host, name, terminated }: Process,
   world: World,
   scenario: Scenario<never>
 ): void => {
@@ -29,8 +29,13 @@ export const checkLeaseIsFree = (
   const sinceMillis = terminated?.atMillis ?? world.timeline.now - scenario.stopMillis
   // A request that the process has sent may still be on its way.
   world.timeline.after(arrivalMillis, () => {
+    // An agent holds the lease under the name of its machine, and so does its successor.
+    const names = world.alive.some((next) => next.host === host) ? [name] : [name, host.name]
     const holder = world.store.peek((store) => store.read(leaseName))?.holder
-    if (holder?.split(/[#@]/)[0] === name && calmAtMillis(world.troubleUntilMillis) < sinceMillis)
+    if (
+      names.includes(holder?.split(/[#@]/)[0] ?? "") &&
+      calmAtMillis(world.troubleUntilMillis) < sinceMillis
+    )
       world.violate("leaseKept", `${name} has stopped in order with a healthy store, but holds the lease`)
   })
 }

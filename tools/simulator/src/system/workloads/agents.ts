@@ -34,7 +34,7 @@ export const agents: Workload<typeof Api> = {
       hosts,
       args: ["agent", "--config", configFile],
       leaseMillis,
-      leaseName: undefined,
+      leaseName: settings.election.strategy === "lease" ? "coterie/app" : undefined,
       stopMillis: deadlineMillis,
       recoveryMillis: 60_000,
       main: async (process, api) => {
