@@ -92,7 +92,7 @@ it.skipIf(lacks("etcd"))(
           expect(muted.code).toBe(4)
           expect(JSON.parse(muted.stdout)).toMatchObject({
             status: "ok",
-            muted: [{ members: ["n3"] }, { subject: expect.any(String) }],
+            muted: [{ code: "check.addressUnreachable" }, { code: "member.silent", members: ["n3"] }],
             okToStop: { isOk: false }
           })
           expect(await from("--ignore", "member.silnet")).toMatchObject({ code: 2, stdout: "" })
