@@ -55,6 +55,9 @@ const form = async (send: Send, nodes: ReadonlyArray<Node>, groups: ReadonlyArra
   for (const [index, node] of nodes.entries())
     for (const { host, port } of nodes.slice(index + 1))
       await send(node, `CLUSTER MEET ${host.ip} ${port} ${port + 1}`)
+  // As `--cluster create` does. If a node becomes a replica before its peers know its shard's id, Redis later misses its failover.
+  for (const node of nodes)
+    await retry(async () => demand((await send(node, "CLUSTER INFO")).includes("state:ok"), "no cluster yet"))
   for (const { members } of groups) {
     const id = await send(members[0] as Node, "CLUSTER MYID")
     for (const replica of members.slice(1)) await retry(() => send(replica, `CLUSTER REPLICATE ${id}`))
