@@ -41,7 +41,7 @@ export const hostsHere = () => {
       signal: new AbortController().signal,
       logger: { debug: () => {}, info: () => {}, warn, error: warn },
       run: (number, { answer, signal, token }) => {
-        const shard = `${store} ${name} ${number}`
+        const shard = `${typeof store === "string" ? store : "pool"} ${name} ${number}`
         if (owners.has(shard)) faults.push(`${shard} starts at ${self} and runs at ${owners.get(shard)}`)
         if (token <= (tokens.get(shard) ?? 0)) faults.push(`${shard} starts at ${self} with ${token}`)
         owners.set(shard, self)

@@ -16,6 +16,24 @@ const polling = Schedule.upTo(Schedule.spaced("50 millis"), { duration: "8 secon
 
 const slotsAreMoving = "slots are moving"
 
+/** `promote` first reads the primaries, which takes permissions of its own. */
+const deniedReading = (
+  { options, send }: Pick<Cluster, "options" | "send">,
+  address: string
+): Effect.Effect<Precheck["blockers"]> =>
+  Effect.match(askPrimary({ send, isTls: options().tls !== undefined }, address), {
+    onSuccess: () => [],
+    onFailure: ({ command, detail }) =>
+      detail.startsWith("NOPERM")
+        ? [
+            {
+              problem: `${address} refuses ${command}`,
+              remedy: `grant Coterie's user ${rightFor(command)} on every server`
+            }
+          ]
+        : []
+  })
+
 /** `turn` is held while this process moves slots. Redis 8.8 can crash when a fail-over meets a slot that is changing hands. */
 export const makeFailover = (
   { observe, options, send }: Cluster,
@@ -28,21 +46,6 @@ export const makeFailover = (
   })
   const ownNodeAt = (address: string) =>
     Effect.match(askNodeList(send, address), { onSuccess: ownNode, onFailure: () => undefined })
-
-  /** `promote` first reads the primaries, which takes permissions of its own. */
-  const deniedReading = (address: string): Effect.Effect<Precheck["blockers"]> =>
-    Effect.match(askPrimary({ send, isTls: options().tls !== undefined }, address), {
-      onSuccess: () => [],
-      onFailure: ({ command, detail }) =>
-        detail.startsWith("NOPERM")
-          ? [
-              {
-                problem: `${address} refuses ${command}`,
-                remedy: `grant Coterie's user ${rightFor(command)} on every server`
-              }
-            ]
-          : []
-    })
 
   const promote: ValkeyFailover["Service"]["promote"] = Effect.fnUntraced(function* (replica, primary) {
     const obstacle = yield* serversObstacle
@@ -77,7 +80,11 @@ export const makeFailover = (
         send,
         addresses.map((address) => need(address, options().username, "+cluster|failover", "CLUSTER FAILOVER"))
       )
-      const denied = yield* Effect.forEach(addresses, deniedReading, { concurrency: 8 })
+      const denied = yield* Effect.forEach(
+        addresses,
+        (address) => deniedReading({ options, send }, address),
+        { concurrency: 8 }
+      )
       return { blockers: [...blockers, ...denied.flat().slice(0, 1)], unchecked }
     }),
     promote: (replica, primary) =>
