@@ -14,7 +14,7 @@ import { Duration, Effect } from "effect"
 
 import { openJobs } from "../src/jobs.ts"
 import { readJobStatus, storeToRead } from "../src/jobs/jobStatus.ts"
-import { LeaseStore } from "../src/LeaseStore.ts"
+import { LeaseStore, type LeaseStoreError } from "../src/LeaseStore.ts"
 
 const startRedis = startRedisSetup({ engine: "redis", topology: "single" })
 
@@ -31,7 +31,7 @@ const script = `
   console.log(await jobs.runOnce({ name: "report", period: "1d" }, () => {}))`
 
 /** A busy machine may let a call time out. */
-const read = (store, effect) =>
+const read = <A>(store: string, effect: Effect.Effect<A, LeaseStoreError, LeaseStore>) =>
   Effect.retry(Effect.provide(effect, storeToRead(store)), {
     while: ({ reason }) => reason._tag === "TimedOut"
   })

@@ -16,17 +16,17 @@ const down = Effect.fail(
 /** In small steps, so that what one timer starts runs before the next timer. */
 const pass = (seconds) => Effect.repeat(TestClock.adjust(100), { times: Math.round(10 * seconds) - 1 })
 
-const makeWorld = Effect.fnUntraced(function* (warnings) {
+const makeWorld = Effect.fnUntraced(function* (warnings: Array<string>) {
   const store = yield* LeaseStore
   const [runs, calls] = [[], []]
   /** `fault(operation, call)` of the result stands between the process and the store. */
-  const start = Effect.fnUntraced(function* (self) {
+  const start = Effect.fnUntraced(function* (self: string) {
     const link = { fault: (_, call) => call }
     const through =
       (operation, call) =>
-      (...given) =>
+      (...given): Effect.Effect<never, LeaseStoreError> =>
         Effect.suspend(() => (calls.push(operation), link.fault(operation, call(...given))))
-    const own = {
+    const own: LeaseStore["Service"] = {
       ...store,
       ...Object.fromEntries(
         ["read", "takeOver", "renew", "release"].map((name) => [name, through(name, store[name])])

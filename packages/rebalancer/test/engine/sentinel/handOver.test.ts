@@ -14,7 +14,11 @@ const coordinated = { isCoordinated: true }
 const promote = (state) => Object.assign(state, { named: "b", primaries: new Set(["a:1", "b:1"]) })
 
 /** Hands over among scripted servers. `onFailover` is what the Sentinel does, and a:1 refuses the commands in `refuses`. */
-const run = Effect.fnUntraced(function* (method, onFailover, { hasStragglers = false, refuses = [] } = {}) {
+const run = Effect.fnUntraced(function* (
+  method: Parameters<typeof handOver>[2],
+  onFailover: (state) => unknown,
+  { hasStragglers = false, refuses = [] } = {}
+) {
   const state = {
     primaries: new Set(["a:1"]),
     named: "a",
