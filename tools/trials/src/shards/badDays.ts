@@ -1,6 +1,6 @@
+/** The faults of `--bad-days`, for hosts with `storeOutage`: long outages of the store, a maintenance window, and a release whose work throws. */
 import { eventsOf } from "@coterie/tools-simulator/promises/shards/History"
 import { missingService } from "@coterie/tools-simulator/promises/shards/missingService"
-/** The faults of `--bad-days`, for hosts with `storeOutage`: long outages of the store, a maintenance window, and a release whose work throws. */
 import { Effect } from "effect"
 
 import { drawFrom } from "../harness/randomNumbers.ts"

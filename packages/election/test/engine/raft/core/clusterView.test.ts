@@ -12,7 +12,8 @@ const engine = {
   rules: [...addressRules("e"), linkDown("e", "")],
   recovery: "",
   unchecked: [],
-  storageOf: () => undefined
+  storageOf: () => undefined,
+  position: { name: "index", of: () => undefined }
 }
 const judge = (survey: RaftSurvey<NodeState>) =>
   raftReading(
