@@ -134,11 +134,8 @@ const runFaults = Effect.fnUntraced(function* (
   const roundTrips = yield* Fiber.join(counting)
   yield* Effect.forEach([...alive.keys()], (replica) => stop(replica), { concurrency: "unbounded" })
   if (failures.length > 0) return yield* Effect.die(new Error(failures.join("; ")))
-  return summarize(
-    [system, kind],
-    judgeCron({ events, crashes, periodMillis, leaseMillis, first, last }),
-    roundTrips / ticks
-  )
+  const judged = judgeCron({ events, crashes, periodMillis, leaseMillis, first, last })
+  return { row: summarize([system, kind], judged, roundTrips / ticks), judged }
 }, Effect.scoped)
 
 const summarize = ([system, store]: CronSetup, judged: ReadonlyArray<JudgedTick>, roundTrips: number) => {
@@ -187,10 +184,12 @@ export const cronTrial = (seconds: number, ticks: number, setups: ReadonlyArray<
         new Error("--seconds must be 1, 2 or 3, so that the long job ends within a lease")
       )
     yield* bundleReplica
-    const rows = yield* Effect.forEach(setups, (setup) => runFaults(setup, ticks, 1000 * seconds), {
+    const results = yield* Effect.forEach(setups, (setup) => runFaults(setup, ticks, 1000 * seconds), {
       concurrency: "unbounded"
     })
+    const rows = results.map(({ row }) => row)
     return {
+      judged: results.flatMap(({ judged }) => judged),
       tables: [
         markdownTable(
           header,

@@ -31,6 +31,8 @@ export interface JudgedTick {
   readonly tick: number
   readonly runs: number
   readonly isWarnedOf: boolean
+  /** Whether a replica crashed during its call for this tick. If it had recorded the tick, the run counts as interrupted, and no replica warns. */
+  readonly wasCutShort: boolean
   /** Whether the job's previous run, or the lease of a crashed call, was in the way for the whole period. */
   readonly wasBlocked: boolean
   /** Whether it began while another run of the job was going. */
@@ -77,6 +79,7 @@ export const judgeCron = (history: CronHistory): ReadonlyArray<JudgedTick> => {
       tick,
       runs: began.length,
       isWarnedOf: own.some(({ kind }) => kind === "warned"),
+      wasCutShort: cutShort.some((span) => span.job === job && span.tick === tick),
       wasBlocked: others([...runs, ...cutShort]).some(
         ({ atMillis, endMillis }) => atMillis < overMillis && endMillis + noticeMillis > overMillis
       ),

@@ -27,6 +27,8 @@ export interface Scenario<Api> {
   readonly leaseMillis: number
   /** The name of the election, if its lease is in the store. An orderly stop must leave that lease free. */
   readonly leaseName: string | undefined
+  /** Whether this process must leave its lease to expire instead. */
+  readonly mustKeepLease?: (process: string) => boolean
   /** How long a process may take to end after SIGTERM. */
   readonly stopMillis: number
   /** How long after the last fault `missing` may still name something. */

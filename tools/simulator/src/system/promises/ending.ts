@@ -25,7 +25,7 @@ export const checkLeaseIsFree = (
   scenario: Scenario<never>
 ): void => {
   const { leaseName } = scenario
-  if (leaseName === undefined) return
+  if (leaseName === undefined || scenario.mustKeepLease?.(name) === true) return
   const sinceMillis = terminated?.atMillis ?? world.timeline.now - scenario.stopMillis
   // A request that the process has sent may still be on its way.
   world.timeline.after(arrivalMillis, () => {

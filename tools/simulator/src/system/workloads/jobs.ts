@@ -42,6 +42,7 @@ export const jobs: Workload<typeof Api> = {
     return {
       hosts,
       leaseName: "app.report",
+      mustKeepLease: (process) => isRunning(events, process),
       leaseMillis,
       stopMillis: 2 * handOverMillis,
       recoveryMillis: 2 * handOverMillis + 6 * leaseMillis + 4 * periodMillis + 5000,
@@ -81,6 +82,12 @@ export const jobs: Workload<typeof Api> = {
     }
   }
 }
+
+/** A report that has outlasted its process's stop keeps the lease, or the next run would start beside it at once. */
+const isRunning = (events: ReadonlyArray<JobEvent>, name: string): boolean =>
+  events.findLast(
+    ({ _tag, job, process }) => process === name && job === "report" && (_tag === "Began" || _tag === "Ended")
+  )?._tag === "Began"
 
 /** Ticks until the stop has ended, as a scheduler does that knows nothing of it. Returns the calls that it made. */
 const schedule = async (
