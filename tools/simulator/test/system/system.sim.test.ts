@@ -12,7 +12,8 @@ const onceFailed: Readonly<Record<string, SystemRun>> = {
   "a stop during a claim of the lease": { workload: "lead", seed: 54, stopAt: 29 },
   "an owner whose machine is suspended": { workload: "shards", seed: 104 },
   "a coordinator that stops with a short handOver": { workload: "shards", seed: 49 },
-  "a job that outlasts the stop": { workload: "jobs", seed: 1_046_954_430, stopAt: 139 }
+  "a job that outlasts the stop": { workload: "jobs", seed: 1_046_954_430, stopAt: 139 },
+  "a catch-up that stalls": { workload: "shards", seed: 420_686_614 }
 }
 
 const freshSeed = () => 1 + Math.floor(Math.random() * 2 ** 30)

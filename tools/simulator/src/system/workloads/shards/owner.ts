@@ -95,8 +95,9 @@ export const stateOf = (
 ): StateOptions<Copy, string, Readonly<Copy> & { readonly id: string }> => {
   const { badShare, handOverMillis, ledger, process } = member
   const misbehave = (share: number) => endAs(drawManner(process, share), process, handOverMillis)
-  /** A load may take any time, so Coterie cannot tell one that hangs from one that is slow. */
-  const misbehaveForAWhile = () => Promise.race([misbehave(badShare), process.sleep(4 * handOverMillis)])
+  /** A load or a catch-up may take any time, so Coterie cannot tell one that hangs from one that is slow. The manual says that they must finish. */
+  const misbehaveForAWhile = (share = badShare) =>
+    Promise.race([misbehave(share), process.sleep(4 * handOverMillis)])
   return {
     open: async (shard) => {
       await misbehaveForAWhile()
@@ -106,7 +107,7 @@ export const stateOf = (
       const length = await linger(process, ledger.length(process, shard))
       // Writes commit during a slow catch-up. A read that joins it, or takes its end for its start, misses them.
       if (process.random.chance(0.1)) await process.sleep(process.random.between(0, member.leaseMillis / 6))
-      await misbehave(badShare / 20)
+      await misbehaveForAWhile(badShare / 20)
       copy.length = Math.max(copy.length, length)
       return copy.length
     },
