@@ -28,7 +28,14 @@ export const makeLeadWork = <A>(work: (leading: Leading) => Promise<A> | A) => {
   const guardStore = (store: LeaseStore["Service"]): LeaseStore["Service"] => ({
     ...store,
     takeOver: (name, claim) =>
-      Effect.suspend(() => (isAside ? Effect.undefined : store.takeOver(name, claim)))
+      Effect.suspend(() => {
+        if (!isAside) return store.takeOver(name, claim)
+        // The lease is still in this process's name, as after a takeover whose response was lost.
+        const { from, holder } = claim
+        return from?.holder === holder
+          ? Effect.as(store.release(name, { holder, epoch: from.epoch }), undefined)
+          : Effect.undefined
+      })
   })
 
   const standAsideUntil = Effect.fnUntraced(function* (ended: Effect.Effect<unknown>) {

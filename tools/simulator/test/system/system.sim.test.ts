@@ -13,6 +13,8 @@ const onceFailed: Readonly<Record<string, SystemRun>> = {
   "an owner whose machine is suspended": { workload: "shards", seed: 104 },
   "a coordinator that stops with a short handOver": { workload: "shards", seed: 49 },
   "a job that outlasts the stop": { workload: "jobs", seed: 1_046_954_430, stopAt: 139 },
+  "a late takeover by a process that stands aside": { workload: "lead", seed: 1_042_325_293 },
+  "a close that hangs during a cut": { workload: "shards", seed: 760_098_280 },
   "a catch-up that stalls": { workload: "shards", seed: 420_686_614 }
 }
 

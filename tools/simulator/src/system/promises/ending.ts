@@ -45,10 +45,13 @@ const arrivalMillis = 10
 /** How long `runShards` waits for a caller that is cut off to close its connection. */
 const goodbyeMillis = 1000
 
-/** Checks that a stop resolves in time, and that the process ends soon after. Until then, a lease may be released and connections closed. */
+/** How long `runShards` waits for the user's `close` of its states. */
+const closeMillis = 2000
+
+/** Checks that a stop resolves in time, and that the process ends soon after. Until then, states and connections may be closed, and a lease released. */
 export const checkStopping = (process: Process, { leaseMillis, stopMillis }: Scenario<never>): void => {
   const { awakeMillis, handles, hasSettled, host, name, terminated, world } = process
-  const limitMillis = hasSettled ? stopMillis + goodbyeMillis + leaseMillis : stopMillis
+  const limitMillis = hasSettled ? stopMillis + closeMillis + goodbyeMillis + leaseMillis : stopMillis
   if (terminated === undefined || (awakeMillis - terminated.awakeMillis) * host.clockRate < limitMillis + 50)
     return
   const left = [...handles].map(({ description }) => description).join(", ")
