@@ -38,17 +38,20 @@ export const makeLeadWork = <A>(work: (leading: Leading) => Promise<A> | A) => {
       })
   })
 
-  const standAsideUntil = Effect.fnUntraced(function* (ended: Effect.Effect<unknown>) {
+  const standAsideUntil = Effect.fnUntraced(function* (
+    ended: Effect.Effect<unknown>,
+    pause: Duration.Duration
+  ) {
     const election = yield* Election
     const setAside = (aside: boolean) =>
       Effect.suspend(() => {
         isAside = aside
         return election.standAside?.(aside) ?? Effect.void
       })
-    // Among peers, `standAside` hands over by itself as soon as another process can lead.
+    // `standAside` alone waits for the election's cooldown. If no other peer can lead, this one is elected again, hence the pause.
     const resignEach = Stream.runForEach(election.changes, ({ leader }) =>
-      leader === election.self && election.standAside === undefined
-        ? Effect.ignore(election.resign)
+      leader === election.self
+        ? Effect.andThen(Effect.ignore(election.resign), Effect.sleep(pause))
         : Effect.void
     )
     yield* Effect.logWarning(
@@ -73,7 +76,7 @@ export const makeLeadWork = <A>(work: (leading: Leading) => Promise<A> | A) => {
     return yield* Effect.tapError(election.whileLeader(leading), () =>
       running === undefined || running.pollUnsafe() !== undefined
         ? Effect.void
-        : standAsideUntil(Fiber.interrupt(running))
+        : standAsideUntil(Fiber.interrupt(running), handOver)
     )
   }, Effect.scoped)
 

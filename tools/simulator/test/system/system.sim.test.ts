@@ -15,6 +15,9 @@ const onceFailed: Readonly<Record<string, SystemRun>> = {
   "a job that outlasts the stop": { workload: "jobs", seed: 1_046_954_430, stopAt: 139 },
   "a late takeover by a process that stands aside": { workload: "lead", seed: 1_042_325_293 },
   "a close that hangs during a cut": { workload: "shards", seed: 760_098_280 },
+  "a peer whose earlier work never ends": { workload: "lead", seed: 385_035_301 },
+  "a stop of jobs while the store hangs": { workload: "jobs", seed: 385_035_356 },
+  "a drain of all nodes": { workload: "agents", seed: 606_892_472 },
   "a catch-up that stalls": { workload: "shards", seed: 420_686_614 }
 }
 

@@ -1,5 +1,6 @@
 /** The groups that are led from a node, which a drain waits for. */
 import { Membership } from "@coterie/membership"
+import type { Decided } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
 import type { Workload } from "../drain/responses.ts"
@@ -16,7 +17,7 @@ export const groupWorkloads = Effect.gen(function* () {
   const { observer, placer } = yield* Groups
   const { members, self } = yield* Membership
   const kind = "group"
-  const on = Effect.fnUntraced(function* (node: string) {
+  const on = Effect.fnUntraced(function* (node: string, { drained }: Decided) {
     const nodesOf = nodesOfReplica(yield* members)
     const ownPlacer = node === self ? yield* placer : undefined
     return (yield* observer.situation).groups.flatMap(({ group, replicas }): ReadonlyArray<Workload> => {
@@ -27,6 +28,9 @@ export const groupWorkloads = Effect.gen(function* () {
           { kind, name: group, stays: `${leader.id} has no live agent to move its leaders: start its agent` }
         ]
       if (ownPlacer?.evacuates === false) return [{ kind, name: group, stays: byHand }]
+      const others = replicas.filter((replica) => replica !== leader && replica.role !== "nonVoter")
+      if (others.length > 0 && others.every((other) => nodesOf(other).some((id) => drained.includes(id))))
+        return [{ kind, name: group, stays: "every other voter is drained too: undrain one" }]
       const denial = ownPlacer?.denialOf(group)
       return [
         {

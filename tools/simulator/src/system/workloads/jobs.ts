@@ -44,7 +44,8 @@ export const jobs: Workload<typeof Api> = {
       leaseName: "app.report",
       mustKeepLease: (process) => isRunning(events, process),
       leaseMillis,
-      stopMillis: 2 * handOverMillis,
+      // A stop waits for a claim that a hanging store has not answered.
+      stopMillis: 2 * handOverMillis + leaseMillis,
       recoveryMillis: 2 * handOverMillis + 6 * leaseMillis + 4 * periodMillis + 5000,
       main: async (process, api) => {
         void process.ended.then((ending) => ending === "SIGKILL" && killed.add(process.name))
