@@ -36,12 +36,14 @@ export const endingGuards = (store: Store, table: PostgresTable, timeout: Durati
   return {
     ...store,
     takeOver: (name, claim) => {
-      const { from, holder, ttlMillis } = claim
+      const { cover, from, holder, ttlMillis } = claim
       if (from === undefined) return store.takeOver(name, claim)
       // Well before the store or the election gives the takeover up.
       const blockedMillis = Math.min(Duration.toMillis(timeout) / 4, Math.max(ttlMillis / 10, 50))
+      // With `storeOutage`, the stored time to live is that of the outage, and only the cover has the lease's length.
+      const leaseMillis = Math.min(from.ttlMillis, cover?.ttlMillis ?? Infinity)
       // Detached: the takeover often returns first, which must not cut off the warning.
-      const endOne = Effect.flatMap(Effect.forkDetach(endGuards(holder, from.ttlMillis)), Fiber.join)
+      const endOne = Effect.flatMap(Effect.forkDetach(endGuards(holder, leaseMillis)), Fiber.join)
       // A takeover waits for one transaction at a time, and a leader may have left a whole pool of them.
       const unblock = Effect.forever(Effect.andThen(endOne, Effect.sleep(pauseMillis)))
       return Effect.raceFirst(store.takeOver(name, claim), Effect.delay(unblock, blockedMillis))
