@@ -1,3 +1,4 @@
+import { check } from "./check/feature.ts"
 /**
  * The features of `coterie`. A feature's `feature.ts`, `config.ts`, `status.ts` and `commands.ts` load with every command, so they import the
  * rest on demand. To put its routes or status fields into the typed client, list them in `compat/AgentApi.ts`.
@@ -5,6 +6,7 @@
 import { decommission } from "./decommission/feature.ts"
 import { drain } from "./drain/feature.ts"
 import { groups } from "./groups/feature.ts"
+import { init } from "./init/feature.ts"
 import { jobs } from "./jobs/feature.ts"
 import { keyring } from "./keyring/feature.ts"
 import { lead } from "./lead/feature.ts"
@@ -15,7 +17,6 @@ import { okToStop } from "./okToStop/feature.ts"
 import { reads } from "./reads/feature.ts"
 import { rebalancer } from "./rebalancer/feature.ts"
 import { restart } from "./restart/feature.ts"
-import { setup } from "./setup/feature.ts"
 import { shards } from "./shards/feature.ts"
 import { slots } from "./slots/feature.ts"
 import { sql } from "./sql/feature.ts"
@@ -23,7 +24,8 @@ import { ui } from "./ui/feature.ts"
 
 /** All built-in features, each after those that it needs. */
 export const builtInFeatures = [
-  setup,
+  check,
+  init,
   members,
   keyring,
   drain,

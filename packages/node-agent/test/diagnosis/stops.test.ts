@@ -2,10 +2,10 @@
 import { Effect } from "effect"
 import { assert, describe, it } from "vitest"
 
+import { reportOf } from "../../src/features/check/reportOf.ts"
 import { nextStep } from "../../src/features/restart/core/nextStep.ts"
 import { combineReadings, nodesOf } from "../../src/features/restart/core/nodesOf.ts"
 import { orderOf } from "../../src/features/restart/core/orderOf.ts"
-import { reportOf } from "../../src/features/setup/check/reportOf.ts"
 import { answerStop } from "../../src/runtime/engines/core/answerStop.ts"
 import { afterHandOvers } from "../../src/runtime/engines/core/leadership.ts"
 import { casesOf, judge } from "./Suite.ts"

@@ -4,8 +4,8 @@ import { dirname, join } from "node:path"
 
 import { expect, it } from "vitest"
 
+import type { CheckReport } from "../../src/features/check/CheckReport.ts"
 import type { StoreReport } from "../../src/features/groups/responses.ts"
-import type { CheckReport } from "../../src/features/setup/check/CheckReport.ts"
 import type { StatusReport } from "../builtIn.ts"
 import { configFile, eventually, freePorts, run, start } from "./AgentProcess.ts"
 import { program } from "./program.ts"

@@ -18,8 +18,8 @@ import {
 import { Effect, type Scope } from "effect"
 import { expect, it, type TestContext } from "vitest"
 
+import type { CheckReport as AnyReport } from "../../src/features/check/CheckReport.ts"
 import type { BalanceReport } from "../../src/features/rebalancer/responses.ts"
-import type { CheckReport as AnyReport } from "../../src/features/setup/check/CheckReport.ts"
 import { configFile, type Ended, eventually, freePorts, run, start } from "./AgentProcess.ts"
 import { createStream } from "./createStream.ts"
 import { lifetimeNow } from "./lifetime.ts"

@@ -4,15 +4,26 @@ import { Effect, Schema } from "effect"
 
 import { leaderUnavailable, type LeaderUnavailable, MutationRefused } from "../../api/problems.ts"
 import { AgentList } from "../../runtime/agents/AgentList.ts"
-import { StoredTurn, type Turn } from "../restart/responses.ts"
 import { isUnderWay, Operation } from "./Operation.ts"
+
+/** The part of a stored rolling restart that can block an operation. The feature `restart` writes it. */
+const UnfinishedRestart = Schema.Struct({
+  by: Schema.String,
+  isRunning: Schema.Boolean,
+  progress: Schema.Struct({
+    started: Schema.optional(Schema.Struct({ node: Schema.String, agent: Schema.optional(Schema.String) }))
+  })
+})
+/** A rolling restart that is under way, or has stopped halfway. */
+export type UnfinishedRestart = typeof UnfinishedRestart.Type
+const StoredRestart = Schema.toCodecJson(Schema.NullOr(UnfinishedRestart))
 
 /** All fail with `LeaderUnavailable` unless this agent leads. */
 export interface Ledger {
   /** Oldest first; at most one is under way, and each node has at most one. */
   readonly read: Effect.Effect<ReadonlyArray<Operation>, LedgerFailure>
   /** The rolling restart that is not finished, if there is one. */
-  readonly restart: Effect.Effect<Turn | null, LedgerFailure>
+  readonly restart: Effect.Effect<UnfinishedRestart | null, LedgerFailure>
   /** Replaces the node's operation; without one, forgets it. */
   write(node: string, operation?: Operation): Effect.Effect<void, LedgerFailure>
   /** Replaces the stored list of agents, and returns it once it is confirmed. The same list is not written. */
@@ -51,7 +62,7 @@ export const makeLedger = (changeIntent: NonNullable<Decisions["Service"]["chang
       Effect.mapError(problemOf),
       Effect.flatMap((intent) =>
         Effect.mapError(
-          Schema.decodeEffect(StoredTurn)(intent),
+          Schema.decodeEffect(StoredRestart)(intent),
           ({ message }) =>
             new MutationRefused({ detail: `the stored restart is of a later release: ${message}` })
         )

@@ -3,12 +3,11 @@ import { Effect } from "effect"
 
 import { NotThere } from "../../api/problems.ts"
 import type { Consent } from "../../runtime/engines/MemberRemover.ts"
-import type { Turn } from "../restart/responses.ts"
 import { record, undrain } from "./advance.ts"
 import { DecommissionRefused } from "./api.ts"
 import { blankProgress, checkOperation } from "./checkOperation.ts"
 import { describeBlockers } from "./cli/describeProgress.ts"
-import type { Ledger } from "./Ledger.ts"
+import type { Ledger, UnfinishedRestart } from "./Ledger.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
 import { planAgents } from "./newAgent.ts"
 import { changesMembers, commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
@@ -70,7 +69,7 @@ export const begin = Effect.fnUntraced(function* (
 })
 
 /** The check counts on a node that a restart is about to stop. Where a restart has given up, that node itself may be taken out. */
-const restartBlockers = (turn: Turn | null, node: string): Progress["blockers"] => {
+const restartBlockers = (turn: UnfinishedRestart | null, node: string): Progress["blockers"] => {
   if (turn?.isRunning === true)
     return [{ problem: `${turn.by} is restarting nodes`, remedy: "wait for that" }]
   const started = turn?.progress.started

@@ -3,11 +3,11 @@ import { Argument, Command, Flag } from "effect/cli"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { acceptUnchecked, asking, limitFlag, showing, watch } from "../../cli/runCommand.ts"
+import { engineFlags, wantsEngine } from "../../contact/flags.ts"
 import type { Feature } from "../../Feature.ts"
 import { leaderFlags, runLeader } from "../../runtime/election/commands.ts"
 import type { Engines } from "../../runtime/engines/Engines.ts"
 import { memberArgument } from "../drain/commands.ts"
-import { engineFlags, wantsEngine } from "../setup/flags.ts"
 
 const queries = () => import("./cli/groups.ts")
 const storeModule = () => import("./cli/store.ts")

@@ -2,10 +2,10 @@
 import { Effect, References } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
+import type { EngineFlags } from "../../contact/flags.ts"
 import type { Feature } from "../../Feature.ts"
 import type { Selection } from "../../runtime/engines/core/answerStop.ts"
-import { openEngine } from "../setup/contact/openEngine.ts"
-import type { EngineFlags } from "../setup/flags.ts"
+import { openEngine } from "../../survey/openEngine.ts"
 import { answerFor } from "./answerFor.ts"
 import type { OkToStopReport } from "./api.ts"
 

@@ -8,9 +8,9 @@ import { describeStop } from "../../cli/print/describeStop.ts"
 import { printReport } from "../../cli/print/output.ts"
 import { makeProgressLine } from "../../cli/print/progressLine.ts"
 import { printable } from "../../cli/print/table.ts"
+import { type EngineFlags, wantsEngine } from "../../contact/flags.ts"
 import type { Feature } from "../../Feature.ts"
 import type { Selection } from "../../runtime/engines/core/answerStop.ts"
-import { type EngineFlags, wantsEngine } from "../setup/flags.ts"
 import { OkToStopApi, OkToStopReport } from "./api.ts"
 
 /** The agent's reading is renewed no sooner. */

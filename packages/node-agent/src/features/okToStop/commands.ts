@@ -3,8 +3,8 @@ import { Argument, Command, Flag } from "effect/cli"
 
 import { acceptUnchecked, asking, verbose } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
+import { engineFlags } from "../../contact/flags.ts"
 import type { Feature } from "../../Feature.ts"
-import { engineFlags } from "../setup/flags.ts"
 
 const place = (kind: "host" | "zone") =>
   Flag.String(kind).pipe(

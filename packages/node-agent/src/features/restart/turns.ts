@@ -74,7 +74,16 @@ const makeStore = (
   changeIntent: NonNullable<Decisions["Service"]["changeIntent"]>
 ) => ({
   operations: makeLedger(changeIntent).read,
-  read: makeLedger(changeIntent).restart,
+  read: changeIntent("restart", (intent) => intent).pipe(
+    Effect.mapError(problemOf),
+    Effect.flatMap((intent) =>
+      Effect.mapError(
+        Schema.decodeEffect(StoredTurn)(intent),
+        ({ message }) =>
+          new MutationRefused({ detail: `the stored restart is of a later release: ${message}` })
+      )
+    )
+  ),
   /** A drain is recorded before it begins and until it has ended, so a crash in between leaves none behind. */
   write: Effect.fnUntraced(function* (before: Turn | null, turn: Turn | null) {
     const wanted = turn?.isRunning === true ? drainsOf(turn.progress) : []

@@ -6,6 +6,7 @@ import { Effect, References } from "effect"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
+import type { EngineFlags } from "../../../contact/flags.ts"
 import type { Feature } from "../../../Feature.ts"
 import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
 import {
@@ -16,8 +17,7 @@ import {
   whyUnfit
 } from "../../../runtime/engines/core/leadership.ts"
 import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
-import { openEngine } from "../../setup/contact/openEngine.ts"
-import type { EngineFlags } from "../../setup/flags.ts"
+import { openEngine } from "../../../survey/openEngine.ts"
 import { reportTransfer } from "./transferGroup.ts"
 
 const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })

@@ -1,0 +1,13 @@
+import { defineFeature } from "../Feature.ts"
+import { check } from "../features/check/feature.ts"
+import { init } from "../features/init/feature.ts"
+
+/**
+ * The features `check` and `init` as one.
+ *
+ * @deprecated List `check` and `init` instead.
+ */
+export const setup = defineFeature({
+  name: "setup",
+  commandsFor: (features) => [check, init].flatMap((feature) => feature.commandsFor?.(features) ?? [])
+})

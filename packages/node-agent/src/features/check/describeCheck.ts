@@ -1,0 +1,103 @@
+/** The report of `coterie check` as lines for people. */
+import type { EngineReading } from "@coterie/election"
+import { listed, plural } from "@coterie/election/rules"
+
+import { noteLines, problemLines, uncheckedLines } from "../../cli/print/describeProblems.ts"
+import { describeStop } from "../../cli/print/describeStop.ts"
+import { type Paint, plain } from "../../cli/print/output.ts"
+import { printable } from "../../cli/print/table.ts"
+import { proseMillis } from "../../core/shortDuration.ts"
+import { placeOf } from "../../runtime/engines/core/survival.ts"
+import type { CheckSection } from "../../runtime/engines/EngineSession.ts"
+import type { CheckedGroup } from "../../survey/CheckedGroup.ts"
+import type { CheckReport } from "./CheckReport.ts"
+import { describeTables } from "./describeTables.ts"
+
+/** What the lines need besides the report. */
+export interface CheckView {
+  readonly title: string
+  readonly reading: EngineReading
+  readonly section: CheckSection | undefined
+  readonly isVerbose: boolean
+}
+
+/** The verdict, the findings, and the tables. With `--without`, its answer is the verdict, and there is no table. */
+export const describeCheck = (report: CheckReport, view: CheckView, paint: Paint): ReadonlyArray<string> => {
+  const { findings, muted = [], notes, okToStop, problems, status, unchecked } = report
+  const { isVerbose, reading, section } = view
+  const verdict = headline(report, view, paint)
+  const found = [
+    ...problemLines(problems, paint, findings),
+    // The verdict has counted the muted findings, which the last note does too.
+    ...noteLines(isVerbose || muted.length === 0 ? notes : notes.slice(0, -1), paint, findings)
+  ]
+  if (okToStop !== undefined) return [...describeStop(okToStop, paint, isVerbose), "", verdict, ...found]
+  const caveats = uncheckedLines(unchecked, paint, isVerbose)
+  const gain = status === "ok" ? (section?.gain ?? leaderGain(report.groups)) : undefined
+  return [
+    verdict,
+    ...(found.length === 0 || isVerbose ? survivalLines(report, reading) : []),
+    ...found,
+    ...(problems.length === 0 ? [] : [""]),
+    ...tablesOf(report, view, paint),
+    ...(gain === undefined ? [] : [printable(gain)]),
+    ...caveats,
+    ...unmeasuredLines(report, view, paint)
+  ]
+}
+
+/** The engine's own table, unless members are missing from it. */
+const tablesOf = ({ groups }: CheckReport, { isVerbose, reading, section }: CheckView, paint: Paint) => [
+  ...(section !== undefined && reading.members.every(({ isOutOfReach }) => isOutOfReach !== true)
+    ? section.lines(paint)
+    : describeTables(reading, groups, paint, isVerbose)),
+  ...(isVerbose ? (section?.details?.(paint) ?? []) : [])
+]
+
+const unmeasuredLines = ({ unmeasured }: CheckReport, { isVerbose }: CheckView, paint: Paint) =>
+  isVerbose ? unmeasured.map((sentence) => `${paint.weak("not measured:")} ${printable(sentence)}`) : []
+
+/** The first line of each format: the engine, the verdict, and its reason. */
+export const headline = (
+  report: CheckReport,
+  { reading, title }: CheckView,
+  paint: Paint = plain
+): string => {
+  const { reason, status, url } = report
+  const verdict = (status === "ok" ? paint.good : paint.bad)(verdictOf(report, reading))
+  return printable(`${title} at ${url}: ${verdict}${reason === undefined ? "" : `: ${reason}`}`)
+}
+
+/** Such as "degraded, with an outage; 1 finding is muted". */
+const verdictOf = ({ findings, muted = [], status }: CheckReport, { groups }: EngineReading): string =>
+  [
+    findings.some(({ level }) => level === "outage") ? `${status}, with an outage` : status,
+    ...(groups.some(({ isFailingOver }) => isFailingOver === true)
+      ? ["it is about to fail over by itself"]
+      : []),
+    ...(muted.length === 0 ? [] : [`${plural(muted.length, "finding")} muted`])
+  ].join("; ")
+
+/** Claimed only where the place of every member is known, and no finding is muted that could say otherwise. */
+const survivalLines = ({ losses, muted = [], status }: CheckReport, { groups, members }: EngineReading) => {
+  const survived = (["host", "zone"] as const).filter(
+    (kind) =>
+      members.every((member) => placeOf(kind, member) !== undefined) &&
+      losses.every((loss) => loss.kind !== kind || loss.stops.length === 0)
+  )
+  return status === "ok" && muted.length === 0 && groups.length > 0 && survived.length > 0
+    ? [`It survives the loss of any one ${listed(survived, "or")}.`]
+    : []
+}
+
+/** Names the group that would gain most from another leader, and counts the others. */
+const leaderGain = (groups: ReadonlyArray<CheckedGroup>): string | undefined => {
+  const [best, ...others] = groups
+    .flatMap(({ gain, group }) => (gain.verdict === "betterLeader" ? [{ ...gain, group }] : []))
+    .toSorted((a, b) => b.savesMs - a.savesMs)
+  const more = others.length === 0 ? "" : `; ${plural(others.length, "more group")} would gain too`
+  return (
+    best &&
+    `group ${best.group}: with ${best.leader} as the leader, each write would be at least ${proseMillis(best.savesMs)} faster${more}`
+  )
+}

@@ -1,0 +1,59 @@
+/** `coterie explain`. */
+import { listed, type RuleInfo } from "@coterie/election/rules"
+import { Effect, Schema } from "effect"
+
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { printReport } from "../../../cli/print/output.ts"
+import { tableLines } from "../../../cli/print/table.ts"
+import type { Feature } from "../../../Feature.ts"
+import { engineKindsOf } from "../../../runtime/engines/Engines.ts"
+import { rulesOf, sharedRules } from "../../../runtime/engines/knownRules.ts"
+import { expectationRules } from "../../../survey/core/expectations.ts"
+import { checkRules } from "../../../survey/core/rules.ts"
+import { levelOf, matchRules, pageOf, wrapped } from "./core/rulePage.ts"
+
+const Explained = Schema.Struct({
+  schema: Schema.Literal("explain/v1"),
+  rules: Schema.Array(
+    Schema.Struct({
+      code: Schema.String,
+      level: Schema.String,
+      /** It is a note until it has lasted this long. */
+      lastsMillis: Schema.optional(Schema.Finite),
+      meaning: Schema.String,
+      seen: Schema.String,
+      remedy: Schema.String
+    })
+  )
+})
+
+/** The shared rules, then those of each engine. Engines may share rules. */
+export const allRules = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>) {
+  const own = yield* Effect.forEach(Object.values(engineKindsOf(features)), rulesOf)
+  const all: ReadonlyArray<RuleInfo> = [...sharedRules, ...expectationRules, ...checkRules, ...own.flat()]
+  return all.filter((rule, index) => all.findIndex(({ code }) => code === rule.code) === index)
+})
+
+/** Prints the page of one rule, or lists several. Fails with exit code 2 if no code matches. */
+export const runExplain = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, wanted?: string) {
+  const all = yield* allRules(features)
+  const found = wanted === undefined ? all : matchRules(all, wanted)
+  if (found.length === 0) {
+    const prefixes = new Set(all.map(({ code }) => code.replace(/\..*/, "")))
+    const detail = `no finding has the code ${wanted}; coterie explain lists all, which begin with ${listed([...prefixes], "or")}`
+    return yield* new CliFailure({ code: exitCode.usage, detail })
+  }
+  const rules = found.map(({ code, lasts, level, page }) => ({ code, level, lastsMillis: lasts, ...page }))
+  const [only] = found.length === 1 ? found : []
+  return yield* printReport(Explained, { schema: "explain/v1", rules }, ({ strong }) =>
+    only === undefined
+      ? tableLines(
+          ["CODE", "LEVEL"].map(strong),
+          found.map((rule) => [rule.code, levelOf(rule)])
+        )
+      : [
+          `${strong(only.code)}: ${levelOf(only)}`,
+          ...pageOf(only).flatMap(([title, text]) => ["", strong(title)].concat(wrapped(text)))
+        ]
+  )
+})

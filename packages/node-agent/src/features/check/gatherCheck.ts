@@ -1,0 +1,82 @@
+/** The judgement that `coterie check` prints: of a live engine, or of a recording. */
+import { Duration, Effect } from "effect"
+
+import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { Timeout } from "../../cli/options.ts"
+import { printable } from "../../cli/print/table.ts"
+import { atAnyMember } from "../../contact/atAnyMember.ts"
+import { type Contact, timeLeft } from "../../contact/Contact.ts"
+import type { Endpoints } from "../../contact/readEndpoints.ts"
+import type { EngineKind } from "../../runtime/engines/EngineKind.ts"
+import type { CheckSection } from "../../runtime/engines/EngineSession.ts"
+import { checkEngine, type CheckOptions } from "../../survey/checkEngine.ts"
+import type { Judgement } from "../../survey/judgeLooks.ts"
+import { probeAddresses } from "../../survey/probeAddresses.ts"
+import type { Recording } from "../../survey/Recording.ts"
+import { judgeRecording } from "./judgeRecording.ts"
+import { readRecording } from "./recordingFile.ts"
+
+/** An engine that was judged. */
+export interface Checked {
+  readonly kind: EngineKind
+  readonly title: string
+  readonly recording: Recording
+  readonly judgement: Judgement
+  readonly section: CheckSection | undefined
+  /** For the standard error output. */
+  readonly remarks: ReadonlyArray<string>
+}
+
+/** Ends within `--timeout`, and closes its connections. */
+export const checkLive = Effect.fnUntraced(function* (endpoints: Endpoints, options: CheckOptions) {
+  const duration = yield* Timeout
+  const detail = `the engine did not answer within ${Duration.format(duration)}; raise --timeout`
+  return yield* Effect.timeoutOrElse(
+    atAnyMember(endpoints, (contact) => checkAt(endpoints, contact, options)),
+    { duration, orElse: () => new CliFailure({ code: exitCode.unreachable, detail }) }
+  )
+}, Effect.scoped)
+
+const checkAt = Effect.fnUntraced(function* (endpoints: Endpoints, contact: Contact, options: CheckOptions) {
+  const { kind, remarks } = contact
+  const findUnanswered = yield* probeAddresses(endpoints, contact)
+  const { judgement, recording, session } = yield* checkEngine(contact, options, findUnanswered)
+  const { diagnosis } = judgement
+  const hasOutage = [...diagnosis.findings, ...diagnosis.muted].some(({ level }) => level === "outage")
+  const section = yield* (
+    session.measure?.({ hasOutage, timeout: yield* timeLeft(contact) }) ?? Effect.undefined
+  )
+  return { kind, title: kind.title, recording, judgement, section, remarks } satisfies Checked
+})
+
+/** Fails with exit code 2 for a file that cannot be judged. */
+export const checkFile = Effect.fnUntraced(
+  function* (
+    file: string,
+    kinds: Readonly<Record<string, EngineKind>>,
+    options: Pick<CheckOptions, "expected" | "muted">
+  ) {
+    const recording = yield* readRecording(file)
+    const { engine, section, time } = recording
+    const kind = Object.hasOwn(kinds, engine) ? kinds[engine] : undefined
+    if (kind === undefined)
+      return yield* Effect.fail(`is a recording of ${engine}, an engine that this program does not have`)
+    return {
+      kind,
+      title: kind.title ?? engine,
+      recording,
+      judgement: yield* judgeRecording(recording, kind, options),
+      section: section && {
+        ...section,
+        lines: () => section.lines.map(printable),
+        details: () => section.details?.map(printable) ?? []
+      },
+      remarks: [`recorded at ${time}`]
+    } satisfies Checked
+  },
+  (check, file) =>
+    Effect.mapError(
+      check,
+      (clause) => new CliFailure({ code: exitCode.usage, detail: printable(`--from: ${file} ${clause}`) })
+    )
+)

@@ -1,0 +1,36 @@
+/** `coterie check --from`: the judgement of a recording, with no network. */
+import { Effect } from "effect"
+
+import type { EngineKind } from "../../runtime/engines/EngineKind.ts"
+import { type Judgement, judgeLooks, type JudgeOptions } from "../../survey/judgeLooks.ts"
+import type { Look, Recording } from "../../survey/Recording.ts"
+import { damaged } from "./recordingFile.ts"
+
+/** Judges the recorded answers by this release's rules. Fails with a clause that follows the name of the file. */
+export const judgeRecording = Effect.fnUntraced(function* (
+  { engine, expected, hasSystemLogin, looks, unanswered, url }: Recording,
+  kind: EngineKind,
+  options: Omit<JudgeOptions, "hasSystemLogin" | "kind" | "rearrange" | "unanswered" | "url"> = {}
+): Effect.fn.Return<Judgement, string> {
+  const diagnosis = yield* kind.diagnosis ?? Effect.undefined
+  const withReading = Effect.fnUntraced(function* (look: Look) {
+    if (look.answers === undefined)
+      return (look.reading ?? look.nodes) === undefined
+        ? yield* Effect.fail("is damaged: a look is empty")
+        : look
+    if (diagnosis?.judge === undefined)
+      return yield* Effect.fail(
+        `holds answers of ${engine}, whose defineEngine has no diagnosis to judge them`
+      )
+    return { ...look, reading: yield* Effect.mapError(diagnosis.judge(look.answers), damaged) }
+  })
+  return judgeLooks(yield* Effect.forEach(looks, withReading), {
+    ...options,
+    kind: { ...kind, title: kind.title ?? engine },
+    url,
+    hasSystemLogin,
+    expected: options.expected ?? expected,
+    unanswered,
+    rearrange: diagnosis?.rearrange
+  })
+})

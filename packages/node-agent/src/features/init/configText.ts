@@ -1,0 +1,75 @@
+/** The text of one agent's configuration. */
+import { isIP } from "node:net"
+
+import { meshPeersMax } from "@coterie/membership/core/clusterLimits"
+import { Predicate, Redacted } from "effect"
+
+import type { AgentPlace } from "./core/agentPlaces.ts"
+import { bare, isLocal } from "./findMembers.ts"
+
+/** What the files of all agents share. */
+export interface Fleet {
+  readonly cluster: string
+  readonly kind: string
+  /** The keys of `backend` for the node at this URL. Secrets among them are left out. */
+  readonly backendAt: (url: string) => object
+  /** The lines that end each file. */
+  readonly settings: ReadonlyArray<string>
+  readonly places: ReadonlyArray<AgentPlace>
+}
+
+/** The files that every configuration refers to. */
+export const keysFile = "coterie.keys"
+/** For editors. */
+export const schemaFile = "coterie.schema.json"
+
+/** JSON's strings are valid in YAML, whatever they hold. */
+const quoted = (text: string): string => JSON.stringify(text)
+
+/** A short, commented file. It advises, and moves nothing. */
+export const configText = ({ backendAt, cluster, kind, places, settings }: Fleet, own: AgentPlace): string =>
+  [
+    `# yaml-language-server: $schema=${schemaFile}`,
+    "# `coterie config show -c FILE` lists every key, and `coterie reload` applies a change.",
+    `cluster: ${quoted(cluster)}`,
+    `node: { id: ${quoted(own.id)} }`,
+    `api: { ops: "127.0.0.1:${own.apiPort}" } # commands, probes and metrics`,
+    `peer: { listen: ${quoted(`${listenHost(own.host)}:${own.peerPort}`)} } # the other agents connect here, over TCP`,
+    ...membershipLines(places),
+    "backend: # the node that this agent looks after",
+    `  kind: ${kind}`,
+    ...entries(backendAt(own.url)).map((entry) => `  ${entry}`),
+    ...settings,
+    ""
+  ].join("\n")
+
+/** A name may resolve to loopback on its own machine, so the agent listens on every address. */
+const listenHost = (host: string): string => {
+  if (isIP(bare(host)) !== 0) return host
+  return isLocal(host) ? "127.0.0.1" : "0.0.0.0"
+}
+
+const membershipLines = (places: ReadonlyArray<AgentPlace>): ReadonlyArray<string> => {
+  const isLong = places.length > meshPeersMax
+  // One for each host first, so that the loss of a host costs few votes.
+  const voters = places.toSorted((a, b) => a.apiPort - b.apiPort).slice(0, 5)
+  return [
+    "membership:",
+    ...(isLong ? ["  mode: heartbeat"] : []),
+    `  keys_file: ${keysFile} # secret; the same file for every agent`,
+    "  peers: # the same list for every agent",
+    ...places.map(
+      ({ host, id, peerPort }) =>
+        `    - { id: ${quoted(id)}, address: ${quoted(`http://${host}:${peerPort}`)} }`
+    ),
+    ...(isLong ? [`election: { voters: [${voters.map(({ id }) => quoted(id)).join(", ")}] }`] : [])
+  ]
+}
+
+const entries = (values: object): ReadonlyArray<string> =>
+  Object.entries(values).flatMap(([key, value]: [string, unknown]) => {
+    if (value === undefined || Redacted.isRedacted(value)) return []
+    return [
+      `${key}: ${Predicate.isObject(value) ? `{ ${entries(value).join(", ")} }` : JSON.stringify(value)}`
+    ]
+  })

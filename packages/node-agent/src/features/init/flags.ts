@@ -1,0 +1,59 @@
+import { Argument, type Command, Flag } from "effect/cli"
+
+import { identifier } from "../../config/configValues.ts"
+import { loginFlags, urls } from "../../contact/flags.ts"
+
+const folder = Flag.String("folder").pipe(
+  Flag.withMetavar("FOLDER"),
+  Flag.withDescription("Where to write the files (default: the current folder)"),
+  Flag.withDefault(".")
+)
+
+/** The flags of `coterie init`. */
+export const initFlags = {
+  urls,
+  ...loginFlags,
+  folder,
+  allowsReplace: Flag.Boolean("allow-replace").pipe(
+    Flag.withDescription("Let the agents change the engine's members, as replace and decommission do"),
+    Flag.withDefault(false),
+    Flag.withoutNegation
+  ),
+  cluster: Flag.String("cluster").pipe(
+    Flag.withMetavar("NAME"),
+    Flag.withDescription("Name of the agents' cluster (default: the kind of engine)"),
+    Flag.withSchema(identifier(64)),
+    Flag.optional
+  ),
+  port: Flag.Int("port").pipe(
+    Flag.withDescription(
+      "Port of the agents' API (default 7480). The next port is for peers, and each further agent on a host adds 10 to both"
+    ),
+    Flag.withDefault(7480),
+    Flag.filter(
+      (port) => port >= 1 && port <= 64_000,
+      (port) => `expected 1 to 64000, got ${port}`
+    )
+  )
+}
+
+/** What `coterie init` is given. */
+export type InitFlags = Command.Command.Config.Infer<typeof initFlags>
+
+/** The flags of `coterie join`. */
+export const joinFlags = {
+  id: Argument.String("id").pipe(Argument.withDescription("Id of the new agent")),
+  settings: Argument.String("key=value").pipe(
+    Argument.withDescription("Keys of its configuration, such as cluster=prod"),
+    Argument.atLeast(0)
+  ),
+  peers: Flag.String("peer").pipe(
+    Flag.withMetavar("ID=ADDRESS"),
+    Flag.withDescription("An agent of the cluster, or the new one; repeat it for each"),
+    Flag.atLeast(0)
+  ),
+  folder
+}
+
+/** What `coterie join` is given. */
+export type JoinFlags = Command.Command.Config.Infer<typeof joinFlags>

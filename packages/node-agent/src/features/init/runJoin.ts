@@ -1,0 +1,65 @@
+/** `coterie join`. */
+import { join } from "node:path"
+
+import { Effect, Predicate, Schema } from "effect"
+import { Document } from "yaml"
+
+import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { printReport } from "../../cli/print/output.ts"
+import { configSchema } from "../../config/configSchema.ts"
+import { configFromCode } from "../../config/loadConfig.ts"
+import { shapeAt } from "../../config/sources/schemaKeys.ts"
+import { shellLine } from "../../core/shellLine.ts"
+import type { Feature } from "../../Feature.ts"
+import type { JoinFlags } from "./flags.ts"
+import { writeAll } from "./writeAll.ts"
+
+const JoinReport = Schema.Struct({
+  schema: Schema.Literal("join/v1"),
+  id: Schema.String,
+  file: Schema.String
+})
+
+const usage = (detail: string) =>
+  new CliFailure({ code: exitCode.usage, detail: `${detail}; no file was written` })
+
+/** Splits at the first equals sign. */
+const split = (text: string) => {
+  const [name = "", ...rest] = text.split("=")
+  return [name, rest.length === 0 ? undefined : rest.join("=")] as const
+}
+
+/** Checks the settings, writes the file, and prints the next step. */
+export const runJoin = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, flags: JoinFlags) {
+  const { folder, id } = flags
+  const schema = configSchema(features)
+  const document = new Document({})
+  document.commentBefore =
+    " `coterie config show -c FILE` lists every key, and `coterie reload` applies a change."
+  document.setIn(["node", "id"], id)
+  for (const [key, value] of flags.settings.map(split)) {
+    const path = key.split(".").map((part) => (/^\d{1,2}$/.test(part) ? Number(part) : part))
+    const shape = shapeAt(schema, path)
+    if (value === undefined || (shape !== "text" && shape !== "switch"))
+      return yield* usage(
+        `expected KEY=VALUE with a key of the configuration, such as backend.kind=etcd, got ${key}`
+      )
+    document.setIn(path, shape === "switch" && /^(true|false)$/.test(value) ? value === "true" : value)
+  }
+  const peers = flags.peers
+    .map(split)
+    .map(([peer, address]) => (address === undefined ? { id: peer } : { id: peer, address }))
+  document.setIn(["membership", "peers"], peers)
+  document.setIn(["membership", "join"], true)
+  const written: unknown = document.toJS()
+  yield* Effect.mapError(configFromCode(schema, Predicate.isObject(written) ? written : {}), ({ problems }) =>
+    usage(problems.join("; "))
+  )
+  const file = join(folder, `coterie-${encodeURIComponent(id)}.yaml`)
+  yield* writeAll([{ path: file, text: document.toString() }])
+  yield* printReport(JoinReport, { schema: "join/v1", id, file }, () => [
+    `wrote ${file}`,
+    "Copy the other agents' key file and secrets beside it, and start the agent. The others add it by themselves:",
+    `  coterie agent -c ${shellLine([file])}`
+  ])
+})

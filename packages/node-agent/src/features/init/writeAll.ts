@@ -1,0 +1,55 @@
+/** Creates several files together, or none of them. */
+import { lstat, mkdir, open, rm } from "node:fs/promises"
+import { dirname } from "node:path"
+
+import { fewOf } from "@coterie/election/rules"
+import { Effect } from "effect"
+
+import { CliFailure, exitCode } from "../../cli/exit.ts"
+
+/** A file that must not exist yet. */
+export interface NewFile {
+  readonly path: string
+  readonly text: string
+  /** Only its owner may read it. */
+  readonly isSecret?: boolean
+}
+
+/** Fails if any of them exists, even as a dangling link. After any other failure it removes what it has created. */
+export const writeAll = Effect.fnUntraced(function* (files: ReadonlyArray<NewFile>) {
+  const existing = yield* Effect.filter(files, ({ path }) =>
+    Effect.isSuccess(Effect.tryPromise(() => lstat(path)))
+  )
+  if (existing.length > 0)
+    return yield* new CliFailure({
+      code: exitCode.refused,
+      detail: `${fewOf(existing.map(({ path }) => path))} already ${existing.length === 1 ? "exists" : "exist"}, so no file was written; choose another --folder`
+    })
+  yield* Effect.tryPromise({
+    try: () => createAll(files),
+    catch: (cause) =>
+      new CliFailure({
+        code: exitCode.internal,
+        detail: `no file was written: ${cause instanceof Error ? cause.message : String(cause)}`
+      })
+  })
+}, Effect.uninterruptible)
+
+const createAll = async (files: ReadonlyArray<NewFile>): Promise<void> => {
+  const created: Array<string> = []
+  try {
+    for (const { isSecret = false, path, text } of files) {
+      await mkdir(dirname(path), { recursive: true })
+      const file = await open(path, "wx", isSecret ? 0o600 : 0o644)
+      created.push(path)
+      try {
+        await file.writeFile(text)
+      } finally {
+        await file.close()
+      }
+    }
+  } catch (cause) {
+    await Promise.allSettled(created.map((path) => rm(path)))
+    throw cause
+  }
+}

@@ -1,0 +1,26 @@
+import { assert, it } from "vitest"
+
+import { levelOf, matchRules, wrapped } from "../../../src/features/check/explain/core/rulePage.ts"
+import { sharedRules } from "../../../src/runtime/engines/knownRules.ts"
+
+const found = (text) => matchRules(sharedRules, text).map(({ code }) => code)
+
+it("finds a rule by its code in any case, by its prefix, or by a part", () => {
+  assert.deepStrictEqual(found("GROUP.noquorum "), ["group.noQuorum"])
+  assert.deepStrictEqual(found("copy"), ["copy.cutOff", "copy.behind"])
+  assert.deepStrictEqual(found("badLayout"), ["host.badLayout", "zone.badLayout"])
+  assert.isEmpty(found("(.*"))
+})
+
+it("says after how long a note becomes a problem", () =>
+  assert.strictEqual(levelOf(matchRules(sharedRules, "copy.behind")[0]), "note, problem after 30 s"))
+
+it("wraps a page, but never within a command", () => {
+  const command = `\`${"etcdctl ".repeat(8)}defrag\``
+  assert.deepStrictEqual(wrapped(`Read [the log](x.md) first, then run ${command}.\n\n- one`), [
+    "  Read the log first, then run",
+    `  ${command}.`,
+    "",
+    "  - one"
+  ])
+})
