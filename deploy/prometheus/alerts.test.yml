@@ -61,7 +61,7 @@ tests:
           - { labels: '{alertname="CoterieTargetDown", job="a"}', value: 1 }
           - { labels: '{alertname="CoterieAllTargetsDown", job="a"}', value: 1 }
 
-  - name: a hand-over between two scrapes is not two leaders
+  - name: a handover between two scrapes is not two leaders
     interval: 1m
     input_series:
       - series: 'coterie_info{job="a", instance="n1"}'

@@ -1,7 +1,7 @@
 /**
  * The port to the leadership of groups that an engine runs (a Raft group of rqlite, etcd, NATS JetStream).
  *
- * It observes groups and asks for hand-overs of leadership. It has no call that changes a group's members, on purpose.
+ * It observes groups and asks for handovers of leadership. It has no call that changes a group's members, on purpose.
  */
 import { Context, type Duration, type Effect, Schema } from "effect"
 

@@ -139,7 +139,7 @@ export const ReplicaGroup = Schema.Struct({
   ),
   /** With `vote`: it also needs this many votes, if that is more than a majority. */
   votesMin: Schema.optional(Schema.Finite),
-  /** With `vote`: only a fail-over needs it, so its loss is no outage. */
+  /** With `vote`: only a failover needs it, so its loss is no outage. */
   isForFailOver: Schema.optional(Schema.Boolean),
   /** With `promotion`: it takes writes only while this many copies take part, the leader's included. Default 1. */
   copiesMin: Schema.optional(Schema.Finite),
@@ -180,7 +180,7 @@ export const Finding = Schema.Struct({
    * - `view`: the reading shows only part of the cluster. The silent ones of `members` may well run, and have a quorum.
    */
   impairs: Schema.optional(Schema.Literals(["copy", "link", "view"])),
-  /** Its `members` work now, but would not follow a leader after a restart or a fail-over. */
+  /** Its `members` work now, but would not follow a leader after a restart or a failover. */
   blocksRejoin: Schema.optional(Schema.Boolean),
   /**
    * The codes of its consequences at the same members and subject, which the diagnosis leaves out. Default: a problem explains why its members'

@@ -38,7 +38,7 @@ export interface InMemoryGroupsOptions {
   >
   /** Round trip between two replicas; default 1 ms for all. */
   readonly rtt?: (from: string, to: string) => Duration.Input
-  /** How long a hand-over is under way, for readers and for a second hand-over; default none. */
+  /** How long a handover is under way, for readers and for a second handover; default none. */
   readonly transferDuration?: Duration.Input
   /** An engine that cannot name a target: `stepDown` takes the place of transfers, and the next voter by name that answers leads. Default false. */
   readonly untargeted?: boolean
@@ -46,7 +46,7 @@ export interface InMemoryGroupsOptions {
   readonly ownRtt?: boolean
 }
 
-/** What the next hand-over of a group does instead of succeeding. */
+/** What the next handover of a group does instead of succeeding. */
 export type ScriptedTransfer =
   /** Another replica wins. */
   | { readonly _tag: "Elsewhere"; readonly leader: string }
@@ -57,7 +57,7 @@ export type ScriptedTransfer =
   /** The engine refuses, and leadership stays. */
   | { readonly _tag: "Fails"; readonly reason: ConsensusError["reason"] }
 
-/** A hand-over that reached the engine. */
+/** A handover that reached the engine. */
 export interface TransferRecord {
   readonly group: string
   readonly from: string
@@ -81,9 +81,9 @@ export class InMemoryGroups extends Context.Service<
     resume(replica: string): Effect.Effect<void>
     /** Sets the round trip of a link, both ways; undefined cuts the link. */
     setRtt(a: string, b: string, rtt: Duration.Input | undefined): Effect.Effect<void>
-    /** Adds what a coming hand-over of the group does; used up in order, one each. */
+    /** Adds what a coming handover of the group does; used up in order, one each. */
     script(group: string, transfer: ScriptedTransfer): Effect.Effect<void>
-    /** Hand-overs so far that reached the engine, oldest first. */
+    /** Handovers so far that reached the engine, oldest first. */
     readonly transfers: Effect.Effect<ReadonlyArray<TransferRecord>>
     /** The groups as the engine node with this id shows them. */
     at(replica: string): ConsensusGroups["Service"]
@@ -285,7 +285,7 @@ const stepDown = (node: Node): StepDown =>
     return judgeTransfer(before, undefined, statusOf(group, node.self)) ?? judgeAtDeadline(before, group)
   })
 
-/** Carries the hand-over out as scripted, or else as asked. */
+/** Carries the handover out as scripted, or else as asked. */
 const move = Effect.fnUntraced(function* (
   { self, world }: Node,
   group: Group,

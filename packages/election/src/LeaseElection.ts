@@ -50,7 +50,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
   const timing = timingOf(options)
   const store = withEpochsAbove(yield* LeaseStore, termsAbove)
   const holder = holderName(self, yield* randomRun)
-  // Outlives the hand-over at the end, which needs the node to go on renewing.
+  // Outlives the handover at the end, which needs the node to go on renewing.
   const scope = yield* Scope.fork(yield* Effect.scope)
   const { announce, changes, until } = yield* makeLeadershipNews
   const confirmed = yield* makeLeadershipNews

@@ -95,7 +95,7 @@ export class LeaseStore extends Context.Service<
     readonly survivesRestarts?: boolean
     /** Whether `read` still finds a lease after its release, so that a missing lease was never taken or was lost. Default false. */
     readonly keepsReleased?: boolean
-    /** Whether a fail-over may lose a confirmed change, so that a lease that looks unchanged may have had another holder. Default false. */
+    /** Whether a failover may lose a confirmed change, so that a lease that looks unchanged may have had another holder. Default false. */
     readonly mayLoseWrites?: boolean
   }
 >()("@coterie/election/LeaseStore") {

@@ -6,7 +6,7 @@
  * then ends and starts again under the new token. The rules are in `core/leasedQuorum.ts`.
  *
  * Wall clocks play no part. Provide `layerSuspendClock` where machines may be suspended. Change the members one at a time, by restarts
- * or through `ChangingVoters`. A hand-over takes three round trips and two writes to disk.
+ * or through `ChangingVoters`. A handover takes three round trips and two writes to disk.
  */
 import type { NodeId } from "@coterie/membership"
 import { checkOptions } from "@coterie/membership/options"
@@ -77,7 +77,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
   const transport = yield* LeaseTransport
   yield* outlastsRound(options, transport)
   const { self } = transport
-  // Outlives the hand-over at the end, which needs the node to go on renewing.
+  // Outlives the handover at the end, which needs the node to go on renewing.
   const scope = yield* Scope.fork(yield* Effect.scope)
   const { announce, changes, until } = yield* makeLeadershipNews
   const work = yield* makeLeaderWork(self, changes, {
@@ -90,7 +90,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
   })
   const node = yield* makeLeasedQuorumNode(timingOf(options, transport), {
     announce,
-    // In a fiber of the node: work that resigns is itself interrupted, and must not take the hand-over with it.
+    // In a fiber of the node: work that resigns is itself interrupted, and must not take the handover with it.
     stopWork: (stopped) => Effect.asVoid(Effect.forkIn(work.afterWork(stopped), scope))
   }).pipe(Scope.provide(scope))
   yield* Effect.andThen(followVoters(node), transport.attach(handlersOf(node))).pipe(Scope.provide(scope))

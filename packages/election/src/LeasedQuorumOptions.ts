@@ -25,7 +25,7 @@ export const LeasedQuorumOptions = Schema.Struct({
   cooldown: duration(120_000),
   /** How long a leader that resigns keeps renewing its lease while its work is ending. Default 10 s. */
   drain: duration(10_000),
-  /** How often the node checks for expiry, bids and hand-overs. Default 100 ms. */
+  /** How often the node checks for expiry, bids and handovers. Default 100 ms. */
   poll: duration(100)
 }).check(
   Schema.makeFilter((options) => {

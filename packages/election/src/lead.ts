@@ -74,7 +74,7 @@ interface Program<A> {
   readonly guardStore?: (store: LeaseStore["Service"]) => LeaseStore["Service"]
   /** Runs beside the work, also while another process leads. */
   readonly watch?: (election: Election["Service"]) => Effect.Effect<void>
-  /** The same, but a hand-over waits until its interruption has ended. */
+  /** The same, but a handover waits until its interruption has ended. */
   readonly serve?: (name: string, handOver: Duration.Duration) => Effect.Effect<never, never, Election>
   /** Stops, as `options.signal` does. */
   readonly stopped?: AbortSignal

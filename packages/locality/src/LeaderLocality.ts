@@ -1,7 +1,7 @@
 /**
  * Keeps the leadership of an engine's groups where writes are fast.
  *
- * Only the agent beside a group's leader decides about that group. It asks for hand-overs and nothing else: the engine's membership is
+ * Only the agent beside a group's leader decides about that group. It asks for handovers and nothing else: the engine's membership is
  * out of its reach.
  */
 import type { ConsensusGroups, GroupStatus } from "@coterie/election"

@@ -84,7 +84,7 @@ describe("LeaderLocality with quorumLatency: agents that share their rows", () =
     )
   )
 
-  it.effect("noise while everything starts delays the first hand-over by less than a minute", () => {
+  it.effect("noise while everything starts delays the first handover by less than a minute", () => {
     let probes = 0
     let isBusy = true
     // Up to 400 ms more, for as long as the machines are busy with starting.

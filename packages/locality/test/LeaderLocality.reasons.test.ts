@@ -341,7 +341,7 @@ describe("LeaderLocality: every outcome of a transfer", () => {
     )
   )
 
-  it.effect("failed: the engine refuses a hand-over that was decided in an older term", () => {
+  it.effect("failed: the engine refuses a handover that was decided in an older term", () => {
     let late: Effect.Effect<void> = Effect.void
     return Effect.gen(function* () {
       const world = yield* InMemoryGroups

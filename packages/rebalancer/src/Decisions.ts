@@ -70,7 +70,7 @@ export const Decided = Schema.Struct({
   version: Schema.Natural,
   /** Nodes whose work is to go elsewhere, and that get none. */
   drained: Schema.Array(NodeId),
-  /** For drained nodes, the servers that may take over the node's data in a fail-over; the drain then goes on there. */
+  /** For drained nodes, the servers that may take over the node's data in a failover; the drain then goes on there. */
   drainedServers: Schema.optionalKey(Schema.Array(Schema.Struct({ node: NodeId, servers: Servers }))),
   /** Shards that are to run on one node. */
   pins: Schema.Array(Schema.Struct({ ...Pinned, node: NodeId })),

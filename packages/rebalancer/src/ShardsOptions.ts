@@ -48,7 +48,7 @@ export const ShardsOptions = Schema.Struct({
   /** How many processes the first placement waits for. Without it, the placement waits for two renewals of the shards' leases. */
   expect: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThan(0))),
   /**
-   * How often a process renews its shards' leases. It must be the same in every process. A lease lasts for the election's fail-over time plus two
+   * How often a process renews its shards' leases. It must be the same in every process. A lease lasts for the election's failover time plus two
    * intervals. Default 1 s.
    */
   interval: duration("1 second"),

@@ -124,7 +124,7 @@ export const runShards = async <
       ...promiseCalls<Asked, Answer, Failure, Answers>(caller),
       ...promiseReads(reader),
       ownerOf: (key) => Effect.runSync(shards.ownerOf(key)),
-      // A rejection ends a program that awaits `ready()` at its top level, so it must not come during the hand-over.
+      // A rejection ends a program that awaits `ready()` at its top level, so it must not come during the handover.
       ready: () => Effect.runPromise(Effect.tapDefect(shards.ready, () => Effect.promise(() => ended))),
       drain: () => Effect.runPromise(shards.drain),
       stop: () => {

@@ -1,4 +1,4 @@
-/** Fail-over of our elections beside etcd's own Raft: three processes each on loopback, equal timing, one after the other. */
+/** Failover of our elections beside etcd's own Raft: three processes each on loopback, equal timing, one after the other. */
 import { type Exit, startContenders } from "@coterie/tools-trials/election/contenderCluster"
 import { failoverTiming } from "@coterie/tools-trials/election/settings"
 import { percentile } from "@coterie/tools-trials/harness/latencies"
@@ -8,7 +8,7 @@ import { Effect } from "effect"
 import { etcdFailovers } from "./failover/etcdFailover.ts"
 import { type ElectionSystem, electionSystems } from "./failover/systems.ts"
 
-/** Fail-overs of one kind on one side. */
+/** Failovers of one kind on one side. */
 export interface FailoverRow {
   readonly exit: Exit
   readonly system: string
@@ -58,7 +58,7 @@ const row = (system: ElectionSystem, exit: Exit, rounds: number) =>
     }
   })
 
-/** Runs `rounds` fail-overs of each kind on each side, and says each row as it comes. */
+/** Runs `rounds` failovers of each kind on each side, and says each row as it comes. */
 export const failoverBenchmark = (
   rounds: number,
   say: (line: string) => void

@@ -34,7 +34,7 @@ const takePicture = Effect.gen(function* () {
     await page.goto(await pageUrlIn(dev.stdout))
     dev.stdout.resume()
     await page.getByText("is far away").waitFor({ timeout: 120_000 })
-    // The chart needs some seconds of writes on either side of the hand-over.
+    // The chart needs some seconds of writes on either side of the handover.
     await page.waitForTimeout(12_000)
     await page.getByRole("button", { name: "Make leader: a" }).click()
     await page.getByRole("dialog").getByRole("button", { name: "Hand over" }).click()

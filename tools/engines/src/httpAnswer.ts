@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs"
 import { request as httpRequest } from "node:http"
 import { request as httpsRequest } from "node:https"
 
-/** Files of a TLS set-up; paths of PEM files. */
+/** Files of a TLS setup; paths of PEM files. */
 export interface TlsFiles {
   readonly certificate: string
   readonly key: string

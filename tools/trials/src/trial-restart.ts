@@ -1,6 +1,6 @@
 /**
  * `npm run trial:restart -- [--seed N] [PART ...]`: restarts all nodes of each cluster under a writer: with Coterie, with and without agents,
- * and with the usual script. The part `hand-overs` moves the primary under Sentinel instead. Prints Markdown tables, and ends with 1 if Coterie
+ * and with the usual script. The part `handovers` moves the primary under Sentinel instead. Prints Markdown tables, and ends with 1 if Coterie
  * has broken a demand.
  */
 import { parseArgs } from "node:util"
@@ -15,7 +15,7 @@ import { type Scenario, scenarios, titleOf } from "./restart/scenarios.ts"
 import { startSite } from "./restart/Site.ts"
 import { handOverTable, type RestartRow, restartTable } from "./restart/tables.ts"
 
-const parts = [...Object.keys(scenarios), "hand-overs"]
+const parts = [...Object.keys(scenarios), "handovers"]
 
 const readCommand = () => {
   try {
@@ -87,7 +87,7 @@ const trial = Effect.gen(function* () {
     yield* tryScript(program, scenario).pipe(orReport(part))
   }
   if (rows.length > 0) console.log(`${restartTable(rows)}\n`)
-  if (chosen.includes("hand-overs")) {
+  if (chosen.includes("handovers")) {
     const engines = ["redis", "redis8", "valkey"] as const
     const reports = yield* Effect.forEach(engines, (engine) => tryHandOvers(program, engine), {
       concurrency: 3

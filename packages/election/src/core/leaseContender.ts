@@ -195,7 +195,7 @@ const claimOn = (state: ContenderState, nowMillis: number): LeaseCall | undefine
   const { lease } = sighting
   const isOurs = lease?.holder === holder
   const standsBack = nowMillis < standBackUntilMillis
-  // Ours, and not held: a take-over or a release whose answer was lost. Its epoch is over, the lease is not.
+  // Ours, and not held: a takeover or a release whose answer was lost. Its epoch is over, the lease is not.
   if (isOurs && standsBack) return { _tag: "Release", epoch: lease.epoch }
   return !standsBack && (isOurs || nowMillis >= expiresAtMillis(state))
     ? { _tag: "TakeOver", from: lease, epochMin: highestEpoch + 1, ...coverOf(state) }
@@ -225,7 +225,7 @@ const answered = (state: ContenderState, event: Moment & { readonly answer: Leas
         scheduleRead(seen(idle, answer.lease, nowMillis), event, timing.pollMillis),
         event
       )
-      // A store that refuses writes still answers reads. Only the take-over shows whether the trouble is over.
+      // A store that refuses writes still answers reads. Only the takeover shows whether the trouble is over.
       const isInDoubt = state.trouble !== undefined && next.pending?.call._tag === "TakeOver"
       return [isInDoubt ? { ...next, reachable: false, trouble: state.trouble } : next, effects]
     }

@@ -1,5 +1,5 @@
 /**
- * What makes a lease safe in Redis, which may forget it: by a fail-over, a restart, `FLUSHALL` or eviction.
+ * What makes a lease safe in Redis, which may forget it: by a failover, a restart, `FLUSHALL` or eviction.
  *
  * A holder that the server has forgotten does not know, and leads until its time to live ends. So a process waits that time out wherever a
  * write may be missing. A primary that was replaced does not know either, and neither do the replicas that are cut off with it. So a write
@@ -10,7 +10,7 @@ import type { Lease } from "./leaseContenderState.ts"
 /** What a server said of one lease. */
 export interface RedisReading {
   readonly lease: Lease | undefined
-  /** Identifies the server's time as a primary. It changes with every restart and every fail-over. */
+  /** Identifies the server's time as a primary. It changes with every restart and every failover. */
   readonly server: string
   /** The `server` under which the lease was last taken or renewed. */
   readonly writtenAt: string | undefined

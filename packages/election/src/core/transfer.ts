@@ -1,9 +1,9 @@
 /**
- * The rules of a hand-over that every engine shares: what is refused before anything is sent, and how the outcome is read afterwards.
+ * The rules of a handover that every engine shares: what is refused before anything is sent, and how the outcome is read afterwards.
  */
 import type { GroupStatus, TransferOutcome } from "../ConsensusGroups.ts"
 
-/** Why a hand-over must not be asked for. */
+/** Why a handover must not be asked for. */
 export type TransferRefusal =
   | { readonly _tag: "NotLeader"; readonly leader: string | undefined }
   | { readonly _tag: "StaleTerm"; readonly expected: number; readonly actual: number | undefined }
@@ -13,7 +13,7 @@ export type TransferRefusal =
   | { readonly _tag: "TransferInProgress" }
 
 /**
- * Checks a hand-over against the group's status as read just now; undefined means that it may be sent, once the target answered a probe.
+ * Checks a handover against the group's status as read just now; undefined means that it may be sent, once the target answered a probe.
  * A target without a vote is refused here because an engine may accept it, lose its leader for seconds and move nothing (rqlite does).
  */
 export const refuseTransfer = (
@@ -49,8 +49,8 @@ const refuseForeign = (
 }
 
 /**
- * Reads a hand-over's outcome from a status taken after it was sent; undefined means too early to tell, look again. A step-down has no target.
- * The old leader in the old term may still be about to step down; in a newer term it has won the election that the hand-over caused.
+ * Reads a handover's outcome from a status taken after it was sent; undefined means too early to tell, look again. A step-down has no target.
+ * The old leader in the old term may still be about to step down; in a newer term it has won the election that the handover caused.
  */
 export const judgeTransfer = (
   before: GroupStatus,

@@ -9,7 +9,7 @@ import {
 } from "../ConsensusGroups.ts"
 import type { TransferRefusal } from "../core/transfer.ts"
 
-/** The error that tells a caller why a hand-over was refused before anything was sent. */
+/** The error that tells a caller why a handover was refused before anything was sent. */
 export const refusedTransfer = (refusal: TransferRefusal): ConsensusError["reason"] => {
   switch (refusal._tag) {
     case "NotLeader":

@@ -134,7 +134,7 @@ const endLeading = Effect.fnUntraced(function* (jobs: Jobs, handOver: Duration.D
 
 const warnOfSkip = (tick: Tick) =>
   Effect.logWarning(
-    "the job was skipped, because the hand-over is waiting for a running job; give a long job an election of its own",
+    "the job was skipped, because the handover is waiting for a running job; give a long job an election of its own",
     fieldsOf(tick)
   )
 

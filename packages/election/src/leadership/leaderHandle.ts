@@ -26,7 +26,7 @@ export interface LeaderHandle {
   /** The leader's `self`, or `undefined` while no leader is known. */
   readonly leader: () => string | undefined
   /**
-   * Calls the listener with `{ isLeader, token, leader }`, now and after every change. Returns a function that removes it. A hand-over
+   * Calls the listener with `{ isLeader, token, leader }`, now and after every change. Returns a function that removes it. A handover
    * waits up to `handOver` for the listener's promise. What the listener throws is logged.
    */
   readonly onChange: (listener: (state: LeaderState) => unknown) => () => void

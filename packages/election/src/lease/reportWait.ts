@@ -17,7 +17,7 @@ export const describeWait = ({ holder, leftMillis }: LeaseWait): Effect.Effect<s
     return `${cause}; waiting for its lease to expire at ${until}, in ${Duration.format(left)}`
   })
 
-/** Warns of a wait that is longer than an ordinary fail-over: when it begins, and seldom while it lasts. */
+/** Warns of a wait that is longer than an ordinary failover: when it begins, and seldom while it lasts. */
 export const makeWaitLog = (name: string, { ttlMillis }: ContenderTiming) => {
   const longMillis = Math.min(1.2 * ttlMillis, 20_000)
   let waits = 0

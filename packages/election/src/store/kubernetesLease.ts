@@ -54,7 +54,7 @@ export const objectName = (name: string, lengthMax = 253): string => {
 /**
  * The epoch is the time of creation in ms plus the number of transitions: `leaseTransitions` alone starts again when the Lease is deleted.
  * Transitions that do not fit that field are in an annotation.
- * `seq` is 1 after a take-over, and then counts the microseconds up to the last renewal.
+ * `seq` is 1 after a takeover, and then counts the microseconds up to the last renewal.
  */
 export const leaseOf = ({ metadata, spec }: LeaseObject): Lease => ({
   holder: spec.holderIdentity === "" ? undefined : spec.holderIdentity,
@@ -74,7 +74,7 @@ const transitionsMax = 2e9
 const nextTransitions = ({ spec }: LeaseObject): number => ((spec.leaseTransitions ?? 0) + 1) % transitionsMax
 
 /**
- * The Lease after a take-over. Its epoch skips numbers where `epochMin` asks for that, as after a restore. `leaseTransitions` always changes,
+ * The Lease after a takeover. Its epoch skips numbers where `epochMin` asks for that, as after a restore. `leaseTransitions` always changes,
  * and takes the whole step if it fits, because earlier releases read only that field.
  */
 export const takenOver = (before: LeaseObject, claim: TakeOver, nowMillis: number): LeaseDraft => {

@@ -22,7 +22,7 @@ export interface SqlStatement {
 /** The table of leases, as it is named in SQL where databases have no schemas. */
 export const leaseTable = "coterie_lease"
 
-/** Creates the table; does nothing when it is there. The second key has PostgreSQL tell a take-over from a renewal: see `leaseLock`. */
+/** Creates the table; does nothing when it is there. The second key has PostgreSQL tell a takeover from a renewal: see `leaseLock`. */
 export const createLeaseTable = (table: string): SqlStatement => ({
   sql: `CREATE TABLE IF NOT EXISTS ${table}(
   name TEXT PRIMARY KEY,

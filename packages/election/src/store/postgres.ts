@@ -1,7 +1,7 @@
 /**
  * `LeaseStore` in PostgreSQL 11 or newer, through the package `pg`, which is installed beside this one.
  *
- * Connect to the primary. A fail-over to a standby that lags behind takes epochs back, and with them the fencing tokens: only synchronous
+ * Connect to the primary. A failover to a standby that lags behind takes epochs back, and with them the fencing tokens: only synchronous
  * replication keeps them rising. No session state is kept, so poolers such as PgBouncer may stand in between, in any mode.
  */
 import { checkOptions, duration, timeProblem } from "@coterie/membership/options"

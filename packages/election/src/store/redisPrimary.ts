@@ -90,7 +90,7 @@ export const makeRedisPrimary = (place: RedisPlace, connect: Connect, timeoutMil
   return (call: Call): Effect.Effect<Answered, Failure> => forgetOnError(run(call))
 }
 
-/** With witnesses, `WAIT` only carries the notes over a fail-over. Without them, a replica's answer is the only sign that the server is still the primary. */
+/** With witnesses, `WAIT` only carries the notes over a failover. Without them, a replica's answer is the only sign that the server is still the primary. */
 const awaitReplicas = (
   send: Send,
   { address, witnesses }: Primary,
@@ -117,7 +117,7 @@ const awaitReplicas = (
 }
 
 const notesAtRisk =
-  "the server refuses WAIT, so a fail-over may lose the latest changes of what is kept beside the lease; allow +wait"
+  "the server refuses WAIT, so a failover may lose the latest changes of what is kept beside the lease; allow +wait"
 
 const needsWait =
   "a primary with replicas needs WAIT: allow +wait, name its Sentinels in the URL, or use another store"

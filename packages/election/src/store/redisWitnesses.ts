@@ -13,7 +13,7 @@ type Failure = Unauthorized | Unavailable
 export interface Vote {
   readonly address: string
   /**
-   * Rises with each fail-over by Sentinel; otherwise 0. Sentinel can promote a replaced primary that never became a replica, and nothing at
+   * Rises with each failover by Sentinel; otherwise 0. Sentinel can promote a replaced primary that never became a replica, and nothing at
    * that server shows it.
    */
   readonly configEpoch: number
@@ -102,7 +102,7 @@ const askSentinel = Effect.fnUntraced(function* (
   name: string,
   listed: number
 ): Effect.fn.Return<Vote, Failure> {
-  // `SENTINEL master` has an address too, but the Sentinel that leads a fail-over shows the old one there until all replicas have followed.
+  // `SENTINEL master` has an address too, but the Sentinel that leads a failover shows the old one there until all replicas have followed.
   const [address, state] = yield* Effect.all(
     [send("SENTINEL", "get-master-addr-by-name", name), Effect.result(send("SENTINEL", "master", name))],
     { concurrency: 2 }
@@ -124,7 +124,7 @@ const askSentinel = Effect.fnUntraced(function* (
 const ownPassword = "; give the Sentinels' own password in the URL, as &sentinelPassword=..."
 
 const masterRefused =
-  "a Sentinel refuses SENTINEL master, so a fail-over back to an earlier primary can give two leaders; allow +sentinel|master"
+  "a Sentinel refuses SENTINEL master, so a failover back to an earlier primary can give two leaders; allow +sentinel|master"
 
 const leftOut =
   "the URL leaves out Sentinels that are known, so a split can give two leaders; list each Sentinel by its own address, or run SENTINEL RESET if some are gone for good"

@@ -84,7 +84,7 @@ const whoLeads: ReadonlyArray<ElectionContractCase> = [
   },
   {
     id: "fail-over",
-    name: "when the leader crashes, another leads within the fail-over time that the election tells",
+    name: "when the leader crashes, another leads within the failover time that the election tells",
     run: Effect.gen(function* () {
       const world = yield* ElectionWorld
       const { leader, others } = yield* elected

@@ -50,7 +50,7 @@ const taking: ReadonlyArray<ContractCase<LeaseStore>> = [
     })
   },
   {
-    name: "a take-over is read by all: holder, epoch and time to live",
+    name: "a takeover is read by all: holder, epoch and time to live",
     run: Effect.gen(function* () {
       const lease = yield* freshLease
       const epoch = yield* lease.taken("a#1")
@@ -63,7 +63,7 @@ const taking: ReadonlyArray<ContractCase<LeaseStore>> = [
     })
   },
   {
-    name: "of many take-overs of one state, at the same time, one succeeds",
+    name: "of many takeovers of one state, at the same time, one succeeds",
     run: Effect.gen(function* () {
       const lease = yield* freshLease
       for (const round of [1, 2, 3]) {
@@ -99,7 +99,7 @@ const taking: ReadonlyArray<ContractCase<LeaseStore>> = [
     })
   },
   {
-    name: "epochs rise with every take-over, of a free lease and of a held one",
+    name: "epochs rise with every takeover, of a free lease and of a held one",
     run: Effect.gen(function* () {
       const lease = yield* freshLease
       const epochs: Array<number> = []

@@ -158,7 +158,7 @@ describe("a contender", () => {
     }
   })
 
-  it("finds out by reading that a take-over without an answer was done, and takes its own lease anew", () => {
+  it("finds out by reading that a takeover without an answer was done, and takes its own lease anew", () => {
     const a = contender()
     a.wake(0)
     a.answer(found())
@@ -171,7 +171,7 @@ describe("a contender", () => {
     assert.isTrue(a.leads)
   })
 
-  it("does not lead on a take-over whose answer took the whole lease", () => {
+  it("does not lead on a takeover whose answer took the whole lease", () => {
     const a = contender()
     a.wake(0)
     a.answer(found())

@@ -90,7 +90,7 @@ describe.concurrent("what the driver sends", () => {
   )
 })
 
-/** A fake, the driver beside its leader, and a hand-over to node 2. */
+/** A fake, the driver beside its leader, and a handover to node 2. */
 const transfer = (options: RqliteFakeOptions = {}, driverOptions: Options = {}) =>
   Effect.map(beside(options, driverOptions), (parts) => ({
     ...parts,

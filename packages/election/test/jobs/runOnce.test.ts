@@ -147,7 +147,7 @@ it("lets a running job finish before it hands over, for handOver at most", async
   assert.match(warnings.join(), /^a job has not ended within handOver/)
 })
 
-it("warns of a tick that is skipped while a hand-over waits for a long job, in both processes", async () => {
+it("warns of a tick that is skipped while a handover waits for a long job, in both processes", async () => {
   const { moveClock, runs, start, warnings } = replicas()
   const [a, b] = [await start("a"), await start("b")]
   await a.tick()
@@ -158,7 +158,7 @@ it("warns of a tick that is skipped while a hand-over waits for a long job, in b
     moveClock(passed)
     await Promise.all([a.tick(), b.tick()])
   }
-  expect(warnings).toEqual([expect.stringMatching(/skipped, because the hand-over is waiting/)])
+  expect(warnings).toEqual([expect.stringMatching(/skipped, because the handover is waiting/)])
   job.end()
   await stopped
   await until(() => runs.length === 2)

@@ -75,7 +75,7 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
         assert.strictEqual(
           (yield* store.read("jobs"))?.seq,
           1,
-          "a fresh take-over confirms its holder at once"
+          "a fresh takeover confirms its holder at once"
         )
         assert.isTrue(yield* store.renew("jobs", by))
         assert.match(yield* kubectl("least", "get lease jobs"), /jobs +a#1/)
@@ -250,7 +250,7 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
       })
     )
 
-    it.effect("lead: one process leads at a time and tokens rise, through deletions and a hand-over", () =>
+    it.effect("lead: one process leads at a time and tokens rise, through deletions and a handover", () =>
       Effect.gen(function* () {
         const { url, ...options } = yield* account("lead", ["leader"])
         const store = `kubernetes:${url}?${new URLSearchParams(options).toString()}`

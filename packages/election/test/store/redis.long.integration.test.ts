@@ -1,4 +1,4 @@
-/** The store in real servers. `trial:election -- --over redis` has the fail-overs and cuts. */
+/** The store in real servers. `trial:election -- --over redis` has the failovers and cuts. */
 import dns from "node:dns"
 import { connect, createServer } from "node:net"
 import { pipeline } from "node:stream"
@@ -269,7 +269,7 @@ for (const [engine, topology] of setups) {
   )
 }
 
-it.live.skipIf(!requireEngine("valkey", "fail-overs by Sentinel").available)(
+it.live.skipIf(!requireEngine("valkey", "failovers by Sentinel").available)(
   "a replaced primary that Sentinel promotes again is a new server, also for a process that has just started",
   () =>
     Effect.gen(function* () {

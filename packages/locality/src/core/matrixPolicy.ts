@@ -120,7 +120,7 @@ export const matrixPolicy =
 /** Attempts in 24 h on an engine that chooses for itself: each one is a roll of the dice. */
 const rollsPerDay = 3
 
-/** A hand-over by hand ends a pin, but the new leader's agent hears that a moment later. It must not hand back in between. */
+/** A handover by hand ends a pin, but the new leader's agent hears that a moment later. It must not hand back in between. */
 const unpinMillis = 10_000
 
 /** Leadership stays with the pinned voter, or returns to it. Undefined without a pin, or while that voter may not lead: the policy decides then. */

@@ -210,7 +210,7 @@ export const pause: Change = {
   preview: (length) => ({
     effects: (
       <p>
-        The agents move no leader, slot or shard to improve its place. Fail-overs, drains and moves by hand
+        The agents move no leader, slot or shard to improve its place. Failovers, drains and moves by hand
         continue.
       </p>
     ),

@@ -1,10 +1,10 @@
-/** Where the primary of each shard sits, why, and which fail-overs would help. */
+/** Where the primary of each shard sits, why, and which failovers would help. */
 import type { PrimariesReport } from "../../src/features/groups/responses.ts"
 import { Card, Name, Note, sentence, Table, useReading } from "../kit.ts"
 import { failOver } from "../steering/changes.tsx"
 import { Propose } from "../steering/Confirm.tsx"
 
-/** The timeline shows past fail-overs. */
+/** The timeline shows past failovers. */
 export const Primaries = () => {
   const reading = useReading<PrimariesReport>("v1/primaries", 10_000)
   const { groups = [], mode, wanted = [] } = reading.data ?? {}

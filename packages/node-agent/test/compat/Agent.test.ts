@@ -158,7 +158,7 @@ describe("an agent that stops without a drain", () => {
               node: { id: ids[index], stateFolder: yield* temporaryFolder },
               peer: { listen: `127.0.0.1:${ports[index]}` },
               membership: { interval: "100ms", deadAfter: "20s", peers },
-              // Without a hand-over, nobody would lead before the test's timeout.
+              // Without a handover, nobody would lead before the test's timeout.
               election: { lease: "10m" }
             }),
             Scope.Scope,

@@ -49,12 +49,6 @@ describe("the address of an engine", () => {
 })
 
 const exactly = (millis: number) => ({ least: millis, most: millis })
-const votersOf = (ids: ReadonlyArray<string>) => ids.map((id) => ({ id, isDown: false }))
-const seen = (fromHere: Record<string, number>) => ({
-  fromHere: new Map(Object.entries(fromHere).map(([id, millis]) => [id, exactly(millis)])),
-  between: new Map()
-})
-
 it.each([
   ["ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED", "refuses the client certificate as expired"],
   ["ERR_SSL_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE", "requires a client certificate"],

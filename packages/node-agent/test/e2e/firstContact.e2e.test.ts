@@ -370,7 +370,7 @@ it.skipIf(lacks("valkey"))(
 )
 
 it.skipIf(lacks("redis"))(
-  "Redis with Sentinel: a hand-over without agents, and the agents' way back to the best priority",
+  "Redis with Sentinel: a handover without agents, and the agents' way back to the best priority",
   long,
   (context) =>
     withEngines(

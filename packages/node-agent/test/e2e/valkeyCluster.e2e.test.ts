@@ -9,7 +9,7 @@ import { HistoryReport } from "../../src/features/groups/responses.ts"
 import { agreedLeader, makeLead } from "./AgentCluster.ts"
 import { addressOf, makes, startFleet, until } from "./ValkeyFleet.ts"
 
-/** Whether one of these primaries of Redis lists a migration that has not ended. Valkey bears a fail-over at any time. */
+/** Whether one of these primaries of Redis lists a migration that has not ended. Valkey bears a failover at any time. */
 const isMigrating = (
   { engine }: (typeof makes)[number],
   { command }: ValkeyCluster,
@@ -243,14 +243,14 @@ for (const make of makes)
             (all) => all.reduce((sum, shard) => sum + (shard.servers[0]?.keys ?? 0), 0) === 500
           )
 
-          // The heir is a replica of the receiver now. A fail-over to it must not empty that shard too.
+          // The heir is a replica of the receiver now. A failover to it must not empty that shard too.
           const leader = agent(yield* Effect.promise(() => agreedLeader(agents)))
           yield* until(
             () => leader.text("/v1/steering"),
             (text) => /now covers 1 server|no slots left to move/.test(text)
           )
           const receiver = shardOfHeir(merged).servers[0].address
-          // Redis 8 can crash when a manual fail-over meets a slot that is changing hands. A drain would go on in the pause.
+          // Redis 8 can crash when a manual failover meets a slot that is changing hands. A drain would go on in the pause.
           assert.strictEqual((yield* coterie("pause")).code, 0)
           yield* Effect.repeat(isMigrating(make, cluster, servers.slice(0, 2)), {
             schedule: Schedule.spaced("100 millis"),

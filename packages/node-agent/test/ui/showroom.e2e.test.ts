@@ -25,7 +25,7 @@ const tilesOf = (page: Page, node: string) =>
     .locator(".tile")
 
 describe.skipIf(!hasBrowser)("the showroom", { timeout: 300_000 }, () => {
-  it("shows the far leader; after a hand-over writes are fast, and a drain takes a node's last shard", async () => {
+  it("shows the far leader; after a handover writes are fast, and a drain takes a node's last shard", async () => {
     await using dev = new DevProcess("--advise")
     const page = await openShowroom(dev)
     await sees(page, /the leader of group demo is far away: moving it would save \d+ ms/)

@@ -7,7 +7,7 @@ export interface Pin {
   readonly node: string
 }
 
-/** The servers of an engine at which the drain of a node goes on after a fail-over. */
+/** The servers of an engine at which the drain of a node goes on after a failover. */
 interface DrainedServers {
   readonly node: string
   readonly servers: ReadonlyArray<string>

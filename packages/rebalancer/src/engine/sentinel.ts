@@ -47,7 +47,7 @@ export interface SentinelDriver {
     timeout: Duration.Duration,
     isThorough?: boolean
   ): Effect.Effect<SentinelInspection, ValkeyCommandFailed>
-  /** Says so while a fail-over is running, or the Sentinels disagree. */
+  /** Says so while a failover is running, or the Sentinels disagree. */
   readonly unrest: Effect.Effect<string | undefined, ValkeyCommandFailed>
   /** Fails if `handOver` would refuse, and changes nothing. Returns a sentence for each thing that it could not check. */
   checkHandOver(

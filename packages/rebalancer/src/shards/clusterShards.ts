@@ -30,7 +30,7 @@ export class ClusterShards extends Context.Service<
     readonly accepted: Effect.Effect<void>
     /** Whether this process is draining or stopping. */
     readonly isWithdrawing: () => boolean
-    /** Does now what closing the scope would do first. Between the hand-over and the end of calls it waits for `linger`. */
+    /** Does now what closing the scope would do first. Between the handover and the end of calls it waits for `linger`. */
     readonly leave: (linger: Effect.Effect<void>) => Effect.Effect<void>
   }
 >()("@coterie/rebalancer/shards/clusterShards") {
@@ -44,7 +44,7 @@ type Input<State, R, R2> = (typeof ShardsOptions)["~type.make.in"] & ShardCode<S
 export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(input: Input<State, R, R2>) {
   const options = yield* checkOptions("Shards", ShardsOptions, Struct.omit(input, ["run", "state"]))
   const { handOver, name, shards: count } = options
-  // Outlives the hand-over at the end, which needs leases to be renewed and calls to go on.
+  // Outlives the handover at the end, which needs leases to be renewed and calls to go on.
   const inScope = Scope.provide(yield* Scope.fork(yield* Effect.scope))
   const joined = yield* inScope(joinShards(options, input))
   const { host, node, ownerOfShard } = joined

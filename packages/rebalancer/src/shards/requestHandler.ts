@@ -314,7 +314,7 @@ const withdraw = (state: State, call: Call): boolean => {
     return true
   }
   if (state.running.get(call.slot) === call) {
-    // A handler that ignores its signal for ever must not use up `openMax`, or hold up every later hand-over.
+    // A handler that ignores its signal for ever must not use up `openMax`, or hold up every later handover.
     call.alarm = makeAlarm(state.clock, () => end(state, call, ownerLost))
     call.alarm.setIn(state.handOverMillis)
     abort()

@@ -53,7 +53,7 @@ export const streamHandler =
 /** One reason for all signals: making an error takes longer than closing a stream. */
 const closed = new DOMException("the stream was closed", "AbortError")
 
-/** Thousands of generators end together when their shard leaves. They take turns with the hand-over and with leases. */
+/** Thousands of generators end together when their shard leaves. They take turns with the handover and with leases. */
 const abortInTurn = async (controller: AbortController): Promise<void> => {
   for (let turn = untilNextTurn(); turn !== undefined; turn = untilNextTurn()) await turn
   controller.abort(closed)

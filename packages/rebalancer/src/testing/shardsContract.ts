@@ -20,7 +20,7 @@ export class ShardsWorld extends Context.Service<
 >()("@coterie/rebalancer/testing/shardsContract/ShardsWorld") {}
 
 const step = Duration.millis(100)
-/** A minute: more than any start, hand-over or pause takes. */
+/** A minute: more than any start, handover or pause takes. */
 const stepsMax = 600
 
 /** Lets time pass until the condition holds. */

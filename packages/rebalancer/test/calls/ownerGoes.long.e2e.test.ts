@@ -53,7 +53,7 @@ describe.concurrent("an owner's process", () => {
     }
   )
 
-  it("loses no call on SIGTERM, can still call after its hand-over, and ends by itself", async (context) => {
+  it("loses no call on SIGTERM, can still call after its handover, and ends by itself", async (context) => {
     const { caller, startOwner } = await startCluster(context)
     const owner = await startOwner("first")
     await startOwner("second")

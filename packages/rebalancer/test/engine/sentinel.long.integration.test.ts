@@ -51,7 +51,7 @@ const patiently = <A, E extends { readonly kind: string }>(attempt: Effect.Effec
   )
 
 for (const engine of ["redis", "valkey"] as const)
-  describe.skipIf(requireVersions(engine, "hand-overs under Sentinel").length === 0)(
+  describe.skipIf(requireVersions(engine, "handovers under Sentinel").length === 0)(
     `${engine} under Sentinel`,
     () => {
       it.live(
@@ -95,8 +95,8 @@ for (const engine of ["redis", "valkey"] as const)
     }
   )
 
-describe.skipIf(requireVersions("redis", "refused hand-overs").length === 0)(
-  "a hand-over that is not safe",
+describe.skipIf(requireVersions("redis", "refused handovers").length === 0)(
+  "a handover that is not safe",
   () => {
     it.live(
       "is refused or given up, and leaves the primary serving",

@@ -16,7 +16,7 @@ const makeProcesses = Effect.gen(function* () {
   return { ...record, start, areEven }
 })
 
-/** Work whose finalizers take longer than any hand-over waits. */
+/** Work whose finalizers take longer than any handover waits. */
 const endsLate = () => Effect.addFinalizer(() => Effect.sleep("1 minute"))
 
 describe("shards run in time", () => {

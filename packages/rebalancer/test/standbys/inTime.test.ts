@@ -174,7 +174,7 @@ describe("a process that stops", () => {
 })
 
 describe("a drain of shards without a standby", () => {
-  it.effect("says what it waits for, and outlasts loads that take longer than a hand-over", () =>
+  it.effect("says what it waits for, and outlasts loads that take longer than a handover", () =>
     Effect.gen(function* () {
       const { loaded, start } = yield* makeCluster()
       const a = yield* start("a", { handOver: "100 millis" })

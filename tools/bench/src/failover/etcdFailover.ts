@@ -1,4 +1,4 @@
-/** Fail-over of etcd's own Raft, measured as for our contenders: from the fault until another member says that it leads. */
+/** Failover of etcd's own Raft, measured as for our contenders: from the fault until another member says that it leads. */
 import { type EngineNode, httpAnswer, pollUntil, startEtcdCluster } from "@coterie/tools-engines"
 import type { Exit } from "@coterie/tools-trials/election/contenderCluster"
 import type { FailoverTiming } from "@coterie/tools-trials/election/settings"
@@ -48,7 +48,7 @@ const once = (nodes: ReadonlyArray<EngineNode>, exit: Exit) =>
     const old = yield* Effect.promise(() => oneLeader(nodes))
     const rest = nodes.filter((node) => node !== old)
     const start = performance.now()
-    // Watching begins with the fault: ending gracefully takes longer than the hand-over.
+    // Watching begins with the fault: ending gracefully takes longer than the handover.
     const [took] = yield* Effect.all(
       [
         Effect.map(
@@ -64,7 +64,7 @@ const once = (nodes: ReadonlyArray<EngineNode>, exit: Exit) =>
     return took
   })
 
-/** Times in ms of so many fail-overs of a fresh cluster of three. */
+/** Times in ms of so many failovers of a fresh cluster of three. */
 export const etcdFailovers = (timing: FailoverTiming, exits: ReadonlyArray<Exit>) =>
   Effect.gen(function* () {
     const { nodes } = yield* startEtcdCluster({

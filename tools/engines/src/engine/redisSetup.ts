@@ -41,7 +41,7 @@ interface Plan extends ValkeyPlan {
   readonly isSentinel: boolean
 }
 
-/** Starts the servers and waits until a fail-over could succeed. They end with the scope. */
+/** Starts the servers and waits until a failover could succeed. They end with the scope. */
 export const startRedisSetup = Effect.fnUntraced(function* (options: RedisSetupOptions) {
   const { engine, topology } = options
   const launched = yield* launchCluster(engine, options, async (context) => {

@@ -23,7 +23,7 @@ export interface Findings {
   readonly ethtool: Found
   /** Python with psycopg, a client in the tests of the SQL console. */
   readonly psycopg: Found
-  /** Python with redis-py, a client in the trial of hand-overs under Sentinel. */
+  /** Python with redis-py, a client in the trial of handovers under Sentinel. */
   readonly redisPy: Found
   /** A C compiler, which rqlite's SQLite needs. */
   readonly cc: Found

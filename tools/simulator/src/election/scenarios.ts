@@ -98,12 +98,12 @@ export const scenarios: ReadonlyArray<Scenario> = [
   ofStore("store down 30 s", (world) => restart(world, storeId, 30_000)),
   ofStore("store hangs 30 s", (world) => world.pause(storeId, 30_000)),
   ofStore("store's answers lost 30 s", (world) => cutBetween(world, answersOf(world), 30_000)),
-  ofStore("take-over's answer lost", (world) => {
+  ofStore("takeover's answer lost", (world) => {
     restart(world, "a", 30_000)
     cutBetween(world, answersOf(world), 6000)
   }),
   ofStore("zombie candidates", (world) => {
-    // Calls travel for so long that candidates are stopped between a take-over and its answer.
+    // Calls travel for so long that candidates are stopped between a takeover and its answer.
     restart(world, "a", 30_000)
     slowLinks(world, { delayMillisMin: 100, delayMillisMax: 600 }, 8000)
     for (const id of world.members)
@@ -127,7 +127,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
   }
 ]
 
-/** Random faults every few seconds, several at once: cuts, pauses, crashes, clones, hand-overs, slow disks, and bursts of loss, delay and duplicates. */
+/** Random faults every few seconds, several at once: cuts, pauses, crashes, clones, handovers, slow disks, and bursts of loss, delay and duplicates. */
 const chaos = <M, N extends Contender<M>>(world: World<M, N>): void => {
   startAll(world, 2000)
   // Without those of clones, which therefore reach every voter.

@@ -1,8 +1,8 @@
-/** A Raft group of an engine as its nodes show it: who leads, who answers, and hand-overs with their ways to fail. */
+/** A Raft group of an engine as its nodes show it: who leads, who answers, and handovers with their ways to fail. */
 import type { GroupStatus, ReplicaReachability } from "@coterie/election"
 import type { HandOverOutcome } from "@coterie/locality"
 
-/** A hand-over that reached the engine. */
+/** A handover that reached the engine. */
 export interface HandOver {
   readonly atMillis: number
   readonly from: string
@@ -16,14 +16,14 @@ export class EngineGroup {
   readonly voters: ReadonlyArray<string>
   /** Nodes whose process is dead, and since when. */
   readonly down = new Map<string, number>()
-  /** Hand-overs that reached the engine. */
+  /** Handovers that reached the engine. */
   handOvers = 0
   /** What a deposed leader's node still shows, until it hears of the next one. */
   readonly #beliefs = new Map<
     string,
     { readonly leader: string; readonly term: number; readonly untilMillis: number }
   >()
-  /** Is told of each hand-over. */
+  /** Is told of each handover. */
   readonly #onHandOver: (handOver: HandOver) => void
   leader: string | undefined
   term = 1

@@ -30,7 +30,7 @@ export interface Grounds {
   readonly later: (millis: number, action: () => void) => void
   /** Round trip between two nodes in ms, without noise. */
   readonly rtt: (from: string, to: string) => number
-  /** Is called when an agent has called for a hand-over that is not over yet. */
+  /** Is called when an agent has called for a handover that is not over yet. */
   readonly onCall: (from: string) => void
 }
 
@@ -117,7 +117,7 @@ export class PlacementAgent implements SimulatedNode<Told> {
     if (Number.isFinite(atMillis)) this.#context.after(Math.max(0, atMillis - nowMillis), this.#wake.name)
   }
 
-  /** The answer tells how things are when it is given. A hand-over goes on when the agent that called for it dies. */
+  /** The answer tells how things are when it is given. A handover goes on when the agent that called for it dies. */
   #ask(question: PlacementQuestion): void {
     const { group, later, now, onCall } = this.#grounds
     const { id, random } = this.#context

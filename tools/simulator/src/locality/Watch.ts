@@ -1,4 +1,4 @@
-/** What must hold of the hand-overs in a group, whatever happens around it; the first thing that does not is kept. */
+/** What must hold of the handovers in a group, whatever happens around it; the first thing that does not is kept. */
 import type { EngineGroup, HandOver } from "./EngineGroup.ts"
 
 /** After a change it takes up to so long until the measurements of all agents show it, in ms. */
@@ -11,7 +11,7 @@ const callMillis = 30_000
 /** The engine hands over some time after the attempt began, from which the rest is counted; this time may be shorter than the last one, in ms. */
 const engineMillis = 3000
 
-/** Watches the hand-overs of one group. */
+/** Watches the handovers of one group. */
 export class Watch {
   readonly #group: EngineGroup
   readonly #cooldownMillis: number
@@ -50,7 +50,7 @@ export class Watch {
     else this.#draining.set(id, nowMillis)
   }
 
-  /** Looks at a hand-over that the engine has just carried out, or tried to. */
+  /** Looks at a handover that the engine has just carried out, or tried to. */
   handedOver(handOver: HandOver): void {
     // A node that drains hands over whatever was before.
     const isVoluntary = !this.#draining.has(handOver.from)

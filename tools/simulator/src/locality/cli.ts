@@ -70,7 +70,7 @@ export function* localityReport({ firstSeed, nodes, runs }: LocalityCommand): Ge
 }
 
 const header = [
-  "| nodes | runs | hand-overs | frozen | above the optimum |",
+  "| nodes | runs | handovers | frozen | above the optimum |",
   "| --- | --- | --- | --- | --- |"
 ]
 

@@ -1,4 +1,4 @@
-/** What goes wrong around agents: they die, also in the middle of a hand-over, cannot hear each other, and their engine elects whom it likes. */
+/** What goes wrong around agents: they die, also in the middle of a handover, cannot hear each other, and their engine elects whom it likes. */
 import type { World } from "../World.ts"
 import type { EngineGroup } from "./EngineGroup.ts"
 import type { PlacementAgent, Told } from "./PlacementAgent.ts"
@@ -11,7 +11,7 @@ export interface FaultyGrounds {
   readonly watch: Watch
   /** Moves a node to another place, so that its distances change. */
   readonly settle: (id: string) => void
-  /** Has something happen to the next agent that calls for a hand-over, before its call is over. */
+  /** Has something happen to the next agent that calls for a handover, before its call is over. */
   readonly onNextCall: (act: (from: string) => void) => void
   /** From where a balancer wants the group to be led, if from anywhere. */
   readonly balancer: { wanted: string | undefined }

@@ -80,7 +80,7 @@ interface Meeting {
 const isRefused = ({ readOnly, refused }: Database, id: string, isWrite: boolean): boolean =>
   refused.has(id) || (isWrite && readOnly.has(id))
 
-/** How a process calls its database. With Redis, a take-over waits out a forgotten holder, and counts only at the server that was read. */
+/** How a process calls its database. With Redis, a takeover waits out a forgotten holder, and counts only at the server that was read. */
 const connect = (
   { after, context: { id, random } }: ElectionOwner,
   { database, isRedis }: Meeting,

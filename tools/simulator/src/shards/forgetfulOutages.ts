@@ -114,7 +114,7 @@ const succeedAfterGap = (stage: Stage): void => {
   )
 }
 
-/** Pauses, cuts and hand-overs, while Redis restarts with any of its earlier states. */
+/** Pauses, cuts and handovers, while Redis restarts with any of its earlier states. */
 const chaos = (stage: Stage, old: Backup): void => {
   const { database, world } = stage
   const { members, random } = world

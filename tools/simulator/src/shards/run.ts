@@ -125,7 +125,7 @@ const releaseOf = (
   return { election: present, work: random.chance(0.2) ? "failing" : "running" }
 }
 
-/** Some finalizers take longer than a hand-over waits. */
+/** Some finalizers take longer than a handover waits. */
 const finalizerMillis = ({ random }: World<ShardMessage, ShardNode>, { isWild }: ShardScenario): number => {
   if (isWild && random.chance(0.06)) return random.between(3000, 16_000)
   return random.between(0, 60)

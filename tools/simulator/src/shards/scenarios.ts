@@ -45,7 +45,7 @@ const scripted = (
   }
 })
 
-/** A graceful hand-over: finalizers take up to 60 ms here, and the rest are round trips. */
+/** A graceful handover: finalizers take up to 60 ms here, and the rest are round trips. */
 const handOverMillisMax = 100
 
 /** All nodes start within this time, and run every shard again this long after the leases of before have run out. */

@@ -18,7 +18,7 @@ const forgets = (name: string, left: (backup: Backup, now: Backup) => Backup): S
     let backup = emptyBackup
     for (const id of allBut(world, "c")) world.at(random.between(0, 2000), () => world.start(id))
     for (const atMillis of [20_000, 30_000, 40_000]) if (random.chance(0.5)) world.at(atMillis, resign)
-    // Some backups are taken between a release and the next take-over.
+    // Some backups are taken between a release and the next takeover.
     world.at(random.pick([10_000, 20_055, 30_055, 35_000]), () => (backup = database.backUp()))
     const forgetsAtMillis = random.between(55_000, 60_000)
     world.at(forgetsAtMillis, () => {

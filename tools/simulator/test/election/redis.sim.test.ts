@@ -35,7 +35,7 @@ describe.each([
   ["start during a split", "cluster", "alwaysAskWitnesses"],
   ["silent cut", "sentinel", "alwaysAskWitnesses"],
   ["witness misses the result", "cluster", "nameNewServer"],
-  ["fail-over and back", "sentinel", "countFailOvers"],
+  ["failover and back", "sentinel", "countFailOvers"],
   ["lost release", "sentinel", "distrustRelease"],
   ["lost release", "cluster", "distrustRelease"]
 ])("%s: %s", (scenario, topology, rule) => {

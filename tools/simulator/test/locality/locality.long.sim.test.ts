@@ -11,7 +11,7 @@ import { Watch } from "../../src/locality/Watch.ts"
 import { seedCount } from "../seedCount.ts"
 
 describe("agents that place leaders, whatever happens around them", () => {
-  it.each([3, 5])("%s nodes: no hand-over too many or too soon, and a good leader in the end", (nodes) => {
+  it.each([3, 5])("%s nodes: no handover too many or too soon, and a good leader in the end", (nodes) => {
     const command = { nodes, runs: seedCount(100), firstSeed: 1, json: false }
     for (const row of localityReport(command)) {
       assert.isUndefined(row.failure, replay(row))
@@ -35,7 +35,7 @@ describe("agents that place leaders, whatever happens around them", () => {
   })
 })
 
-/** What the watch says of hand-overs in a group of three, one after the other. */
+/** What the watch says of handovers in a group of three, one after the other. */
 const complaintAbout = (act: (group: EngineGroup, watch: Watch) => void): string | undefined => {
   const group = new EngineGroup(["a", "b", "c"], "a", (handOver) => watch.handedOver(handOver))
   const watch = new Watch(group, 600_000)
@@ -54,7 +54,7 @@ const onto = (target: string, prepare: (group: EngineGroup, watch: Watch) => voi
     move(group, target, hour)
   })
 
-describe("the watch over hand-overs", () => {
+describe("the watch over handovers", () => {
   it("lets one pass, and another after an election", () => {
     const complaint = complaintAbout((group, watch) => {
       move(group, "b", hour)

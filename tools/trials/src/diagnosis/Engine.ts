@@ -69,7 +69,7 @@ export interface Engine extends Catalogue<Fault> {
   readonly roles: (servers: Servers) => Promise<{ leader: Server; followers: ReadonlyArray<Server> }>
   /** The servers that a proxy for clients stands in front of. Default: all. */
   readonly proxied?: (servers: Servers) => ReadonlyArray<Server>
-  /** What `--record` saves besides the faults and the usual healthy set-ups. */
+  /** What `--record` saves besides the faults and the usual healthy setups. */
   readonly scenes?: ReadonlyArray<Scene>
   readonly data: ReadonlyArray<Access>
   /** What the engine's own tools complain of. They get every member's address; `entry` is a healthy member. */

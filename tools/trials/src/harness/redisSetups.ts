@@ -32,7 +32,7 @@ export const restartPrimary = Effect.fnUntraced(function* (setup: RedisSetup, do
   yield* Effect.all([node.kill, Effect.sleep(downMillis), node.restart])
 })
 
-/** Stops replication, and returns the fail-over that loses all writes since: the primary dies, and comes back once a replica has its place. */
+/** Stops replication, and returns the failover that loses all writes since: the primary dies, and comes back once a replica has its place. */
 export const stopReplication = Effect.fnUntraced(function* (setup: RedisSetup) {
   const { primary, replicas } = yield* setup.settled(tag)
   const logIn = (password: string) =>

@@ -5,13 +5,13 @@ import type { Duration, Effect } from "effect"
 import type { TrialAgents } from "./agents.ts"
 import type { FirstPlacement, Look, TrialCluster, TrialEngine } from "./TrialEngine.ts"
 
-/** What must hold in the end. Elections that the engine held of itself allow as many hand-overs more. */
+/** What must hold in the end. Elections that the engine held of itself allow as many handovers more. */
 export interface Expectation {
   /** Nodes of which one must lead each group. */
   readonly leaders: ReadonlyArray<number>
-  /** Least and most hand-overs that the agents may ask for, over all groups. */
+  /** Least and most handovers that the agents may ask for, over all groups. */
   readonly handOvers: readonly [number, number]
-  /** Hand-overs that may aim at a node; without an entry any number. */
+  /** Handovers that may aim at a node; without an entry any number. */
   readonly handOversTo?: Readonly<Record<number, number>>
   /** How much the median write must fall, at least. */
   readonly writeRatio?: number

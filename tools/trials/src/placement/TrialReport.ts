@@ -7,7 +7,7 @@ export interface Latencies {
   readonly reads: Summary
 }
 
-/** A hand-over that an agent asked for. */
+/** A handover that an agent asked for. */
 export interface HandOver {
   readonly group: string
   /** Index of the node that was to lead; -1 for none of ours. */
@@ -35,7 +35,7 @@ export interface TrialReport {
   readonly leaders: ReadonlyArray<number>
   /** Who led each group in the end, undefined where nobody did; only those that somebody should not lead are of interest. */
   readonly finalLeaders: Readonly<Record<string, number | null>>
-  /** Changes of leaders, over all groups, less the hand-overs that succeeded. */
+  /** Changes of leaders, over all groups, less the handovers that succeeded. */
   readonly ownElections: number
   /** Terms of the client's group that passed. */
   readonly termsPassed: number

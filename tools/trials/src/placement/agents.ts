@@ -27,7 +27,7 @@ export interface TrialAgents {
   stop(node: number): Effect.Effect<void>
   /** Asks it, through its API, to give everything away. */
   drain(node: number): Effect.Effect<void>
-  /** Every decision so far that asked the engine for a hand-over. */
+  /** Every decision so far that asked the engine for a handover. */
   readonly handOvers: Effect.Effect<ReadonlyArray<Decision>>
   /** The newest decision of each agent about each group. */
   readonly latest: Effect.Effect<ReadonlyArray<Decision>>

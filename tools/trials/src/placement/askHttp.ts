@@ -1,6 +1,6 @@
 /** One operation of a trial's client over HTTP, on a connection that stays open. */
 
-/** Longer than any hand-over should take. */
+/** Longer than any handover should take. */
 const timeoutMillis = 15_000
 
 /** Posts `json` where it is given, else gets; true for a 200 whose body is a success. Rejects without an answer in time. */

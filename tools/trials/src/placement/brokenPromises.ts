@@ -21,14 +21,14 @@ const handOverProblems = ({ handOvers, ownElections }: TrialReport, expected: Ex
   const count = handOvers.length
   const toSpared = Object.entries(expected.handOversTo ?? {}).flatMap(([node, limit]) => {
     const aimed = handOvers.filter(({ target }) => target === Number(node)).length
-    return aimed <= limit ? [] : [`${aimed} hand-overs to ${idOf(Number(node))}, at most ${limit} expected`]
+    return aimed <= limit ? [] : [`${aimed} handovers to ${idOf(Number(node))}, at most ${limit} expected`]
   })
-  // An election by the engine begins a new epoch, in which one more hand-over is right.
+  // An election by the engine begins a new epoch, in which one more handover is right.
   return [
-    ...(count < least ? [`${count} hand-overs, at least ${least} expected`] : []),
+    ...(count < least ? [`${count} handovers, at least ${least} expected`] : []),
     ...(count > most + ownElections
       ? [
-          `${count} hand-overs, at most ${most} expected and ${ownElections} after elections: ${describe(handOvers)}`
+          `${count} handovers, at most ${most} expected and ${ownElections} after elections: ${describe(handOvers)}`
         ]
       : []),
     ...toSpared

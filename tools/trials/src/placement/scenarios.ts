@@ -52,7 +52,7 @@ const untilReason = (stage: Stage, what: string, such: (reason: StayReason) => b
 const untilWished = (stage: Stage, target: number) =>
   untilReason(
     stage,
-    `an agent to want a hand-over to ${idOf(target)}`,
+    `an agent to want a handover to ${idOf(target)}`,
     (reason) => "target" in reason && reason.target === stage.cluster.ids[target]
   )
 
@@ -137,7 +137,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
     run: Effect.fnUntraced(function* (stage) {
       yield* untilWished(stage, 0)
       yield* stage.until(
-        "a hand-over to be asked for",
+        "a handover to be asked for",
         Effect.map(stage.requests, (counts) => stage.engine.transferRequest in counts),
         "2 minutes"
       )
@@ -196,7 +196,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
     run: Effect.fnUntraced(function* (stage) {
       yield* leadsOther(stage, [far])
       yield* stage.until(
-        "the hand-over to be reported",
+        "the handover to be reported",
         Effect.map(stage.agents.handOvers, (made) => made.length > 0),
         "1 minute"
       )
@@ -252,7 +252,7 @@ export const scenarios: ReadonlyArray<Scenario> = [
       yield* stage.say("even again: nothing may move from now on")
       yield* Effect.sleep("2 minutes")
       const made = (yield* count) - before
-      yield* stage.until(`${made} hand-overs to be the fewest, 30`, Effect.succeed(made === 30), "1 second")
+      yield* stage.until(`${made} handovers to be the fewest, 30`, Effect.succeed(made === 30), "1 second")
       const detour = yield* dearestDetour(stage)
       yield* stage.until(
         `writes to cost at most 10 ms more than they need to, not ${detour}`,

@@ -12,7 +12,7 @@ import { scenarios } from "./scenarios.ts"
 import type { TrialEngine } from "./TrialEngine.ts"
 import type { TrialReport } from "./TrialReport.ts"
 
-/** The agents' `locality`: quicker than anybody would have it, so that a wrong second hand-over shows within a minute; */
+/** The agents' `locality`: quicker than anybody would have it, so that a wrong second handover shows within a minute; */
 const quick = { mode: "act", interval: "5s", persistence: "20s", settle: "20s", cooldown: "30s" }
 /** or, with `--defaults`, as it is when nobody sets anything else. */
 const byDefault = { mode: "act" }
@@ -104,7 +104,7 @@ const header = [
   "write p50",
   "write p95",
   "read p50",
-  "hand-overs",
+  "handovers",
   "placed after",
   "longest write gap",
   "slowest write",
@@ -118,7 +118,7 @@ const describe = (results: ReadonlyArray<Result>): string =>
     "",
     ...results.flatMap((result) => [
       `${result.scenario}: terms passed ${result.termsPassed}, elections by the engine ${result.ownElections}`,
-      `  hand-overs ${JSON.stringify(result.handOvers)}`,
+      `  handovers ${JSON.stringify(result.handOvers)}`,
       `  requests ${JSON.stringify(result.engineRequests)}`,
       `  decisions ${JSON.stringify(result.decisions)}`
     ])

@@ -1,4 +1,4 @@
-/** Hand-overs under Sentinel while two real clients write: Coterie's, also in bad conditions, and a plain `SENTINEL FAILOVER`. */
+/** Handovers under Sentinel while two real clients write: Coterie's, also in bad conditions, and a plain `SENTINEL FAILOVER`. */
 import { readFileSync } from "node:fs"
 
 import { type RedisSetup, type RedisSetupOptions, startRedisSetup, version } from "@coterie/tools-engines"
@@ -34,13 +34,13 @@ const conditions = {
 
 type Condition = keyof typeof conditions
 
-/** Twenty hand-overs, six of them in a bad condition. */
+/** Twenty handovers, six of them in a bad condition. */
 const schedule = Array.from({ length: 20 }, (_, index): Condition => {
   const bad = ["a lagging replica", "a dead Sentinel", "a down-after of 1 s"] as const
   return (index % 3 === 2 ? bad[Math.floor(index / 3) % 3] : undefined) ?? "healthy"
 })
 
-/** What one hand-over has cost. */
+/** What one handover has cost. */
 export interface HandOverReport {
   readonly server: string
   readonly how: "`SENTINEL FAILOVER`" | "Coterie"
@@ -56,7 +56,7 @@ export interface HandOverReport {
   }>
 }
 
-/** Starts a primary with two replicas and three Sentinels, and reports each hand-over. `program` is the bundled `coterie`. */
+/** Starts a primary with two replicas and three Sentinels, and reports each handover. `program` is the bundled `coterie`. */
 export const tryHandOvers = Effect.fnUntraced(function* (
   program: string,
   engine: RedisSetupOptions["engine"]
@@ -111,7 +111,7 @@ export const tryHandOvers = Effect.fnUntraced(function* (
   return [...(yield* Effect.replicateEffect(round("`SENTINEL FAILOVER`", "healthy"), 3)), ...ours]
 }, Effect.scoped)
 
-/** The Sentinels need some seconds to see the last hand-over, so a refusal in a healthy cluster is tried again. */
+/** The Sentinels need some seconds to see the last handover, so a refusal in a healthy cluster is tried again. */
 const transfer = (
   coterie: (words: ReadonlyArray<string>) => Effect.Effect<string>,
   { primary, replicas }: Roles,
@@ -136,7 +136,7 @@ const failOver = ({ sentinels }: RedisSetup) =>
     Effect.map(String)
   )
 
-/** Only the Sentinel that runs a fail-over logs this. */
+/** Only the Sentinel that runs a failover logs this. */
 const promotionsIn = ({ sentinels }: RedisSetup): number =>
   sentinels.flatMap(({ node }) => readFileSync(node.logPath, "utf8").match(/\+promoted-slave/g) ?? []).length
 
@@ -152,7 +152,7 @@ const readBack = (primary: Roles["primary"], name: string, printed: string) =>
     }
   })
 
-/** The demands that this hand-over has broken. In a bad condition, Coterie may refuse. */
+/** The demands that this handover has broken. In a bad condition, Coterie may refuse. */
 export const brokenBy = ({
   clients,
   condition,
@@ -165,6 +165,6 @@ export const brokenBy = ({
     ? []
     : [
         ...clients.flatMap(({ lost, name }) => (lost === 0 ? [] : [`${lost} writes of ${name} are lost`])),
-        ...(unasked === 0 ? [] : ["a fail-over came that nobody had asked for"]),
+        ...(unasked === 0 ? [] : ["a failover came that nobody had asked for"]),
         ...(hasMoved || condition !== "healthy" ? [] : ["the primary has not moved"])
       ].map((text) => `${server}, ${condition}: ${text}`)

@@ -42,7 +42,7 @@ export const handOverTable = (reports: ReadonlyArray<HandOverReport>): string =>
       "acknowledged writes",
       "lost: ioredis, redis-py",
       "longest pause",
-      "unasked fail-overs"
+      "unasked failovers"
     ],
     Array.from(
       Map.groupBy(reports, ({ condition, how, server }) => [server, how, condition].join("|")),

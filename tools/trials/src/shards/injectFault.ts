@@ -74,7 +74,7 @@ const changeStore = Effect.fnUntraced(function* (
     case "failedOver": {
       const failOver = yield* store.stopReplication ?? Effect.succeed(Effect.void)
       yield* beginNewTerm(cluster)
-      yield* strike("fail-over to a replica that lacks the new term")
+      yield* strike("failover to a replica that lacks the new term")
       return yield* forget(cluster, failOver)
     }
     case "rotated":

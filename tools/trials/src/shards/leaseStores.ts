@@ -34,7 +34,7 @@ export interface TrialStore {
   readonly rotateToken?: Effect.Effect<void>
   /** Restarts the primary, which persists nothing. */
   readonly restart?: Effect.Effect<void>
-  /** Stops replication, and gives the fail-over that loses all writes since. */
+  /** Stops replication, and gives the failover that loses all writes since. */
   readonly stopReplication?: Effect.Effect<Effect.Effect<void>>
   /** Administration that loses nothing. */
   readonly administer?: Effect.Effect<unknown>

@@ -31,7 +31,7 @@ export const redisStore = Effect.fnUntraced(function* (name: RedisSetupName, wan
     restart: Effect.orDie(restartPrimary(setup, 0)),
     stopReplication: Effect.map(stopReplication(setup), ({ failOver }) => Effect.orDie(failOver)),
     administer: Effect.orDie(renewReplicas(setup)),
-    // The fail-over takes the place of a restore.
+    // The failover takes the place of a restore.
     backUp: Effect.void,
     isBackupOutdated: Effect.succeed(true),
     restore: Effect.void

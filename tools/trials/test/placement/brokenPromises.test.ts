@@ -40,7 +40,7 @@ const allowed = new Set(["GET /status", "POST /leader"])
 const breaches: ReadonlyArray<readonly [string, Partial<TrialReport>]> = [
   ["at least 1 expected", { handOvers: [] }],
   ["at most 1 expected and 0", { handOvers: [toFirst, { ...toFirst, target: 1 }] }],
-  ["2 hand-overs to n1, at most 1", { ownElections: 1, handOvers: [toFirst, toFirst] }],
+  ["2 handovers to n1, at most 1", { ownElections: 1, handOvers: [toFirst, toFirst] }],
   ["n5 leads default", { finalLeaders: { default: 4 } }],
   ["nobody leads other", { finalLeaders: { default: 0, other: null } }],
   ["fell 9.9x, not 10x", { before: latencies(247.5) }],
@@ -64,7 +64,7 @@ describe("brokenPromises", () => {
     assert.include(broken[0], line)
   })
 
-  it("allows one hand-over more for each election that the engine held of itself", () => {
+  it("allows one handover more for each election that the engine held of itself", () => {
     const again = { ...good, ownElections: 1, handOvers: [toFirst, { ...toFirst, target: 1 }] }
     assert.deepStrictEqual(brokenPromises(again, expected, allowed), [])
   })

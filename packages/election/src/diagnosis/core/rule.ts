@@ -34,7 +34,7 @@ export interface RuleInfo {
   readonly lasts?: number | undefined
   /** What `ok-to-stop` must not rely on: the members' `copy`, a `link` between them, or the reading's whole `view`. */
   readonly impairs?: Finding["impairs"]
-  /** Whether its members, though they work now, would not follow a leader after a restart or a fail-over. */
+  /** Whether its members, though they work now, would not follow a leader after a restart or a failover. */
   readonly blocksRejoin?: boolean | undefined
   /** The codes of its consequences at the same members, which the diagnosis leaves out. */
   readonly explains?: ReadonlyArray<string> | undefined

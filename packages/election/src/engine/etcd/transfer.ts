@@ -1,5 +1,5 @@
 /**
- * A hand-over on etcd. Only the leader takes the call, and answers when the target leads; with a target that hangs it never answers, and writes
+ * A handover on etcd. Only the leader takes the call, and answers when the target leads; with a target that hangs it never answers, and writes
  * fail for one election timeout.
  */
 import { Cache, Duration, Effect } from "effect"

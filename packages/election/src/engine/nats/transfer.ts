@@ -1,5 +1,5 @@
 /**
- * A hand-over on JetStream: the leader steps down at once, and asks one server to campaign.
+ * A handover on JetStream: the leader steps down at once, and asks one server to campaign.
  *
  * JetStream's yes means only that the leader stepped down. A target that it has lost contact with gets no request: another one does, or nobody.
  */

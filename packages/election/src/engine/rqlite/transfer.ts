@@ -1,5 +1,5 @@
 /**
- * A hand-over on rqlite, whose own answer is never the outcome. It says 200 for a target without a vote, for a request that a follower dropped and for a
+ * A handover on rqlite, whose own answer is never the outcome. It says 200 for a target without a vote, for a request that a follower dropped and for a
  * content type that it did not understand, and a hung target blocks writes for up to 10 s after its 500.
  */
 import { Duration, Effect } from "effect"

@@ -50,7 +50,7 @@ export const coverOwnTerm = (state: ContenderState, endMillis: number): Contende
 export const isCovered = ({ coveredUntilMillis = -Infinity }: ContenderState, nowMillis: number): boolean =>
   nowMillis < coveredUntilMillis
 
-/** The cover for a claim. The store may notice a loss that the lease does not show, such as a fail-over. */
+/** The cover for a claim. The store may notice a loss that the lease does not show, such as a failover. */
 export const coverOf = ({
   coveredUntilMillis: untilMillis,
   timing: { ttlMillis }

@@ -8,7 +8,7 @@
  * - It binds the follower, which takes nothing over for one `ttl`. The next request confirms that, and the leader counts on it.
  *
  * So the list is never stored. The leader drops a silent follower only once the store has confirmed a renewal that is newer than any state
- * which the listing covers: a take-over compares that state, and fails. `cover.ts` has the rules for a store that forgets.
+ * which the listing covers: a takeover compares that state, and fails. `cover.ts` has the rules for a store that forgets.
  */
 
 /** What the rules need of a contender's timing. */

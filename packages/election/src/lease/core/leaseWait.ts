@@ -8,7 +8,7 @@ export interface LeaseWait {
   readonly leftMillis: number
 }
 
-/** `storeMillis` is how much longer the store itself refuses a take-over. */
+/** `storeMillis` is how much longer the store itself refuses a takeover. */
 export const leaseWait = (
   state: ContenderState,
   nowMillis: number,

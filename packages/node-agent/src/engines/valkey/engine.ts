@@ -38,7 +38,7 @@ export const valkeyKind = (measureSlots?: MeasureSlots) =>
       advice: {
         settings: [
           "primaries:",
-          "  mode: advise # `advise` only names fail-overs; `act` spreads the primaries over hosts and zones",
+          "  mode: advise # `advise` only names failovers; `act` spreads the primaries over hosts and zones",
           "rebalancer:",
           "  mode: advise # `advise` only plans; `act` moves slots",
           "  enableSlotStats: true # turns on the servers' cluster-slot-stats-enabled, which a plan needs"

@@ -14,7 +14,7 @@ const serverOf = ({ members }: EngineReading, name = "") => {
   return { address: member?.address ?? name, id: member?.aliases?.[0] ?? "" }
 }
 
-/** The hand-over of a Valkey or Redis Cluster. */
+/** The handover of a Valkey or Redis Cluster. */
 export const handOverBy = (connect: Effect.Effect<ValkeyFailover["Service"], EngineProblem>): HandOver => {
   const failover = Effect.mapError(connect, ({ detail }) => new HandOverFailed({ kind: "notNow", detail }))
   return {

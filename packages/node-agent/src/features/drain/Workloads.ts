@@ -13,7 +13,7 @@ export interface DrainOutlook {
   readonly refusal?: string | undefined
   /** What the operator should know, one sentence each. */
   readonly notes?: ReadonlyArray<string> | undefined
-  /** Ids of an engine's servers at which the drain goes on after a fail-over. */
+  /** Ids of an engine's servers at which the drain goes on after a failover. */
   readonly servers?: ReadonlyArray<string> | undefined
 }
 

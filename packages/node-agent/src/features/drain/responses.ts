@@ -11,7 +11,7 @@ const Workload = Schema.Struct({
   count: Schema.optional(Schema.Natural),
   /** Why it stays although the node is draining, and what to do. Once only such workloads are left, `drain --wait` fails with this sentence. */
   stays: Schema.optional(Schema.String),
-  /** An obstacle that may pass, such as a fail-over. `drain --wait` shows it, and fails after 20 s without any change. */
+  /** An obstacle that may pass, such as a failover. `drain --wait` shows it, and fails after 20 s without any change. */
   waitsFor: Schema.optional(Schema.String)
 })
 /** Work that sits on a node. */

@@ -12,10 +12,10 @@ import type { LeaderReport } from "../../runtime/election/responses.ts"
 import type { LeaderCause } from "./history/LeaderChange.ts"
 import type { GroupTransferReport, PrimariesReport, StepDownReport } from "./responses.ts"
 
-/** Why there was no fail-over. */
+/** Why there was no failover. */
 export type FailoverRefusal = EngineUnavailable | MutationRefused | NotThere | TargetUnfit | TransferConflict
 
-/** The primaries of the shards. Only the agents' leader may call `promote` and `stepDown`, so that one fail-over runs at a time. */
+/** The primaries of the shards. Only the agents' leader may call `promote` and `stepDown`, so that one failover runs at a time. */
 export interface Primaries {
   /** Who leads the shard, and whether that is the server of this agent. */
   leaderOf(group: string): Effect.Effect<LeaderReport, EngineUnavailable | NotThere>

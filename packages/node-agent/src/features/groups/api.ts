@@ -74,7 +74,7 @@ export const GroupTransferApi = HttpApiGroup.make("leadership").add(
   )
 )
 
-/** Fail-overs away from a member that is about to stop. */
+/** Failovers away from a member that is about to stop. */
 export const StepDownApi = HttpApiGroup.make("leadership").add(
   HttpApiEndpoint.post("stepDown", "/v1/step-down", {
     payload: Schema.Struct({ node: GroupId, dryRun: Schema.optionalKey(Schema.Boolean) }),
@@ -93,7 +93,7 @@ export const PrimariesApi = HttpApiGroup.make("state").add(
     query: { group: Schema.optionalKey(GroupId) },
     success: PrimariesReport,
     error: [NotThere, EngineUnavailable, LeaderUnavailable]
-  }).annotateMerge(describe("Why the primary of each shard is where it is, and which fail-overs would help."))
+  }).annotateMerge(describe("Why the primary of each shard is where it is, and which failovers would help."))
 )
 
 /** Pins of a group's leader. */

@@ -103,7 +103,7 @@ export const GroupTransferReport = Schema.Struct({
 /** Who leads a group of the engine after a transfer was asked for. */
 export type GroupTransferReport = typeof GroupTransferReport.Type
 
-/** A fail-over: `to` takes the group over from its primary. */
+/** A failover: `to` takes the group over from its primary. */
 const Failover = Schema.Struct({ group: Schema.String, from: Schema.String, to: Schema.String })
 
 /** The groups that a member has handed to replicas; in a dry run, those that it would. */
@@ -124,7 +124,7 @@ export const PrimariesReport = Schema.Struct({
   node: Schema.String,
   /** Its `primaries.mode`. */
   mode: Schema.String,
-  /** The fail-overs that would place the primaries better, in their order. */
+  /** The failovers that would place the primaries better, in their order. */
   wanted: Schema.Array(Schema.Struct({ ...Failover.fields, reason: Schema.String })),
   /** Why the first of them does not start now. */
   waitsFor: Schema.optional(Schema.String),

@@ -46,7 +46,7 @@ const attempt = Effect.fnUntraced(function* ({
       whyUnfit(reading, group, to) ??
       (acceptUnchecked === true ? undefined : unreadFacts(reading, handoverOf(group, to))[0])
     if (detail !== undefined) return yield* new HandOverFailed({ kind: "notNow", detail })
-    // Writes may be paused, so the hand-over must end even if its caller is gone.
+    // Writes may be paused, so the handover must end even if its caller is gone.
     const membership = yield* Membership
     const run = Effect.tapError(handOver.run(move), (failure) =>
       failure.kind === "unknown" && handOver.choosesSuccessor === true

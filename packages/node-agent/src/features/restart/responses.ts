@@ -69,7 +69,7 @@ export const HandOverRequest = Schema.Struct({
   acceptUnchecked: Schema.optional(Schema.Boolean)
 })
 
-/** Who leads after the hand-over, or what its dry run could not check, or why it failed. */
+/** Who leads after the handover, or what its dry run could not check, or why it failed. */
 export const HandOverReport = Schema.Struct({
   schema: Schema.Literal("hand-over/v1"),
   leader: Schema.optional(Schema.String),

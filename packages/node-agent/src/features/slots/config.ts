@@ -49,12 +49,12 @@ const primariesKeys = {
   mode: withDefault(
     oneOf("advise", "act"),
     "advise",
-    "Valkey and Redis: `advise` names the fail-overs that would place the primaries better; with `act` the elected agent starts them."
+    "Valkey and Redis: `advise` names the failovers that would place the primaries better; with `act` the elected agent starts them."
   ),
   cooldown: withDefault(
     durationBetween("1s", "7d"),
     "1m",
-    "Time that the agents wait after any fail-over before they start another. A replica must also have been running for this long before they promote it."
+    "Time that the agents wait after any failover before they start another. A replica must also have been running for this long before they promote it."
   ),
   preferredZone: optional(
     name(256),

@@ -12,7 +12,7 @@ export interface Move {
   readonly to: string
   /** The operator has given `--accept-unchecked`, so `check` and `run` need not refuse over what they cannot read. */
   readonly acceptsUnchecked?: boolean | undefined
-  /** Tells the operator what is left to do after a hand-over that has worked. */
+  /** Tells the operator what is left to do after a handover that has worked. */
   readonly warn?: ((sentence: string) => Effect.Effect<void>) | undefined
 }
 

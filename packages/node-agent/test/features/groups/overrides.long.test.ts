@@ -134,7 +134,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
     }).pipe(quiet, withVirtualTime)
   )
 
-  it.effect("--stay has the agents keep it there, until the next hand-over by hand", () =>
+  it.effect("--stay has the agents keep it there, until the next handover by hand", () =>
     Effect.gen(function* () {
       const { at, run } = yield* startStore({ keys: [newSwimKey()] }, "leased")
       const decided = (node: string, sentence: RegExp) =>
@@ -151,7 +151,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
       const back = yield* run("n3", "leader", "orders", "--transfer", "db1")
       assert.notMatch(back.out, /stays the leader/, back.err)
       yield* decided("n1", /^.+ unpinned group orders$/)
-      // The same, and its end without a hand-over.
+      // The same, and its end without a handover.
       const kept = yield* run("n4", "pin", "group", "orders", "n3")
       assert.match(kept.out, /^db3 stays the leader/m, JSON.stringify(kept))
       assert.strictEqual((yield* run("n2", "pin")).out, "group orders is pinned to db3")
@@ -191,7 +191,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
 
 const codeOf = ({ exit }: Ran) => (Exit.isSuccess(exit) ? 0 : (Cause.squash(exit.cause) as CliFailure).code)
 
-describe("a hand-over of a group", () => {
+describe("a handover of a group", () => {
   it.effect("reaches the leader from an agent whose own engine is dead; an unknown group fails", () =>
     Effect.gen(function* () {
       const { run, world } = yield* startStore({ keys: [newSwimKey()] })

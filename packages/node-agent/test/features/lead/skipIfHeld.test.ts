@@ -8,10 +8,10 @@ const at = (epoch: number, seq: number) => ({ holder: "other", epoch, seq, ttlMi
 it.effect.each([
   ["a lease that runs out", [at(3, 1), at(3, 1)], "runs"],
   ["a renewal", [at(3, 1), at(3, 2)], "skips"],
-  ["a take-over", [undefined, at(1, 0)], "skips"],
+  ["a takeover", [undefined, at(1, 0)], "skips"],
   ["a lease that the store has lost", [at(3, 1), undefined], "runs"],
   ["a renewal that the store has lost", [at(3, 2), at(3, 1)], "runs"],
-  ["a take-over after a loss", [at(3, 1), undefined, at(4, 0)], "skips"]
+  ["a takeover after a loss", [at(3, 1), undefined, at(4, 0)], "skips"]
 ] as const)("--skip-if-held after %s", ([, leases, expected]) =>
   Effect.gen(function* () {
     const { held, wrap } = yield* watchForHolder

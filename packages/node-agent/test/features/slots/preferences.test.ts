@@ -47,7 +47,7 @@ describe("the way back", () => {
     assert.include(objection({ currentFor: () => 59_999 }), "b has not been in sync")
   })
 
-  it("stays closed after the Sentinels chose another server, until the next fail-over", () => {
+  it("stays closed after the Sentinels chose another server, until the next failover", () => {
     const missed = { group: "main", from: "c", to: "a", cause: { kind: "locality", reason: wanted.reason } }
     assert.include(objection({ history: [missed] }), "don't try again")
     const later = [

@@ -13,7 +13,7 @@ const post = (send: Send, path: string, body: unknown, headers: Record<string, s
     body: JSON.stringify(body)
   })
 
-describe("a hand-over of the agents' leadership", () => {
+describe("a handover of the agents' leadership", () => {
   const refused: Readonly<Record<string, readonly [unknown, number, object]>> = {
     "to the leader": [{ to: "n1" }, 409, { type: "urn:coterie:transfer-conflict", reason: "alreadyLeads" }],
     "to a stranger": [{ to: "n9" }, 412, { type: "urn:coterie:target-unfit", reason: "unknownMember" }],
@@ -92,7 +92,7 @@ describe("an explanation of the agents' leader", () => {
   )
 })
 
-describe("a hand-over of a group", () => {
+describe("a handover of a group", () => {
   it.live("whose leader is beside this agent says who leads after it", () =>
     withAgent((send) =>
       Effect.gen(function* () {

@@ -26,7 +26,7 @@ export interface LeaderEvidence {
   readonly wanted?: ReadonlyMap<string, string>
 }
 
-/** Leaders move because of their writes once a node has this part more than its share, for each hand-over holds writes up. */
+/** Leaders move because of their writes once a node has this part more than its share, for each handover holds writes up. */
 const start = 0.2
 
 /** They go on until no node has this part more, and only if the busiest node loses as much. */

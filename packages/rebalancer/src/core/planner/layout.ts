@@ -61,7 +61,7 @@ const afterPending = ({ nodes, pending = [], shards }: ClusterSnapshot): Int32Ar
     if (target === undefined) continue
     const giver = from === undefined ? 0 : copies.indexOf(indexes.get(from) ?? -1)
     const taker = copies.indexOf(target)
-    // A hand-over between copies exchanges them; a move replaces one.
+    // A handover between copies exchanges them; a move replaces one.
     if (taker >= 0 && giver >= 0) [copies[taker], copies[giver]] = [copies[giver]!, target]
     else if (giver >= 0) copies[giver] = target
   }

@@ -1,12 +1,12 @@
-/** Hand-overs of the lead: the cheapest relief, since no data moves. They help where leading costs more than following. */
+/** Handovers of the lead: the cheapest relief, since no data moves. They help where leading costs more than following. */
 import { fullness, handLead, type Layout } from "./layout.ts"
 import { copiesAt, firstLoadOf } from "./layout.ts"
 import type { Search } from "./search.ts"
 
-/** A hand-over must lower the fullness of the fuller node by this much of a fair share. */
+/** A handover must lower the fullness of the fuller node by this much of a fair share. */
 const gainMin = 1e-3
 
-/** Hands leads over from the fullest nodes until none is above the goal or no hand-over helps. */
+/** Hands leads over from the fullest nodes until none is above the goal or no handover helps. */
 export const handOverLeads = (search: Search): void => {
   const { goal, layout } = search
   if (layout.copies === 1 || layout.follow === layout.lead) return

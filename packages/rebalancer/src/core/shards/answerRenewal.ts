@@ -160,7 +160,7 @@ const writeListing = (space: Space, { listing }: SpaceHost, term: number): Listi
   return { since: listing.confirmed, version, run, stop }
 }
 
-/** Neighbours with one owner and one token are told together: after a start or a fail-over that is nearly all of them. */
+/** Neighbours with one owner and one token are told together: after a start or a failover that is nearly all of them. */
 const writeTable = (space: Space, { zone }: SpaceHost, since: number): TableChanges => {
   const owners: Array<OwnedShards & { readonly shards: Array<number> }> = []
   const shardBytes = String(space.settings.shards).length + 1

@@ -10,7 +10,7 @@ export interface TimingOptions {
   readonly intervalMillis: number
   /** The longest time without a leader after one died, as the election tells. */
   readonly failOverMillis: number
-  /** Default: the fail-over and two intervals. */
+  /** Default: the failover and two intervals. */
   readonly leaseMillis?: number | undefined
   /** Default: the lease. Longer only while a rolling restart changes the lease. */
   readonly waitMillis?: number | undefined

@@ -19,7 +19,7 @@ export type Instance = typeof Instance.Type
 const Watch = Schema.Struct({
   name: Schema.String,
   primary: Instance,
-  /** Rises with each fail-over. */
+  /** Rises with each failover. */
   epoch: Schema.Finite,
   quorum: Schema.Finite,
   downAfterMillis: Schema.Finite,

@@ -38,7 +38,7 @@ const quietMillis = 2000
 /** By default, HAProxy takes 6 s to drop a server. */
 const departureMillis = 12_000
 
-/** A hand-over that is done. */
+/** A handover that is done. */
 export interface HandedOver {
   /** The new primary. */
   readonly leader: string

@@ -20,7 +20,7 @@ export interface ValkeyServer {
 
 /** A primary with its replicas: what the planner calls a node. */
 export interface ValkeyShard {
-  /** The node's id in snapshots and plans; it stays the same over fail-overs. */
+  /** The node's id in snapshots and plans; it stays the same over failovers. */
   readonly id: string
   /** Address of its primary; undefined while it has none. */
   readonly primary: string | undefined

@@ -26,9 +26,9 @@ export class ValkeyFailover extends Context.Service<
     readonly isMoving: Effect.Effect<boolean>
     /** The move of slots that the servers show, whoever began it. Undefined when there is none. */
     readonly movingSlots?: Effect.Effect<string | undefined> | undefined
-    /** Why no fail-over may start now: slots are moving, or a primary is unwell. Undefined when one may. */
+    /** Why no failover may start now: slots are moving, or a primary is unwell. Undefined when one may. */
     readonly obstacle: Effect.Effect<string | undefined>
-    /** Whether these servers would allow a fail-over. It starts none. */
+    /** Whether these servers would allow a failover. It starts none. */
     checkRights(addresses: ReadonlyArray<string>): Effect.Effect<Precheck>
     /**
      * Returns when the replica leads the shard of the primary, after about 8 s at the latest. This process moves no slot meanwhile. The caller

@@ -49,7 +49,7 @@ export const ValkeyOptions = Schema.Struct({
   acceptKeysOnly: withDefault(Schema.Boolean, false),
   /** Shortest time between two readings from which loads are computed. Default 5 s. */
   window: duration("5 seconds"),
-  /** How long moves wait for a cluster that is not ready, such as during a fail-over, before they are given up. Default 1 minute. */
+  /** How long moves wait for a cluster that is not ready, such as during a failover, before they are given up. Default 1 minute. */
   patience: duration("1 minute"),
   /** Deadline of one command, connecting included. Default 5 s. */
   timeout: duration("5 seconds")

@@ -9,7 +9,7 @@ import { roomOf } from "./core/usage.ts"
 import type { JobEnd } from "./migrateJob.ts"
 import type { MoveProblem } from "./SlotMover.ts"
 
-/** A wait is a problem after this long. A job takes about a second, and a fail-over a few. */
+/** A wait is a problem after this long. A job takes about a second, and a failover a few. */
 const waitMillisMax = 6000
 
 /** Moves that were given up and are not ordered again are a problem for this long. */
@@ -52,7 +52,7 @@ export const makeJobHistory = (rules: () => JobRules): JobHistory => {
       if (failure !== undefined) {
         const setback = afterFailure(setbacks.get(route), explainFailure(job, failure), nowMillis)
         setbacks.set(route, setback)
-        // One failure may be a fail-over, but a missing right does not pass.
+        // One failure may be a failover, but a missing right does not pass.
         if (setback.failures > 1 || /NOPERM|NOAUTH|WRONGPASS/.test(failure)) failing = setback.problem
         return
       }

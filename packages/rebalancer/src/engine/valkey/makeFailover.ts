@@ -11,7 +11,7 @@ import { askNodeList } from "./readCluster.ts"
 import type { ValkeyCommandFailed } from "./ValkeyClient.ts"
 import { FailoverFailed, type ValkeyFailover } from "./ValkeyFailover.ts"
 
-/** By default the servers give a fail-over up after 5 s. */
+/** By default the servers give a failover up after 5 s. */
 const polling = Schedule.upTo(Schedule.spaced("50 millis"), { duration: "8 seconds" })
 
 const slotsAreMoving = "slots are moving"
@@ -34,7 +34,7 @@ const deniedReading = (
         : []
   })
 
-/** `turn` is held while this process moves slots. Redis 8.8 can crash when a fail-over meets a slot that is changing hands. */
+/** `turn` is held while this process moves slots. Redis 8.8 can crash when a failover meets a slot that is changing hands. */
 export const makeFailover = (
   { observe, options, send }: Cluster,
   turn: Semaphore.Semaphore
@@ -62,7 +62,7 @@ export const makeFailover = (
     if (promoted === undefined)
       return yield* new FailoverFailed({
         kind: "unknown",
-        detail: `${replica.address} stopped answering during its fail-over; coterie store shows the primary`
+        detail: `${replica.address} stopped answering during its failover; coterie store shows the primary`
       })
     if (promoted.slots.length === 0)
       return yield* new FailoverFailed({

@@ -10,7 +10,7 @@ import { explainError } from "./observe.ts"
 /** No job may start now. */
 export class Obstructed extends Data.TaggedError("Obstructed")<{
   readonly message: string
-  /** Whether it lasts until an operator changes the servers. Otherwise it passes, as a fail-over does. */
+  /** Whether it lasts until an operator changes the servers. Otherwise it passes, as a failover does. */
   readonly isLasting: boolean
   /** Undefined when no server answered. */
   readonly view?: ClusterView

@@ -63,7 +63,7 @@ export const makePlacement = (cluster: Cluster): ClusterPlacement => {
   const readBy = Effect.fnUntraced(
     function* (measure: typeof compare) {
       const first = yield* measure
-      // After a move, a fail-over or a restart it takes another reading to compare with.
+      // After a move, a failover or a restart it takes another reading to compare with.
       const { loads, view } = first.loads._tag === "Known" ? first : yield* compare
       if (loads._tag === "Known") {
         const rules = rulesOf(options())

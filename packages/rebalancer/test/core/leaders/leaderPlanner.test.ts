@@ -33,7 +33,7 @@ const makeWorld = (seed: number) => {
       assert.deepStrictEqual(step(read()).handOvers, [], "while a node is down the others are even")
       down = undefined
     },
-    /** Plans, carries out the first `most` hand-overs, and returns how many were wanted. */
+    /** Plans, carries out the first `most` handovers, and returns how many were wanted. */
     round: (most = Infinity): number => {
       const { handOvers } = step(read())
       for (const { group, to } of handOvers.slice(0, most)) leaders[Number(group.slice(1))] = to
@@ -49,7 +49,7 @@ describe("makeLeaderPlanner", () => {
     for (let later = 0; later < 1000; later++) assert.strictEqual(round(), 0, `round ${later}`)
   })
 
-  it("returns the share of a node that was away, with the fewest hand-overs, though only two may run at a time", () => {
+  it("returns the share of a node that was away, with the fewest handovers, though only two may run at a time", () => {
     const { leaders, restart, round } = makeWorld(2)
     for (let first = 0; first < 50; first++) round()
     restart("n2")

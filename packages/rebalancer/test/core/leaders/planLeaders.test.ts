@@ -36,7 +36,7 @@ const leadersBy = ({ wanted }: LeaderPlan) => {
 }
 
 describe("planLeaders", () => {
-  it("gives a node that came back its share of 90 groups, with the fewest hand-overs", () => {
+  it("gives a node that came back its share of 90 groups, with the fewest handovers", () => {
     const groups = groupsLedBy(Array.from({ length: 90 }, (_, index) => (index < 45 ? "n1" : "n3")))
     const plan = planLeaders({ groups, nodes: active }, settings)
     assert.deepStrictEqual(leadersBy(plan), { n1: 30, n2: 30, n3: 30 })
@@ -113,7 +113,7 @@ describe("planLeaders", () => {
     assert.deepStrictEqual(planLeaders({ groups, nodes: active }, settings).handOvers, [])
   })
 
-  it("is as even as any placement allows, with as few hand-overs, in 400 random small clusters", () => {
+  it("is as even as any placement allows, with as few handovers, in 400 random small clusters", () => {
     for (let seed = 1; seed <= 400; seed++) {
       const reading = randomReading(seed)
       const plan = planLeaders(reading, settings)
@@ -154,7 +154,7 @@ const allowedFor = ({ leader = "", voters, writeMillis }: LeaderGroup, nodes: Le
 const unevennessOf = ({ nodes }: LeaderReading, leaders: ReadonlyArray<string>): number =>
   nodes.reduce((sum, { id }) => sum + leaders.filter((leader) => leader === id).length ** 2, 0)
 
-/** Tries every placement: the least unevenness, and the fewest hand-overs that reach it. */
+/** Tries every placement: the least unevenness, and the fewest handovers that reach it. */
 const bestOfAll = (reading: LeaderReading): readonly [number, number] => {
   const led = reading.groups.filter(({ leader }) => leader !== undefined)
   const allowed = led.map((group) => allowedFor(group, reading.nodes))

@@ -117,7 +117,7 @@ describe("a shard that is to stop", () => {
     assert.deepStrictEqual(renew(2400).letGo, [])
   })
 
-  it("is let go after the hand-over time although finalizers still run, and cannot come back before they end", () => {
+  it("is let go after the handover time although finalizers still run, and cannot come back before they end", () => {
     const { answer, left, renew, step } = makeHost()
     answer(0, { sentAtMillis: 0, listing: given })
     answer(1000, { sentAtMillis: 1000, listing: stopping })

@@ -13,7 +13,7 @@ export interface Data {
   readonly writtenAt: string | undefined
 }
 
-/** The primary according to one witness. Each fail-over raises `configEpoch`. */
+/** The primary according to one witness. Each failover raises `configEpoch`. */
 export interface View {
   readonly address: string
   readonly configEpoch: number
@@ -109,7 +109,7 @@ export class Servers {
     this.#primaryOf.set(server, this.primary)
   }
 
-  /** News of the last fail-over spreads by one step, and replicas catch up. */
+  /** News of the last failover spreads by one step, and replicas catch up. */
   gossip(): void {
     const { random } = this.#world
     const informed = this.observers.filter((one) => this.#views.get(one) === this.#latest)

@@ -116,7 +116,7 @@ export const redisScenarios = {
       members
     )
   },
-  /** A witness has voted for the fail-over, but is cut off with the old primary before it learns the result. */
+  /** A witness has voted for the failover, but is cut off with the old primary before it learns the result. */
   "witness misses the result": (stage) => {
     const { store, world } = stage
     const promoted = world.random.pick(replicasOf(stage))
@@ -125,7 +125,7 @@ export const redisScenarios = {
     store.promote(promoted)
   },
   /** The old primary returns just as its successor is cut off, and is promoted without ever having been a replica. Only Sentinel does that. */
-  "fail-over and back": (stage) => {
+  "failover and back": (stage) => {
     const { store, world } = stage
     if (store.topology === "cluster") return
     const [old, promoted] = [store.primary, world.random.pick(replicasOf(stage))]
@@ -136,7 +136,7 @@ export const redisScenarios = {
       store.promote(old)
     })
   },
-  /** A fail-over loses a release and the next take-over, so the earlier holder finds the lease in its own name. */
+  /** A failover loses a release and the next takeover, so the earlier holder finds the lease in its own name. */
   "lost release": (stage) => {
     const { world } = stage
     const first = leaderOf(stage)

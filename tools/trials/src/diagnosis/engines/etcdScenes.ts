@@ -1,4 +1,4 @@
-/** Set-ups of etcd that are only recorded. */
+/** Setups of etcd that are only recorded. */
 import { writeFileSync } from "node:fs"
 import { connect } from "node:net"
 import { join } from "node:path"
@@ -124,5 +124,5 @@ const scenes: ReadonlyArray<Scene> = [
   }
 ]
 
-/** Healthy set-ups, and faults that no client notices. */
+/** Healthy setups, and faults that no client notices. */
 export const etcdScenes = scenes.map((scene): Scene => Object.assign({ layout: threeHosts }, scene))

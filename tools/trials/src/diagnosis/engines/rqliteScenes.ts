@@ -1,4 +1,4 @@
-/** Set-ups of rqlite that are only recorded. */
+/** Setups of rqlite that are only recorded. */
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 
@@ -78,5 +78,5 @@ const scenes: ReadonlyArray<Scene> = [
   }
 ]
 
-/** Healthy set-ups, and faults that no client notices. */
+/** Healthy setups, and faults that no client notices. */
 export const rqliteScenes = scenes.map((scene): Scene => Object.assign({ layout: threeHosts }, scene))

@@ -150,7 +150,7 @@ const scenes: ReadonlyArray<Scene> = [
   }
 ]
 
-/** A majority of the Sentinels must name it, so that a client fails as soon as no fail-over could happen. */
+/** A majority of the Sentinels must name it, so that a client fails as soon as no failover could happen. */
 const primaryAmong = (servers: ReadonlyArray<Server>): Promise<Server> =>
   new Promise((resolve, reject) => {
     const named: Array<string> = []

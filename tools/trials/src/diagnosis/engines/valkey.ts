@@ -29,7 +29,7 @@ const follow = async (replica: Server, primary: Server) => {
   )
 }
 
-/** A new request would start a fail-over anew, so it waits for the last one. */
+/** A new request would start a failover anew, so it waits for the last one. */
 const promote = async (server: Server) => {
   const leads = async () => (await send(server, "INFO replication")).includes("role:master")
   if (await leads()) return
@@ -190,7 +190,7 @@ export const valkeyCluster = (server: "valkey" | "redis"): Engine => ({
   scenes: valkeyScenes,
   serverArguments: argumentsOf(server),
   prepare,
-  // A fail-over leaves two primaries in one zone, so a repair includes the way back.
+  // A failover leaves two primaries in one zone, so a repair includes the way back.
   settle: async (servers) => {
     for (const { primary } of shardsOf(servers)) await promote(primary)
     await Promise.all(shardsOf(servers).map(({ primary, replica }) => follow(replica, primary)))

@@ -46,7 +46,7 @@ export const valkeyScenes: ReadonlyArray<Scene> = [
   scene("primary that has just stopped", ({ leader, servers }) =>
     onAll(servers, "CONFIG SET cluster-node-timeout 30000").then(() => leader.kill())
   ),
-  scene("primary killed, and fail-over disabled", async ({ follower, leader }) => {
+  scene("primary killed, and failover disabled", async ({ follower, leader }) => {
     await setConfig(follower, "cluster-replica-no-failover", "yes")
     await leader.kill()
     await pause(8000)

@@ -1,4 +1,4 @@
-/** What is recorded of an engine: each of the trial's faults, and set-ups that are healthy. */
+/** What is recorded of an engine: each of the trial's faults, and setups that are healthy. */
 import { once } from "node:events"
 import { connect, createServer, type NetConnectOpts } from "node:net"
 

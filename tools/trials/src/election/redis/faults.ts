@@ -13,14 +13,14 @@ import {
 import { type Contender, leaseMillis, moveLeaders } from "./contenders.ts"
 
 const faults = [
-  "fail-over that loses writes",
+  "failover that loses writes",
   "FLUSHALL",
   "primary cut off with the leader",
   "restart",
   "split of the servers",
   "processes start during a split",
   "silent cut past repl-timeout",
-  "take-over that a primary misses",
+  "takeover that a primary misses",
   "split after another shard has failed over"
 ] as const
 
@@ -41,7 +41,7 @@ interface Stage {
 type Placed = { readonly machine: number }
 type Shard = Effect.Success<ReturnType<RedisSetup["settled"]>>
 
-/** Long enough for a fail-over, for the wait at the new primary, and for two leaders to show. */
+/** Long enough for a failover, for the wait at the new primary, and for two leaders to show. */
 const splitMillis = 5 * leaseMillis
 
 /** Cuts `side` off from the other servers and Sentinels, and from those of `processes` that are not on it. No packet tells them. */
@@ -68,7 +68,7 @@ const splitServers = Effect.fnUntraced(function* (stage: Stage, { primary, repli
 
 const rejoin = (processes: ReadonlyArray<Contender>) => Effect.forEach(processes, ({ tell }) => tell("join"))
 
-/** Both sides of a Cluster keep two of three primaries, as after a fail-over whose result one voter never learns. */
+/** Both sides of a Cluster keep two of three primaries, as after a failover whose result one voter never learns. */
 const takeOver = Effect.fnUntraced(function* (stage: Stage, { primary, replicas }: Shard, leader: Placed) {
   const { primary: other, replicas: itsReplicas } = yield* otherShard(stage, primary)
   yield* configure(stage, "cluster-require-full-coverage", "no", "yes")
@@ -114,7 +114,7 @@ export const prepare = Effect.fnUntraced(function* (fault: Fault, stage: Stage, 
   const { primary, replicas } = shard
   const leader = yield* moveLeaders(all, turn)
   const followers = all.filter((one) => one !== leader)
-  if (fault === "fail-over that loses writes") {
+  if (fault === "failover that loses writes") {
     const { failOver } = yield* stopReplication(setup)
     yield* moveLeaders(all, turn + 1)
     return { inject: failOver }
@@ -124,7 +124,7 @@ export const prepare = Effect.fnUntraced(function* (fault: Fault, stage: Stage, 
   const split = {
     "primary cut off with the leader": cutOff(stage, [primary, leader, ...setup.sentinels.slice(0, 1)], all),
     "split of the servers": splitServers(stage, shard),
-    // One starts before the fail-over and finds the old primary; one starts after it.
+    // One starts before the failover and finds the old primary; one starts after it.
     "processes start during a split": Effect.all([
       splitServers(stage, shard),
       rejoin([leader]),
@@ -134,7 +134,7 @@ export const prepare = Effect.fnUntraced(function* (fault: Fault, stage: Stage, 
       configure(stage, "repl-timeout", "2", "60"),
       cutOff(stage, [primary, ...replicas.slice(1), leader, ...followers.slice(1)], all)
     ]),
-    "take-over that a primary misses": takeOver(stage, shard, leader),
+    "takeover that a primary misses": takeOver(stage, shard, leader),
     "split after another shard has failed over": reshapeAndSplit(stage, shard, leader)
   }[fault]
   return { inject: Effect.scoped(Effect.all([split, Effect.sleep(splitMillis)], { concurrency: 2 })) }

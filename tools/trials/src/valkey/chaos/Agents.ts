@@ -133,7 +133,7 @@ export class Agents {
     return refusal
   }
 
-  /** The fail-overs in the agents' history. */
+  /** The failovers in the agents' history. */
   async failovers(): Promise<History["recorded"]> {
     const response = await fetch(`${this.#all[0]?.url}/v1/history?limit=1000`, {
       signal: AbortSignal.timeout(10_000)

@@ -18,7 +18,7 @@ export interface Stage {
 /** A run that may have no agents. */
 type HostStage = Omit<Stage, "agents"> & { readonly agents?: Agents | undefined }
 
-/** How long each kind of wait may take, in milliseconds. A fail-over takes `cluster-node-timeout` and a little more. */
+/** How long each kind of wait may take, in milliseconds. A failover takes `cluster-node-timeout` and a little more. */
 const waits = { sync: 60_000, failOver: 25_000, placement: 45_000 }
 
 /**

@@ -1,4 +1,4 @@
-/** Reads the servers five times a second, and keeps what the checker needs: jobs, fail-overs, emptied shards, the size of the slot map. */
+/** Reads the servers five times a second, and keeps what the checker needs: jobs, failovers, emptied shards, the size of the slot map. */
 import type { History, Job, Promotion } from "./core/History.ts"
 import { fillOf, type Node, type Range, type Servers } from "./Servers.ts"
 import type { Timeline } from "./Timeline.ts"

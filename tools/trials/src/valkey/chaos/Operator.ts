@@ -90,7 +90,7 @@ export class Operator {
           await until(waits.growth, () => observer.slotsOf(newShard) > 0),
           "the new shard got no slots"
         )
-        // Clients must meet it, and every agent must have seen the last fail-over.
+        // Clients must meet it, and every agent must have seen the last failover.
         return pause(waits.watch)
       case "LoseHost":
         await this.#expect(
@@ -172,7 +172,7 @@ export class Operator {
     await this.#order({ _tag: "Undrain", shard }, () => this.#stage.agents.order("DELETE", path))
   }
 
-  /** By `CLUSTER FAILOVER`, which waits until the replica has every write. So a fail-over is no excuse for a lost write. */
+  /** By `CLUSTER FAILOVER`, which waits until the replica has every write. So a failover is no excuse for a lost write. */
   async #failOver(which: number | "target"): Promise<void> {
     const { observer, servers, timeline } = this.#stage
     const shard = which === "target" ? observer.observed.jobs.at(-1)?.to : which

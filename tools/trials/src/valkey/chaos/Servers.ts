@@ -150,7 +150,7 @@ masterauth trial
 export class Servers {
   /** Folder of the logs; what is under `data/` goes even after a failure. */
   readonly directory: string
-  /** In the order of the set-up. */
+  /** In the order of the setup. */
   readonly nodes: ReadonlyArray<Node>
   readonly make: Server
 

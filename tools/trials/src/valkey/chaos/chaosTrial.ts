@@ -27,7 +27,7 @@ export const chaosTrial = (
     const total = (count: (history: History) => number) =>
       reports.reduce((sum, { history }) => sum + count(history), 0)
     console.error(
-      `${seeds.length} seeds on ${server}, ${failed} broken: ${total(placed)} fail-overs by placement, ${total(({ writes }) => writes.acknowledged)} writes, ${total(({ writes }) => writes.lost)} lost`
+      `${seeds.length} seeds on ${server}, ${failed} broken: ${total(placed)} failovers by placement, ${total(({ writes }) => writes.acknowledged)} writes, ${total(({ writes }) => writes.lost)} lost`
     )
     const broken = reports.flatMap((report) => report.broken.map((line) => `seed ${report.seed}: ${line}`))
     return { header, rows: reports.map(row), reports, broken }
@@ -42,7 +42,7 @@ const header = [
   "fullest server",
   "most ranges",
   "stuck move named after",
-  "fail-overs",
+  "failovers",
   "writes",
   "lost",
   "refused",

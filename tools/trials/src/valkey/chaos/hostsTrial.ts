@@ -44,7 +44,7 @@ export const hostsTrial = (server: Server): Effect.Effect<Results, EngineStartEr
       rows: [
         row("the first host fails: longest wait of a client", ({ first }) => describe(first)),
         row("it returns: primaries by host", ({ primariesByHost }) => primariesByHost.join(", ")),
-        row("Coterie's fail-over: longest wait of a client", ({ placing }) =>
+        row("Coterie's failover: longest wait of a client", ({ placing }) =>
           placing === undefined ? "-" : describe(placing)
         ),
         row("the second host fails: longest wait of a client", ({ second }) => describe(second)),
@@ -93,7 +93,7 @@ const run = Effect.fnUntraced(function* (server: Server, program: string | undef
   yield* read
   return yield* Effect.promise(async () => {
     const first = await phase(loseHost(stage, 0))
-    // The pause keeps the return of the host and the agents' fail-over apart, so that each wait has one cause.
+    // The pause keeps the return of the host and the agents' failover apart, so that each wait has one cause.
     await agents?.order("POST", "/v1/pause", { forMs: 3_600_000 })
     await returnHost(stage, 0)
     const placing =

@@ -9,7 +9,7 @@ const isAvailable =
   requireEngine("valkey", suite).available && requireCapability("network-namespaces", suite).available
 
 it.skipIf(!isAvailable)(
-  "a fail-over that loses writes repeats the token of SET NX PX, and none of ours",
+  "a failover that loses writes repeats the token of SET NX PX, and none of ours",
   async () => {
     const results = await Effect.runPromise(redisTrial("valkey-sentinel", 1, () => {}))
     assert.deepStrictEqual(brokenOnRedis(results), [])

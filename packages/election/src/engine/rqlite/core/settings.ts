@@ -49,7 +49,7 @@ const settings: ReadonlyArray<Setting> = [
   ["-raft-reap-node-timeout", flag("raft-reap-node-timeout")]
 ]
 
-/** The settings in which the running nodes differ. Those without a `harm` matter only after a fail-over, and lose no data. */
+/** The settings in which the running nodes differ. Those without a `harm` matter only after a failover, and lose no data. */
 export const differingSettings = ({
   running
 }: RqliteView): ReadonlyArray<Difference & { readonly harm: Harm | undefined }> =>

@@ -400,7 +400,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     ["the others can elect a leader", {}, true],
     ["they do not reach each other", { n2: cutFromN3 }, false],
     ["no quorum is left", { n2: "refused" }, false]
-  ])("says whether a fail-over is coming when the leader is dead and %s", ([, changes, isComing]) => {
+  ])("says whether a failover is coming when the leader is dead and %s", ([, changes, isComing]) => {
     const bereft = merged({ isConfirmed: false, links: new Map([[n1, { cause: "unknown", detail: "" }]]) })
     const { groups } = read({ n1: "refused", n2: bereft, n3: bereft, ...changes })
     assert.strictEqual(groups[0]?.isFailingOver === true, isComing)

@@ -8,7 +8,7 @@ import type { Workload, NodeDrainReport } from "../responses.ts"
 
 const pollInterval = Duration.millis(500)
 
-/** An obstacle that lasts this long without any progress is unlikely to pass by itself; a fail-over takes less. */
+/** An obstacle that lasts this long without any progress is unlikely to pass by itself; a failover takes less. */
 const patienceMillis = 20_000
 
 /** Polls until the node is empty, everything that is left needs an operator, or `read` fails. Says what it waits for, and how long. */

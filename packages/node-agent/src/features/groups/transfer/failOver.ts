@@ -1,4 +1,4 @@
-/** Answers the requests about primaries, at any agent: the agents' leader carries fail-overs out. */
+/** Answers the requests about primaries, at any agent: the agents' leader carries failovers out. */
 import { Membership } from "@coterie/membership"
 import { Duration, Effect, Ref } from "effect"
 

@@ -23,7 +23,7 @@ export const showDecisions = Effect.fnUntraced(function* (options: {
   yield* noteMissing(report)
   if (report.decisions.length === 0)
     yield* note(
-      "no agent has decided about a leader yet; coterie groups says whether they see an engine, and coterie history lists the fail-overs of a Valkey Cluster"
+      "no agent has decided about a leader yet; coterie groups says whether they see an engine, and coterie history lists the failovers of a Valkey Cluster"
     )
 })
 

@@ -15,7 +15,7 @@ import { nodesOf } from "../core/nodesOf.ts"
 import type { Order, View } from "../core/Order.ts"
 import type { Site } from "./Site.ts"
 
-/** Maximum number of hand-overs that a restart prints when it stops. */
+/** Maximum number of handovers that a restart prints when it stops. */
 const printedMovesMax = 10
 
 /** The site, and its first view. Refuses while slots move, since nothing here could hold the next move back. */

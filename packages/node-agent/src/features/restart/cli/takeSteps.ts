@@ -79,7 +79,7 @@ const takeStep = Effect.fnUntraced(function* <R>(run: Run<R>) {
   return step._tag === "Done"
 })
 
-/** Hand-overs count as waiting, so that `--wait` also ends a leadership that keeps coming back. */
+/** Handovers count as waiting, so that `--wait` also ends a leadership that keeps coming back. */
 const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
   yield* look(run, run.order.ran === undefined ? "thorough" : "fresh")
   const step = nextStep(run.order, run.view)
@@ -91,7 +91,7 @@ const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
     return yield* new CliFailure({ code, detail: step.reasons.map(printable).join("\n") })
   }
   if ("moves" in step) {
-    // Each fail-over needs the votes of the other primaries, so only one runs at a time.
+    // Each failover needs the votes of the other primaries, so only one runs at a time.
     const concurrency = step.moves.some(({ group }) => group.rule === "promotion") ? 1 : 8
     const failures = yield* Effect.forEach(step.moves, (move) => handOver(run, move), { concurrency })
     return yield* new NotYet({

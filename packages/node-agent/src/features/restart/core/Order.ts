@@ -22,7 +22,7 @@ export interface Order {
   readonly acceptsUnchecked: boolean
   /** By the group's title, the leader to which it has yet to return. */
   readonly homes: Readonly<Record<string, string>>
-  /** The titles of groups whose hand-over the engine has refused. They elect a leader by themselves. */
+  /** The titles of groups whose handover the engine has refused. They elect a leader by themselves. */
   readonly unmovable: ReadonlyArray<string>
   /** A node at which an earlier run stopped. It may still go down, so it goes first. */
   readonly interrupted?: string | undefined
@@ -57,6 +57,6 @@ export interface View {
   readonly draining: ReadonlyArray<string>
   /** Why no member may restart now. */
   readonly obstacle?: string | undefined
-  /** Who chooses the group's next leader in a hand-over; undefined if it cannot be handed over. */
+  /** Who chooses the group's next leader in a handover; undefined if it cannot be handed over. */
   readonly chooserOf: (group: ReplicaGroup) => "we" | "engine" | undefined
 }

@@ -161,7 +161,7 @@ const primaryLeftBy = (
   return isBack || leader === name ? undefined : leader
 }
 
-/** The hand-overs that would put the leaders back where they were. */
+/** The handovers that would put the leaders back where they were. */
 export const displaced = ({ homes, unmovable }: Order, { chooserOf, reading }: View): ReadonlyArray<Move> =>
   reading.groups.flatMap((group) => {
     const to = homes[titleOf(group)]

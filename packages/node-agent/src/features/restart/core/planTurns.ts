@@ -1,4 +1,4 @@
-/** Plans the turns that are left, each on the reading as it would be after the earlier turns and its own hand-overs. */
+/** Plans the turns that are left, each on the reading as it would be after the earlier turns and its own handovers. */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 

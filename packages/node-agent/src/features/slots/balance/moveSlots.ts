@@ -21,7 +21,7 @@ const readTimeout = Duration.seconds(20)
 const soon = Duration.seconds(1)
 const later = Duration.seconds(3)
 
-/** Time until the load is measured again after a failure. The failure is in `status` until then, and one fail-over can cause it. */
+/** Time until the load is measured again after a failure. The failure is in `status` until then, and one failover can cause it. */
 export const afterFailure = Duration.seconds(10)
 
 /** What moving slots takes. */

@@ -47,7 +47,7 @@ export const makeSlotPlans = Effect.fnUntraced(function* (
   const plan = Effect.gen(function* () {
     const { basis, premises, snapshot } = yield* placement.read
     const found = yield* names
-    // Planned with the shards' own ids: their primaries change with each fail-over.
+    // Planned with the shards' own ids: their primaries change with each failover.
     const [took, planned] = yield* Effect.timed(planSteadily(snapshot))
     yield* reportPlanning(took)
     const made: SlotPlan = {

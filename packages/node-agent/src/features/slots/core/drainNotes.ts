@@ -95,7 +95,7 @@ const shardNotes = (topology: Topology, shard: Shard, name: string): ReadonlyArr
   ]
 }
 
-/** A fail-over needs the votes of most primaries, and the one that failed counts among them. */
+/** A failover needs the votes of most primaries, and the one that failed counts among them. */
 const primariesLeft = (count: number): string => {
   const left = count === 1 ? "1 primary remains" : `${count} primaries remain`
   return count < 3

@@ -2,7 +2,7 @@
  * Which shards of a Valkey Cluster a drain empties.
  *
  * A drain names a node but empties a shard, so it records the shard's servers and goes on at whichever of them is the primary. A server
- * leaves the record when it follows another primary. Otherwise a later fail-over to it would empty the shard that took the slots.
+ * leaves the record when it follows another primary. Otherwise a later failover to it would empty the shard that took the slots.
  */
 import {
   primaryIn,

@@ -32,7 +32,7 @@ const findPinTarget = (shards: ReadonlyArray<Shard>, target: string): PlacedServ
   )
 }
 
-/** The id of the shard that each pinned slot is to be on. A pin stays with the shard over fail-overs. */
+/** The id of the shard that each pinned slot is to be on. A pin stays with the shard over failovers. */
 export const pinnedSlots = (
   shards: ReadonlyArray<Shard>,
   pins: ReadonlyArray<Pin>

@@ -1,4 +1,4 @@
-/** Carries hand-overs out, one at a time, for operators and for placement. */
+/** Carries handovers out, one at a time, for operators and for placement. */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
 import { fewOf, listed } from "@coterie/election/rules"
 import { Membership, monotonicMillis } from "@coterie/membership"
@@ -17,7 +17,7 @@ import { failoversTotal } from "../primaries/failoversTotal.ts"
 import { successorsIn } from "./core/preferences.ts"
 import { type LeaderWatch, primariesIn } from "./watchLeaders.ts"
 
-/** The hand-overs of this agent. */
+/** The handovers of this agent. */
 export type HandOvers = Effect.Success<ReturnType<typeof makeHandOvers>>
 
 /** The name of the member that operators call so. */
@@ -67,7 +67,7 @@ const shareFailures = Effect.gen(function* () {
   return { hasFailed, noteFailure }
 })
 
-/** `port` gives the engine's hand-over with the newest login. The scope closes only when no handover is running. */
+/** `port` gives the engine's handover with the newest login. The scope closes only when no handover is running. */
 export const makeHandOvers = Effect.fnUntraced(function* (port: () => HandOver, watch: LeaderWatch) {
   const [{ observer }, turn] = [yield* Groups, yield* Semaphore.make(1)]
   const { hasFailed, noteFailure } = yield* shareFailures

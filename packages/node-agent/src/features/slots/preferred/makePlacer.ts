@@ -22,7 +22,7 @@ export const makePlacer = Effect.fnUntraced(function* (
   settings: () => SlotsConfig["primaries"]
 ) {
   const [agents, overrides, { history }] = [yield* AgentElection, yield* Overrides, yield* Groups]
-  /** The leader before may have started a hand-over just now. */
+  /** The leader before may have started a handover just now. */
   let leadsSinceMillis = -Infinity
   let failures = { count: 0, detail: "" }
 
@@ -67,7 +67,7 @@ export const makePlacer = Effect.fnUntraced(function* (
     })
   )
 
-  /** The hand-overs that would place the primaries better, each with what it waits for. */
+  /** The handovers that would place the primaries better, each with what it waits for. */
   return Effect.fnUntraced(function* (reading: EngineReading) {
     const lastFailure = failures.count === 0 ? "" : `; the last attempt failed: ${failures.detail}`
     return yield* Effect.forEach(wantedIn(reading), (wanted) =>

@@ -1,4 +1,4 @@
-/** The fail-overs that operators ask for. Neither a pause nor the cooldown holds them back. */
+/** The failovers that operators ask for. Neither a pause nor the cooldown holds them back. */
 import { fewOf } from "@coterie/election/rules"
 import type { FailoverFailed } from "@coterie/rebalancer/engine/valkey"
 import { Effect, Result, Schedule } from "effect"
@@ -17,7 +17,7 @@ import type { SlotsConfig } from "../config.ts"
 import type { Failovers } from "./makeFailovers.ts"
 import type { RoleWatch } from "./watchRoles.ts"
 
-/** What fail-overs are made with. */
+/** What failovers are made with. */
 export interface FailoverParts {
   readonly roles: RoleWatch
   readonly failovers: Failovers
@@ -32,7 +32,7 @@ export const shardNamed = (shards: ReadonlyArray<ShardRoles>, name: string) => {
   return shard === undefined ? Effect.fail(new NotThere({ detail })) : Effect.succeed(shard)
 }
 
-/** Just after another fail-over, the servers need a moment to hear of it. The jitter parts two agents that have refused each other. */
+/** Just after another failover, the servers need a moment to hear of it. The jitter parts two agents that have refused each other. */
 const hearing = Schedule.upTo(Schedule.jittered(Schedule.spaced("500 millis")), { duration: "3 seconds" })
 
 /** `attempt` begins with a fresh reading. */
@@ -46,7 +46,7 @@ const refusalOf = ({ detail, kind }: Pick<FailoverFailed, "detail" | "kind">): F
   if (kind === "denied") return new MutationRefused({ detail })
   if (kind === "unknown") return new EngineUnavailable({ detail })
   return new TransferConflict({
-    detail: kind === "blocked" ? `no fail-over can start now: ${detail}` : detail,
+    detail: kind === "blocked" ? `no failover can start now: ${detail}` : detail,
     reason: kind
   })
 }
@@ -126,7 +126,7 @@ export const stepDownByHand =
       })
     )
 
-/** Any replica may be the best one by the time of the fail-over. Returns what could not be checked. */
+/** Any replica may be the best one by the time of the failover. Returns what could not be checked. */
 const requireRights = Effect.fnUntraced(function* ({ checkRights }: Failovers, { replicas }: ShardRoles) {
   const { blockers, unchecked } = yield* checkRights(replicas.map(({ address }) => address))
   const [blocker] = blockers

@@ -1,4 +1,4 @@
-/** Carries fail-overs out, one at a time and with the same checks for operators and for placement. */
+/** Carries failovers out, one at a time and with the same checks for operators and for placement. */
 import { Membership, monotonicMillis, PeerCall } from "@coterie/membership"
 import { FailoverFailed, type ValkeyFailover } from "@coterie/rebalancer/engine/valkey"
 import { Effect, Metric, Schema, Semaphore } from "effect"
@@ -11,9 +11,9 @@ import type { LeaderCause } from "../../groups/history/LeaderChange.ts"
 import { failoversTotal } from "./failoversTotal.ts"
 import type { RoleWatch } from "./watchRoles.ts"
 
-/** The fail-overs of this agent. */
+/** The failovers of this agent. */
 export interface Failovers {
-  /** Hold it from the reading that a fail-over rests on until its end. */
+  /** Hold it from the reading that a failover rests on until its end. */
   readonly turn: Semaphore.Semaphore
   /** Why none may start now. */
   readonly obstacle: Effect.Effect<string | undefined>
@@ -49,7 +49,7 @@ export const makeFailovers = Effect.fnUntraced(function* (
   const count = Effect.fnUntraced(function* (outcome: string, fields: object) {
     askedAtMillis = yield* monotonicMillis
     yield* Metric.update(Metric.withAttributes(failoversTotal, { outcome }), 1)
-    yield* Effect.logInfo("a fail-over was requested", { event: "shard.failover", ...fields, outcome })
+    yield* Effect.logInfo("a failover was requested", { event: "shard.failover", ...fields, outcome })
   })
 
   const run: Failovers["run"] = Effect.fnUntraced(function* ({ replica, shard }, cause) {
@@ -64,7 +64,7 @@ export const makeFailovers = Effect.fnUntraced(function* (
       )
     )
     yield* count("moved", asked)
-    // This reading also records the fail-over.
+    // This reading also records the failover.
     const after = yield* Effect.orElseSucceed(roles.fresh, () => [])
     const term = after.find(({ primary }) => primary.id === replica.id)?.epoch
     yield* end({ term })

@@ -1,4 +1,4 @@
-/** What the elected agent does about the primaries: it plans, and with `primaries.mode: act` it starts the fail-overs. */
+/** What the elected agent does about the primaries: it plans, and with `primaries.mode: act` it starts the failovers. */
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Metric, Schedule } from "effect"
 
@@ -11,14 +11,14 @@ import { Overrides } from "../../drain/Overrides.ts"
 import type { FailoverParts } from "./byHand.ts"
 
 const wantedGauge = Metric.gauge("slots_failover_wanted", {
-  description: "1 while a fail-over would place the primaries better; reported by the agents' leader"
+  description: "1 while a failover would place the primaries better; reported by the agents' leader"
 })
 
 /** Places the primaries whenever this agent leads, until the scope closes. */
 export const makePlacer = Effect.fnUntraced(function* ({ failovers, roles, settings }: FailoverParts) {
   const [agents, overrides] = [yield* AgentElection, yield* Overrides]
   const plan = (shards: ReadonlyArray<ShardRoles>) => placePrimaries(shards, settings().preferredZone)
-  /** The leader before may have started a fail-over just now. */
+  /** The leader before may have started a failover just now. */
   let leadsSinceMillis = -Infinity
   let timeouts = 0
   let failure: string | undefined

@@ -1,4 +1,4 @@
-/** Reads who leads each shard, and records every fail-over in the history and the events. */
+/** Reads who leads each shard, and records every failover in the history and the events. */
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { clusterReading, type Inspection, readFacts } from "@coterie/rebalancer/engine/valkey"
@@ -27,9 +27,9 @@ export interface RoleWatch {
   readonly fresh: Effect.Effect<ReadonlyArray<ShardRoles>, EngineUnavailable>
   /** At most 1 s old. */
   readonly current: Effect.Effect<ReadonlyArray<ShardRoles>, EngineUnavailable>
-  /** The last reading, which follows a fail-over within seconds; empty before the first. */
+  /** The last reading, which follows a failover within seconds; empty before the first. */
   readonly latest: () => ReadonlyArray<ShardRoles>
-  /** When this agent last saw a fail-over, in monotonic ms. */
+  /** When this agent last saw a failover, in monotonic ms. */
   readonly changedAtMillis: () => number
   /** Keeps placement from promoting the server of this name for a while. */
   passOver(name: string): Effect.Effect<void>

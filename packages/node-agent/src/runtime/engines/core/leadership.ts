@@ -33,7 +33,7 @@ export const lostFollowers = (
     .filter(({ members }) => copies.some(({ member }) => members.includes(member)))
     .map(({ summary }) => summary)
 
-/** The reading as it would be after these hand-overs. A primary's vote passes to its successor, and a fault of its own no longer fails clients. */
+/** The reading as it would be after these handovers. A primary's vote passes to its successor, and a fault of its own no longer fails clients. */
 export const afterHandOvers = (
   reading: EngineReading,
   moves: ReadonlyArray<{ readonly group: ReplicaGroup; readonly to: string }>

@@ -43,7 +43,7 @@ export const okToStop = (
   const gone = new Set(members)
   const affected = reading.groups.filter(({ copies }) => copies.some(({ member }) => gone.has(member)))
   const needed = reading.groups.filter((group) => !excused.includes(group))
-  // A vote that only fail-overs need is no outage when it is lost, so it stays a reason against stopping a voter that runs.
+  // A vote that only failovers need is no outage when it is lost, so it stays a reason against stopping a voter that runs.
   const lost = lossOf(reading.groups, []).stopped.filter(
     ({ copies, isForFailOver }) =>
       isForFailOver !== true || copies.every(({ member, state }) => !gone.has(member) || state === "down")
@@ -89,7 +89,7 @@ export const findingsOf = (reading: EngineReading): ReadonlyArray<Finding> => [
   ...reading.findings
 ]
 
-/** Whether the outage is the fault of one primary that is to stop, such as its full disk. The fail-over then ends it. */
+/** Whether the outage is the fault of one primary that is to stop, such as its full disk. The failover then ends it. */
 const endsByFailOver = ({ impairs, members }: Finding, led: ReadonlyArray<ReplicaGroup>): boolean =>
   impairs === "copy" &&
   members.length === 1 &&

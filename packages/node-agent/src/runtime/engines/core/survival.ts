@@ -44,7 +44,7 @@ export const takesPart = ({ leader, rule }: ReplicaGroup, { state }: ReplicaCopy
 export const isDirect = ({ leader }: ReplicaGroup, { member, source = leader }: ReplicaCopy): boolean =>
   member === leader || source === leader
 
-/** Whether the group would work without these members, after a fail-over if it needs one. */
+/** Whether the group would work without these members, after a failover if it needs one. */
 export const survives = (group: ReplicaGroup, gone: ReadonlySet<string>): boolean => {
   const remaining = group.copies.filter((copy) => !gone.has(copy.member) && takesPart(group, copy))
   if (group.rule === "promotion")

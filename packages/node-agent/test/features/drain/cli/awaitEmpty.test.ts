@@ -20,7 +20,7 @@ const hasEndedAfter = Effect.fn(function* (seconds: number, slotsAt: (look: numb
 })
 
 describe("waiting for a drain", () => {
-  it.effect("outlasts a fail-over, and gives up on an obstacle that stays", () =>
+  it.effect("outlasts a failover, and gives up on an obstacle that stays", () =>
     Effect.gen(function* () {
       assert.isFalse(yield* hasEndedAfter(15, () => ({ waitsFor: "a primary is down" })))
       assert.isTrue(yield* hasEndedAfter(21, () => ({ waitsFor: "a primary is down" })))

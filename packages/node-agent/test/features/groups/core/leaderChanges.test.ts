@@ -25,14 +25,14 @@ const news = (before: Leaders, groups: ReadonlyArray<GroupView>, handOvers: Read
 describe("the cause of a change", () => {
   const cause = { kind: "operator" }
 
-  it("is no hand-over that led to another term", () => {
+  it("is no handover that led to another term", () => {
     const asked = [{ group: "a", to: "n2", term: 3, cause }]
     assert.strictEqual(causeOf({ group: "a", to: "n2", term: 3 }, asked), cause)
     assert.isUndefined(causeOf({ group: "a", to: "n2", term: 6 }, asked))
     assert.strictEqual(causeOf({ group: "a", to: "n2" }, asked), cause, "an engine without terms")
   })
 
-  it("is a hand-over with an unknown outcome only for the next leader", () => {
+  it("is a handover with an unknown outcome only for the next leader", () => {
     const asked = [{ to: "n2", fromTerm: 3, cause }]
     assert.strictEqual(causeOf({ to: "n2", term: 4 }, asked), cause)
     assert.isUndefined(causeOf({ to: "n2", term: 6 }, asked))

@@ -23,7 +23,7 @@ const refused = (name: string, draining: ReadonlyArray<string> = [], dead: Reado
   return target._tag === "Unfit" ? [target.reason, target.detail] : assert.fail(`${target.replica} is fit`)
 }
 
-describe("the target of a hand-over", () => {
+describe("the target of a handover", () => {
   it("is a replica by its own name, or by that of the node whose agent is beside it", () => {
     for (const name of ["n2", "a2"])
       assert.deepStrictEqual(findTarget(view(), name, members()), { _tag: "Fit", replica: "n2" })

@@ -43,7 +43,7 @@ describe("the history of leaders", () => {
     })
   )
 
-  it.effect("dates a hand-over by an agent when it was made, not when it was seen", () =>
+  it.effect("dates a handover by an agent when it was made, not when it was seen", () =>
     Effect.gen(function* () {
       const { blocks, looks, run } = yield* startFleet({ locality: eager })
       yield* looks(3)

@@ -1,4 +1,4 @@
-/** What the agents report right after hand-overs. */
+/** What the agents report right after handovers. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { TestClock } from "effect/testing"
@@ -7,7 +7,7 @@ import { leaderChanges, leaderNews } from "../../../../src/features/groups/core/
 import { StoreReport } from "../../../../src/features/groups/responses.ts"
 import { startFleet } from "../../../cli/localityFleet.ts"
 
-describe("right after hand-overs", () => {
+describe("right after handovers", () => {
   it.effect("store shows what a write costs, before the new leader's agent has made a pass", () =>
     Effect.gen(function* () {
       const { looks, run } = yield* startFleet({ options: { minRounds: 1 } })

@@ -25,7 +25,7 @@ const leadersOf = (fleet: Effect.Success<ReturnType<typeof startFleet>>) =>
   )
 
 describe("leaders of many groups", () => {
-  it.effect("are even again within some minutes, with the fewest hand-overs, and then stay", () =>
+  it.effect("are even again within some minutes, with the fewest handovers, and then stay", () =>
     Effect.gen(function* () {
       const fleet = yield* startFleet({ nodes, world, election, locality: { mode: "act", maxDetour: "5ms" } })
       yield* TestClock.adjust("5 minutes")

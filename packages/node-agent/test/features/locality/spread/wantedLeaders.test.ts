@@ -17,7 +17,7 @@ const acting = {
   }
 } as const
 
-describe("a hand-over by hand to a place that the agents don't prefer", () => {
+describe("a handover by hand to a place that the agents don't prefer", () => {
   it.effect("says who takes over again and when, and so it comes", () =>
     Effect.gen(function* () {
       const { looks, run, world } = yield* startFleet(acting)

@@ -42,7 +42,7 @@ const restart = (views, handOver: Effect.Effect<string, HandOverFailed> = Effect
   )
 }
 
-it.live("stops after a hand-over that may have lost writes, although the leader has moved", () =>
+it.live("stops after a handover that may have lost writes, although the leader has moved", () =>
   Effect.gen(function* () {
     const views = [viewOf("n1", "old"), viewOf("n1", "old"), viewOf("n2", "old"), viewOf("n2", "new")]
     const lossy = Effect.fail(new HandOverFailed({ kind: "unknown", detail: "writes may be lost" }))

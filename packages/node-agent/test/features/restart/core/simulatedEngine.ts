@@ -28,7 +28,7 @@ export const plainTerms: Terms = {
   acceptsUnchecked: false
 }
 
-/** `below(n)` gives how long members are down and behind, and which hand-overs fail. */
+/** `below(n)` gives how long members are down and behind, and which handovers fail. */
 export const simulate = (
   cluster: Cluster,
   names,

@@ -51,7 +51,7 @@ describe("the plan that an operator has seen", () => {
     Effect.gen(function* () {
       const { cluster, plans } = yield* plansOfBusyCluster()
       const seen = yield* plans.plan
-      cluster.basis = "after a fail-over"
+      cluster.basis = "after a failover"
       yield* plans.plan
       assert.isUndefined(yield* plans.byId(seen.plan.id))
     })

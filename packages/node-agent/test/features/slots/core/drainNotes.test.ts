@@ -17,7 +17,7 @@ const advice = (...fit: ReadonlyArray<string>) =>
   drainNotes(topology, { drained: [] }, about("a1", ...fit)).at(-1)
 
 describe("the notes about a drain", () => {
-  it("recommend a fail-over only to a replica that works", () => {
+  it("recommend a failover only to a replica that works", () => {
     assert.match(advice("a3"), /coterie leader a1:6379 --transfer a3:6379$/)
     assert.include(advice("b2"), "the shard has no working replica")
   })

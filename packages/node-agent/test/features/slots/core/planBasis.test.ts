@@ -9,7 +9,7 @@ const splitAt = (slot: number, primary = "a1") => [
   { ...shard(1, "b1"), ranges: [{ first: slot + 1, last: 16_383 }] }
 ]
 
-it("a plan is outdated by a move, a fail-over, a drain and a pin, but not by the order of the shards", () => {
+it("a plan is outdated by a move, a failover, a drain and a pin, but not by the order of the shards", () => {
   const nothing = { drained: [], pins: [] }
   const basis = planBasis(splitAt(7), nothing)
   assert.strictEqual(planBasis(splitAt(7).toReversed(), nothing), basis)

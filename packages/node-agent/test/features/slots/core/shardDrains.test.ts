@@ -40,7 +40,7 @@ describe("a drain in a Valkey Cluster", () => {
     assert.deepStrictEqual([...drainingShards(topology, drains)], ["shard-a2"])
   })
 
-  it("keeps its servers when it is repeated after a fail-over", () => {
+  it("keeps its servers when it is repeated after a failover", () => {
     const topology = { shards: [shard(5, "a2", "a1")], members }
     assert.sameMembers(serversToDrain(topology, drain("n1", ["a1", "a2"]), "n1"), ["a1", "a2"])
   })
@@ -77,7 +77,7 @@ describe("a drain in a Valkey Cluster", () => {
 })
 
 describe("a pin of a slot", () => {
-  it("stays with its shard after a fail-over and a change of address", () => {
+  it("stays with its shard after a failover and a change of address", () => {
     const pins = [{ ...pinOfSlot(7), node: pinTarget({ ...before[0].servers[0], address: "gone:1" }) }]
     assert.deepStrictEqual(
       [...pinnedSlots([shard(10, "b1"), shard(10, "a2", "a1")], pins)],

@@ -10,7 +10,7 @@ import { PeerNetwork } from "../../../../src/runtime/cluster/PeerNetwork.ts"
 const members = ["n1", "n2"].map((id) => ({ id, state: "alive", metadata: { [versionLabel]: "1" } }))
 const move = { shard: { name: "0-5460", primary: {} }, replica: { name: "a2" } } as never
 
-it.effect("two agents that are asked at the same moment don't both start a fail-over", () =>
+it.effect("two agents that are asked at the same moment don't both start a failover", () =>
   Effect.gen(function* () {
     const handlers = new Map<string, Parameters<PeerCalls["Service"]["answer"]>[1]>()
     const bothAsk = yield* Latch.make()

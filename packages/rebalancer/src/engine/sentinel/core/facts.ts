@@ -60,7 +60,7 @@ export const instanceIn = (
   member: Addressed
 ): Instance | undefined => [primary, ...replicas, ...sentinels].find(({ address }) => isAt(member, address))
 
-/** Whether the Sentinel is leading a fail-over. */
+/** Whether the Sentinel is leading a failover. */
 export const isFailingOver = ({ primary }: Pick<Watch, "primary">): boolean =>
   primary.flags.includes("failover_in_progress")
 
@@ -132,7 +132,7 @@ const serversIn = ({ earlier, servers }: SentinelInspection): ReadonlyArray<Watc
   })
 }
 
-/** The Sentinel that leads a fail-over has the new epoch before it has the new address. */
+/** The Sentinel that leads a failover has the new epoch before it has the new address. */
 const newestFirst = (a: View, b: View): number =>
   b.epoch - a.epoch || Number(isFailingOver(a)) - Number(isFailingOver(b))
 

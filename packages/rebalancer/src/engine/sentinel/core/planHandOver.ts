@@ -21,7 +21,7 @@ import { hasQuorum, voterState, votesNeeded } from "./vote.ts"
 /** A replica that the Sentinel could choose. */
 export type Candidate = Answering<WatchedServer>
 
-/** A hand-over that may begin. */
+/** A handover that may begin. */
 export interface Plan {
   readonly name: string
   readonly primary: Answering<WatchedServer>

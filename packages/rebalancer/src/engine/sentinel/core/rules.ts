@@ -1,4 +1,4 @@
-/** What keeps a fail-over from working, or makes one lose data. The rules about a server and about replication are those of a Cluster. */
+/** What keeps a failover from working, or makes one lose data. The rules about a server and about replication are those of a Cluster. */
 import { differences, fewOf, listed, plural, type Rule, rule } from "@coterie/election/rules"
 
 import { answers, moment } from "../../valkey/core/facts/serverFacts.ts"
@@ -34,7 +34,7 @@ const unwatched = rule({
     meaning:
       "No Sentinel watches a primary, so nothing replaces it when it stops. Its restart is downtime. Sentinels that have all stopped look the same to `check`.",
     seen: "No client of the servers listens on the channel `__sentinel__:hello`.",
-    remedy: "If you need a fail-over, run a replica and three Sentinels, on separate hosts."
+    remedy: "If you need a failover, run a replica and three Sentinels, on separate hosts."
   }
 })
 
@@ -49,14 +49,14 @@ const tooFew = rule({
       return needed < count ? [] : [{ members: [], needed, count, level }]
     }),
   summary: ({ count, group, needed }) =>
-    `a fail-over of ${group.name} needs ${plural(needed, "Sentinel")}, and ${needed > count ? `only ${count} ${count === 1 ? "is" : "are"} known` : "there is none to spare"}`,
+    `a failover of ${group.name} needs ${plural(needed, "Sentinel")}, and ${needed > count ? `only ${count} ${count === 1 ? "is" : "are"} known` : "there is none to spare"}`,
   remedy: ({ count, group }) =>
     count < 3
       ? "run three Sentinels, on separate hosts"
       : `run SENTINEL SET ${group.name} quorum ${Math.floor(count / 2) + 1} on each Sentinel`,
   page: {
     meaning:
-      "A fail-over needs both `quorum` and a majority of all known Sentinels. If that is more than there are, it can never happen. If it takes all of them, this is a note.",
+      "A failover needs both `quorum` and a majority of all known Sentinels. If that is more than there are, it can never happen. If it takes all of them, this is a note.",
     seen: "`SENTINEL MASTERS` shows the quorum, and `SENTINEL SENTINELS` the known Sentinels.",
     remedy: "Run at least three Sentinels, and set `quorum` to a majority of them."
   }
@@ -149,7 +149,7 @@ const disagree = rule({
     `check the network between the Sentinels; to correct one, run SENTINEL REMOVE ${group.name} there, and monitor ${group.primary.name} anew`,
   page: {
     meaning:
-      "Sentinels name different primaries, so clients may write to a server whose data will be dropped. That is normal for a moment after a fail-over.",
+      "Sentinels name different primaries, so clients may write to a server whose data will be dropped. That is normal for a moment after a failover.",
     seen: "`SENTINEL MASTERS` at each Sentinel. The primary with the highest `config-epoch` counts.",
     remedy:
       "Check the network between the Sentinels. To correct one, run `SENTINEL REMOVE` and `SENTINEL MONITOR` there, and repeat its other settings."
@@ -206,7 +206,7 @@ const cutOff = rule({
     "check the network between them, and monitor, auth-user, auth-pass and sentinel-pass on the Sentinels",
   page: {
     meaning:
-      "A member runs, but Sentinels cannot reach it or log in to it. They don't promote such a replica, and a Sentinel that is cut off cannot take part in a fail-over.",
+      "A member runs, but Sentinels cannot reach it or log in to it. They don't promote such a replica, and a Sentinel that is cut off cannot take part in a failover.",
     seen: "The member answers Coterie, and a Sentinel marks it `s_down` or `disconnected`, or does not know it.",
     remedy:
       "Check the network and the announced addresses. Compare `monitor`, `auth-user`, `auth-pass` and `sentinel-pass` on the Sentinels."
@@ -245,7 +245,7 @@ const tilt = rule({
   summary: ({ address }) => `the Sentinel ${address} is in TILT mode, and takes no action`,
   remedy: "it ends 30 s after the last stall; if it persists, check the host's clock, processor and disk",
   page: {
-    meaning: "A Sentinel was stalled, or its clock jumped. It starts no fail-over for the next 30 s.",
+    meaning: "A Sentinel was stalled, or its clock jumped. It starts no failover for the next 30 s.",
     seen: "`INFO` shows `sentinel_tilt:1`.",
     remedy: "Wait. If it persists, check the clock, the processor and the disk of its host."
   }
@@ -269,7 +269,7 @@ const settingsDiffer = rule({
   remedy: "Sentinels don't share their settings: run SENTINEL SET on each",
   page: {
     meaning:
-      "Sentinels have different settings for one primary, so a fail-over depends on which of them remain.",
+      "Sentinels have different settings for one primary, so a failover depends on which of them remain.",
     seen: "Coterie compares `quorum` and `down-after-milliseconds` in `SENTINEL MASTERS`.",
     remedy: "Run the same `SENTINEL SET` on each Sentinel."
   }

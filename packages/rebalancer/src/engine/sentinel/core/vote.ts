@@ -13,7 +13,7 @@ import {
   type WatchedServer
 } from "./facts.ts"
 
-/** A fail-over needs both `quorum` and a majority of all known Sentinels, dead ones included. */
+/** A failover needs both `quorum` and a majority of all known Sentinels, dead ones included. */
 export const votesNeeded = ({ sentinels, views }: Group): number =>
   Math.max(Math.floor(sentinels.length / 2) + 1, ...views.map(({ quorum }) => quorum))
 
@@ -58,6 +58,6 @@ export const voterState = (group: Group, sentinel: Sentinel): ReplicaCopy["state
   return answer.isTilted || !isInformed || isCutOff || isCopy ? "cutOff" : "current"
 }
 
-/** Whether enough Sentinels are known to be ready for a fail-over. */
+/** Whether enough Sentinels are known to be ready for a failover. */
 export const hasQuorum = (group: Group): boolean =>
   group.sentinels.filter((sentinel) => voterState(group, sentinel) === "current").length >= votesNeeded(group)

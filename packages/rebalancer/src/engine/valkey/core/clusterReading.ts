@@ -123,7 +123,7 @@ const replicaCopyState = (
   const silent = silentState(facts, replica)
   if (silent !== undefined || !answers(replica)) return silent ?? "unknown"
   if (!isAstray(shard, replica)) return replicaState(shard, replica)
-  // Replicas reconnect after every fail-over, and none can follow a silent primary.
+  // Replicas reconnect after every failover, and none can follow a silent primary.
   return answers(shard.primary) && earlier !== undefined && wasAstray(earlier, replica) ? "cutOff" : "unknown"
 }
 

@@ -84,7 +84,7 @@ export const explainUnknownLoads = (
   const unowned = slots.filter((slot) => owners[slot] === undefined)
   return unowned.length > 0
     ? `the primaries name no owner for ${briefSlots(unowned)}`
-    : `${briefSlots(slots)} moved while the load was being measured, or a fail-over or restart reset their counters; try again in a few seconds`
+    : `${briefSlots(slots)} moved while the load was being measured, or a failover or restart reset their counters; try again in a few seconds`
 }
 
 /**

@@ -17,7 +17,7 @@ export const healthSettings = [
 
 const secrets = ["masterauth", "masteruser", "requirepass"]
 
-/** They matter only after a fail-over or a restart, so agents at rest don't ask for them. */
+/** They matter only after a failover or a restart, so agents at rest don't ask for them. */
 export const failoverSettings = [
   "appenddirname",
   "appendfilename",

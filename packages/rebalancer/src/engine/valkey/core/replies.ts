@@ -17,7 +17,7 @@ export interface ShardNode {
 
 /** A primary with its replicas and the slots that they hold. */
 export interface Shard {
-  /** Stays the same over fail-overs. */
+  /** Stays the same over failovers. */
   readonly id: string
   readonly slots: ReadonlyArray<SlotRange>
   readonly nodes: ReadonlyArray<ShardNode>
@@ -53,7 +53,7 @@ export const readShards = (reply: unknown, asked: string, isTls: boolean): Reado
     const slots = bounds.flatMap((first, index) =>
       index % 2 === 0 ? [{ first, last: bounds[index + 1] ?? first }] : []
     )
-    // Servers before Valkey 9 name no shard; its nodes stay together over a fail-over, so one of them can.
+    // Servers before Valkey 9 name no shard; its nodes stay together over a failover, so one of them can.
     const id = textOf(shard.get("id")) || (nodes.map((node) => node.id).toSorted()[0] ?? "")
     return { id, slots, nodes }
   })

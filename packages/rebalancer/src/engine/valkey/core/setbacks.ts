@@ -10,7 +10,7 @@ export interface Setback {
   readonly retryAtMillis: number
 }
 
-/** Failures in a row after which moves are given up. A fail-over causes one or two. */
+/** Failures in a row after which moves are given up. A failover causes one or two. */
 const failuresMax = 4
 
 const firstRetryMillis = 500

@@ -78,7 +78,7 @@ const noticingFactor = 1.5
 
 /**
  * Why a move could lose acknowledged writes on this server; undefined when it cannot. While a slot changes hands the source holds writes back:
- * Valkey for twice the manual fail-over timeout, Redis for the write pause timeout. Then it serves again. A source that is cut off must have
+ * Valkey for twice the manual failover timeout, Redis for the write pause timeout. Then it serves again. A source that is cut off must have
  * noticed by then that it may not serve.
  */
 export const findRisk = (settings: ServerSettings): string | undefined => {

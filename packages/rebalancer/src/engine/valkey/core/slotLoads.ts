@@ -1,6 +1,6 @@
 /**
  * What each slot costs, from two readings of the servers' counters. The counters grow for ever and begin again at 0 after a migration, a
- * fail-over, a restart and `CONFIG RESETSTAT`: a slot to which any of this happened has no load until the next reading.
+ * failover, a restart and `CONFIG RESETSTAT`: a slot to which any of this happened has no load until the next reading.
  */
 import { fieldsOf, listOf, readInfo } from "./replies.ts"
 import { slotCount } from "./slots.ts"

@@ -19,7 +19,7 @@ const neverChecked: ReadonlyArray<Unchecked> = [
     isLimit: true
   },
   {
-    what: "free disk space, the memory limits of containers, slow commands and repeated fail-overs",
+    what: "free disk space, the memory limits of containers, slow commands and repeated failovers",
     needs: "monitoring over time",
     isLimit: true
   }

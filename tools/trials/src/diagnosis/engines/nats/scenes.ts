@@ -220,5 +220,5 @@ const faulty: ReadonlyArray<Scene> = [
   })
 ]
 
-/** Healthy set-ups, servers that differ, and faults whose repair the trial does not know. */
+/** Healthy setups, servers that differ, and faults whose repair the trial does not know. */
 export const scenes: ReadonlyArray<Scene> = [...healthy, ...unlike, ...faulty]

@@ -81,7 +81,7 @@ export interface History {
   readonly evictedKeys: number
   /** Oldest first. */
   readonly promotions: ReadonlyArray<Promotion>
-  /** The fail-overs in the agents' history at the end, oldest first. The cause is `locality` for placement, and `operator` for an order. */
+  /** The failovers in the agents' history at the end, oldest first. The cause is `locality` for placement, and `operator` for an order. */
   readonly recorded: ReadonlyArray<{ readonly address: string; readonly cause: string | undefined }>
   /** What else the run waited for in vain, such as "the new shard got no slots". */
   readonly missed: ReadonlyArray<string>

@@ -72,13 +72,13 @@ const wrongDrains: Check = ({ orders, unfinished }) => [
   )
 ]
 
-/** The agents look every 2 s, so they may miss a fail-over in a shard that is gone right after it. */
+/** The agents look every 2 s, so they may miss a failover in a shard that is gone right after it. */
 const recordedWithinMillis = 5000
 
 const wrongFailovers: Check = ({ emptied, jobs, orders, promotions, recorded }) =>
   promotions.map((promotion, index) => {
     const { address, seenAt, shard, unseenAt } = promotion
-    const name = `the fail-over to ${address} at ${seconds(seenAt)}`
+    const name = `the failover to ${address} at ${seconds(seenAt)}`
     const earlier = promotions.slice(0, index).filter((other) => other.address === address).length
     const record = recorded.filter((other) => other.address === address)[earlier]
     if (record === undefined)
@@ -111,7 +111,7 @@ const vacuity: Check = ({ emptied, jobs, recorded, stuck, writes }) =>
     !jobs.some(({ isCompleted }) => isCompleted) && "no slot moved",
     emptied.length === 0 && "no drain finished",
     stuck.length === 0 && "no move was stuck",
-    !recorded.some(({ cause }) => cause === "locality") && "placement started no fail-over"
+    !recorded.some(({ cause }) => cause === "locality") && "placement started no failover"
   ].map((lack) => lack !== false && `the run proves too little: ${lack}`)
 
 /** The time of a drain or a pause: from the order that began it to the order that ended it, if any did. */

@@ -1,4 +1,4 @@
-/** Turns a seed into a cluster's set-up and the steps of a run. Equal seeds give equal scripts. */
+/** Turns a seed into a cluster's setup and the steps of a run. Equal seeds give equal scripts. */
 import { type Draw, drawFrom } from "../../../harness/randomNumbers.ts"
 
 /** Number of shards at the start, and of hosts. Each shard is a primary with one replica, and is named by its index. */
@@ -103,7 +103,7 @@ const valueSizes: ReadonlyArray<ShardData["valueBytes"]> = [
 
 /**
  * The script of a seed. Servers join and a host fails. Episodes that leave all shards in place follow, in any order. Then one drain runs to its
- * end through a fail-over and a killed agent. The last drain cannot fit. Only at the end does the new shard get the clients' functions.
+ * end through a failover and a killed agent. The last drain cannot fit. Only at the end does the new shard get the clients' functions.
  */
 export const scriptOf = (seed: number): Script => {
   const draw = drawFrom(seed)

@@ -85,20 +85,20 @@ describe("the checker of the chaos trial", () => {
     ["the run proves too little: no slot moved", { jobs: [job(102, 3, 0, { isCompleted: false })] }],
     ["the run proves too little: no drain finished", { emptied: [] }],
     ["the run proves too little: no move was stuck", { stuck: [] }],
-    ["the run proves too little: placement started no fail-over", { recorded: [{ address: "x:1" }] }],
+    ["the run proves too little: placement started no failover", { recorded: [{ address: "x:1" }] }],
     ["6 calls failed for a function that their primary lacked", { writes: { ...writes, lacking: 6 } }],
     ["a future replica was given slots", { jobs: [job(5, 0, -1), ...good.jobs] }],
     ["a host kept two primaries", { missed: ["a host kept two primaries"] }],
     [
-      "the fail-over to x:1 at 95.2 s is not in the agents' history",
+      "the failover to x:1 at 95.2 s is not in the agents' history",
       { promotions: [promotion(90), promotion(95)] }
     ],
     [
-      "the agents started the fail-over to x:1 at 90.2 s in a pause",
+      "the agents started the failover to x:1 at 90.2 s in a pause",
       { orders: [pause(80), resume(99), ...good.orders] }
     ],
     [
-      "the agents started the fail-over to x:1 at 90.2 s while slots were moving",
+      "the agents started the failover to x:1 at 90.2 s while slots were moving",
       { jobs: [job(89, 0, 1, { runningAt: 91_000 }), ...good.jobs] }
     ]
   ])("finds that %s", (sentence, change) => {

@@ -126,7 +126,7 @@ const settingsDiffer = rule({
   remedy: "unless a rolling change is under way, give all members the same value",
   page: {
     meaning:
-      "The members differ in a setting that matters after a fail-over, or when a client moves to another member. For example, the smallest quota stops the whole cluster, only the leader compacts, and each member applies its own limits to requests.",
+      "The members differ in a setting that matters after a failover, or when a client moves to another member. For example, the smallest quota stops the whole cluster, only the leader compacts, and each member applies its own limits to requests.",
     seen: `The quota comes from \`/metrics\`. ${commandLine} It compares ${listed(Object.keys(sharedFlags).map((flag) => `\`--${flag}\``))}.`,
     remedy: "Give all members the same value, and restart them one at a time."
   }

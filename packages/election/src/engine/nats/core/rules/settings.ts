@@ -1,4 +1,4 @@
-/** Servers of one cluster that should be alike, and differ in what matters after a fail-over or a restart. */
+/** Servers of one cluster that should be alike, and differ in what matters after a failover or a restart. */
 import { type Difference, differences, type MemberSettings } from "../../../../diagnosis/core/differences.ts"
 import { type Detection, type Rule, rule } from "../../../../diagnosis/core/rule.ts"
 import type { ServerInfo } from "../../greeting.ts"

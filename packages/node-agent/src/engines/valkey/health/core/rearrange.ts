@@ -1,5 +1,5 @@
 /**
- * The fail-overs and changes of primary that let a cluster survive the loss of any one host or zone.
+ * The failovers and changes of primary that let a cluster survive the loss of any one host or zone.
  *
  * One plan cures all hosts and zones together, so that the command for one of them does not expose another.
  */
@@ -25,7 +25,7 @@ interface Step {
   readonly after: Layout
 }
 
-/** Steps that a plan has at most, and steps that are tried with a fail-over after them. */
+/** Steps that a plan has at most, and steps that are tried with a failover after them. */
 const [stepsMax, lookaheadMax] = [12, 100]
 
 /** Gives commands only while every copy is current: each of them costs a shard a copy or its primary for a moment. */
@@ -55,7 +55,7 @@ export const rearrange: Rearrange = (reading, exposed, { kind, name }) => {
 /** Lowers the risk step by step, until none is left or no step helps. */
 const plan = (first: Layout, movable: ReadonlySet<EngineMember>): ReadonlyArray<Step> => {
   const riskOf = riskFor(first)
-  /** The first step that lowers the risk, or else the first that lets a fail-over lower it. */
+  /** The first step that lowers the risk, or else the first that lets a failover lower it. */
   const improve = (layout: Layout, risk: number): ReadonlyArray<Step> => {
     const neutral: Array<Step> = []
     for (const step of stepsFrom(layout, movable)) {
@@ -128,7 +128,7 @@ const failovers = (layout: Layout, movable: ReadonlySet<EngineMember>) =>
     after: layout.with(index, [replica, primary, ...others])
   }))
 
-/** The cheapest first: a fail-over copies no data. A swap keeps the number of replicas of both shards. */
+/** The cheapest first: a failover copies no data. A swap keeps the number of replicas of both shards. */
 function* stepsFrom(layout: Layout, movable: ReadonlySet<EngineMember>): Generator<Step, undefined> {
   yield* failovers(layout, movable)
   const replicas = replicasIn(layout, movable)

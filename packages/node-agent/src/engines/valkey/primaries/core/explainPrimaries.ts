@@ -11,11 +11,11 @@ export interface Wish {
   readonly waitsFor: string | undefined
 }
 
-/** The command that carries a fail-over out by hand. It names the shard by its primary, because slots move. */
+/** The command that carries a failover out by hand. It names the shard by its primary, because slots move. */
 const transferCommand = ({ replica, shard }: Promotion): string =>
   `coterie leader ${shard.primary.name} --transfer ${replica.name}`
 
-/** A function that explains one of these shards. `findings` have the commands for copies that share a place, which no fail-over mends. */
+/** A function that explains one of these shards. `findings` have the commands for copies that share a place, which no failover mends. */
 export const shardExplainer = (
   shards: ReadonlyArray<ShardRoles>,
   preferredZone: string | undefined,
@@ -29,9 +29,9 @@ export const shardExplainer = (
     if (unfit !== undefined) return `replica ${name} cannot take over: it ${unfit}`
     if (step === undefined && passedOver !== undefined)
       return `the agents don't promote replica ${name}: it ${passedOver}`
-    if (step === undefined) return `a fail-over to replica ${name} would ${effect(shard, replica)}`
+    if (step === undefined) return `a failover to replica ${name} would ${effect(shard, replica)}`
     const tooNew = passedOver === undefined ? undefined : `it ${passedOver}`
-    const hold = step === wanted[0] ? (waitsFor ?? tooNew) : "another fail-over comes first"
+    const hold = step === wanted[0] ? (waitsFor ?? tooNew) : "another failover comes first"
     return `replica ${name} should take over, because ${step.reason}${hold === undefined ? "" : `; ${hold}`}; by hand: ${transferCommand(step)}`
   }
   return (shard: ShardRoles): ReadonlyArray<string> => {
@@ -52,7 +52,7 @@ export const shardExplainer = (
   }
 }
 
-/** For the status: the next fail-overs, and why the last attempt failed. The sentences stay the same while nothing changes. */
+/** For the status: the next failovers, and why the last attempt failed. The sentences stay the same while nothing changes. */
 export const placementFindings = (
   wanted: Wish["wanted"],
   mode: "advise" | "act",

@@ -1,4 +1,4 @@
-/** The fail-overs between two readings, whoever caused them. */
+/** The failovers between two readings, whoever caused them. */
 import type { ShardRoles } from "./shardRoles.ts"
 
 /** A shard as it is now, and its primary before. */

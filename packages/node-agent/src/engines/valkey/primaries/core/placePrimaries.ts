@@ -1,12 +1,12 @@
 /**
- * Which fail-overs place the primaries better. The goals, in their order: no host or zone holds enough primaries to stop the cluster; zones
+ * Which failovers place the primaries better. The goals, in their order: no host or zone holds enough primaries to stop the cluster; zones
  * hold equally many; hosts hold equally many; the preferred zone holds as many as possible.
  */
 import { type FailureDomain, placeOf } from "../../../../runtime/engines/core/survival.ts"
 import { primariesMax } from "../../health/core/rearrange.ts"
 import type { Replica, Role, ShardRoles } from "./shardRoles.ts"
 
-/** A fail-over that placement wants. */
+/** A failover that placement wants. */
 export interface Promotion {
   readonly shard: ShardRoles
   readonly replica: Replica
@@ -24,7 +24,7 @@ interface Goal {
   readonly cost: (kind: Kind, place: string, primaries: number) => number
   /** What is wrong while this place holds so many primaries. */
   readonly fault: (place: string, primaries: string) => string
-  /** What a fail-over against this goal would do. */
+  /** What a failover against this goal would do. */
   readonly harm: string
 }
 
@@ -73,7 +73,7 @@ const placesOf = (server: Role) =>
     return place === undefined ? [] : [{ kind, place, key: keyOf(kind, place) }]
   })
 
-/** A possible fail-over, with the places that lose (-1) and gain (1) a primary. */
+/** A possible failover, with the places that lose (-1) and gain (1) a primary. */
 interface Move extends Omit<Promotion, "reason"> {
   readonly shifts: ReadonlyArray<ReturnType<typeof placesOf>[number] & { readonly by: number }>
 }
@@ -111,10 +111,10 @@ const byGoals = (goals: ReadonlyArray<Goal>, counts: Counts) => (a: Move, b: Mov
     .find((difference) => difference !== 0) ?? 0
 
 /**
- * The next fail-overs, in their order; none if the primaries are placed as well as the fit replicas allow. Usually it is one. There are
+ * The next failovers, in their order; none if the primaries are placed as well as the fit replicas allow. Usually it is one. There are
  * several when others must first make room for it, and none of those harms the goal that it serves, or a higher one.
  *
- * A replica that has just started is named if that saves fail-overs. The caller waits while the first replica is `passedOver`.
+ * A replica that has just started is named if that saves failovers. The caller waits while the first replica is `passedOver`.
  */
 export const placePrimaries = (
   shards: ReadonlyArray<ShardRoles>,
@@ -122,7 +122,7 @@ export const placePrimaries = (
 ): ReadonlyArray<Promotion> => {
   const now = promotions(shards, preferredZone, ({ passedOver }) => passedOver === undefined)
   if (now.length < 2) return now
-  // A cooldown lies between two fail-overs, so waiting for the new replica takes no longer than the detour.
+  // A cooldown lies between two failovers, so waiting for the new replica takes no longer than the detour.
   const soon = promotions(
     shards,
     preferredZone,
@@ -181,14 +181,14 @@ const shortestChain = (
   return []
 }
 
-/** Judges single fail-overs in this cluster. */
+/** Judges single failovers in this cluster. */
 export const judgeFailovers = (shards: ReadonlyArray<ShardRoles>, preferredZone: string | undefined) => {
   const [goals, counts] = [goalsFor(shards, preferredZone), countsOf(shards)]
   return {
     /** Such as "host x holds 2 of 3 primaries", for the server's host and zone. */
     loadAt: (server: Role): ReadonlyArray<string> =>
       placesOf(server).map(({ key }) => `${key} holds ${counts.get(key) ?? 0} of ${shards.length} primaries`),
-    /** What a fail-over to the replica would do, after "would". */
+    /** What a failover to the replica would do, after "would". */
     effect: (shard: ShardRoles, replica: Replica): string => {
       const effect = effectOf(goals, counts, moveOf(shard, replica))
       if (effect === undefined) return "place the primaries no better"

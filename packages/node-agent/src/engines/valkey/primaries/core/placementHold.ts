@@ -1,4 +1,4 @@
-/** What keeps the elected agent from starting a fail-over by itself. */
+/** What keeps the elected agent from starting a failover by itself. */
 import { shortDuration } from "../../../../core/shortDuration.ts"
 
 /** The settings, and what has happened. */
@@ -7,7 +7,7 @@ export interface HoldFacts {
   readonly cooldownMillis: number
   readonly isLeader: boolean
   readonly isPaused: boolean
-  /** Time since the last fail-over or attempt, or since this agent began to lead. */
+  /** Time since the last failover or attempt, or since this agent began to lead. */
   readonly quietMillis: number
   /** Attempts in a row in which the replica did not take over. */
   readonly timeouts: number

@@ -32,7 +32,7 @@ export interface ShardRoles {
   /** Its name as a group, such as `0-5460`. */
   readonly name: string
   readonly ranges: Shard["ranges"]
-  /** Rises with each fail-over. */
+  /** Rises with each failover. */
   readonly epoch: number
   readonly primary: Role
   readonly replicas: ReadonlyArray<Replica>

@@ -4,7 +4,7 @@ import { listed } from "@coterie/election/rules"
 
 import type { LeaderChange } from "../../../groups/history/LeaderChange.ts"
 
-/** A hand-over that would bring the primary to a better server. */
+/** A handover that would bring the primary to a better server. */
 export interface Preference {
   readonly group: ReplicaGroup
   readonly from: string
@@ -41,7 +41,7 @@ export interface Circumstances {
   readonly cooldownMillis: number
 }
 
-/** Why the agents leave this primary where it is for now; undefined if nothing speaks against the hand-over. */
+/** Why the agents leave this primary where it is for now; undefined if nothing speaks against the handover. */
 export const objectionTo = ({ group, reason }: Preference, known: Circumstances): string | undefined => {
   const last = known.history.findLast((change) => change.group === group.name)
   if (last?.cause?.kind === "locality" && last.cause.reason === reason && last.to === group.leader)

@@ -100,7 +100,7 @@ const noLeader = rule({
   },
   page: {
     meaning:
-      "Enough voters run, but none of them leads; or a primary is down, and no replica has taken over. An election or a fail-over ends this within seconds.",
+      "Enough voters run, but none of them leads; or a primary is down, and no replica has taken over. An election or a failover ends this within seconds.",
     seen: "No member that answers names a leader that serves.",
     remedy:
       "Mend the other findings first. If it persists, check the voters' logs and disks, and the network between them."

@@ -61,7 +61,7 @@ const badLayout = (kind: FailureDomain["kind"]) =>
     page: {
       meaning: `The loss of one ${kind} would stop a group, although the same members could be arranged to survive it.`,
       seen: `From the places of the group's copies, as if all of them were up. ${places[kind]}`,
-      remedy: `Move a copy to a member in another ${kind}. For Valkey and Redis, the finding has the commands: fail-overs, and swaps of replicas. A swap copies both shards anew, one after the other, and each has one replica fewer meanwhile.`
+      remedy: `Move a copy to a member in another ${kind}. For Valkey and Redis, the finding has the commands: failovers, and swaps of replicas. A swap copies both shards anew, one after the other, and each has one replica fewer meanwhile.`
     }
   })
 

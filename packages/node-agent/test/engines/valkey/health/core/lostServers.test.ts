@@ -111,7 +111,7 @@ describe("the findings about servers that are gone, have moved, or have lost the
           c.fails(id, "timedOut")
         }
       },
-      /^outage valkey.isolated: .* either down or across a network split: .*; no fail-over helps slots \S+ and \S+, which have no copy on this side$/
+      /^outage valkey.isolated: .* either down or across a network split: .*; no failover helps slots \S+ and \S+, which have no copy on this side$/
     ],
     [
       "a restarted server that has heard from no other",
@@ -155,7 +155,7 @@ describe("the findings about servers that are gone, have moved, or have lost the
       /^problem valkey.wrongAddress: the cluster answers at 10.0.0.1:6379, but sends clients to 127.0.0.1:6379/
     ],
     [
-      "a primary that is too old to be read, which needs no fail-over",
+      "a primary that is too old to be read, which needs no failover",
       (c) => {
         c.dies("a")
         c.server("a").failure = { cause: "unknown", detail: "ERR syntax error", isRefusal: true }

@@ -61,7 +61,7 @@ describe("the cure of a bad layout", () => {
     ["z:5", "y:6"]
   ]
 
-  it("is one fail-over where that is enough", () =>
+  it("is one failover where that is enough", () =>
     assert.strictEqual(
       problemsOf(readingOf(twoOnOneHost))[0].command,
       "valkey-cli -h y -p 2 CLUSTER FAILOVER"

@@ -36,7 +36,7 @@ const steps = (shards: ReadonlyArray<ShardRoles>, zone?: string) =>
 const settle = (shards: ReadonlyArray<ShardRoles>, zone?: string, left = 60): ReadonlyArray<ShardRoles> => {
   const [next] = placePrimaries(shards, zone)
   if (next === undefined) return shards
-  assert.isAbove(left, 0, "the fail-overs never end")
+  assert.isAbove(left, 0, "the failovers never end")
   const { replica, shard } = next
   const replicas = shard.replicas.map((other) => (other === replica ? shard.primary : other))
   return settle(shards.with(shards.indexOf(shard), { ...shard, primary: replica, replicas }), zone, left - 1)
@@ -57,7 +57,7 @@ describe("the placement of primaries", () => {
   it("makes room first, so that no step fills another host", () =>
     assert.deepStrictEqual(steps(shardsOf(["yX", "yz", "zx"])), ["2 to x", "1 to z"]))
 
-  it("says that a fail-over which only makes room mends nothing yet", () => {
+  it("says that a failover which only makes room mends nothing yet", () => {
     const wanted = placePrimaries(shardsOf(["yX", "yz", "zx"]), undefined)
     assert.include(
       placementFindings(wanted, "advise", undefined).notes[0],

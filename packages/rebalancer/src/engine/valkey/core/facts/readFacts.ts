@@ -182,7 +182,7 @@ const shardsOf = (
     if (ranges.has(id)) return id
     const followed = node.primaryId === undefined || seen.includes(id) ? undefined : byId.get(node.primaryId)
     if (followed !== undefined) return ownerFor(followed, [...seen, id])
-    // A primary that has lost its slots in a fail-over has not heard of it yet.
+    // A primary that has lost its slots in a failover has not heard of it yet.
     if (node.slots[0] !== undefined) return ownerOf(node.slots[0].first)
     const listed = survey.shards.find((shard) => isIn(shard, id))
     return answer === undefined ? listed?.servers?.find((server) => ranges.has(server.id))?.id : undefined

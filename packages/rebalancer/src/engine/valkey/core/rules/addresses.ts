@@ -177,7 +177,7 @@ const isolated = rule({
     const noCopy =
       unserved.length === 0
         ? ""
-        : `; no fail-over helps slots ${fewOf(unserved)}, which have no copy on this side`
+        : `; no failover helps slots ${fewOf(unserved)}, which have no copy on this side`
     return `check their hosts and the network to them, and run coterie check from there${noCopy}`
   },
   page: {

@@ -159,7 +159,7 @@ const paused = rule({
     isByClient ? serverCommand(client, server, "CLIENT UNPAUSE") : undefined,
   page: {
     meaning:
-      "A server holds all writes back. A `CLIENT PAUSE` that lasts a second is an outage on a primary, and a problem on a replica. A pause that the server began by itself, as for a fail-over, is a note for 60 s.",
+      "A server holds all writes back. A `CLIENT PAUSE` that lasts a second is an outage on a primary, and a problem on a replica. A pause that the server began by itself, as for a failover, is a note for 60 s.",
     seen: "Valkey 8.1 and later show `paused_actions` in `INFO`. On other servers, a pause shows only while a client waits for its end and none waits for a key. `CLIENT PAUSE ALL` looks like a frozen server.",
     remedy: "Unless a tool needs the pause, end it with `CLIENT UNPAUSE`."
   }

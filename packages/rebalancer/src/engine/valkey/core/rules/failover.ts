@@ -1,4 +1,4 @@
-/** Fail-overs that have not happened, or would not. */
+/** Failovers that have not happened, or would not. */
 import { rule } from "@coterie/election/rules"
 
 import { clusterCommand, serverCommand } from "../../../../core/valkeyCommands.ts"
@@ -164,5 +164,5 @@ const drainedPrimary = rule({
   }
 })
 
-/** The rules about fail-overs. */
+/** The rules about failovers. */
 export const failoverRules = [noFailover, restartedEmpty, failoverDisabled, tooFewPrimaries, drainedPrimary]

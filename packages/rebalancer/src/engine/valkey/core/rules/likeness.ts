@@ -1,4 +1,4 @@
-/** Servers that should be alike. Settings, users and modules are not replicated, so a difference shows only after the next fail-over. */
+/** Servers that should be alike. Settings, users and modules are not replicated, so a difference shows only after the next failover. */
 import { differences, fewOf, rule } from "@coterie/election/rules"
 
 import { evictsAsPrimary, replicasNeededBy } from "../facts/limits.ts"
@@ -57,12 +57,12 @@ const settingsDiffer = rule({
   summary: ({ harm, members, subject }) =>
     harm === undefined
       ? `${subject} on ${fewOf(members)} differs from that of the primary`
-      : `${fewOf(members)} would ${harm} after a fail-over, because ${subject} differs from the primary's`,
+      : `${fewOf(members)} would ${harm} after a failover, because ${subject} differs from the primary's`,
   remedy: ({ subject }) =>
     `compare CONFIG GET ${subject} within each shard, correct it with CONFIG SET, and run CONFIG REWRITE`,
   page: {
     meaning:
-      "A replica has another setting than its primary, so clients would meet other limits after a fail-over. That is a note, because every rolling change makes servers differ. It is a problem if the replica would evict keys, or refuse writes or clients, with today's data and connections.",
+      "A replica has another setting than its primary, so clients would meet other limits after a failover. That is a note, because every rolling change makes servers differ. It is a problem if the replica would evict keys, or refuse writes or clients, with today's data and connections.",
     seen: "Coterie compares `appendonly`, `maxclients`, `maxmemory`, `maxmemory-policy` and `min-replicas-to-write`. `coterie check` adds `notify-keyspace-events` and `proto-max-bulk-len`. The last three need `+config|get`.",
     remedy: "Give the servers of a shard the same value with `CONFIG SET`, and keep it with `CONFIG REWRITE`."
   }
@@ -103,7 +103,7 @@ const missingUser = rule({
     "users are not replicated: copy the rules from ACL LIST on a primary with ACL SETUSER, and keep them with ACL SAVE or CONFIG REWRITE",
   page: {
     meaning:
-      "A server lacks an ACL user that most primaries have. Users are not replicated, so the server refuses that user's clients, at the latest after a fail-over.",
+      "A server lacks an ACL user that most primaries have. Users are not replicated, so the server refuses that user's clients, at the latest after a failover.",
     seen: "`coterie check` compares the names in `ACL USERS`, which needs `+acl|users`. It compares neither passwords nor rights.",
     remedy:
       "Copy the user's line of `ACL LIST` from a primary with `ACL SETUSER`, and keep it with `ACL SAVE` or `CONFIG REWRITE`."
@@ -125,11 +125,11 @@ const missingModule = rule({
       "module"
     ),
   summary: ({ members, missing }) =>
-    `the primary's ${missing} would be missing on ${fewOf(members)} after a fail-over`,
+    `the primary's ${missing} would be missing on ${fewOf(members)} after a failover`,
   remedy: "load the same modules on every server of a shard, with loadmodule",
   page: {
     meaning:
-      "A replica lacks a module that its primary has. It cannot load that module's data, and would refuse its commands after a fail-over.",
+      "A replica lacks a module that its primary has. It cannot load that module's data, and would refuse its commands after a failover.",
     seen: "`INFO` lists the modules of each server.",
     remedy:
       "Add `loadmodule` to the replica's configuration, and restart it. To remove a module, begin with `MODULE UNLOAD` on the primary."

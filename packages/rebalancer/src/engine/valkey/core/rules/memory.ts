@@ -70,7 +70,7 @@ const outOfMemory = rule({
   detect: (facts: ServerFacts) =>
     fullShards(facts)
       .filter(({ primary }) => isOutOfMemory(primary.answer))
-      // If its replicas have room, a fail-over ends the outage.
+      // If its replicas have room, a failover ends the outage.
       .map(({ members, primary, replicas }) => ({
         members,
         primary,
@@ -115,7 +115,7 @@ const replicaTooSmall = rule({
       .filter(({ answer }) => isNearlyFull(answer))
       .map((replica) => ({ members: [replica.name], subject: "maxmemory", replica })),
   summary: ({ replica }) =>
-    `replica ${replica.name} fills its maxmemory, so it would refuse writes after a fail-over`,
+    `replica ${replica.name} fills its maxmemory, so it would refuse writes after a failover`,
   remedy: "raise its limit",
   command: ({ replica }, facts) => raiseMaxmemory([replica], facts),
   page: {

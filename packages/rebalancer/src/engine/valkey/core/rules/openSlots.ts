@@ -71,7 +71,7 @@ const unawareReplicas = ({ shards }: ClusterFacts, open: ReadonlyArray<ClusterSe
     .flatMap(({ replicas }) =>
       namesOf(replicas.filter((one) => answers(one) && one.node.openSlots.length === 0))
     )
-  const symptom = `a fail-over to ${fewOf(members)} would hide the keys that have moved out of open slots`
+  const symptom = `a failover to ${fewOf(members)} would hide the keys that have moved out of open slots`
   return { members, level: "note", impairs: "copy", symptom, advice: undefined } as const
 }
 

@@ -105,12 +105,12 @@ const cannotRejoin = rule({
       level: same.some(({ isCertain }) => isCertain) ? ("problem" as const) : ("note" as const)
     })),
   summary: ({ level, members, subject }) =>
-    `without ${subject}, ${fewOf(members)} ${level === "note" ? "may not be able to" : "could not"} replicate after a fail-over`,
+    `without ${subject}, ${fewOf(members)} ${level === "note" ? "may not be able to" : "could not"} replicate after a failover`,
   remedy: ({ subject }) =>
     `set ${subject === "tls-replication" ? "tls-replication yes" : "the login for replication"} on every server, primaries included, and keep it with CONFIG REWRITE`,
   page: {
     meaning:
-      "A server works now, but could not follow another server of its shard after a fail-over or a restart. It has no login for replication though the others demand one, or it would connect to their TLS port without TLS. It is only a note if no server has `requirepass`, because an ACL may still admit it without a login.",
+      "A server works now, but could not follow another server of its shard after a failover or a restart. It has no login for replication though the others demand one, or it would connect to their TLS port without TLS. It is only a note if no server has `requirepass`, because an ACL may still admit it without a login.",
     seen: "`coterie check` reads whether `primaryauth` and `requirepass` are set, and keeps neither value. That needs `+config|get`. A wrong password shows only when it is used. The servers don't check the names in each other's certificates.",
     remedy:
       "Set `primaryauth` and `primaryuser` (on Redis `masterauth` and `masteruser`), or `tls-replication yes`, on every server. Keep the change with `CONFIG REWRITE`."
