@@ -48,7 +48,6 @@ describe("the address of an engine", () => {
   })
 })
 
-const exactly = (millis: number) => ({ least: millis, most: millis })
 it.each([
   ["ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED", "refuses the client certificate as expired"],
   ["ERR_SSL_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE", "requires a client certificate"],

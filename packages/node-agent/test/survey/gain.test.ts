@@ -3,6 +3,7 @@ import { describe, expect, it } from "vitest"
 
 import { boundsOf, findGain, writeTime } from "../../src/survey/core/gain.ts"
 
+const exactly = (millis: number) => ({ least: millis, most: millis })
 const votersOf = (ids: ReadonlyArray<string>) => ids.map((id) => ({ id, isDown: false }))
 const seen = (fromHere: Record<string, number>) => ({
   fromHere: new Map(Object.entries(fromHere).map(([id, millis]) => [id, exactly(millis)])),
