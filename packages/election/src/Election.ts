@@ -24,7 +24,7 @@ export interface Quorum {
   readonly present: boolean
 }
 
-/** The node asked to do a leader's duty does not lead. */
+/** Only the leader can do this, and this node does not lead. */
 export class NotLeading extends Schema.TaggedError<NotLeading>()("NotLeading", {
   node: Schema.String,
   leader: Schema.UndefinedOr(Schema.String)

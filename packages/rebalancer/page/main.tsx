@@ -6,20 +6,20 @@ import { useReading } from "./data/reading.ts"
 import { Card, Empty } from "./parts/Card.tsx"
 import { Frame, Guarded } from "./parts/Frame.tsx"
 import { Verdict } from "./parts/Verdict.tsx"
-import { Space, troublesOf } from "./shards/Space.tsx"
+import { Space, problemsOf } from "./shards/Space.tsx"
 
 const Page = () => {
   const shards = useReading<ShardsReport>("v1/shards", 2000)
   const spaces = shards.data?.spaces ?? []
-  const troubles = spaces.flatMap(troublesOf).length
+  const problemCount = spaces.flatMap(problemsOf).length
   const isCoordinated = shards.failure === undefined || shards.failure.status === 0
   const isSettled = spaces.every((space) => space.isSettled)
   const [tone, headline] = !isCoordinated
     ? (["warn", "No coordinator answers"] as const)
-    : troubles > 0
+    : problemCount > 0
       ? ([
           "warn",
-          troubles === 1 ? "1 problem needs attention" : `${troubles} problems need attention`
+          problemCount === 1 ? "1 problem needs attention" : `${problemCount} problems need attention`
         ] as const)
       : isSettled
         ? (["good", "Every shard has an owner"] as const)

@@ -59,8 +59,8 @@ const standing = (
     return until === undefined ? because("leads", "holds the lease") : handsOver(until - nowMillis)
   }
   if (!state.reachable) {
-    const trouble = state.trouble === undefined ? "" : `: ${state.trouble}`
-    return because("storeUnreachable", `has no answer from the store to its last call${trouble}`)
+    const detail = state.trouble === undefined ? "" : `: ${state.trouble}`
+    return because("storeUnreachable", `has no answer from the store to its last call${detail}`)
   }
   const leftMillis = state.standBackUntilMillis - nowMillis
   return leftMillis > 0 ? standsBack(leftMillis) : because("waiting", "takes the lease when it is free")

@@ -12,13 +12,13 @@ import { Duration, Effect, identity, Layer } from "effect"
 import { ConsensusGroups, type StepDownOptions, UnknownGroup } from "../ConsensusGroups.ts"
 import { obeysTarget } from "../core/natsAnswers.ts"
 import { within } from "./EngineHttp.ts"
+import { makeCachedListing } from "./nats/cachedListing.ts"
 import { makeDriver, probeReplica, reachability, readAccount, readGroup, reasoned } from "./nats/driver.ts"
 import { makeInspect } from "./nats/inspect/makeInspect.ts"
 import { listGroups } from "./nats/listGroups.ts"
 import { makeNatsClient, type NatsHooks } from "./nats/NatsClient.ts"
 import { NatsOptions } from "./nats/NatsOptions.ts"
 import { makePositions } from "./nats/positions.ts"
-import { makePromptList } from "./nats/promptList.ts"
 import { rttRows } from "./nats/rttRows.ts"
 import { makeServerDirectory } from "./nats/serverDirectory.ts"
 import { transfer } from "./nats/transfer.ts"
@@ -52,7 +52,7 @@ const makeGroups = Effect.fnUntraced(function* (options: NatsOptions, hooks: Nat
   let isTargeted = true
   const { get: account } = yield* makeSteadyCache(readAccount(client, options), "1 minute")
   const driver = yield* makeDriver({ options, client, servers, account, known: () => listed })
-  const list = yield* makePromptList({
+  const list = yield* makeCachedListing({
     list: Effect.tap(listGroups(driver), (groups) => Effect.sync(() => (listed = groups))),
     isAwake: Effect.isSuccess(client.ping(options.url, awakeTimeout)),
     patience: listPatience

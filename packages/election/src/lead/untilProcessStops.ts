@@ -1,4 +1,4 @@
-/** Lets a process that is told to stop do its last duties first, and then stop as it would have without them. */
+/** Runs shutdown hooks on SIGTERM and SIGINT. The process then stops as it would have without them. */
 import { constants } from "node:os"
 import process from "node:process"
 import { clearTimeout, setTimeout } from "node:timers"
@@ -7,13 +7,13 @@ import { Predicate } from "effect"
 
 const signals = ["SIGTERM", "SIGINT"] as const
 
-/** Most time between the signal and the end, unless a duty asks for more. */
+/** Most time between the signal and the end, unless a hook asks for more. */
 const defaultGraceMillis = 5000
 
 /** Node runs a timer at once whose delay is above this. */
 const delayMillisMax = 2 ** 31 - 1
 
-/** A signal that arrived while there were duties. */
+/** A signal that arrived while there were hooks. */
 interface Stopping {
   readonly signal: NodeJS.Signals
   /** Whether the program listened too. Then it decides when the process ends. */
@@ -21,8 +21,8 @@ interface Stopping {
   readonly deadline: NodeJS.Timeout
 }
 
-/** What is to be done first, and how long it may take. */
-const duties = new Map<AbortController, number>()
+/** The registered hooks, each with its grace period in ms. */
+const hooks = new Map<AbortController, number>()
 let stopping: Stopping | undefined
 
 const listen = (): void => {
@@ -35,11 +35,11 @@ const unlisten = (): void => {
 }
 
 const stop = (signal: NodeJS.Signals): void => {
-  const graceMillis = Math.min(delayMillisMax, Math.max(...duties.values()))
+  const graceMillis = Math.min(delayMillisMax, Math.max(...hooks.values()))
   stopping = { signal, isHandled: programListeners(signal) > 1, deadline: setTimeout(end, graceMillis) }
   // A second signal ends the process at once. Not before the other listeners have run: some end the process if they find themselves alone.
   queueMicrotask(unlisten)
-  for (const duty of duties.keys()) abort(duty, signal)
+  for (const hook of hooks.keys()) abort(hook, signal)
 }
 
 /**
@@ -54,8 +54,8 @@ const programListeners = (signal: NodeJS.Signals): number =>
 const countOf = (emitter: unknown): number =>
   Predicate.hasProperty(emitter, "count") ? Number(emitter.count) : 0
 
-const abort = (duty: AbortController, signal: NodeJS.Signals): void =>
-  duty.abort(new Error(`the process received ${signal}`))
+const abort = (hook: AbortController, signal: NodeJS.Signals): void =>
+  hook.abort(new Error(`the process received ${signal}`))
 
 /** Sends the signal again, now that nobody here listens, unless the program has listeners of its own. */
 const end = (): void => {
@@ -65,41 +65,44 @@ const end = (): void => {
   clearTimeout(deadline)
   if (isHandled || programListeners(signal) > 0) return
   // `signal-exit` runs its hooks, and then sends the signal itself.
-  const hasHooks = process.emit(signal, signal)
+  const hasListeners = process.emit(signal, signal)
   // The first process of a container is immune to signals for which it has no listener.
   if (process.pid === 1) process.exit(128 + constants.signals[signal])
-  if (!hasHooks) process.kill(process.pid, signal)
+  if (!hasListeners) process.kill(process.pid, signal)
 }
 
 /** What a process does before it stops. */
-export interface Duty {
+export interface ShutdownHook {
   /** Aborted by SIGTERM and SIGINT. */
   readonly signal: AbortSignal
   /** Whether the program had a listener of its own when the signal came. */
   readonly programListens: () => boolean
-  /** Call it when the duty is done: the process stops after the last one. */
+  /** Call it when the hook is done: the process stops after the last one. */
   readonly ended: () => void
 }
 
+/** @deprecated Renamed to `ShutdownHook`. */
+export type Duty = ShutdownHook
+
 /** A bundler such as that of Next.js may load this module twice. The first copy serves both, or each would take the other for the program. */
 const firstCopy = Symbol.for("@coterie/election/untilProcessStops")
-const shared: typeof globalThis & { [firstCopy]?: typeof addDuty } = globalThis
+const shared: typeof globalThis & { [firstCopy]?: typeof addHook } = globalThis
 
-/** A duty that has `graceMillis` from the signal on. */
-export const untilProcessStops = (graceMillis = defaultGraceMillis): Duty =>
-  (shared[firstCopy] ??= addDuty)(graceMillis)
+/** Registers a shutdown hook, which has `graceMillis` after the signal to finish. */
+export const untilProcessStops = (graceMillis = defaultGraceMillis): ShutdownHook =>
+  (shared[firstCopy] ??= addHook)(graceMillis)
 
-const addDuty = (graceMillis: number): Duty => {
-  const duty = new AbortController()
-  if (stopping !== undefined) abort(duty, stopping.signal)
-  else if (duties.size === 0) listen()
-  duties.set(duty, graceMillis)
+const addHook = (graceMillis: number): ShutdownHook => {
+  const hook = new AbortController()
+  if (stopping !== undefined) abort(hook, stopping.signal)
+  else if (hooks.size === 0) listen()
+  hooks.set(hook, graceMillis)
   return {
-    signal: duty.signal,
+    signal: hook.signal,
     programListens: () => stopping?.isHandled === true,
     ended: () => {
-      duties.delete(duty)
-      if (duties.size > 0) return
+      hooks.delete(hook)
+      if (hooks.size > 0) return
       unlisten()
       end()
     }

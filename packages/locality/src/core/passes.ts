@@ -81,8 +81,8 @@ const groupsDue = (state: PlacementState, nowMillis: number): ReadonlyArray<stri
   })
 }
 
-/** The engine's groups as of now; what is remembered of others is dropped. */
-export const listed = (state: PlacementState, groups: ReadonlyArray<string>): PlacementState => {
+/** Records the groups that the engine has listed, and forgets all others. */
+export const recordGroups = (state: PlacementState, groups: ReadonlyArray<string>): PlacementState => {
   const { pass } = state
   if (pass === undefined) return state
   const distinct = [...new Set(groups)]
@@ -95,8 +95,8 @@ export const listed = (state: PlacementState, groups: ReadonlyArray<string>): Pl
   }
 }
 
-/** An engine that has told no groups yet is asked again after as long as it has been asked for, 5 s at least. */
-export const notListed = (
+/** Records a failed listing. Until the first listing succeeds, each retry waits as long as we have been trying, and at least 5 s. */
+export const recordListFailure = (
   state: PlacementState,
   { detail, nowMillis }: Extract<PlacementEvent, { readonly _tag: "NotListed" }>
 ): PlacementState => {
@@ -131,3 +131,14 @@ export const end = (state: PlacementState, pass: Pass, nowMillis: number): Step 
     ]
   ])
 }
+
+/**
+ * @deprecated Renamed to `recordGroups`.
+ * @alias
+ */
+export const listed = recordGroups
+/**
+ * @deprecated Renamed to `recordListFailure`.
+ * @alias
+ */
+export const notListed = recordListFailure

@@ -16,7 +16,7 @@
 import { judge, lookFailed, read, startLook } from "./evaluations.ts"
 import { applyInput, isInput, type PlacementInput } from "./inputs.ts"
 import { engineMeasured, probed, probeUrgentLinks } from "./measuring.ts"
-import { begin, end, listed, notListed } from "./passes.ts"
+import { begin, end, recordGroups, recordListFailure } from "./passes.ts"
 import {
   nothing,
   type PlacementEffect,
@@ -45,9 +45,9 @@ const react = (state: PlacementState, event: Exclude<PlacementEvent, PlacementIn
     case "Woke":
       return wake(state, event)
     case "Listed":
-      return [listed(state, event.groups), nothing]
+      return [recordGroups(state, event.groups), nothing]
     case "NotListed":
-      return [notListed(state, event), nothing]
+      return [recordListFailure(state, event), nothing]
     case "Read":
       return read(state, event.reading, event.nowMillis)
     case "Reached":

@@ -16,7 +16,7 @@ import {
   Table,
   tick,
   type Tone,
-  troublesOf,
+  problemsOf,
   Verdict,
   whole
 } from "../kit.ts"
@@ -29,7 +29,7 @@ import { isShowroom, Showroom, Writes } from "./Showroom.tsx"
 export const Overview = ({ status }: { readonly status: Status }) => {
   const store = useStore()
   const groups = store.data?.groups ?? []
-  const problems = [...status.problems, ...(useShards().data?.spaces.flatMap(troublesOf) ?? [])]
+  const problems = [...status.problems, ...(useShards().data?.spaces.flatMap(problemsOf) ?? [])]
   const [tone, headline] = alarmOf(status, problems.length, groups) ?? calmVerdictOf(status, groups)
   const leaders = (groups.length > 0 || status.backend !== undefined) && (
     <Leaders status={status} store={store} />

@@ -44,7 +44,7 @@ const servicesOf = Effect.fnUntraced(function* (blocks: AgentBlocks["Service"]) 
     Context.add(CurrentConfig, blocks.config),
     Context.add(Membership, blocks.membership),
     Context.add(Reachability, reachability),
-    // The routes only read events and start no duty.
+    // The routes only read events and start no task.
     Context.add(EventLog, { ...blocks.events, record: () => Effect.void }),
     Context.add(Status, makeStatus()),
     Context.add(AgentElection, {

@@ -34,7 +34,7 @@ export const Space = ({ from, space }: { readonly space: ShardSpace; readonly fr
       about={describeSpace(shown)}
       from={listed.data === undefined ? from : listed}
     >
-      <Troubles space={shown} />
+      <Problems space={shown} />
       <Table
         of={`processes of ${space.name}`}
         rows={shown.processes.toSorted((a, b) => byName(a.node, b.node))}
@@ -188,7 +188,7 @@ const describeCopies = ({ copies }: Process): string =>
     .join(", ")
 
 /** What is wrong with the shards of a name, one sentence each. */
-export const troublesOf = ({
+export const problemsOf = ({
   collectingMs,
   copies,
   failing,
@@ -213,7 +213,7 @@ export const troublesOf = ({
   )
 ]
 
-const Troubles = ({ space }: { readonly space: ShardSpace }) => {
+const Problems = ({ space }: { readonly space: ShardSpace }) => {
   const { collectingMs, copies } = space
   return (
     <>
@@ -224,9 +224,9 @@ const Troubles = ({ space }: { readonly space: ShardSpace }) => {
           silent processes to others.
         </Note>
       )}
-      {troublesOf(space).map((trouble) => (
-        <Note key={trouble} tone="warn">
-          {sentence(trouble)}
+      {problemsOf(space).map((problem) => (
+        <Note key={problem} tone="warn">
+          {sentence(problem)}
         </Note>
       ))}
       {copies !== undefined && copies.standbys > 0 && copies.withoutWarmStandby > 0 && (

@@ -31,7 +31,7 @@ interface Open {
   peer: Peer | undefined
 }
 
-/** By id. Not a `Map`, for the reason that `Slots` gives. */
+/** By id. Not a `Map`, for the reason that `Slab` gives. */
 type OpenCalls = Record<number, Open | undefined>
 
 /** Returns false when the handler may have run. */

@@ -7,7 +7,7 @@ import { type Attempt, type NoAnswer, noChannels, type Reply, type Send } from "
 import type { Peer } from "./Channel.ts"
 import { type FramedStream, makeFramedStream } from "./framedStream.ts"
 import type { Frame } from "./frames.ts"
-import { Slots } from "./Slots.ts"
+import { Slab } from "./Slab.ts"
 
 /** A connection to one owner. */
 export interface OutboundConnection {
@@ -35,7 +35,7 @@ interface Connection {
   /** Calls that have not been written, in order. */
   readonly waiting: Set<Open>
   /** Calls that have been written and have no reply yet. */
-  readonly sent: Slots<Open>
+  readonly sent: Slab<Open>
   /** How many calls were cancelled. It is part of every later id, so that a late reply fits no other call in the same slot. */
   cancelled: number
   stream: FramedStream | undefined
@@ -63,7 +63,7 @@ export const makeOutboundConnection = (timing: {
 }): OutboundConnection => {
   const connection: Connection = {
     waiting: new Set(),
-    sent: new Slots(),
+    sent: new Slab(),
     cancelled: 0,
     stream: undefined,
     greeting: undefined,

@@ -1,5 +1,5 @@
 /** Command lines that an operator runs against Valkey or Redis servers. They leave out the options for login and TLS. */
-import { hostAndPort } from "../engine/valkey/core/commandLine.ts"
+import { addressFlags } from "../engine/valkey/core/commandLine.ts"
 
 /** The client that comes with the servers. */
 export type Client = "valkey-cli" | "redis-cli"
@@ -16,7 +16,7 @@ export const clientFor = (version: string | undefined): Client =>
 
 /** Sends a command to one server. */
 export const serverCommand = (client: Client, { address }: Pick<Target, "address">, words: string): string =>
-  `${client} ${hostAndPort(address)} ${words}`
+  `${client} ${addressFlags(address)} ${words}`
 
 /** Sends a `CLUSTER` command to one server. */
 export const clusterCommand = (client: Client, server: Pick<Target, "address">, words: string): string =>

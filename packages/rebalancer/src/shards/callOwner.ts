@@ -15,7 +15,7 @@ import {
   type OpenRequests,
   unsendableQuestion
 } from "../calls/openRequests.ts"
-import { Slots } from "../calls/Slots.ts"
+import { Slots } from "../calls/Slab.ts"
 import { decodeThrown, decodeValue, describeThrown, type Encoded, encodeValue } from "../calls/values.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { ShardCallFailed } from "../ShardCallFailed.ts"

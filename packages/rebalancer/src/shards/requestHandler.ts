@@ -19,7 +19,7 @@ import { type Checked, checkQuestion } from "../calls/checkQuestion.ts"
 import { type Account, computeMillis, switchAccount } from "../calls/computeTime.ts"
 import { type Handler, type LeavingReason, unsendableAnswer } from "../calls/handlers.ts"
 import { type KeyQueues, oneAtATime } from "../calls/oneAtATime.ts"
-import { Slots } from "../calls/Slots.ts"
+import { Slots } from "../calls/Slab.ts"
 import { decodeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
 
 type Kind = "call" | ChannelKind

@@ -11,7 +11,7 @@ import { Data, Deferred, Duration, Effect, RcMap, Redacted, type Scope, Semaphor
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
 import { type Silence, within } from "../EngineHttp.ts"
 import type { EngineTls } from "../optionFields.ts"
-import { decodeServerInfo, greet, hostAndPort, readRefusal, type ServerInfo } from "./greeting.ts"
+import { decodeServerInfo, greet, parseAddress, readRefusal, type ServerInfo } from "./greeting.ts"
 import type { NatsAuth, NatsOptions } from "./NatsOptions.ts"
 
 /** Nobody serves the subject. */
@@ -174,7 +174,7 @@ const authOptions = (auth: NatsAuth | undefined): NodeConnectionOptions => {
 
 const tlsOptions = (tls: EngineTls | undefined, address: string) => ({
   // The client passes no name for an IP address, and Node would then expect `localhost`.
-  host: hostAndPort(address).host,
+  host: parseAddress(address).host,
   ...(tls?.ca === undefined ? {} : { ca: tls.ca }),
   ...(tls?.cert === undefined ? {} : { cert: tls.cert }),
   ...(tls?.key === undefined ? {} : { key: Redacted.value(tls.key) }),

@@ -51,7 +51,7 @@ export const decodeServerInfo = (info: unknown): Effect.Effect<ServerInfo, Proto
 const greetingMax = 262_144
 
 /** Host and port of an address such as `nats://127.0.0.1:4222` or `127.0.0.1:4222`. */
-export const hostAndPort = (address: string): { readonly host: string; readonly port: number } => {
+export const parseAddress = (address: string): { readonly host: string; readonly port: number } => {
   const url = new URL(address.includes("://") ? address : `nats://${address}`)
   return { host: url.hostname.replace(/^\[|\]$/g, ""), port: url.port === "" ? 4222 : Number(url.port) }
 }
@@ -59,7 +59,7 @@ export const hostAndPort = (address: string): { readonly host: string; readonly 
 /** Connects, reads the greeting and hangs up. Waits for as long as the server does. */
 export const greet = (address: string): Effect.Effect<ServerInfo, Unavailable | ProtocolViolation> =>
   Effect.callback((resume) => {
-    const socket = connect(hostAndPort(address))
+    const socket = connect(parseAddress(address))
     let text = ""
     socket.setEncoding("utf8")
     socket.on("data", (chunk: string) => {
@@ -81,7 +81,7 @@ export const greet = (address: string): Effect.Effect<ServerInfo, Unavailable | 
 /** The error that a server sends right after its greeting before it hangs up, as at `max_connections`. A client may see only the broken pipe. */
 export const readRefusal = (address: string): Effect.Effect<string | undefined> =>
   Effect.callback<string | undefined>((resume) => {
-    const socket = connect(hostAndPort(address)).setEncoding("utf8")
+    const socket = connect(parseAddress(address)).setEncoding("utf8")
     let text = ""
     socket.on("data", (chunk: string) => (text = (text + chunk).slice(-300)))
     socket.on("error", () => undefined)

@@ -4,7 +4,7 @@ import { Duration, Effect } from "effect"
 import { Unavailable } from "../../ConsensusGroups.ts"
 import { within } from "../EngineHttp.ts"
 import type { Reason } from "../transferLeadership.ts"
-import { greet, hostAndPort } from "./greeting.ts"
+import { greet, parseAddress } from "./greeting.ts"
 import type { NatsOptions } from "./NatsOptions.ts"
 
 /** Addresses by server name. */
@@ -94,6 +94,6 @@ const unknownServersMax = 1000
 const isAddress = (text: string): boolean => URL.canParse(text.includes("://") ? text : `nats://${text}`)
 
 const endpoint = (address: string): string => {
-  const { host, port } = hostAndPort(address)
+  const { host, port } = parseAddress(address)
   return `${host} ${port}`
 }

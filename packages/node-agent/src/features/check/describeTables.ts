@@ -13,10 +13,10 @@ import {
 } from "../../runtime/engines/describeMembers.ts"
 import type { CheckedGroup } from "../../survey/CheckedGroup.ts"
 
-/** NATS may have thousands, and one server that is down troubles them all. */
+/** NATS may have thousands, and one server that is down affects them all. */
 const groupsShown = 5
 
-/** The members. With several groups, a second table has those in trouble, or with `isVerbose` all. `measured` adds times and lags. */
+/** The members. With several groups, a second table has those with a problem, or with `isVerbose` all. `measured` adds times and lags. */
 export const describeTables = (
   { groups, members }: EngineReading,
   measured: ReadonlyArray<CheckedGroup>,
@@ -38,7 +38,7 @@ export const describeTables = (
         ...(hasRoles ? stateColumn(groups) : groupCounts(groups)),
         ...fromHere
       }),
-      ...groupTable(isVerbose ? groups : groups.filter(isTroubled), paint, isVerbose ? Infinity : groupsShown)
+      ...groupTable(isVerbose ? groups : groups.filter(hasProblem), paint, isVerbose ? Infinity : groupsShown)
     ]
   return describeMembers(members, paint, {
     ...partIn(only, (name) => (measured.length === 1 ? replicas.get(name)?.lag : undefined)),
@@ -91,7 +91,7 @@ const lacksLeader = ({ leader, rule }: ReplicaGroup): boolean => leader === unde
 const failing = ({ copies }: ReplicaGroup) =>
   copies.filter(({ state }) => state !== "current" && state !== "unknown")
 
-const isTroubled = (group: ReplicaGroup): boolean => lacksLeader(group) || failing(group).length > 0
+const hasProblem = (group: ReplicaGroup): boolean => lacksLeader(group) || failing(group).length > 0
 
 const groupTable = (
   groups: ReadonlyArray<ReplicaGroup>,

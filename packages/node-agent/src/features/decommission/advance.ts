@@ -9,13 +9,13 @@ import { Overrides } from "../drain/Overrides.ts"
 import { agentsFacts } from "./agentsFacts.ts"
 import { leaveList } from "./changeList.ts"
 import { agentBlockers } from "./core/agentsOutlook.ts"
-import type { Ledger } from "./Ledger.ts"
 import { commandOf, intentsOf, type Operation } from "./Operation.ts"
+import type { OperationStore } from "./OperationStore.ts"
 import { partsOf } from "./parts/partsOf.ts"
 
 /** Returns the report of the part at work and the steps that remain; undefined when the operation has ended. */
 export const advance = Effect.fnUntraced(function* (
-  ledger: Ledger,
+  store: OperationStore,
   operation: Operation,
   all: ReadonlyArray<Operation>
 ) {
@@ -35,7 +35,7 @@ export const advance = Effect.fnUntraced(function* (
     }
     finished.push(report)
   }
-  const inList = isCancelling ? undefined : yield* leaveList(ledger, operation, all)
+  const inList = isCancelling ? undefined : yield* leaveList(store, operation, all)
   if (inList?.isDone === false) return { report: inList, stepsLeft: 1 }
   // After its last removal, an operation cannot be undone.
   const engines = finished.slice(1)
@@ -43,12 +43,16 @@ export const advance = Effect.fnUntraced(function* (
     operation.replacement?.name !== operation.node &&
     engines.length > 0 &&
     engines.every(({ presence }) => presence === "removed")
-  yield* finish(ledger, { ...operation, state: isCancelling && !isOut ? "cancelled" : "done" }, isCancelling)
+  yield* finish(store, { ...operation, state: isCancelling && !isOut ? "cancelled" : "done" }, isCancelling)
   return undefined
 })
 
 /** The drain ends first, so that a crash in between leaves the operation to be finished again. */
-const finish = Effect.fnUntraced(function* (ledger: Ledger, operation: Operation, wasCancelling: boolean) {
+const finish = Effect.fnUntraced(function* (
+  store: OperationStore,
+  operation: Operation,
+  wasCancelling: boolean
+) {
   const { by, drain, node, replacement, state } = operation
   const isAgent = (yield* (yield* Membership).members).some(({ id }) => id === node)
   // A drain by address would empty the next server that gets this address.
@@ -57,7 +61,7 @@ const finish = Effect.fnUntraced(function* (ledger: Ledger, operation: Operation
   if (freesAddress || (stays && drain?.wasDrained === false)) yield* undrain(node, by)
   const kept: Operation = freesAddress ? Struct.omit(operation, ["drain"]) : operation
   // A replacement that was cancelled never came.
-  yield* ledger.write(node, wasCancelling && state === "done" ? Struct.omit(kept, ["replacement"]) : kept)
+  yield* store.write(node, wasCancelling && state === "done" ? Struct.omit(kept, ["replacement"]) : kept)
   yield* record(operation, state)
 })
 

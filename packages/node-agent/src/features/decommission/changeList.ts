@@ -12,8 +12,8 @@ import { type PartReport, pending } from "../../runtime/engines/MemberRemover.ts
 import { EventLog } from "../../runtime/events/EventLog.ts"
 import { gather } from "../../runtime/peers/gather.ts"
 import { nextList } from "./core/nextList.ts"
-import type { Ledger } from "./Ledger.ts"
 import { hasLeft, isUnderWay, type Operation } from "./Operation.ts"
+import type { OperationStore } from "./OperationStore.ts"
 
 const livingMembers = Membership.use(({ members }) =>
   Effect.map(members, (all) =>
@@ -56,14 +56,14 @@ const wonUnder = Effect.map(
 
 /** Takes the next step, if there is one, and returns whether there was. Agents of the operations in `ended` are taken out. */
 export const stepInList = Effect.fnUntraced(function* (
-  ledger: Ledger,
+  store: OperationStore,
   all: ReadonlyArray<Operation>,
   ended: ReadonlyArray<Operation> = all.filter(hasLeft)
 ) {
   const { agents, agentsExchange: exchange } = yield* PeerNetwork
   if (exchange === undefined) return false
   const own = agents.current()
-  const stored = yield* ledger.changeList((same) => same)
+  const stored = yield* store.changeList((same) => same)
   if (stored !== undefined && stored.version > own.version)
     return yield* Effect.as(exchange.announce(stored), true)
   // The next list needs a term that was won under this one.
@@ -71,7 +71,7 @@ export const stepInList = Effect.fnUntraced(function* (
   const changes = yield* wantedChanges({ agents, exchange }, all, ended)
   const next = changes && nextList(own, changes)
   if (next === undefined || next.peers.length > heartbeatPeersMax || !(yield* canChangeList)) return false
-  const confirmed = yield* ledger.changeList((now) => (now?.version === stored?.version ? next : now))
+  const confirmed = yield* store.changeList((now) => (now?.version === stored?.version ? next : now))
   if (confirmed?.version !== next.version) return true
   return yield* Effect.as(Effect.andThen(record(confirmed), exchange.announce(confirmed)), true)
 })
@@ -137,13 +137,13 @@ export const listSteps = Effect.fnUntraced(function* ({ agents, node, replacemen
 
 /** The last part of an operation. */
 export const leaveList = Effect.fnUntraced(function* (
-  ledger: Ledger,
+  store: OperationStore,
   operation: Operation,
   all: ReadonlyArray<Operation>
 ) {
   const steps = yield* listSteps(operation)
   if (steps.length === 0) return { ...pending, isDone: true } satisfies PartReport
-  const isMoving = yield* stepInList(ledger, all, [...all.filter(hasLeft), operation])
+  const isMoving = yield* stepInList(store, all, [...all.filter(hasLeft), operation])
   const blocker = {
     problem: `${operation.node} cannot be taken out of the agents' voters`,
     remedy: "start the other voters, and upgrade every agent of an earlier release"

@@ -9,13 +9,13 @@ import type { PartReport } from "../../runtime/engines/MemberRemover.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { advance, record } from "./advance.ts"
 import { agentsFacts, followUpsOf } from "./agentsFacts.ts"
-import { type Bulletin, openBulletin } from "./bulletin.ts"
 import { listNews, stepInList } from "./changeList.ts"
 import { blankProgress } from "./checkOperation.ts"
 import { track, type Tracking, untracked } from "./core/tracking.ts"
-import type { Ledger } from "./Ledger.ts"
 import { joinOf } from "./newAgent.ts"
 import { changesMembers, commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
+import { type OperationStatus, shareOperationStatus } from "./operationStatus.ts"
+import type { OperationStore } from "./OperationStore.ts"
 import type { Progress } from "./responses.ts"
 import { renewDrains, watchDecommissioned } from "./returnedNodes.ts"
 
@@ -31,13 +31,13 @@ interface Latest {
   readonly report: PartReport | undefined
 }
 
-/** `duty` runs while this agent leads. Orders run through `between`, so that none overlaps a step. */
+/** `loop` runs while this agent leads. Orders run through `between`, so that none overlaps a step. */
 export const makeCoordinator = Effect.fnUntraced(function* (
-  ledger: Ledger,
+  store: OperationStore,
   election: Election["Service"],
   isEnabled: () => boolean
 ) {
-  const publish = yield* openBulletin
+  const publish = yield* shareOperationStatus
   const lock = yield* Semaphore.make(1)
   const ordered = Latch.makeUnsafe()
   let latest: Latest | undefined
@@ -53,21 +53,21 @@ export const makeCoordinator = Effect.fnUntraced(function* (
   yield* Effect.forkScoped(Stream.runForEach((yield* Overrides).changes, () => ordered.open))
 
   const announce = Effect.gen(function* () {
-    yield* publish((yield* election.leadership).term, bulletinOf(yield* ledger.read, latest, returned))
+    yield* publish((yield* election.leadership).term, statusOf(yield* store.read, latest, returned))
   })
   /** Returns how long to wait before the next turn. */
   const turn = Effect.gen(function* () {
     yield* ordered.close
     if (!isEnabled()) return Infinity
-    const all = (stored = yield* ledger.read)
-    if (yield* stepInList(ledger, all)) return relistMillis
+    const all = (stored = yield* store.read)
+    if (yield* stepInList(store, all)) return relistMillis
     const operation = all.find(isUnderWay)
     returned = operation === undefined ? yield* watchDecommissioned(all) : []
     if (operation !== undefined) {
       yield* renewDrains(all)
       // A turn may be slow, and `status` should show the operation from its start.
       yield* announce
-      latest = yield* takeTurn(ledger, operation, all, latest?.node === operation.node ? latest : undefined)
+      latest = yield* takeTurn(store, operation, all, latest?.node === operation.node ? latest : undefined)
     }
     yield* announce
     if (operation !== undefined) return latest?.tracking.pauseMillis ?? 0
@@ -78,7 +78,7 @@ export const makeCoordinator = Effect.fnUntraced(function* (
     if (Option.getOrUndefined(lease)?.continues === undefined) latest = undefined
   })
   return {
-    duty: lock
+    loop: lock
       .withPermits(1)(turn)
       .pipe(
         // Just after an election, the overrides are not read yet.
@@ -101,14 +101,14 @@ export const makeCoordinator = Effect.fnUntraced(function* (
 export type Coordinator = Effect.Success<ReturnType<typeof makeCoordinator>>
 
 const takeTurn = Effect.fnUntraced(function* (
-  ledger: Ledger,
+  store: OperationStore,
   operation: Operation,
   all: ReadonlyArray<Operation>,
   before: Latest | undefined
 ) {
   const { node } = operation
   const tracking = before?.tracking ?? untracked
-  const advanced = yield* advance(ledger, operation, all)
+  const advanced = yield* advance(store, operation, all)
   if (advanced === undefined)
     return { node, report: undefined, tracking: { ...untracked, changes: tracking.changes } }
   const { report, stepsLeft } = advanced
@@ -168,11 +168,11 @@ const afterCancel = (operation: Operation, { peers }: AgentList): ReadonlyArray<
     : [])
 ]
 
-const bulletinOf = (
+const statusOf = (
   all: ReadonlyArray<Operation>,
   latest: Latest | undefined,
   returned: ReadonlyArray<string>
-): Bulletin => {
+): OperationStatus => {
   const decommissioned = all.filter(hasLeft).map(({ node }) => node)
   const operation = all.find(isUnderWay)
   if (operation === undefined) return { decommissioned, problems: returned, notes: [] }

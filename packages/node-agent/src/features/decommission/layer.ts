@@ -13,8 +13,8 @@ import { type decommissionSections, switchedOff } from "./config.ts"
 import { makeGroupDelegates } from "./groupDelegates.ts"
 import { serveDecommissions } from "./handlers.ts"
 import { makeLeaderRequests } from "./leaderRequests.ts"
-import { makeLedger } from "./Ledger.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
+import { makeOperationStore } from "./OperationStore.ts"
 
 type Config = ConfigWith<typeof decommissionSections>
 
@@ -46,9 +46,11 @@ const serve = Effect.fnUntraced(function* (isEnabled: () => boolean) {
   const { all } = yield* OpenEngines
   const removing = all.filter(({ session }) => session().removal !== undefined)
   const drivers = { groups: yield* makeGroupDelegates(isEnabled), removing }
-  const { ask, start } = yield* makeLeaderRequests(makeLedger(changeIntent), election, isEnabled).pipe(
-    Effect.provideService(MemberDrivers, drivers)
-  )
+  const { ask, start } = yield* makeLeaderRequests(
+    makeOperationStore(changeIntent),
+    election,
+    isEnabled
+  ).pipe(Effect.provideService(MemberDrivers, drivers))
   yield* serveDecommissions(ask)
   // A driver that cannot be opened stops the start or the reload, not the first operation.
   const open = Effect.forEach(all, ({ members, remover, session }) =>

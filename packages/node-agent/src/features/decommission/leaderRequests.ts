@@ -9,7 +9,7 @@ import { abandonWhen } from "./abandonCall.ts"
 import { DecommissionRefused } from "./api.ts"
 import { switchedOff } from "./config.ts"
 import { type Coordinator, makeCoordinator } from "./coordinator.ts"
-import type { Ledger } from "./Ledger.ts"
+import type { OperationStore } from "./OperationStore.ts"
 import { begin, cancel, find, recommission } from "./orders.ts"
 import { DecommissionRequest, Progress } from "./responses.ts"
 
@@ -41,24 +41,24 @@ const requestCall = PeerCall.make({
 
 /** Answers requests until the scope closes. After `start`, it also carries the operations out whenever this agent leads. */
 export const makeLeaderRequests = Effect.fnUntraced(function* (
-  ledger: Ledger,
+  store: OperationStore,
   election: Election["Service"],
   isEnabled: () => boolean
 ) {
   const agentElection = yield* AgentElection
   const services = yield* Effect.context<
-    Effect.Services<ReturnType<typeof answer | typeof makeCoordinator> | Coordinator["duty"]> | Scope.Scope
+    Effect.Services<ReturnType<typeof answer | typeof makeCoordinator> | Coordinator["loop"]> | Scope.Scope
   >()
   const started = yield* Effect.cached(
-    Effect.tap(Effect.orDie(makeCoordinator(ledger, election, isEnabled)), ({ duty }) =>
-      agentElection.whileLeading(Effect.provideContext(duty, services))
+    Effect.tap(Effect.orDie(makeCoordinator(store, election, isEnabled)), ({ loop }) =>
+      agentElection.whileLeading(Effect.provideContext(loop, services))
     ).pipe(Effect.provideContext(services), Effect.uninterruptible)
   )
   const here: AskLeader = (request) =>
     Effect.provideContext(
       isEnabled()
-        ? Effect.flatMap(started, (coordinator) => answer(ledger, coordinator, request))
-        : onlyCheck(ledger, request),
+        ? Effect.flatMap(started, (coordinator) => answer(store, coordinator, request))
+        : onlyCheck(store, request),
       services
     )
   // Without the circuit breaker: it would refuse an operator for 10 s after the leader is back.
@@ -80,9 +80,9 @@ export const makeLeaderRequests = Effect.fnUntraced(function* (
 const isDryRun = (request: Request): boolean => request._tag === "begin" && request.request.dryRun === true
 
 /** The answer of a leader that is switched off. */
-const onlyCheck = Effect.fnUntraced(function* (ledger: Ledger, request: Request) {
+const onlyCheck = Effect.fnUntraced(function* (store: OperationStore, request: Request) {
   const plan =
-    request._tag === "begin" && isDryRun(request) ? yield* begin(ledger, request, request.request) : undefined
+    request._tag === "begin" && isDryRun(request) ? yield* begin(store, request, request.request) : undefined
   if (plan === undefined) return yield* new NotThere({ detail: switchedOff })
   return [{ ...plan, warnings: [switchedOff, ...plan.warnings] }]
 })
@@ -96,21 +96,25 @@ const untilDeposed = Effect.fnUntraced(function* ({ leadership }: Election["Serv
   return "it no longer leads"
 })
 
-const answer = Effect.fnUntraced(function* (ledger: Ledger, coordinator: Coordinator, request: Request) {
+const answer = Effect.fnUntraced(function* (
+  store: OperationStore,
+  coordinator: Coordinator,
+  request: Request
+) {
   const { between, forget, progress } = coordinator
   const show = Effect.fnUntraced(function* (node: string) {
-    return yield* progress(yield* find(ledger, node), yield* ledger.read)
+    return yield* progress(yield* find(store, node), yield* store.read)
   })
   switch (request._tag) {
     case "list": {
-      const all = yield* ledger.read
+      const all = yield* store.read
       return yield* Effect.forEach(all, (operation) => progress(operation, all))
     }
     case "show":
       return [yield* show(request.node)]
     case "begin": {
       const plan = yield* between(
-        Effect.tap(begin(ledger, request, request.request), (made) =>
+        Effect.tap(begin(store, request, request.request), (made) =>
           made === undefined || isDryRun(request) ? Effect.void : forget
         )
       )
@@ -119,9 +123,9 @@ const answer = Effect.fnUntraced(function* (ledger: Ledger, coordinator: Coordin
     }
     case "cancel":
       return [
-        yield* Effect.andThen(between(Effect.andThen(cancel(ledger, request), forget)), show(request.node))
+        yield* Effect.andThen(between(Effect.andThen(cancel(store, request), forget)), show(request.node))
       ]
     case "recommission":
-      return [yield* between(recommission(ledger, request))]
+      return [yield* between(recommission(store, request))]
   }
 })

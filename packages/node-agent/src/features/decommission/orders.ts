@@ -7,10 +7,10 @@ import { record, undrain } from "./advance.ts"
 import { DecommissionRefused } from "./api.ts"
 import { blankProgress, checkOperation } from "./checkOperation.ts"
 import { describeBlockers } from "./cli/describeProgress.ts"
-import type { Ledger, UnfinishedRestart } from "./Ledger.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
 import { planAgents } from "./newAgent.ts"
 import { changesMembers, commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
+import type { OperationStore, UnfinishedRestart } from "./OperationStore.ts"
 import { resolveNode } from "./resolveNode.ts"
 import type { DecommissionRequest, Progress } from "./responses.ts"
 
@@ -35,13 +35,13 @@ const refuseIfBlocked = (plan: Progress) =>
 
 /** Checks the request and stores it. Returns the plan; undefined when the request repeats an operation that is stored already. */
 export const begin = Effect.fnUntraced(function* (
-  ledger: Ledger,
+  store: OperationStore,
   { by, node }: Order,
   request: DecommissionRequest
 ) {
-  const all = yield* ledger.read
+  const all = yield* store.read
   const running = all.find(isUnderWay)
-  if (running !== undefined) return yield* repeat(ledger, running, { ...request, node, by })
+  if (running !== undefined) return yield* repeat(store, running, { ...request, node, by })
   const { acceptsLoss, acceptsUnchecked, allowsFewer, dryRun, isDead, replacement } = request
   const stored = all.find((other) => other.node === node && other.state === "done")
   if (replacement !== undefined && stored?.replacement?.name === replacement.name && hasLeft(stored))
@@ -59,11 +59,11 @@ export const begin = Effect.fnUntraced(function* (
   // Read last, since the check takes seconds. A restart in turn looks for operations before each command.
   const plan = {
     ...checked,
-    blockers: [...restartBlockers(yield* ledger.restart, node), ...checked.blockers]
+    blockers: [...restartBlockers(yield* store.restart, node), ...checked.blockers]
   }
   if (dryRun === true) return plan
   yield* refuseIfBlocked(plan)
-  yield* ledger.write(node, operation)
+  yield* store.write(node, operation)
   yield* record(operation, "begun")
   return plan
 })
@@ -80,7 +80,7 @@ const restartBlockers = (turn: UnfinishedRestart | null, node: string): Progress
 
 /** The same command again shows the operation, and may allow more than it did. */
 const repeat = Effect.fnUntraced(function* (
-  ledger: Ledger,
+  store: OperationStore,
   running: Operation,
   request: DecommissionRequest & Order
 ) {
@@ -98,10 +98,10 @@ const repeat = Effect.fnUntraced(function* (
   if (more.length === 0) return undefined
   const consent: Consent = { ...running.consent, ...Object.fromEntries(more.map((key) => [key, true])) }
   const survey = yield* (yield* MemberDrivers).groups.survey
-  const { plan } = yield* checkOperation({ ...running, consent }, { all: yield* ledger.read, survey })
+  const { plan } = yield* checkOperation({ ...running, consent }, { all: yield* store.read, survey })
   if (request.dryRun === true) return plan
   yield* refuseIfBlocked(plan)
-  yield* ledger.write(running.node, { ...running, consent, by: request.by })
+  yield* store.write(running.node, { ...running, consent, by: request.by })
   return undefined
 })
 
@@ -115,26 +115,26 @@ const isSame = ({ node, replacement, valkey }: Operation, request: DecommissionR
   )
 
 /** Turns the operation round. No step of the original is sent after this returns. */
-export const cancel = Effect.fnUntraced(function* (ledger: Ledger, { by, node }: Order) {
-  const operation = yield* find(ledger, node)
+export const cancel = Effect.fnUntraced(function* (store: OperationStore, { by, node }: Order) {
+  const operation = yield* find(store, node)
   if (operation.state === "done")
     return yield* refuse(
       `${commandOf(operation)} is done; coterie recommission ${node} takes the decision back, but adds no member`
     )
   if (operation.state !== "running") return
-  yield* ledger.write(node, { ...operation, state: "cancelling", by })
+  yield* store.write(node, { ...operation, state: "cancelling", by })
   yield* record({ ...operation, by }, "cancelling")
 })
 
 /** Forgets a finished decommission, and ends its drain. Also the way out of a cancel that cannot end, as its engine is gone. */
-export const recommission = Effect.fnUntraced(function* (ledger: Ledger, { by, node }: Order) {
-  const operation = yield* find(ledger, node)
+export const recommission = Effect.fnUntraced(function* (store: OperationStore, { by, node }: Order) {
+  const operation = yield* find(store, node)
   if (operation.state === "running")
     return yield* refuse(`${commandOf(operation)} is under way; add --cancel to that command`)
   if (!hasLeft(operation) && operation.state !== "cancelling")
     return yield* new NotThere({ detail: `${node} is not decommissioned` })
   yield* undrain(node, by)
-  yield* ledger.write(node)
+  yield* store.write(node)
   yield* record({ ...operation, by }, "taken back")
   const wasMember = changesMembers(operation)
   const followUps = wasMember
@@ -146,8 +146,8 @@ export const recommission = Effect.fnUntraced(function* (ledger: Ledger, { by, n
 })
 
 /** Fails with `NotThere` when the node has no operation. */
-export const find = Effect.fnUntraced(function* (ledger: Ledger, node: string) {
-  const operation = (yield* ledger.read).find((other) => other.node === node)
+export const find = Effect.fnUntraced(function* (store: OperationStore, node: string) {
+  const operation = (yield* store.read).find((other) => other.node === node)
   return (
     operation ??
     (yield* new NotThere({

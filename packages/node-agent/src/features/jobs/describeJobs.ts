@@ -57,12 +57,12 @@ const lastRun = (job: ReportedJob) => `${job.name}: ${outcomeOf(job)}`
 /** An overdue job is critical. A job whose last run went wrong, or that has no record, is a warning. */
 export const nagiosJobs = (jobs: ReadonlyArray<ReportedJob>, nowMillis: number): PluginResult => {
   const overdue = jobs.filter(({ isOverdue }) => isOverdue === true)
-  const troubled = jobs.filter(wentWrong)
+  const failed = jobs.filter(wentWrong)
   const [state, summary] =
     overdue.length > 0
       ? (["CRITICAL", overdue.map((job) => describeSuccess(job, nowMillis))] as const)
-      : troubled.length > 0
-        ? (["WARNING", troubled.map(lastRun)] as const)
+      : failed.length > 0
+        ? (["WARNING", failed.map(lastRun)] as const)
         : (["OK", jobs.map((job) => describeSuccess(job, nowMillis))] as const)
   const ages = jobs.flatMap(({ lastSuccess, name }) =>
     lastSuccess === null

@@ -9,8 +9,8 @@ import { Effect, Latch, Option, Result, Schedule, Schema, Semaphore } from "effe
 
 import { leaderUnavailable, LeaderUnavailable, MutationRefused } from "../../api/problems.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
-import { makeLedger } from "../decommission/Ledger.ts"
 import { commandOf, isUnderWay } from "../decommission/Operation.ts"
+import { makeOperationStore } from "../decommission/OperationStore.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { RestartRefused } from "./api.ts"
 import { drainsOf, progressFor } from "./core/progress.ts"
@@ -51,10 +51,10 @@ export const openTurns = Effect.gen(function* () {
     const detail = Result.isFailure(kept) ? kept.failure : "the agents keep no overrides"
     return (): Answer => Effect.fail(new MutationRefused({ detail }))
   }
-  const { duty, here } = yield* makeKeeper(makeStore(decisions, changeIntent))
+  const { loop, here } = yield* makeKeeper(makeStore(decisions, changeIntent))
   const calls = yield* PeerCalls
   yield* turnCall.serve(calls, here)
-  yield* agents.whileLeading(duty)
+  yield* agents.whileLeading(loop)
   const isTransient = Schema.is(LeaderUnavailable)
   const ask = askLeader(turnCall, { election, calls, here, patience: "2 seconds", isTransient })
   return (request: TurnRequest): Answer =>
@@ -73,7 +73,7 @@ const makeStore = (
   decisions: Decisions["Service"],
   changeIntent: NonNullable<Decisions["Service"]["changeIntent"]>
 ) => ({
-  operations: makeLedger(changeIntent).read,
+  operations: makeOperationStore(changeIntent).read,
   read: changeIntent("restart", (intent) => intent).pipe(
     Effect.mapError(problemOf),
     Effect.flatMap((intent) =>
@@ -105,7 +105,7 @@ const makeStore = (
 
 type Store = ReturnType<typeof makeStore>
 
-/** `here` answers a request at the leader; `duty` ends the turn of a runner that has gone silent. */
+/** `here` answers a request at the leader; `loop` ends the turn of a runner that has gone silent. */
 const makeKeeper = Effect.fnUntraced(function* (store: Store) {
   const lock = yield* Semaphore.make(1)
   const heard = Latch.makeUnsafe()
@@ -133,8 +133,8 @@ const makeKeeper = Effect.fnUntraced(function* (store: Store) {
   )
   const untilSilent = Effect.repeat(isHeardInTime, { while: (isHeard) => isHeard })
   // A new leader gives the runner its full time again. Without a restart, the loop sleeps.
-  const duty = Effect.andThen(hear, Effect.forever(Effect.all([heard.await, untilSilent, expire])))
-  return { here, duty }
+  const loop = Effect.andThen(hear, Effect.forever(Effect.all([heard.await, untilSilent, expire])))
+  return { here, loop }
 })
 
 const refuse = (detail: string) => new RestartRefused({ detail })

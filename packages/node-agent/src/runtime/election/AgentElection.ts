@@ -23,7 +23,7 @@ export class AgentElection extends Context.Service<
     readonly leaderlessMillis: Effect.Effect<number>
     /** The strategy's replicated register, not yet started. */
     readonly note: Layer.Layer<LeaderNote, AgentFailed, ClusterServices> | undefined
-    /** Runs the duty whenever this agent leads, until the scope closes. Without an election, every agent runs it. */
-    whileLeading(duty: Effect.Effect<void>): Effect.Effect<void, never, Scope.Scope>
+    /** Runs the task whenever this agent leads, until the scope closes. Without an election, every agent runs it. */
+    whileLeading(task: Effect.Effect<void>): Effect.Effect<void, never, Scope.Scope>
   }
 >()("@coterie/node-agent/runtime/election/AgentElection") {}

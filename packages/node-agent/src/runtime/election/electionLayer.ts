@@ -29,7 +29,7 @@ const noElection: AgentElection["Service"] = {
   clusterLeader: undefined,
   leaderlessMillis: Effect.succeed(0),
   note: undefined,
-  whileLeading: (duty) => Effect.asVoid(Effect.forkScoped(duty))
+  whileLeading: (task) => Effect.asVoid(Effect.forkScoped(task))
 }
 
 const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strategy: ElectionStrategy) {
@@ -48,8 +48,8 @@ const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strate
     clusterLeader,
     ...(yield* timeLeaderless(election)),
     note: strategy.note?.(config).pipe(Layer.provide(Layer.succeedContext(built))),
-    whileLeading: (duty) =>
-      campaign(duty).pipe(Effect.provideService(Election, election), Effect.forkScoped, Effect.asVoid)
+    whileLeading: (task) =>
+      campaign(task).pipe(Effect.provideService(Election, election), Effect.forkScoped, Effect.asVoid)
   }
   return service
 })

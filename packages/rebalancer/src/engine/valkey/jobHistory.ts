@@ -1,10 +1,10 @@
+import { afterFailure, explainFailure, type Backoff } from "./core/backoff.ts"
 /** What a mover remembers of its jobs: how large they may be, which keep failing, and what an operator should know. */
 import { routeOf } from "./core/cutJobs.ts"
 import { growthRatio, firstTrust, nextTrust, type Trust } from "./core/jobBytes.ts"
 import { type Experience, type Inspection, type JobRules } from "./core/jobLimits.ts"
 import type { PlacedJob } from "./core/nextStep.ts"
 import { firstJobKeys, nextJobKeys } from "./core/pause.ts"
-import { afterFailure, explainFailure, type Setback } from "./core/setbacks.ts"
 import { roomOf } from "./core/usage.ts"
 import type { JobEnd } from "./migrateJob.ts"
 import type { MoveProblem } from "./SlotMover.ts"
@@ -35,14 +35,14 @@ export interface JobHistory extends Experience {
 export const makeJobHistory = (rules: () => JobRules): JobHistory => {
   const keys = new Map<string, number>()
   const trust = new Map<string, Trust>()
-  const setbacks = new Map<string, Setback>()
+  const backoffs = new Map<string, Backoff>()
   let wait: Since | undefined
   let stuck: Since | undefined
   let failing: string | undefined
   return {
     keys,
     trust,
-    setbacks,
+    backoffs,
     begin: () => {
       keys.clear()
       trust.clear()
@@ -50,14 +50,14 @@ export const makeJobHistory = (rules: () => JobRules): JobHistory => {
     noteEnd: ({ failure, job, pauseMillis }, nowMillis) => {
       const route = routeOf(job)
       if (failure !== undefined) {
-        const setback = afterFailure(setbacks.get(route), explainFailure(job, failure), nowMillis)
-        setbacks.set(route, setback)
+        const backoff = afterFailure(backoffs.get(route), explainFailure(job, failure), nowMillis)
+        backoffs.set(route, backoff)
         // One failure may be a failover, but a missing right does not pass.
-        if (setback.failures > 1 || /NOPERM|NOAUTH|WRONGPASS/.test(failure)) failing = setback.problem
+        if (backoff.failures > 1 || /NOPERM|NOAUTH|WRONGPASS/.test(failure)) failing = backoff.problem
         return
       }
-      if (setbacks.get(route)?.problem === failing) failing = undefined
-      setbacks.delete(route)
+      if (backoffs.get(route)?.problem === failing) failing = undefined
+      backoffs.delete(route)
       stuck = undefined
       const allowed = keys.get(job.from) ?? firstJobKeys(rules().pauseMaxMillis)
       keys.set(job.from, nextJobKeys(allowed, { keys: job.keys, pauseMillis }, rules().pauseMaxMillis))
@@ -85,7 +85,7 @@ export const makeJobHistory = (rules: () => JobRules): JobHistory => {
       return sentence === undefined ? undefined : { sentence, isStuck: false }
     },
     forgetFailures: () => {
-      setbacks.clear()
+      backoffs.clear()
       stuck = failing = undefined
     }
   }

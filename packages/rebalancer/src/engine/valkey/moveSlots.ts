@@ -2,11 +2,11 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Result } from "effect"
 
+import { explainSlowJob } from "./core/backoff.ts"
 import type { SlotMove } from "./core/cutJobs.ts"
 import { type Inspection, jobLimits, type JobRules } from "./core/jobLimits.ts"
 import { findLargeKeys, type LargeKeys } from "./core/largeKeys.ts"
 import { type Dropped, giveUpAfter, nextStep, obstructedStep, type PlacedJob } from "./core/nextStep.ts"
-import { explainSlowJob } from "./core/setbacks.ts"
 import type { JobHistory } from "./jobHistory.ts"
 import type { Obstructed } from "./makeInspector.ts"
 import { type JobWorld, migrateJob } from "./migrateJob.ts"

@@ -11,7 +11,7 @@ export interface PeerChain {
   readonly name: string
   readonly chain: ReadonlyArray<Validity>
   readonly silence?: MemberSilence | undefined
-  /** It has trouble with its peers now, and they verify its certificate. */
+  /** It has problems with its peers now, and they verify its certificate. */
   readonly mustFitHost?: boolean | undefined
   /** At each new connection, its peers demand that its certificate names its host. */
   readonly isHostVerified?: boolean | undefined

@@ -22,9 +22,9 @@ export const currentPlans = Effect.fnUntraced(function* (
     const planned = plans.get(group)?.before.leader
     if (leader !== undefined && planned !== undefined && leader !== planned) plans.delete(group)
   }
-  const troubled = groups.filter((view) => plans.has(view.group) && silentVoters(view).length > 0)
+  const degraded = groups.filter((view) => plans.has(view.group) && silentVoters(view).length > 0)
   // Groups on the same nodes share one run of the planner.
-  for (const same of Map.groupBy(troubled, (view) => JSON.stringify(silentVoters(view))).values()) {
+  for (const same of Map.groupBy(degraded, (view) => JSON.stringify(silentVoters(view))).values()) {
     const known = [...nodes, { name: silentName, replicas: same.slice(0, 1).flatMap(silentVoters) }]
     const down = `${silentName} down`
     const now = byGroup(yield* locality.plan([down], known))

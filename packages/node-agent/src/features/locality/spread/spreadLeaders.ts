@@ -76,11 +76,11 @@ const followPlans = Effect.fnUntraced(function* (
   const here = () => Effect.sync(() => current)
   yield* planCall.serve(calls, here)
   const askForPlan = askLeader(planCall, { election, calls, here })
-  const duty = Effect.ensuring(
+  const loop = Effect.ensuring(
     makePlans(surroundings, Duration.toMillis(maxDetour), (plan) => void (current = plan)),
     Effect.sync(() => void (current = null))
   )
-  yield* Effect.forkScoped(Effect.provideService(campaign(duty), Election, election))
+  yield* Effect.forkScoped(Effect.provideService(campaign(loop), Election, election))
 
   let hasPlan = false
   /** Without any plan, leaders would return to their fastest places. So until the next plan they are wanted where they are. */

@@ -15,11 +15,11 @@ import type { View } from "../core/Order.ts"
 import { orderOf } from "../core/orderOf.ts"
 import { progressFor, progressOfCommand, selectNodes } from "../core/progress.ts"
 import { type RestartProgress, RestartReport } from "../responses.ts"
-import { makeAgentsSite } from "./agentsSite.ts"
+import { makeAgentsBackend } from "./agentsBackend.ts"
 import { askLeavingNode, askRestart } from "./askAgents.ts"
 import { holdTurn } from "./holdTurn.ts"
+import type { RestartBackend } from "./RestartBackend.ts"
 import { checkPlan, showPlan } from "./showPlan.ts"
-import type { Site } from "./Site.ts"
 import { type Run, takeSteps } from "./takeSteps.ts"
 
 /** What was asked for on the command line. */
@@ -59,10 +59,10 @@ export const restart = Effect.fnUntraced(
         "the command is missing; for example: coterie restart -- ssh {host} systemctl restart etcd"
       )
     if (!wantsEngine(engine)) return yield* withAgents(wanted, template)
-    const { openEngineSite } = yield* Effect.promise(() => import("./engineSite.ts"))
-    const { site, view } = yield* openEngineSite(features, engine, template)
+    const { openEngineBackend } = yield* Effect.promise(() => import("./engineBackend.ts"))
+    const { backend, view } = yield* openEngineBackend(features, engine, template)
     const { names, runFrom } = yield* prepare(wanted, template, view)
-    const run = runFrom(site, { done: [], left: names })
+    const run = runFrom(backend, { done: [], left: names })
     return yield* dryRun ? showPlan(run) : Effect.andThen(checkPlan(run), restartAll(run))
   },
   Effect.scoped,
@@ -76,23 +76,23 @@ const forget = Effect.flatMap(
 )
 
 const withAgents = Effect.fnUntraced(function* (wanted: Wanted, template: ReadonlyArray<string>) {
-  const site = makeAgentsSite()
-  const { names, runFrom } = yield* prepare(wanted, template, yield* orEngine(site.read("thorough")))
+  const backend = makeAgentsBackend()
+  const { names, runFrom } = yield* prepare(wanted, template, yield* orEngine(backend.read("thorough")))
   const { unfinished } = yield* askRestart((routes) => routes.show())
   const expected = progressFor(names, unfinished)
   const isTaken = unfinished?.silentMs !== undefined
   if (wanted.dryRun) {
     if (typeof expected === "string") return yield* refused(expected)
-    yield* showPlan(runFrom(site, expected))
+    yield* showPlan(runFrom(backend, expected))
     const leaving = yield* askLeavingNode
     if (leaving !== undefined)
       return yield* refused(`${leaving} is being decommissioned or replaced; wait for that`)
     return yield* isTaken ? refused(`${unfinished.by} is restarting nodes`) : Effect.void
   }
   // The claim replaces an unfinished restart of other nodes, so a refusal must come before it.
-  if (typeof expected !== "string") yield* checkPlan(runFrom(site, expected))
+  if (typeof expected !== "string") yield* checkPlan(runFrom(backend, expected))
   const { progress, save } = yield* holdTurn(names, wanted.wait)
-  const run = runFrom({ ...site, save }, progress)
+  const run = runFrom({ ...backend, save }, progress)
   if (run.order.done.length > 0)
     yield* note(printable(`an earlier run has restarted ${fewOf(run.order.done)}; --cancel forgets that`))
   if (run.order.ran !== undefined)
@@ -117,10 +117,10 @@ const prepare = Effect.fnUntraced(function* (wanted: Wanted, template: ReadonlyA
     .update(JSON.stringify([by, template]))
     .digest("hex")
     .slice(0, 16)
-  const runFrom = <R>(site: Site<R>, stored: RestartProgress): Run<R> => {
+  const runFrom = <R>(backend: RestartBackend<R>, stored: RestartProgress): Run<R> => {
     const progress = progressOfCommand(stored, hash)
     return {
-      site,
+      backend,
       commands,
       limit,
       view,

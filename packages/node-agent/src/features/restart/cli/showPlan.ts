@@ -41,7 +41,7 @@ const missingPrograms = <R>({ commands, order }: Run<R>): ReadonlyArray<string> 
   order.left.flatMap((node) => whyNotRunnable(commands.get(node) ?? []) ?? [])
 
 /** Leaders restart last, so a missing right would otherwise show only after all others have restarted. */
-const checkHandOvers = Effect.fnUntraced(function* <R>({ order, site, view }: Run<R>) {
+const checkHandOvers = Effect.fnUntraced(function* <R>({ order, backend, view }: Run<R>) {
   const moves = planTurns({ ...order, acceptsUnchecked: true }, atBest(view)).flatMap((turn) => turn.moves)
   const firstMoves = Map.groupBy(moves, ({ group }) => titleOf(group))
   const results = yield* Effect.forEach(
@@ -51,7 +51,12 @@ const checkHandOvers = Effect.fnUntraced(function* <R>({ order, site, view }: Ru
       return Effect.result(
         to === undefined || group.leader === undefined
           ? Effect.succeed([])
-          : site.checkHandOver({ reading: view.reading, group, to, acceptsUnchecked: order.acceptsUnchecked })
+          : backend.checkHandOver({
+              reading: view.reading,
+              group,
+              to,
+              acceptsUnchecked: order.acceptsUnchecked
+            })
       )
     },
     { concurrency: 8 }

@@ -15,13 +15,13 @@ import type { Order, View } from "../core/Order.ts"
 import { countTurns, type PlannedTurn } from "../core/planTurns.ts"
 import { stoppedAt } from "../core/progress.ts"
 import type { RestartProgress } from "../responses.ts"
+import type { RestartBackend } from "./RestartBackend.ts"
 import { runProgram } from "./runProgram.ts"
-import type { Site } from "./Site.ts"
 import { NotYet, patiently, timedOut } from "./waiting.ts"
 
 /** A restart while it runs. */
 export interface Run<R> {
-  readonly site: Site<R>
+  readonly backend: RestartBackend<R>
   /** By node. */
   readonly commands: ReadonlyMap<string, ReadonlyArray<string>>
   /** Maximum time for each step. */
@@ -50,7 +50,7 @@ export const takeSteps = <R>(run: Run<R>) => {
     const isOver = at === undefined && displaced(run.order, run.view).length === 0
     return [
       ...(done.length === 0 ? [] : [`restarted ${listed(done)}`]),
-      ...(isOver ? [] : [where + run.site.howToGoOn(run.order, run.view)])
+      ...(isOver ? [] : [where + run.backend.howToGoOn(run.order, run.view)])
     ].join("\n")
   }
   return Effect.repeat(takeStep(run), { until: (isDone) => isDone }).pipe(
@@ -98,7 +98,7 @@ const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
       reason: failures.find((one) => one !== undefined) ?? "the new leaders are settling"
     })
   }
-  if (step._tag === "Run") yield* run.site.confirm?.(step.turn, run.order, run.view) ?? Effect.void
+  if (step._tag === "Run") yield* run.backend.confirm?.(step.turn, run.order, run.view) ?? Effect.void
   return step
 })
 
@@ -107,7 +107,7 @@ const look = Effect.fnUntraced(function* <R>(run: Run<R>, reading: "fresh" | "th
     runId === undefined ? [] : [[name, runId] as const]
   )
   run.runIds = { ...run.runIds, ...Object.fromEntries(known) }
-  const read = yield* Effect.result(run.site.read(reading))
+  const read = yield* Effect.result(run.backend.read(reading))
   const sample = sampleOf(Result.getOrUndefined(read), yield* monotonicMillis)
   run.order = { ...run.order, samples: [...(run.order.samples ?? []), sample] }
   run.view = yield* Effect.fromResult(read)
@@ -127,7 +127,7 @@ const save = Effect.fnUntraced(function* <R>(
   limit = run.limit
 ) {
   const progress = { ...run.progress, ...change }
-  yield* run.site.save?.(progress, limit) ?? Effect.void
+  yield* run.backend.save?.(progress, limit) ?? Effect.void
   run.progress = progress
 })
 
@@ -135,7 +135,7 @@ const save = Effect.fnUntraced(function* <R>(
 const handOver = Effect.fnUntraced(function* <R>(run: Run<R>, move: Move) {
   const title = titleOf(move.group)
   const result = yield* Effect.result(
-    run.site.handOver({
+    run.backend.handOver({
       ...move,
       acceptsUnchecked: run.order.acceptsUnchecked,
       warn: (sentence) => note(printable(`  note: ${sentence}`))

@@ -40,13 +40,13 @@ export const nodesOf = ({ groups, members: all }: EngineReading): ReadonlyArray<
       port: /:(\d+)\/?$/.exec(members[0]?.address ?? "")?.[1],
       answers: members.every(({ silence }) => silence === undefined),
       runId: runIds.length === members.length ? runIds.join(" ") : undefined,
-      trouble: troubleOf(name, members, groups),
+      trouble: problemOf(name, members, groups),
       leadCount: groups.filter(({ leader }) => leader === name).length,
       transfers: []
     }
   })
 
-const troubleOf = (
+const problemOf = (
   name: string,
   members: ReadonlyArray<EngineMember>,
   groups: ReadonlyArray<ReplicaGroup>

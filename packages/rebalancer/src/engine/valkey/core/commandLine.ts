@@ -6,7 +6,7 @@ import type { ServerVersion } from "./settings.ts"
 export const clientOf = ({ name }: ServerVersion): string => (name === "Valkey" ? "valkey-cli" : "redis-cli")
 
 /** The client's options for an address. */
-export const hostAndPort = (address: string): string => {
+export const addressFlags = (address: string): string => {
   if (address.startsWith("/")) return `-s ${quote(address)}`
   const { host, port } = parseAddress(address)
   return `-h ${quote(host)} -p ${port}`

@@ -1,6 +1,6 @@
 /** The command lines with which a person moves slots by hand: what a server's version offers. */
 import type { PrimaryView } from "./clusterView.ts"
-import { clientOf, hostAndPort, quote } from "./commandLine.ts"
+import { clientOf, addressFlags, quote } from "./commandLine.ts"
 import { routeOf, type SlotMove } from "./cutJobs.ts"
 import { moveKeyByKey } from "./moveKeyByKey.ts"
 import { parseAddress } from "./replies.ts"
@@ -45,7 +45,7 @@ export const handCommands = (
 
 const commandFor = (source: PrimaryView, target: PrimaryView, slots: ReadonlyArray<number>): string => {
   const [atSource, atTarget] = [source, target].map(
-    ({ address }) => `${clientOf(source.version)} -e ${hostAndPort(address)}`
+    ({ address }) => `${clientOf(source.version)} -e ${addressFlags(address)}`
   )
   const ranges = toRanges(slots)
     .map(({ first, last }) => `${first} ${last}`)

@@ -1,3 +1,4 @@
+import { isGivenUp, type Backoff } from "./backoff.ts"
 /** What the next jobs may do, from a fresh reading of the cluster and from what earlier jobs showed. */
 import type { ClusterView, PrimaryView } from "./clusterView.ts"
 import { type Hold, type JobLimits, routeOf, type SlotMove } from "./cutJobs.ts"
@@ -5,7 +6,6 @@ import { howToMakeRoom } from "./drainFit.ts"
 import { allowedBytes, firstTrust, type Trust } from "./jobBytes.ts"
 import { firstJobKeys, slotKeysMax } from "./pause.ts"
 import { type SlotWait, waitBetween } from "./readiness.ts"
-import { isGivenUp, type Setback } from "./setbacks.ts"
 import type { Reading } from "./slotLoads.ts"
 import type { MemoryRules } from "./usage.ts"
 
@@ -25,7 +25,7 @@ export interface Experience {
   /** By source shard. */
   readonly trust: ReadonlyMap<string, Trust>
   /** By `routeOf`. */
-  readonly setbacks: ReadonlyMap<string, Setback>
+  readonly backoffs: ReadonlyMap<string, Backoff>
 }
 
 /** The options that limit jobs. */
@@ -46,9 +46,9 @@ export const jobLimits = (inspection: Inspection, experience: Experience, rules:
     return allowedBytes({ source, target }, experience.trust.get(from) ?? firstTrust, rules)
   }
   const holdOf = (move: SlotMove): Hold | undefined => {
-    const [setback, target] = [experience.setbacks.get(routeOf(move)), primaries.get(move.to)]
-    if (setback !== undefined && setback.retryAtMillis > reading.atMillis)
-      return { kind: isGivenUp(setback) ? "givenUp" : "backoff", reason: setback.problem }
+    const [backoff, target] = [experience.backoffs.get(routeOf(move)), primaries.get(move.to)]
+    if (backoff !== undefined && backoff.retryAtMillis > reading.atMillis)
+      return { kind: isGivenUp(backoff) ? "givenUp" : "backoff", reason: backoff.problem }
     if (target === undefined) return undefined
     const wait = waitBetween(waits, move.from, move.to)
     if (wait !== undefined) return { kind: "unfit", reason: wait.sentence }

@@ -1,6 +1,6 @@
 /** A primary gets slots only when it can serve them as their source does. */
 import type { PrimaryView } from "./clusterView.ts"
-import { clientOf, hostAndPort } from "./commandLine.ts"
+import { clientOf, addressFlags } from "./commandLine.ts"
 import { readsDataOf } from "./settings.ts"
 
 /** Why a primary gets no slots from some shards. */
@@ -92,7 +92,7 @@ const checkFunctions: Check = (target, source) => {
   const client = clientOf(source.version)
   return (
     `from ${source.address}: it lacks ${missing}; to copy the libraries: ` +
-    `${client} ${hostAndPort(source.address)} -D '' --raw FUNCTION DUMP | ${client} ${hostAndPort(target.address)} -X dump FUNCTION RESTORE dump REPLACE`
+    `${client} ${addressFlags(source.address)} -D '' --raw FUNCTION DUMP | ${client} ${addressFlags(target.address)} -X dump FUNCTION RESTORE dump REPLACE`
   )
 }
 
@@ -119,7 +119,7 @@ const checkReplica: Check = (target, _, owners) => {
   if (lacking !== undefined && (expectsReplicas || target.isNewcomer))
     return (
       `${expectsReplicas ? "" : `in its first ${newcomerSeconds} s `}while ${lacking.address} has no replica; to make it that replica: ` +
-      `${clientOf(target.version)} ${hostAndPort(target.address)} CLUSTER REPLICATE ${lacking.id}; to give it slots now: ${overrule}`
+      `${clientOf(target.version)} ${addressFlags(target.address)} CLUSTER REPLICATE ${lacking.id}; to give it slots now: ${overrule}`
     )
   if (!expectsReplicas) return undefined
   return target.listedReplicas > 0

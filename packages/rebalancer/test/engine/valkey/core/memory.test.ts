@@ -1,6 +1,7 @@
 import * as fc from "fast-check"
 import { assert, describe, it } from "vitest"
 
+import { explainSlowJob } from "../../../../src/engine/valkey/core/backoff.ts"
 import type { PrimaryView } from "../../../../src/engine/valkey/core/clusterView.ts"
 import { findDrainRefusal } from "../../../../src/engine/valkey/core/drainFit.ts"
 import {
@@ -9,7 +10,6 @@ import {
   growthRatio,
   nextTrust
 } from "../../../../src/engine/valkey/core/jobBytes.ts"
-import { explainSlowJob } from "../../../../src/engine/valkey/core/setbacks.ts"
 import { estimateMemory } from "../../../../src/engine/valkey/core/slotMemory.ts"
 import { readUsage, roomOf, type Usage } from "../../../../src/engine/valkey/core/usage.ts"
 

@@ -23,10 +23,10 @@ const refused = ({ name, silence }: PeerChain, explains: ReadonlyArray<string>) 
 const signedPeers = ({ peers }: PeerFacts): ReadonlyArray<PeerChain & { readonly leaf: Validity }> =>
   peers.flatMap((peer) => (peer.chain[0]?.signer === undefined ? [] : [{ ...peer, leaf: peer.chain[0] }]))
 
-const troubledPeers = (facts: PeerFacts) =>
+const peersWithProblems = (facts: PeerFacts) =>
   signedPeers(facts).filter(({ mustFitHost }) => mustFitHost === true)
 
-const onlyInTrouble =
+const onlyWithProblems =
   "Coterie reads the certificate at the peer port of a member that lacks a connection to its peers."
 
 /** The rule about their end. */
@@ -83,7 +83,7 @@ const usage: PeerRule = (engine, explains) =>
     code: `${engine}.peerCertificateUsage`,
     level: "problem",
     detect: (facts: PeerFacts) =>
-      troubledPeers(facts)
+      peersWithProblems(facts)
         .filter(({ leaf }) => leaf.lacksUsage === true)
         .map((peer) => refused(peer, explains)),
     summary: ({ members }) =>
@@ -92,7 +92,7 @@ const usage: PeerRule = (engine, explains) =>
     page: {
       meaning:
         "A member uses its peer certificate as a server and as a client, but the certificate allows only one of the two.",
-      seen: onlyInTrouble,
+      seen: onlyWithProblems,
       remedy: "Issue a certificate with the extended key usages `serverAuth` and `clientAuth`."
     }
   })
@@ -102,7 +102,7 @@ const early: PeerRule = (engine, explains) =>
     code: `${engine}.peerCertificateEarly`,
     level: "problem",
     detect: (facts: PeerFacts) =>
-      troubledPeers(facts)
+      peersWithProblems(facts)
         .filter(({ leaf }) => leaf.fromMillis > facts.nowMillis)
         .map((peer) => refused(peer, explains)),
     summary: ({ members }) =>
@@ -111,7 +111,7 @@ const early: PeerRule = (engine, explains) =>
     page: {
       meaning:
         "A member's peer certificate becomes valid only in the future, so the other members refuse it.",
-      seen: `${onlyInTrouble} It judges by its own clock.`,
+      seen: `${onlyWithProblems} It judges by its own clock.`,
       remedy: "Correct the clocks of the members and of the CA, or issue the certificate anew."
     }
   })
@@ -122,7 +122,7 @@ const authority: PeerRule = (engine) =>
     code: `${engine}.peerCertificateAuthority`,
     level: "problem",
     detect: (facts: PeerFacts) =>
-      troubledPeers(facts).flatMap(({ leaf, name }) => {
+      peersWithProblems(facts).flatMap(({ leaf, name }) => {
         const signed = signedPeers(facts)
         const others = namesOf(signed.filter((other) => other.leaf.signer !== leaf.signer))
         return 2 * others.length >= signed.length ? [{ members: [name], others }] : []
@@ -133,7 +133,7 @@ const authority: PeerRule = (engine) =>
     page: {
       meaning:
         "A member's peer certificate is from another CA than those of the other members. They refuse it unless they trust both CAs.",
-      seen: onlyInTrouble,
+      seen: onlyWithProblems,
       remedy:
         "Issue all peer certificates from the CA that the members trust, or have every member trust both CAs."
     }

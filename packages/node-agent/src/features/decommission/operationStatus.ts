@@ -10,7 +10,7 @@ import { livingAgents } from "../../runtime/peers/gather.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { decommissionStatus } from "./status.ts"
 
-const Bulletin = Schema.Struct({
+const OperationStatus = Schema.Struct({
   /** The node of the operation under way. */
   leaving: Schema.optionalKey(Schema.String),
   decommissioned: Schema.Array(Schema.String),
@@ -18,9 +18,9 @@ const Bulletin = Schema.Struct({
   notes: Schema.Array(Schema.String)
 })
 /** What every node knows of the operations. */
-export type Bulletin = typeof Bulletin.Type
+export type OperationStatus = typeof OperationStatus.Type
 
-const empty: Bulletin = { decommissioned: [], problems: [], notes: [] }
+const empty: OperationStatus = { decommissioned: [], problems: [], notes: [] }
 
 /** Versions begin with the leader's term, so a later leader's win. Terms of Kubernetes have 41 bits, and a version has room for 53. */
 const firstVersionOf = (term: number): number => term * (term < 2 ** 33 ? 2 ** 20 : 2 ** 10)
@@ -28,13 +28,17 @@ const firstVersionOf = (term: number): number => term * (term < 2 ** 33 ? 2 ** 2
 /** Time for a command that watches through this agent to see the end. */
 const farewell = "3 seconds"
 
-/** Shows the bulletin in `status` until the scope closes. Returns how the leader of a term publishes it. */
-export const openBulletin = Effect.gen(function* () {
+/** Shows the operations in `status` until the scope closes. Returns how the leader of a term publishes them. */
+export const shareOperationStatus = Effect.gen(function* () {
   const status = yield* Status
   const { members } = yield* Membership
   const { agents } = yield* PeerNetwork
   const document = yield* Effect.mapError(
-    VersionedDocument.make({ name: "decommission", schema: Bulletin, initial: { value: empty, version: 0 } }),
+    VersionedDocument.make({
+      name: "decommission",
+      schema: OperationStatus,
+      initial: { value: empty, version: 0 }
+    }),
     ({ message }) => new AgentFailed({ key: "decommission.enabled", detail: message })
   )
   const current = Effect.map(document.current, ({ value }) => value)
@@ -63,10 +67,10 @@ export const openBulletin = Effect.gen(function* () {
   yield* Effect.forkScoped(stopOnceDecommissioned(Stream.map(document.changes, ({ value }) => value)), {
     startImmediately: true
   })
-  return Effect.fnUntraced(function* (term: number, bulletin: Bulletin) {
+  return Effect.fnUntraced(function* (term: number, next: OperationStatus) {
     const { value, version } = yield* document.current
-    if (Schema.toEquivalence(Bulletin)(value, bulletin) && version >= firstVersionOf(term)) return
-    yield* Effect.ignore(document.replace(bulletin, Math.max(version + 1, firstVersionOf(term))), {
+    if (Schema.toEquivalence(OperationStatus)(value, next) && version >= firstVersionOf(term)) return
+    yield* Effect.ignore(document.replace(next, Math.max(version + 1, firstVersionOf(term))), {
       log: "Warn"
     })
   })
@@ -79,13 +83,13 @@ const stillListed = (voter: string): string =>
  * Only a process that saw itself leave stops: one that is started again afterwards stays up and not ready, or its supervisor would restart it for
  * ever. A voter stays while it is listed, as the others still count on its vote.
  */
-const stopOnceDecommissioned = Effect.fnUntraced(function* (bulletins: Stream.Stream<Bulletin>) {
+const stopOnceDecommissioned = Effect.fnUntraced(function* (changes: Stream.Stream<OperationStatus>) {
   const { agents } = yield* PeerNetwork
   const health = yield* Health
   const { self } = agents.part
   const unlisted = Stream.filter(agents.changes, ({ list }) => !voterIds(list).includes(self))
-  yield* bulletins.pipe(
-    // Not by `leaving`: a node pulls only the latest bulletin, and may never see that of a short operation.
+  yield* changes.pipe(
+    // Not by `leaving`: a node pulls only the latest version, and may never see that of a short operation.
     Stream.dropWhile(({ decommissioned }) => decommissioned.includes(self)),
     Stream.switchMap(({ decommissioned }) => (decommissioned.includes(self) ? unlisted : Stream.empty)),
     Stream.take(1),

@@ -13,13 +13,13 @@ import { openEngine, urlOfMember } from "../../../survey/openEngine.ts"
 import { displaced } from "../core/nextStep.ts"
 import { nodesOf } from "../core/nodesOf.ts"
 import type { Order, View } from "../core/Order.ts"
-import type { Site } from "./Site.ts"
+import type { RestartBackend } from "./RestartBackend.ts"
 
 /** Maximum number of handovers that a restart prints when it stops. */
 const printedMovesMax = 10
 
-/** The site, and its first view. Refuses while slots move, since nothing here could hold the next move back. */
-export const openEngineSite = Effect.fnUntraced(function* (
+/** The backend, and its first view. Refuses while slots move, since nothing here could hold the next move back. */
+export const openEngineBackend = Effect.fnUntraced(function* (
   features: ReadonlyArray<Feature>,
   flags: EngineFlags,
   template: ReadonlyArray<string>
@@ -37,7 +37,7 @@ export const openEngineSite = Effect.fnUntraced(function* (
     obstacle,
     chooserOf: () => chooser
   })
-  const site: Site<never> = {
+  const backend: RestartBackend<never> = {
     read: (wanted) =>
       (wanted === "fresh"
         ? Effect.map(engine.fresh, (reading) => viewOf(reading))
@@ -52,7 +52,7 @@ export const openEngineSite = Effect.fnUntraced(function* (
       Effect.fail(new HandOverFailed({ kind: "refused", detail: "the engine cannot hand over" })),
     howToGoOn: howToGoOn(contact, flags, template)
   }
-  return { site, view: viewOf(engine.reading) }
+  return { backend, view: viewOf(engine.reading) }
 })
 
 /** The commands for the remaining nodes, and for the leaders that have not returned. */

@@ -15,7 +15,7 @@ export interface SlowList<E> {
 }
 
 /** One listing runs at a time, to its end, for all who ask meanwhile. Who has waited for `patience` gets the last list, if there is one. */
-export const makePromptList = <E>({
+export const makeCachedListing = <E>({
   isAwake,
   list,
   patience

@@ -4,7 +4,7 @@
  * A `Map` or `Set` with such a turnover links each of its tables to the next. Every call then reaches the old generation of the heap, and collecting
  * it there costs more than the call.
  */
-export class Slots<A> {
+export class Slab<A> {
   readonly #values: Array<A | undefined> = []
   readonly #free: Array<number> = []
 

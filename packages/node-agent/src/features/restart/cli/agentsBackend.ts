@@ -13,7 +13,7 @@ import { GroupTransferApi, StepDownApi } from "../../groups/api.ts"
 import type { Order, Turn, View } from "../core/Order.ts"
 import type { RestartFacts, RestartNode } from "../responses.ts"
 import { askOkToStop, askRestart } from "./askAgents.ts"
-import type { Site } from "./Site.ts"
+import type { RestartBackend } from "./RestartBackend.ts"
 import { NotYet } from "./waiting.ts"
 
 /** What asking an agent needs. */
@@ -22,7 +22,7 @@ export type Asking = Effect.Services<ReturnType<typeof askOkToStop>>
 const transferTime = Duration.seconds(60)
 
 /** The agent that answers may be upgraded during the restart, so each answer says anew whether it has the facts to plan with. */
-export const makeAgentsSite = (): Site<Asking> => {
+export const makeAgentsBackend = (): RestartBackend<Asking> => {
   let routes: ReadonlyMap<string, RestartFacts["routes"][number]> | undefined
   const routeOf = (group: ReplicaGroup) => routes?.get(titleOf(group))
   const chooserOf: View["chooserOf"] = (group) => {

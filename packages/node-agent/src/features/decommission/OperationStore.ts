@@ -19,20 +19,20 @@ export type UnfinishedRestart = typeof UnfinishedRestart.Type
 const StoredRestart = Schema.toCodecJson(Schema.NullOr(UnfinishedRestart))
 
 /** All fail with `LeaderUnavailable` unless this agent leads. */
-export interface Ledger {
+export interface OperationStore {
   /** Oldest first; at most one is under way, and each node has at most one. */
-  readonly read: Effect.Effect<ReadonlyArray<Operation>, LedgerFailure>
+  readonly read: Effect.Effect<ReadonlyArray<Operation>, StoreFailure>
   /** The rolling restart that is not finished, if there is one. */
-  readonly restart: Effect.Effect<UnfinishedRestart | null, LedgerFailure>
+  readonly restart: Effect.Effect<UnfinishedRestart | null, StoreFailure>
   /** Replaces the node's operation; without one, forgets it. */
-  write(node: string, operation?: Operation): Effect.Effect<void, LedgerFailure>
+  write(node: string, operation?: Operation): Effect.Effect<void, StoreFailure>
   /** Replaces the stored list of agents, and returns it once it is confirmed. The same list is not written. */
-  changeList(next: (stored: StoredList) => StoredList): Effect.Effect<StoredList, LedgerFailure>
+  changeList(next: (stored: StoredList) => StoredList): Effect.Effect<StoredList, StoreFailure>
 }
 
 type StoredList = typeof AgentList.Type | undefined
 
-type LedgerFailure = LeaderUnavailable | MutationRefused
+type StoreFailure = LeaderUnavailable | MutationRefused
 
 const Stored = Schema.toCodecJson(Schema.Array(Operation))
 
@@ -43,8 +43,10 @@ const listIn = (intent: Schema.Json): StoredList =>
 /** The overrides share 32 KiB. A node that is forgotten here keeps its drain, if it has one. */
 const finishedMax = 16
 
-/** The ledger in the operators' overrides. */
-export const makeLedger = (changeIntent: NonNullable<Decisions["Service"]["changeIntent"]>): Ledger => {
+/** Keeps the operations in the operators' overrides. */
+export const makeOperationStore = (
+  changeIntent: NonNullable<Decisions["Service"]["changeIntent"]>
+): OperationStore => {
   const change = (next: (intent: Schema.Json) => Schema.Json) =>
     Effect.mapError(changeIntent("decommission", next), problemOf)
   const read = Effect.flatMap(
@@ -86,5 +88,5 @@ export const makeLedger = (changeIntent: NonNullable<Decisions["Service"]["chang
   }
 }
 
-const problemOf = (error: DecisionRefused | DecisionsUnavailable): LedgerFailure =>
+const problemOf = (error: DecisionRefused | DecisionsUnavailable): StoreFailure =>
   error._tag === "DecisionRefused" ? new MutationRefused({ detail: error.detail }) : leaderUnavailable(error)

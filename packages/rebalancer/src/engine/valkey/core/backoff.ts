@@ -2,7 +2,7 @@
 import type { PlacedJob } from "./nextStep.ts"
 
 /** The jobs from one shard to another that failed in a row. */
-export interface Setback {
+export interface Backoff {
   readonly failures: number
   /** The cause of the last failure and its remedy, in one sentence. */
   readonly problem: string
@@ -17,8 +17,8 @@ const firstRetryMillis = 500
 const firstRestMillis = 30_000
 const longestRestMillis = 900_000
 
-/** The setback after one more failure. From the fourth failure on, the wait is 30 s, and doubles up to 15 minutes. */
-export const afterFailure = (before: Setback | undefined, problem: string, nowMillis: number): Setback => {
+/** The backoff after one more failure. From the fourth failure on, the wait is 30 s, and doubles up to 15 minutes. */
+export const afterFailure = (before: Backoff | undefined, problem: string, nowMillis: number): Backoff => {
   const failures = (before?.failures ?? 0) + 1
   const waitMillis =
     failures < failuresMax
@@ -28,7 +28,7 @@ export const afterFailure = (before: Setback | undefined, problem: string, nowMi
 }
 
 /** Whether the moves are given up until `retryAtMillis`, instead of being waited for. */
-export const isGivenUp = ({ failures }: Setback): boolean => failures >= failuresMax
+export const isGivenUp = ({ failures }: Backoff): boolean => failures >= failuresMax
 
 /** What a failed job means for an operator. `detail` is in the server's words. */
 export const explainFailure = (
