@@ -113,8 +113,7 @@ export const runShards = async <
     signal: [(value) => Predicate.hasProperty(value, "addEventListener"), "an AbortSignal"]
   })
   const { logger, signal } = input
-  const shutdownHook =
-    signal === undefined ? untilProcessStops(2 * Duration.toMillis(options.handOver)) : undefined
+  const hook = signal === undefined ? untilProcessStops(2 * Duration.toMillis(options.handOver)) : undefined
   const stopCalled = Deferred.makeUnsafe<void>()
   const started =
     Promise.withResolvers<RunningShards<Asked, Answer, Failure, ReadQuestion, ReadAnswer, Answers>>()
@@ -138,7 +137,7 @@ export const runShards = async <
     const quiet = Effect.all([caller.quietFor(quietTime), reader.quietFor(quietTime)], { concurrency: 2 })
     const linger = Effect.raceFirst(Deferred.await(stopCalled), Effect.asVoid(quiet))
     return Effect.onInterrupt(Effect.never, () =>
-      Effect.andThen(standAside, leave(shutdownHook?.programListens() === true ? linger : Effect.void))
+      Effect.andThen(standAside, leave(hook?.programListens() === true ? linger : Effect.void))
     )
   }).pipe(
     Effect.provide(Layer.provideMerge(shardsAt(options, asyncAdapter(input, ended)), layerLogger(logger)))
@@ -149,7 +148,7 @@ export const runShards = async <
     yield* Effect.raceAllFirst([
       Fiber.await(fiber),
       Deferred.await(stopCalled),
-      untilAborted(signal ?? shutdownHook?.signal)
+      untilAborted(signal ?? hook?.signal)
     ])
     // In a later turn: `stop()` may have been called from the work that is to be interrupted.
     yield* Effect.yieldNow
@@ -158,7 +157,7 @@ export const runShards = async <
     // Does nothing once it has started.
     if (Exit.isFailure(exit)) started.reject(Cause.squash(exit.cause))
     end()
-    shutdownHook?.ended()
+    hook?.ended()
   })
   Effect.runFork(untilEnd)
   return started.promise

@@ -15,7 +15,7 @@ import {
   type OpenRequests,
   unsendableQuestion
 } from "../calls/openRequests.ts"
-import { Slots } from "../calls/Slab.ts"
+import { Slab } from "../calls/Slab.ts"
 import { decodeThrown, decodeValue, describeThrown, type Encoded, encodeValue } from "../calls/values.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { ShardCallFailed } from "../ShardCallFailed.ts"
@@ -94,7 +94,7 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
     clock,
     alarm: makeAlarm(clock, (nowMillis) => wakeDue(calls, nowMillis)),
     wakeMillis: Infinity,
-    open: new Slots(),
+    open: new Slab(),
     openBytes: 0,
     requests: makeOpenRequests("calls"),
     channels: makeOpenRequests("streams and connections"),
@@ -142,7 +142,7 @@ interface Calls {
   /** Rings at `wakeMillis`, when the earliest call may be due. */
   readonly alarm: Alarm
   wakeMillis: number
-  readonly open: Slots<Call>
+  readonly open: Slab<Call>
   /** Size of the open calls' keys and questions. */
   openBytes: number
   readonly requests: OpenRequests

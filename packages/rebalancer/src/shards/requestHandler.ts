@@ -19,7 +19,7 @@ import { type Checked, checkQuestion } from "../calls/checkQuestion.ts"
 import { type Account, computeMillis, switchAccount } from "../calls/computeTime.ts"
 import { type Handler, type LeavingReason, unsendableAnswer } from "../calls/handlers.ts"
 import { type KeyQueues, oneAtATime } from "../calls/oneAtATime.ts"
-import { Slots } from "../calls/Slab.ts"
+import { Slab } from "../calls/Slab.ts"
 import { decodeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
 
 type Kind = "call" | ChannelKind
@@ -108,7 +108,7 @@ interface State extends RequestHandlerOptions {
   /** Calls that wait for a handler, in order. */
   readonly waiting: Set<Call>
   /** Calls that are being checked or handled. */
-  readonly running: Slots<Call>
+  readonly running: Slab<Call>
   readonly isIdle: Latch.Latch
   readonly isClosed: Latch.Latch
   readonly open: Record<Kind, number>
@@ -123,7 +123,7 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
   const state: State = {
     ...options,
     waiting: new Set(),
-    running: new Slots(),
+    running: new Slab(),
     isIdle: Latch.makeUnsafe(true),
     isClosed: Latch.makeUnsafe(),
     open: { call: 0, stream: 0, connection: 0 },
