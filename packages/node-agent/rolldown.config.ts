@@ -1,6 +1,5 @@
 /**
- * The `coterie` program as one bundle, split where it imports on demand: a command loads only what it runs. Short commands have the same
- * program once more, as one script: see `src/launch.ts`.
+ * The `coterie` program as one bundle, split where it imports on demand: a command loads only what it runs.
  *
  * The library beside it in dist/ comes from tsc; this replaces tsc's dist/bin.js.
  */
@@ -30,21 +29,11 @@ export const output = {
   minify: { compress: true, mangle: false }
 } satisfies OutputOptions
 
-/** Modules that few commands use. Loading them takes 10 ms, and `tls` has another thread read all root certificates. */
-const seldomUsed = ["node:child_process", "node:crypto", "node:readline", "node:tls"]
-
-/** Source of a stand-in for a function or a class, which loads its module at its first use. */
-const readLate = `(member) => new Proxy(function () {}, {
-  apply: (_, self, values) => Reflect.apply(read(member), self, values),
-  construct: (_, values) => Reflect.construct(read(member), values),
-  get: (_, key) => read(member)[key]
-})`
-
 /**
  * Takes Node's own modules as `require` gives them. An import reads all their members, also those that Node loads when they are first read:
  * `http.WebSocket` alone costs 100 ms and 13 MB.
  */
-const builtins = (loadedLate: ReadonlyArray<string> = []): Plugin => ({
+const builtins: Plugin = {
   name: "take Node's modules without their lazy members",
   resolveId(id, _importer, { kind }) {
     if (!id.startsWith("node:")) return null
@@ -55,38 +44,19 @@ const builtins = (loadedLate: ReadonlyArray<string> = []): Plugin => ({
     const name = id.slice(1)
     const builtin = process.getBuiltinModule(name) ?? {}
     const members = Object.keys(builtin).filter((member) => member !== "default")
-    const isLate = (member: string) =>
-      loadedLate.includes(name) &&
-      typeof Object.getOwnPropertyDescriptor(builtin, member)?.value === "function"
     return [
-      "let builtin",
-      `const load = () => (builtin ??= process.getBuiltinModule("${name}"))`,
+      `const load = () => process.getBuiltinModule("${name}")`,
       "const read = (member) => load()[member]",
-      `const readLate = ${readLate}`,
       "export default /* @__PURE__ */ load()",
       // A member that nobody imports is not read.
       ...members.flatMap((member) => [
-        `const $${member} = /* @__PURE__ */ ${isLate(member) ? "readLate" : "read"}("${member}")`,
+        `const $${member} = /* @__PURE__ */ read("${member}")`,
         `export { $${member} as ${member} }`
       ])
     ].join("\n")
   }
-})
-
-/** Effect's HTTP client loads `https`, and with it `tls`, also for plain HTTP. */
-const lateHttps: Plugin = {
-  name: "load https at its first use",
-  load: (id) =>
-    /platform-node.dist.internal.http\.js$/.test(id)
-      ? [
-          "const late = (name) => new Proxy({}, { get: (_, member) => process.getBuiltinModule(name)[member] })",
-          'export const http = late("node:http")',
-          'export const https = late("node:https")'
-        ].join("\n")
-      : null
 }
 
-/** The builds of the scripts need not report to it: they take a part of what the main build takes. */
 const notices = makeNotices()
 
 /** Puts the bundled web page in the place of the module that would bundle it. */
@@ -107,40 +77,6 @@ const sources = {
   // Rolldown adds "import" or "require" for each import. Listed here, "import" would give the `require` of `pg` an ES module.
   resolve: { conditionNames: ["@coterie/source", "node", "default"] }
 } satisfies InputOptions
-
-/** What only daemons import: the agent, the layers of its features, the demo, the SQL console with its tables, and `lead`. */
-const ofDaemons = /\/(runAgent|startAgent|dev|node|layer|(?!session)\w+Layer|runConsole|runLead|tables)\.ts$/
-
-/** What only `check`, `explain`, `init` and commands with `--engine` import besides: the engines' drivers. */
-const ofDrivers = /\/(sessionLayer|runCheck|runExplain|runInit)\.ts$/
-
-/** The scripts of short commands, by what each leaves out. `launch` never starts from a script what it lacks. */
-const scripts = { commands: [ofDaemons, ofDrivers], check: [ofDaemons] }
-
-const commandsScript: Plugin = {
-  name: "bundle short commands as scripts",
-  async writeBundle({ dir = "dist" }) {
-    for (const [name, leftOut] of Object.entries(scripts))
-      await build({
-        ...sources,
-        input: join(import.meta.dirname, "src/main.ts"),
-        external: (id, importer = "") =>
-          importer.includes("node-agent") && leftOut.some((part) => part.test(id)),
-        plugins: [builtins(seldomUsed), lateHttps],
-        // Effect reads `import.meta.env`, which Node has in no format.
-        checks: { emptyImportMeta: false },
-        output: {
-          file: join(dir, `program/${name}.cjs`),
-          format: "cjs",
-          strict: true,
-          codeSplitting: false,
-          charset: output.charset,
-          minify: output.minify,
-          footer: "exports.main()"
-        }
-      })
-  }
-}
 
 /** The files of PGlite that the SQL console runs: 17 MB of its 27. */
 const pgliteFiles = ["index.js", "chunk-*.js", "*.wasm", "pglite.data", "file_fdw.tar.gz", "../LICENSE"]
@@ -169,7 +105,7 @@ const watchdog: Plugin = {
     await build({
       ...sources,
       input: join(import.meta.dirname, "src/features/lead/watchdog.ts"),
-      plugins: [builtins(), notices.plugin],
+      plugins: [builtins, notices.plugin],
       output: { file: join(dir, "program/watchdog.js"), format: "esm" }
     })
   }
@@ -203,9 +139,8 @@ export default defineConfig({
   input: { bin: "src/bin.ts", "program/plannerWorker": "@coterie/rebalancer/plannerWorker" },
   // Nothing else stays outside: the program runs wherever its files are copied to.
   plugins: [
-    builtins(),
+    builtins,
     builtPages,
-    commandsScript,
     sqlEngine,
     watchdog,
     configSchema,

@@ -256,11 +256,8 @@ const trySql = (node: string, program: string): void => {
 }
 
 /** Parses the files that its arguments name, as `node --check` does for one. */
-const parseFiles = `for (const file of process.argv.slice(1)) {
-  const source = fs.readFileSync(file, "utf8")
-  if (file.endsWith(".cjs")) vm.compileFunction(source, [], { filename: file })
-  else new vm.SourceTextModule(source, { identifier: file })
-}`
+const parseFiles = `for (const file of process.argv.slice(1))
+  new vm.SourceTextModule(fs.readFileSync(file, "utf8"), { identifier: file })`
 
 const tryProgram = async (
   file: string,
@@ -277,7 +274,7 @@ const tryProgram = async (
   trySql(supported, bin)
   console.log(`coterie sql: PostgreSQL answers on Node ${oldestNode}`)
   // A command loads only its own files, so a syntax that is too new for this Node may hide in any other.
-  const files = globSync("program/*.{js,cjs}", { cwd: dirname(bin) })
+  const files = globSync("program/*.js", { cwd: dirname(bin) })
   if (files.length === 0) throw new Error(`no files of the program beside ${bin}`)
   run(supported, ["--experimental-vm-modules", "-e", parseFiles, ...files], dirname(bin))
   console.log(`the program's ${files.length} files parse on Node ${oldestNode}`)

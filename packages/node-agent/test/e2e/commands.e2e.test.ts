@@ -1,5 +1,7 @@
+import { chmod } from "node:fs/promises"
 import { createServer } from "node:http"
 import type { AddressInfo } from "node:net"
+import { dirname, join } from "node:path"
 
 import { assert, describe, it, onTestFinished } from "@effect/vitest"
 
@@ -291,12 +293,20 @@ describe("coterie", () => {
     assert.match(stderr, /^coterie: the output is incomplete: (ENOSPC|EFBIG)/)
   })
 
-  it("takes no code for sql from Node's cache, which does not ask who has written it", async () => {
-    const { stderr } = await run(["sql", "--help"], {
-      NODE_DEBUG_NATIVE: "COMPILE_CACHE",
-      NODE_COMPILE_CACHE: ""
-    })
-    assert.notInclude(stderr, "reading cache")
+  it("caches compiled code only for short commands, and only where no other user can write", async () => {
+    const TMPDIR = dirname(await configFile(""))
+    const readsCache = async (...words: ReadonlyArray<string>) => {
+      const { stderr } = await run(words, {
+        NODE_DEBUG_NATIVE: "COMPILE_CACHE",
+        NODE_COMPILE_CACHE: "",
+        TMPDIR
+      })
+      return stderr.includes("reading cache")
+    }
+    assert.isTrue(await readsCache("sql", "--help"))
+    assert.isFalse(await readsCache("agent", "--help"))
+    await chmod(join(TMPDIR, `coterie-compile-cache-${process.geteuid?.()}`), 0o777)
+    assert.isFalse(await readsCache("sql", "--help"))
   })
 
   it("ends a stream of decisions when the agent is told to stop", async () => {

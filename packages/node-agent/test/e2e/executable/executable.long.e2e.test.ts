@@ -28,7 +28,7 @@ const canRun = [
 
 let root: BareRoot
 
-/** With a temporary folder, short commands run from their cached scripts. */
+/** With a temporary folder, short commands cache their compiled code. */
 const writable = { TMPDIR: "/data" }
 
 const coterie = async (words: ReadonlyArray<string>, environment: Readonly<Record<string, string>> = {}) => {
