@@ -269,7 +269,7 @@ tests:
         exp_samples:
           - { labels: '{alertname="CoterieSlotsUneven", job="a"}', value: 1 }
 
-  - name: a handler's own errors are not calls without an answer
+  - name: a handler's own errors are not calls without a response
     interval: 1m
     input_series:
       - series: 'coterie_shards_calls_total{job="a", instance="n1", space="rooms", outcome="failed"}'

@@ -187,7 +187,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "No agent of {{ $labels.job }} can read the cluster: its servers are down, or refuse the login."
+          summary: "No agent of {{ $labels.job }} can read the cluster: its servers are down, or reject the credentials."
           command: coterie status
 
       - alert: CoterieValkeyServerDown
@@ -248,14 +248,14 @@ groups:
           command: coterie shards
 
       - alert: CoterieShardCallsFailing
-        # `failed` is left out: the handler ran, and its error may be an ordinary answer.
+        # `failed` is left out: the handler ran, and its error may be an ordinary response.
         expr: |
           sum by (job, space) (rate(coterie_shards_calls_total{outcome=~"notRun|unknown"}[5m]))
           / sum by (job, space) (rate(coterie_shards_calls_total[5m])) > 0.05
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value | humanizePercentage }} of the calls to {{ $labels.space }} get no answer."
+          summary: "{{ $value | humanizePercentage }} of the calls to {{ $labels.space }} get no response."
           command: coterie shards --hot
 
       - alert: CoterieShardsWithoutStandby

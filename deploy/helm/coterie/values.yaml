@@ -15,7 +15,7 @@ replicas: 3
 # Give each release its own key: it keeps out another release's pod that has a reused address.
 keysSecret: ""
 
-# Further Secrets, such as the engine's password. Each is a folder below /etc/coterie/secrets.
+# Further Secrets, such as the engine's password. Each is a directory under /etc/coterie/secrets.
 # The agents read keys and passwords when they start, so run `kubectl rollout restart` after a change.
 secrets: []
 

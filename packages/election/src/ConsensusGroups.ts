@@ -154,7 +154,7 @@ export class ProtocolViolation extends Schema.TaggedError<ProtocolViolation>()("
   detail: Schema.String
 }) {
   override get message(): string {
-    return `unexpected answer from the engine: ${this.detail}`
+    return `unexpected response from the engine: ${this.detail}`
   }
 }
 

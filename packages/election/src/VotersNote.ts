@@ -37,9 +37,7 @@ const noteCall = PeerCall.make({
 
 const leaveUnanswered = (error: unknown) =>
   Effect.as(
-    Effect.logWarning("a question about the leader's note was not answered", error).pipe(
-      logSeldom("note not answered")
-    ),
+    Effect.logWarning("a request for the leader's note failed", error).pipe(logSeldom("note not answered")),
     null
   )
 

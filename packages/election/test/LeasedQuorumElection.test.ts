@@ -417,7 +417,10 @@ describe("LeasedQuorumElection.transfer", () => {
       const before = yield* a.leadership
       const refusal = yield* Effect.flip(a.transfer("c"))
       assert.strictEqual(refusal._tag === "TransferRefused" && refusal.reason, "notAlive")
-      assert.match(refusal.message, /^a does not hand leadership to c: silent for [\d.]+ s; dead after 4 s$/)
+      assert.match(
+        refusal.message,
+        /^a does not hand leadership to c: unreachable for [\d.]+ s; dead after 4 s$/
+      )
       yield* pass(5)
       assert.deepStrictEqual(yield* a.leadership, before)
     }).pipe(Effect.provide(worldOf({})))

@@ -157,5 +157,5 @@ const namesOf = (rings: ReadonlyArray<MemberRing>): string => {
 
 const silence = ({ detail, kind }: CallFailed): string =>
   kind === "unreadable"
-    ? "sent an answer that this version cannot read"
+    ? "sent a response that this version cannot read"
     : `did not answer (${kind}): ${detail}`

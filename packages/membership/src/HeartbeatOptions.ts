@@ -28,7 +28,7 @@ export const timingProblem = (timing: {
         timing,
         "deadAfter",
         "must be longer than interval",
-        "every peer would be dead between two beats"
+        "every peer would be dead between two heartbeats"
       )
 }
 

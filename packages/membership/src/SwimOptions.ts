@@ -91,7 +91,7 @@ export const SwimOptions = Schema.Struct({
     if (currentKey !== undefined)
       return keys === undefined && !isPlain ? undefined : "currentKey excludes keys and `plaintext: true`"
     if (keys === undefined && !isPlain) {
-      return "keys are needed; `plaintext: true` trusts whoever reaches the port"
+      return "keys are needed; `plaintext: true` trusts anyone who can reach the port"
     }
     return keys !== undefined && isPlain ? "keys and `plaintext: true` exclude each other" : undefined
   }),

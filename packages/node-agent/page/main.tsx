@@ -115,7 +115,7 @@ const Upgraded = ({ version }: { readonly version: string }) =>
   useRef(version).current === version ? null : (
     <div class="banner info" role="status">
       <Icon tone="info" />
-      <p>The agent now runs version {version}. Reload to get its page.</p>
+      <p>The agent now runs version {version}. Reload to get its web UI.</p>
       <button onClick={() => location.reload()}>Reload</button>
     </div>
   )

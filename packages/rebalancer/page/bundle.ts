@@ -36,7 +36,7 @@ export const bundlePage = async (folder: URL, plugins: ReadonlyArray<Plugin> = [
   })
   const [{ code, imports, moduleIds }] = output
   if (imports.length > 0)
-    throw new Error(`the page imports ${imports.join(", ")}, which cannot be bundled for a browser`)
+    throw new Error(`the web UI imports ${imports.join(", ")}, which cannot be bundled for a browser`)
   return { script: code, style: moduleIds.flatMap((id) => sheets.get(id) ?? []).join("\n") }
 }
 

@@ -40,7 +40,7 @@ const Page = () => {
           <Verdict
             tone={tone}
             headline={headline}
-            facts="This page is read-only. Any process of the program shows the same."
+            facts="This web UI is read-only. Every process of the program serves the same view."
             problems={[]}
           />
         )}

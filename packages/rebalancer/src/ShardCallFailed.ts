@@ -42,7 +42,7 @@ export class ShardCallFailed extends Schema.TaggedError<ShardCallFailed>()("Shar
 
   override get message(): string {
     const key = this.key.length > keyLengthMax ? `${this.key.slice(0, keyLengthMax)}...` : this.key
-    return `no answer for ${key} from shard ${this.shard} of ${this.name}: ${this.detail}`
+    return `no response for ${key} from shard ${this.shard} of ${this.name}: ${this.detail}`
   }
 }
 

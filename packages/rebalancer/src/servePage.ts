@@ -81,7 +81,7 @@ const html = `<!doctype html>
 <link rel="stylesheet" href="ui/page.css">
 <script type="module" src="ui/page.js"></script>
 </head>
-<body><p id="unstarted">The page has not started. It needs JavaScript and a current browser. The command coterie shows the same facts.</p></body>
+<body><p id="unstarted">The web UI has not started. It needs JavaScript and a current browser. The command coterie shows the same facts.</p></body>
 </html>
 `
 

@@ -32,7 +32,7 @@ export const inSeconds = (millis: number): string => {
 export const silence = (contact: Contact | undefined, nowMillis: number, deadAfterMillis: number): string =>
   contact === undefined
     ? "not seen yet"
-    : `silent for ${inSeconds(nowMillis - contact.lastSeenMillis)}; dead after ${inSeconds(deadAfterMillis)}`
+    : `unreachable for ${inSeconds(nowMillis - contact.lastSeenMillis)}; dead after ${inSeconds(deadAfterMillis)}`
 
 /** A member that gave leadership up; only itself knows for how long it stands back. */
 export const standsBack = (leftMillis?: number): Reason<"unwilling"> =>

@@ -102,7 +102,7 @@ const call = (session: ClientHttp2Session, { answerBytesMax, body, headers, path
         chunks.push(chunk)
       }
       const { ":status": status, "grpc-message": message = "", "grpc-status": code } = fields
-      if (status === undefined) throw new Error("the connection closed before an answer came")
+      if (status === undefined) throw new Error("the connection closed before a response arrived")
       const grpc = { code: Number(code), message: String(message), frame: Buffer.concat(chunks) }
       return { status: Number(status), wasConnected, ...(code === undefined ? {} : { grpc }) }
     },

@@ -58,6 +58,6 @@ const unanswered = ({ detail, kind, peer }: CallFailed): NoLeader =>
   new NoLeader({
     detail:
       kind === "unreadable"
-        ? `the leader ${peer} sent an answer that this version cannot read`
+        ? `the leader ${peer} sent a response that this version cannot read`
         : `${peer}, which leads, did not answer (${kind}): ${detail}`
   })

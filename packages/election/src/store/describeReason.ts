@@ -10,6 +10,6 @@ export const describeReason = (reason: ProtocolViolation | TimedOut | Unauthoriz
     case "Unavailable":
       return `the store is unavailable: ${reason.detail}`
     case "ProtocolViolation":
-      return `unexpected answer from the store: ${reason.detail}`
+      return `unexpected response from the store: ${reason.detail}`
   }
 }

@@ -103,7 +103,7 @@ const failureOf = (answer: HttpAnswer, name: string): Failure => {
   if (status === 401 || status === 403) return new Unauthorized({ detail })
   if (status === 429 || status >= 500) return new Unavailable({ detail })
   return new ProtocolViolation({
-    detail: status < 300 ? `the answer is not a Lease; ${detail}` : detail
+    detail: status < 300 ? `the response is not a Lease; ${detail}` : detail
   })
 }
 

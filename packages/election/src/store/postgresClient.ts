@@ -114,7 +114,7 @@ const failureOf = (
   const remedy = !Redacted.isRedacted(server)
     ? "set ssl.ca of the pool to the certificate of the server's CA"
     : tls === undefined
-      ? "add sslrootcert=FILE with the certificate of the server's authority to the URL, or set sslmode=no-verify to encrypt without verifying the server"
-      : "set tls.ca to the certificate of the server's authority, or tls.rejectUnauthorized to false to encrypt without verifying the server"
+      ? "add sslrootcert=FILE with the server's CA certificate to the URL, or set sslmode=no-verify to encrypt without verifying the server"
+      : "set tls.ca to the server's CA certificate, or tls.rejectUnauthorized to false to encrypt without verifying the server"
   return new PostgresFailed({ detail: `${detail}; ${remedy}`, state })
 }

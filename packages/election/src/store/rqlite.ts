@@ -124,7 +124,9 @@ const readResult = (
   // rqlite answers a wrong password and a missing permission alike, with an empty 401.
   if (status === 401 && body === "")
     return Effect.fail(
-      new Unauthorized({ detail: `${detail}: the login is wrong, or its user lacks execute or query` })
+      new Unauthorized({
+        detail: `${detail}: the credentials are wrong, or the user lacks the execute or query permission`
+      })
     )
   if (status === 401 || status === 403) return Effect.fail(new Unauthorized({ detail }))
   // Without a leader rqlite answers 500 or 503 with plain text.

@@ -92,7 +92,7 @@ for (const { available, name, program } of requireVersions("etcd", "members with
             if (next._tag === "Start" && !cluster.nodes.has(replacement.name)) {
               const { command, notes } = view.startCommand(replacement)
               // It has read a member's command line, so nothing is left to add.
-              assert.deepStrictEqual(notes, ["The data folder must be empty."])
+              assert.deepStrictEqual(notes, ["The data directory must be empty."])
               yield* cluster.start(replacement, command)
             }
             if (next._tag !== "Done") return yield* Effect.fail(said(next))

@@ -90,7 +90,7 @@ describeFaults("nats", [
         })
       ).pipe(Effect.ignore, Effect.andThen(pending), Effect.repeat({ until: (count) => count < foreign }))
 
-      yield* drive(removal, { until: /no other member can take the copy of APP\/TIED/ })
+      yield* drive(removal, { until: /no other member can take the replica of APP\/TIED/ })
       yield* untie(app, "TIED")
       yield* drive(removal, { until: /^remove / })
       const late = yield* streamOn(app, "LATE", old.name)
@@ -113,7 +113,7 @@ describeFaults("nats", [
     Effect.fnUntraced(function* ({ cluster, drive, plan }) {
       const { old } = yield* plan("follower")
       const { last } = yield* drive({ old, allowsFewer: true }, { until: /./ })
-      assert.include(last, "no other member can take the copy of APP/WRITES")
+      assert.include(last, "no other member can take the replica of APP/WRITES")
       const members = yield* membersAt("nats", cluster.node(old.name).url, { system: userOf("app") })
       assert.include((yield* Effect.flip(members.read("meta"))).message, "system account")
     })

@@ -21,7 +21,7 @@ export const makeBeatFailures = (watched: () => ReadonlyArray<NodeId>): BeatFail
         if (isNews) kinds.set(peer, kind)
         return Effect.andThen(
           heartbeatLoop.failed(kind),
-          (isNews ? Effect.logWarning : Effect.logDebug)("beat without a usable answer", {
+          (isNews ? Effect.logWarning : Effect.logDebug)("heartbeat without a usable response", {
             peer,
             kind,
             detail

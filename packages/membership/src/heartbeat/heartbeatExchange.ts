@@ -109,7 +109,7 @@ const proofOfLife = (
   if (wrong !== undefined) return Effect.fail(wrong)
   return reply._tag === "Beat"
     ? Effect.succeed(reply)
-    : Effect.fail({ kind: "unexpected_reply", detail: `a beat was answered by a ${reply._tag}` })
+    : Effect.fail({ kind: "unexpected_reply", detail: `a heartbeat was answered by a ${reply._tag}` })
 }
 
 const timedOut = (address: string, timeout: Duration.Input) =>

@@ -43,7 +43,7 @@ export const makeSwimRound = (parts: SwimRoundParts): Effect.Effect<void> => {
     function* (peer: NodeId, payload: Payloads, ticked: Latch.Latch) {
       const reply = yield* beatCall.call(calls, peer, payload, { timeout })
       if (reply === null)
-        return yield* Effect.fail({ kind: "unreadable", detail: "it could not read the beat" })
+        return yield* Effect.fail({ kind: "unreadable", detail: "it could not read the heartbeat" })
       yield* ticked.await
       yield* piggybacks.onReply(peer, reply, payload)
       sent.note(peer, payload)
@@ -62,7 +62,7 @@ export const makeSwimRound = (parts: SwimRoundParts): Effect.Effect<void> => {
       const drawn = yield* Random.next
       if (drawn >= chance.news) continue
       if (FiberMap.hasUnsafe(inFlight, peer)) {
-        yield* failures.failed(peer, { kind: "overlap", detail: "the beat before this one has not ended" })
+        yield* failures.failed(peer, { kind: "overlap", detail: "the previous heartbeat has not finished" })
         continue
       }
       const payloads = swimBeat(yield* piggybacks.request(peer), sent.to(peer), {

@@ -33,7 +33,7 @@ export class KeyIsPrimary extends Schema.TaggedError<KeyIsPrimary>()("KeyIsPrima
   keyId: Schema.String
 }) {
   override get message(): string {
-    return `key ${this.keyId} seals what this node sends; use another key before it is removed`
+    return `key ${this.keyId} is the key that this node sends with; switch to another key before you remove it`
   }
 }
 

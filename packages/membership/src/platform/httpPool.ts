@@ -114,7 +114,7 @@ const send = (
 /** The failure of an answer above its limit. */
 export const answerTooLarge = (bytesMax: number): HttpFailure => ({
   kind: "too_large",
-  detail: `the answer exceeds the limit of ${bytesMax} bytes`
+  detail: `the response exceeds the limit of ${bytesMax} bytes`
 })
 
 /** The failure that an error of Node's HTTP clients stands for. */

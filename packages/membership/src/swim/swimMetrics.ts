@@ -47,10 +47,10 @@ const callsRefused = counter(
   "swim_calls_refused_total",
   "Calls of other members that were not answered, by reason"
 )
-const callsFailed = counter("swim_calls_failed_total", "Calls of this node without an answer, by kind")
+const callsFailed = counter("swim_calls_failed_total", "Calls of this node without a response, by kind")
 const strayReplies = counter(
   "swim_stray_replies_total",
-  "Answers that came too late, or to no call of this node"
+  "Responses that arrived too late, or that match no call of this node"
 )
 const health = Metric.gauge("swim_local_health", {
   description: "Local health score: 0 is well, higher means slower probes (Lifeguard)"

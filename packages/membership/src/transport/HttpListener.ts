@@ -34,7 +34,7 @@ export class ListenFailed extends Schema.TaggedError<ListenFailed>()("ListenFail
       case "EADDRINUSE":
         return `cannot listen: ${where} is in use; stop the process that holds it or configure another port`
       case "EACCES":
-        return `cannot listen: ${where} needs more rights; configure a port of 1024 or higher`
+        return `cannot listen: ${where} needs more privileges; configure a port of 1024 or higher`
       case "EADDRNOTAVAIL":
         return `cannot listen: ${this.host} is not an address of this machine; configure a local address`
       default:

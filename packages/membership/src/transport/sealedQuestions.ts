@@ -94,7 +94,7 @@ export const makeAsk = (open: () => StreamEnd, acceptPlaintext: boolean) => {
     const asked = yield* askSealed(question)
     if (asked.isSealed) return asked.answer
     if (plainUntilMillis === 0)
-      yield* Effect.logWarning("a peer opens no seal, and is talked to in clear", {
+      yield* Effect.logWarning("a peer cannot decrypt our heartbeats, so they are sent to it in plain text", {
         address,
         // Keys that do not fit are named; an earlier release only says that it can't read this.
         detail: asked.refusal?.reason === "unknown_sender" ? asked.refusal.detail : "it has no keys"

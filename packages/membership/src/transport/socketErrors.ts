@@ -10,7 +10,7 @@ export const explainCode = (code: string): string => {
     case "EADDRINUSE":
       return "it is in use; stop the process that holds it or configure another port"
     case "EACCES":
-      return "it needs more rights; configure a port of 1024 or higher"
+      return "it needs more privileges; configure a port of 1024 or higher"
     case "EADDRNOTAVAIL":
       return "it is not an address of this machine; configure a local address"
     case "ECONNREFUSED":

@@ -120,7 +120,7 @@ export const askFor = Effect.fnUntraced(function* <A>(
   return yield* status === 200
     ? Effect.mapError(
         Schema.decodeEffect(Schema.fromJsonString(schema))(body),
-        () => `the agent of ${node} sent an answer that this release cannot read`
+        () => `the agent of ${node} sent a response that this release cannot read`
       )
     : Effect.fail(`the agent of ${node} returned an error: ${readDetail(body)}`)
 })

@@ -69,7 +69,7 @@ const Node = section({
   ),
   stateFolder: optional(
     FilePath,
-    "Folder for what must survive a restart, with a subfolder for each cluster and node. Default: `$STATE_DIRECTORY` of systemd, otherwise the user's state folder."
+    "Directory for state that must survive a restart, with a subdirectory for each cluster and node. Default: `$STATE_DIRECTORY` of systemd, otherwise the user's state directory."
   )
 })
 

@@ -58,8 +58,8 @@ const attempt = (failure: string, run: () => Promise<unknown>) =>
 
 const reasons: Readonly<Record<string, string>> = {
   EACCES: "permission denied",
-  EEXIST: "the path exists and is not a folder",
-  ENOTDIR: "a part of the path is not a folder",
+  EEXIST: "the path exists and is not a directory",
+  ENOTDIR: "a part of the path is not a directory",
   EROFS: "the file system is read-only",
   ENOSPC: "the disk is full"
 }
@@ -68,5 +68,5 @@ const reasons: Readonly<Record<string, string>> = {
 const stateFolderFailed = (detail: string): AgentFailed =>
   new AgentFailed({
     key: "node.stateFolder",
-    detail: `${detail}; name a folder that this user can write and that survives restarts`
+    detail: `${detail}; choose a directory that this user can write to and that survives restarts`
   })

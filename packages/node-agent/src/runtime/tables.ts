@@ -73,10 +73,10 @@ const findings = defineTable({
     level: "outage, problem or note",
     code: "Its kind, as the manual lists it",
     members: "The members of the engine that it is about",
-    cause: "Why a member is silent",
+    cause: "Why a member is not responding",
     summary: "What is wrong",
     remedy: "What to do, if the cause is known",
-    command: "A shell command that mends it"
+    command: "A shell command that fixes it"
   },
   cachedMillis: 3000,
   read: askForRows(

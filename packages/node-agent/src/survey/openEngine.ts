@@ -28,7 +28,7 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
   if (flags.addresses.length === 0)
     return yield* new CliFailure({
       code: exitCode.usage,
-      detail: "-c and the flags for the engine's login require --engine ADDRESS"
+      detail: "-c and the flags for the engine's credentials require --engine ADDRESS"
     })
   const { endpoints } = yield* readEndpoints(features, flags.addresses, flags)
   const {

@@ -50,7 +50,7 @@ export const surveyNodes = Effect.fnUntraced(function* (
       if (isDowngrade(contact.url, url))
         return unread(
           { name, url },
-          { kind: "Unavailable", detail: "it offers no TLS, so it was not sent the login" }
+          { kind: "Unavailable", detail: "it offers no TLS, so the credentials were not sent to it" }
         )
       return yield* surveyNode(
         contact,

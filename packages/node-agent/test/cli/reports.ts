@@ -172,7 +172,7 @@ export const reports = {
       members: [
         { id: "n1", reason: "leads", detail: "is lent 2 votes, needs 2" },
         { id: "n2", grants: true, reason: "lessPreferred", detail: "n1 has the smaller id" },
-        { id: "n3", grants: false, reason: "dead", detail: "silent for 12 s; dead after 4 s" }
+        { id: "n3", grants: false, reason: "dead", detail: "unreachable for 12 s; dead after 4 s" }
       ]
     }
   } satisfies ExplainLeaderReport,

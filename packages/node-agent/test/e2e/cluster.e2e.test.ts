@@ -63,7 +63,7 @@ describe("three agents", () => {
       ({ code }) => code !== 3
     )
     assert.strictEqual(refused.code, 5, refused.stderr)
-    assert.match(refused.stderr, new RegExp(`does not hand leadership to ${leader}: silent for`))
+    assert.match(refused.stderr, new RegExp(`does not hand leadership to ${leader}: unreachable for`))
 
     leaving.child.kill("SIGTERM")
     await eventually(

@@ -179,7 +179,7 @@ on(
     )
     assert.include(
       await fleet.coterie("a", "decommission c --allow-fewer", 5),
-      "no other member can take the copy of APP/ORDERS, APP/WRITES"
+      "no other member can take the replica of APP/ORDERS, APP/WRITES"
     )
 
     const place = await Effect.runPromise(cluster.place)

@@ -161,7 +161,12 @@ it.skipIf(lacks("rqlite"))(
 
           const { coterie, shows }: Agent = agents[0]
           for (const [file, wrong, key, problem] of [
-            [join(folder, "coterie.password"), "wrong", "backend.password", /refuses the login of agent/],
+            [
+              join(folder, "coterie.password"),
+              "wrong",
+              "backend.password",
+              /rejects the credentials of agent/
+            ],
             [authority, stranger.certificate, "backend.tls.ca", /do not accept each other's certificate/]
           ] as const) {
             const right = await readFile(file)
@@ -302,7 +307,7 @@ it.skipIf(lacks("nats"))(
           const { code, stderr } = await run(["check", ...patient, `narrow:narrow@${addressOf(nodes[0])}`])
           expect(code).toBe(5)
           expect(stderr).toContain(
-            "accepts the login, but the user may not publish to $JS.API.STREAM.INFO.ORDERS"
+            "accepts the credentials, but the user may not publish to $JS.API.STREAM.INFO.ORDERS"
           )
         })
       })

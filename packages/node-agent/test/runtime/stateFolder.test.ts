@@ -77,7 +77,7 @@ describe("the state folder of a node", () => {
       const noFolder = yield* Effect.flip(open({ id: "n1", stateFolder: file }))
       assert.strictEqual(
         noFolder.message,
-        `node.stateFolder: cannot create ${file}/prod/n1: a part of the path is not a folder; name a folder that this user can write and that survives restarts`
+        `node.stateFolder: cannot create ${file}/prod/n1: a part of the path is not a directory; choose a directory that this user can write to and that survives restarts`
       )
     })
   )

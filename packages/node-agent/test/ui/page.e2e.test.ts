@@ -221,7 +221,7 @@ describe.skipIf(!hasBrowser)("the agent's page", () => {
     await page.route("**/v1/status", (route) =>
       route.fulfill({ status: 302, headers: { location: "/login" } })
     )
-    await sees(page, "Your login there may have expired")
+    await sees(page, "Your session there may have expired")
   })
 
   it("stays live in eight tabs, which share one stream of events", async () => {

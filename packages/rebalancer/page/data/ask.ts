@@ -68,14 +68,14 @@ export const parse = <Answer>(text: string): Answer => {
     // oxlint-disable-next-line typescript/no-unsafe-return -- see above
     return JSON.parse(text)
   } catch {
-    throw new Failure(0, "the answer was not valid JSON")
+    throw new Failure(0, "the response was not valid JSON")
   }
 }
 
 const describeStranger = ({ status }: Response): string =>
   status >= 500
     ? `a proxy answered with status ${status}`
-    : "a proxy answered instead. Your login there may have expired, so reload the page"
+    : "a proxy answered instead. Your session there may have expired, so reload the page"
 
 const detailOf = (text: string) => parse<{ readonly detail?: string } | null>(text)?.detail
 

@@ -59,7 +59,7 @@ export const Frame = ({ alarm, children, navigation, pulse, server, subject, too
               <strong>{server} does not answer</strong>
               {pulse.failure === undefined ? "." : `: ${sentence(pulse.failure.message)}`}{" "}
               <span aria-live="off">{age !== undefined && `What you see is ${age} old. `}</span>
-              The page keeps trying.
+              The web UI keeps retrying.
             </p>
           </div>
         )}

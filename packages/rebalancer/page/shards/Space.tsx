@@ -221,7 +221,7 @@ const Problems = ({ space }: { readonly space: ShardSpace }) => {
         <Note tone="info">
           A new coordinator is waiting for the processes to report
           {collectingMs >= 1000 && `, for up to ${duration(collectingMs)}`}. It then gives the shards of
-          silent processes to others.
+          unreachable processes to others.
         </Note>
       )}
       {problemsOf(space).map((problem) => (

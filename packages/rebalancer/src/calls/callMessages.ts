@@ -82,11 +82,11 @@ const earlierResponse = (reply: Reply): Response => {
         ? { _tag: "Answered", answer }
         : {
             _tag: "Broken",
-            detail: "the handler ran, but a caller of an earlier release takes only JSON answers"
+            detail: "the handler ran, but a caller of an earlier release accepts only JSON responses"
           }
     }
     case "Threw":
-      return { _tag: "Broken", detail: `the answer died: ${describeThrown(decodeThrown(reply.value))}` }
+      return { _tag: "Broken", detail: `the handler crashed: ${describeThrown(decodeThrown(reply.value))}` }
     case "Unknown":
       return { _tag: "Broken", detail: reply.detail }
     case "NotRun":
@@ -115,7 +115,7 @@ export const readResponse = (payload: Schema.Json, { question }: Attempt): Reply
 const onlyJson: NoAnswer = {
   _tag: "NotRun",
   code: "invalidQuestion",
-  detail: "its owner runs an earlier release, which takes only JSON questions"
+  detail: "its owner runs an earlier release, which accepts only JSON requests"
 }
 const unreadable: NoAnswer = {
   _tag: "Unknown",

@@ -30,7 +30,7 @@ export const checkQuestion = (
 const toChecked = (result: StandardSchemaV1.Result<unknown>): Checked =>
   result.issues === undefined
     ? { _tag: "Valid", question: result.value }
-    : invalid(`the question is invalid: ${result.issues.slice(0, issuesMax).map(describeIssue).join("; ")}`)
+    : invalid(`the request is invalid: ${result.issues.slice(0, issuesMax).map(describeIssue).join("; ")}`)
 
 const describeIssue = ({ message, path = [] }: StandardSchemaV1.Issue): string => {
   const where = path.map((segment) => String(typeof segment === "object" ? segment.key : segment)).join(".")
@@ -38,7 +38,7 @@ const describeIssue = ({ message, path = [] }: StandardSchemaV1.Issue): string =
 }
 
 const uncheckable = (thrown: unknown): NoAnswer =>
-  invalid(`the owner cannot read or check the question: ${describeThrown(thrown)}`)
+  invalid(`the owner cannot read or check the request: ${describeThrown(thrown)}`)
 
 const invalid = (detail: string): NoAnswer => ({
   _tag: "NotRun",

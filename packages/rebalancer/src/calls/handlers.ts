@@ -39,7 +39,7 @@ export type Handler = (asked: ShardQuestion<unknown>, run: HandlerRun) => () => 
 export const unsendableAnswer = (thrown: unknown): NoAnswer => ({
   _tag: "Unknown",
   code: "invalidAnswer",
-  detail: `the handler ran, but its answer cannot be sent: ${describeThrown(thrown)}`
+  detail: `the handler ran, but its response cannot be sent: ${describeThrown(thrown)}`
 })
 
 /** Chooses a handler by the question's field `type`. */
@@ -49,7 +49,7 @@ export const handlerByType =
     const type = Predicate.hasProperty(asked.question, "type") ? asked.question.type : undefined
     const handler = handlers.get(type)
     if (handler !== undefined) return handler(asked, run)
-    const detail = `the question's type is ${describeThrown(type)}, and the owner takes ${[...handlers.keys()].join(", ")}`
+    const detail = `the request's type is ${describeThrown(type)}, and the owner takes ${[...handlers.keys()].join(", ")}`
     run.end({ _tag: "NotRun", code: "invalidQuestion", detail })
     return () => undefined
   }

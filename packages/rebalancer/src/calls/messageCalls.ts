@@ -93,7 +93,7 @@ const tooLarge: NoAnswer = {
   _tag: "NotRun",
   code: "invalidQuestion",
   detail:
-    "the question exceeds 64 KiB, the limit for an owner of an earlier release or a transport without streams"
+    "the request exceeds 64 KiB, the limit for an owner of an earlier release or a transport without streams"
 }
 
 /** Kinds of `CallFailed` after which no handler has run. */

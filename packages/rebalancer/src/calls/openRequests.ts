@@ -23,7 +23,7 @@ export const hasStopped: Refusal = { code: "stopped", detail: "this process has 
 /** The question cannot be encoded. */
 export const unsendableQuestion = (thrown: unknown): Refusal => ({
   code: "invalidQuestion",
-  detail: `the question cannot be sent: ${describeThrown(thrown)}`
+  detail: `the request cannot be sent: ${describeThrown(thrown)}`
 })
 
 const isKey = (key: unknown): boolean => typeof key === "string" && key.length <= keyLengthMax

@@ -50,7 +50,7 @@ const joinPort = Effect.fnUntraced(function* (options: PeerBootstrap) {
 })
 
 const unsealed =
-  "these shards are unsealed: any process that reaches their port can call and own them. Give all peers the same secret"
+  "these shards accept unauthenticated traffic: any process that reaches their port can call and own them. Give all peers the same secret"
 
 const openPort = Effect.fnUntraced(function* (options: PeerBootstrap) {
   const { secret, self } = options

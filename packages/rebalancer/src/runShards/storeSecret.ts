@@ -81,10 +81,12 @@ const wasLedByEarlierRelease = ({ notes }: LeaseStore["Service"], name: string) 
 const report = (name: string, sealing: Sealing, wanted: boolean | undefined): Effect.Effect<void> => {
   if (sealing === "unsealed")
     return Effect.logWarning(
-      "these shards are unsealed: any process that reaches their port can call and own them. Once no process of an earlier release is left, set sealed: true",
+      "these shards accept unauthenticated traffic: any process that reaches their port can call and own them. Once no process of an earlier release is left, set sealed: true",
       { name }
     )
   return wanted === false
-    ? Effect.logWarning("sealed: false has no effect, because these shards are sealed already", { name })
+    ? Effect.logWarning("sealed: false has no effect, because these shards already require authentication", {
+        name
+      })
     : Effect.void
 }

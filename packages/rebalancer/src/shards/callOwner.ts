@@ -225,7 +225,7 @@ const notRun = (code: NoAnswer["code"], detail: string): NoAnswer => ({ _tag: "N
 
 type Unsent = Omit<NoAnswer, "_tag">
 
-const tooManyBytes: Unsent = { code: "overloaded", detail: "this process has 256 MiB of questions open" }
+const tooManyBytes: Unsent = { code: "overloaded", detail: "this process has 256 MiB of requests in flight" }
 
 const ownKey: Unsent = {
   code: "ownKey",
@@ -373,7 +373,7 @@ const resultOf = (route: Route, key: string, reply: Reply): CallResult => {
     const detail = `its handler failed: ${describeThrown(error)}`
     return failure(route, key, { reason: "noAnswer", code: "handlerFailed", detail, error })
   } catch (thrown) {
-    const detail = `the handler ran, but its answer is unreadable: ${describeThrown(thrown)}`
+    const detail = `the handler ran, but its response is unreadable: ${describeThrown(thrown)}`
     return failure(route, key, { reason: "noAnswer", code: "invalidAnswer", detail })
   }
 }

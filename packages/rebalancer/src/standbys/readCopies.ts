@@ -286,6 +286,6 @@ const outcomeOf = (reply: Reply): Outcome => {
   try {
     return reply._tag === "Threw" ? threw(decodeThrown(reply.value)) : decodeReply(decodeValue(reply.value))
   } catch (thrown) {
-    return { code: "invalidAnswer", detail: `the copy's answer is unreadable: ${describeThrown(thrown)}` }
+    return { code: "invalidAnswer", detail: `the copy's response is unreadable: ${describeThrown(thrown)}` }
   }
 }

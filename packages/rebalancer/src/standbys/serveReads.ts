@@ -115,7 +115,7 @@ const readRequest = ({ key, question: encoded }: Attempt, askedAtMillis: number)
       after: after ?? undefined
     }
   } catch (thrown) {
-    return { code: "invalidQuestion", detail: `the copy cannot read the question: ${describeThrown(thrown)}` }
+    return { code: "invalidQuestion", detail: `the copy cannot read the request: ${describeThrown(thrown)}` }
   }
 }
 

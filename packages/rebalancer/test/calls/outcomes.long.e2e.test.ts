@@ -197,7 +197,7 @@ describe.each(Object.entries(worlds))("a call to a shard %s", (_, start) => {
     expect(await caller.tryCall(key, { checked: "taken" }, patient)).toMatchObject({
       outcome: "notRun",
       code: "invalidQuestion",
-      detail: expect.stringContaining("the question is invalid")
+      detail: expect.stringContaining("the request is invalid")
     })
     expect(runs).toBe(1)
   })

@@ -38,7 +38,7 @@ describe("processes that start while their store is down", () => {
             await until(() => runs("b") === 4)
             await hosts[1].stop()
           })
-          assert.notInclude(warnings.join("\n"), "unsealed")
+          assert.notInclude(warnings.join("\n"), "unauthenticated")
         }).pipe(Effect.scoped)
       }
     )

@@ -232,7 +232,7 @@ const askAgain = Effect.fnUntraced(function* (
 const noLogin = Effect.fail(
   new Unavailable({
     detail:
-      "the member runs, but cannot check a login: it has no leader, or is defragmenting, or its disk stalls"
+      "the member runs, but cannot verify credentials: it has no leader, or is defragmenting, or its disk stalls"
   })
 )
 

@@ -25,7 +25,7 @@ export const withGrpc = (http: EngineHttp, more?: GrpcCalls, broken?: Set<string
     const overGateway = send(question)
     const overGrpc = Effect.flatMap(send(grpcQuestion(question, method, more)), ([took, { grpc }]) =>
       grpc === undefined
-        ? Effect.fail(new Unavailable({ detail: `${origin} speaks no gRPC` }))
+        ? Effect.fail(new Unavailable({ detail: `${origin} does not speak gRPC` }))
         : Effect.succeed<Timed>([took, gatewayAnswer(question.path, grpc, more)])
     )
     const isKnown = withoutGateway.has(origin)

@@ -160,7 +160,7 @@ const startCommand = (newcomer: Newcomer, { addresses, cluster: own, members }: 
         .join(",")}`
     ],
     notes: [
-      "nats.conf is a copy of the old server's file, without its advertised addresses; store_dir must be an empty folder.",
+      "nats.conf is a copy of the old server's file, without its advertised addresses; store_dir must be an empty directory.",
       ...(members.some(({ name }) => name === newcomer.name)
         ? []
         : [

@@ -40,7 +40,7 @@ export const discoverGroups = Effect.fn("rqlite.discoverGroups")(function* (disc
   const { folder, recordsMax } = discovery
   const entries = yield* Effect.tryPromise({
     try: () => readdir(folder),
-    catch: (cause) => new Unavailable({ detail: `cannot read the data folder: ${String(cause)}` })
+    catch: (cause) => new Unavailable({ detail: `cannot read the data directory: ${String(cause)}` })
   })
   const names = entries.toSorted()
   const skipped: Array<SkippedRecord> = []

@@ -30,7 +30,7 @@ export const nextRemovalStep = (removal: MemberRemoval, reading: MembersReading)
   if (blockers.length > 0) return { _tag: "Blocked", blockers }
   const { old } = roles
   if (old?.answers === false && old.silentMillis < deadAfterMillis)
-    return wait(`${old.name} to stay silent for 5 s`)
+    return wait(`${old.name} to stay unreachable for 5 s`)
   if (removal.replacement !== undefined && keepsSeat(removal, reading))
     return refill(removal.replacement, roles)
   if (old?.answers === false) return remove(old)
@@ -52,7 +52,7 @@ const refill = (
   const short = held.find((set) =>
     isBack ? !isWhole(set) : set.copiesWanted > 2 && set.goodHolders.length < set.holders.length - 1
   )
-  if (short !== undefined) return wait(`all copies of ${short.name} to catch up`)
+  if (short !== undefined) return wait(`all replicas of ${short.name} to catch up`)
   return isBack ? { _tag: "Done" } : { _tag: "Start", newcomer: { name, peerAddress, clientAddress } }
 }
 
@@ -104,7 +104,7 @@ const moveOff = (old: GroupMember, { held, newcomer }: Roles): RemovalStep | und
   if (set === undefined) return undefined
   const to = set.candidates.find((id) => id === newcomer?.id) ?? set.candidates[0]
   return to === undefined || !isWhole(set)
-    ? wait(`all copies of ${set.name} to catch up`)
+    ? wait(`all replicas of ${set.name} to catch up`)
     : change({ _tag: "Move", set: set.name, from: old.id, to }, `move ${set.name} off ${old.name}`)
 }
 
@@ -130,7 +130,7 @@ const awaitCopies = ({ members, replicaSets = [] }: MembersReading): RemovalStep
       (goodHolders.length > 0 && goodHolders.length < holders.filter((id) => answering.has(id)).length)
     )
   })
-  return short && wait(`all copies of ${short.name} to catch up`)
+  return short && wait(`all replicas of ${short.name} to catch up`)
 }
 
 /** A voter stays: taking its vote away is an operation of its own, with its own check. */

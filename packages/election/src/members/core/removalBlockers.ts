@@ -101,7 +101,7 @@ const replacedHasNoVote: Rule = ({ old, removal }) =>
     problem: `${old.name} has no vote, and its replacement would get one`,
     remedy:
       removal.replacement.name === old.name
-        ? `start ${old.name} as before, with an empty data folder`
+        ? `start ${old.name} as before, with an empty data directory`
         : `start ${removal.replacement.name} as ${old.name} was started, then decommission ${old.name}`
   }
 
@@ -155,7 +155,7 @@ const copiesHaveNoRoom: Rule = (facts) => {
   const stuck = held.filter(({ candidates, isMoving }) => !isMoving && candidates.length === 0)
   return (
     stuck.length > 0 && {
-      problem: `no other member can take the copy of ${namesOf(stuck)}`,
+      problem: `no other member can take the replica of ${namesOf(stuck)}`,
       remedy: `add a member that fits the placement, or lower the number of replicas${isGone(facts) ? ", or add --allow-fewer" : ""}`
     }
   )
@@ -169,8 +169,8 @@ const setsHaveNoQuorum: Rule = (facts) => {
   return (
     isGone(facts) &&
     weak.length > 0 && {
-      problem: `fewer than a majority of the copies of ${namesOf(weak)} answer and are caught up`,
-      remedy: "start the members that hold the other copies, or wait until they are caught up"
+      problem: `fewer than a majority of the replicas of ${namesOf(weak)} answer and are caught up`,
+      remedy: "start the members that hold the other replicas, or wait until they are caught up"
     }
   )
 }

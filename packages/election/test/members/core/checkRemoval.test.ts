@@ -155,7 +155,7 @@ it("an empty node takes its own seat only when all others are caught up, and is 
     next(removal, { members: three.with(0, member("n1", { isCaughtUp: false })) }),
     "n1 to catch up"
   )
-  assert.strictEqual(next(removal, orders(["n2", "n3"])), "all copies of A/ORDERS to catch up")
+  assert.strictEqual(next(removal, orders(["n2", "n3"])), "all replicas of A/ORDERS to catch up")
   assert.strictEqual(next(removal, orders(["n1", "n2", "n3"])), "Done")
 })
 

@@ -119,7 +119,7 @@ export const writeCallMessage = (writer: Writer, message: CallMessage): void => 
 export const readCallMessage = (reader: Reader): CallMessage => {
   const start = reader.offset
   const type = readU8(reader, "the type of a message")
-  if (!isCallType(type)) fail(reader, "unknown", "the type of a call or its answer", start)
+  if (!isCallType(type)) fail(reader, "unknown", "the type of a call or its response", start)
   const id = readVarint53(reader)
   switch (type) {
     case types.Call:

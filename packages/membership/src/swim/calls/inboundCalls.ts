@@ -84,7 +84,10 @@ export const makeInboundCalls = (parts: InboundCallsParts): ((heard: HeardCall) 
     const handler = answers.find(call.name)
     if (handler === undefined) return no("no_answer", nobodyAnswers(call.name))
     if (isBusy(from.id)) {
-      return no("busy", `${all} answers are worked on, ${working.get(from.id) ?? 0} of them for ${from.id}`)
+      return no(
+        "busy",
+        `${all} requests are in progress, ${working.get(from.id) ?? 0} of them for ${from.id}`
+      )
     }
     work(from.id, 1)
     const answering = run(
@@ -94,7 +97,7 @@ export const makeInboundCalls = (parts: InboundCallsParts): ((heard: HeardCall) 
       })
     )
     const deadline = alarm(() => {
-      countRefused("expired", `${call.name}: the caller waits no more`)
+      countRefused("expired", `${call.name}: the caller is no longer waiting`)
       answering.interruptUnsafe()
     })
     deadline.setIn(Math.min(call.budgetMillis, budgetMillisMax))
@@ -116,21 +119,21 @@ const refusing = (reason: CallRefusal, detail: string): Effect.Effect<never, Ref
   Effect.fail({ reason, detail })
 
 const answerOf = Effect.fnUntraced(function* (handler: CallHandler, from: string, call: Call) {
-  if (!isUtf8(call.payload)) return yield* refusing("malformed", "the payload is no UTF-8")
+  if (!isUtf8(call.payload)) return yield* refusing("malformed", "the payload is not UTF-8")
   const question = yield* decodePayload(Buffer.from(call.payload).toString()).pipe(
     Effect.catch((detail) => refusing("malformed", detail))
   )
   const text = yield* Effect.flatMap(handler(from, question), encodePayload).pipe(
-    Effect.catch(({ message }) => refusing("internal", `the answer is no JSON: ${message}`)),
+    Effect.catch(({ message }) => refusing("internal", `the response is not JSON: ${message}`)),
     Effect.catchDefect((defect) =>
       Effect.andThen(
-        Effect.logWarning("an answer to a call died", { call: call.name, from, defect }),
-        refusing("internal", "the answer died")
+        Effect.logWarning("the handler of a call crashed", { call: call.name, from, defect }),
+        refusing("internal", "the handler crashed")
       )
     )
   )
   const bytes = Buffer.from(text)
   const most = Math.min(call.replyBytesMax, wireLimits.replyBytesMax)
   if (bytes.length <= most) return bytes
-  return yield* refusing("too_large", `the answer has ${bytes.length} bytes; at most ${most} are read`)
+  return yield* refusing("too_large", `the response has ${bytes.length} bytes; at most ${most} are read`)
 })

@@ -75,7 +75,7 @@ export const makeOutboundCalls = ({
   const send = (record: MemberRecord, { budgetMillis, name, payload, replyBytesMax }: Prepared) =>
     Effect.callback<Uint8Array, Failure>((resume) => {
       if (waiting.size >= waitingMax) {
-        return resume(failure("busy", `${waitingMax} calls of this node wait for answers already`))
+        return resume(failure("busy", `${waitingMax} calls of this node are already waiting for a response`))
       }
       const id = Math.floor(random() * 2 ** 53)
       const forget = (): void => {
@@ -141,7 +141,7 @@ const parseAnswer = (bytes: Uint8Array) =>
     ? decodePayload(Buffer.from(bytes).toString()).pipe(
         Effect.catch((detail) => failure("unreadable", detail))
       )
-    : failure("unreadable", "the answer is no UTF-8")
+    : failure("unreadable", "the response is not UTF-8")
 
 const prepare = Effect.fnUntraced(function* ({
   name,
@@ -151,7 +151,7 @@ const prepare = Effect.fnUntraced(function* ({
 }: Question): Effect.fn.Return<Prepared, Failure> {
   if (!isPayloadName(name)) return yield* failure("bad_message", "the name of a call is a PayloadName")
   const text = yield* encodePayload(payload).pipe(
-    Effect.catch(({ message }) => failure("bad_message", `the payload is no JSON: ${message}`))
+    Effect.catch(({ message }) => failure("bad_message", `the payload is not JSON: ${message}`))
   )
   const bytes = Buffer.from(text)
   const most = wireLimits.callBytesMax
@@ -177,7 +177,7 @@ const readAnswer = (
   const { length } = answer.payload
   return length <= replyBytesMax
     ? Effect.succeed(answer.payload)
-    : failure("too_large", `the answer has ${length} bytes; at most ${replyBytesMax} are read`)
+    : failure("too_large", `the response has ${length} bytes; at most ${replyBytesMax} are read`)
 }
 
 /** Whether this node has left the cluster, is leaving, or was superseded. */

@@ -98,7 +98,10 @@ export const makeFrameTrust = (options: SealingOptions): FrameTrust => {
     const header = decoded.value
     if (header.use !== use) return refused("use", `a frame for ${header.use} where ${use} belongs`)
     if (header.mode !== keys.mode()) {
-      return refused("mode", `sealed as ${header.mode}; this cluster's mode is ${keys.mode()} on all nodes`)
+      return refused(
+        "mode",
+        `sent in mode ${header.mode}; this cluster's mode is ${keys.mode()} on all nodes`
+      )
     }
     if (header.labelHash !== labelHash) return refused("label", `a frame of another cluster than ${label}`)
     if (header.sender.instance === instance) return refused("own", "a frame of this process came back")

@@ -81,7 +81,8 @@ export const makePacketSeal = (trust: FrameTrust): PacketSeal => {
       }
       const subkey = known?.subkey ?? packetSubkey(prefix, prefix.key)
       const body = openBody(sealOf(trust, prefix, subkey), sealed)
-      if (body === undefined) return refused("forged", `not sealed by ${prefix.header.sender.id}`)
+      if (body === undefined)
+        return refused("forged", `not authenticated as coming from ${prefix.header.sender.id}`)
       trust.senders.note(name, subkey, seq)
       return read(prefix.header, body)
     }

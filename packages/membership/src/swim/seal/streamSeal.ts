@@ -61,7 +61,7 @@ export const openStream = (trust: FrameTrust, own: OwnName): StreamEnd => {
     const answering = trust.admit(bytes, "answer")
     if (answering._tag === "Refused") return answering
     if (answering.header.keyId !== asking.header.keyId) {
-      return refused("unknown_key", "an answer is sealed by the key of its question")
+      return refused("unknown_key", "a response must use the same key as its request")
     }
     const subkey = () => answerSubkey(trust, key?.bytes ?? noKey, asking, answering)
     return { prefix: answering, channel: makeChannel(trust, subkey), proven: () => undefined }
@@ -192,7 +192,8 @@ const makeReader = (
     if (length > most) return refused("length", `a message of ${length} bytes; at most ${most} are allowed`)
     if (pending.length < lengthBytes + length) return undefined
     const body = incoming.channel.open(head, pending.subarray(lengthBytes, lengthBytes + length))
-    if (body === undefined) return refused("forged", `not sealed by ${incoming.prefix.header.sender.id}`)
+    if (body === undefined)
+      return refused("forged", `not authenticated as coming from ${incoming.prefix.header.sender.id}`)
     pending = pending.subarray(lengthBytes + length)
     if (peer === undefined) {
       const stopped = incoming.proven()

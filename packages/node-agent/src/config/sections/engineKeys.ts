@@ -38,7 +38,7 @@ export type Login = Schema.Struct.Type<typeof userKeys & typeof tokenKeys>
 export const tlsKeys = {
   tls: optional(
     section({
-      ca: optional(PemFile, "PEM file of the authorities that may sign the engine's certificate."),
+      ca: optional(PemFile, "PEM file of the CAs that may sign the engine's certificate."),
       cert: optional(PemFile, "PEM file of this client's certificate."),
       key: optional(PemFile, "PEM file of this client's key."),
       verify: withDefault(Switch, true, "Refuse a certificate that does not verify. Default: true.")
@@ -47,7 +47,7 @@ export const tlsKeys = {
         (cert === undefined) === (key === undefined) ? undefined : "needs cert and key together"
       )
     ),
-    "TLS to the engine. Needed only for private authorities and client certificates."
+    "TLS to the engine. Needed only for private CAs and client certificates."
   )
 }
 

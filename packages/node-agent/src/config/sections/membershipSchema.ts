@@ -114,7 +114,7 @@ export const MembershipSection = sectionBy({
     deadAfter: withDefault(
       durationBetween("20ms", "10m"),
       "4s",
-      "Silence after which a peer is dead. With SWIM: silence after which a voter does not count in the election."
+      "How long a peer may be unreachable before it counts as dead. With SWIM: how long a voter may be unreachable before it no longer counts in the election."
     ),
     profile: withDefault(
       oneOf("lan", "wan", "local", "fast"),

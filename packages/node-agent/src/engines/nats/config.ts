@@ -25,7 +25,7 @@ export const natsKeys = {
   ...tokenKeys,
   system: optional(
     section({ ...userKeys, ...tokenKeys }).check(Schema.makeFilter(systemProblems)),
-    "Login of the system account, with the keys from `username` to `credentials_file`. Adds terms and the group `meta`."
+    "Credentials of the system account, with the keys from `username` to `credentials_file`. Adds terms and the group `meta`."
   ),
   ...tlsKeys
 }

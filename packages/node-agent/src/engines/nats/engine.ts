@@ -43,7 +43,7 @@ export const nats = defineEngine({
     explain: ({ detail }, address) => {
       const [, verb, subject] = /Permissions Violation for (\w+) to "([^"]+)"/.exec(detail) ?? []
       if (subject !== undefined)
-        return `NATS at ${address} accepts the login, but the user may not ${verb === "Publish" ? "publish" : "subscribe"} to ${subject}; add that to its permissions`
+        return `NATS at ${address} accepts the credentials, but the user may not ${verb === "Publish" ? "publish" : "subscribe"} to ${subject}; add that to its permissions`
       return /not enabled/i.test(detail)
         ? `this account has no JetStream on NATS at ${address}; log in as a user of the account that has the streams, or enable JetStream for this one`
         : undefined

@@ -10,7 +10,7 @@ export const rqliteKeys = {
   ...groupedKeys("http://127.0.0.1:4001"),
   dataFolder: optional(
     FilePath,
-    "Folder in which the agent finds its groups. Each file `*/cluster-state.json` has a group's `namespace_name`, and `local_ports.rqlite_http_port` for its node on 127.0.0.1."
+    "Directory in which the agent finds its groups. Each file `*/cluster-state.json` has a group's `namespace_name`, and `local_ports.rqlite_http_port` for its node on 127.0.0.1."
   ),
   ...userKeys,
   ...tlsKeys

@@ -11,7 +11,7 @@ export const sentinelKeys = {
   ...valkeyKeys,
   system: optional(
     section(userKeys).check(Schema.makeFilter((login) => loginProblems(login, { isUserOptional: true }))),
-    "Login of the Sentinels, if it differs from that of the servers."
+    "Credentials for the Sentinels, if they differ from those for the servers."
   )
 }
 

@@ -62,7 +62,7 @@ export const open = Effect.fnUntraced(function* (
     const { servers } = inspection
     // A Sentinel may answer without the login that all its servers demand.
     if (servers.length > 0 && servers.every(({ failure }) => failure?.detail.startsWith("NOAUTH") === true))
-      return yield* Effect.fail({ kind: "Unauthorized", detail: "the servers require a login" })
+      return yield* Effect.fail({ kind: "Unauthorized", detail: "the servers require authentication" })
     return sentinelReading(inspection)
   })
   const session: EngineSession = {

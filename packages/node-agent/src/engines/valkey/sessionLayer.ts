@@ -89,7 +89,7 @@ const nodesOf = Effect.fnUntraced(function* (
       ...(password === undefined
         ? []
         : [
-            "before you set mode: act, give every server primaryauth and this user the right to move slots; docs/operators/valkey.md lists both"
+            "before you set mode: act, set primaryauth on every server, and give this user permission to move slots; docs/operators/valkey.md lists both"
           ]),
       "the agents will turn on cluster-slot-stats-enabled on the servers (rebalancer.enableSlotStats)"
     ]

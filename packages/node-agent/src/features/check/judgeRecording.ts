@@ -16,11 +16,11 @@ export const judgeRecording = Effect.fnUntraced(function* (
   const withReading = Effect.fnUntraced(function* (look: Look) {
     if (look.answers === undefined)
       return (look.reading ?? look.nodes) === undefined
-        ? yield* Effect.fail("is damaged: a look is empty")
+        ? yield* Effect.fail("is damaged: one of its readings is empty")
         : look
     if (diagnosis?.judge === undefined)
       return yield* Effect.fail(
-        `holds answers of ${engine}, whose defineEngine has no diagnosis to judge them`
+        `holds responses from ${engine}, whose defineEngine has no diagnosis to judge them`
       )
     return { ...look, reading: yield* Effect.mapError(diagnosis.judge(look.answers), damaged) }
   })

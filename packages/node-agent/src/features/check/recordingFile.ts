@@ -32,7 +32,7 @@ export const saveRecording = Effect.fnUntraced(function* (
 })
 
 const writeFailure: Readonly<Record<string, string>> = {
-  NotFound: "its folder does not exist",
+  NotFound: "its directory does not exist",
   PermissionDenied: "this user may not write it"
 }
 

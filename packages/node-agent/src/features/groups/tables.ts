@@ -92,7 +92,7 @@ const engineMembers = defineTable({
     address: "Where clients reach it",
     zone: "Its zone",
     version: "Its version",
-    cause: "Why it is silent; NULL while it answers",
+    cause: "Why it is not responding; NULL while it responds",
     detail: "The same, in the words of the network or the engine"
   },
   cachedMillis,

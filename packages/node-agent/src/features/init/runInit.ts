@@ -100,7 +100,7 @@ export const runInit = Effect.fnUntraced(
         ...(earlier === undefined
           ? []
           : [
-              `the new agents would take over the voters and drains of earlier ones, from ${earlier}; delete that folder if those agents are gone for good, or else choose another --cluster`
+              `the new agents would take over the voters and drains of earlier ones, from ${earlier}; delete that directory if those agents are gone for good, or else choose another --cluster`
             ]),
         ...notes
       ]

@@ -13,7 +13,7 @@ export const readsSections = {
     enabled: withDefault(
       Switch,
       false,
-      "Track the age of the local replica's data, and serve `/replica` and `/near`. The engine's user then needs the right to read."
+      "Track the age of the local replica's data, and serve `/replica` and `/near`. The engine's user then needs read permission."
     ),
     interval: withDefault(
       durationBetween("50ms", "1m"),

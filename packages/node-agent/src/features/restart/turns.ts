@@ -165,7 +165,7 @@ const renewed = (
     return isOver
       ? Effect.succeed(turn)
       : Effect.fail(
-          refuse("this command was silent for too long, and another has taken over or cancelled it")
+          refuse("this command was out of contact for too long, and another has taken over or cancelled it")
         )
   const next = progress ?? turn.progress
   const isEmpty = next.left.length === 0 || (stops && next.done.length === 0 && next.started === undefined)

@@ -41,7 +41,7 @@ const keys = {
   ),
   enableSlotStats: optional(
     Switch,
-    "Valkey Cluster: enable per-slot load statistics on every server where they are off. Needs the right `+config|set`. Default: true with `mode: act`."
+    "Valkey Cluster: enable per-slot load statistics on every server where they are off. Needs the ACL permission `+config|set`. Default: true with `mode: act`."
   )
 }
 

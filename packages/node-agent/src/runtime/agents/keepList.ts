@@ -144,7 +144,7 @@ const read = (path: string) =>
       Predicate.hasProperty(cause, "code") && cause.code === "ENOENT"
         ? Effect.undefined
         : failed(
-            `${path} cannot be read (${String(cause)}); delete it and set membership.join: true, so that this agent joins anew`
+            `${path} cannot be read (${String(cause)}); delete it and set membership.join: true, so that this agent joins again`
           )
     )
   )

@@ -11,7 +11,7 @@ export type MemberColumns = Readonly<Record<string, (member: EngineMember) => st
 /** Causes of silence under which something does answer at the member's address. */
 const wrongAnswers: Readonly<Partial<Record<SilenceCause, string>>> = {
   otherCluster: "other cluster",
-  login: "login refused",
+  login: "credentials rejected",
   loading: "loading"
 }
 

@@ -24,10 +24,9 @@ const noGroups = rule({
   level: "note",
   detect: ({ views }: CheckFacts) => when(views.length === 0),
   summary: (_, { nodes }) =>
-    `this login sees no group with several replicas on ${fewOf(nodes.map(({ name }) => name))}`,
+    `this user sees no group with several replicas on ${fewOf(nodes.map(({ name }) => name))}`,
   page: {
-    meaning:
-      "The engine has no replicated group that this login may see, so there is no leader to place yet.",
+    meaning: "The engine has no replicated group that this user may see, so there is no leader to place yet.",
     seen: "Every node answers, and none lists a group.",
     remedy: "If you expected some, log in as a user of the account that has them."
   }

@@ -76,5 +76,5 @@ it.for([
 
 it("says why a file cannot be written", async () => {
   const failure = await run(Effect.flip(saveRecording(join(folder, "no", "file"), recording, kinds.judged)))
-  expect(failure.detail).toContain("its folder does not exist")
+  expect(failure.detail).toContain("its directory does not exist")
 })

@@ -14,7 +14,7 @@ import { temporaryFolder } from "../../temporaryFolder.ts"
 
 const engines: Readonly<Record<string, readonly [RequestListener | undefined, RegExp]>> = {
   "is down": [undefined, /unavailable|refused/i],
-  "answers garbage": [(_, response) => response.end("<html>hello</html>"), /unexpected answer/],
+  "answers garbage": [(_, response) => response.end("<html>hello</html>"), /unexpected response/],
   "answers something endless": [
     (_, response) => {
       const pour = () =>
@@ -22,7 +22,7 @@ const engines: Readonly<Record<string, readonly [RequestListener | undefined, Re
       response.on("error", () => undefined)
       pour()
     },
-    /unexpected answer|larger|unavailable/i
+    /unexpected response|larger|unavailable/i
   ],
   "never answers": [() => undefined, /did not report group default within/],
   "refuses the credentials": [(_, response) => response.writeHead(401).end(), /credentials/]
@@ -80,7 +80,7 @@ describe("an agent beside an engine that", () => {
         assert.match(
           problems[0],
           name === "refuses the credentials"
-            ? /^the engine refuses the login of agent n1: correct backend.username/
+            ? /^the engine rejects the credentials of agent n1: correct backend.username/
             : /^agent n1 cannot read its engine: start it, or correct backend.url there \(/
         )
         yield* eventually(

@@ -137,7 +137,7 @@ describe("coterie shards and coterie shard", () => {
       { condition: "suspect", shards: 3 }
     ] as const
     assert.isUndefined(describeMissing(0, processes.slice(0, 1)))
-    assert.strictEqual(describeMissing(0, processes), "3 are held for silent processes")
-    assert.strictEqual(describeMissing(2, processes), "2 have no owner, 3 are held for silent processes")
+    assert.strictEqual(describeMissing(0, processes), "3 are held for unreachable processes")
+    assert.strictEqual(describeMissing(2, processes), "2 have no owner, 3 are held for unreachable processes")
   })
 })

@@ -97,7 +97,7 @@ describe("agents on heartbeats with keys", () => {
         })
         return `${refused.status} ${await refused.text()}`
       })
-      assert.match(answer, /^403 .*not sealed/)
+      assert.match(answer, /^403 .*not authenticated/)
       assert.deepStrictEqual(
         [yield* statesOf(n1), (yield* Effect.flip(n2.reachability.calls.call("n1", hello))).kind],
         ["alive dead", "refused"]

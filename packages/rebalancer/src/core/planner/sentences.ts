@@ -45,7 +45,7 @@ export const sayMove = ({
     draining: `${from} is draining`,
     pinned: `it is pinned to ${to}`,
     tenant: `its tenant may not be on ${from}`,
-    domain: "its copies shared a failure domain",
+    domain: "its replicas shared a failure domain",
     limit: `${from} is over its limit`,
     balance: `${from} falls from ${percent(source?.before ?? 0)} to ${percent(source?.after ?? 0)} of its fair share, ${to} rises to ${percent(target.after)}`
   }

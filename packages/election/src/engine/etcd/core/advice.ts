@@ -3,7 +3,7 @@ import type { EtcdFacts, EtcdRunning } from "./EtcdFacts.ts"
 
 /** How to go on without a majority. */
 export const recovery =
-  "back up every data folder, and restore a snapshot, or start the most recent member with --force-new-cluster"
+  "back up every data directory, and restore a snapshot, or start the most recent member with --force-new-cluster"
 
 /** What to do, and the command that does it if that runs as it stands. */
 export interface Advice {
@@ -34,7 +34,7 @@ export const currentVoters = ({ running }: EtcdFacts): ReadonlyArray<EtcdRunning
 
 /** For the rules' pages. */
 export const credentialsNote =
-  "With a login or TLS, the finding names the `etcdctl` call and leaves the credentials to you."
+  "With authentication or TLS, the finding gives the `etcdctl` command, and you add the credentials."
 
 /** The size in MiB, for a sentence. */
 export const mebibytes = (bytes: number): string => `${Number((bytes / 2 ** 20).toFixed(1))} MiB`

@@ -52,7 +52,7 @@ export const uncompared = (facts: EtcdFacts): ReadonlyArray<Unchecked> => {
     ? [
         {
           what,
-          needs: `one version, no compaction under way and an answer in time${isUnread ? "; with authentication, also the role root" : ""}`,
+          needs: `one version, no compaction under way and a response in time${isUnread ? "; with authentication, also the role root" : ""}`,
           ...(isUnread && { blocks: choiceOfLeader(facts) })
         }
       ]

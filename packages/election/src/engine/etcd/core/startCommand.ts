@@ -78,7 +78,7 @@ export const startCommand = (
       ...copyOfFlags(cmdline, copiedFlags).map((flag) => `--${flag}`)
     ],
     notes: [
-      "The data folder must be empty.",
+      "The data directory must be empty.",
       ...(files.size === 0 ? [] : [`It needs ${listed([...files])}, with certificates for its own address.`]),
       ...(leftOut.length === 0 ? [] : [`${model?.name} also listens at ${listed(leftOut)}; add its own.`]),
       ...(flagsIn(cmdline, listenerFlags)["listen-client-urls"] === undefined

@@ -109,8 +109,8 @@ const otherClusters = (own: AskedPeer, peers: ReadonlyArray<AskedPeer>): Readonl
   const remedy = [...Map.groupBy(foreign, ({ port }) => port?.clusterId).values()].some(
     ({ length }) => 2 * length > peers.length
   )
-    ? "keep a copy of its data folder; if they have the right data, remove it from their cluster, add it anew, and start it with an empty folder and --initial-cluster-state=existing"
-    : "keep a copy of every data folder; then give all members the same --initial-cluster and --initial-cluster-token, and restore them from one snapshot, or start a cluster that never had data with empty folders"
+    ? "keep a copy of its data directory; if they have the right data, remove it from their cluster, add it again, and start it with an empty directory and --initial-cluster-state=existing"
+    : "keep a copy of every data directory; then give all members the same --initial-cluster and --initial-cluster-token, and restore them from one snapshot, or start a cluster that never had data with empty directories"
   return [`it has another cluster id than ${listed(namesOf(foreign))}: ${remedy}`]
 }
 
@@ -129,7 +129,7 @@ const silentPorts = (
   // The member that gave this list runs, so the list lacks an address that leads to it.
   if (silent.length === peers.length)
     return [
-      `none of its peer URLs answers from here, not even its own: ${labelled(peers)}; if the addresses have changed, keep every data folder, and give the members their former addresses, or restore the cluster from a copy of one member's database; otherwise check DNS, the firewall and --listen-peer-urls`
+      `none of its peer URLs answers from here, not even its own: ${labelled(peers)}; if the addresses have changed, keep every data directory, and give the members their former addresses, or restore the cluster from a copy of one member's database; otherwise check DNS, the firewall and --listen-peer-urls`
     ]
   const about = (state: EtcdPeerPort["state"] | undefined, fault: string, remedy: string) => {
     const some = peers.filter(({ port }) => port?.state === state)

@@ -14,7 +14,7 @@ const metaRecovery =
   "bring them back under the same server_name; only a meta leader can remove servers that are gone for good, and from NATS 2.15 on, nats server cluster rescue lets the rest elect one; then remove the missing ones at once"
 
 const lostRecovery =
-  "bring those servers back with their store_dir and server_name; only if they are gone for good, run nats server cluster peer-remove for each, then create what they held anew, or restore it from a backup"
+  "bring those servers back with their store_dir and server_name; only if they are gone for good, run nats server cluster peer-remove for each, then recreate what they held, or restore it from a backup"
 
 /** What all groups have in common. */
 interface Context {

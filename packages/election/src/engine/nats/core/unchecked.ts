@@ -12,17 +12,17 @@ const limit = (one: Unchecked): Unchecked => ({ ...one, isLimit: true })
 const neverCheckedInStores: ReadonlyArray<Unchecked> = [
   {
     what: "whether each server's store_dir still exists: a server that has lost it looks healthy, but cannot vote",
-    needs: "a look at each server's disk or log"
+    needs: "access to each server's disk or log"
   },
   {
-    what: "whether the stored messages are undamaged and complete, and messages and consumers equal in all copies",
-    needs: "reading every message from each copy"
+    what: "whether the stored messages are undamaged and complete, and messages and consumers equal on all replicas",
+    needs: "reading every message from each replica"
   }
 ].map(limit)
 
 const neverChecked: ReadonlyArray<Unchecked> = [
   {
-    what: "whether the servers have the same users, encryption key and login for routes, which NATS does not report",
+    what: "whether the servers have the same users, encryption key and route credentials, which NATS does not report",
     needs: "a comparison of their configuration files"
   },
   {
@@ -54,7 +54,7 @@ type Candidates = ReadonlyArray<Unchecked | false>
 
 /** A permission is named only if the request was denied. Recordings of earlier releases don't say, and a denial is the usual cause. */
 const needsOf = (denied: NatsFacts["denied"], kind: string, subject: string): string =>
-  denied?.includes(kind) === false ? `an answer to ${subject} in time` : subject
+  denied?.includes(kind) === false ? `a response to ${subject} in time` : subject
 
 const ofSystem = (facts: NatsFacts): Candidates => {
   const { system } = facts
@@ -85,7 +85,7 @@ const withoutReports = ({
   const needs =
     denied?.includes("JSZ") === true
       ? `valid credentials for the system account, with ${subjects}`
-      : "an answer to $SYS.REQ.SERVER.PING.JSZ, which only users of the system account get"
+      : "a response to $SYS.REQ.SERVER.PING.JSZ, which only users of the system account get"
   return { what, needs, ...(!isCore && { blocks: { stop: members.map(({ name }) => name) } }) }
 }
 
@@ -124,7 +124,7 @@ const ofHealth = (facts: NatsFacts, { findings, groups }: Judged): Candidates =>
       return (
         error !== undefined &&
         !isExplained(name) && {
-          what: `whether the copies on ${name} can serve`,
+          what: `whether the replicas on ${name} are available`,
           needs: `a health check without the error "${error}"`,
           blocks: blocking([name])
         }
@@ -136,7 +136,7 @@ const ofHealth = (facts: NatsFacts, { findings, groups }: Judged): Candidates =>
 const ofAccount = ({ consumers, denied, limits, streams, system }: NatsFacts): Candidates => [
   "failure" in streams && {
     what: system === undefined ? "the streams" : "streams whose servers are all down or cut off",
-    needs: streams.failure === "forbidden" ? "$JS.API.{STREAM,CONSUMER}.LIST" : "an answer from JetStream"
+    needs: streams.failure === "forbidden" ? "$JS.API.{STREAM,CONSUMER}.LIST" : "a response from JetStream"
   },
   [...consumers.values()].some((listing) => "failure" in listing && listing.failure === "forbidden") && {
     what: "the consumers",

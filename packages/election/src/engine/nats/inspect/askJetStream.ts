@@ -136,7 +136,7 @@ const readPage = (inquiry: Inquiry, request: NatsRequest): Effect.Effect<ListPag
       const page = decodePage(text)
       if (page !== undefined && page.error === undefined) return Effect.succeed(page)
       const failure = errorFailures[page?.error?.err_code ?? 0] ?? "noAnswer"
-      return Effect.fail({ failure, detail: page?.error?.description ?? "an answer that cannot be read" })
+      return Effect.fail({ failure, detail: page?.error?.description ?? "a response that cannot be read" })
     })
   )
 

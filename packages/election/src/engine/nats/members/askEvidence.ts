@@ -71,5 +71,5 @@ const askUnserved = (
 const isDenied = ({ message }: Error): boolean => /permission/i.test(message)
 
 const unanswered = (failure: Error, permission: string): Unanswered => ({
-  needs: isDenied(failure) ? permission : `an answer from NATS (${failure.message})`
+  needs: isDenied(failure) ? permission : `a response from NATS (${failure.message})`
 })

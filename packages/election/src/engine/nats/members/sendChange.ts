@@ -31,7 +31,7 @@ export const sendChange = (
         onSuccess: (reply) => outcomeOf(subject, reply.string()),
         onFailure: (error): ChangeOutcome =>
           error._tag === "NoResponders"
-            ? { _tag: "NotYet", detail: `nobody answers ${subject}` }
+            ? { _tag: "NotYet", detail: `no responders for ${subject}` }
             : { _tag: error._tag === "Unauthorized" ? "Refused" : "Unknown", detail: error.message }
       })
     )
@@ -88,7 +88,7 @@ const outcomes: ReadonlyMap<number, ChangeOutcome["_tag"]> = new Map([
 
 const outcomeOf = (subject: string, text: string): ChangeOutcome => {
   const reply = decodeReply(text)
-  if (reply === undefined) return { _tag: "Unknown", detail: `${subject} answered no JSON` }
+  if (reply === undefined) return { _tag: "Unknown", detail: `${subject} did not return JSON` }
   if (reply.error === undefined) return accepted
   const { description = "", err_code: code = 0 } = reply.error
   // A new server counts as offline for placement until its first statistics have arrived.

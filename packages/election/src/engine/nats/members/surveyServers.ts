@@ -111,7 +111,7 @@ const survey = <A>(
     .pipe(
       Effect.catchTag("NoResponders", () =>
         Effect.fail(
-          new Unavailable({ detail: `nobody answers ${subject}; is this user in the system account?` })
+          new Unavailable({ detail: `no responders for ${subject}; is this user in the system account?` })
         )
       )
     )

@@ -100,7 +100,7 @@ const limits = (view: View): ReadonlyArray<Unchecked> => {
   return [
     down.length > 0 && {
       what: `whether ${listed(down)} can start, or ${down.length === 1 ? "runs" : "run"} at another address`,
-      needs: `the log there${canSpare(view, down) ? "; a member whose data is lost or damaged must be removed, and added anew" : ""}`
+      needs: `the log there${canSpare(view, down) ? "; a member whose data is lost or damaged must be removed, and added again" : ""}`
     },
     (voters === 1 || voters % 2 === 0) && {
       what: "nodes outside the list of members: removed, dropped by a forced recovery, never joined, or running as a cluster of their own",

@@ -15,7 +15,7 @@ export const namesOf = (members: ReadonlyArray<{ readonly name: string }>): Read
 export const replacing = (view: View, names: ReadonlyArray<string>): string =>
   canSpare(view, names)
     ? `replace ${listed(names)}, and keep a copy of the old data`
-    : "no other quorum of current copies exists, so back up every member before you replace any"
+    : "no other quorum of up-to-date members exists, so back up every member before you replace any"
 
 /** The advice for members whose data differs. The majority may be the wrong side, as after a restore on one member. */
 export const reconciling = (view: View, few: ReadonlyArray<string>): string =>

@@ -65,7 +65,7 @@ export const uncompared = (facts: RqliteFacts): ReadonlyArray<Unchecked> => {
   )
   const what = `whether the SQLite file of ${listed(namesOf(unread))} is corrupt, or has other rows than the rest`
   const files = unread.some(isSmall)
-    ? { what, needs: "an answer in time; with authentication, also the permission query" }
+    ? { what, needs: "a response in time; with authentication, also the permission query" }
     : {
         what,
         needs: "at most 100 MB, or else PRAGMA quick_check and your own queries with level=none",

@@ -43,7 +43,7 @@ export const startCommand = (
       `${newcomer.name}.rqlite`
     ],
     notes: [
-      "The data folder must be empty, and the major version that of the other nodes.",
+      "The data directory must be empty, and the major version that of the other nodes.",
       ...(cmdline.length === 0 ? ["Add their flags for TLS, -auth and -join-as."] : []),
       ...(files.size === 0
         ? []

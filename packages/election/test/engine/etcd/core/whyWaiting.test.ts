@@ -39,9 +39,9 @@ it.for<[string, ReadonlyArray<AskedPeer>, RegExp]>([
   [
     "a cluster that works without it",
     [peer(1), peer(2, { ...foreign, isServing: true }), peer(3, { ...foreign, isServing: true })],
-    /though n2 and n3 have a leader; it has another cluster id than n2 and n3: keep a copy.*add it anew/
+    /though n2 and n3 have a leader; it has another cluster id than n2 and n3: keep a copy.*add it again/
   ],
-  ["cluster ids that differ everywhere", [peer(1), peer(2, foreign)], /copy of every data folder/],
+  ["cluster ids that differ everywhere", [peer(1), peer(2, foreign)], /copy of every data directory/],
   ["an expired certificate", [peer(1), peer(2, chain(-1))], /peer certificate of n2 expired/],
   [
     "a certificate for another host",

@@ -16,7 +16,7 @@ it("names the forced restart when the addition of a second member has cost the q
     { isConfirmed: false, revision: undefined }
   )
   const [finding] = readEtcd(surveyOf(members.slice(0, 1), () => state, {})).findings
-  assert.include(finding?.remedy, "data folder of n1, and restart it once with --force-new-cluster")
+  assert.include(finding?.remedy, "data directory of n1, and restart it once with --force-new-cluster")
 })
 
 const cut = (state: EtcdState) => ({ ...state, links: new Map([[n3, { cause: "unknown", detail: "" }]]) })

@@ -23,7 +23,7 @@ it("calls it an outage when the only server of a stream cannot load it", () => {
   })
   const [finding] = readingOf(survey, survey).findings
   assert.strictEqual(finding?.level, "outage")
-  assert.include(finding?.summary, "stream AUDIT has no other copy")
+  assert.include(finding?.summary, "stream AUDIT has no other working replica")
 })
 
 it.each([

@@ -15,7 +15,7 @@ it("no server may stop while the health checks are denied or late, and only a de
     ["$SYS.REQ.SERVER.PING.HEALTHZ", "n1,n2,n3"]
   ])
   assert.deepStrictEqual(marksOf({ ...unread, denied: [] }), [
-    ["an answer to $SYS.REQ.SERVER.PING.HEALTHZ in time", "n1,n2,n3"]
+    ["a response to $SYS.REQ.SERVER.PING.HEALTHZ in time", "n1,n2,n3"]
   ])
 })
 

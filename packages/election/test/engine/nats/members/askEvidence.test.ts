@@ -62,7 +62,7 @@ it.effect("a denial or an error is no empty list, but an account without JetStre
     assert.match(JSON.stringify(denied), /permission for .*HEALTHZ.*permission for .*STREAM.NAMES/)
     const failing = (code: number) =>
       evidenceOf({ NAMES: { total: 0, error: { code: 503, err_code: code, description: "why" } } })
-    assert.match(JSON.stringify((yield* failing(10_008)).unserved), /needs.*an answer.*why/)
+    assert.match(JSON.stringify((yield* failing(10_008)).unserved), /needs.*a response.*why/)
     assert.deepStrictEqual((yield* failing(10_039)).unserved, [])
   })
 )

@@ -361,7 +361,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
         n2: "refused",
         n3: merged({ leader: "n3" })
       }).findings.map(({ code, remedy }) => [code, remedy?.split(";")[0]]),
-      [["rqlite.addressChanged", "keep the data folders"]]
+      [["rqlite.addressChanged", "keep the data directories"]]
     )
   })
 
@@ -382,7 +382,7 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
       findings.map((one) => [one.code, one.cause, one.members]),
       [[code, "staleAddress", ["n1", "n2", "n3"]]]
     )
-    assert.match(findings[0]?.remedy ?? "", /^keep (the|every) data folder/)
+    assert.match(findings[0]?.remedy ?? "", /^keep (the|every) data director/)
     assert.include(groups[0]?.recovery, "peers.json")
   })
 

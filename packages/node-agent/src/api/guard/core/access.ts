@@ -97,9 +97,9 @@ const refusePage = ({ isLocal, ownPage, token }: Asking, { hasTokens }: AccessRu
   if (ownPage === undefined) return forbidden("web pages may not change this node")
   if (token !== undefined || (ownPage.isLoopback && isLocal)) return undefined
   return hasTokens
-    ? unauthorized("to change something from this page, sign in with a token that has the role operator")
+    ? unauthorized("to make changes in the web UI, sign in with a token that has the role operator")
     : forbidden(
-        "without tokens, the page can change something only at 127.0.0.1 on the node's own machine; set api.tokens_file"
+        "without tokens, the web UI can make changes only at 127.0.0.1 on the node's own machine; set api.tokens_file"
       )
 }
 

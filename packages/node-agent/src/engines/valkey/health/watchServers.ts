@@ -73,7 +73,7 @@ export const watchServers = Effect.fnUntraced(function* (
     freshSurvey,
     survey,
     recentSurvey,
-    remedy: `start the server, or correct backend.url and its login${tls === undefined ? "" : "; with TLS, run coterie reload if backend.tls was renewed"}`,
+    remedy: `start the server, or correct backend.url and its credentials${tls === undefined ? "" : "; with TLS, run coterie reload if backend.tls was renewed"}`,
     client: Effect.suspend(() => (client === undefined ? findClient : Effect.succeed(client)))
   }
 })

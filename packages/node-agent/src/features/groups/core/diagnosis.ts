@@ -121,7 +121,7 @@ const unreadable = (
   const problems = [trouble, ...groups.map((group) => group.trouble)]
   if (problems.some((found) => found?.kind === "Unauthorized"))
     return [
-      `the engine refuses the login of agent ${agent}: correct backend.username and backend.password there`
+      `the engine rejects the credentials of agent ${agent}: correct backend.username and backend.password there`
     ]
   // The node looks silent then, though it may be running.
   const distrust = problems.find(

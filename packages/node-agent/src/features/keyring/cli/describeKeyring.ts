@@ -17,7 +17,7 @@ export const describeKeyring = ({ rings }: KeyringReport, paint: Paint): Readonl
   const keyIds = [...new Set(answered.flatMap(({ keys = [] }) => keys.map(({ keyId }) => keyId)))]
   return [
     ...tableLines(
-      ["KEY", "SEALS ON", "HELD BY", "MISSING ON"].map(paint.strong),
+      ["KEY", "PRIMARY ON", "HELD BY", "MISSING ON"].map(paint.strong),
       keyIds.map((keyId) => {
         const holding = holders(keyId, false)
         const missing = answered.filter((ring) => !holding.includes(ring))

@@ -84,7 +84,7 @@ const howToGoOn =
         .map(({ group, to }) => ["leader", driverIdOf(group), "--transfer", to].concat(access, unchecked))
     ]
     const login = flags.addresses.some((address) => address.includes("@"))
-      ? ", with the login that the address had"
+      ? ", with the credentials that were in the address"
       : ""
     return [
       `to go on, run${login}:`,

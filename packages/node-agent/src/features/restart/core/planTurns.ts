@@ -97,7 +97,7 @@ const planTurn = (order: Order, view: View, turn: Turn): PlannedTurn => {
     ...moves.flatMap(({ group, to }) => unreadFacts(after, handoverOf(group, to))),
     ...about(
       order.allowsDowntime ? [] : away.filter(isSurelyAlone),
-      "would be unavailable, because no other copy can take over; --allow-downtime accepts that"
+      "would be unavailable, because no replica can take over; --allow-downtime accepts that"
     ),
     ...about(
       order.acceptsLoss ? [] : lost,

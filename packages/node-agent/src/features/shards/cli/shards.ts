@@ -125,7 +125,7 @@ export const describeMissing = (
     .reduce((sum, { shards }) => sum + shards, 0)
   const parts = [
     ...(unowned === 0 ? [] : [`${unowned} have no owner`]),
-    ...(silent === 0 ? [] : [`${silent} are held for silent processes`])
+    ...(silent === 0 ? [] : [`${silent} are held for unreachable processes`])
   ]
   return parts.length === 0 ? undefined : parts.join(", ")
 }

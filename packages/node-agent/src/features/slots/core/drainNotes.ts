@@ -91,7 +91,7 @@ const shardNotes = (topology: Topology, shard: Shard, name: string): ReadonlyArr
     ...(isNamed
       ? []
       : [`${primary.address} has taken over the shard of ${name}, so the drain continues there`]),
-    `without slots, ${listed([primary.address, ...replicas])} ${become} of the primary that took the last slot and ${load} a full copy of it (unless cluster-allow-replica-migration is no)`
+    `without slots, ${listed([primary.address, ...replicas])} ${become} of the primary that took the last slot and ${load} its whole dataset (unless cluster-allow-replica-migration is no)`
   ]
 }
 

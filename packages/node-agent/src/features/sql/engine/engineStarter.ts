@@ -84,7 +84,7 @@ const keepSnapshot = (setup: Buffer, snapshot: Buffer) =>
   }).pipe(
     Effect.catch((cause) =>
       note(
-        `the SQL engine cannot be cached, so each start takes seconds longer; set XDG_CACHE_HOME to a writable folder (${cause})`
+        `the SQL engine cannot be cached, so each start takes seconds longer; set XDG_CACHE_HOME to a writable directory (${cause})`
       )
     )
   )

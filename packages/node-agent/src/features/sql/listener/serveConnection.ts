@@ -72,7 +72,7 @@ const converse = Effect.fnUntraced(function* (client: Client, listener: Listener
   const { sessions } = listener
   const settings = yield* Effect.timeoutOrElse(logIn(client, listener), {
     duration: loginTimeout,
-    orElse: () => sqlError(sqlState.protocolViolation, `no login within ${loginTimeout}`)
+    orElse: () => sqlError(sqlState.protocolViolation, `no authentication within ${loginTimeout}`)
   })
   if (settings === undefined) return
   if (sessions.size >= connectionsMax)

@@ -17,7 +17,7 @@ export const whyUnfit = (
   const copy = group.copies.find((one) => one.member === member)
   if (copy?.canLead === false && copy.rank !== undefined)
     return `the engine cannot promote ${member} in ${titleOf(group)} now; coterie check says why`
-  if (copy?.canLead !== true) return `${member} has no copy of ${titleOf(group)} that can lead`
+  if (copy?.canLead !== true) return `${member} has no replica of ${titleOf(group)} that can lead`
   if (copy.state !== "current") return `${member} has not caught up with ${titleOf(group)}`
   const fault = findings.find(({ impairs, members }) => impairs === "copy" && members.includes(member))
   return fault && `${member} cannot stand in: ${fault.summary}`

@@ -173,7 +173,10 @@ for (const make of makes)
 
           yield* set(ofA, "masteruser", "coterie", "masterauth", "wrong")
           yield* command(a, "CLIENT", "KILL", "TYPE", "replica")
-          assert.include((yield* finds("valkey.replicaNotInSync", ofA, "problem")).remedy, "refusing logins")
+          assert.include(
+            (yield* finds("valkey.replicaNotInSync", ofA, "problem")).remedy,
+            "rejecting authentication"
+          )
           yield* set(ofA, "masteruser", "", "masterauth", "")
 
           yield* set(ofC, "cluster-replica-no-failover", "yes")

@@ -133,7 +133,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
   [
     "a login is refused",
     situation([observation("n1"), observation("n2"), blind("n3", "Unauthorized")], { asked: { n3: true } }),
-    ["the engine refuses the login of agent n3: correct backend.username and backend.password there"]
+    ["the engine rejects the credentials of agent n3: correct backend.username and backend.password there"]
   ],
   [
     "a url names another store",

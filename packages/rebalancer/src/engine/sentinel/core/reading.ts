@@ -79,7 +79,7 @@ const serverMember = (facts: SentinelFacts, server: WatchedServer): EngineMember
     ...(silence?.cause === "login" &&
       hasOnlySentinelsLogin(facts) && {
         remedy:
-          "give the servers' login with --username and --password-file, or in backend; if the Sentinels have another, give it with --system-username and --system-password-file, or in backend.system"
+          "give the servers' credentials with --username and --password-file, or in backend; if the Sentinels use different ones, give those with --system-username and --system-password-file, or in backend.system"
       })
   }
 }
@@ -116,7 +116,7 @@ const sentinelMember = (facts: SentinelFacts, sentinel: Sentinel): EngineMember 
     ...(failure && { silence: failure, ...aboutSilent(facts, sentinel) }),
     ...(failure?.cause === "login" && {
       remedy:
-        "it is a Sentinel: give its login with --system-username and --system-password-file, or backend.system"
+        "it is a Sentinel: give its credentials with --system-username and --system-password-file, or backend.system"
     })
   }
 }

@@ -146,7 +146,7 @@ const disagree = rule({
   summary: ({ group, members, named }) =>
     `the Sentinels disagree on the primary of ${group.name}: ${listed(named)} at ${fewOf(members)}, and ${group.primary.name} elsewhere`,
   remedy: ({ group }) =>
-    `check the network between the Sentinels; to correct one, run SENTINEL REMOVE ${group.name} there, and monitor ${group.primary.name} anew`,
+    `check the network between the Sentinels; to correct one, run SENTINEL REMOVE ${group.name} there, and monitor ${group.primary.name} again`,
   page: {
     meaning:
       "Sentinels name different primaries, so clients may write to a server whose data will be dropped. That is normal for a moment after a failover.",
@@ -228,7 +228,7 @@ const duplicateId = rule({
   page: {
     meaning:
       "A Sentinel was set up from a copy of another's file. The two ignore each other, and the others take them for one Sentinel that keeps changing its address.",
-    seen: "Two processes give the same answer to `SENTINEL MYID`.",
+    seen: "Two processes give the same reply to `SENTINEL MYID`.",
     remedy:
       "Stop one of them, delete `sentinel myid` from its file, and start it. Then run `SENTINEL RESET *` on each Sentinel, 30 s apart."
   }

@@ -59,7 +59,7 @@ const remedies: ReadonlyArray<readonly [RegExp, string]> = [
   ],
   [
     /NOAUTH|WRONGPASS|AUTH/,
-    "set primaryuser and primaryauth on the source to a login that the target accepts"
+    "set primaryuser and primaryauth on the source to credentials that the target accepts"
   ],
   [/\bOOM\b|memory/i, "raise maxmemory on the target"],
   [/NOPERM/, grantReplication],

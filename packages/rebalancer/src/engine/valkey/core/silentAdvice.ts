@@ -32,7 +32,7 @@ const replicaRemedy = (shard: ClusterShard, server: ClusterServer): string | und
   if (isSuperseded(shard, server))
     return `don't start it until the other servers reach ${shard.primary.name}: that server has taken over, so writes to ${server.name} would be lost`
   return server.failure?.cause === "timedOut" && awaitsCopy(shard, server)
-    ? `it has asked its primary for a full copy, and has not loaded it; ${checkItsDir}`
+    ? `it has requested a full sync from its primary, and has not finished it; ${checkItsDir}`
     : undefined
 }
 

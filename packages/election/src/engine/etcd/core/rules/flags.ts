@@ -38,13 +38,13 @@ const split = rule({
       ? `${listed(members)} runs as a cluster of its own: it shares no writes with ${listed(others)}, which its --initial-cluster names`
       : `the cluster of ${listed(namesOf(facts.members))} shares no writes with ${listed(others)}, which --initial-cluster names and which ${others.length === 1 ? "runs" : "run"} outside it`,
   remedy:
-    "back up both sides, and keep clients on the side with the right data; then add each other node to that side anew, with an empty data folder and --initial-cluster-state=existing",
+    "back up both sides, and keep clients on the side with the right data; then add each other node to that side again, with an empty data directory and --initial-cluster-state=existing",
   page: {
     meaning:
       "A node that `--initial-cluster` names runs outside this cluster. Both sides take writes, and share none.",
-    seen: `${commandLine} It then asks the peer ports of the nodes that are no members.`,
+    seen: `${commandLine} It then asks the peer ports of the nodes that are not members.`,
     remedy:
-      "Back up both sides, and keep clients on the side with the right data. Add each other node to that side anew, with an empty data folder and `--initial-cluster-state=existing`."
+      "Back up both sides, and keep clients on the side with the right data. Add each other node to that side again, with an empty data directory and `--initial-cluster-state=existing`."
   }
 })
 
@@ -63,13 +63,13 @@ const removed = rule({
   summary: ({ names }) =>
     `--initial-cluster names ${listed(names)}, which the cluster does not have as ${names.length === 1 ? "a member" : "members"}`,
   remedy:
-    "to bring a removed member back, run etcdctl member add, set its old data folder aside as a backup, and start it with --initial-cluster-state=existing; otherwise update that flag",
+    "to bring a removed member back, run etcdctl member add, set its old data directory aside as a backup, and start it with --initial-cluster-state=existing; otherwise update that flag",
   page: {
     meaning:
-      "The cluster has fewer members than `--initial-cluster` names. The flag usually stays after a removal, so this is a note. It is a problem if two members are left, because they survive no loss.",
+      "The cluster has fewer members than `--initial-cluster` names. The flag usually stays after a removal, so this is a note. It is a problem if two members are left, because they cannot survive the loss of either.",
     seen: commandLine,
     remedy:
-      "Add the member anew, with an empty data folder and `--initial-cluster-state=existing`. If it is meant to be gone, update the flag."
+      "Add the member again, with an empty data directory and `--initial-cluster-state=existing`. If it is meant to be gone, update the flag."
   }
 })
 

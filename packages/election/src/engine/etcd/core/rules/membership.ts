@@ -22,7 +22,7 @@ const undoAddition = ({ leader, members, running }: EtcdView, id: string): strin
   if (leader !== undefined) return `run etcdctl member remove ${id}`
   const joined = members.filter((member) => !hasNotJoined(member))
   if (joined[0] !== undefined && joined.length === 1)
-    return `no quorum is left to correct it, so back up the data folder of ${joined[0].name}, and restart it once with --force-new-cluster`
+    return `no quorum is left to correct it, so back up the data directory of ${joined[0].name}, and restart it once with --force-new-cluster`
   return running.length < joined.length
     ? `bring the other members back, and then run etcdctl member remove ${id}`
     : `no quorum is left to correct it, so ${recovery}`
@@ -34,7 +34,7 @@ const finishAddition = (view: EtcdView, { peerAddress, peerPort }: Member): stri
     return "check whether that address leads to another member; if not, check its log, its --initial-cluster, its peer certificates and the network"
   const hint = hasClientPort(view, peerAddress) ? "the other members use that port for clients; " : ""
   const reach = peerPort === undefined ? "check that URL's scheme and port, and the firewall; " : ""
-  return `${hint}if that URL is right, ${reach}start it with --initial-cluster-state=existing, and move the data folder of an earlier membership aside first; if it exits, read its log`
+  return `${hint}if that URL is right, ${reach}start it with --initial-cluster-state=existing, and move the data directory of an earlier membership aside first; if it exits, read its log`
 }
 
 const seenAt = ({ peerPort }: Member): string => {
@@ -63,7 +63,7 @@ const notStarted = rule({
       "A member was added, and has never joined. A voter counts towards the quorum all the same. Agents give a learner an hour.",
     seen: "The list of members has neither a name nor a client URL for it. Coterie asks its peer port whether anything runs there.",
     remedy:
-      "Start the member with `--initial-cluster-state=existing` and an empty data folder, and read its log if it exits. If the addition was a mistake, run `etcdctl member remove`."
+      "Start the member with `--initial-cluster-state=existing` and an empty data directory, and read its log if it exits. If the addition was a mistake, run `etcdctl member remove`."
   }
 })
 
@@ -77,13 +77,13 @@ const clusterIdMismatch = rule({
   summary: ({ members, peerAddress }) =>
     `the node at ${peerAddress}, which was added as ${listed(members)}, runs with another cluster id`,
   remedy: ({ members }, view) =>
-    `stop it, move its data folder aside${canSpare(view, members) ? "" : " and keep that"}, and start it with --initial-cluster-state=existing and the --initial-cluster that member add printed`,
+    `stop it, move its data directory aside${canSpare(view, members) ? "" : " and keep that"}, and start it with --initial-cluster-state=existing and the --initial-cluster that member add printed`,
   page: {
     meaning:
-      "A new member has founded a cluster of its own, because it started with the state `new` or with an old data folder. The other members ignore it.",
+      "A new member has founded a cluster of its own, because it started with the state `new` or with an old data directory. The other members ignore it.",
     seen: "Its peer port gives another cluster id.",
     remedy:
-      "Stop it, and move its data folder aside. Start it with `--initial-cluster-state=existing` and the `--initial-cluster` that `etcdctl member add` printed."
+      "Stop it, and move its data directory aside. Start it with `--initial-cluster-state=existing` and the `--initial-cluster` that `etcdctl member add` printed."
   }
 })
 

@@ -23,17 +23,17 @@ const isolated = rule({
   },
   summary: ({ members }, { running }) =>
     `${listed(namesOf(running))} ${running.length === 1 ? "finds" : "find"} no quorum, and ${listed(members)} do not answer from here`,
-  remedy: `run check on their hosts; if they have a leader, mend the network; if not, bring them back with their data; only if they are gone for good, ${recovery}`,
+  remedy: `run check on their hosts; if they have a leader, fix the network; if not, bring them back with their data; only if they are gone for good, ${recovery}`,
   page: {
     meaning:
       "Only a minority of the voters answers from here, and it has no leader. The others hang, are down, or are cut off from this side and may have a quorum of their own.",
     seen: "Neither the client ports nor the peer ports of the majority answer.",
     remedy:
-      "Run `check` on the hosts of the majority. If they have a leader, mend the network. If not, bring them back with their data. Use `--force-new-cluster` or a snapshot only if they are gone for good."
+      "Run `check` on the hosts of the majority. If they have a leader, fix the network. If not, bring them back with their data. Use `--force-new-cluster` or a snapshot only if they are gone for good."
   }
 })
 
-const linearizableRead = "The read counts the key `coterie/reads`, and needs no right to read it."
+const linearizableRead = "The read counts the key `coterie/reads`, and needs no permission to read it."
 
 /** A member whose disk or outgoing connections hang still shows a leader in its status. */
 const failingReads = ({ leader, running }: EtcdView) =>
@@ -210,7 +210,7 @@ const elections = rule({
     "if this persists, set --heartbeat-interval to the members' round trip, and --election-timeout to ten times that",
   page: {
     meaning:
-      "The members elect one leader after another. Each look at such a cluster finds a different fault, and this note points to their common cause.",
+      "The members elect one leader after another. Each check of such a cluster finds a different fault, and this note points to their common cause.",
     seen: "All members run, but do not follow one leader. The term rises during the reading, and every member's `/metrics` count at least 10 changes of leader.",
     remedy:
       "Set `--heartbeat-interval` to the round trip between the members, and `--election-timeout` to ten times that."

@@ -106,7 +106,7 @@ const slowDisk = rule({
   detect: ({ running }: EtcdFacts) => running.flatMap(slowSyncs),
   summary: ({ fault, members }) => `the log syncs of ${listed(members)} ${fault}`,
   remedy: ({ level }) =>
-    `${level === "note" ? "unless that is mended, " : ""}give it a faster disk, or one of its own`,
+    `${level === "note" ? "unless that is fixed, " : ""}give it a faster disk, or one of its own`,
   page: {
     meaning:
       "A member's disk is slow to sync the write-ahead log, which delays writes and can cost the cluster its leader. While syncs take more than 1 s, `ok-to-stop` does not count on that member.",

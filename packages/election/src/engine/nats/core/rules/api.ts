@@ -192,7 +192,7 @@ const noAnswer = rule({
       : `${subjectOf(kind, names)} not answering`,
   remedy: ({ absent, kind }) => {
     if (kind === undefined)
-      return `bring back ${namesOf(absent)}; only if that is impossible, create these consumers anew`
+      return `bring back ${namesOf(absent)}; only if that is impossible, recreate these consumers`
     return absent.length > 0
       ? `bring back ${namesOf(absent)}, which may hold the only copies`
       : "start any server that is missing, and keep its data; if all run, their logs say why"
@@ -202,7 +202,7 @@ const noAnswer = rule({
       "No server answers for a stream or a durable consumer. Usually its only copy is on a server that is down.",
     seen: "JetStream lists it as `missing`, or without a server. Where a stream's consumers cannot be listed, the stream counts more consumers than the servers report.",
     remedy:
-      "Bring the missing servers back with their data. Only if that is impossible, create it anew or restore a backup."
+      "Bring the missing servers back with their data. Only if that is impossible, recreate it or restore a backup."
   }
 })
 

@@ -31,12 +31,12 @@ const consumerAhead = rule({
   detect: perConsumer((consumer, stream) => stream !== undefined && isAhead(consumer, stream) && {}),
   summary: ({ names }) =>
     `${subjectOf("consumer", names)} past the end of the stream, so new messages are skipped`,
-  remedy: "the stream has lost messages; create the consumer anew",
+  remedy: "the stream has lost messages; recreate the consumer",
   page: {
     meaning:
       "A durable consumer is past the end of its stream, which has lost messages. It skips new messages until the stream has caught up.",
     seen: "It has delivered or acknowledged a sequence above the stream's last one.",
-    remedy: "Create the consumer anew."
+    remedy: "Recreate the consumer."
   }
 })
 

@@ -132,13 +132,13 @@ const copiesDiffer = rule({
       ? `${subjectOf("stream", names)} shorter on the leader ${namesOf(members)} than on ${namesOf(followers)}`
       : `${subjectOf("stream", names)} not the same on ${namesOf(followers)} as on the leader`,
   remedy:
-    "if this persists, make a server with the right copy the leader, back the stream up, and scale it to 1 replica and back",
+    "if this persists, make a server with the correct data the leader, back the stream up, and scale it to 1 replica and back",
   page: {
     meaning:
-      "Copies that count as current hold other messages than the leader's, so readers that they serve see other data.",
-    seen: "`JSZ` shows the first and last sequence and the number of messages in each copy, which needs the system account. Where a deletion may be under way, Coterie looks again a second later. A difference that consumers or expiry may have caused is only a note at first.",
+      "Replicas that count as current hold different messages from the leader, so their readers see different data.",
+    seen: "`JSZ` shows the first and last sequence and the number of messages in each replica, which needs the system account. Where a deletion may be under way, Coterie checks again a second later. A difference that consumers or expiry may have caused is only a note at first.",
     remedy:
-      "Make a server with the right copy the leader, and back the stream up. Then scale it to 1 replica and back."
+      "Make a server with the correct data the leader, and back the stream up. Then scale it to 1 replica and back."
   }
 })
 
@@ -160,7 +160,7 @@ const lostMessages = rule({
   remedy: "check the disk there; nats stream info lists the lost messages",
   page: {
     meaning: "A server has found a stream's files damaged, and has dropped the messages in them.",
-    seen: "The state of its copy lists them under `lost`. Without the system account, only the leader's copy shows.",
+    seen: "The replica's state lists them under `lost`. Without the system account, only the leader's state is visible.",
     remedy: "Check that server's disk. `nats stream info` lists the lost messages."
   }
 })

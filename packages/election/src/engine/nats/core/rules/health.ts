@@ -103,7 +103,7 @@ const remedyOf = ({ account, error, lasts }: Failure): string => {
   const disk = /write error|no space/i.test(error)
     ? "check that its store_dir has free space and can be written, "
     : ""
-  return `${disk}mend what its log names, and then restart it; keep its files`
+  return `${disk}fix the error in its log, and then restart it; keep its files`
 }
 
 /** A server fails its own health check. */
@@ -118,14 +118,14 @@ export const unhealthy = rule({
     const fault =
       account === undefined
         ? `fails its own health check (${error.replace(/^JetStream (.+) is not current: /, "$1: ")})`
-        : `has no JetStream for the account ${account}, so its copies of that account do not serve`
-    return `${namesOf(members)} ${fault}${lost === undefined ? "" : `; stream ${lost} has no other copy that serves`}`
+        : `has no JetStream for the account ${account}, so its replicas in that account are unavailable`
+    return `${namesOf(members)} ${fault}${lost === undefined ? "" : `; stream ${lost} has no other working replica`}`
   },
   remedy: remedyOf,
   page: {
     meaning:
-      "A server fails its own health check, as when it cannot write a stream or lacks an account. This is an outage if a stream has no other copy that serves.",
-    seen: "`HEALTHZ` lists the errors, which needs the system account. An error about storage counts at once. Any other counts if the server repeats it a second later, and is a note otherwise. Errors that only say that a copy is catching up are left out.",
-    remedy: "Mend what the server's log names, and restart it. Keep its files."
+      "A server fails its own health check, as when it cannot write a stream or lacks an account. This is an outage if a stream has no other working replica.",
+    seen: "`HEALTHZ` lists the errors, which needs the system account. An error about storage counts at once. Any other counts if the server repeats it a second later, and is a note otherwise. Errors that only say that a replica is catching up are left out.",
+    remedy: "Fix the error in the server's log, and restart it. Keep its files."
   }
 })

@@ -21,13 +21,13 @@ const noRoute = rule({
   remedy: ({ areOpen }) =>
     areOpen === true
       ? "check the network between them for congestion, packet loss, a firewall and a wrong MTU"
-      : "check the network between them, and cluster.routes, cluster.advertise and the routes' login and certificates",
+      : "check the network between them, and cluster.routes, cluster.advertise and the routes' credentials and certificates",
   page: {
     meaning:
       "Two servers run, but have no route that carries messages. NATS forwards a message over one route only, so each server needs a route to every other.",
     seen: "A server advertises only the servers that it has a route to, and `VARZ` counts them. A route that drops its packets stays listed for a minute or more, so Coterie also sends `$SYS.REQ.ACCOUNT.PING.STATZ` by way of each server, in clusters of up to 32.",
     remedy:
-      "Check the network between them. If the route is not even open, also check `cluster.routes`, `cluster.advertise`, and the routes' login and certificates."
+      "Check the network between them. If the route is not even open, also check `cluster.routes`, `cluster.advertise`, and the routes' credentials and certificates."
   }
 })
 
@@ -62,9 +62,9 @@ const isolated = rule({
     if (isolation.far.length === 0)
       return `if the others are down, start them; if they run, check at their address, ${compare}`
     const { address, otherName } = otherSideOf(isolation, facts)
-    const mend = isolation.areOpen === true ? "check the network between the two sides" : compare
+    const fix = isolation.areOpen === true ? "check the network between the two sides" : compare
     const rename = `their cluster.name is ${otherName}, not ${facts.entry?.cluster}: give all servers the same`
-    return `${otherName === undefined ? mend : rename}; for the other side's view, check ${address}`
+    return `${otherName === undefined ? fix : rename}; for the other side's view, check ${address}`
   },
   page: {
     meaning:

@@ -22,19 +22,20 @@ const jetStreamOff = rule({
   explains: ["copy.cutOff", "copy.behind"],
   detect: (facts: NatsFacts) =>
     [...new Set([...facts.turnedOff, ...maybeTurnedOff(facts)])].map((name) => ({ members: [name] })),
-  summary: ({ members }) => `${namesOf(members)} runs with JetStream turned off, so its copies do not serve`,
+  summary: ({ members }) =>
+    `${namesOf(members)} runs with JetStream turned off, so its replicas are unavailable`,
   remedy:
-    "mend what its log names, and restart it: a server turns JetStream off when its disk is full or cannot be written, when it was removed, or when it has no jetstream block",
+    "fix the error in its log, and restart it: a server turns JetStream off when its disk is full or cannot be written, when it was removed, or when it has no jetstream block",
   page: {
     meaning:
-      "A member of the JetStream cluster runs without JetStream, so its copies do not serve. A server turns JetStream off when its disk is full or cannot be written, when it was removed, or when it has no `jetstream` block.",
+      "A member of the JetStream cluster runs without JetStream, so its replicas are unavailable. A server turns JetStream off when its disk is full or cannot be written, when it was removed, or when it has no `jetstream` block.",
     seen: "Its greeting or its `JSZ` says so.",
     remedy: "Read its log, free its disk or restore the block, and restart it."
   }
 })
 
 const renameDeletes =
-  "a server that joins under a new name deletes its copies, and a stream that has lost them all needs a backup"
+  "a server that joins under a new name deletes its replicas, and a stream that has lost them all needs a backup"
 
 /** Under a new name a server is no peer, or one without streams, and its old name stays behind as a voter that is down. */
 const findRenamed = (
@@ -64,13 +65,13 @@ const renamed = rule({
   summary: ({ empty, members }, facts) =>
     empty === undefined
       ? `the meta group waits for ${namesOf(members)}, while servers run that are not among its ${metaSizeOf(facts)} peers`
-      : `streams wait for ${namesOf(members)}, and have no copies on the running ${namesOf(empty)}`,
-  remedy: `if a server_name has changed, change it back, keep the data folders, and rename no further server; ${renameDeletes}`,
+      : `streams wait for ${namesOf(members)}, and have no replicas on the running ${namesOf(empty)}`,
+  remedy: `if a server_name has changed, change it back, keep the data directories, and rename no further server; ${renameDeletes}`,
   page: {
     meaning:
       "Groups wait for names that no server has, while servers run under other names. JetStream knows a server only by its `server_name`. This is an outage if the meta group has no leader.",
-    seen: "`JSZ` shows more servers than the meta group's `cluster_size`, or as many servers without copies as there are missing ones. That needs the system account.",
-    remedy: `Give each server its former name, and keep its data folder. Rename no further server: ${renameDeletes}.`
+    seen: "`JSZ` shows more servers than the meta group's `cluster_size`, or as many servers without replicas as there are missing ones. That needs the system account.",
+    remedy: `Give each server its former name, and keep its data directory. Rename no further server: ${renameDeletes}.`
   }
 })
 
@@ -145,7 +146,7 @@ const notMember = rule({
       .map((subject) => ({ members: [], subject }))
   },
   summary: ({ subject }) =>
-    `${subject} is set up for JetStream, but is not in the meta group, so it gets no copies`,
+    `${subject} is set up for JetStream, but is not in the meta group, so it gets no replicas`,
   remedy:
     "if it was removed, stop it; to bring it back, restart it with a new store_dir, at the earliest five minutes after its removal",
   page: {
@@ -174,7 +175,7 @@ const othersUnknown = rule({
   page: {
     meaning:
       "The server belongs to a cluster, but Coterie knows no other server. They may be down, or the cluster may have `no_advertise`.",
-    seen: "Its greeting names a cluster and no other address, and no stream has a copy elsewhere.",
+    seen: "Its greeting names a cluster and no other address, and no stream has a replica elsewhere.",
     remedy: "Give every server's address, or the system account."
   }
 })

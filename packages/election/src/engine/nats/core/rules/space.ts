@@ -90,7 +90,7 @@ const serverFull = rule({
   explains: ["copy.cutOff", "copy.behind"],
   detect: findFullServers,
   summary: ({ isSpared, members, type }) =>
-    `${namesOf(members)} has used all its ${type} storage, ${isSpared ? "so its copies store no new messages" : "and refuses messages"}`,
+    `${namesOf(members)} has used all its ${type} storage, ${isSpared ? "so its replicas store no new messages" : "and refuses messages"}`,
   // A full follower applies no purge either.
   remedy: ({ isSpared, type }) =>
     `raise its max_${type}_store, which counts messages before compression, and restart it${isSpared ? "" : ", or purge messages that you can spare from a stream that still has a leader"}`,

@@ -24,7 +24,7 @@ const noStreams = rule({
     meaning: "No account has a stream. A new cluster looks the same as one that no longer finds its data.",
     seen: "No server reports a stream in `JSZ`, which needs the system account.",
     remedy:
-      "If there were streams, copy each `store_dir` before any restart. Then check whether that folder, an account's name or `system_account` has changed, and undo the change."
+      "If there were streams, copy each `store_dir` before any restart. Then check whether that directory, an account's name or `system_account` has changed, and undo the change."
   }
 })
 
@@ -58,8 +58,8 @@ const noRaftGroup = rule({
   remedy: "restart these servers, and keep their data",
   page: {
     meaning:
-      "The copies of a replicated stream have no Raft group, so it refuses messages. That happens after JetStream was turned off and on again for the account.",
-    seen: "In `JSZ`, each copy calls itself the leader and lists no replicas. That needs the system account.",
+      "The replicas of a stream have no Raft group, so it refuses messages. That happens after JetStream was turned off and on again for the account.",
+    seen: "In `JSZ`, each replica calls itself the leader and lists no others. That needs the system account.",
     remedy: "Restart these servers, and keep their data."
   }
 })
@@ -81,7 +81,7 @@ const tooFewReplicas = rule({
     `${subjectOf("stream", names)} on fewer than the configured ${wanted} servers`,
   remedy: "add a server that fits the placement, or lower the number of replicas",
   page: {
-    meaning: "A stream has fewer copies than it is configured to have, as after a server was removed.",
+    meaning: "A stream has fewer replicas than it is configured to have, as after a server was removed.",
     seen: "Its leader lists fewer replicas than `num_replicas`, and the stream is not moving.",
     remedy: "Add a server that fits the stream's placement, or lower its number of replicas."
   }
@@ -146,16 +146,16 @@ const sourceBroken = rule({
       : `${subjectOf("stream", names)} not receiving from ${origin}${error === undefined ? "" : ` (${error})`}`,
   remedy: ({ origin, state }) =>
     ({
-      ahead: `${origin} has lost messages or was created anew; save the copied messages and create their stream anew, or create ${origin} anew with a first_seq above what was copied`,
+      ahead: `${origin} has lost messages or was recreated; save the copied messages and recreate their stream, or recreate ${origin} with a first_seq above what was copied`,
       silent: `check that ${origin} exists and has a leader`,
       silentFromAfar: `check that ${origin} exists, and the way to it: the API prefix or domain, the exports and imports, and the leaf node connection`
     })[state],
   page: {
     meaning:
-      "A mirror or source receives nothing from its origin. Or it is ahead of an origin that has lost messages or was created anew, and skips the new ones.",
-    seen: "The stream reports an error or 8 s of silence, or has copied more than the origin's last sequence. A new leader that has not yet reached the origin is only a note.",
+      "A mirror or source receives nothing from its origin. Or it is ahead of an origin that has lost messages or was recreated, and skips the new ones.",
+    seen: "The stream reports an error or no contact for 8 s, or has copied more than the origin's last sequence. A new leader that has not yet reached the origin is only a note.",
     remedy:
-      "Check that the origin exists and has a leader. For an origin in another account or domain, also check the API prefix, the exports and imports, and the leaf node connection. If the copy is ahead, create one of the two streams anew."
+      "Check that the origin exists and has a leader. For an origin in another account or domain, also check the API prefix, the exports and imports, and the leaf node connection. If the stream is ahead of its origin, recreate one of the two."
   }
 })
 

@@ -44,7 +44,7 @@ export const unloadedAt = (
     unchecked: [
       report === undefined && {
         what,
-        needs: "needs" in health ? health.needs : `an answer from ${server} to its health check`
+        needs: "needs" in health ? health.needs : `a response from ${server} to its health check`
       },
       unexplained !== undefined && { what, needs: `a health check without the error "${unexplained}"` },
       "needs" in unserved && { what: "whether every listed stream is served", needs: unserved.needs }

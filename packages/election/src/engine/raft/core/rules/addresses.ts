@@ -95,7 +95,7 @@ export const addressRules = (
     page: {
       meaning:
         "A member announces an address that its clients or its peers cannot use. `localhost` passes as an address for clients only if all members and your URL use it.",
-      seen: "Coterie asks each member at the address in the list of members. Without a login, it also tries the host of the member's peer address if that fails.",
+      seen: "Coterie asks each member at the address in the list of members. Without credentials, it also tries the host of the member's peer address if that fails.",
       remedy:
         "Have the member announce an address that other hosts reach, as the other members do. Changing a peer address needs a quorum, or else a forced recovery."
     }
@@ -114,7 +114,7 @@ export const addressRules = (
     remedy: "give it the TLS settings of the other members",
     page: {
       meaning:
-        "Your URL has TLS, but a member announces a URL without it. Coterie does not ask that member, so no login travels in plain text.",
+        "Your URL has TLS, but a member announces a URL without it. Coterie does not ask that member, so that no credentials travel in plain text.",
       seen: "The list of members has the URL.",
       remedy: "Give the member the TLS settings of the other members."
     }

@@ -8,7 +8,7 @@ import { namesOf } from "../wording.ts"
 type View = ClusterView<NodeState>
 
 /** The advice for a node whose data the cluster may still need. */
-export const keepData = "keep its data until the cluster has a quorum of current copies"
+export const keepData = "keep its data until the cluster has a quorum of up-to-date members"
 
 interface Outsider extends Detection {
   readonly fault: string
@@ -38,7 +38,7 @@ const strays = (view: View): ReadonlyArray<Outsider> => {
             cause: "staleAddress",
             fault: `the node at ${origin} runs as ${last.id}, and none of its cluster's members ${listed(all)} answers`,
             remedy:
-              "keep every data folder, and give the nodes their former ids and addresses, unless this node was removed"
+              "keep every data directory, and give the nodes their former ids and addresses, unless this node was removed"
           }
         : {
             members: [],
@@ -78,6 +78,6 @@ export const notMember = (engine: string, recovery: string): Rule<View> =>
         "A node runs, but its cluster does not count it as a member: it was removed or left out, or the ids or addresses have changed. Its clients get no new writes.",
       seen: "Coterie compares the nodes' own ids with their lists of members. It usually finds a removed node only at that node's own URL.",
       remedy:
-        "Keep clients away from the node, and keep its data until the cluster has a quorum of current copies. Then stop the node, or let it join again."
+        "Keep clients away from the node, and keep its data until the cluster has a quorum of up-to-date members. Then stop the node, or let it join again."
     }
   })

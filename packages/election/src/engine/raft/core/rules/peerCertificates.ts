@@ -107,12 +107,12 @@ const early: PeerRule = (engine, explains) =>
         .map((peer) => refused(peer, explains)),
     summary: ({ members }) =>
       `the peer certificate of ${listed(members)} is not valid yet, by the clock here`,
-    remedy: "correct the clocks, or issue it anew",
+    remedy: "correct the clocks, or reissue it",
     page: {
       meaning:
         "A member's peer certificate becomes valid only in the future, so the other members refuse it.",
       seen: `${onlyWithProblems} It judges by its own clock.`,
-      remedy: "Correct the clocks of the members and of the CA, or issue the certificate anew."
+      remedy: "Correct the clocks of the members and of the CA, or reissue the certificate."
     }
   })
 

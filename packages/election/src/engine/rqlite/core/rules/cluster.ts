@@ -13,7 +13,7 @@ import { foreignLeaderOf, isCutFromLeader, momentMillis, type RqliteView } from 
 const peersFile = "a raft/peers.json that lists every node that still exists, at its present address"
 
 /** How to go on if a majority of the voters is gone for good. */
-export const recovery = `stop all nodes, back up their data folders, and start them with ${peersFile}`
+export const recovery = `stop all nodes, back up their data directories, and start them with ${peersFile}`
 
 interface Move extends Detection {
   readonly moves: ReadonlyArray<{
@@ -44,7 +44,7 @@ const moved = ({ leader, members }: RqliteView): ReadonlyArray<Move> => {
       moves: known.map(({ movedTo, name, peerAddress }) => ({ name, from: peerAddress, to: movedTo })),
       remedy:
         leader === undefined || isTaken
-          ? `keep the data folders${rest}; give the nodes their former addresses, or stop all and start them with ${peersFile}`
+          ? `keep the data directories${rest}; give the nodes their former addresses, or stop all and start them with ${peersFile}`
           : "restart it with its data and -join, so that the leader learns the new address"
     }
   ]
@@ -112,7 +112,7 @@ export const dialsItself = ({ members, running }: ClusterView<NodeState>): Reado
 const votes = (some: RqliteView["members"]): number => some.filter(({ isVoter }) => isVoter).length
 
 const guessing =
-  "rqlite lists only the URLs of nodes that it reaches. Without a login, Coterie also tries the same HTTP port on the host of an unreached member or leader, and on the hosts in a node's `-join`, if that names more than there are members."
+  "rqlite lists only the URLs of nodes that it reaches. Without credentials, Coterie also tries the same HTTP port on the host of an unreached member or leader, and on the hosts in a node's `-join`, if that names more than there are members."
 
 const isolated = rule({
   code: "rqlite.isolated",
@@ -152,7 +152,7 @@ const isolated = rule({
       "The nodes that answer cannot connect to a quorum, so writes fail there. The other nodes may still work, so the group is not judged.",
     seen: `\`/nodes\` reports the failed connections. ${guessing}`,
     remedy:
-      "Run `check` at the other nodes' own URLs. If they work, mend the network. If not, bring them back with their data. Use `raft/peers.json` only if they are gone for good."
+      "Run `check` at the other nodes' own URLs. If they work, fix the network. If not, bring them back with their data. Use `raft/peers.json` only if they are gone for good."
   }
 })
 
@@ -213,13 +213,13 @@ const alone = rule({
   summary: ({ caller, expects, members }) =>
     `${listed(members)} is its cluster's only member, though ${caller === undefined ? `it was started with -bootstrap-expect ${expects}` : `the leader at ${caller} counts it as a member`}`,
   remedy: ({ caller, members }) =>
-    `check the other nodes at their own URLs; keep the cluster that has the data you need, and let the rest join it with new data folders${caller === undefined ? `; if ${listed(members)} should run alone, drop that flag` : ""}`,
+    `check the other nodes at their own URLs; keep the cluster that has the data you need, and let the rest join it with new data directories${caller === undefined ? `; if ${listed(members)} should run alone, drop that flag` : ""}`,
   page: {
     meaning:
-      "A node has the data folder of a cluster with no other member, and that overrules its flags. It shares no writes with the nodes that it was meant to join.",
+      "A node has the data directory of a cluster with no other member, and that overrules its flags. It shares no writes with the nodes that it was meant to join.",
     seen: "The node lists only itself, though its command line in `/debug/vars` has `-bootstrap-expect`, or another cluster's leader calls it.",
     remedy:
-      "Check the other nodes at their own URLs. Keep the cluster that has the data you need, and let the rest join it with new data folders."
+      "Check the other nodes at their own URLs. Keep the cluster that has the data you need, and let the rest join it with new data directories."
   }
 })
 

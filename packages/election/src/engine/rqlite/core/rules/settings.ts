@@ -7,7 +7,7 @@ import { differingSettings, extensionsSetting, type Harm } from "../settings.ts"
 
 const effects: Readonly<Record<Harm, string>> = {
   diverges: "a write can succeed on one node and fail on another",
-  admitsStrangers: "some nodes serve clients without a login",
+  admitsStrangers: "some nodes serve clients without authentication",
   cutsLinks: "they cannot connect to each other"
 }
 

@@ -55,7 +55,7 @@ it("a health check or a list that is denied or late leaves the server unchecked"
     "NAMES"
   ])
   assert.deepStrictEqual(needsOf({ health: [report("n2")], unserved: [] }), [
-    "an answer from n1 to its health check"
+    "a response from n1 to its health check"
   ])
 })
 

@@ -85,7 +85,8 @@ const behind = rule({
   summary: ({ groups, member }) => `${member} has not caught up with ${groups}`,
   remedy: "if this persists, check its disk, its processor and its log",
   page: {
-    meaning: "A copy follows the leader, but has not caught up. That is normal for a while after a restart.",
+    meaning:
+      "A replica follows the leader, but has not caught up. That is normal for a while after a restart.",
     seen: "Its position lags behind the leader's, or the engine reports that it is not current.",
     remedy: "If it persists, check the member's disk, its processor and its log."
   }

@@ -71,8 +71,8 @@ const noQuorum = rule({
   remedy: recoveryOf,
   page: {
     meaning:
-      "Fewer than a majority of a group's voters take part, so the group can neither elect nor write. For the vote of the Sentinels that is a problem and no outage: the primary serves, but nothing replaces it.",
-    seen: "The missing voters are silent, or run without following a leader.",
+      "Fewer than a majority of a group's voters take part, so the group can neither elect nor write. For the vote of the Sentinels that is a problem, not an outage: the primary serves, but nothing replaces it.",
+    seen: "The missing voters are unreachable, or run without following a leader.",
     remedy:
       "Bring the missing voters back with their data. Use the engine's forced recovery only if they are gone for good: voters that still run may have a quorum of their own."
   }
@@ -95,7 +95,7 @@ const noLeader = rule({
       return "wait: the engine is about to fail over by itself"
     if (found.group.rule === "promotion") return recoveryOf(found)
     return voters.some((name) => failing?.has(name) === true)
-      ? "mend what is reported about them"
+      ? "fix the problems reported for them"
       : `if this persists, check the logs and disks of ${listed(voters)}, and the network between them`
   },
   page: {
@@ -103,7 +103,7 @@ const noLeader = rule({
       "Enough voters run, but none of them leads; or a primary is down, and no replica has taken over. An election or a failover ends this within seconds.",
     seen: "No member that answers names a leader that serves.",
     remedy:
-      "Mend the other findings first. If it persists, check the voters' logs and disks, and the network between them."
+      "Fix the other findings first. If it persists, check the voters' logs and disks, and the network between them."
   }
 })
 
@@ -115,8 +115,8 @@ const unknown = rule({
   summary: ({ groups }) => `no member of ${groupNames(groups)} can be read`,
   page: {
     meaning: "No member of a group can be read, although the group may work, as after a change of password.",
-    seen: "Every member is silent, but a majority of them may be running.",
-    remedy: "Mend the cause of the silence, which `member.silent` names."
+    seen: "No member responds, but a majority of them may be running.",
+    remedy: "Fix the cause that `member.silent` reports."
   }
 })
 

@@ -41,8 +41,8 @@ const cures = (facts: SharedFacts) =>
       return Object.assign(
         found,
         earlier === undefined
-          ? (advice ?? { remedy: `move a copy to a member in another ${kind}` })
-          : { remedy: `the commands for ${kind} ${name} mend this too` }
+          ? (advice ?? { remedy: `move a replica to a member in another ${kind}` })
+          : { remedy: `the commands for ${kind} ${name} fix this too` }
       )
     })
 
@@ -60,8 +60,8 @@ const badLayout = (kind: FailureDomain["kind"]) =>
     remedy: ({ remedy }) => remedy,
     page: {
       meaning: `The loss of one ${kind} would stop a group, although the same members could be arranged to survive it.`,
-      seen: `From the places of the group's copies, as if all of them were up. ${places[kind]}`,
-      remedy: `Move a copy to a member in another ${kind}. For Valkey and Redis, the finding has the commands: failovers, and swaps of replicas. A swap copies both shards anew, one after the other, and each has one replica fewer meanwhile.`
+      seen: `From the locations of the group's members, as if all of them were up. ${places[kind]}`,
+      remedy: `Move a replica to a member in another ${kind}. For Valkey and Redis, the finding has the commands: failovers, and swaps of replicas. A swap causes a full sync in both shards, one after the other, and meanwhile each has one replica fewer.`
     }
   })
 
@@ -74,7 +74,7 @@ const singlePointOfFailure = (kind: FailureDomain["kind"]) =>
     page: {
       meaning: `The loss of one ${kind} would stop a group, and no arrangement of these members prevents that.`,
       seen: `As for \`${kind}.badLayout\`.`,
-      remedy: `Add a member in another ${kind}, or give the group more copies.`
+      remedy: `Add a member in another ${kind}, or give the group more replicas.`
     }
   })
 

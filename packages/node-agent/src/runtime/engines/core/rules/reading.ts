@@ -18,7 +18,7 @@ export const unreadableRule = rule({
     meaning:
       "An agent or `check` cannot read the engine's groups, or the health of its members. This finding cannot be muted.",
     seen: "The request fails or times out. The finding quotes the error.",
-    remedy: "Mend the cause that it names. If the engine has thousands of groups, raise `--timeout`."
+    remedy: "Fix the cause that it reports. If the engine has thousands of groups, raise `--timeout`."
   }
 })
 

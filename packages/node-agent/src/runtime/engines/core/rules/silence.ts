@@ -43,7 +43,7 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
           remedy: "correct its certificate, or the CA and client certificate that Coterie uses"
         },
   login: ({ at, detail, name }) => ({
-    summary: `${name} runs${at}, but refuses the login (${detail})`,
+    summary: `${name} runs${at}, but rejects the credentials (${detail})`,
     remedy: "give Coterie's user the same password and permissions on every member"
   }),
   loading: ({ name }) => ({ summary: `${name} is still loading its data` }),
@@ -56,7 +56,7 @@ const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanatio
   otherCluster: ({ at, detail, hasQuorum, name }) => ({
     summary: `the node${at} that should be ${name} belongs to another cluster (${detail})`,
     remedy: hasQuorum
-      ? "keep clients away from it, and keep a copy of its data; if this cluster has the right data, remove the node and add it anew"
+      ? "keep clients away from it, and keep a copy of its data; if this cluster has the right data, remove the node and add it again"
       : "keep its data until this cluster has a quorum again, and find out which of the two has the data that you need"
   }),
   unknown: ({ at, isReachedByPeers, name }) => ({
@@ -93,7 +93,7 @@ export const silent = rule({
   remedy: ({ cause, member }, facts) => {
     const node = facts.retired?.find((name) => namesOf(member).includes(name))
     if (node !== undefined)
-      return `it is to leave for good, so leave it down; coterie decommission ${node} --dead takes it out`
+      return `it is being decommissioned, so leave it down; coterie decommission ${node} --dead takes it out`
     const { remedy } = explanations[cause](member)
     const wayOut = wayOutOf(facts, member, cause)
     return (
@@ -105,14 +105,14 @@ export const silent = rule({
   },
   page: {
     meaning:
-      "A member gives no usable answer. The finding says if one more loss would stop a group, and its `cause` in JSON says why the member is silent.",
+      "A member gives no usable response. The finding says if one more loss would stop a group, and its `cause` in JSON says why the member is not responding.",
     seen: `By its cause:
 
 - \`refused\`: nothing listens at its address.
 - \`timedOut\`: it does not answer in time, or there is no route to it.
 - \`nameNotFound\`: DNS does not have its name.
 - \`certificate\`: the TLS handshake fails.
-- \`login\`: it refuses the password or a permission.
+- \`login\`: it rejects the credentials, or denies a permission.
 - \`loading\`: it says that it is still loading its data.
 - \`staleAddress\`: another node answers at its address.
 - \`otherCluster\`: the node at its address belongs to another cluster.

@@ -274,7 +274,7 @@ describe("the findings about a Valkey Cluster", () => {
     [
       "a replica that waits for its copy",
       waitsForCopy,
-      /^note valkey.replicaNotInSync: .* is loading a full copy.*$/
+      /^note valkey.replicaNotInSync: .* is doing a full sync.*$/
     ],
     [
       "a replica that has been loading for long",
@@ -282,7 +282,7 @@ describe("the findings about a Valkey Cluster", () => {
         waitsForCopy(c)
         c.says("a2", { master_link_down_since_seconds: "40" })
       },
-      /^problem valkey.replicaNotInSync: .* is loading a full copy.*$/
+      /^problem valkey.replicaNotInSync: .* is doing a full sync.*$/
     ],
     [
       "a replica that never finishes its copy",
@@ -290,7 +290,7 @@ describe("the findings about a Valkey Cluster", () => {
         waitsForCopy(c)
         c.says("a", { sync_full: isLater ? "9" : "8" })
       },
-      /^problem valkey.replicaNotInSync: .* again and again.*$/
+      /^problem valkey.replicaNotInSync: .* keeps requesting a full sync.*$/
     ],
     [
       "a replica that is too old for its primary",

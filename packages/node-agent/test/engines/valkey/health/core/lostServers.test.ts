@@ -64,7 +64,7 @@ describe("the findings about servers that are gone, have moved, or have lost the
         c.line("a2", { address: "10.0.0.5:6380" })
         c.says("a", { master_repl_offset: "90", slave0: "ip=10.0.0.5,port=6380,state=online,offset=0,lag=4" })
       },
-      /member.silent: a2:6379 .* for a full copy, and has not loaded it; .* permissions of its dir$/m
+      /member.silent: a2:6379 .* a full sync from its primary, and has not finished it; .* permissions of its dir$/m
     ],
     [
       "the same replica between two tries",
@@ -77,7 +77,7 @@ describe("the findings about servers that are gone, have moved, or have lost the
           slave0: "ip=10.0.0.5,port=6380,state=online,offset=0,lag=4"
         })
       },
-      /^problem valkey.replicaNotInSync: .* has not loaded it; .* permissions of its dir$/m
+      /^problem valkey.replicaNotInSync: .* has not finished it; .* permissions of its dir$/m
     ],
     [
       "a failed primary without a replica",

@@ -91,7 +91,7 @@ describe("the cure of a bad layout", () => {
     assert.include(first, "CLUSTER REPLICATE")
     assert.lengthOf(others, 2)
     for (const other of others)
-      assert.match(other, /^the loss of host [^;]*; the commands for host x mend this too$/)
+      assert.match(other, /^the loss of host [^;]*; the commands for host x fix this too$/)
   })
 
   it("has no command while a copy is not current", () => {

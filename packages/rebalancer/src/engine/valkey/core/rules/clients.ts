@@ -92,7 +92,7 @@ const unreadable = rule({
   remedy: "check that it runs Redis 7 or later, and has neither INFO nor CLUSTER renamed",
   page: {
     meaning: "A server runs, but Coterie cannot read it. It may serve its clients well.",
-    seen: "The server answers Coterie's questions with an error that has no known cause.",
+    seen: "The server answers Coterie's commands with an error that has no known cause.",
     remedy: "Upgrade the server to Redis 7 or later, and don't rename `INFO` or `CLUSTER`."
   }
 })

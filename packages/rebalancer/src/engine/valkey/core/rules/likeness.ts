@@ -104,7 +104,7 @@ const missingUser = rule({
   page: {
     meaning:
       "A server lacks an ACL user that most primaries have. Users are not replicated, so the server refuses that user's clients, at the latest after a failover.",
-    seen: "`coterie check` compares the names in `ACL USERS`, which needs `+acl|users`. It compares neither passwords nor rights.",
+    seen: "`coterie check` compares the names in `ACL USERS`, which needs `+acl|users`. It compares neither passwords nor permissions.",
     remedy:
       "Copy the user's line of `ACL LIST` from a primary with `ACL SETUSER`, and keep it with `ACL SAVE` or `CONFIG REWRITE`."
   }

@@ -39,8 +39,8 @@ const replicaNotInSync = rule({
   remedy: ({ advice, primary, replica }) => beforeSync(primary, replica) + advice,
   page: {
     meaning:
-      "A replica has no current copy, so it cannot take over without losing writes. It cannot log in, is too old for its primary, never finishes a full copy, receives nothing, has lost keys, or copies another server. While it loads a full copy, agents allow it 30 s, plus 1 s for each 10 MB.",
-    seen: "`INFO` shows the link and the offsets. The primary's counts of errors and full copies, taken at two looks, show the cause.",
+      "A replica's data is not current, so it cannot take over without losing writes. It cannot authenticate, is too old for its primary, never finishes a full sync, receives nothing, has lost keys, or replicates from another server. During a full sync, agents allow it 30 s, plus 1 s for each 10 MB.",
+    seen: "`INFO` shows the link and the offsets. The primary's counts of errors and full syncs, read twice, show the cause.",
     remedy:
       "The finding names the remedy for its cause, such as correcting `primaryauth` or raising `client-output-buffer-limit`. If the replica has far more keys than its primary, back it up first."
   }
@@ -62,14 +62,14 @@ const tooFewReplicas = rule({
       .filter(({ good, needed }) => good < needed),
   summary: ({ needed, primary }) =>
     `${primary.name} refuses writes (NOREPLICAS): min-replicas-to-write demands ${plural(needed, "replica")} in sync`,
-  remedy: "bring its replicas back, or accept writes with fewer copies",
+  remedy: "bring its replicas back, or accept writes with fewer replicas",
   command: ({ good, primary }, { client }) =>
     serverCommand(client, primary, `CONFIG SET min-replicas-to-write ${good}`),
   page: {
     meaning:
       "A primary has fewer replicas in sync than `min-replicas-to-write` demands, so it refuses writes.",
     seen: "`INFO` shows how many replicas are in sync, and the setting shows how many are needed.",
-    remedy: "Bring the replicas back, or lower the setting to accept writes with fewer copies."
+    remedy: "Bring the replicas back, or lower the setting to accept writes with fewer replicas."
   }
 })
 
@@ -107,10 +107,10 @@ const cannotRejoin = rule({
   summary: ({ level, members, subject }) =>
     `without ${subject}, ${fewOf(members)} ${level === "note" ? "may not be able to" : "could not"} replicate after a failover`,
   remedy: ({ subject }) =>
-    `set ${subject === "tls-replication" ? "tls-replication yes" : "the login for replication"} on every server, primaries included, and keep it with CONFIG REWRITE`,
+    `set ${subject === "tls-replication" ? "tls-replication yes" : "the replication credentials"} on every server, primaries included, and keep it with CONFIG REWRITE`,
   page: {
     meaning:
-      "A server works now, but could not follow another server of its shard after a failover or a restart. It has no login for replication though the others demand one, or it would connect to their TLS port without TLS. It is only a note if no server has `requirepass`, because an ACL may still admit it without a login.",
+      "A server works now, but could not follow another server of its shard after a failover or a restart. It has no replication credentials though the others require them, or it would connect to their TLS port without TLS. It is only a note if no server has `requirepass`, because an ACL may still admit it without credentials.",
     seen: "`coterie check` reads whether `primaryauth` and `requirepass` are set, and keeps neither value. That needs `+config|get`. A wrong password shows only when it is used. The servers don't check the names in each other's certificates.",
     remedy:
       "Set `primaryauth` and `primaryuser` (on Redis `masterauth` and `masteruser`), or `tls-replication yes`, on every server. Keep the change with `CONFIG REWRITE`."

@@ -58,13 +58,13 @@ const slotsDisputed = rule({
     })
   },
   summary: ({ members, slots }) => `${fewOf(members)} cannot send clients to the owner of ${slots}`,
-  remedy: ({ owner }) => owner && `if the cluster bus works, have ${owner.name} claim them anew`,
+  remedy: ({ owner }) => owner && `if the cluster bus works, have ${owner.name} claim them again`,
   command: ({ owner }, { client }) => owner && clusterCommand(client, owner, "BUMPEPOCH"),
   page: {
     meaning: "A server has an old map of the slots, so it sends clients to the wrong primary, or to none.",
     seen: "Its `CLUSTER NODES` names another owner than the servers' own claims and epochs do.",
     remedy:
-      "Repair the cluster bus. If it works, run `CLUSTER BUMPEPOCH` on the owner, which then claims the slots anew."
+      "Repair the cluster bus. If it works, run `CLUSTER BUMPEPOCH` on the owner, which then claims the slots again."
   }
 })
 
@@ -132,9 +132,9 @@ const clusterDown = rule({
       : undefined,
   page: {
     meaning:
-      "Servers refuse commands on keys, because slots are not served or they reach too few primaries. If only replicas do, it is a problem and no outage.",
+      "Servers refuse commands on keys, because slots are not served or they reach too few primaries. If only replicas do, it is a problem, not an outage.",
     seen: "`CLUSTER INFO` shows `cluster_state:fail`. That needs `+cluster|info`.",
-    remedy: "Mend the other findings. For some seconds after a start, this is normal."
+    remedy: "Fix the other findings. For some seconds after a start, this is normal."
   }
 })
 

@@ -45,7 +45,7 @@ export const syncFaultOf = (shard: Served, replica: Answering, client: Client): 
     )
   if (state === "cutOff")
     return {
-      symptom: `copies the data of another server, at ${dialedBy(replica)}`,
+      symptom: `replicates from another server, at ${dialedBy(replica)}`,
       advice: "check which server has that address now"
     }
   return replica.earlier === undefined || riseOf(replica, "master_repl_offset") > 0
@@ -72,8 +72,8 @@ const otherKeys = (primary: Answering, replica: Answering): SyncFault | undefine
         symptom: "has other keys, though it has received every write",
         advice:
           countOf(replica.answer, "evicted_keys") > 0
-            ? "it has evicted keys: set replica-ignore-maxmemory yes, and have it copy the data anew"
-            : "have it copy the data anew"
+            ? "it has evicted keys: set replica-ignore-maxmemory yes, and have it do a full sync"
+            : "have it do a full sync"
       }
 
 /** The oldest RDB version in which a server sends a full copy, which is also the newest that it is sure to read. */
@@ -118,7 +118,7 @@ const failingSync = (shard: Served, replica: Answering, client: Client): SyncFau
   const requests = riseOf(primary, "sync_full")
   const isRefused = requests === 0 && (isRefusingLogins(primary) || isRefusingRights(primary))
   if (!syncing.includes(replica) || isRefused) return undefined
-  const fault = { lasts: 0, symptom: "asks for a full copy again and again, and never finishes one" }
+  const fault = { lasts: 0, symptom: "keeps requesting a full sync, and never finishes one" }
   if (overrunsBuffer(primary))
     return {
       ...fault,
@@ -146,7 +146,7 @@ const dropsCopy = (shard: Served, replica: Answering): SyncFault | undefined =>
   awaitsCopy(shard, replica) &&
   !replica.answer.summary.isSyncing &&
   countOf(shard.primary.answer, "sync_partial_err") >= 3
-    ? { symptom: "has asked for a full copy, and has not loaded it", advice: checkItsDir }
+    ? { symptom: "has requested a full sync, and has not finished it", advice: checkItsDir }
     : undefined
 
 const loading = (shard: Served, replica: Answering): SyncFault | undefined => {
@@ -157,7 +157,7 @@ const loading = (shard: Served, replica: Answering): SyncFault | undefined => {
   return {
     lasts: 1000 * secondsOutOfSync(answer, replica.answer) > allowedMillis ? 0 : allowedMillis,
     cause: "loading",
-    symptom: "is loading a full copy, and cannot take over yet",
+    symptom: "is doing a full sync, and cannot take over yet",
     advice: "if this persists, the logs of the two say why"
   }
 }
@@ -184,6 +184,6 @@ const howToLink = (primary: Answering, replica: Answering): string => {
   if (isRefusingRights(primary))
     return `its primary is refusing commands for lack of a permission: see ACL LOG there, and give the replica's ${loginSetting(answer, "user")} +psync +sync +replconf +ping`
   return isRefusingLogins(primary)
-    ? `its primary is refusing logins: check ${loginSetting(answer, "auth")} and ${loginSetting(answer, "user")} on the replica`
+    ? `its primary is rejecting authentication attempts: check ${loginSetting(answer, "auth")} and ${loginSetting(answer, "user")} on the replica`
     : `its log says why it cannot sync with ${dialedBy(replica)}`
 }
