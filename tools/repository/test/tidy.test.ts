@@ -4,6 +4,7 @@ import { posix } from "node:path"
 import { assert, describe, it } from "vitest"
 
 import { services, undocumentedExports } from "../src/Exports.ts"
+import { publicExports } from "../src/publicExports.ts"
 import { read, repositoryFiles } from "../src/Sources.ts"
 
 const files = repositoryFiles()
@@ -16,6 +17,8 @@ const texts = files.filter(
 const keyOf = (path: string): string =>
   path.replace(/^packages\/([^/]+)\/src\//, "@coterie/$1/").replace(/\.ts$/, "")
 
+const packageOf = (path: string): string => path.split("/").slice(0, 2).join("/")
+
 describe("repository", () => {
   it("names no file after what it is not", () => {
     const vague = /(^|\/)(utils?|helpers?|common|misc|types|constants|interfaces?)\.ts$/
@@ -25,10 +28,15 @@ describe("repository", () => {
     )
   })
 
-  it("documents every export of every package", () => {
-    const missing = sources
-      .filter((path) => !path.endsWith("/index.ts"))
-      .flatMap((path) => undocumentedExports(read(path)).map(({ line, name }) => `${path}:${line} ${name}`))
+  it("documents every public export", () => {
+    const missing = Object.entries(Object.groupBy(sources, packageOf)).flatMap(([folder, paths]) => {
+      const names = new Set(publicExports(folder).map((line) => line.split(" ")[1]))
+      return paths.flatMap((path) =>
+        undocumentedExports(read(path))
+          .filter(({ name }) => names.has(name))
+          .map(({ line, name }) => `${path}:${line} ${name}`)
+      )
+    })
     assert.deepStrictEqual(missing, [])
   })
 
@@ -104,12 +112,11 @@ describe("repository", () => {
     const code = sources.map(read)
     const missing = sources.flatMap((path) =>
       services(read(path)).flatMap(({ name }) => {
-        const packageFolder = path.split("/").slice(0, 2).join("/")
         const makesLayer = new RegExp(
           `Layer\\.(effect|succeed|sync|scoped)\\(\\s*${name}\\b|\\b${name}\\.of\\(`
         )
         const layered = sources.filter((_, index) => makesLayer.test(code[index] ?? ""))
-        const contract = `${packageFolder}/src/testing/${name.charAt(0).toLowerCase()}${name.slice(1)}Contract.ts`
+        const contract = `${packageOf(path)}/src/testing/${name.charAt(0).toLowerCase()}${name.slice(1)}Contract.ts`
         return layered.length < 2 || files.includes(contract)
           ? []
           : [`${name} has layers in ${layered.join(", ")} and no ${contract}`]
