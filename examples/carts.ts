@@ -7,7 +7,7 @@
  *     node carts.ts 8001 & node carts.ts 8002 & node carts.ts 8003 &
  *     curl -X PUT '127.0.0.1:8001/carts/anna/apples?count=2'               # gives the position of the write
  *     curl '127.0.0.1:8002/carts/anna?level=bounded_staleness:2&after=1'
- *     npx coterie shards
+ *     node_modules/.bin/coterie shards
  */
 import { once } from "node:events"
 import { createServer, type IncomingMessage } from "node:http"

@@ -46,10 +46,8 @@ describe("what users can import", () => {
   })
 
   it("needs no such path in the manual, the READMEs and the examples", () => {
-    const shown = files.filter(
-      (path) =>
-        /^(docs\/.*\.md|examples\/.*|(packages\/[^/]+\/)?README\.md)$/.test(path) &&
-        path !== "docs/reference/compatibility.md"
+    const shown = files.filter((path) =>
+      /^(docs\/.*\.md|examples\/.*|(packages\/[^/]+\/)?README\.md)$/.test(path)
     )
     assert.deepStrictEqual(
       shown.filter((path) => read(path).match(closedPaths) !== null),

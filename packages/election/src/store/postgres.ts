@@ -54,8 +54,8 @@ export const layerPostgres = (
 /**
  * A statement that finds a row while `token` is the epoch of a lease that is held, and none otherwise; roll back then. Run it first
  * in the leader's transaction: the lease is not taken over before the transaction ends, while renewals go on. Once the lease has expired or
- * been released, a successor ends a transaction that is older than one lease. `schema` as in the store's
- * options; without it the table is the one that the connection's `search_path` finds.
+ * been released, a successor closes the session if its transaction is older than one lease, or at any age if PostgreSQL hides the age of
+ * another role's transaction. `schema` is as in the store's options; without it, the connection's `search_path` finds the table.
  */
 export const leaseLock = (name: string, token: number, schema?: string): SqlStatement => ({
   sql: `SELECT 1 FROM ${schema === undefined ? leaseTable : tableIn(schema)} WHERE name = $1 AND epoch = $2 AND holder IS NOT NULL FOR KEY SHARE`,
