@@ -107,8 +107,9 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
       broken: [...brokenAtRest(rows), ...slowCommands(commands)]
     }
   },
-  shards: async ({ full, rounds = full ? 10 : 2 }) => {
-    const { broken, ...data } = await shardsBenchmark(rounds, say)
+  shards: async ({ full, rounds = full ? 10 : 2, systems }) => {
+    const sizes = full ? [64, 640] : [64]
+    const { broken, ...data } = await shardsBenchmark({ rounds, sizes, systems }, say)
     return { tables: shardsTables({ ...data, broken }), data, broken }
   },
   sql: ({ rounds = 5 }) => sqlBenchmark(rounds),

@@ -1,6 +1,7 @@
 /** Shards beside Effect's own cluster: how soon they run elsewhere when a process goes, and what owners cost to find and to keep. */
 import { shardOfKey } from "@coterie/rebalancer"
 import { emptyOwnerTable, ownerOf, takeChanges } from "@coterie/rebalancer/core/shards/ownerTable"
+import { CommandError } from "@coterie/tools-trials/harness/CommandError"
 import { percentile } from "@coterie/tools-trials/harness/latencies"
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
@@ -77,16 +78,27 @@ const lookups = (): number => {
   return 1e9 / medianNanos
 }
 
-/** Measures both systems with 64 shards and with ten times as many. */
-export const shardsBenchmark = async (rounds: number, say: (line: string) => void): Promise<ShardsReport> => {
+interface ShardsOptions {
+  readonly rounds: number
+  /** The numbers of shards to measure. */
+  readonly sizes: ReadonlyArray<number>
+  /** None for all. */
+  readonly systems: ReadonlyArray<string>
+}
+
+/** Measures each chosen system with each number of shards. */
+export const shardsBenchmark = async ({ rounds, sizes, systems }: ShardsOptions, say: (line: string) => void): Promise<ShardsReport> => {
+  const known = shardSystems.map(({ id }) => id)
+  if (systems.some((id) => !known.includes(id))) throw new CommandError(`--system must be one of ${known.join(", ")}`)
+  const chosen = shardSystems.filter(({ id }) => systems.length === 0 || systems.includes(id))
   const lookupsPerSecond = lookups()
   const costs = [
     { hosts: 10, shards: 10_000 },
     { hosts: 100, shards: 100_000 }
   ].map(({ hosts, shards }) => ({ hosts, shards, percent: coordinatorCost(hosts, shards) }))
   const rows: Array<DepartureRow> = []
-  for (const shards of [64, 640]) {
-    for (const system of shardSystems) {
+  for (const shards of sizes) {
+    for (const system of chosen) {
       const found = await Effect.runPromise(departures(system, shards, rounds))
       for (const { longestMillis, what } of found)
         say(`${system.name}, ${shards} shards, ${what}: ${longestMillis.toFixed(0)} ms at most`)
@@ -102,7 +114,8 @@ const brokenPromises = (
   costs: ShardsReport["costs"]
 ): ReadonlyArray<string> => [
   ...rows.flatMap(({ medianMillis, shards, system, what }) => {
-    const limit = what.startsWith("SIGTERM") ? 1000 : what.includes("coordinator") ? 7000 : 5000
+    // The manual promises two leases of 4 s, and three for the coordinator; each limit allows 1 s more.
+    const limit = what.startsWith("SIGTERM") ? 1000 : what.includes("coordinator") ? 13_000 : 9000
     return system !== "Coterie" || medianMillis <= limit
       ? []
       : [`${what} with ${shards} shards: ${medianMillis.toFixed(0)} ms, at most ${limit}`]

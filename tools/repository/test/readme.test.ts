@@ -77,7 +77,9 @@ describe("the pages", () => {
 
   it("tell of earlier releases only in the guides to upgrading", () => {
     const written = (page: string) => read(page).split(/<!-- .*generated/)[0] ?? ""
-    const telling = pages().filter((page) => /earlier release|(in|from|of) 0\.1\b(?! m?s)/i.test(written(page)))
+    const telling = pages().filter((page) =>
+      /earlier release|(in|from|of) 0\.1\b(?! m?s)/i.test(written(page))
+    )
     assert.deepStrictEqual(
       telling.filter((page) => !page.startsWith("docs/upgrading")),
       []

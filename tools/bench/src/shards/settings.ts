@@ -8,8 +8,6 @@ export interface HostSettings {
   readonly ports: Readonly<Record<string, number>>
   /** Where it keeps what must survive a restart. */
   readonly stateFile: string
-  /** Lease of the election among them; they renew four times as often. */
-  readonly leaseMillis: number
 }
 
 /** A process of Effect's own cluster. */

@@ -3,11 +3,11 @@ import { Election } from "@coterie/election"
 import { electionAmong } from "@coterie/election/lead/electionAmong"
 import { Shards } from "@coterie/rebalancer"
 import { NodeRuntime } from "@effect/platform-node"
-import { Duration, Effect, Layer, Stream } from "effect"
+import { Effect, Layer, Stream } from "effect"
 
 import type { HostSettings } from "./settings.ts"
 
-const { leaseMillis, ports, self, shards, stateFile } = JSON.parse(process.argv[2] ?? "{}") as HostSettings
+const { ports, self, shards, stateFile } = JSON.parse(process.argv[2] ?? "{}") as HostSettings
 
 const running = new Set<number>()
 let coordinates = false
@@ -25,7 +25,6 @@ const watchLeader = Effect.flatMap(Election, ({ changes }) =>
 
 const cluster = electionAmong({
   cluster: "bench",
-  lease: Duration.millis(leaseMillis),
   peers: Object.fromEntries(Object.entries(ports).map(([id, port]) => [id, `http://127.0.0.1:${port}`])),
   self,
   stateFile
@@ -34,7 +33,6 @@ const cluster = electionAmong({
 Shards.layer({
   name: "bench",
   shards,
-  interval: Duration.millis(leaseMillis / 4),
   run: (shard) =>
     Effect.acquireRelease(
       Effect.andThen(

@@ -15,14 +15,13 @@ const processNames = ["a", "b", "c"] as const
 /** A system by the name that tables give it. */
 export interface ShardSystem {
   readonly name: string
+  /** Its name for `--system`. */
+  readonly id: string
   /** Whether one of its processes coordinates the others. */
   readonly coordinates: boolean
   /** Starts its processes; they end with the scope. */
   start(shards: number): Effect.Effect<ShardProcesses, EngineStartError, Scope.Scope>
 }
-
-/** Quick timing: an election lease of 2 s. */
-const leaseMillis = 2000
 
 const script = (name: string): string => fileURLToPath(new URL(name, import.meta.url))
 
@@ -46,17 +45,18 @@ const folder = Effect.acquireRelease(
   (path) => Effect.sync(() => rmSync(path, { recursive: true, force: true }))
 )
 
-/** Coterie with a lease of 2 s, and Effect's own cluster over PostgreSQL with its defaults. */
+/** Coterie, and Effect's own cluster over PostgreSQL. Both have their default timing. */
 export const shardSystems: ReadonlyArray<ShardSystem> = [
   {
     name: "Coterie",
+    id: "coterie",
     coordinates: true,
     start: Effect.fnUntraced(function* (shards) {
       const ports = yield* portsByName
       const states = yield* folder
       return yield* started(
         new ShardProcesses(shards, (self) => {
-          const settings: HostSettings = { self, shards, ports, stateFile: join(states, self), leaseMillis }
+          const settings: HostSettings = { self, shards, ports, stateFile: join(states, self) }
           return [script("shardHost.ts"), JSON.stringify(settings)]
         })
       )
@@ -64,6 +64,7 @@ export const shardSystems: ReadonlyArray<ShardSystem> = [
   },
   {
     name: "Effect Cluster",
+    id: "effect",
     coordinates: false,
     start: Effect.fnUntraced(function* (shards) {
       const ports = yield* portsByName

@@ -12,10 +12,10 @@ import { scenarios } from "./scenarios.ts"
 import type { TrialEngine } from "./TrialEngine.ts"
 import type { TrialReport } from "./TrialReport.ts"
 
-/** The agents' `locality`: quicker than anybody would have it, so that a wrong second handover shows within a minute; */
-const quick = { mode: "act", interval: "5s", persistence: "20s", settle: "20s", cooldown: "30s" }
-/** or, with `--defaults`, as it is when nobody sets anything else. */
+/** The agents' `locality`, with the product's default timing. */
 const byDefault = { mode: "act" }
+/** With `--quick`: waits so short that a wrong second handover shows within a minute. */
+const quick = { mode: "act", interval: "5s", persistence: "20s", settle: "20s", cooldown: "30s" }
 
 /** A report with the promises that it breaks. */
 type Result = TrialReport & { readonly broken: ReadonlyArray<string> }
@@ -27,14 +27,14 @@ export const trialCommand = async (engine: TrialEngine): Promise<void> => {
       scenario: { type: "string", multiple: true },
       all: { type: "boolean", default: false },
       json: { type: "boolean", default: false },
-      defaults: { type: "boolean", default: false },
+      quick: { type: "boolean", default: false },
       before: { type: "string", default: "15" },
       after: { type: "string", default: "60" }
     }
   })
   const chosen = chooseScenarios(engine, values)
   if (typeof chosen === "string") return fail(chosen)
-  const locality = values.defaults ? byDefault : quick
+  const locality = values.quick ? quick : byDefault
   const times = { beforeSeconds: Number(values.before), afterSeconds: Number(values.after) }
   console.error(`locality: ${JSON.stringify(locality)}`)
   const results: Array<Result> = []
