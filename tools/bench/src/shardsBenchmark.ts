@@ -87,9 +87,13 @@ interface ShardsOptions {
 }
 
 /** Measures each chosen system with each number of shards. */
-export const shardsBenchmark = async ({ rounds, sizes, systems }: ShardsOptions, say: (line: string) => void): Promise<ShardsReport> => {
+export const shardsBenchmark = async (
+  { rounds, sizes, systems }: ShardsOptions,
+  say: (line: string) => void
+): Promise<ShardsReport> => {
   const known = shardSystems.map(({ id }) => id)
-  if (systems.some((id) => !known.includes(id))) throw new CommandError(`--system must be one of ${known.join(", ")}`)
+  if (systems.some((id) => !known.includes(id)))
+    throw new CommandError(`--system must be one of ${known.join(", ")}`)
   const chosen = shardSystems.filter(({ id }) => systems.length === 0 || systems.includes(id))
   const lookupsPerSecond = lookups()
   const costs = [

@@ -69,6 +69,9 @@ describe("the pages' links", () => {
   })
 })
 
+/** A page without its generated part. */
+const written = (page: string): string => read(page).split("<!-- The rest of this page is generated")[0] ?? ""
+
 describe("the pages", () => {
   it("say only in the root README how to install from a clone", () => {
     const installing = pages().filter((page) => /git\+file:|npm pack /.test(read(page)))
@@ -76,7 +79,6 @@ describe("the pages", () => {
   })
 
   it("tell of earlier releases only in the guides to upgrading", () => {
-    const written = (page: string) => read(page).split(/<!-- .*generated/)[0] ?? ""
     const telling = pages().filter((page) =>
       /earlier release|(in|from|of) 0\.1\b(?! m?s)/i.test(written(page))
     )
