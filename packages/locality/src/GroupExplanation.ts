@@ -9,7 +9,7 @@ export const VoterObstacle = Schema.Literals(["away", "draining", "excluded", "l
 /** Why a voter may not be given leadership. */
 export type VoterObstacle = typeof VoterObstacle.Type
 
-/** A voter as leader, one that is away as if it were back, in ms per operation; a number is left out where nothing is known that bounds it. */
+/** A voter as leader, one that is away as if it were back, in ms per operation; a number is left out while it depends on an unmeasured link. */
 export const VoterExplanation = Schema.Struct({
   id: Schema.String,
   /** Round trip from the local engine node; absent for that node, and where it was not measured. */

@@ -1,7 +1,7 @@
 /** What leadership would be if: the answer to assumptions such as `n3 down` and `zone b +80ms`. */
 import { Schema } from "effect"
 
-/** Leadership of a group in one world; scores in ms per operation, absent where nothing is known that bounds them. */
+/** Leadership of a group in one world; scores in ms per operation, absent while they depend on an unmeasured link. */
 export const PlacementReport = Schema.Struct({
   /** Absent when it is down. */
   leader: Schema.optional(Schema.String),

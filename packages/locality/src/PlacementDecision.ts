@@ -158,7 +158,7 @@ export const PlacementDecision = Schema.Struct({
   term: Schema.optional(Schema.Finite),
   /** Round trip in ms to each voter that was measured, by id; empty when nothing was measured. */
   row: Schema.Record(Schema.String, Schema.Finite),
-  /** Expected ms of an operation under each voter, by id, where this node leads and the policy reckons with it; at most 1e9. */
+  /** Expected ms of an operation under each voter, by id, where this node leads and the policy reckons with it; 1e9 where it is not known. */
   scores: Schema.optional(Schema.Record(Schema.String, Schema.Finite)),
   /** Wall clock, ISO 8601 UTC; for people only, nothing is computed from it. */
   at: Schema.String,

@@ -1,6 +1,6 @@
 /** One evaluation of a group (a `Look` in the state): read the engine, request what else the decision needs, then run the policy. */
 import type { PlacementDecision, LocalityAction, StayReason } from "../PlacementDecision.ts"
-import { scoreNow } from "./cheapest.ts"
+import { reportedScore } from "./cheapest.ts"
 import { type GroupStatus, leadsHere, type Reading } from "./engineReading.ts"
 import { groupView, newestRow } from "./groupView.ts"
 import { linkQuestions, nameLacking } from "./measuring.ts"
@@ -87,7 +87,7 @@ const observationOf = (state: PlacementState, reading: Reading, view: QuorumView
   const row = Object.fromEntries(newestRow(state, reading))
   if (!leadsHere(reading) || policies[limits.policy].weigh === undefined) return { self, leader, term, row }
   const scores = view.voters.map(
-    ({ id }, voter) => [id, boundedMillis(scoreNow(view, voter, limits.rho))] as const
+    ({ id }, voter) => [id, boundedMillis(reportedScore(view, voter, limits))] as const
   )
   return { self, leader, term, row, scores: Object.fromEntries(scores) }
 }
@@ -98,12 +98,12 @@ export const presumedScores = (
   status: GroupStatus,
   nowMillis: number
 ): PlacementDecision["scores"] => {
-  const { policy, rho } = state.limits
+  const { policy } = state.limits
   const { reading } = groupOf(state, status.group)
   if (reading === undefined || policies[policy].weigh === undefined) return undefined
   const answering = new Map(status.voters.map(({ id }) => [id, { reachable: true, detail: undefined }]))
   const view = groupView(state, { ...reading, status }, answering, nowMillis)
-  const scores = view.voters.map(({ id }, voter) => [id, scoreNow(view, voter, rho)] as const)
+  const scores = view.voters.map(({ id }, voter) => [id, reportedScore(view, voter, state.limits)] as const)
   return Object.fromEntries(scores.filter(([, millis]) => Number.isFinite(millis)))
 }
 

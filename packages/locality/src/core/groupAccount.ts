@@ -1,4 +1,5 @@
 /** What a policy over a matrix reckons with, voter by voter: the numbers behind a verdict, whatever it was. */
+import { reportedScore } from "./cheapest.ts"
 import {
   candidatesOf,
   type MatrixPolicyLimits,
@@ -7,11 +8,11 @@ import {
   type Weigh,
   type Weighing
 } from "./matrixPolicy.ts"
-import { clientCost, commitCost, scoreOf } from "./quorumCost.ts"
+import { clientCost, commitCost } from "./quorumCost.ts"
 import type { QuorumView } from "./QuorumView.ts"
 import type { GuardState } from "./transferGuards.ts"
 
-/** One voter as leader, one that is away as if it were back, in ms per operation; Infinity where nothing is committed, or nothing bounds it. */
+/** One voter as leader, one that is away as if it were back, in ms per operation; Infinity where nothing is committed, or a link is not measured. */
 export interface VoterAccount {
   readonly id: string
   /** T: the clients' way to it. */
@@ -46,14 +47,17 @@ export const accountOf = (
   const candidates = candidatesOf(state, view)
   const weighing = candidates.current === -1 ? undefined : weigh(view, candidates, limits)
   return {
-    voters: view.voters.map((voter, index) => ({
-      id: voter.id,
-      clientMillis: clientCost(view, index, reckoning.bound),
-      commitMillis: commitCost(view, index, reckoning),
-      penaltyMillis: voter.penaltyMillis,
-      scoreMillis: scoreOf(view, index, limits.rho, reckoning),
-      obstacle: obstacleTo(state, view.nowMillis, voter)
-    })),
+    voters: view.voters.map((voter, index) => {
+      const scoreMillis = reportedScore(view, index, limits)
+      return {
+        id: voter.id,
+        clientMillis: clientCost(view, index, reckoning.bound),
+        commitMillis: Number.isFinite(scoreMillis) ? commitCost(view, index, reckoning) : scoreMillis,
+        penaltyMillis: voter.penaltyMillis,
+        scoreMillis,
+        obstacle: obstacleTo(state, view.nowMillis, voter)
+      }
+    }),
     weighing,
     isWorthIt: weighing !== undefined && weighing.gainMillis >= (weighing.neededMillis ?? 0)
   }

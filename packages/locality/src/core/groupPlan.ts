@@ -2,7 +2,7 @@
 import type { GroupPlanReport, PlacementReport } from "../LocalityPlan.ts"
 import type { StayReason } from "../PlacementDecision.ts"
 import { type Assumption, suppose } from "./assumptions.ts"
-import { cheapest, scoreNow } from "./cheapest.ts"
+import { cheapest, reportedScore } from "./cheapest.ts"
 import { candidatesOf, type MatrixPolicy, type MatrixPolicyLimits, type Weigh } from "./matrixPolicy.ts"
 import { commitCost } from "./quorumCost.ts"
 import type { QuorumView } from "./QuorumView.ts"
@@ -40,7 +40,7 @@ const less = (one: number | undefined, other: number | undefined): number | unde
 const impatience = { persistenceRounds: 1, persistenceMillis: 0, settleMillis: 0, cooldownMillis: 0 } as const
 
 const placementOf = (view: QuorumView, { decide, limits, weigh }: PlanPolicy): PlacementReport => {
-  const score = (voter: number) => finite(scoreNow(view, voter, limits.rho))
+  const score = (voter: number) => finite(reportedScore(view, voter, limits))
   const quorumLost = !view.voters.some((_, voter) => reachesQuorum(view, voter))
   const leader = view.voters.findIndex(({ alive, id }) => alive && id === view.leader)
   const best = quorumLost ? -1 : bestOf(view, leader, weigh, limits)
