@@ -21,7 +21,7 @@ const takePicture = Effect.gen(function* () {
   const browser = yield* launchBrowser
   const dev = yield* Effect.acquireRelease(
     Effect.sync(() =>
-      spawn(process.execPath, [program, "dev", "--advise"], { stdio: ["pipe", "pipe", "inherit"] })
+      spawn(process.execPath, [program, "dev"], { stdio: ["pipe", "pipe", "inherit"] })
     ),
     (child) => Effect.sync(() => child.kill())
   )
@@ -33,14 +33,10 @@ const takePicture = Effect.gen(function* () {
     })
     await page.goto(await pageUrlIn(dev.stdout))
     dev.stdout.resume()
-    await page.getByText("is far away").waitFor({ timeout: 120_000 })
-    // The chart needs some seconds of writes on either side of the handover.
+    await page.getByRole("button", { name: "Make leader: echo" }).waitFor({ timeout: 120_000 })
+    // The chart needs some seconds of writes after the handover.
     await page.waitForTimeout(12_000)
-    await page.getByRole("button", { name: "Make leader: a" }).click()
-    await page.getByRole("dialog").getByRole("button", { name: "Hand over" }).click()
     await page.getByText("The cluster is healthy").waitFor()
-    await page.waitForTimeout(16_000)
-    await page.mouse.move(0, 0)
     await page.screenshot({ path })
   })
   console.log(path)

@@ -192,7 +192,8 @@ const factsOf = ({
     backend && counted(backend.groups, `${backend.engine} group`),
     valkey && `${counted(valkey.slots, "slot")} on ${counted(valkey.primaries, "primary", "primaries")}`,
     locality?.mode === "advise" && "mode advise: no leader moves by itself",
-    `seen from node ${node} · version ${version}`
+    `seen from node ${node}`,
+    !isShowroom && `version ${version}`
   ]
     .filter(Boolean)
     .join(" · ")

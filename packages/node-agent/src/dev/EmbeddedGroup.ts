@@ -35,6 +35,15 @@ export class WriteFailed extends Schema.TaggedError<WriteFailed>()("WriteFailed"
   }
 }
 
+const VoterState = Schema.Struct({
+  leader: Schema.NullOr(Schema.String),
+  term: Schema.Int,
+  /** The number of the newest write that it holds. */
+  index: Schema.Int
+})
+/** What a voter says about itself. */
+export type VoterState = typeof VoterState.Type
+
 /** One voter of the embedded group; the voters are those of the agents. */
 export class EmbeddedGroup extends Context.Service<
   EmbeddedGroup,
@@ -55,6 +64,8 @@ export class EmbeddedGroup extends Context.Service<
     write(value: string): Effect.Effect<void, WriteFailed>
     /** Round trip to another voter's process. */
     ping(voter: NodeId): Effect.Effect<Duration.Duration, CallFailed>
+    /** Asks a voter, which may be this one, for its state. */
+    stateOf(voter: NodeId, timeout: Duration.Duration): Effect.Effect<VoterState, CallFailed>
   }
 >()("@coterie/node-agent/dev/EmbeddedGroup") {
   /** Runs a voter until the scope closes. */
@@ -77,6 +88,7 @@ const positionOf = ({ index, term }: typeof Version.Type): number => term * 2 **
 
 const storeCall = PeerCall.make({ name: "group.store", request: Version, reply: Schema.Boolean })
 const pingCall = PeerCall.make({ name: "group.ping" })
+const stateCall = PeerCall.make({ name: "group.state", reply: VoterState })
 
 /** Messages on their way above which writes are refused. */
 const inFlightMax = 256
@@ -101,6 +113,12 @@ const make = Effect.fnUntraced(function* (options: EmbeddedGroupOptions) {
   })
   yield* writeCall.serve(calls, lead)
   yield* pingCall.serve(calls, () => Effect.void)
+  const state = Effect.zipWith(election.leadership, held, ({ leader = null, term }, { index }) => ({
+    leader,
+    term,
+    index
+  }))
+  yield* stateCall.serve(calls, () => state)
 
   const writeAtLeader = askLeader(writeCall, { election, calls, here: lead })
   const writeOnce = Effect.fn("EmbeddedGroup.write")(function* (payload: string | null) {
@@ -131,7 +149,9 @@ const make = Effect.fnUntraced(function* (options: EmbeddedGroupOptions) {
     ping: Effect.fn("EmbeddedGroup.ping")(function* (peer) {
       const [roundTrip] = yield* Effect.timed(pingCall.call(calls, peer, undefined, { timeout }))
       return roundTrip
-    })
+    }),
+    stateOf: (voter, timeout) =>
+      voter === election.self ? state : stateCall.call(calls, voter, undefined, { timeout })
   })
 })
 

@@ -5,6 +5,7 @@ import { CliFailure, exitCode } from "../cli/exit.ts"
 import { Json } from "../cli/options.ts"
 import { note } from "../cli/print/output.ts"
 import { farthestNode } from "./core/latencies.ts"
+import { nodeNames as nodes } from "./core/nodeNames.ts"
 import { Demo } from "./Demo.ts"
 import type { DevFlags } from "./flags.ts"
 import { thisProgram } from "./fleet/NodeProcess.ts"
@@ -13,8 +14,6 @@ import { runOnce } from "./once.ts"
 import { serveShowroom } from "./showroom.ts"
 import { runLive } from "./view/live.ts"
 import { renderReport } from "./view/renderReport.ts"
-
-const nodes = ["a", "b", "c", "d", "e"]
 
 /** Runs the demo. Fails with `CliFailure` when the leader is not well placed in time, and with `LatencyInvalid`. */
 export const runDev = Effect.fn("runDev")(function* ({

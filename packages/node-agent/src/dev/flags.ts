@@ -6,7 +6,7 @@ export const devFlags = {
   latency: Flag.String("latency").pipe(
     Flag.withMetavar("a-b=80ms"),
     Flag.withDescription(
-      "Round trip between two of the nodes a, b, c, d, e; may be repeated. By default e is 256 ms from the others, which are close together"
+      "Round trip between two of the nodes alpha to echo, by name or first letter; may be repeated. Default: 256ms to echo, 10ms between the others"
     ),
     Flag.atLeast(0)
   ),

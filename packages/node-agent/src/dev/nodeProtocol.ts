@@ -19,7 +19,7 @@ const DemoTiming = Schema.Struct({
   memberHeartbeatMillis: Millis,
   deadAfterMillis: Millis,
   leaseMillis: Millis,
-  masterCooldownMillis: Millis,
+  electionCooldownMillis: Millis,
   localityIntervalMillis: Millis,
   localityCooldownMillis: Millis,
   answerTimeoutMillis: Millis
@@ -65,7 +65,7 @@ export type NodeCommand = typeof NodeCommand.Type
 export const NodeStatus = Schema.Struct({
   members: Schema.Array(Schema.Struct({ id: Schema.String, state: MemberState })),
   /** The agent elected by the agents. */
-  master: Schema.optional(Schema.String),
+  agentsLeader: Schema.optional(Schema.String),
   /** Leader and term of the group. */
   leader: Schema.optional(Schema.String),
   term: Schema.Int,

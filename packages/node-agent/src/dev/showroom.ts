@@ -16,7 +16,7 @@ import { faults, isPresent } from "./core/demoState.ts"
 import { showroomReport } from "./core/faults.ts"
 import { Demo } from "./Demo.ts"
 
-/** Serves the page on a free port of the loopback interface until the scope closes, and returns its address. */
+/** Serves the page on a free port of the loopback interface until the scope closes, and returns its origin. */
 export const serveShowroom = Effect.gen(function* () {
   const demo = yield* Demo
   const run = yield* FiberSet.makeRuntime()
@@ -33,7 +33,7 @@ export const serveShowroom = Effect.gen(function* () {
     () => Effect.sync(() => server.close().closeAllConnections())
   )
   const address = server.address()
-  return `http://127.0.0.1:${typeof address === "object" ? address?.port : 0}/ui`
+  return `http://127.0.0.1:${typeof address === "object" ? address?.port : 0}`
 })
 
 interface Showroom {

@@ -2,7 +2,7 @@ import { consensusGroupsContract, GroupsWorld } from "@coterie/election/testing"
 import { skippable } from "@coterie/membership/testing"
 import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer, Schedule } from "effect"
+import { Duration, Effect, Layer, Schedule } from "effect"
 
 import type { WriteFailed } from "../../src/dev/EmbeddedGroup.ts"
 import { EmbeddedWorld } from "./EmbeddedWorld.ts"
@@ -28,6 +28,31 @@ describe("the contract of ConsensusGroups, kept by the embedded group", () => {
       return Effect.provide(skippable(run, skip), contractWorld).pipe(withoutStalls)
     })
   }
+})
+
+describe("a reading of the embedded group", () => {
+  it.live("shows a killed voter as down, and the same voter as behind until a write reaches it", () =>
+    inWorld(
+      Effect.gen(function* () {
+        const { group, world } = yield* EmbeddedWorld
+        const inspect = world.at("b").inspect ?? assert.fail("no inspect")
+        const shows = (expected: string) =>
+          inspect({ timeout: Duration.seconds(3) }).pipe(
+            Effect.repeat({
+              schedule: Schedule.spaced("20 millis"),
+              until: ({ groups }) => groups[0]?.copies.map(({ state }) => state).join() === expected
+            })
+          )
+        yield* world.kill("c")
+        yield* Effect.replicateEffect(soon(group("b").write("missed")), 101)
+        assert.isDefined((yield* shows("current,current,down")).members[2]?.silence)
+        yield* world.revive("c")
+        yield* shows("current,current,behind")
+        yield* soon(group("b").write("received"))
+        assert.deepStrictEqual((yield* shows("current,current,current")).unchecked, [])
+      })
+    )
+  )
 })
 
 describe("writes to the embedded group", () => {

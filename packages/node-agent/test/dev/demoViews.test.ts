@@ -21,7 +21,7 @@ describe("the view", () => {
     const [, b, e] = ["a", "b", "e"].map((node) => ({
       _tag: "Seen" as const,
       node,
-      status: { members: [{ id: "a", state: "dead" }], master: "b", term: 5 }
+      status: { members: [{ id: "a", state: "dead" }], agentsLeader: "b", term: 5 }
     }))
     if (b === undefined || e === undefined) return assert.fail("two nodes see the death")
     const state = after([

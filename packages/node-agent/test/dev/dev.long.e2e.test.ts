@@ -1,3 +1,6 @@
+import { exec } from "node:child_process"
+import { promisify } from "node:util"
+
 import { assert, describe, it } from "@effect/vitest"
 
 import type { DemoReport } from "../../src/dev/core/demoReport.ts"
@@ -14,7 +17,7 @@ const nodesEnd = async (urls: ReadonlyArray<string>): Promise<boolean> => {
 
 /** What the agent of a well placed leader says, at first perhaps with noise in what it measured. */
 const staysWhereItIs =
-  /^([a-d]): stay: (?:no other voter is better|. would save [\d.]+ ms; a move needs at least [\d.]+ ms)$/
+  /^([a-d]\w+): stay: (?:no other voter is better|\w+ would save [\d.]+ ms; a move needs at least [\d.]+ ms)$/
 
 describe("coterie dev --once", () => {
   it("moves the leader away from the far node, once, and writes no longer go there", async () => {
@@ -23,16 +26,16 @@ describe("coterie dev --once", () => {
     const report = JSON.parse(dev.stdout.join("\n")) as DemoReport
     const { after, before, transfers } = report
     assert.isTrue(report.ok)
-    assert.strictEqual(before.leader, "e")
-    assert.notStrictEqual(after.leader, "e")
+    assert.strictEqual(before.leader, "echo")
+    assert.notStrictEqual(after.leader, "echo")
     assert.deepStrictEqual(
       transfers.map(({ from, outcome, to }) => ({ from, outcome, to })),
-      [{ from: "e", outcome: "moved", to: after.leader ?? "" }]
+      [{ from: "echo", outcome: "moved", to: after.leader ?? "" }]
     )
-    // Through e a write goes there and back twice, 256 ms each time; afterwards not even once.
+    // Through echo a write goes there and back twice, 256 ms each time; afterwards not even once.
     assert.isAtLeast(before.writeP50Millis ?? 0, 2 * 255)
     assert.isBelow(after.writeP50Millis ?? Infinity, 256)
-    // A strong read at e takes the round trip whoever leads; a bounded one does not.
+    // A strong read at echo takes the round trip whoever leads; a bounded one does not.
     for (const { strongReadP50Millis } of [before, after]) assert.isAtLeast(strongReadP50Millis ?? 0, 255)
     assert.isBelow(after.boundedReadP50Millis ?? Infinity, 255)
     assert.isAtLeast(Math.min(...Object.values(before.rttRowMillis)), 255)
@@ -54,7 +57,7 @@ describe("coterie dev --once", () => {
     assert.strictEqual(await dev.exitCode(), 2)
     assert.include(
       dev.stderr.join("\n"),
-      "--latency a-x=80ms: there is no node x; the nodes are a, b, c, d, e"
+      "--latency a-x=80ms: there is no node x; the nodes are alpha, bravo, charlie, delta, echo"
     )
     assert.deepStrictEqual(dev.stdout, [])
   })
@@ -63,14 +66,15 @@ describe("coterie dev --once", () => {
 describe("coterie dev, live", () => {
   it("with --membership heartbeat runs the agents on heartbeats", async () => {
     await using dev = new DevProcess("--membership", "heartbeat")
-    await dev.line(/^a: running at/)
+    await dev.line(/^alpha: running at/)
     const { membership } = (await (await fetch(`${dev.urls[0]}/v1/status`)).json()) as StatusReport
     assert.strictEqual(membership.mode, "heartbeat")
   })
 
   it("elects another leader when the leader is killed, takes the killed node back, and quits", async () => {
     await using dev = new DevProcess()
-    await dev.line(/^leader: e in term \d+$/)
+    const [, command = ""] = await dev.line(/^in a second terminal: (.* status .*)$/)
+    await dev.line(/^leader: echo in term \d+$/)
     const [, leader = ""] = await dev.line(staysWhereItIs)
     const statusOf = async (index: number) =>
       (await (await fetch(`${dev.urls[index]}/v1/status`)).json()) as StatusReport
@@ -79,14 +83,17 @@ describe("coterie dev, live", () => {
       ({ status }) => status === "ok"
     )
     assert.deepStrictEqual([cluster, membership.mode], ["dev", "swim"])
+    const { stdout } = await promisify(exec)(command)
+    assert.include(stdout, "embedded")
+    assert.notMatch([stdout, ...dev.stdout].join("\n"), /not checked|on host|master/i)
 
     dev.type(`k ${leader}`)
     await dev.line(new RegExp(`^${leader}: dead$`))
-    const [, next = ""] = await dev.line(/^leader: ([a-e]) in term \d+$/)
+    const [, next = ""] = await dev.line(/^leader: (\w+) in term \d+$/)
     assert.notStrictEqual(next, leader)
     await dev.line(staysWhereItIs)
 
-    dev.type(`r ${leader}`)
+    dev.type(`r ${leader[0]}`)
     await dev.line(new RegExp(`^${leader}: running at`))
     const membersOfE = async () => (await statusOf(4)).membership
     await eventually(membersOfE, ({ alive }) => alive === 5)
@@ -98,7 +105,7 @@ describe("coterie dev, live", () => {
 
   it.for(["SIGINT", "SIGTERM", "SIGKILL"] as const)("leaves no node behind after %s", async (signal) => {
     await using dev = new DevProcess()
-    await dev.line(/^leader: e in term \d+$/)
+    await dev.line(/^leader: echo in term \d+$/)
     dev.signal(signal)
     const code = await dev.exitCode()
     if (signal !== "SIGKILL") assert.strictEqual(code, 130)

@@ -39,37 +39,46 @@ describe.skipIf(!hasBrowser)("the showroom", { timeout: 300_000 }, () => {
     await assertAccessible(page)
 
     await show(page, "Overview")
-    await click(page, "Drain e")
+    await click(page, "Drain echo")
     await sees(page, "It cannot move the leader of group demo.")
     await click(page, "Cancel")
-    await click(page, "Make leader: a")
-    await sees(page, "coterie leader demo --transfer a")
+    await click(page, "Make leader: alpha")
+    await sees(page, "coterie leader demo --transfer alpha")
     await page.getByLabel("Reason").fill("<b>too far</b>")
     await confirm(page, "Hand over")
-    // Not even one round trip to e.
+    // Not even one round trip to echo.
     await eventually(
       () => writeMillis(page),
       (millis) => millis < 256
     )
 
-    await click(page, "Drain c")
+    await click(page, "Drain charlie")
     await sees(page, /This moves .*\d+ shards of rooms/)
     await confirm(page, "Drain")
     await show(page, "Operations")
-    await sees(page, "Nothing is left on c.")
+    await sees(page, "Nothing is left on charlie.")
     await assertAccessible(page)
     await show(page, "Load")
     await sees(page, /\d+ warm/)
     await eventually(
-      async () => [await tilesOf(page, "c").count(), await page.locator(".tile").count()].join(),
+      async () => [await tilesOf(page, "charlie").count(), await page.locator(".tile").count()].join(),
       (counts) => counts === "0,40"
     )
     await assertAccessible(page)
     await show(page, "Timeline")
-    await sees(page, /a leads demo, after e.*<b>too far<\/b>/)
+    await sees(page, /alpha leads demo, after echo.*<b>too far<\/b>/)
     await sees(page.locator(".axis"), /\d\d:\d\d/)
     assert.strictEqual(await page.locator("main b").count(), 0)
     await assertAccessible(page)
+    await page.setViewportSize({ width: 375, height: 700 })
+    const labels = await page.evaluate<Array<{ left: number; right: number }>>(
+      `[...document.querySelectorAll(".axis time")].map((label) => label.getBoundingClientRect().toJSON()).filter(({ width }) => width > 0)`
+    )
+    assert.isAbove(labels.length, 1)
+    assert.deepStrictEqual(
+      labels.filter(({ right }, index) => right > (labels[index + 1]?.left ?? Infinity)),
+      []
+    )
   })
 
   it("moves shards off a busy node, shows each fault and its end, and leaves no stopped node behind", async () => {
@@ -77,39 +86,39 @@ describe.skipIf(!hasBrowser)("the showroom", { timeout: 300_000 }, () => {
     const page = await openShowroom(dev)
     await show(page, "Load")
     await eventually(
-      () => tilesOf(page, "b").count(),
+      () => tilesOf(page, "bravo").count(),
       (count) => count > 4
     )
-    const busy = await tilesOf(page, "b").allInnerTexts()
-    await click(page, "Heat b")
-    await sees(card(page, /^Shards of/), /went to process [acde].*b (had more than its share|was overloaded)/)
+    const busy = await tilesOf(page, "bravo").allInnerTexts()
+    await click(page, "Heat bravo")
+    await sees(card(page, /^Shards of/), /went to process [acde].*bravo (had more than its share|was overloaded)/)
     await eventually(
-      () => tilesOf(page, "b").allInnerTexts(),
+      () => tilesOf(page, "bravo").allInnerTexts(),
       (shards) => busy.some((shard) => !shards.includes(shard))
     )
 
     const foreign = { method: "POST", headers: { origin: "http://127.0.0.1:1" } }
-    assert.strictEqual((await fetch(new URL("dev/nodes/a/killed", page.url()), foreign)).status, 403)
+    assert.strictEqual((await fetch(new URL("dev/nodes/alpha/killed", page.url()), foreign)).status, 403)
 
     await show(page, "Overview")
-    await click(page, "Slow d")
-    await sees(card(page, "Nodes").getByRole("row", { name: /^d / }), /^\d{3} ms$/)
-    // The page has been reading from a.
-    for (const button of ["Stop a", "Cut c"]) await click(page, button)
+    await click(page, "Slow delta")
+    await sees(card(page, "Nodes").getByRole("row", { name: /^delta / }), /^\d{3} ms$/)
+    // The page has been reading from alpha.
+    for (const button of ["Stop alpha", "Cut charlie"]) await click(page, button)
     await sees(page, "3 of 5 agents alive")
-    await sees(page, /\ba does not answer.*one more loss stops group demo.*check .*the network to it/)
-    await sees(page, /\bc does not answer.*one more loss stops group demo.*check .*the network to it/)
-    for (const button of ["Stop a", "Cut c"]) await click(page, button)
+    await sees(page, /\balpha does not answer.*one more loss stops group demo.*check .*the network to it/)
+    await sees(page, /\bcharlie does not answer.*one more loss stops group demo.*check .*the network to it/)
+    for (const button of ["Stop alpha", "Cut charlie"]) await click(page, button)
     await sees(page, "5 of 5 agents alive")
-    await click(page, "Kill e")
-    await dev.line(/^e: dead$/)
+    await click(page, "Kill echo")
+    await dev.line(/^echo: dead$/)
     await show(page, "Network")
-    await sees(card(page, "Round trips").getByRole("row", { name: /^e/ }), "down: old values")
+    await sees(card(page, "Round trips").getByRole("row", { name: /^echo/ }), "down: old values")
     await assertAccessible(page)
 
     await show(page, "Overview")
-    await click(page, "Stop b")
-    await page.getByRole("button", { name: "Stop b", pressed: true }).waitFor()
+    await click(page, "Stop bravo")
+    await page.getByRole("button", { name: "Stop bravo", pressed: true }).waitFor()
     dev.signal("SIGKILL")
     await until(
       async () => !(await Promise.all(dev.urls.map(answers))).includes(true),

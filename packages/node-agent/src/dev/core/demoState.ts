@@ -9,7 +9,7 @@ export interface SeenMember {
 /** What one node sees; see `NodeStatus`. */
 export interface SeenStatus {
   readonly members: ReadonlyArray<SeenMember>
-  readonly master?: string | undefined
+  readonly agentsLeader?: string | undefined
   readonly leader?: string | undefined
   readonly term: number
   readonly shards?: ReadonlyArray<number> | undefined
@@ -198,8 +198,8 @@ const agreed = <A>(state: DemoState, read: (status: SeenStatus) => A | undefined
 /** The group's leader, when all running nodes name the same. */
 export const agreedLeader = (state: DemoState): string | undefined => agreed(state, ({ leader }) => leader)
 
-/** The agents' master, when all running nodes name the same. */
-export const agreedMaster = (state: DemoState): string | undefined => agreed(state, ({ master }) => master)
+/** The agents' leader, when all running nodes name the same. */
+export const agreedAgentsLeader = (state: DemoState): string | undefined => agreed(state, ({ agentsLeader }) => agentsLeader)
 
 /** The term of the group as of the node that is farthest on; 0 when nothing is known. */
 export const latestTerm = (state: DemoState): number =>
@@ -245,7 +245,7 @@ export const whyNotPlaced = (state: DemoState): string | undefined => {
       .map((member) => `${id} sees ${member.id} ${member.state}`)
   )[0]
   if (doubt !== undefined) return doubt
-  if (agreedMaster(state) === undefined) return "the agents have not elected a leader"
+  if (agreedAgentsLeader(state) === undefined) return "the agents have not elected a leader"
   return whyLeaderNotPlaced(state)
 }
 

@@ -9,7 +9,7 @@ export const demoTiming = (latencies: Latencies) => {
     memberHeartbeatMillis,
     deadAfterMillis: 4 * memberHeartbeatMillis,
     leaseMillis: 4 * memberHeartbeatMillis,
-    masterCooldownMillis: 5000,
+    electionCooldownMillis: 5000,
     /** Long enough for one evaluation's measurements to reach the leader's agent before the next evaluation. */
     localityIntervalMillis: Math.max(2500, 10 * longest),
     localityCooldownMillis: 5000,

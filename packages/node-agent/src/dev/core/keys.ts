@@ -1,4 +1,5 @@
-/** The keys of the live demo: k or r and then a node, or q. */
+/** The keys of the live demo: k or r and then a node's first letter, or q. */
+import { findNode } from "./nodeNames.ts"
 
 /** What a key asks for. */
 export type KeyAction =
@@ -16,8 +17,9 @@ export const press = (
   nodes: ReadonlyArray<string>
 ): { readonly pending: PendingKey; readonly action?: KeyAction } => {
   if (key === " ") return { pending }
-  if (pending !== undefined && nodes.includes(key))
-    return { pending: undefined, action: { _tag: pending, node: key } }
+  const node = findNode(key, nodes)
+  if (pending !== undefined && node !== undefined)
+    return { pending: undefined, action: { _tag: pending, node } }
   switch (key) {
     case "k":
       return { pending: "Kill" }
@@ -30,8 +32,12 @@ export const press = (
   }
 }
 
+/** The keys of a typed line, such as "k e" or "k echo". */
+export const keysIn = (line: string, nodes: ReadonlyArray<string>): ReadonlyArray<string> =>
+  line.split(" ").flatMap((word) => (nodes.includes(word) ? [word] : word.split("")))
+
 /** What can be pressed now. */
 export const keyHelp = (pending: PendingKey, nodes: ReadonlyArray<string>): string =>
   pending === undefined
     ? "k kill a node   r restart a node   q quit"
-    : `${pending === "Kill" ? "kill" : "restart"} which node? ${nodes.join(" ")}`
+    : `${pending === "Kill" ? "kill" : "restart"} which node? ${nodes.map((node) => `[${node[0]}]${node.slice(1)}`).join(" ")}`

@@ -1,4 +1,5 @@
 /** Simulated round trips between the nodes of the demo: the default, and what `--latency` changes. */
+import { findNode } from "./nodeNames.ts"
 
 /** Round trips in ms by node and node; symmetric, 0 to itself. */
 export type Latencies = Readonly<Record<string, Readonly<Record<string, number>>>>
@@ -34,9 +35,10 @@ export const defaultLatencies = (nodes: ReadonlyArray<string>): Latencies => {
 export const parseLink = (text: string, nodes: ReadonlyArray<string>): Link | string => {
   const match = /^([^-=]+)-([^-=]+)=(\d+(?:\.\d+)?)(ms|s)$/.exec(text.trim())
   if (match === null) return "expected two nodes and a round trip, such as a-b=80ms or a-b=0.2s"
-  const [, one = "", other = "", amount, unit] = match
-  const unknown = [one, other].find((node) => !nodes.includes(node))
-  if (unknown !== undefined) return `there is no node ${unknown}; the nodes are ${nodes.join(", ")}`
+  const [, first = "", second = "", amount, unit] = match
+  const [one, other] = [findNode(first, nodes), findNode(second, nodes)]
+  if (one === undefined || other === undefined)
+    return `there is no node ${one === undefined ? first : second}; the nodes are ${nodes.join(", ")}`
   if (one === other) return `${one} has no link to itself; name two different nodes`
   const rttMillis = Number(amount) * (unit === "s" ? 1000 : 1)
   return rttMillis > rttMillisMax

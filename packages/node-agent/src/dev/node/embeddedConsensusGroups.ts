@@ -15,6 +15,7 @@ import type { CallFailed } from "@coterie/membership"
 import { Duration, Effect, Layer } from "effect"
 
 import { EmbeddedGroup } from "../EmbeddedGroup.ts"
+import { inspectEmbedded } from "./inspectEmbedded.ts"
 
 /** Name of the only group. */
 export const embeddedGroupName = "demo"
@@ -71,6 +72,7 @@ const asEngine = (
     status: (group) => on("status", group, status),
     reachability: (group) => on("reachability", group, reachability(embedded)),
     probe: (group, replica) => on("probe", group, probe(embedded, replica)),
+    inspect: ({ timeout }) => inspectEmbedded(embedded, embeddedGroupName, timeout),
     transferLeadership: (group, target, options) =>
       on(
         "transfer",

@@ -152,11 +152,11 @@ const statusOf = Effect.fnUntraced(function* (group: Group) {
   const membership = yield* Membership
   const { leader, term } = yield* group.election.leadership
   const members = yield* membership.members
-  const master = election === undefined ? undefined : (yield* election.leadership).leader
+  const agentsLeader = election === undefined ? undefined : (yield* election.leadership).leader
   return {
     members: members.map(({ id, state }) => ({ id, state })),
     term,
     ...(leader === undefined ? {} : { leader }),
-    ...(master === undefined ? {} : { master })
+    ...(agentsLeader === undefined ? {} : { agentsLeader })
   } satisfies NodeStatus
 })

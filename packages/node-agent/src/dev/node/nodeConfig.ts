@@ -33,7 +33,7 @@ export const agentConfig = (start: StartNode): Effect.Effect<AgentConfig, AgentF
       deadAfter: `${timing.deadAfterMillis}ms`,
       ...peersOf(start)
     },
-    election: { lease: `${timing.leaseMillis}ms`, cooldown: `${timing.masterCooldownMillis}ms` },
+    election: { lease: `${timing.leaseMillis}ms`, cooldown: `${timing.electionCooldownMillis}ms` },
     locality: {
       mode: start.onlyAdvises === true ? "advise" : "act",
       interval: `${timing.localityIntervalMillis}ms`,
@@ -51,7 +51,7 @@ export const agentConfig = (start: StartNode): Effect.Effect<AgentConfig, AgentF
 
 /** The zones that go with the default round trips. */
 export const zoneOf = (node: string): string =>
-  node === "e" ? "singapore" : node < "c" ? "amsterdam" : "frankfurt"
+  node === "echo" ? "singapore" : node < "c" ? "amsterdam" : "frankfurt"
 
 /** Round trips up to which the probes of one data centre have their answers in time. */
 const nearMillisMax = 400

@@ -2,11 +2,12 @@
 import { Console, Duration, Effect, Ref, Stdio, Stream, Terminal } from "effect"
 
 import { emptyDemo } from "../core/demoState.ts"
-import { keyHelp, type PendingKey, press } from "../core/keys.ts"
+import { keyHelp, keysIn, type PendingKey, press } from "../core/keys.ts"
 import { Demo } from "../Demo.ts"
 import { writeForEver } from "../fleet/writer.ts"
 import { narrate } from "./narrate.ts"
 import { renderView } from "./renderView.ts"
+import { statusCommand } from "./statusCommand.ts"
 
 const frameInterval = Duration.millis(200)
 
@@ -18,23 +19,28 @@ const homeAndClear = "\u001B[H\u001B[J"
 type Pending = Ref.Ref<PendingKey>
 
 /** Runs until q is pressed. */
-export const runLive = Effect.fnUntraced(function* (pageUrl: string) {
+export const runLive = Effect.fnUntraced(function* (origin: string) {
   const { stdinIsTerminal, stdoutIsTerminal } = yield* Stdio.Stdio
   const pending = yield* Ref.make<PendingKey>(undefined)
   if ((yield* stdinIsTerminal) && (yield* stdoutIsTerminal)) {
-    return yield* Effect.raceAllFirst([pressKeys(pending), draw(pending, pageUrl), writeForEver])
+    return yield* Effect.raceAllFirst([pressKeys(pending), draw(pending, origin), writeForEver])
   }
-  yield* Console.log(`page: ${pageUrl}`)
+  yield* Console.log(`page: ${origin}/ui`)
+  yield* Console.log(`in a second terminal: ${statusCommand(origin)}`)
   return yield* Effect.raceAllFirst([typeKeys(pending), tell, writeForEver])
 })
 
-const draw = Effect.fnUntraced(function* (pending: Pending, pageUrl: string) {
+const draw = Effect.fnUntraced(function* (pending: Pending, origin: string) {
   const demo = yield* Demo
   const terminal = yield* Terminal.Terminal
   const frame = Effect.gen(function* () {
     const state = yield* demo.state
     const keys = keyHelp(yield* Ref.get(pending), Object.keys(demo.latencies))
-    const footer = `Open ${pageUrl} to watch, and to break things.\n${keys}`
+    const footer = [
+      `Open ${origin}/ui to watch, and to break things. Or run this in a second terminal:`,
+      `  ${statusCommand(origin)}`,
+      keys
+    ].join("\n")
     yield* terminal.display(`${homeAndClear}${renderView(state, yield* demo.elapsedMillis, footer)}`)
   })
   return yield* Effect.acquireUseRelease(
@@ -70,10 +76,11 @@ const pressKeys = Effect.fnUntraced(function* (pending: Pending) {
 /** Obeys the keys in each line, such as "k e"; ends with q, and goes on without keys when the input ends. */
 const typeKeys = Effect.fnUntraced(function* (pending: Pending) {
   const { stdin } = yield* Stdio.Stdio
+  const nodes = Object.keys((yield* Demo).latencies)
   const quit = yield* stdin.pipe(
     Stream.decodeText,
     Stream.splitLines,
-    Stream.flatMap((line) => Stream.fromIterable(line)),
+    Stream.flatMap((line) => Stream.fromIterable(keysIn(line, nodes))),
     Stream.mapEffect((key) => obey(pending, key)),
     Stream.takeUntil((quit) => quit),
     Stream.runFold(

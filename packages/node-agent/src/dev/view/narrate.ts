@@ -1,7 +1,7 @@
 /** What changed from one state of the demo to the next, as lines for a log instead of a screen. */
 import {
   agreedLeader,
-  agreedMaster,
+  agreedAgentsLeader,
   decisionLine,
   type DemoNode,
   type DemoState,
@@ -18,7 +18,7 @@ export const narrate = (before: DemoState, after: DemoState): ReadonlyArray<stri
   ...after.nodes.flatMap((node, index) =>
     node.phase === before.nodes[index]?.phase ? [] : [phaseLine(node)]
   ),
-  ...changed(agreedMaster(before), agreedMaster(after), (master) => `master: ${master}`),
+  ...changed(agreedAgentsLeader(before), agreedAgentsLeader(after), (agentsLeader) => `agents' leader: ${agentsLeader}`),
   ...changed(
     agreedLeader(before),
     agreedLeader(after),

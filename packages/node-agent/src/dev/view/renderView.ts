@@ -2,7 +2,7 @@
 import { tableLines } from "../../cli/print/table.ts"
 import {
   agreedLeader,
-  agreedMaster,
+  agreedAgentsLeader,
   decisionLine,
   type DemoNode,
   type DemoState,
@@ -21,7 +21,7 @@ const recentWrites = 50
 
 const decisionsShown = 8
 
-/** One screen, without colours; `footer` is its last line. */
+/** One screen, without colours; `footer` comes last. */
 export const renderView = (state: DemoState, elapsedMillis: number, footer: string): string => {
   const decisions = state.decisions.slice(-decisionsShown)
   return [
@@ -51,7 +51,7 @@ const nodeRow = (state: DemoState, { id, opsUrl, phase }: DemoNode): ReadonlyArr
   const leader = agreedLeader(state)
   const roles = [
     ...(id === leader ? ["leader"] : []),
-    ...(id === agreedMaster(state) ? ["master"] : []),
+    ...(id === agreedAgentsLeader(state) ? ["agents' leader"] : []),
     ...(id === writerNode(state) ? ["writer"] : [])
   ]
   const rtt = newestDecision(state, leader)?.row[id]

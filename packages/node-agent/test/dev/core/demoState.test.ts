@@ -21,7 +21,7 @@ describe("whether the leader is well placed", () => {
       "the nodes do not agree on a leader of the group"
     ],
     [
-      "the agents disagree on their master",
+      "the agents disagree on their agentsLeader",
       [...story.placed, ...allSee("a", 4, "b").slice(1)],
       "the agents have not elected a leader"
     ],
@@ -33,7 +33,7 @@ describe("whether the leader is well placed", () => {
         {
           _tag: "Seen",
           node: "b",
-          status: { members: [{ id: "e", state: "suspect" }], master: "a", leader: "a", term: 4 }
+          status: { members: [{ id: "e", state: "suspect" }], agentsLeader: "a", leader: "a", term: 4 }
         }
       ],
       "b sees e suspect"

@@ -29,11 +29,11 @@ const started: ReadonlyArray<DemoEvent> = ids.map((node, index) => ({
 }))
 
 /** All nodes see the members alive and agree on leader and term. */
-export const allSee = (leader: string, term: number, master = "a"): ReadonlyArray<DemoEvent> =>
+export const allSee = (leader: string, term: number, agentsLeader = "a"): ReadonlyArray<DemoEvent> =>
   ids.map((node) => ({
     _tag: "Seen",
     node,
-    status: { members: ids.map((id) => ({ id, state: "alive" })), master, leader, term }
+    status: { members: ids.map((id) => ({ id, state: "alive" })), agentsLeader, leader, term }
   }))
 
 /** Acknowledged writes through a, every 600 ms from `fromMillis` on. */

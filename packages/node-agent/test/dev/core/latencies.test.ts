@@ -41,6 +41,13 @@ describe("--latency", () => {
     assert.strictEqual(parseLink(text, nodes), problem)
   })
 
+  it("takes a node's name or its first letter", () => {
+    assert.deepStrictEqual(parseLink("a-bravo=5ms", ["alpha", "bravo"]), {
+      ends: ["alpha", "bravo"],
+      rttMillis: 5
+    })
+  })
+
   it("changes one link, both ways", () => {
     const changed = withLink(defaultLatencies(nodes), { ends: ["c", "a"], rttMillis: 5 })
     assert.strictEqual(changed["a"]?.["c"], 5)
