@@ -20,9 +20,7 @@ const takePicture = Effect.gen(function* () {
   const program = yield* bundleAgent
   const browser = yield* launchBrowser
   const dev = yield* Effect.acquireRelease(
-    Effect.sync(() =>
-      spawn(process.execPath, [program, "dev"], { stdio: ["pipe", "pipe", "inherit"] })
-    ),
+    Effect.sync(() => spawn(process.execPath, [program, "dev"], { stdio: ["pipe", "pipe", "inherit"] })),
     (child) => Effect.sync(() => child.kill())
   )
   yield* Effect.promise(async () => {

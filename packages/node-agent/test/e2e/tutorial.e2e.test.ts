@@ -52,7 +52,7 @@ const openTerminal = (etcd: string) => {
   const type = async (commands: string) => {
     shell.stdin.write(`{\n${commands}} < /dev/null 2>&1; echo END\n`)
     let output = ""
-    for (let line = await lines.next(); !line.done && line.value !== "END"; line = await lines.next())
+    for (let line = await lines.next(); line.done !== true && line.value !== "END"; line = await lines.next())
       output += `${line.value}\n`
     return output
   }

@@ -91,7 +91,10 @@ describe.skipIf(!hasBrowser)("the showroom", { timeout: 300_000 }, () => {
     )
     const busy = await tilesOf(page, "bravo").allInnerTexts()
     await click(page, "Heat bravo")
-    await sees(card(page, /^Shards of/), /went to process [acde].*bravo (had more than its share|was overloaded)/)
+    await sees(
+      card(page, /^Shards of/),
+      /went to process [acde].*bravo (had more than its share|was overloaded)/
+    )
     await eventually(
       () => tilesOf(page, "bravo").allInnerTexts(),
       (shards) => busy.some((shard) => !shards.includes(shard))

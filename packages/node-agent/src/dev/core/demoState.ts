@@ -199,7 +199,8 @@ const agreed = <A>(state: DemoState, read: (status: SeenStatus) => A | undefined
 export const agreedLeader = (state: DemoState): string | undefined => agreed(state, ({ leader }) => leader)
 
 /** The agents' leader, when all running nodes name the same. */
-export const agreedAgentsLeader = (state: DemoState): string | undefined => agreed(state, ({ agentsLeader }) => agentsLeader)
+export const agreedAgentsLeader = (state: DemoState): string | undefined =>
+  agreed(state, ({ agentsLeader }) => agentsLeader)
 
 /** The term of the group as of the node that is farthest on; 0 when nothing is known. */
 export const latestTerm = (state: DemoState): number =>

@@ -18,7 +18,11 @@ export const narrate = (before: DemoState, after: DemoState): ReadonlyArray<stri
   ...after.nodes.flatMap((node, index) =>
     node.phase === before.nodes[index]?.phase ? [] : [phaseLine(node)]
   ),
-  ...changed(agreedAgentsLeader(before), agreedAgentsLeader(after), (agentsLeader) => `agents' leader: ${agentsLeader}`),
+  ...changed(
+    agreedAgentsLeader(before),
+    agreedAgentsLeader(after),
+    (agentsLeader) => `agents' leader: ${agentsLeader}`
+  ),
   ...changed(
     agreedLeader(before),
     agreedLeader(after),
