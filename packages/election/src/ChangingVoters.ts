@@ -1,7 +1,7 @@
 /**
- * The port to a list of voters that changes while the election runs. The rules are in `core/voterList.ts`.
+ * The port for a list of voters that can change while the election runs. The rules are in `core/voterList.ts`.
  *
- * `LeasedQuorumElection` and `VotersNote` follow it where it is provided. Without it, the voters are the configured ones.
+ * `LeasedQuorumElection` and `VotersNote` use it if it is provided. Otherwise they use the configured voters.
  */
 import type { NodeId } from "@coterie/membership"
 import { Context, type Stream } from "effect"
@@ -12,7 +12,7 @@ export interface ListedVoters {
   readonly ids: ReadonlyArray<NodeId>
 }
 
-/** The list that this node has on its disk. */
+/** The list of voters that this node has stored on disk. */
 export class ChangingVoters extends Context.Service<
   ChangingVoters,
   {

@@ -1,7 +1,7 @@
 /**
- * The port to the leadership of groups that an engine runs (a Raft group of rqlite, etcd, NATS JetStream).
+ * The port for the leadership of an engine's groups, such as the Raft groups of rqlite, etcd and NATS JetStream.
  *
- * It observes groups and asks for handovers of leadership. It has no call that changes a group's members, on purpose.
+ * It observes groups and requests handovers. By design, it cannot change a group's members.
  */
 import { Context, type Duration, type Effect, Schema } from "effect"
 
@@ -9,45 +9,45 @@ import type { EngineReading } from "./EngineReading.ts"
 
 /** A replica of a group as the engine configures it. */
 export interface Replica {
-  /** What the engine's operators call the node, unique in the group and never parsed: its id, in etcd its member's name. */
+  /** The name that operators use for the node: its id, or the member's name in etcd. It is unique in the group, and never parsed. */
   readonly id: string
   /** The engine's replication address, host:port, as the engine reports it. */
   readonly address: string
 }
 
-/** One reading of a group from the local engine node; cheap, it probes no peer. */
+/** A group as the local engine node reports it. Reading it is cheap, because no peer is probed. */
 export interface GroupStatus {
   readonly group: string
   /** The local engine node. */
   readonly self: string
-  /** Undefined while the group has none, or the engine does not know it. */
+  /** Undefined while the group has no leader, or the engine does not know who leads. */
   readonly leader: string | undefined
   /** Undefined when the engine reports none. */
   readonly term: number | undefined
   /** Sorted by id; self included when it votes. */
   readonly voters: ReadonlyArray<Replica>
-  /** Learners and read replicas: never counted, never targets. */
+  /** Learners and read replicas. They don't count towards a quorum, and cannot be the target of a transfer. */
   readonly nonVoters: ReadonlyArray<Replica>
-  /** The engine is between leaders: electing, or a transfer is under way. */
+  /** The group is between leaders: an election or a transfer is in progress. */
   readonly electing: boolean
-  /** Version of the local engine node, where it tells. */
+  /** The version of the local engine node, if it reports one. */
   readonly version?: string | undefined
-  /** Index of the last log entry that the local engine node has applied, where it tells. */
+  /** The index of the last log entry that the local engine node has applied, if it reports one. */
   readonly applied?: number | undefined
 }
 
-/** Whether a replica's process (not only its kernel) answered the engine. */
+/** Whether a replica's process, and not just its kernel, responded to the engine. */
 export interface ReplicaReachability {
   readonly reachable: boolean
-  /** The engine's reason when it did not. */
+  /** The engine's reason if the replica did not respond. */
   readonly detail: string | undefined
 }
 
-/** What an engine can do; a policy asks before it relies on it. */
+/** What an engine supports. A policy checks a capability before relying on it. */
 export interface ConsensusCapabilities {
   /** A transfer can name its target. */
   readonly targeted: boolean
-  /** The engine answers a transfer only after it ended. */
+  /** The engine responds to a transfer request only after the transfer has finished. */
   readonly waits: boolean
   /** Round trips that the engine itself measures: none, its own row, or all rows. */
   readonly ownRtt: "none" | "row" | "matrix"
@@ -55,15 +55,15 @@ export interface ConsensusCapabilities {
   readonly term: boolean
 }
 
-/** Who leads after a transfer was asked for, read back from the engine. */
+/** Who leads after a transfer request, as read back from the engine. */
 export type TransferOutcome =
   | { readonly _tag: "Moved"; readonly leader: string; readonly term: number | undefined }
   | { readonly _tag: "MovedElsewhere"; readonly leader: string; readonly term: number | undefined }
   | { readonly _tag: "Unchanged"; readonly leader: string }
-  /** Nobody was seen to lead before the deadline. */
+  /** No leader was observed before the deadline. */
   | { readonly _tag: "Unknown" }
 
-/** The group is not one of this engine's. */
+/** This engine has no such group. */
 export class UnknownGroup extends Schema.TaggedError<UnknownGroup>()("UnknownGroup", {
   known: Schema.Array(Schema.String)
 }) {
@@ -79,7 +79,7 @@ export class NotLeader extends Schema.TaggedError<NotLeader>()("NotLeader", {
     return `the local engine node is not the leader (leader: ${this.leader ?? "none"})`
   }
 }
-/** Leadership changed hands since the decision was made; decide again on the new term. */
+/** Leadership has changed since the decision was made. Decide again in the new term. */
 export class StaleTerm extends Schema.TaggedError<StaleTerm>()("StaleTerm", {
   expected: Schema.Int,
   actual: Schema.UndefinedOr(Schema.Int)
@@ -96,7 +96,7 @@ export class UnknownTarget extends Schema.TaggedError<UnknownTarget>()("UnknownT
     return `${this.target} is not a replica of the group`
   }
 }
-/** The target may not lead: it has no vote, or did not answer. */
+/** The target cannot lead, because it is not a voter or did not respond. */
 export class NotEligible extends Schema.TaggedError<NotEligible>()("NotEligible", {
   target: Schema.String,
   detail: Schema.String
@@ -105,7 +105,7 @@ export class NotEligible extends Schema.TaggedError<NotEligible>()("NotEligible"
     return `${this.target} may not lead: ${this.detail}`
   }
 }
-/** The target leads already. */
+/** The target is already the leader. */
 export class AlreadyLeader extends Schema.TaggedError<AlreadyLeader>()("AlreadyLeader", {
   target: Schema.String
 }) {
@@ -113,13 +113,13 @@ export class AlreadyLeader extends Schema.TaggedError<AlreadyLeader>()("AlreadyL
     return `${this.target} leads already`
   }
 }
-/** Another transfer is under way; try again after it ended. */
+/** Another transfer is in progress. Try again when it has finished. */
 export class TransferInProgress extends Schema.TaggedError<TransferInProgress>()("TransferInProgress", {}) {
   override get message(): string {
     return "another leadership transfer is in progress"
   }
 }
-/** No answer before the deadline; the outcome is unknown. */
+/** The engine did not respond before the deadline, so the outcome is unknown. */
 export class TimedOut extends Schema.TaggedError<TimedOut>()("TimedOut", {
   afterMillis: Schema.Finite,
   /** What the call was waiting for, where that is known. */
@@ -129,7 +129,7 @@ export class TimedOut extends Schema.TaggedError<TimedOut>()("TimedOut", {
     return `no answer within ${Math.round(this.afterMillis)} ms${this.detail === undefined ? "" : `: ${this.detail}`}`
   }
 }
-/** The engine refused the credentials or the permission is missing. */
+/** The engine rejected the credentials, or a permission is missing. */
 export class Unauthorized extends Schema.TaggedError<Unauthorized>()("Unauthorized", {
   detail: Schema.String
 }) {
@@ -137,7 +137,7 @@ export class Unauthorized extends Schema.TaggedError<Unauthorized>()("Unauthoriz
     return `the engine refused the credentials: ${this.detail}`
   }
 }
-/** This version of the engine cannot do it. */
+/** This version of the engine does not support the operation. */
 export class Unsupported extends Schema.TaggedError<Unsupported>()("Unsupported", { detail: Schema.String }) {
   override get message(): string {
     return `not supported by this engine: ${this.detail}`
@@ -149,7 +149,7 @@ export class Unavailable extends Schema.TaggedError<Unavailable>()("Unavailable"
     return `the engine is unavailable: ${this.detail}`
   }
 }
-/** The engine answered something that its documentation does not allow. */
+/** The engine sent a response that its documentation does not allow. */
 export class ProtocolViolation extends Schema.TaggedError<ProtocolViolation>()("ProtocolViolation", {
   detail: Schema.String
 }) {
@@ -193,21 +193,21 @@ export class ConsensusError extends Schema.TaggedError<ConsensusError>()("Consen
   }
 }
 
-/** Round trips that an engine measured itself, by replica at one end and replica at the other. */
+/** Round trips that the engine measured itself, keyed by the replicas at the two ends. */
 export type RttRows = ReadonlyMap<string, ReadonlyMap<string, Duration.Duration>>
 
 /** Reads the round trips of a group's engine. */
 export type ReadRttRows = (group: string) => Effect.Effect<RttRows, ConsensusError>
 
-/** Under which conditions a leader should let go. */
+/** The conditions under which a leader should step down. */
 export interface StepDownOptions {
-  /** The term in which that was decided. */
+  /** The term in which the decision was made. */
   readonly term?: number | undefined
-  /** For the whole call, the look at who leads included. Default: the driver's own deadlines. */
+  /** The deadline for the whole call, including the check of who leads afterwards. Default: the driver's own timeouts. */
   readonly deadline?: Duration.Duration | undefined
 }
 
-/** Has a group's leader let go of leadership. */
+/** Makes a group's leader step down. */
 export type StepDown = (
   group: string,
   options?: StepDownOptions
@@ -217,15 +217,15 @@ export type StepDown = (
 export interface ReadableState {
   /** Reads see the log up to this position. Undefined while the replica reports none, as when it is starting. */
   readonly position: number | undefined
-  /** Identifies the replica's process. What one run has applied says nothing about the next. */
+  /** Identifies the replica's process. What one process has applied says nothing about the next one after a restart. */
   readonly run: string
   /** Changes whenever the data changes. Undefined if the engine does not report that. */
   readonly lastChange: string | undefined
-  /** The replica never answers from older data after a restart, so a read needs no check of `run`. */
+  /** The replica never serves older data after a restart, so a read need not check `run`. */
   readonly survivesRestarts: boolean
 }
 
-/** A file that should name a group, and that discovery did not use. */
+/** A file that should name a group, but that discovery skipped. */
 export interface SkippedRecord {
   readonly path: string
   /** Why, in one clause. */
@@ -234,7 +234,7 @@ export interface SkippedRecord {
   readonly isFault: boolean
 }
 
-/** What an engine can do beside what every engine can. */
+/** The optional abilities of an engine. */
 export interface EngineAbilities {
   readonly capabilities: ConsensusCapabilities
   readonly stepDown?: StepDown | undefined
@@ -245,9 +245,9 @@ export interface EngineAbilities {
 /** How an engine is inspected. */
 export interface InspectOptions {
   readonly timeout: Duration.Duration
-  /** Also reads the members' data, to find damage and differences. That loads them, so don't repeat it often. Default false. */
+  /** Also reads the members' data, to find damage and differences. That puts load on them, so don't repeat it often. Default false. */
   readonly readsData?: boolean | undefined
-  /** Gets what the members answered, as plain JSON without passwords or users' data. The engine's `judge` makes the same reading of it. */
+  /** Receives the members' responses as plain JSON, without passwords or user data. The engine's `judge` can rebuild the reading from them. */
   readonly onAnswers?: ((answers: unknown) => void) | undefined
 }
 
@@ -258,19 +258,19 @@ export class ConsensusGroups extends Context.Service<
     /** Which engine, such as "rqlite". */
     readonly engine: string
     readonly capabilities: ConsensusCapabilities
-    /** Groups as of now; discovery may add and remove some between calls. */
+    /** The current groups. Discovery may add or remove groups between calls. */
     readonly list: Effect.Effect<ReadonlyArray<string>, ConsensusError>
     /** The files that discovery skipped at the last `list`. Reads nothing. */
     readonly skipped?: Effect.Effect<ReadonlyArray<SkippedRecord>> | undefined
     /** Reads the group from the local engine node. */
     status(group: string): Effect.Effect<GroupStatus, ConsensusError>
-    /** Asks the engine which replicas answer at application level, self included. */
+    /** Asks the engine which replicas respond at the application level, including the local one. */
     reachability(group: string): Effect.Effect<ReadonlyMap<string, ReplicaReachability>, ConsensusError>
     /** Application-level round trip to a replica's process; a hung process fails with `TimedOut`. */
     probe(group: string, replica: string): Effect.Effect<Duration.Duration, ConsensusError>
     /**
-     * Hands leadership to a voter and reads back who leads. Refuses a target that has no vote or does not answer before anything is sent.
-     * With `term`, fails with `StaleTerm` when the group's term is another.
+     * Hands leadership to a voter, and reads back who leads. Rejects a target that is not a voter or does not respond, before sending
+     * anything. With `term`, fails with `StaleTerm` if the group is in a different term.
      */
     transferLeadership(
       group: string,
@@ -278,42 +278,44 @@ export class ConsensusGroups extends Context.Service<
       options?: { readonly term?: number | undefined }
     ): Effect.Effect<TransferOutcome, ConsensusError>
     /**
-     * Has the leader let go and the engine choose the next one, then reads back who leads: `MovedElsewhere`, `Unchanged` or `Unknown`. Undefined
-     * where the engine cannot; `transferLeadership` is better where it can name a target. With `term`, fails with `StaleTerm` when the group's
-     * term is another; fails with `Unavailable` while no other voter answers, before anything is sent; with `TimedOut` when `deadline` passes first.
+     * Makes the leader step down and lets the engine choose the next one. Then reads back who leads: `MovedElsewhere`, `Unchanged` or
+     * `Unknown`. Undefined if the engine cannot do that; prefer `transferLeadership` if the engine can name a target.
+     *
+     * With `term`, fails with `StaleTerm` if the group is in a different term. Fails with `Unavailable`, before sending anything, if no
+     * other voter responds. Fails with `TimedOut` if `deadline` passes.
      */
     readonly stepDown?: StepDown | undefined
     /**
-     * Round trips that the engine measured, as of its last measurements: those of the local node, or of all, see `capabilities.ownRtt`. Links
-     * without a usable value are left out. Fails with `Unsupported` on versions that measure nothing, or nothing that means anything.
+     * The round trips that the engine last measured, from the local node or from all nodes: see `capabilities.ownRtt`. Links without a
+     * usable value are left out. Fails with `Unsupported` on versions that have no meaningful measurements.
      */
     readonly rttRows?: ReadRttRows | undefined
     /**
-     * A position that a majority confirms: every write that was acknowledged before the call began is at or below it. Takes a round trip, also at
-     * the leader, and needs the right to read data.
+     * A log position that a majority confirms: every write that was acknowledged before the call began is at or below it. It takes a round
+     * trip, even on the leader, and needs permission to read data.
      */
     readonly confirmed?: ((group: string) => Effect.Effect<number, ConsensusError>) | undefined
-    /** How far the local replica has come, in the positions of `confirmed`. Asks no other replica. */
+    /** How much of the log the local replica has applied, in the positions of `confirmed`. It contacts no other replica. */
     readonly readable?: ((group: string) => Effect.Effect<ReadableState, ConsensusError>) | undefined
     /**
-     * The URL at which each node takes clients, by replica id. etcd lists every member that has started, rqlite those that answer the local node,
-     * and NATS all servers of the cluster that answer this process, whatever the group.
+     * The client URL of each node, by replica id. etcd lists every member that has started. rqlite lists the nodes that respond to the
+     * local node. NATS lists all servers of the cluster that respond to this process, whatever the group.
      */
     readonly clientUrls?:
       | ((group: string) => Effect.Effect<ReadonlyMap<string, string>, ConsensusError>)
       | undefined
     /**
-     * Asks every member of the cluster how it is, all at once, and returns within `timeout`. A member that does not answer is part of the
-     * reading. Fails only if no member is known: the local node cannot be read, and never could.
+     * Queries all members of the cluster concurrently, and returns within `timeout`. A member that does not respond is reported in the
+     * reading. Fails only if no member is known, because the local node has never been readable.
      */
     readonly inspect?: ((options: InspectOptions) => Effect.Effect<EngineReading, ConsensusError>) | undefined
-    /** The engine chooses the replica that answers a read, so the local replica's age says nothing about the answer. */
+    /** The engine chooses the replica that serves a read, so the local replica's age says nothing about the result. */
     readonly readsAnyReplica?: boolean | undefined
-    /** Where this is several engines, see `combineGroups`: what the one that runs the group can do. */
+    /** If this service combines several engines (see `combineGroups`): the abilities of the engine that runs the group. */
     engineOf?(group: string): EngineAbilities | undefined
   }
 >()("@coterie/election/ConsensusGroups") {}
 
-/** What the engine that runs the group can do; asks the service itself unless that is several engines. */
+/** The abilities of the engine that runs the group. For a single engine, that is the service itself. */
 export const abilitiesFor = (groups: ConsensusGroups["Service"], group: string): EngineAbilities =>
   groups.engineOf?.(group) ?? groups

@@ -1,7 +1,7 @@
 /**
- * The election port: which node of our own cluster leads, and how long work may rely on it.
+ * The election port: which node of our own cluster leads, and how long work may rely on that.
  *
- * `whileLeader` is the way to do a leader's work: it starts when leadership is won, is interrupted when it is lost.
+ * Run a leader's work with `whileLeader`. The work starts when this node becomes the leader, and is interrupted when it loses leadership.
  */
 import type { NodeId } from "@coterie/membership"
 import { Context, type Duration, type Effect, Schema, type Scope, type Stream } from "effect"
@@ -11,9 +11,9 @@ import type { LeadershipExplanation } from "./LeadershipExplanation.ts"
 
 /** What one node believes about leadership at one moment. */
 export interface Leadership {
-  /** Who leads, or undefined when nobody is known to. */
+  /** The leader, or undefined if none is known. */
   readonly leader: NodeId | undefined
-  /** Never falls, and rises with every new leader. Only a strategy that says so makes it a fencing token. */
+  /** Never decreases, and increases with every new leader. It is a fencing token only if the strategy says so. */
   readonly term: number
 }
 
@@ -34,14 +34,14 @@ export class NotLeading extends Schema.TaggedError<NotLeading>()("NotLeading", {
   }
 }
 
-/** Leadership was not handed to the member named; this node goes on leading. */
+/** Leadership was not handed to the requested member. This node is still the leader. */
 export class TransferRefused extends Schema.TaggedError<TransferRefused>()("TransferRefused", {
   node: Schema.String,
-  /** The member that was to lead. */
+  /** The member that should have become the leader. */
   to: Schema.String,
   /**
-   * `handingOver`: to another member already; `otherConfig`: the member has another list of voters or another lease; `unsupported`: the
-   * strategy cannot name its next leader.
+   * `handingOver`: a handover to another member is in progress. `otherConfig`: the member has a different list of voters or lease.
+   * `unsupported`: the strategy cannot choose its next leader.
    */
   reason: Schema.Literals([
     "unknownMember",
@@ -52,7 +52,7 @@ export class TransferRefused extends Schema.TaggedError<TransferRefused>()("Tran
     "otherConfig",
     "unsupported"
   ]),
-  /** What is wrong and what would be right, for people. */
+  /** What is wrong and how to fix it, as readable text. */
   detail: Schema.String
 }) {
   override get message(): string {
@@ -60,64 +60,66 @@ export class TransferRefused extends Schema.TaggedError<TransferRefused>()("Tran
   }
 }
 
-/** Who leads. */
+/** Elects one leader among the nodes of a cluster. */
 export class Election extends Context.Service<
   Election,
   {
     /** This node's id. */
     readonly self: NodeId
-    /** Leader and term as of now. */
+    /** The current leader and term. */
     readonly leadership: Effect.Effect<Leadership>
     /** Whether this node leads, decided at the moment of the call. */
     readonly isLeader: Effect.Effect<boolean>
-    /** The quorum as of now. */
+    /** The current quorum. */
     readonly quorum: Effect.Effect<Quorum>
     /** The current leadership, then every change; a slow reader sees the latest only. */
     readonly changes: Stream.Stream<Leadership>
     /**
-     * `changes`, but another node leads only once this node has seen it take or renew the lease in this node's own store. A copy of a store names
-     * the leader of another cluster. Undefined where the strategy has no store.
+     * Like `changes`, but another node counts as the leader only once this node has seen it take or renew the lease in this node's own
+     * store. A copied store would name the leader of another cluster. Undefined if the strategy has no store.
      */
     readonly confirmedChanges?: Stream.Stream<Leadership> | undefined
     /**
-     * Waits for leadership, runs the effect in a scope of its own with its `LeaderLease`, and returns its result. When leadership is lost or
-     * resigned first, the effect is interrupted, its finalizers run, and the call fails with `LeadershipLost`; call again to campaign again.
-     * The effect's own failure is the call's failure and gives nothing up: `campaign` resigns then and tries again later.
+     * Waits until this node leads, runs the effect in its own scope with a `LeaderLease`, and returns its result.
+     *
+     * If the node loses leadership or resigns first, the effect is interrupted, its finalizers run, and the call fails with
+     * `LeadershipLost`. Call it again to campaign again. If the effect fails, the call fails with that error and the node remains the
+     * leader; `campaign` would resign and retry later.
      */
     whileLeader<A, E, R>(
       effect: Effect.Effect<A, E, R>
     ): Effect.Effect<A, E | LeadershipLost, Exclude<Exclude<R, LeaderLease>, Scope.Scope>>
     /**
-     * Gives leadership up and does not take it back while another member can lead. Running `whileLeader` effects are interrupted first and
-     * leadership is released only after their finalizers ended. Fails with `NotLeading` when not the leader.
+     * Gives up leadership, and does not take it back while another member can lead. Running `whileLeader` effects are interrupted first,
+     * and leadership is released only after their finalizers have finished. Fails with `NotLeading` if this node is not the leader.
      */
     readonly resign: Effect.Effect<void, NotLeading>
     /**
-     * Resigns in favour of one member, and returns when this node has let go. Leadership may still go elsewhere when that member does not take
-     * it: look at `changes`. Fails with `TransferRefused`, and goes on leading, when the member cannot take it or the strategy cannot say who
-     * leads next; fails with `NotLeading` when not the leader.
+     * Resigns in favour of one member, and returns once this node has stepped down. If that member does not take over, another may: watch
+     * `changes`. Fails with `TransferRefused`, and keeps leading, if the member cannot lead or the strategy cannot choose its next leader.
+     * Fails with `NotLeading` if this node is not the leader.
      */
     transfer(to: NodeId): Effect.Effect<void, NotLeading | TransferRefused>
     /** Whether terms are fencing tokens, so that work under `whileLeader` has a `LeaderLease.token`. Undefined where that is not known. */
     readonly termsFence?: boolean | undefined
-    /**
-     * How long the cluster is without a leader at the most after one died, while a majority is in contact. Undefined where the strategy cannot
-     * tell.
-     */
+    /** The longest time without a leader after the leader dies, provided that a majority is in contact. Undefined if the strategy cannot tell. */
     readonly failOver?: Duration.Duration | undefined
     /**
-     * Whether terms go on rising after all nodes were stopped: then nobody led before term 1. Undefined counts as false. A strategy asks this
-     * node's own storage, so all nodes must use the same kind.
+     * Whether terms keep increasing after all nodes were stopped. If so, no node led before term 1. Undefined counts as false. A strategy
+     * checks this node's own storage, so all nodes must use the same kind.
      */
     readonly survivesRestarts?: boolean | undefined
     /**
-     * With `true` this node leads only while no other member can, until it says `false`; a node that drains does that. A leader first hands over as
-     * it would to a smaller id. Without this method a node stands back after `resign` for as long as its strategy says.
+     * After `true`, this node leads only if no other member can, until it passes `false`. A draining node uses this. A leader first hands
+     * over, as it would to a smaller id. Without this method, the strategy decides how long a node stays out after `resign`.
      */
     standAside?(aside: boolean): Effect.Effect<void>
     /** Who leads and why, and why every other member does not, as this node sees it now. */
     readonly explain: Effect.Effect<LeadershipExplanation>
-    /** While this node is waiting for a lease to expire: a sentence that says whose, and until when. Undefined where the strategy has no store. */
+    /**
+     * While this node is waiting for a lease to expire, a sentence that says whose lease it is and when it expires. Undefined if the
+     * strategy has no store.
+     */
     readonly explainWait?: Effect.Effect<string | undefined> | undefined
   }
 >()("@coterie/election/Election") {}

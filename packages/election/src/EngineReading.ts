@@ -1,10 +1,10 @@
 /**
- * One reading of a whole engine: its members, where the copies of its data are, and what only that engine can know to be wrong. It has the
- * same form for every engine, so one diagnosis serves them all. Agents send it to each other, so a later version may only add optional fields.
+ * A reading is a snapshot of a whole engine: its members, its replicas, and the findings that are specific to that engine. It has the same
+ * form for every engine, so they all share one diagnosis. Agents send it to each other, so a later version may only add optional fields.
  */
 import { Schema } from "effect"
 
-/** Why a member gives no usable answer. `unknown` when the reader has no evidence for any other cause. */
+/** Why a member is not responding. `unknown` if there is no evidence for any other cause. */
 export const SilenceCause = Schema.Literals([
   "refused",
   "timedOut",
@@ -16,17 +16,17 @@ export const SilenceCause = Schema.Literals([
   "otherCluster",
   "unknown"
 ])
-/** Why a member gives no usable answer. */
+/** Why a member is not responding. */
 export type SilenceCause = typeof SilenceCause.Type
 
-/** Why a member gives no usable answer, and the reason in the words of the network or the engine. */
+/** Why a member is not responding, with the error that the network or the engine reported. */
 export const MemberSilence = Schema.Struct({
   cause: SilenceCause,
   detail: Schema.String,
-  /** Only its port for peers was tried, since its address for clients is not known. So it may run all the same. */
+  /** Only its peer port was tried, because its client address is unknown. So it may still be running. */
   isOfPeerPort: Schema.optional(Schema.Boolean)
 })
-/** Why a member gives no usable answer. */
+/** Why a member is not responding. */
 export type MemberSilence = typeof MemberSilence.Type
 
 /** A node that the cluster counts as its own, running or not. */
@@ -35,43 +35,46 @@ export const EngineMember = Schema.Struct({
   name: Schema.String,
   /** Other names that operators may use for it, such as its id. */
   aliases: Schema.optional(Schema.Array(Schema.String)),
-  /** Where clients reach it, as host:port or a URL without a login. */
+  /** Where clients reach it, as host:port or a URL without credentials. */
   address: Schema.optional(Schema.String),
   /** Default: the host of `address`. */
   host: Schema.optional(Schema.String),
   /** The IP addresses of its host, if that is a name; empty if the name does not resolve. Coterie fills this in, so a driver need not. */
   hostAddresses: Schema.optional(Schema.Array(Schema.String)),
-  /** Where members spell one host in several ways, the spelling that stands for all of them. Coterie fills this in too. */
+  /** If members spell one host in several ways, the spelling that stands for all of them. Coterie fills this in too. */
   canonicalHost: Schema.optional(Schema.String),
   zone: Schema.optional(Schema.String),
   version: Schema.optional(Schema.String),
-  /** What it is, in the engine's own word, such as "primary" or "Sentinel". Only where that does not depend on the group. */
+  /** The engine's own term for the member, such as "primary" or "Sentinel". Set only if it does not depend on the group. */
   role: Schema.optional(Schema.String),
-  /** Of a replica: the address that it replicates from, and by how many bytes it is behind its primary. */
+  /** For a replica: the address that it replicates from, and how many bytes it is behind its primary. */
   replication: Schema.optional(
     Schema.Struct({ source: Schema.String, lagBytes: Schema.optional(Schema.Finite) })
   ),
-  /** Differs after each start of its process. Absent while it is silent, or if the engine does not tell. */
+  /** Changes with each start of its process. Absent while it is not responding, or if the engine does not report it. */
   runId: Schema.optional(Schema.String),
-  /** Absent when it answers. */
+  /** Absent if the member responds. */
   silence: Schema.optional(MemberSilence),
-  /** Of a silent member: whether the other members still reach it. Absent if the engine does not tell. */
+  /** For a member that is not responding: whether the other members can still reach it. Absent if the engine does not report that. */
   isReachedByPeers: Schema.optional(Schema.Boolean),
-  /** Of a silent member: the fault is on the way from here. Only the address that was given answers, and the others report this member as up. */
+  /**
+   * For a member that is not responding: the fault is on the path from here. Only the given address responds, and the others report this
+   * member as up.
+   */
   isOutOfReach: Schema.optional(Schema.Boolean),
   /** The size of its data, and the size at which it refuses writes or evicts, if it has such a limit. */
   storage: Schema.optional(
     Schema.Struct({ usedBytes: Schema.Finite, limitBytes: Schema.optional(Schema.Finite) })
   ),
-  /** The shell command that removes it if it is gone for good, where Coterie's own `decommission` is not the way. */
+  /** The shell command that removes it if it is gone for good, for cases that Coterie's `decommission` does not cover. */
   removeCommand: Schema.optional(Schema.String),
-  /** Of a silent member: what to do, where the usual advice to start or remove it would do harm. */
+  /** For a member that is not responding: what to do, if the usual advice to start or remove it would do harm. */
   remedy: Schema.optional(Schema.String)
 })
 /** A node that the cluster counts as its own. */
 export type EngineMember = typeof EngineMember.Type
 
-/** One member's copy of a replica group. */
+/** One member's replica of a group. The leader has one too. */
 export const ReplicaCopy = Schema.Struct({
   member: Schema.String,
   /** A voter, or a replica that may be promoted. */
@@ -84,29 +87,29 @@ export const ReplicaCopy = Schema.Struct({
    * - `unknown`: the reader could not find out; `unchecked` says why.
    */
   state: Schema.Literals(["current", "behind", "cutOff", "down", "unknown"]),
-  /** Whom this copy takes for the leader, if that is not the group's `leader`. */
+  /** The member that this replica considers the leader, if that is not the group's `leader`. */
   follows: Schema.optional(Schema.String),
   /** The replica through which it gets the leader's writes. Such a copy does not count towards `copiesMin`. */
   source: Schema.optional(Schema.String),
-  /** Where the engine chooses the next leader, it prefers the lowest rank. Absent for a copy that it would never choose. */
+  /** If the engine chooses the next leader, it prefers the lowest rank. Absent for a replica that it would never choose. */
   rank: Schema.optional(Schema.Finite),
   /** It lives only in memory, so its member comes back without it. */
   isVolatile: Schema.optional(Schema.Boolean),
   /** The reader could not find out whether it is saved; `unchecked` says why. */
   mayBeVolatile: Schema.optional(Schema.Boolean),
-  /** Of a key-value store that has no `position`. A restart compares these counts before and after it stops a leader. */
+  /** The number of keys, for a key-value store that has no `position`. A restart compares the counts before and after it stops a leader. */
   keys: Schema.optional(
     Schema.Struct({
       total: Schema.Finite,
       withoutExpiry: Schema.Finite,
       /** Evictions, and calls of commands that can remove a key, since the process started. */
       removals: Schema.Finite,
-      /** How many keys the process loaded when it started, if it tells. */
+      /** How many keys the process loaded when it started, if it reports that. */
       loaded: Schema.optional(Schema.Finite)
     })
   )
 })
-/** One member's copy of a replica group. */
+/** One member's replica of a group. */
 export type ReplicaCopy = typeof ReplicaCopy.Type
 
 /** Data, or a vote, that members hold together: a Raft group, a stream with any number of replicas, a shard. */
@@ -157,39 +160,39 @@ export type ReplicaGroup = typeof ReplicaGroup.Type
 
 /** Something that an operator must act on, or should know. */
 export const Finding = Schema.Struct({
-  /** Names its kind in the manual, in JSON and in a metric's label, such as "etcd.noSpace". */
+  /** Identifies the kind of finding in the manual, in JSON and in metric labels, such as "etcd.noSpace". */
   code: Schema.String,
   /** An `outage` fails clients now. Outages and problems make the verdict degraded; notes don't. */
   level: Schema.Literals(["outage", "problem", "note"]),
   /** The members that it is about. */
   members: Schema.Array(Schema.String),
-  /** The group or the setting that it is about, where several findings can have the same code and members. */
+  /** The group or setting that it is about, if several findings can have the same code and members. */
   subject: Schema.optional(Schema.String),
-  /** What is wrong. It stays the same while the finding lasts, so it holds no figure that changes. */
+  /** What is wrong. The text stays the same while the finding lasts, so it contains no changing figures. */
   summary: Schema.String,
-  /** What to do, only when the cause is known. With `command`, it leads up to the command. */
+  /** What to do; set only if the cause is known. With `command`, it introduces the command. */
   remedy: Schema.optional(Schema.String),
-  /** A shell command that mends it, to run as it stands. */
+  /** A shell command that fixes the problem, and runs without editing. */
   command: Schema.optional(Schema.String),
-  /** Of a finding about a silent member. */
+  /** For a finding about a member that is not responding: the cause. */
   cause: Schema.optional(SilenceCause),
   /**
    * What `ok-to-stop` must not rely on while the finding lasts.
-   * - `copy`: the copies of `members` cannot stand in for others: they differ, are damaged, or would fail as the leader.
+   * - `copy`: the replicas on `members` cannot stand in for others: they differ, are damaged, or would fail as the leader.
    * - `link`: the first of `members` has no connection to the rest of them, or if it stands alone, to some other member.
-   * - `view`: the reading shows only part of the cluster. The silent ones of `members` may well run, and have a quorum.
+   * - `view`: the reading shows only part of the cluster. Unreachable `members` may well be running, and have a quorum.
    */
   impairs: Schema.optional(Schema.Literals(["copy", "link", "view"])),
   /** Its `members` work now, but would not follow a leader after a restart or a failover. */
   blocksRejoin: Schema.optional(Schema.Boolean),
   /**
-   * The codes of its consequences at the same members and subject, which the diagnosis leaves out. Default: a problem explains why its members'
-   * copies don't keep up. With a `cause`, it always explains their silence.
+   * The codes of its consequences for the same members and subject, which the diagnosis leaves out. By default, a problem explains why its
+   * members' replicas lag. With a `cause`, it always explains why they are not responding.
    */
   explains: Schema.optional(Schema.Array(Schema.String)),
   /** The codes of its consequences at any member. */
   explainsAll: Schema.optional(Schema.Array(Schema.String)),
-  /** Of a note about a state that should pass: it becomes a problem once it has lasted this long. */
+  /** For a note about a state that should be temporary: it becomes a problem once it has lasted this long. */
   problemAfterMillis: Schema.optional(Schema.Finite),
   /** With `problemAfterMillis`: the note becomes an outage instead. */
   becomesOutage: Schema.optional(Schema.Boolean)
@@ -203,7 +206,7 @@ const MemberNames = Schema.optional(Schema.Array(Schema.String))
 export const Unchecked = Schema.Struct({
   /** Such as "the servers' disk space". */
   what: Schema.String,
-  /** The right or the setting that it needs, such as "the system account". */
+  /** The permission or the setting that it needs, such as "the system account". */
   needs: Schema.String,
   /** No reading checks it, or the user cannot change that. Only `--verbose` and JSON show it. */
   isLimit: Schema.optional(Schema.Boolean),
@@ -222,13 +225,13 @@ export const Unchecked = Schema.Struct({
 /** Something that a reading could not check. */
 export type Unchecked = typeof Unchecked.Type
 
-/** What an engine's members said about themselves and each other. Taking it writes nothing. */
+/** What an engine's members report about themselves and each other. Taking a reading writes nothing. */
 export const EngineReading = Schema.Struct({
   members: Schema.Array(EngineMember),
   groups: Schema.Array(ReplicaGroup),
-  /** What the engine's own rules found. Silent members, lost quorums, lagging copies and shared hosts follow from the fields above. */
+  /** What the engine's own rules found. Unreachable members, lost quorums, lagging replicas and shared hosts are derived from the fields above. */
   findings: Schema.Array(Finding),
   unchecked: Schema.Array(Unchecked)
 })
-/** What an engine's members said about themselves and each other. */
+/** What an engine's members report about themselves and each other. */
 export type EngineReading = typeof EngineReading.Type

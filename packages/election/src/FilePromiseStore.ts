@@ -1,4 +1,4 @@
-/** `PromiseStore` in a small file that is replaced as a whole: written beside, synced, renamed, folder synced. */
+/** `PromiseStore` in a small file that is replaced atomically: write a temporary file, sync it, rename it, and sync the directory. */
 import { readFile } from "node:fs/promises"
 import { dirname, resolve } from "node:path"
 
@@ -15,7 +15,7 @@ const fileMode = 0o666
 
 /** The promised epoch in a file of its own. */
 export const FilePromiseStore = {
-  /** Keeps the promise in the file at `path`; its folder is made when missing. One process per file. */
+  /** Stores the promise in the file at `path`, and creates its directory if necessary. Only one process may use the file. */
   layer: (path: string): Layer.Layer<PromiseStore> => Layer.effect(PromiseStore, make(resolve(path)))
 }
 

@@ -1,6 +1,4 @@
-/**
- * The election as a node sees it that has no vote: it asks the voters who leads, and never leads itself.
- */
+/** The election on a non-voting node, which asks the voters who leads and never leads itself. */
 import { Membership, monotonicMillis, type NodeId, type PeerCall, PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Layer, Option, Schedule, Stream, SubscriptionRef } from "effect"
 

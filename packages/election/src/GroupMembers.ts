@@ -1,8 +1,8 @@
 /**
- * The port that changes the members of an engine's groups. It is apart from `ConsensusGroups`, which never does.
+ * The port that changes the members of an engine's groups. It is separate from `ConsensusGroups`, which never does.
  *
- * A driver sends what it is told to, safe or not: let `nextRemovalStep` choose the change. No engine can make a change depend on its current list
- * of members, so a change can only be sent through the reading that it was chosen from.
+ * A driver sends whatever it is given, safe or not, so let `nextRemovalStep` choose the change. No engine can make a change conditional on
+ * its current members, so a change can only be sent through the reading that it was chosen from.
  */
 import { Context, type Effect, Schema } from "effect"
 
@@ -26,7 +26,7 @@ export class MembersUnreadable extends Schema.TaggedError<MembersUnreadable>()("
   }
 }
 
-/** What the engine said to a change. Only the next reading shows what happened. */
+/** The engine's response to a change. Only the next reading shows what actually happened. */
 export type ChangeOutcome =
   /** The engine accepted it, or says that it is done already. */
   | { readonly _tag: "Accepted" }
@@ -41,7 +41,7 @@ export interface StartCommand {
   readonly notes: ReadonlyArray<string>
 }
 
-/** A fresh reading, and what can be done on its basis. */
+/** A fresh reading, and the operations that are based on it. */
 export interface MembersView {
   readonly reading: MembersReading
   /** Sends one change to the leader of the reading, once. */
@@ -58,7 +58,7 @@ export class GroupMembers extends Context.Service<
     readonly engine: string
     /** The groups whose members are the engine's nodes, named as in `ConsensusGroups`; in NATS only `meta`. */
     readonly list: Effect.Effect<ReadonlyArray<string>, MembersUnreadable>
-    /** Finds the leader through the local engine node, and asks every member itself. A silent member costs one `probeTimeout` or two. */
+    /** Finds the leader through the local engine node, and queries every member directly. An unreachable member costs up to twice `probeTimeout`. */
     read(group: string): Effect.Effect<MembersView, MembersUnreadable>
   }
 >()("@coterie/election/GroupMembers") {}

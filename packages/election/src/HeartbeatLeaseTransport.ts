@@ -1,6 +1,6 @@
 /**
- * Lease messages on heartbeats: renewals and their answers ride on beats that are sent anyway; a bid or a release always goes out at once,
- * as a call of its own.
+ * Carries lease messages over heartbeats. Renewals and their responses are piggybacked on the regular heartbeats. A bid or a release is
+ * sent immediately, as a separate call.
  */
 import { Heartbeats, NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, FiberSet, Layer, Option, Schema } from "effect"
@@ -60,7 +60,7 @@ const channel = "lease"
 /** Carries the same JSON as the rider, so both are decoded in one place, by `deliver`. */
 const leaseCall = PeerCall.make({ name: channel, request: Schema.Json, reply: Schema.Json })
 
-/** How long messages under way may hold up the end of a node, in ms, if a round is shorter. */
+/** How long messages in progress may hold up the end of a node, in ms, if a round is shorter. */
 const closingMillis = 1000
 
 /** A beat and its reply are given up after one round. That costs a renewal little, but a bid or a release would leave votes lent in vain. */
@@ -69,7 +69,7 @@ const needsOwnCall = (message: LeaseMessage): boolean =>
 
 /** Carries lease messages on the heartbeats of `HeartbeatMembership`. */
 export const HeartbeatLeaseTransport = {
-  /** The members are the configured ones; the rounds are the heartbeats. */
+  /** Uses the configured members, and one round per heartbeat. */
   layer: Layer.effect(
     LeaseTransport,
     Effect.suspend(() => make())

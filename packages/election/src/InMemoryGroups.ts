@@ -1,8 +1,8 @@
 /**
- * A small world of groups in memory: what an engine with several nodes looks like through `ConsensusGroups`, with faults on request.
+ * A simulated engine in memory: several nodes and their groups behind `ConsensusGroups`, with faults on demand.
  *
- * Nothing takes time unless `transferDuration` says so: a probe answers at once with the link's configured round trip, and a replica that
- * would be waited for fails at once with `TimedOut`. Nobody campaigns by itself: `elect` says who leads next.
+ * Nothing takes time, except for `transferDuration`. A probe immediately returns the link's configured round trip, and a call to a hung
+ * replica immediately fails with `TimedOut`. No replica campaigns by itself: `elect` sets the next leader.
  */
 import { Context, Duration, Effect, Layer } from "effect"
 
@@ -23,9 +23,9 @@ import {
 import { judgeAtDeadline, judgeTransfer, refuseStepDown, refuseTransfer } from "./core/transfer.ts"
 import { refusedTransfer } from "./engine/refusedTransfer.ts"
 
-/** How the world begins. */
+/** The initial state of the simulated engine. */
 export interface InMemoryGroupsOptions {
-  /** Groups by name. A leader that is left out means none; terms start at 1. */
+  /** Groups by name. A group without `leader` has no leader. Terms start at 1. */
   readonly groups: Readonly<
     Record<
       string,
@@ -38,11 +38,14 @@ export interface InMemoryGroupsOptions {
   >
   /** Round trip between two replicas; default 1 ms for all. */
   readonly rtt?: (from: string, to: string) => Duration.Input
-  /** How long a handover is under way, for readers and for a second handover; default none. */
+  /** How long a handover appears to be in progress to readers and to a second handover. Default 0. */
   readonly transferDuration?: Duration.Input
-  /** An engine that cannot name a target: `stepDown` takes the place of transfers, and the next voter by name that answers leads. Default false. */
+  /**
+   * Simulates an engine that cannot name a target: `stepDown` replaces transfers, and the next responding voter by name becomes the leader.
+   * Default false.
+   */
   readonly untargeted?: boolean
-  /** The engine measures the round trips between all replicas that answer itself. Default false. */
+  /** The engine itself measures the round trips between all responding replicas. Default false. */
   readonly ownRtt?: boolean
 }
 
@@ -52,7 +55,7 @@ export type ScriptedTransfer =
   | { readonly _tag: "Elsewhere"; readonly leader: string }
   /** The old leader wins its own group back, one term later. */
   | { readonly _tag: "Unchanged" }
-  /** Nobody leads afterwards. */
+  /** The group has no leader afterwards. */
   | { readonly _tag: "Leaderless" }
   /** The engine refuses, and leadership stays. */
   | { readonly _tag: "Fails"; readonly reason: ConsensusError["reason"] }
@@ -61,17 +64,17 @@ export type ScriptedTransfer =
 export interface TransferRecord {
   readonly group: string
   readonly from: string
-  /** The voter that the engine chose, where it chooses. */
+  /** The voter that the engine chose, if the engine chooses. */
   readonly target: string
 }
 
-/** The world of groups, and the hands that change it; naming a group or replica that it does not have is a defect. */
+/** The simulated groups, and the controls that change them. Naming an unknown group or replica is a defect. */
 export class InMemoryGroups extends Context.Service<
   InMemoryGroups,
   {
     /** Who leads the group, in which term. */
     leadership(group: string): Effect.Effect<{ readonly leader: string | undefined; readonly term: number }>
-    /** Ends the term: this voter leads the next one, or with undefined nobody leads. */
+    /** Ends the term, and makes this voter the leader of the next one. With undefined, the group has no leader. */
     elect(group: string, leader: string | undefined): Effect.Effect<void>
     /** The replica's process stops answering while its kernel still takes connections. Groups that it led have no leader. */
     hang(replica: string): Effect.Effect<void>
@@ -81,7 +84,7 @@ export class InMemoryGroups extends Context.Service<
     resume(replica: string): Effect.Effect<void>
     /** Sets the round trip of a link, both ways; undefined cuts the link. */
     setRtt(a: string, b: string, rtt: Duration.Input | undefined): Effect.Effect<void>
-    /** Adds what a coming handover of the group does; used up in order, one each. */
+    /** Queues the outcome of a future handover of the group. Each handover consumes one entry, in order. */
     script(group: string, transfer: ScriptedTransfer): Effect.Effect<void>
     /** Handovers so far that reached the engine, oldest first. */
     readonly transfers: Effect.Effect<ReadonlyArray<TransferRecord>>
@@ -89,11 +92,11 @@ export class InMemoryGroups extends Context.Service<
     at(replica: string): ConsensusGroups["Service"]
   }
 >()("@coterie/election/InMemoryGroups") {
-  /** A new world. */
+  /** A new simulated engine. */
   static readonly layer = (options: InMemoryGroupsOptions): Layer.Layer<InMemoryGroups> =>
     Layer.sync(InMemoryGroups, () => makeWorld(options))
 
-  /** The `ConsensusGroups` of one engine node of the world. */
+  /** The `ConsensusGroups` of one simulated node. */
   static readonly layerNode = (replica: string): Layer.Layer<ConsensusGroups, never, InMemoryGroups> =>
     Layer.effect(
       ConsensusGroups,

@@ -1,14 +1,14 @@
 /**
- * What a leader's running work may ask of the leadership that it relies on.
+ * The leadership that a leader's work relies on. `whileLeader` provides it.
  *
- * `whileLeader` provides it. Work is interrupted when its leadership ends, but a process that stood still learns of that late: ask `check`
- * right before an effect that only a leader may have, and give the resource `token` so that it can refuse what comes too late.
+ * Work is interrupted when its leadership ends, but a process that was paused notices that late. So call `check` right before an action
+ * that only the leader may take, and pass `token` to the resource so that it can reject late writes.
  */
 import { Context, type Duration, type Effect, Schema } from "effect"
 
 import type { ListedVoters } from "./ChangingVoters.ts"
 
-/** Leadership ended while work depended on it, or was never held when it was asked for. */
+/** Leadership ended while work depended on it, or this node was not the leader to begin with. */
 export class LeadershipLost extends Schema.TaggedError<LeadershipLost>()("LeadershipLost", {
   node: Schema.String,
   term: Schema.Int,
@@ -19,7 +19,7 @@ export class LeadershipLost extends Schema.TaggedError<LeadershipLost>()("Leader
   }
 }
 
-/** One leadership of this node, from the moment it was won. */
+/** One period of this node's leadership. */
 export class LeaderLease extends Context.Service<
   LeaderLease,
   {
@@ -27,13 +27,13 @@ export class LeaderLease extends Context.Service<
     /** Fencing token: no other leader ever has it, and each later leader's is higher. Undefined where the strategy has none. */
     readonly token: number | undefined
     /**
-     * The earliest term since which this node has led without a gap, when that is not this one. A term may rise under the same leader: work then
-     * starts again with a new lease, and what it kept under `continues` or later still counts.
+     * The earliest term since which this node has led without a gap, if that is not the current term. The term can increase under the same
+     * leader. Work then restarts with a new lease, and state that it kept in `continues` or a later term is still valid.
      */
     readonly continues?: number | undefined
     /**
-     * Draws a number for tokens that have room for a small one only: higher than every number of earlier leaders, and `term` where terms are small.
-     * Undefined where there is no `token`; fails when leadership ends before the number is drawn.
+     * Allocates a number for tokens that only have room for a small one. It is higher than every number of earlier leaders, and equals
+     * `term` if terms are small. Undefined if there is no `token`. Fails if leadership ends before the number is allocated.
      */
     readonly smallTerm?: Effect.Effect<number, LeadershipLost> | undefined
     /** `smallTerm`, but also above a number that the strategy's store may have forgotten. Undefined where the strategy cannot record one. */
@@ -42,11 +42,11 @@ export class LeaderLease extends Context.Service<
     readonly overlap?: Duration.Duration | undefined
     /** The list of voters under which this term was won. Undefined where the strategy has none. */
     readonly voters?: ListedVoters | undefined
-    /** How long no node had led when this leadership began, as during an outage of the store. Undefined counts as zero. */
+    /** How long the cluster had been without a leader when this leadership began, as during a store outage. Undefined counts as zero. */
     readonly vacancy?: Duration.Duration | undefined
     /** Fails once this leadership has ended, decided by the clock at the moment of the call. */
     readonly check: Effect.Effect<void, LeadershipLost>
-    /** How long this leadership lasts unless it is renewed: zero once it ended, infinite where the strategy knows no deadline. */
+    /** How long this leadership lasts unless it is renewed. Zero once it has ended, and infinite if the strategy has no deadline. */
     readonly remaining: Effect.Effect<Duration.Duration>
   }
 >()("@coterie/election/LeaderLease") {}

@@ -1,7 +1,7 @@
 /**
- * The port to a small text that leaders hand to one another: what must outlive the leader that wrote it.
+ * The port for the leader's note: a small text that each leader passes on to the next, for state that must outlive a leader.
  *
- * A text that was confirmed is never lost. One that was not confirmed is either what the next leader finds, or never comes up again.
+ * A confirmed text is never lost. An unconfirmed text is either what the next leader finds, or it never appears again.
  */
 import {
   Context,
@@ -18,14 +18,14 @@ import {
 
 import { LeaderLease, LeadershipLost } from "./LeaderLease.ts"
 
-/** The note in the hands of one leader. */
+/** The note as one leader has opened it. */
 export interface OpenNote {
-  /** The text that counts, then every later one; a slow reader sees the latest only. Empty until one is written. */
+  /** The current text, then every later one; a slow reader sees only the latest. Empty until a text is written. */
   readonly texts: Stream.Stream<string>
   /**
-   * Replaces the text by what `next` makes of it, and returns that once it is confirmed; the same text is not written. One change after the other,
-   * each to its end even when its caller gives up. Fails with `LeadershipLost` when leadership ends first: whether the change counts is then for
-   * the next leader to find. A text has at most 32768 bytes in UTF-8.
+   * Replaces the text with the result of `next`, and returns it once it is confirmed. An unchanged text is not written. Changes run one at
+   * a time, and each completes even if its caller is interrupted. Fails with `LeadershipLost` if leadership ends first; only the next
+   * leader then finds out whether the change took effect. A text has at most 32768 bytes in UTF-8.
    */
   change<E>(next: (text: string) => Effect.Effect<string, E>): Effect.Effect<string, E | LeadershipLost>
 }
@@ -34,11 +34,14 @@ export interface OpenNote {
 export class LeaderNote extends Context.Service<
   LeaderNote,
   {
-    /** Opens the note for the leadership of the work that asks, in `whileLeader`; waits until the text is known. The election must have fencing tokens. */
+    /**
+     * Opens the note for the calling work's leadership, inside `whileLeader`, and waits until the text is known. The election must have
+     * fencing tokens.
+     */
     readonly open: Effect.Effect<OpenNote, LeadershipLost, LeaderLease | Scope.Scope>
   }
 >()("@coterie/election/LeaderNote") {
-  /** A note in this process, forgotten with it: for tests and for a single node. */
+  /** An in-memory note that is lost when the process ends, for tests and for a single node. */
   static readonly layerMemory: Layer.Layer<LeaderNote> = Layer.effect(
     LeaderNote,
     Effect.map(Ref.make(""), (kept) => ({
@@ -52,7 +55,7 @@ export class LeaderNote extends Context.Service<
   )
 }
 
-/** The note of node `self` as leader, which has found this text; `write` returns once a text is confirmed. */
+/** Makes the open note for leader `self`, starting from the text that it found. `write` returns once a text is confirmed. */
 export const makeOpenNote = Effect.fnUntraced(function* (
   self: string,
   found: string,

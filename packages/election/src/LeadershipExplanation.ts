@@ -1,4 +1,4 @@
-/** Why a node leads, or why nobody does, as one node sees it: for people, and for whoever shows it to them. */
+/** Why a node leads, or why no node does, as one node sees it. Meant for display. */
 import { Schema } from "effect"
 
 /** The rule that says why the leader leads, or why there is none. */

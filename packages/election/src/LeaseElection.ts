@@ -1,10 +1,11 @@
 /**
- * `Election` by a lease in a store that all nodes reach: whoever holds the lease leads, and nobody leads without the store, unless `storeOutage` is set.
+ * `Election` by a lease in a store that all nodes can reach. The holder of the lease leads. Without the store no node leads, unless
+ * `storeOutage` is set.
  *
- * Safe under pauses, lost answers, clocks that jump, and clocks whose rates are up to `drift` from true; as available as the store. The term
- * is the lease's epoch: it belongs to one leader only and rises, so it is a fencing token. The rules are in `core/leaseContender.ts`.
+ * It is safe under pauses, lost responses, clock jumps, and clock drift up to `drift`, and it is as available as the store. The term is the
+ * lease's epoch. It increases and belongs to only one leader, so it is a fencing token. The rules are in `core/leaseContender.ts`.
  *
- * Wall clocks play no part. Provide `layerSuspendClock` where machines may be suspended.
+ * Wall clocks play no part. Provide `layerSuspendClock` if machines may be suspended.
  */
 import { checkOptions } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Random, Scope } from "effect"
@@ -35,11 +36,11 @@ import {
 } from "./LeaseElectionOptions.ts"
 import { LeaseStore } from "./LeaseStore.ts"
 
-/** Elects whoever holds a lease in a `LeaseStore`; the term is a fencing token. */
+/** Elects the holder of a lease in a `LeaseStore`. The term is a fencing token. */
 export const LeaseElection = {
   /**
-   * Contends until its scope closes, and then gives a lease that it holds back, so that the next leader need not wait for its end; that takes
-   * as long as running work takes to stop, `ttl` at most. A wrong option is a defect, `OptionInvalid`.
+   * Campaigns until its scope closes. It then releases the lease if it holds it, so that the next leader need not wait for it to expire.
+   * That takes as long as running work takes to stop, and at most `ttl`. An invalid option is a defect (`OptionInvalid`).
    */
   layer: (options: LeaseElectionOptionsInput): Layer.Layer<Election, never, LeaseStore> =>
     Layer.effect(Election, Effect.flatMap(checkOptions("LeaseElection", LeaseElectionOptions, options), make))
@@ -86,7 +87,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     Effect.andThen(until(Effect.map(node.query(isSteppingDown), (is) => !is)))
   )
   yield* Effect.acquireRelease(leaseElectionLoop.running(true), () => leaseElectionLoop.running(false))
-  // A claim that is under way may still win the lease, which would then be held by a process that is gone.
+  // A claim that is in progress may still win the lease, which would then be held by a process that is gone.
   yield* stepDownAtClose(Effect.andThen(until(node.query(hasNoClaim)), stepDown), {
     scope,
     leadership: view.leadership,

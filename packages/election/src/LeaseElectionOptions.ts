@@ -13,8 +13,8 @@ export const LeaseElectionOptions = Schema.Struct({
   /** The name of the election in the store, 1 to 256 characters. Default `leader`. */
   name: withDefault(Schema.NonEmptyString.check(Schema.isMaxLength(256)), "leader"),
   /**
-   * How long a renewal lasts, 500 ms to 1 day. The leader renews after a third of it, and the others wait this long for a silent leader.
-   * Default 10 s.
+   * How long a renewal lasts, 500 ms to 1 day. The leader renews after a third of it, and the others wait this long for an unreachable
+   * leader. Default 10 s.
    */
   ttl: duration(10_000),
   /** How long before the lease expires a leader stops. At least `ttl` × 2 × `drift` / (1 + `drift`). Default 5 % of `ttl`. */

@@ -1,8 +1,8 @@
 /**
- * The port to one lease per election, kept where every contender can reach it and changed only by compare-and-set.
+ * The port for one lease per election. Every contender can reach the lease, and it changes only by compare-and-set.
  *
- * A store keeps no time: nobody's lease ends by its clock. Contenders watch (epoch, seq) change and judge by their own. That is why a
- * store needs no more than linearizable compare-and-set.
+ * A store keeps no time, and never expires a lease. Contenders watch (epoch, seq) change, and measure expiry by their own clocks. So a
+ * store needs nothing more than a linearizable compare-and-set.
  */
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 
@@ -10,7 +10,7 @@ import { ProtocolViolation, TimedOut, Unauthorized, Unavailable } from "./Consen
 import type { Lease } from "./core/leaseContenderState.ts"
 import { describeReason } from "./store/describeReason.ts"
 
-/** A call to a lease store failed. After a failed change it is unknown whether it was made: read the lease to find out. */
+/** A call to a lease store failed. A failed change may still have been applied: read the lease to find out. */
 export class LeaseStoreError extends Schema.TaggedError<LeaseStoreError>()("LeaseStoreError", {
   store: Schema.String,
   operation: Schema.Literals(["open", "read", "takeOver", "renew", "release", "readNote", "writeNote"]),
@@ -25,24 +25,24 @@ export class LeaseStoreError extends Schema.TaggedError<LeaseStoreError>()("Leas
   }
 }
 
-/** A claim on a lease that is free, or whose holder is given up. */
+/** A claim on a lease that is free or has expired. */
 export interface TakeOver {
   /** The lease as last read: it is taken only if (epoch, seq) are still the same. Undefined when there was none. */
   readonly from: Lease | undefined
-  /** Who takes it; 1 to 512 characters, none of them a control character. */
+  /** The new holder: 1 to 512 characters, without control characters. */
   readonly holder: string
-  /** For how long a renewal will make the holder lead; what others wait for. 1 ms to a day. */
+  /** How long each renewal lets the holder lead, and so how long the others wait: 1 ms to 1 day. */
   readonly ttlMillis: number
   /** The new epoch is at least this, in stores that choose epochs freely; must be above `from.epoch`. */
   readonly epochMin: number
   /**
-   * For stores that wait out a holder whom they may have forgotten. If the store noticed the loss before `untilMillis` of `monotonicMillis`,
-   * that holder leads for this `ttlMillis` at most, whatever its lease says.
+   * For stores that wait for a forgotten holder's lease to expire. If the store noticed the loss before `untilMillis` (by
+   * `monotonicMillis`), that holder leads for at most this `ttlMillis`, whatever its lease says.
    */
   readonly cover?: { readonly untilMillis: number; readonly ttlMillis: number } | undefined
 }
 
-/** Who holds a lease, by what the holder called itself when it took it. */
+/** The holder of a lease, by the name that it used when it took the lease. */
 export interface Holder {
   readonly holder: string
   readonly epoch: number
@@ -57,39 +57,42 @@ export interface LeaseNote {
 
 /** A change of a note. */
 export interface NoteChange {
-  /** The holder of the lease: nobody else changes its notes. */
+  /** The holder of the lease. Only the holder may change its notes. */
   readonly by: Holder
-  /** The note's version as last read, 0 when there was none: it is changed only if that is still so. */
+  /** The note's version as last read, or 0 if there was none. The note is changed only if it still has that version. */
   readonly from: number
   /** 1 to 32768 bytes in UTF-8. */
   readonly text: string
 }
 
-/** Notes by the name of their lease and their own, 1 to 64 lower-case letters; as linearizable and as durable as the leases. */
+/**
+ * Notes, addressed by the name of their lease and their own name (1 to 64 lower-case letters). They are as linearizable and as durable as
+ * the leases.
+ */
 export interface LeaseNotes {
-  /** The note as of now; undefined when there is none. */
+  /** The current note, or undefined if there is none. */
   read(name: string, note: string): Effect.Effect<LeaseNote | undefined, LeaseStoreError>
-  /** Changes the note, or creates it; false when it or the lease is not as supposed. */
+  /** Changes or creates the note. Returns false if the note or the lease is not in the expected state. */
   write(name: string, note: string, change: NoteChange): Effect.Effect<boolean, LeaseStoreError>
 }
 
-/** Leases by name (1 to 256 characters). Calls are linearizable, each happens whole or not at all, and each ends within a deadline. */
+/** Leases by name (1 to 256 characters). Every call is linearizable and atomic, and has a deadline. */
 export class LeaseStore extends Context.Service<
   LeaseStore,
   {
     /** Which store, such as "rqlite". */
     readonly system: string
-    /** The lease as of now; undefined, or without a holder, when nobody holds it. */
+    /** The current lease. If it is not held, the result is undefined or has no holder. */
     read(name: string): Effect.Effect<Lease | undefined, LeaseStoreError>
-    /** Takes the lease with an epoch above all before; returns the epoch, or undefined when the lease is not as supposed. */
+    /** Takes the lease with an epoch above all earlier ones. Returns the epoch, or undefined if the lease is not in the expected state. */
     takeOver(name: string, claim: TakeOver): Effect.Effect<number | undefined, LeaseStoreError>
     /** How much longer `takeOver` refuses such a claim because a forgotten holder may lead, in ms. Makes no call. Default 0. */
     waitMillis?(name: string, claim: Pick<TakeOver, "cover" | "ttlMillis">): Effect.Effect<number>
-    /** Changes `seq`; false when somebody else, nobody, or another epoch holds the lease. */
+    /** Changes `seq`. Returns false unless this holder still holds the lease in this epoch. */
     renew(name: string, by: Holder): Effect.Effect<boolean, LeaseStoreError>
-    /** Frees the lease for whoever reads it next; false as for `renew`. */
+    /** Frees the lease for the next contender. Returns false in the same cases as `renew`. */
     release(name: string, by: Holder): Effect.Effect<boolean, LeaseStoreError>
-    /** Notes beside the leases, in stores that keep any. */
+    /** Notes stored with the leases, if the store supports them. */
     readonly notes?: LeaseNotes
     /** Whether leases and notes are still there after all contenders were stopped. Default false. */
     readonly survivesRestarts?: boolean

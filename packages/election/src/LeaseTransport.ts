@@ -1,22 +1,22 @@
 /**
  * The port that carries the messages of a leased quorum between its members.
  *
- * Messages may be lost, repeated, late and out of order; what arrives must come from a member.
+ * Messages may be lost, duplicated, delayed and reordered. The transport must deliver only messages from members.
  */
 import type { NodeId } from "@coterie/membership"
 import { Context, type Effect, type Scope } from "effect"
 
 import type { LeaseMessage } from "./core/leaseMessages.ts"
 
-/** What an election does with its transport's events; handlers may run at the same time. */
+/** The election's handlers for the events of its transport. They may run concurrently. */
 export interface LeaseHandlers {
-  /** A regular round begins: what is sent to a member now may ride on it. */
+  /** A regular round begins. Messages that are sent now may be piggybacked on it. */
   readonly onRound: Effect.Effect<void>
-  /** A message came in; what is sent to its sender before this returns may ride back with the reply. */
+  /** A message has arrived. Messages to its sender may be piggybacked on the reply if they are sent before this returns. */
   onMessage(from: NodeId, message: LeaseMessage): Effect.Effect<void>
-  /** What this node has configured, told to every node that the transport reaches, members or not. It changes with the list of voters. */
+  /** This node's configuration, which is sent to every node that the transport reaches, member or not. It changes with the list of voters. */
   readonly config: string
-  /** A node, member or not, told what it has configured. */
+  /** A node, member or not, has sent its configuration. */
   onConfig(from: NodeId, config: string): Effect.Effect<void>
 }
 
@@ -30,11 +30,11 @@ export class LeaseTransport extends Context.Service<
     readonly members: ReadonlyArray<NodeId>
     /** Time between rounds in ms. */
     readonly intervalMillis: number
-    /** Silence in ms after which a member is dead. */
+    /** How long a member may be unreachable before it counts as dead, in ms. */
     readonly deadAfterMillis: number
-    /** Sends without waiting and without a promise of delivery. */
+    /** Sends without waiting. Delivery is not guaranteed. */
     send(to: NodeId, message: LeaseMessage): Effect.Effect<void>
-    /** Delivers to the handlers until the scope closes. Dies when somebody is attached already. */
+    /** Delivers to the handlers until the scope closes. Dies if handlers are already attached. */
     attach(handlers: LeaseHandlers): Effect.Effect<void, never, Scope.Scope>
   }
 >()("@coterie/election/LeaseTransport") {}

@@ -1,12 +1,13 @@
 /**
- * `Election` by votes that are lent for a lease: the smallest live member leads while a majority lends it theirs, and never two at once.
+ * `Election` by leased votes. The live member with the smallest id leads while a majority grants it their votes, and two members never lead
+ * at once.
  *
- * Safe under cut links, pauses, crashes, and clocks whose rates are up to `drift` from true. The term is the epoch:
- * it belongs to one leader only and rises, so it is a fencing token. It also rises without a change of leader when somebody bid in vain; work
- * then ends and starts again under the new token. The rules are in `core/leasedQuorum.ts`.
+ * It is safe under partitions, pauses, crashes, and clock drift up to `drift`. The term is the epoch. It increases and belongs to only one
+ * leader, so it is a fencing token. It also increases under the same leader after another node's failed bid; work then restarts with the
+ * new token. The rules are in `core/leasedQuorum.ts`.
  *
- * Wall clocks play no part. Provide `layerSuspendClock` where machines may be suspended. Change the members one at a time, by restarts
- * or through `ChangingVoters`. A handover takes three round trips and two writes to disk.
+ * Wall clocks play no part. Provide `layerSuspendClock` if machines may be suspended. Change the members one at a time, by restarts or
+ * through `ChangingVoters`. A handover takes three round trips and two disk writes.
  */
 import type { NodeId } from "@coterie/membership"
 import { checkOptions } from "@coterie/membership/options"
@@ -33,12 +34,12 @@ import {
 import { type LeaseHandlers, LeaseTransport } from "./LeaseTransport.ts"
 import { PromiseStore, type PromiseStoreFailed } from "./PromiseStore.ts"
 
-/** Elects the smallest live id that a majority lends its votes to; the term is a fencing token. */
+/** Elects the live member with the smallest id that gets a majority of the votes. The term is a fencing token. */
 export const LeasedQuorumElection = {
   /**
-   * Takes part in the election until its scope closes; a leader hands over then, which takes as long as running work takes to stop, `lease`
-   * at most. Fails with `PromiseStoreFailed` when the promise of an earlier run cannot be read:
-   * voting without it could elect two leaders. A wrong option is a defect, `OptionInvalid`.
+   * Takes part in the election until its scope closes. A leader then hands over, which takes as long as running work takes to stop, and at
+   * most `lease`. Fails with `PromiseStoreFailed` if the stored promise cannot be read, because voting without it could elect two leaders.
+   * An invalid option is a defect (`OptionInvalid`).
    */
   layer: (
     options: LeasedQuorumOptionsInput = {}

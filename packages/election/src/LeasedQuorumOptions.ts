@@ -1,14 +1,14 @@
-/** Options of `LeasedQuorumElection`; every node of a cluster must use the same, and nodes with another lease refuse each other. */
+/** Options of `LeasedQuorumElection`. All nodes of a cluster must use the same ones, and nodes with different leases reject each other. */
 import { duration, OptionInvalid, Time, wrongOption } from "@coterie/membership/options"
 import { Duration, Effect, Schema } from "effect"
 
 import type { LeasedQuorumTiming } from "./core/leasedQuorumState.ts"
 import { drift, guardMillisOf, leaseProblem } from "./lease/leaseOptionFields.ts"
 
-/** Give every node the same options. Nodes with different leases give each other no vote. */
+/** Give every node the same options. Nodes with different leases don't vote for each other. */
 export const LeasedQuorumOptions = Schema.Struct({
   /**
-   * How long a vote is lent: 500 ms to 1 day, and longer than the heartbeat interval plus `guard`. If you shorten it, keep each node down
+   * How long a vote is valid: 500 ms to 1 day, and longer than the heartbeat interval plus `guard`. If you shorten it, keep each node down
    * for the old lease during that restart. Default 4 s.
    */
   lease: duration(4000),
@@ -43,7 +43,7 @@ export const LeasedQuorumOptions = Schema.Struct({
 /** Options of `LeasedQuorumElection`. */
 export type LeasedQuorumOptionsInput = (typeof LeasedQuorumOptions)["~type.make.in"]
 
-/** How long acceptors keep their vote for the successor that a leader names, in ms: several round trips of any network. */
+/** How long acceptors reserve their vote for the successor that a leader names, in ms. Enough for several round trips on any network. */
 const reserveMillis = 2000
 
 /** A lease must last from one renewal to the next: dies unless it is longer than a round of the transport plus the guard. */

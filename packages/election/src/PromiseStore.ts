@@ -1,7 +1,7 @@
 /**
- * The port that keeps the one thing an acceptor of a leased quorum may never forget: the highest epoch it has promised.
+ * The port that stores the one thing that an acceptor of a leased quorum must never forget: the highest epoch that it has promised.
  *
- * Losing it would let the node vote twice for one epoch, so `save` returns only when the promise would survive a power cut.
+ * A node that lost it could vote twice in one epoch, so `save` returns only once the promise would survive a power cut.
  */
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 
@@ -20,15 +20,15 @@ export class PromiseStoreFailed extends Schema.TaggedError<PromiseStoreFailed>()
 export class PromiseStore extends Context.Service<
   PromiseStore,
   {
-    /** The highest epoch saved, 0 when none ever was. A damaged store fails: 0 would be a second vote. */
+    /** The highest saved epoch, or 0 if none was ever saved. A damaged store fails, because returning 0 would allow a second vote. */
     readonly load: Effect.Effect<number, PromiseStoreFailed>
-    /** Saves an epoch; a smaller one than the saved one changes nothing. */
+    /** Saves an epoch, unless the saved one is higher. */
     save(promised: number): Effect.Effect<void, PromiseStoreFailed>
     /** Whether the promise is still there after a restart. Default false. */
     readonly survivesRestarts?: boolean
   }
 >()("@coterie/election/PromiseStore") {
-  /** Forgets when the process ends, after which the node may vote for two leaders at once: for tests and demos only. */
+  /** For tests and demos only. The promise is lost when the process ends, so a restarted node may vote for two leaders at once. */
   static readonly layerMemory: Layer.Layer<PromiseStore> = Layer.effect(
     PromiseStore,
     Effect.map(Ref.make(0), (ref) => ({

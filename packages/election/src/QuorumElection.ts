@@ -1,8 +1,10 @@
 /**
- * `Election` by a deterministic rule over heartbeats: the smallest live id leads, needing a majority of the configured members alive.
+ * `Election` by a deterministic rule over heartbeats: the live member with the smallest id leads, if a majority of the configured members
+ * is alive.
  *
- * No votes, no leases, no disk; elected within one heartbeat of a quorum. Each node decides from its own view, so a one-way or partial
- * network fault can have two nodes lead at once, and `term` is local: never use it as a fencing token. The rule is `core/quorumElection`.
+ * It needs no votes, leases or disk, and elects within one heartbeat of reaching a quorum. Each node decides from its own view, so a
+ * one-way or partial network fault can cause two leaders at once. `term` is local: never use it as a fencing token. The rule is in
+ * `core/quorumElection.ts`.
  */
 import { type HeartbeatPiggyback, Heartbeats, monotonicMillisOf, NodeId } from "@coterie/membership"
 import { checkOptions, duration, withDefault } from "@coterie/membership/options"
@@ -54,12 +56,12 @@ const metrics = {
 
 const reporter = makeElectionReporter("quorum")
 
-/** Elects the smallest live id over `Heartbeats`; `term` is no fencing token. */
+/** Elects the live member with the smallest id over `Heartbeats`. `term` is not a fencing token. */
 export const QuorumElection = {
   /**
-   * Takes part in the election until its scope closes; a leader then lets its work stop, tells the others that it stands back, and is followed
-   * at once. That takes as long as the work takes to stop, the heartbeats' `deadAfter` at most. A wrong option is a defect,
-   * `OptionInvalid`.
+   * Takes part in the election until its scope closes. A leader then stops its work and announces that it is stepping down, so that a
+   * successor takes over immediately. That takes as long as the work takes to stop, and at most the heartbeats' `deadAfter`. An invalid
+   * option is a defect (`OptionInvalid`).
    */
   layer: (options: QuorumElectionOptions = {}): Layer.Layer<Election, never, Heartbeats> =>
     Layer.effect(

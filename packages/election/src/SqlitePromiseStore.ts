@@ -14,7 +14,7 @@ const busyMillisMax = 200
 export const SqlitePromiseStore = {
   /**
    * Keeps the promise of `node` in the database file at `path`, in table `lease_promise`. Fails with `PromiseStoreFailed` when the file
-   * cannot be opened; a database that another writer holds for more than 200 ms fails the call.
+   * cannot be opened; a call fails if another writer locks the database for more than 200 ms.
    */
   layer: (options: {
     readonly path: string

@@ -1,4 +1,4 @@
-/** `LeaderNote` beside the lease of a `LeaseElection`: as safe as its store. */
+/** `LeaderNote` stored with the lease of a `LeaseElection`. It is as durable as that store. */
 import { OptionInvalid } from "@coterie/membership/options"
 import { Effect, Layer } from "effect"
 
@@ -10,7 +10,7 @@ import { LeaseStore, type LeaseStoreError } from "./LeaseStore.ts"
 
 /** The leader's note in the store of its lease. */
 export const StoreNote = {
-  /** `name` as in the options of `LeaseElection`, default `leader`. A store that keeps no notes is a defect, `OptionInvalid`. */
+  /** `name` as in the options of `LeaseElection`, default `leader`. A store that keeps no notes is a defect (`OptionInvalid`). */
   layer: ({ name = "leader" }: { readonly name?: string } = {}): Layer.Layer<LeaderNote, never, LeaseStore> =>
     Layer.effect(LeaderNote, make(name))
 }

@@ -1,8 +1,8 @@
 /**
- * How long this machine slept: the monotonic clock of Linux stands still while a machine is suspended, and a lease must not.
+ * How long this machine was suspended. Linux's monotonic clock stops during a suspend, but a lease must keep expiring.
  *
- * A port of its own because the runtime has no such clock. A hypervisor that freezes a machine without telling it stays unnoticed; then
- * only fencing tokens help.
+ * This is a separate port because the runtime has no such clock. It cannot detect a hypervisor that freezes a machine without telling it;
+ * only fencing tokens protect against that.
  */
 import { platform, uptime } from "node:os"
 
@@ -71,8 +71,8 @@ export const makeSuspendClock = (clocks: {
 const systemClock = Clock.Clock.defaultValue()
 
 /**
- * Counts suspended time by the uptime of the operating system. On Linux only: elsewhere the monotonic clock
- * counts it already, or the uptime follows the wall clock, which may jump.
+ * Derives the suspended time from the operating system's uptime. It does so only on Linux: elsewhere, either the monotonic clock already
+ * includes that time, or the uptime follows the wall clock, which may jump.
  */
 export const layerSuspendClock: Layer.Layer<never> =
   platform() === "linux"

@@ -1,7 +1,8 @@
 /**
- * `LeaderNote` kept by the voters of a `LeasedQuorumElection`, each on its disk: safe as long as a majority of the disks is.
+ * `LeaderNote` stored on the disks of the voters of a `LeasedQuorumElection`. It survives as long as a majority of those disks does.
  *
- * The rules are in `core/noteVoter.ts` and `core/noteLeader.ts`. Voters of earlier releases keep nothing; until a majority does, the note does not open.
+ * The rules are in `core/noteVoter.ts` and `core/noteLeader.ts`. Voters of earlier releases don't store the note, and it cannot be opened
+ * until a majority does.
  */
 import { Heartbeats, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
@@ -16,7 +17,7 @@ import { type NoteFileFailed, openNoteFile, WrittenNote } from "./note/noteFile.
 
 /** The leader's note on the voters' disks. */
 export const VotersNote = {
-  /** Keeps this voter's copy in `file`, whose folder is made when missing. Fails with `NoteFileFailed` when the file is damaged. */
+  /** Keeps this voter's copy in `file`, whose directory is made when missing. Fails with `NoteFileFailed` when the file is damaged. */
   layer: (options: {
     readonly file: string
   }): Layer.Layer<LeaderNote, NoteFileFailed, Heartbeats | PeerCalls> =>

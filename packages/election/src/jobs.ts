@@ -38,7 +38,7 @@ export interface Jobs {
 }
 
 /**
- * Opens the scheduled jobs of an application. Resolves without waiting for the store, and rejects if an option is wrong. Without
+ * Opens the scheduled jobs of an application. Resolves without waiting for the store, and rejects if an option is invalid. Without
  * `options.signal`, SIGTERM and SIGINT call `stop()`, and then end the process unless it has listeners of its own for them.
  */
 export const openJobs = async (options: OpenJobsOptions): Promise<Jobs> => {
@@ -80,7 +80,7 @@ export const openJobs = async (options: OpenJobsOptions): Promise<Jobs> => {
   return { runOnce: (given, job) => run(runOnce(given, job)), status: (name) => run(status(name)), stop }
 }
 
-/** Time to log what a stop has given up. */
+/** Time to log which jobs a stop has abandoned. */
 const lastWordsMillis = 50
 
 /** Effect's own scheduler uses `setImmediate`. Under a test's fake timers, `runOnce` would then never resolve. */

@@ -24,15 +24,15 @@ export { type Leading } from "./lead/promiseWork.ts"
 export { type LeaderHandle, type LeaderState } from "./leadership/leaderHandle.ts"
 
 /**
- * Runs `work` while this process leads, and returns what it returns; leadership is then handed over.
+ * Runs `work` while this process leads. When `work` returns, leadership is handed over and the promise resolves with its result.
  *
- * - Leadership lost: `signal` is aborted; what `work` does from then on does not count. Once it has ended, this process campaigns again, and
- *   `work` begins anew with a new token. Until then, other processes lead.
- * - `work` throws: leadership is handed over, and the promise is rejected with that error.
- * - To stop: `work` is asked to end by its `signal`, leadership is handed over, and the promise is resolved with `undefined`, within twice
- *   `handOver`. Without `options.signal` SIGTERM and SIGINT do this, and then end the process as ever, unless it has listeners of its own for them.
- * - A store that does not answer is waited for, with a warning. Wrong options, files that cannot be opened and a name that `runShards` uses in
- *   the same store reject the promise.
+ * - If leadership is lost, `signal` is aborted and the result of `work` is ignored. Once `work` has ended, this process campaigns again,
+ *   and `work` restarts with a new token. Until then, other processes lead.
+ * - If `work` throws, leadership is handed over, and the promise rejects with that error.
+ * - On a stop, `signal` is aborted, leadership is handed over, and the promise resolves with `undefined`, within twice `handOver`. Without
+ *   `options.signal`, SIGTERM and SIGINT cause a stop and then end the process as usual, unless it has its own listeners for them.
+ * - If the store does not respond, `lead` logs a warning and waits. The promise rejects if an option is invalid, a file cannot be opened,
+ *   or `runShards` uses the same name in the same store.
  */
 export const lead = <A>(
   options: LeadOptions,
@@ -40,8 +40,8 @@ export const lead = <A>(
 ): Promise<A | undefined> => run(options, makeLeadWork(work))
 
 /**
- * Takes part in the election of `lead`, for code that is not one function, such as a server's handlers. It stops as `lead` does, and at
- * `stop()`. Resolves without waiting for the store or a leader, and rejects if an option is wrong.
+ * Joins the same election as `lead`, for code that is not a single function, such as a server's handlers. It stops like `lead`, and also on
+ * `stop()`. Resolves without waiting for the store or a leader, and rejects if an option is invalid.
  */
 export const joinElection = (options: LeadOptions): Promise<LeaderHandle> =>
   new Promise((resolve, reject) => {

@@ -1,4 +1,4 @@
-/** Why a group's leadership is where it is: the numbers, the rule that decided, and what stands in the way of something better. */
+/** Why a group's leader is where it is: the numbers, the deciding rule, and what blocks a better placement. */
 import { Schema } from "effect"
 
 import { PolicyName } from "./LocalityOptions.ts"

@@ -1,8 +1,9 @@
 /**
- * `RowExchange` that rides on heartbeats: each beat carries what its receiver lacks, in a steady state only the name of the newest report.
+ * `RowExchange` piggybacked on heartbeats. Each heartbeat carries what its receiver lacks, which in a steady state is only the id of the
+ * newest report.
  *
- * Over HTTP all agents meet in every round, or in a long list when one has news. Over SWIM voters meet in every round; others
- * meet the voters and, now and then, each other. A report that cannot be read is counted and ignored.
+ * Over HTTP, all agents exchange heartbeats in every round; with a long list of peers, only when one has new data. Over SWIM, the voters do
+ * so in every round, and other agents contact the voters and occasionally each other. An unreadable report is counted and ignored.
  */
 import { Heartbeats, monotonicMillis, type NodeId } from "@coterie/membership"
 import { Clock, Effect, Layer, Option, type Schema } from "effect"
@@ -27,9 +28,9 @@ import {
 import { countRefusedRows } from "./reconciler/localityMetrics.ts"
 import { type HeardReport, RowExchange, type RowReport } from "./RowExchange.ts"
 
-/** Rows of the other agents over heartbeats. */
+/** Exchanges the agents' measurements over heartbeats. */
 export const HeartbeatRowExchange = {
-  /** Rides until its scope closes. */
+  /** Runs until its scope closes. */
   layer: Layer.effect(
     RowExchange,
     Effect.suspend(() => make())

@@ -1,8 +1,8 @@
 /**
- * Keeps the leadership of an engine's groups where writes are fast.
+ * Keeps the leaders of an engine's groups where writes are fast.
  *
- * Only the agent beside a group's leader decides about that group. It asks for handovers and nothing else: the engine's membership is
- * out of its reach.
+ * Only the agent beside a group's leader makes decisions for that group. It requests handovers and nothing else, and cannot change the
+ * engine's members.
  */
 import type { ConsensusGroups, GroupStatus } from "@coterie/election"
 import { checkOptions } from "@coterie/membership/options"
@@ -28,52 +28,61 @@ export interface LocalityInputs {
   readonly draining?: Effect.Effect<ReadonlySet<string>>
 }
 
-/** The reconciler of leadership and what it decided. */
+/** The loop that places leaders, and its decisions. */
 export class LeaderLocality extends Context.Service<
   LeaderLocality,
   {
     /** The options in force, every default filled in. */
     readonly options: LocalityOptions
-    /** Decisions from now on; a reader that is slower than `options.history` decisions loses the oldest and never blocks a pass. */
+    /** Decisions from now on. A reader that falls more than `options.history` decisions behind loses the oldest, and never blocks a pass. */
     readonly decisions: Stream.Stream<PlacementDecision>
     /** The last `options.history` decisions, newest last. */
     readonly recent: Effect.Effect<ReadonlyArray<PlacementDecision>>
     /** The newest decision about each group that the engine still has. */
     readonly latest: Effect.Effect<ReadonlyMap<string, PlacementDecision>>
-    /** The row in ms that each group's newest decision saw: by group, then by voter; empty where nothing was measured. */
+    /** The round trips in ms that each group's newest decision used, by group and then by voter. Empty if nothing was measured. */
     readonly rows: Effect.Effect<ReadonlyMap<string, ReadonlyMap<string, number>>>
-    /** Every row that this node knows, measured or heard, by place: a replica's address, or its id where it has none. Empty under `nearestPeer`. */
+    /**
+     * All round trips that this node has measured or received, keyed by the replica's address, or by its id if it has none. Empty under
+     * `nearestPeer`.
+     */
     readonly matrix: Effect.Effect<LatencyMatrix>
-    /** What the last look at each group that is led here saw: the input of `quorumLatency`, for questions of what would be if. */
+    /** The input of `quorumLatency` at the last evaluation of each group that is led here, for what-if questions. */
     readonly views: Effect.Effect<ReadonlyMap<string, QuorumView>>
     /**
-     * Expected ms of a write with each voter as leader, from the round trips known now: for a group that no pass has judged under its present
-     * leader. A voter that depends on an unmeasured link is left out. Undefined under `nearestPeer`, which measures too little.
+     * The expected write latency in ms with each voter as the leader, from the current round trips. Use it for a group that no pass has
+     * evaluated under its present leader. A voter that depends on an unmeasured link is left out. Undefined under `nearestPeer`, which
+     * measures too little.
      */
     scores?(status: GroupStatus): Effect.Effect<Readonly<Record<string, number>> | undefined>
     /** Explains the newest decision about the group: numbers, rule, and what stands in the way. Fails with `NotDecided` before the first one. */
     explain(group: string): Effect.Effect<GroupExplanation, NotDecided>
     /**
      * A what-if plan: each group that is led here, before and after assumptions such as `n3 down`, `zone b +80ms` and `n1-n2 120ms`, sorted
-     * by name. `nodes` gives names and zones to replicas; every other replica is a node of its own name. Empty under `nearestPeer`, which
-     * measures too little. Fails with `AssumptionInvalid`, which says where a text is wrong.
+     * by name. `nodes` assigns node names and zones to replicas; any other replica counts as a node with the replica's name. Empty under
+     * `nearestPeer`, which measures too little. Fails with `AssumptionInvalid`, which says where a text is wrong.
      */
     plan(
       assumptions: ReadonlyArray<string>,
       nodes?: ReadonlyArray<PlanNode>
     ): Effect.Effect<ReadonlyArray<GroupPlanReport>, AssumptionInvalid>
     /**
-     * Makes one pass now and returns a decision for each group. Waits for a pass that is under way; the pass goes on when the caller is
-     * interrupted. Empty when the engine cannot list its groups (counted in `locality_loop_errors_total`).
+     * Runs one pass now, and returns a decision for each group. It first waits for a pass in progress. The pass continues if the caller is
+     * interrupted. Empty if the engine cannot list its groups, which is counted in `locality_loop_errors_total`.
      */
     readonly evaluateNow: Effect.Effect<ReadonlyArray<PlacementDecision>>
-    /** Changes what is asked of this agent, at once: a transfer that has not begun is judged again. Peers learn of `draining` over `RowExchange`. */
+    /**
+     * Changes this agent's stance, such as `draining`, with immediate effect: a transfer that has not started is evaluated again. Peers
+     * learn of `draining` over `RowExchange`.
+     */
     setStance(stance: LocalityStance): Effect.Effect<void>
     /**
-     * Says from which replica each group should be led, for instance so that no node leads too many. It replaces what was said before; groups that are
-     * left out go where they are fastest. With `quorumLatency` a leader goes there as soon as the guards allow, while a write costs at most
-     * `maxDetour` more than at the group's best place; other policies ignore it. Groups in `pinned` are an operator's pins: every policy leads them
-     * from there, whatever a write costs.
+     * Sets the preferred leader of each group, for instance so that no node leads too many. It replaces the earlier preferences, and groups
+     * that are left out go where they are fastest.
+     *
+     * With `quorumLatency`, a leader moves to its preferred replica as soon as the guards allow, provided that a write there costs at most
+     * `maxDetour` more than at the best replica. Other policies ignore preferences. Groups in `pinned` are pinned by an operator: every
+     * policy honours them, whatever a write costs.
      */
     wantLeaders?(
       wanted: ReadonlyMap<string, string>,
@@ -82,14 +91,14 @@ export class LeaderLocality extends Context.Service<
     ): Effect.Effect<void>
     /**
      * Changes these options at once, and keeps measurements, cooldowns and a transfer that has begun. A transfer that has not begun is judged
-     * again. Options that are left out keep their values. A wrong option is a defect, `OptionInvalid`.
+     * again. Options that are left out keep their values. An invalid option is a defect (`OptionInvalid`).
      */
     reconfigure?(options: Pick<LocalityOptionsInput, AdjustableOption>): Effect.Effect<void>
     /** Forgets the group's attempts, back-offs and cooldown on this node, and so ends `frozen`. */
     forgetAttempts(group: string): Effect.Effect<void>
   }
 >()("@coterie/locality/LeaderLocality") {
-  /** Runs the reconciler until its scope closes. A wrong option is a defect, `OptionInvalid`. */
+  /** Runs the reconciler until its scope closes. An invalid option is a defect (`OptionInvalid`). */
   static readonly layer = (
     options: LocalityOptionsInput = {},
     { draining = Effect.succeed(new Set()) }: LocalityInputs = {}

@@ -15,7 +15,7 @@ const share = (value: number) =>
 const off = withDefault(Schema.Boolean, false)
 
 /**
- * The policies by name: `nearestPeer` knows the leader's row alone; `quorumLatency` reckons with the distances between all voters;
+ * The policies. `nearestPeer` uses only the leader's own round trips. `quorumLatency` uses the round trips between all voters.
  * `staticPreference` follows a list.
  */
 export const PolicyName = Schema.Literals(["nearestPeer", "quorumLatency", "staticPreference"])

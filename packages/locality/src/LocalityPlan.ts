@@ -1,4 +1,4 @@
-/** What leadership would be if: the answer to assumptions such as `n3 down` and `zone b +80ms`. */
+/** What-if plans: where leaders would be under assumptions such as `n3 down` and `zone b +80ms`. */
 import { Schema } from "effect"
 
 /** Leadership of a group in one world; scores in ms per operation, absent while they depend on an unmeasured link. */

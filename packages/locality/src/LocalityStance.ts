@@ -1,4 +1,4 @@
-/** What operators and the life of the node ask of an agent. */
+/** The constraints that operators and the node's lifecycle put on an agent. */
 import { Schema } from "effect"
 
 /**

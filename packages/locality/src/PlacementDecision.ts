@@ -1,7 +1,7 @@
 /**
- * What the reconciler decided about one group in one pass, and why; doing nothing has a reason too.
+ * What the reconciler decided about one group in one pass, and why. A decision to do nothing has a reason too.
  *
- * The tags of reasons and outcomes are also the labels of the metrics, so one word can be searched for everywhere.
+ * The tags of reasons and outcomes are also the metric labels, so the same search term works everywhere.
  */
 import { Schema } from "effect"
 
@@ -60,7 +60,7 @@ const lacking = {
 export const StayReason = Schema.TaggedUnion({
   /** The local engine node does not lead: the agent beside the leader decides. */
   notLeader: { leader: Schema.optional(Schema.String) },
-  /** The engine is between leaders, or a transfer is under way. */
+  /** The engine is between leaders, or a transfer is in progress. */
   electing: {},
   /** The leader or its term changed between measuring and acting, or too recently for a transfer. */
   settling: {

@@ -46,7 +46,7 @@ export const ReadsOptions = Schema.Struct({
       Schema.makeFilter((url) => (isOrigin(url) ? undefined : "expected a URL such as http://10.0.0.1:2379"))
     )
   ),
-  /** The login for the rounds. It needs the permissions `status` and `query` in rqlite, or the right to read the key `coterie/reads` in etcd. */
+  /** The login for the rounds. It needs the permissions `status` and `query` in rqlite, or permission to read the key `coterie/reads` in etcd. */
   auth: Schema.optionalKey(Schema.Struct({ username: Schema.NonEmptyString, password: Secret })),
   /** TLS for the rounds, with certificates and key as PEM text. */
   tls: Schema.optionalKey(
@@ -74,7 +74,7 @@ export const ReadsOptions = Schema.Struct({
 /** The options as a program writes them. */
 export type ReadsOptionsInput = OptionsInput<typeof ReadsOptions>
 
-/** The options with every default filled in. A wrong or unknown option is a defect, `OptionInvalid`. */
+/** The options with every default filled in. A wrong or unknown option is a defect (`OptionInvalid`). */
 export const checkReadsOptions = (input: ReadsOptionsInput): Effect.Effect<typeof ReadsOptions.Type> => {
   const detail = unknownOption(input, Object.keys(ReadsOptions.fields))
   return detail === undefined

@@ -1,7 +1,8 @@
 /**
- * The port over which agents tell each other what they measured and attempted.
+ * The port over which agents share their measurements and their attempted transfers.
  *
- * What is heard are claims. Times are monotonic ms of this node: the exchange turns the ages that travel into local times.
+ * A report from another agent is an unverified claim. Times are monotonic ms of this node: only ages are sent, and the exchange converts
+ * them to local times.
  */
 import type { NodeId } from "@coterie/membership"
 import { Context, Effect } from "effect"
@@ -34,13 +35,13 @@ export interface HeardReport extends RowReport {
 
 /** Shares reports between agents. */
 export interface RowExchange {
-  /** Replaces what the others are told. */
+  /** Replaces the report that this agent shares. */
   publish(report: RowReport): Effect.Effect<void>
-  /** The newest report of each agent that was ever heard; old ones grow stale by themselves. */
+  /** The newest report of each agent that has ever sent one. Old reports are not removed, but become stale. */
   readonly heard: Effect.Effect<ReadonlyArray<HeardReport>>
 }
 
-/** Shares reports between agents; without a layer nothing is told and nothing heard. */
+/** Shares reports between agents. Without a layer, nothing is sent or received. */
 export const RowExchange: Context.Reference<RowExchange> = Context.Reference(
   "@coterie/locality/RowExchange",
   {

@@ -1,7 +1,7 @@
 /**
  * The port that measures round trips from this node to the replicas of a group.
  *
- * One call is one sample: it never averages, and whoever wants a stable value takes the minimum of several.
+ * Each call takes one sample, and never averages. For a stable value, take the minimum of several.
  */
 import { Context, Duration, Effect, Layer, Schema } from "effect"
 
@@ -10,7 +10,7 @@ export interface ProbeTarget {
   readonly group: string
   /** The replica's id as its engine knows it. */
   readonly id: string
-  /** host:port as the engine reports it; when it is empty the id is taken for the address. */
+  /** host:port as the engine reports it. If it is empty, the id is used as the address. */
   readonly address: string
 }
 
@@ -18,7 +18,10 @@ export interface ProbeTarget {
 export class ProbeFailed extends Schema.TaggedError<ProbeFailed>()("ProbeFailed", {
   id: Schema.String,
   address: Schema.String,
-  /** `timeout`: silence; `refused`: somebody said no; `unreachable`: no way there; `invalidAddress`: not host:port; `engine`: the engine could not probe; `busy`: this process was too busy to time anything. */
+  /**
+   * `timeout`: no response. `refused`: the peer refused. `unreachable`: there is no route. `invalidAddress`: the address is not host:port.
+   * `engine`: the engine could not probe. `busy`: this process was too busy to measure.
+   */
   kind: Schema.Literals(["timeout", "refused", "unreachable", "invalidAddress", "engine", "busy"]),
   detail: Schema.String
 }) {
@@ -38,8 +41,8 @@ export class RttProbe extends Context.Service<
   }
 >()("@coterie/locality/RttProbe") {
   /**
-   * Round trips read from a matrix in ms, by from and to; takes no time. A link that is given in one direction counts for both, a link
-   * that is not given refuses, and `Infinity` is silence, reported at once as a timeout.
+   * Reads round trips in ms from a matrix, by source and target, and takes no time. A link that is given in one direction counts for both.
+   * A missing link fails as `refused`, and `Infinity` fails immediately as `timeout`.
    */
   static readonly layerMemory = (
     self: string,

@@ -1,9 +1,10 @@
 /**
- * `RttProbe` by a call between agents over SWIM: one sealed packet each way, fresh for each sample, so that any pair can be measured at any time.
+ * `RttProbe` by a call between agents over SWIM. Each sample sends one authenticated packet each way, so any pair can be measured at any
+ * time.
  *
- * The layer answers the others' calls too, so every agent that is measured runs it. The value includes the time that both processes take to
- * open and seal a packet, well below 1 ms on a process that is not busy. What SWIM's own probes measure (`Swim.rtt`) is free, but minutes old
- * in a large cluster.
+ * The layer also responds to the others' probes, so every measured agent must run it. The value includes both processes' time for
+ * cryptography, which is well below 1 ms unless they are busy. SWIM's own probes (`Swim.rtt`) measure at no extra cost, but their values
+ * are minutes old in a large cluster.
  */
 import { type CallFailed, NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { checkOptions, type TimeInput } from "@coterie/membership/options"
@@ -24,7 +25,7 @@ export interface SwimRttProbeOptions {
 
 /** Round trips by calls over SWIM. */
 export const SwimRttProbe = {
-  /** Measures and answers until its scope closes. A wrong option is a defect, `OptionInvalid`. */
+  /** Measures and answers until its scope closes. An invalid option is a defect (`OptionInvalid`). */
   layer: (options: SwimRttProbeOptions = {}): Layer.Layer<RttProbe, never, PeerCalls> =>
     Layer.effect(
       RttProbe,

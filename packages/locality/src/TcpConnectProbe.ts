@@ -1,8 +1,8 @@
 /**
- * `RttProbe` by opening a TCP connection: needs nothing at the other end but an open port.
+ * `RttProbe` by opening a TCP connection. The other end needs only an open port.
  *
- * It times the connect alone, neither the lookup of a name before it nor the close after it. It sees the peer's kernel, not its process: a
- * hung process still answers. Some engines log a line for each connection that says nothing (rqlite does, on its Raft port).
+ * It times only the connect, without the name lookup or the close. It measures the peer's kernel, so a hung process still appears to
+ * respond. Some engines log a line for each connection that sends no data, as rqlite does on its Raft port.
  */
 import { connect } from "node:net"
 
@@ -26,7 +26,7 @@ const Limits = Schema.Struct({ timeout: duration("3 seconds") }).check(
 
 /** Round trips by TCP connect. */
 export const TcpConnectProbe = {
-  /** Opens and at once closes one connection per sample. A wrong option is a defect, `OptionInvalid`. */
+  /** Opens and at once closes one connection per sample. An invalid option is a defect (`OptionInvalid`). */
   layer: (options: TcpConnectProbeOptions = {}): Layer.Layer<RttProbe> =>
     Layer.effect(
       RttProbe,

@@ -1,9 +1,9 @@
 /**
- * `RttProbe` by an echo over UDP between agents: one packet each way, answered by the agent's process.
+ * `RttProbe` by a UDP echo between agents: one packet each way, handled by the agent's process.
  *
- * The layer answers the others' echoes too, so every agent that is measured runs it. Packets are sealed with a key that the cluster shares:
- * HMAC-SHA256 cut to 16 bytes, a nonce, and the time of day. A peer whose clock is more than 5 s off is answered from its second request on.
- * Invalid packets are dropped and counted. An answer is never longer than its request.
+ * The layer also responds to the others' echoes, so every measured agent must run it. Packets are authenticated with the cluster's shared
+ * key: they carry an HMAC-SHA256 truncated to 16 bytes, a nonce, and the wall-clock time. A peer whose clock is more than 5 s off gets
+ * responses from its second request on. Invalid packets are dropped and counted. A response is never longer than its request.
  */
 import { createHmac, hkdfSync, randomBytes, timingSafeEqual } from "node:crypto"
 import { lookup, V4MAPPED } from "node:dns"
@@ -38,7 +38,7 @@ export interface UdpEchoProbeOptions {
 
 /** Round trips by UDP echo. */
 export const UdpEchoProbe = {
-  /** Measures and answers until its scope closes. Fails when the socket cannot be opened; one that breaks later is opened anew every second. */
+  /** Measures and answers until its scope closes. Fails when the socket cannot be opened; one that breaks later is opened again every second. */
   layer: (
     options: UdpEchoProbeOptions
   ): Layer.Layer<RttProbe, DatagramSocket.DatagramSocketError, DatagramSocket.DatagramSocket> =>
@@ -50,7 +50,7 @@ export const UdpEchoProbe = {
 
 const keyLengthMin = 16
 
-/** An echo that is under way. */
+/** An echo that is in progress. */
 type Pending = Deferred.Deferred<bigint>
 
 const make = Effect.fnUntraced(function* (options: UdpEchoProbeOptions) {

@@ -28,7 +28,7 @@ interface CacheOptions<Key, A> extends CacheLimits {
 export interface OpenCache<Key, A> {
   /** The cached value, or a newly loaded one. Concurrent calls share a load. Failures are not cached. All callers get the same value, so don't change it. */
   readonly get: (key: Key) => Promise<A>
-  /** Drops the entry and any load under way, and makes the next load strong. Call it after your write. It acts in this process only. */
+  /** Drops the entry and any load in progress, and makes the next load strong. Call it after your write. It acts in this process only. */
   readonly invalidate: (key: Key) => void
 }
 
@@ -43,14 +43,14 @@ export interface OpenReads extends AsyncDisposable {
     read: (target: AbortableTarget) => Promise<A> | A,
     options?: ReadOptions
   ) => Promise<ReadResult<A>>
-  /** Makes a cache whose values keep the level's bound. `load` runs like the `read` of `run`. Throws `OptionInvalid` for a wrong option. */
+  /** Makes a cache whose values keep the level's bound. `load` runs like the `read` of `run`. Throws `OptionInvalid` for an invalid option. */
   readonly cache: <Key, A>(options: CacheOptions<Key, A>) => OpenCache<Key, A>
-  /** Stops the rounds and closes their connections, so that the process can end. Reads under way finish; later ones are refused. */
+  /** Stops the rounds and closes their connections, so that the process can end. Reads in progress finish, and later ones are rejected. */
   readonly close: () => Promise<void>
 }
 
 /**
- * Starts to track the replica that `store` names. Rejects with `OptionInvalid` for a wrong option. It does not wait for the store: until the first
+ * Starts to track the replica that `store` names. Rejects with `OptionInvalid` for an invalid option. It does not wait for the store: until the first
  * round has ended, bounded reads are strong.
  */
 export const openReads = async ({ logger, ...options }: OpenReadsOptions): Promise<OpenReads> => {

@@ -1,9 +1,9 @@
 /**
- * The keys of all members, changed from any of them: each is asked over a call between peers, and who does not answer is named.
+ * Changes the keys of all members from any one of them. Each member is contacted by a peer call, and those that don't respond are reported.
  *
- * A rotation is three changes: `install` the new key, `use` it, `remove` the old one. Each is refused, and changes nothing, while it would lock
- * somebody out: a key is used only when every member holds it, and removed only when none seals with it. A dead member may be one that lives
- * beyond a partition, and what it holds is not known: only by force is it passed over.
+ * A rotation has three steps: `install` the new key, `use` it, and `remove` the old one. A step is rejected, and changes nothing, if it
+ * would lock a member out: a key can be used only when every member has it, and removed only when no member sends with it. A dead member
+ * may be alive behind a partition, with unknown keys, so it is skipped only by force.
  */
 import { Duration, Effect, Random, Schema, Semaphore } from "effect"
 
@@ -26,7 +26,7 @@ export interface MemberRing {
 
 /** The keys of all members. */
 export interface ClusterKeyring {
-  /** The rings of all members that have not left; who asks while an answer is under way gets that one. */
+  /** The rings of all members that have not left; who asks while an answer is in progress gets that one. */
   readonly list: Effect.Effect<ReadonlyArray<MemberRing>>
   /**
    * Changes every ring, this node's own first. Fails with `KeyChangeFailed`, and changes nothing, where that would lock a member out, when another

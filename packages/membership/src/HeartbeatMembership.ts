@@ -1,8 +1,8 @@
 /**
- * Membership from regular request/response beats between a fixed list of peers.
+ * Membership from regular request/response heartbeats between a fixed list of peers.
  *
- * For known nodes and networks that drop UDP. Voters beat each other; so do all members of a short list. The rules are in `core/heartbeat.ts`
- * and `core/heartbeatRing.ts`; the files `heartbeat*.ts` give them time, a transport and subscribers.
+ * Use it for known nodes, and for networks that drop UDP. Voters send heartbeats to each other, as do all members of a short list. The
+ * rules are in `core/heartbeat.ts` and `core/heartbeatRing.ts`; the files in `heartbeat/` add time, a transport and subscribers.
  */
 import { Context, Duration, Effect, FiberSet, Layer } from "effect"
 
@@ -80,12 +80,11 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
   )
 })
 
-/** Membership over regular beats between a fixed list of peers. */
+/** Membership from regular heartbeats between a fixed list of peers. */
 export const HeartbeatMembership = {
   /**
-   * Starts beating one interval after the layer is built and stops with its scope, without a goodbye:
-   * call `Membership.leave` first to be seen as `left`. Fails with `HeartbeatOptionsInvalid` before anything
-   * starts.
+   * Sends the first heartbeats one interval after the layer is built. It stops with its scope, without telling the peers: call
+   * `Membership.leave` first to be seen as `left`. Fails with `HeartbeatOptionsInvalid` before anything starts.
    */
   layer: (
     options: HeartbeatOptionsInput

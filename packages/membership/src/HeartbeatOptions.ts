@@ -10,7 +10,7 @@ import { duration, wrongOption } from "./platform/options.ts"
 export const beatTiming = {
   /** The time between two rounds of heartbeats, and the timeout of each heartbeat: 10 ms to 1 min. Default 1 s. */
   interval: duration("1 second"),
-  /** How long a peer may be silent before it counts as dead. It must be longer than `interval`. Default 4 s. */
+  /** How long a peer may be unreachable before it counts as dead. It must be longer than `interval`. Default 4 s. */
   deadAfter: duration("4 seconds")
 }
 

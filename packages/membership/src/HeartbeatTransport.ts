@@ -1,7 +1,7 @@
 /**
- * The port for carrying heartbeats: one request to one address, one reply back.
+ * The port that carries heartbeats: one request to one address, and one reply.
  *
- * A transport knows bytes, sizes and addresses; who may speak and what it means is decided by whoever serves.
+ * A transport deals only with bytes, sizes and addresses. The handler decides who is admitted and what a message means.
  */
 import { Context, type Effect, Schema, type Scope } from "effect"
 
@@ -16,9 +16,7 @@ const TransportFailure = Schema.Literals([
   "too_large",
   "unreadable"
 ])
-/**
- * Why there was no usable reply: nonsense to send, nobody who answers, or an answer too large or unreadable.
- */
+/** Why there was no usable reply: the request was invalid, nothing responded, or the reply was too large or unreadable. */
 export type TransportFailure = typeof TransportFailure.Type
 
 /** A request got no usable reply. */
@@ -32,7 +30,7 @@ export class TransportError extends Schema.TaggedError<TransportError>()("Transp
   }
 }
 
-/** Answers one inbound request; it never fails, a refusal is a reply. */
+/** Handles one inbound request. It never fails: a refusal is a reply too. */
 export type HeartbeatHandler = (request: HeartbeatRequest) => Effect.Effect<HeartbeatReply>
 
 /** Limits of one exchange. */
@@ -57,11 +55,11 @@ export class HeartbeatTransport extends Context.Service<
       options?: SendOptions
     ): Effect.Effect<HeartbeatReply, TransportError>
     /**
-     * Gives every inbound request to the handler until the scope closes; without one, requests are refused as
-     * `not_serving`. Dies when somebody serves already.
+     * Passes every inbound request to the handler until the scope closes. Without a handler, requests are refused as `not_serving`. Dies if
+     * a handler is already registered.
      */
     serve(handler: HeartbeatHandler): Effect.Effect<void, never, Scope.Scope>
-    /** Lasting streams at the same address, for `PeerCalls.streams`. */
+    /** Long-lived streams at the same address, for `PeerCalls.streams`. */
     readonly streams?: StreamPort | undefined
   }
 >()("@coterie/membership/HeartbeatTransport") {}

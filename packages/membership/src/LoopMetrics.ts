@@ -1,7 +1,7 @@
 /**
- * The four observations that every loop reports: iterations, duration of the last one, errors by kind, and whether it runs.
+ * The four metrics that every loop reports: iterations, the duration of the last one, errors by kind, and whether it is running.
  *
- * They are plain Effect metrics, so any exporter shows them; names and help texts are the same for the loops of every package.
+ * They are plain Effect metrics, so any exporter shows them. All packages use the same names and help texts.
  */
 import { type Context, Duration, Effect, Metric } from "effect"
 

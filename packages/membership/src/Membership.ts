@@ -1,7 +1,7 @@
 /**
  * The membership port: who is in the cluster and who is alive, as this node sees it.
  *
- * Views are local and eventually consistent: two nodes may disagree for a while. Nothing here elects anybody.
+ * Views are local and eventually consistent: two nodes may disagree for a while. Membership does not elect a leader.
  */
 import { Context, type Effect, Schema, type Stream } from "effect"
 
@@ -16,7 +16,7 @@ export const NodeId = Schema.String.check(
 /** Unique name of a node. */
 export type NodeId = typeof NodeId.Type
 
-/** Liveness of a member: `suspect` is doubted but not yet given up, `left` has said goodbye. */
+/** Liveness of a member. A `suspect` member may have failed but is not yet declared dead. A member that has `left` announced its departure. */
 export const MemberState = Schema.Literals(["alive", "suspect", "dead", "left"])
 /** Liveness of a member as this node sees it. */
 export type MemberState = typeof MemberState.Type
@@ -41,15 +41,15 @@ export interface Member {
   /** Where peers reach it, in the form of the transport (a URL for HTTP); undefined until learned. */
   readonly address: string | undefined
   readonly state: MemberState
-  /** Monotonic local time in ms at which `state` was entered; only differences on this node mean anything. */
+  /** When the member entered `state`, in ms of this node's monotonic clock. Only differences on this node are meaningful. */
   readonly sinceMillis: number
   /** Free-form labels published by the member, such as its zone. */
   readonly metadata: Metadata
 }
 
 /**
- * What happened to a member: `updated` means other labels or another address, `restarted` another process under the name, which
- * `HeartbeatMembership` and `StaticMembership` show as one of the others.
+ * What happened to a member. `updated`: its labels or address changed. `restarted`: a new process has its name. `HeartbeatMembership` and
+ * `StaticMembership` report a restart as one of the other kinds.
  */
 export type MembershipChangeKind =
   | "joined"
@@ -60,13 +60,13 @@ export type MembershipChangeKind =
   | "failed"
   | "left"
 
-/** A change of one member; those of one member arrive in order. */
+/** A change to one member. The changes to each member arrive in order. */
 export interface MembershipChange {
   readonly kind: MembershipChangeKind
   readonly member: Member
   /** State before, or undefined when the member is new. */
   readonly previous: MemberState | undefined
-  /** Why, in one clause for a person, such as "no heartbeat for 4.0 s". */
+  /** The reason as a readable clause, such as "no heartbeat for 4.0 s". */
   readonly reason: string
 }
 
@@ -89,7 +89,7 @@ export class JoinFailed extends Schema.TaggedError<JoinFailed>()("JoinFailed", {
   }
 }
 
-/** Who is here and who is alive. */
+/** The members of the cluster, and which of them are alive. */
 export class Membership extends Context.Service<
   Membership,
   {
@@ -104,9 +104,7 @@ export class Membership extends Context.Service<
      * did.
      */
     join(addresses: ReadonlyArray<string>): Effect.Effect<number, JoinFailed>
-    /**
-     * Says goodbye: peers see this node as `left` rather than `dead`. A later `join` comes back as a new run.
-     */
+    /** Leaves gracefully, so that peers see this node as `left` rather than `dead`. After a later `join`, it counts as restarted. */
     readonly leave: Effect.Effect<void>
     /**
      * Replaces this node's labels and spreads them. Fails with `MetadataInvalid` when they exceed the bounds.

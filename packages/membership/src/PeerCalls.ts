@@ -1,7 +1,7 @@
 /**
- * The port for asking one peer something: over the connections that heartbeats keep open anyway, or in the packets and streams of SWIM.
+ * The port for request/response calls to one peer, over the heartbeats' open connections or over SWIM's packets and streams.
  *
- * Calls have the admission rules of their membership: same cluster, and the configured members only, or those that are alive.
+ * Calls follow the admission rules of their membership: the peer must be in the same cluster, and be a configured member or a live one.
  */
 import type { Duplex } from "node:stream"
 
@@ -12,13 +12,14 @@ import { RefusalReason } from "./heartbeat/HeartbeatMessage.ts"
 import type { NodeId } from "./Membership.ts"
 import type { StreamPort } from "./transport/StreamPort.ts"
 
-/** A call got no answer. */
+/** A call got no response. */
 export class CallFailed extends Schema.TaggedError<CallFailed>()("CallFailed", {
   peer: Schema.String,
   name: Schema.String,
   /**
-   * `no_address`, `timeout`, `refused`, a kind of `TransportError`; over SWIM also `left` (this node has) or `busy` (too many calls wait); from
-   * `Reachability` also `circuit_open` (the latest calls failed, and none was made); from `streams` also `no_streams` (the peer accepts none).
+   * `no_address`, `timeout`, `refused`, or a kind of `TransportError`. Over SWIM also `left` (this node has left) or `busy` (too many calls
+   * are waiting). From `Reachability` also `circuit_open` (recent calls failed, so this one was not sent). From `streams` also `no_streams`
+   * (the peer accepts none).
    */
   kind: Schema.String,
   /**
@@ -33,42 +34,42 @@ export class CallFailed extends Schema.TaggedError<CallFailed>()("CallFailed", {
   }
 }
 
-/** One question to one peer. */
+/** One request to one peer. */
 export interface Question {
-  /** Which of the peer's answers is meant; see `PayloadName`. */
+  /** Selects the peer's handler; see `PayloadName`. */
   readonly name: string
   readonly payload: Schema.Json
-  /** How long to wait for the answer. */
+  /** How long to wait for the response. */
   readonly timeout: Duration.Input
   /** Largest reply in bytes that is read. Default 64 KiB. */
   readonly replyBytesMax?: number | undefined
-  /** The answer may take long, so the call must not use a connection that heartbeats need. Default false. */
+  /** The response may take long, so the call must not use a connection that heartbeats need. Default false. */
   readonly isSlow?: boolean | undefined
 }
 
-/** Lasting, encrypted connections between members, apart from the traffic of membership. Whoever gets a stream must destroy it. */
+/** Long-lived, encrypted connections between members, separate from the membership traffic. The code that receives a stream must destroy it. */
 export interface PeerStreams {
   /** The same object for all memberships that share a port. */
   readonly port: StreamPort
-  /** The key that seals the membership now, undefined for none. A stream is as trustworthy as the key that it was opened under. */
+  /** The key that protects the membership now, or undefined if there is none. A stream is as trustworthy as the key that it was opened with. */
   readonly keyId: () => number | undefined
   /** Opens a stream to a peer, within 4 s. Fails with `CallFailed`; nothing is retried. */
   readonly connect: (peer: NodeId) => Effect.Effect<Duplex, CallFailed>
-  /** Takes the streams that peers open, until the scope closes. Dies when they are taken already. */
+  /** Accepts the streams that peers open, until the scope closes. Dies if they are already being accepted. */
   readonly accept: (
     onStream: (stream: Duplex, origin: { readonly from: NodeId; readonly keyId: number | undefined }) => void
   ) => Effect.Effect<void, never, Scope.Scope>
 }
 
-/** Questions between members. */
+/** Request/response calls between members. */
 export class PeerCalls extends Context.Service<
   PeerCalls,
   {
     /** Where the peer is reached now, or undefined when no address is known. */
     addressOf(peer: NodeId): Effect.Effect<string | undefined>
-    /** Asks a peer and returns its answer. Fails with `CallFailed`; nothing is retried. */
+    /** Calls a peer and returns its response. Fails with `CallFailed`; nothing is retried. */
     call(peer: NodeId, question: Question): Effect.Effect<Schema.Json, CallFailed>
-    /** Answers calls of this name until the scope closes. Dies when the name is taken. */
+    /** Handles calls of this name until the scope closes. Dies if the name is taken. */
     answer(
       name: string,
       handler: (from: NodeId, payload: Schema.Json) => Effect.Effect<Schema.Json>

@@ -1,9 +1,9 @@
 /**
- * Whether calls to a peer get through, learned from the calls themselves: one circuit breaker for each peer.
+ * Tracks whether calls to a peer succeed, with one circuit breaker per peer.
  *
- * Membership tells who lives; a peer can live and still not answer this node. After a few failures in a row calls to it fail at once instead of
- * each waiting for its deadline. A circuit closes only by a call that succeeds, and nobody may be calling: so peers whose circuit is open are
- * tried now and then. A peer that membership sees come alive begins anew.
+ * Membership says who is alive, but a live peer may still not respond to this node. After a few consecutive failures, calls to it fail
+ * immediately instead of each waiting for its deadline. Only a successful call closes a circuit, and there may be no callers, so peers with
+ * an open circuit are probed periodically. A peer's circuit is reset when membership sees it come alive.
  */
 import {
   Clock,
@@ -30,19 +30,19 @@ import { checkOptions, duration, timeProblem, withDefault } from "./platform/opt
 /** What the latest calls to a peer have shown. */
 export type PeerReach = "reachable" | "unreachable"
 
-/** What the failure of a call tells about the peer: `answered` proves it to be there, `unknown` tells nothing. */
+/** What a failed call says about the peer: `answered` proves that it is there, and `unknown` says nothing. */
 export type FailureMeaning = "unanswered" | "answered" | "unknown"
 
-/** A peer's calls began to fail, or succeed again. */
+/** Calls to a peer have begun to fail, or are succeeding again. */
 export interface ReachChange {
   readonly peer: NodeId
   readonly reach: PeerReach
 }
 
-/** Nobody calls this peer now: the latest calls to it failed. */
+/** The call was not sent, because recent calls to this peer failed. */
 export class PeerUnreachable extends Schema.TaggedError<PeerUnreachable>()("PeerUnreachable", {
   peer: Schema.String,
-  /** Time in ms until one call is let through; 0 while such a call is under way. */
+  /** Time in ms until one call is let through; 0 while such a call is in progress. */
   retryAfterMillis: Schema.Finite
 }) {
   override get message(): string {
@@ -81,8 +81,8 @@ export class Reachability extends Context.Service<
     /** Changes from now on; a slow reader loses the oldest. */
     readonly changes: Stream.Stream<ReachChange>
     /**
-     * Runs a call to the peer unless it is unreachable, and learns from the outcome; `meaning` tells failures apart, by default each is
-     * `unanswered`. An interruption tells nothing, so a deadline belongs inside the call.
+     * Runs a call unless the peer is unreachable, and records the outcome. `meaning` classifies failures; by default each is `unanswered`.
+     * An interrupted call is not recorded, so put the deadline inside the call.
      */
     guard<A, E, R>(
       peer: NodeId,
@@ -94,8 +94,8 @@ export class Reachability extends Context.Service<
   }
 >()("@coterie/membership/Reachability") {
   /**
-   * Tries unreachable members until its scope ends; every member has to run it, as the tries are calls that it answers. A wrong option is a
-   * defect, `OptionInvalid`.
+   * Probes unreachable members until its scope closes. Every member must run it, because it also responds to the probes. An invalid option
+   * is a defect (`OptionInvalid`).
    */
   static readonly layer = (
     options: ReachabilityOptions = {}
@@ -148,7 +148,7 @@ const make = Effect.fnUntraced(function* (options: typeof Options.Type) {
 
 type Circuits = Effect.Success<ReturnType<typeof makeCircuits>>
 
-/** A circuit for each peer and each of its lives: `renew` begins the next one, closed. */
+/** One circuit per peer. `renew` replaces it with a closed one when the peer comes back. */
 const makeCircuits = Effect.fnUntraced(function* ({ failuresMax, rest }: typeof Options.Type) {
   const breaker = yield* CircuitBreaker.make({
     tripPolicy: CircuitBreaker.consecutive(failuresMax),
@@ -189,7 +189,7 @@ const makeCircuits = Effect.fnUntraced(function* ({ failuresMax, rest }: typeof 
       lives.set(peer, (lives.get(peer) ?? 0) + 1)
       yield* note(peer, "reachable")
     }),
-    /** Drops what is counted of peers that are no members; a circuit of theirs that is open has rested by then. */
+    /** Drops the counts of peers that are not members. An open circuit of theirs has rested by then. */
     forgetOthers: (members: ReadonlySet<NodeId>) => {
       for (const peer of lives.keys()) if (!members.has(peer) && !unreachable.has(peer)) lives.delete(peer)
       for (const peer of failures.keys()) if (!members.has(peer)) failures.delete(peer)
@@ -197,7 +197,7 @@ const makeCircuits = Effect.fnUntraced(function* ({ failuresMax, rest }: typeof 
   }
 })
 
-/** Tries unreachable peers in rounds; who is no member any more, or comes alive, begins anew. */
+/** Probes unreachable peers in rounds. A peer that is no longer a member, or comes alive, is reset. */
 const keepTrying = Effect.fnUntraced(function* (
   { forgetOthers, renew, unreachable }: Circuits,
   guarded: PeerCalls["Service"],
@@ -220,7 +220,7 @@ const keepTrying = Effect.fnUntraced(function* (
   })
   yield* loop.register
   yield* membership.changes.pipe(
-    // Even a closed circuit begins anew: failures from before the peer came alive, and calls still under way, would open it later.
+    // Even a closed circuit begins again: failures from before the peer came alive, and calls still in progress, would open it later.
     Stream.filter(
       ({ member, previous }) =>
         member.state === "alive" && (previous !== "alive" || unreachable.has(member.id))
@@ -278,7 +278,7 @@ const countingOnce = (failures: Map<NodeId, number>, peer: NodeId) => {
   }
 }
 
-/** The breaker reads the time of day, which may jump: here it is given the monotonic time instead. */
+/** The breaker reads the wall clock, which may jump, so it is given the monotonic time instead. */
 const onSteadyClock = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Clock.clockWith((clock) => Effect.provideService(effect, Clock.Clock, steady(clock)))
 
@@ -306,6 +306,6 @@ const underGuard = (calls: PeerCalls["Service"], guard: Guard): PeerCalls["Servi
     )
 })
 
-/** The store in memory cannot fail, so whatever else comes is a call under way. */
+/** The store in memory cannot fail, so whatever else comes is a call in progress. */
 const retryAfterMillis = (reason: CircuitBreaker.CircuitBreakerErrorReason): number =>
   reason._tag === "CircuitOpen" ? Duration.toMillis(reason.retryAfter) : 0

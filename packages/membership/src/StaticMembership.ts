@@ -83,6 +83,6 @@ export const StaticMembership = {
       Membership,
       Effect.map(make(options), ({ membership }) => membership)
     ),
-  /** The same with a hand to move members between states, for tests of what reacts to them. */
+  /** Like `layer`, with controls that change the members' states, for testing code that reacts to them. */
   make
 } as const

@@ -1,4 +1,4 @@
-/** What a SWIM cluster offers beyond `Membership`: messages to everybody, reasons, this node's own condition, and its keys. */
+/** What a SWIM cluster offers beyond `Membership`: broadcasts, explanations, this node's health, and its keys. */
 import { Context, type Duration, type Effect, Schema, type Stream } from "effect"
 
 import type { JoinFailure, SwimNews } from "./core/swim/changes.ts"
@@ -7,10 +7,10 @@ import type { RefusalReason } from "./core/swimWire/refusal.ts"
 import type { Keyring } from "./keyring/Keyring.ts"
 import type { MemberState, NodeId } from "./Membership.ts"
 
-/** The member cannot be declared left: only the dead can. */
+/** Only a dead member can be declared left, and this one is not dead. */
 export class NotDead extends Schema.TaggedError<NotDead>()("NotDead", {
   id: Schema.String,
-  /** `unknown` for somebody who is no member. */
+  /** `unknown` if the id is not a member. */
   state: Schema.Literals(["alive", "suspect", "left", "unknown"])
 }) {
   override get message(): string {
@@ -18,7 +18,7 @@ export class NotDead extends Schema.TaggedError<NotDead>()("NotDead", {
   }
 }
 
-/** No address at which the transport of this cluster could reach a node. */
+/** The cluster's transport cannot use this address. */
 export class AddressInvalid extends Schema.TaggedError<AddressInvalid>()("AddressInvalid", {
   address: Schema.String
 }) {
@@ -30,7 +30,7 @@ export class AddressInvalid extends Schema.TaggedError<AddressInvalid>()("Addres
 /** A broadcast was not sent. */
 export class BroadcastRefused extends Schema.TaggedError<BroadcastRefused>()("BroadcastRefused", {
   name: Schema.String,
-  /** `queue_full`: try again when what is queued has been told; the others stay. */
+  /** `queue_full`: try again once the queued messages have been sent. The other reasons are permanent. */
   reason: Schema.Literals(["queue_full", "too_large", "bad_name", "not_a_member"]),
   detail: Schema.String
 }) {
@@ -46,22 +46,22 @@ export interface UserMessage {
   readonly payload: Uint8Array
 }
 
-/** Why a member is shown as it is. */
+/** Why a member is in its current state. */
 export interface Explanation {
   readonly id: NodeId
   readonly state: MemberState
-  /** The run of the member that this is about; rises with every restart. */
+  /** Identifies the member's process, and increases with every restart. */
   readonly generation: number
-  /** Rises whenever the member refutes or changes what it says of itself. */
+  /** Increases whenever the member refutes a suspicion or changes its own record. */
   readonly incarnation: number
-  /** Who says so and on what evidence, in one clause. */
+  /** Which member reported the state and on what evidence, in one clause. */
   readonly reason: string
   /** The suspicion that is running, if any. */
   readonly suspicion:
     | {
         readonly accuser: NodeId
         readonly confirmedBy: ReadonlyArray<NodeId>
-        /** Confirmations after which the suspicion is as short as it gets. */
+        /** The number of confirmations at which the suspicion timeout reaches its minimum. */
         readonly confirmationsMax: number
         /** Time in ms after which the member is dead unless it refutes. */
         readonly leftMillis: number
@@ -69,32 +69,32 @@ export interface Explanation {
     | undefined
 }
 
-/** This node's own condition. */
+/** This node's own health. */
 export interface SwimHealth {
-  /** 0 is well; up to `awarenessMax - 1` (7), by which this node's own probes slow down (Lifeguard). */
+  /** 0 is healthy, and the maximum is `awarenessMax - 1` (7). A higher score slows this node's probes down (Lifeguard). */
   readonly score: number
   /** This node seems to be the one cut off. */
   readonly isolated: boolean
   readonly phase: "joining" | "member" | "leaving" | "left" | "superseded"
   /**
-   * What came of the last attempt to enter through seeds that has ended; undefined before, and without seeds. `refused`: nobody let this
-   * node in, and at least one seed said no, as for another key, label or version.
+   * The result of the last completed attempt to join through the seeds. Undefined before that, and without seeds. `refused`: no node
+   * admitted this one, and at least one seed rejected it, for example for its key, label or version.
    */
   readonly lastJoin: "answered" | JoinFailure | undefined
 }
 
 /** A round trip to a member. */
 export interface RoundTrip {
-  /** The least of the last three, from ping to answer, both processes' own time included. */
+  /** The minimum of the last three, from ping to ack, including the processing time at both ends. */
   readonly rtt: Duration.Duration
-  /** Since the last of them. */
+  /** The time since the last measurement. */
   readonly age: Duration.Duration
 }
 
-/** Why somebody was not let in: its frames are not of this cluster, or it is no member that this node could have. */
+/** Why a node was not admitted: its frames belong to another cluster, or this node cannot accept it as a member. */
 export type PeerRefusal = (typeof reportedRefusals)[number] | Exclude<SyncRefusal, "not_a_member">
 
-/** Refusals of frames that a configuration explains: another wire version, sealing, cluster name, key. */
+/** Refusals that point to a configuration mismatch: a different wire version, encryption mode, cluster name or key. */
 export const reportedRefusals = [
   "version",
   "mode",
@@ -102,10 +102,16 @@ export const reportedRefusals = [
   "unknown_key"
 ] as const satisfies ReadonlyArray<RefusalReason>
 
-/** Somebody wanted to enter, or to compare members, and this node refused. Told at most once a minute for one name, host and reason, and 32 times a minute. */
+/**
+ * This node refused another node's request to join or to compare members. Reported at most once a minute per name, host and reason, and at
+ * most 32 times a minute.
+ */
 export interface PeerRefused {
   readonly _tag: "PeerRefused"
-  /** The name that it gave, which only a reason of members proves; undefined when it could not be read. */
+  /**
+   * The name that the node gave, or undefined if it was unreadable. It is authenticated only if the refusal concerns the member rather than
+   * its frames.
+   */
   readonly id: NodeId | undefined
   /** Where it came from. */
   readonly address: string
@@ -113,7 +119,7 @@ export interface PeerRefused {
   readonly detail: string
 }
 
-/** What happened to this node itself, or to its network. `JoinFailed` is told at most once a minute for one cause. */
+/** What happened to this node itself, or to its network. `JoinFailed` is reported at most once a minute per cause. */
 export type SwimNotice =
   | PeerRefused
   | Extract<
@@ -135,32 +141,30 @@ export type SwimNotice =
 export class Swim extends Context.Service<
   Swim,
   {
-    /**
-     * Tells everybody that this node is reached at another address from now on, as when the network in front of it has changed; the port that it
-     * listens on stays.
-     */
+    /** Announces a new address for this node, as after a change in the network in front of it. The listening port does not change. */
     setAddress(address: string): Effect.Effect<void, AddressInvalid>
-    /** Declares a dead member left, so that it is not tried again; if it lives after all it comes back as a new run. */
+    /** Declares a dead member left, so that it is no longer contacted. If it is alive after all, it comes back as restarted. */
     forceLeave(id: NodeId): Effect.Effect<void, NotDead>
     /**
-     * Tells every member, at most once each while it remembers. A newer message of this node with the same name replaces one still on its
-     * way. The name has 1 to 128 characters, the message must fit a packet.
+     * Sends a message to every member. A member delivers it at most once for as long as it remembers the message. A newer message from this
+     * node with the same name replaces one that is still being spread. The name has 1 to 128 characters, and the message must fit in a
+     * packet.
      */
     broadcast(name: string, payload: Uint8Array): Effect.Effect<void, BroadcastRefused>
     /** Broadcasts of other members from now on; a slow reader loses the oldest. */
     readonly events: Stream.Stream<UserMessage>
     /** What happened to this node or its network from now on. */
     readonly notices: Stream.Stream<SwimNotice>
-    /** Why a member is shown as it is; undefined for somebody who is not shown. */
+    /** Why a member is in its current state. Undefined for an id that is not listed. */
     explain(id: NodeId): Effect.Effect<Explanation | undefined>
     readonly health: Effect.Effect<SwimHealth>
     /** Alive and suspect members, this node among them. */
     readonly size: Effect.Effect<number>
-    /** Up to so many other members that are alive, at random, and none of `except`. */
+    /** A random sample of other live members, up to the given number, without those in `except`. */
     sample(count: number, except: ReadonlySet<NodeId>): Effect.Effect<ReadonlyArray<NodeId>>
     /**
-     * Round trip to a member as the probes of the protocol saw it last. Every member is probed once in as many probe intervals as there are
-     * members; undefined before the first answer, and after a restart or update of the member until the next.
+     * The round trip to a member, as last measured by the protocol's probes. With N members, each is probed once every N probe intervals.
+     * Undefined before the first ack, and from a restart or update of the member until the next ack.
      */
     rtt(id: NodeId): Effect.Effect<RoundTrip | undefined>
     /** The keys, for their rotation; undefined in plaintext. */

@@ -1,8 +1,9 @@
 /**
- * `Heartbeats` on top of SWIM: what rides on beats over HTTP rides here on `PeerCalls`, in packets where it fits.
+ * `Heartbeats` on top of SWIM. The piggybacked payloads travel over `PeerCalls`, in packets if they fit.
  *
- * SWIM says who is alive; beats carry what piggybacks have to say. Every round the voters beat each other, for elections, and every node beats two
- * more members at random, which brings documents to everybody in a few rounds, however many there are.
+ * SWIM decides who is alive, so these heartbeats only carry payloads. In every round the voters send heartbeats to each other, for
+ * elections. Every node also sends them to two random members, which spreads documents to the whole cluster in a few rounds, whatever its
+ * size.
  */
 import { Duration, Effect, FiberMap, Layer, Schema } from "effect"
 
@@ -94,8 +95,9 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
 /** Heartbeats over SWIM. */
 export const SwimHeartbeats = {
   /**
-   * Starts beating one interval after the layer is built and stops with its scope, or when this node leaves. On a node that is no voter
-   * `configured` is still the voters: documents and rows ride there as everywhere, while piggybacks of elections meet nobody.
+   * Sends the first heartbeats one interval after the layer is built. It stops with its scope, or when this node leaves. On a non-voting
+   * node, `configured` still lists the voters: documents and round trips are exchanged as usual, but the piggybacks of elections reach no
+   * peer.
    */
   layer: (
     options: SwimHeartbeatsOptionsInput

@@ -1,8 +1,8 @@
 /**
- * Membership by random probes, doubt that can be refuted, and gossip: SWIM with Lifeguard.
+ * Membership by SWIM with Lifeguard: random probes, refutable suspicion, and gossip.
  *
- * Each node sends about two packets a second whatever the size of the cluster. The rules are in `core/swim`, the bytes in `core/swimWire`; the files
- * in `swim/` give them keys, time and a transport.
+ * Each node sends about two packets a second, whatever the size of the cluster. The rules are in `core/swim` and the encoding is in
+ * `core/swimWire`; the files in `swim/` add keys, time and a transport.
  */
 import { Clock, Context, Effect, FiberSet, Layer } from "effect"
 
@@ -126,8 +126,8 @@ const recordOf = Effect.fnUntraced(function* (options: SwimOptions, address: str
 /** Membership by SWIM. */
 export const SwimMembership = {
   /**
-   * Joins through `seeds` in the background, again and again until somebody answers, and stops with its scope, without a goodbye: call
-   * `Membership.leave` first to be seen as `left`. Fails before anything starts.
+   * Joins through `seeds` in the background, and retries until one responds. It stops with its scope, without telling the peers: call
+   * `Membership.leave` first to be seen as `left`. If it fails, it does so before anything starts.
    */
   layer: (
     options: SwimOptionsInput

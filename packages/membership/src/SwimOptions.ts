@@ -10,7 +10,7 @@ const Count = Schema.Finite.check(Schema.isInt(), Schema.isGreaterThanOrEqualTo(
 const Millis = Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0))
 const Factor = Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0))
 
-/** Single settings that differ from the profile's; their meaning stands with `SwimSettings`. */
+/** Overrides single settings of the profile. `SwimSettings` describes them. */
 const Settings = Schema.Struct({
   probeIntervalMillis: Schema.optionalKey(Millis),
   probeTimeoutMillis: Schema.optionalKey(Millis),

@@ -1,7 +1,8 @@
 /**
- * The network under SWIM: packets that may get lost, and streams, at one address.
+ * The network under SWIM: unreliable packets and streams, at one address.
  *
- * Everything is handed over by plain calls as it arrives: a packet must reach the protocol before the timer that asks whether it came.
+ * Everything is delivered by synchronous calls as it arrives, because a packet must reach the protocol before the timer that checks for it
+ * fires.
  */
 import { Context, type Effect, Schema, type Scope } from "effect"
 
@@ -19,28 +20,28 @@ export class SeedUnresolved extends Schema.TaggedError<SeedUnresolved>()("SeedUn
 
 /** This end of a stream. */
 export interface SwimStream {
-  /** Bytes for the other end, in order. `sent` is called later, when they have left this process; never when the stream breaks before. */
+  /** Writes bytes, in order. `sent` is called later, once they have left this process, and never if the stream breaks first. */
   write(bytes: Uint8Array, sent?: () => void): void
-  /** Says that nothing more comes from here, after what was written; what the other end still says is not heard. */
+  /** Ends the stream after the pending writes. Further data from the other end is discarded. */
   end(): void
-  /** Lets go of the stream at once; its handler hears nothing more. */
+  /** Closes the stream immediately. Its handler is not called again. */
   destroy(): void
 }
 
-/** What happens to a stream; never called before the call that made the stream has returned. */
+/** Receives a stream's events. It is never called before the call that created the stream has returned. */
 export interface SwimStreamHandler {
   onBytes(bytes: Uint8Array): void
-  /** The other end is gone, or could not be reached; the last call. */
+  /** The other end has closed, or could not be reached. This is the last call. */
   onClosed(detail: string): void
 }
 
-/** Takes what arrives. */
+/** Receives incoming packets and streams. */
 export interface SwimTransportHandler {
   /** A packet and the address that it came from. */
   onPacket(packet: Uint8Array, from: string): void
-  /** A packet to this address failed at once: no route, or nobody there. */
+  /** Sending a packet to this address failed immediately: there is no route, or nothing listens there. */
   onUnreachable(address: string): void
-  /** Somebody opened a stream to this node, from an address that need not be one where packets reach it. */
+  /** A peer has opened a stream to this node. Its source address may differ from the one where it receives packets. */
   onStream(stream: SwimStream, from: string): SwimStreamHandler
 }
 
@@ -50,19 +51,25 @@ export class SwimTransport extends Context.Service<
   {
     /** Where others reach this node. */
     readonly address: string
-    /** Whether a text is an address that this transport can reach, at most 64 characters; what peers claim is checked with it. */
+    /**
+     * Whether a text is an address that this transport can reach, of at most 64 characters. It is used to check the addresses that peers
+     * announce.
+     */
     isAddress(text: string): boolean
-    /** Sends a packet, or loses it; what an address beyond `isAddress` gets is lost. */
+    /** Sends a packet, which may be lost. A packet to an address that fails `isAddress` is dropped. */
     send(address: string, packet: Uint8Array): void
-    /** Opens a stream; a failure to reach the address is told to the handler. */
+    /** Opens a stream. A failure to connect is reported to the handler. */
     connect(address: string, handler: SwimStreamHandler): SwimStream
-    /** Addresses behind a seed, which may be a name, as they are now; at least one. */
+    /** Resolves a seed, which may be a name, to its current addresses. There is at least one. */
     resolve(seed: string): Effect.Effect<ReadonlyArray<string>, SeedUnresolved>
-    /** Succeeds when the packets that have arrived in the system are handed over, as far as that can be known. */
+    /** Succeeds once the packets that the operating system has received are delivered, as far as that can be known. */
     readonly drain: Effect.Effect<void>
-    /** Makes the handler take what arrives until the scope closes; before and after, all is lost. Dies when there is one already. */
+    /**
+     * Delivers incoming traffic to the handler until the scope closes. Without a handler, traffic is dropped. Dies if a handler is already
+     * registered.
+     */
     serve(handler: SwimTransportHandler): Effect.Effect<void, never, Scope.Scope>
-    /** Lasting streams at the same address, for `PeerCalls.streams`. */
+    /** Long-lived streams at the same address, for `PeerCalls.streams`. */
     readonly streams?: StreamPort | undefined
   }
 >()("@coterie/membership/SwimTransport") {}

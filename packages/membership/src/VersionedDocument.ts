@@ -1,9 +1,9 @@
 /**
- * A small document that every node holds a copy of, spread by "you are behind, pull from me".
+ * A small document that is replicated to every node.
  *
- * Its version rides on heartbeats; a node that hears a higher one pulls the content from that peer.
- * Over SWIM, it reaches all of N members in about log2(N) rounds.
- * Who may write is not decided here: two writers of one version are detected and reported, never merged.
+ * Its version is piggybacked on heartbeats, and a node that sees a higher version pulls the content from that peer. Over SWIM, it reaches N
+ * members in about log2(N) rounds. The caller decides who may write: two writers of the same version are detected and reported, but never
+ * merged.
  */
 import { Effect, Metric, Schema, type Scope, type Stream } from "effect"
 
@@ -34,7 +34,7 @@ export interface VersionedDocument<A> {
   readonly changes: Stream.Stream<Versioned<A>>
   /** Divergences from now on, each peer and content reported once. */
   readonly divergences: Stream.Stream<Divergence>
-  /** Adopts a version that is strictly higher; peers pull it after the next beat. */
+  /** Adopts a version that is strictly higher; peers pull it after the next heartbeat. */
   replace(
     value: A,
     version: number
@@ -139,8 +139,8 @@ const make = Effect.fnUntraced(function* <A>(
 /** Versioned documents. */
 export const VersionedDocument = {
   /**
-   * A document that rides on this node's heartbeats until the scope closes. Fails when `initial` does not fit
-   * the schema or the bound; dies when the name is taken.
+   * Makes a document that is replicated over this node's heartbeats until the scope closes. Fails if `initial` does not fit the schema or
+   * the size limit. Dies if the name is taken.
    */
   make
 } as const

@@ -20,14 +20,14 @@ export class AgentBlocks extends Context.Service<
   {
     readonly config: AgentConfig
     readonly membership: Membership["Service"]
-    /** What SWIM offers besides; there with `membership.mode: swim`. */
+    /** SWIM's additional operations. Present with `membership.mode: swim`. */
     readonly swim: Swim["Service"] | undefined
     /** Which members answer this node's calls. */
     readonly reachability: Reachability["Service"]
-    /** The keys of SWIM; there unless it runs in plaintext. */
+    /** The keys of SWIM. Present unless it runs in plaintext. */
     readonly keyring: ClusterKeyring | undefined
     readonly election: Election["Service"] | undefined
-    /** The leadership of the election, asked for anywhere and answered by the leader; there when `election` is. */
+    /** Explains and transfers leadership from any node, by asking the leader. Present if `election` is. */
     readonly clusterLeader: ClusterLeader | undefined
     /** For how many ms this node has known no leader of the agents; 0 while it knows one. */
     readonly leaderlessMillis?: Effect.Effect<number>
@@ -36,19 +36,19 @@ export class AgentBlocks extends Context.Service<
     readonly consensusGroups: ConsensusGroups["Service"] | undefined
     /** What all agents see of the engine's groups. */
     readonly store?: GroupObserver
-    /** Who led the engine's groups and the agents before, and why that changed. */
+    /** Past leaders of the engine's groups and of the agents, and why they changed. */
     readonly history?: LeaderHistory
     readonly locality: LeaderLocality["Service"] | undefined
     readonly rebalancer: Rebalancer["Service"] | undefined
-    /** The slots of a Valkey Cluster; there with a backend of that kind. */
+    /** The slots of a Valkey Cluster. Present with a backend of that kind. */
     readonly balance?: SlotBalance | undefined
     /** How fast drained nodes empty. */
     readonly drains?: { readonly note: Workloads["Service"]["eta"] }
-    /** Where the shards of users' processes are; there with an election that gives fencing tokens. */
+    /** Where the shards of users' processes are. Present with an election that has fencing tokens. */
     readonly shards?: ShardDirectory["Service"] | undefined
     /** The routes that the agent serves, for a further `ApiServer.layer`. */
     readonly routes?: Routes["Service"] | undefined
-    /** What happened here. */
+    /** This node's event log. */
     readonly events: Events<typeof BuiltInEvent.Type>
   }
 >()("@coterie/node-agent/AgentBlocks") {}

@@ -1,4 +1,4 @@
-/** The seam between the agent's runtime and everything that plugs into it. docs/developers/custom-agent.md shows how to write a feature. */
+/** The interface between the agent's runtime and everything that plugs into it. docs/developers/custom-agent.md shows how to write a feature. */
 import type { Reachability } from "@coterie/membership"
 import type { Layer, Schema } from "effect"
 import type { Command } from "effect/cli"

@@ -1,7 +1,7 @@
 /**
- * The state of this process as a whole: is it started, does it work, should it get traffic, is it stopping.
+ * The state of this process: whether it has started, is live, is ready for traffic, or is stopping.
  *
- * Every answer is ready in memory: no probe waits for a peer, an engine or a disk.
+ * All of it is kept in memory, so no probe waits for a peer, an engine or a disk.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { makeAlarm, nextBeat } from "@coterie/membership/alarm"
@@ -27,10 +27,10 @@ import {
   watchLoop
 } from "./runtime/health/core/liveness.ts"
 
-/** What a process does before it serves, in this order; `join` ends as `completeJoin` says. */
+/** The phases that a process goes through before it serves, in order. `completeJoin` determines when `join` ends. */
 export type StartupPhase = "bind" | "join"
 
-/** How far this node has withdrawn. */
+/** How far this node's drain has progressed. */
 export type DrainState =
   | { readonly _tag: "Serving" }
   | { readonly _tag: "Draining" | "Drained"; readonly elapsed: Duration.Duration }
@@ -49,7 +49,7 @@ export interface WatchedLoop {
 
 const Options = Schema.Struct({ readinessDelay: Time })
 
-/** What the rest of the agent does when a drain begins and when it is taken back. */
+/** What the rest of the agent does when a drain begins and when it is cancelled. */
 export interface DrainActions {
   readonly begin: Effect.Effect<void>
   readonly cancel: Effect.Effect<void>
@@ -61,7 +61,7 @@ export interface DrainActions {
 export class Health extends Context.Service<
   Health,
   {
-    /** The phase under way, or undefined when startup is done. */
+    /** The current phase, or undefined once startup is complete. */
     readonly startup: Effect.Effect<StartupPhase | undefined>
     /** Ends a phase and begins the next. */
     completePhase(phase: StartupPhase): Effect.Effect<void>
@@ -79,9 +79,9 @@ export class Health extends Context.Service<
      * call started the drain.
      */
     readonly drain: Effect.Effect<boolean>
-    /** Makes this node ready again, unless operators decided that it drains; harmless when it is. */
+    /** Makes this node ready again, unless an operator has drained it. Does nothing if it is ready. */
     readonly cancelDrain: Effect.Effect<void>
-    /** Drains this node for as long as operators have decided so, whatever `drain` and `cancelDrain` are asked for. */
+    /** Keeps this node draining for as long as an operator's drain is in force, regardless of `drain` and `cancelDrain`. */
     followDecision?(drained: boolean): Effect.Effect<void>
     /** Registers what a drain does besides turning readiness off. If this node is draining already, `begin` runs at once. */
     onDrain?(actions: DrainActions): Effect.Effect<void>
@@ -91,7 +91,7 @@ export class Health extends Context.Service<
     requestStop?(reason: string): Effect.Effect<void>
     /** Waits for `requestStop`, and gives its reason. A program that embeds the agent should then run `drain` and close the agent. */
     readonly stopRequested?: Effect.Effect<string>
-    /** Announces the end: answers that would go on for ever end now. */
+    /** Announces the shutdown, which ends all streaming responses. */
     readonly stop: Effect.Effect<void>
     /** Waits until `stop`. */
     readonly stopping: Effect.Effect<void>

@@ -1,7 +1,7 @@
 /**
  * The control store port: topology and routing as one revisioned state that changes by compare-and-set.
  *
- * Every reader sees whole states in the order of their revisions; two writers that start from one revision never both succeed.
+ * Every reader sees whole states in revision order. Two writers that start from the same revision never both succeed.
  */
 import { Context, Effect, Layer, PubSub, Schema, Semaphore, Stream } from "effect"
 
@@ -13,7 +13,7 @@ export interface ControlSnapshot {
   readonly state: ControlState
 }
 
-/** Somebody else wrote first; read again and decide again. */
+/** Another writer came first. Read and decide again. */
 export class RevisionConflict extends Schema.TaggedError<RevisionConflict>()("RevisionConflict", {
   expected: Schema.Int,
   actual: Schema.Int
@@ -45,7 +45,7 @@ export class ControlStoreError extends Schema.TaggedError<ControlStoreError>()("
 export class ControlStore extends Context.Service<
   ControlStore,
   {
-    /** The state as of now. Fails with `StoreUnavailable`. */
+    /** The current state. Fails with `StoreUnavailable`. */
     readonly read: Effect.Effect<ControlSnapshot, ControlStoreError>
     /** Replaces the state if the revision is still the expected one. Fails with `RevisionConflict` when it is not. */
     compareAndSet(
@@ -56,7 +56,7 @@ export class ControlStore extends Context.Service<
     readonly changes: Stream.Stream<ControlSnapshot>
   }
 >()("@coterie/rebalancer/ControlStore") {
-  /** A store in this process, forgotten with it; it begins at revision 1. */
+  /** An in-memory store that is lost when the process ends. It starts at revision 1. */
   static readonly layerMemory = (initial: ControlState): Layer.Layer<ControlStore> =>
     Layer.effect(ControlStore, makeMemory(initial))
 }
@@ -68,7 +68,7 @@ const isConflict = (error: unknown): boolean =>
   error instanceof ControlStoreError && error.reason._tag === "RevisionConflict"
 
 /**
- * Changes the control state: reads it, applies the change, writes it back, and starts over when somebody else wrote first. A change that
+ * Changes the control state: reads it, applies the change, writes it back, and starts over if another writer came first. A change that
  * returns the state unchanged writes nothing. Fails with `RevisionConflict` after 16 lost races, or with the change's own error.
  */
 export const updateControlState = Effect.fn("ControlStore.update")(

@@ -1,7 +1,7 @@
 /**
  * The port to operators' overrides: drained nodes, pinned shards, and a pause in balancing. The package also exports it as `Overrides`.
  *
- * A confirmed decision holds until it is taken back, across restarts and crashes. An unconfirmed decision takes effect soon or never.
+ * A confirmed decision holds until it is revoked, across restarts and crashes. An unconfirmed decision takes effect soon or never.
  */
 import { NodeId } from "@coterie/membership"
 import {
@@ -29,7 +29,7 @@ const Asked = {
 /** Ids of an engine's servers. */
 const Servers = Schema.Array(NodeId)
 
-/** One decision, with who decides and why; each can be repeated without harm. */
+/** One decision, with who made it and why. Every decision is idempotent. */
 export const Decision = Schema.TaggedUnion({
   drain: { node: NodeId, servers: Schema.optionalKey(Servers), ...Asked },
   /** Replaces the servers of a drain. Changes nothing unless the node is drained, so it cannot undo an `undrain`. */
@@ -40,7 +40,7 @@ export const Decision = Schema.TaggedUnion({
   pause: { untilMillis: Schema.Natural, ...Asked },
   resume: Asked
 })
-/** One decision, with who decides and why; each can be repeated without harm. */
+/** One decision, with who made it and why. Every decision is idempotent. */
 export type Decision = typeof Decision.Type
 
 /** Decisions that are made together, in this order. */
@@ -64,25 +64,25 @@ const Record = Schema.Array(Schema.Json).pipe(
   )
 )
 
-/** Everything that operators decided and have not taken back. Times are ms since 1970. */
+/** All decisions of operators that are still in force. Times are ms since 1970. */
 export const Decided = Schema.Struct({
-  /** How many decisions changed something so far. */
+  /** The number of decisions that have changed something so far. */
   version: Schema.Natural,
-  /** Nodes whose work is to go elsewhere, and that get none. */
+  /** Nodes whose work must move to other nodes, and that get no new work. */
   drained: Schema.Array(NodeId),
-  /** For drained nodes, the servers that may take over the node's data in a failover; the drain then goes on there. */
+  /** For drained nodes, the servers that may take over the node's data in a failover; the drain then continues there. */
   drainedServers: Schema.optionalKey(Schema.Array(Schema.Struct({ node: NodeId, servers: Servers }))),
-  /** Shards that are to run on one node. */
+  /** Shards that must run on a given node. */
   pins: Schema.Array(Schema.Struct({ ...Pinned, node: NodeId })),
-  /** Nothing is moved to even out the load; null when nothing is paused. The time is for people: it is by the clock of the node that asked. */
+  /** Balancing is paused; null if it is not. The time is only for display, because it comes from the clock of the node that requested the pause. */
   paused: Schema.NullOr(Schema.Struct({ untilMillis: Schema.Natural })),
   /** The latest decisions that changed something, newest last. */
   record: Record
 })
-/** Everything that operators decided and have not taken back. Times are ms since 1970. */
+/** All decisions of operators that are still in force. Times are ms since 1970. */
 export type Decided = typeof Decided.Type
 
-/** What is decided is not known now, or a decision was not confirmed in time: it may still count. Ask again. */
+/** The decisions cannot be read now, or a decision was not confirmed in time and may still take effect. Try again. */
 export class DecisionsUnavailable extends Schema.TaggedError<DecisionsUnavailable>()("DecisionsUnavailable", {
   detail: Schema.String
 }) {
@@ -91,7 +91,7 @@ export class DecisionsUnavailable extends Schema.TaggedError<DecisionsUnavailabl
   }
 }
 
-/** A decision was refused, and nothing has changed; repeated it would be refused again. */
+/** A decision was refused, and nothing has changed. Retrying it would fail again. */
 export class DecisionRefused extends Schema.TaggedError<DecisionRefused>()("DecisionRefused", {
   detail: Schema.String,
   /** The current version, if a batch was refused because it expected another. */
@@ -102,23 +102,26 @@ export class DecisionRefused extends Schema.TaggedError<DecisionRefused>()("Deci
   }
 }
 
-/** What operators decided, the same on every node. A pause that has ended is not shown. */
+/** The operators' decisions, the same on every node. An expired pause is not shown. */
 export class Decisions extends Context.Service<
   Decisions,
   {
-    /** What is decided as of now. */
+    /** The current decisions. */
     readonly read: Effect.Effect<Decided, DecisionsUnavailable>
-    /** Decides, and returns what is decided then; it is confirmed. */
+    /** Makes a decision, and returns all decisions once it is confirmed. */
     decide(decision: Decision): Effect.Effect<Decided, DecisionsUnavailable | DecisionRefused>
     /** Like `decide`, in one write: all of the batch takes effect or none of it, also after `DecisionsUnavailable`. Absent where that is impossible. */
     decideAll?(batch: DecisionBatch): Effect.Effect<Decided, DecisionsUnavailable | DecisionRefused>
-    /** What this node knows to be decided, then every change; a slow reader may miss all but the latest. Nothing is decided until it has heard. */
+    /**
+     * The decisions that this node knows, then every change; a slow reader may see only the latest. They are empty until this node has
+     * received them.
+     */
     readonly changes: Stream.Stream<Decided>
     /** Each decision that changed something since this service started, as far as the record keeps them; absent where that is not known. */
     readonly decisionsMade?: Stream.Stream<Decision>
     /**
-     * Replaces the stored intent of a long operation by what `next` makes of it, and returns that once it is confirmed; null stands for none.
-     * Works at the leader only, and is not spread to other nodes. Absent where intents are not kept.
+     * Replaces the stored intent of a long operation with the result of `next`, and returns it once it is confirmed; null means none. It
+     * works only on the leader, and the intent is not published to other nodes. Absent if the layer stores no intents.
      */
     changeIntent?(
       name: string,
@@ -126,7 +129,7 @@ export class Decisions extends Context.Service<
     ): Effect.Effect<Schema.Json, DecisionsUnavailable | DecisionRefused>
   }
 >()("@coterie/rebalancer/Decisions") {
-  /** Decisions of this process, forgotten with it: for tests and for a single node. */
+  /** In-memory decisions that are lost when the process ends, for tests and for a single node. */
   static readonly layerMemory: Layer.Layer<Decisions> = Layer.effect(
     Decisions,
     Effect.map(SubscriptionRef.make<Decided>(nothingDecided), (decided) => ({

@@ -1,11 +1,11 @@
-/** The election gate port: no sweep while a group is between leaders, as its load and its leader are about to change. */
+/** The election gate port. It holds sweeps back while a group is between leaders, because its load and its leader are about to change. */
 import { ConsensusGroups } from "@coterie/election"
 import { Context, Effect, Layer } from "effect"
 
 /** A group that holds sweeps back. */
 export interface ElectingGroup {
   readonly group: string
-  /** Why, in one clause for a person. */
+  /** The reason, as a readable clause. */
   readonly detail: string
 }
 
@@ -25,7 +25,7 @@ export class ElectionGate extends Context.Service<
     anyGroupElecting: Effect.undefined
   })
 
-  /** Asks the engine about each of its groups; one that cannot be read counts as electing, because nothing says that it is not. */
+  /** Asks the engine about each of its groups. To be safe, a group that cannot be read counts as electing. */
   static readonly layerConsensusGroups: Layer.Layer<ElectionGate, never, ConsensusGroups> = Layer.effect(
     ElectionGate,
     Effect.map(ConsensusGroups, (groups) => ({

@@ -1,8 +1,8 @@
 /**
- * `Decisions` that the elected leader keeps in its note. Any node asks the leader; only the leader changes anything, and tells all nodes.
- * The leader also ends a pause, by its monotonic clock. Time without a leader does not count.
+ * `Decisions` that the elected leader stores in its note. Any node can send a request to the leader, which alone makes changes and
+ * publishes them. The leader also ends a pause, by its monotonic clock; time without a leader does not count.
  *
- * Provide `VotersNote` with `LeasedQuorumElection`, `StoreNote` with `LeaseElection`.
+ * Provide `VotersNote` with `LeasedQuorumElection`, or `StoreNote` with `LeaseElection`.
  */
 import { askLeader, Election, type NoLeader } from "@coterie/election"
 import { monotonicMillis, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
@@ -31,7 +31,7 @@ import { readOverrides } from "./overrides/overridesText.ts"
 
 /** Decisions in the leader's note. */
 export const LeaderDecisions = {
-  /** Takes part until its scope closes. An election without fencing tokens is a defect, `OptionInvalid`. */
+  /** Takes part until its scope closes. An election without fencing tokens is a defect (`OptionInvalid`). */
   layer: Layer.effect(
     Decisions,
     Effect.suspend(() => make())

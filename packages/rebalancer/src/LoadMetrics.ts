@@ -35,7 +35,7 @@ export const LoadSnapshot = Schema.Array(LoadRecord).check(
   )
 )
 
-/** No trustworthy snapshot could be had; the next sweep asks again. */
+/** No trustworthy snapshot is available. The next sweep tries again. */
 export class LoadMetricsUnavailable extends Schema.TaggedError<LoadMetricsUnavailable>()(
   "LoadMetricsUnavailable",
   { detail: Schema.String }
@@ -53,7 +53,7 @@ export class LoadMetrics extends Context.Service<
     readonly snapshot: Effect.Effect<ReadonlyArray<LoadRecord>, LoadMetricsUnavailable>
   }
 >()("@coterie/rebalancer/LoadMetrics") {
-  /** Takes snapshots from a source that is not trusted: what it returns is checked against `LoadSnapshot`, what it throws is typed. */
+  /** Takes snapshots from an untrusted source. Its results are checked against `LoadSnapshot`, and what it throws becomes a typed error. */
   static readonly layerFrom = <E>(source: Effect.Effect<unknown, E>): Layer.Layer<LoadMetrics> =>
     Layer.succeed(LoadMetrics, {
       snapshot: source.pipe(

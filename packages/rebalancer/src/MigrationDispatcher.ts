@@ -1,11 +1,11 @@
-/** The migration dispatcher port: it carries a planned move out. */
+/** The migration dispatcher port, which carries out planned moves. */
 import { NodeId } from "@coterie/membership"
 import { Context, Effect, Layer, Schema } from "effect"
 
 import { ControlStore, updateControlState } from "./ControlStore.ts"
 import { applyMove } from "./core/controlState.ts"
 
-/** A decision to move the lead of a shard's group to another node. */
+/** A decision to move the leader of a shard's group to another node. */
 export const PlannedMove = Schema.Struct({
   shard: Schema.Natural,
   /** The node that leads the group when the move is planned. */
@@ -13,13 +13,13 @@ export const PlannedMove = Schema.Struct({
   target: NodeId,
   /** The group that serves the shard; the shard itself where shards have no groups. */
   group: Schema.Natural,
-  /** `leader` hands the lead to a node that has a copy, `replica` moves a copy. Left out where only leads move. */
+  /** `leader` hands leadership to a node that has a replica, and `replica` moves a replica. Absent if only leaders move. */
   kind: Schema.optionalKey(Schema.Literals(["leader", "replica"]))
 })
-/** A decision to move the lead of a shard's group to another node. */
+/** A decision to move the leader of a shard's group to another node. */
 export type PlannedMove = typeof PlannedMove.Type
 
-/** The move was not carried out; the next sweep plans anew. */
+/** The move was not carried out. The next sweep plans again. */
 export class DispatchFailed extends Schema.TaggedError<DispatchFailed>()("DispatchFailed", {
   move: PlannedMove,
   detail: Schema.String,
@@ -39,8 +39,8 @@ export class MigrationDispatcher extends Context.Service<
     /** Carries the move out and returns when it is done. Fails with `DispatchFailed`; several moves may run at once. */
     dispatch(move: PlannedMove): Effect.Effect<void, DispatchFailed>
     /**
-     * Carries all moves of a sweep out, for engines that move many shards by one command, and returns those that failed. Without it
-     * `dispatch` is called for each.
+     * Carries out all moves of a sweep, for engines that move many shards with one command, and returns those that failed. Without it,
+     * `dispatch` is called for each move.
      */
     dispatchAll?(moves: ReadonlyArray<PlannedMove>): Effect.Effect<ReadonlyArray<DispatchFailed>>
   }

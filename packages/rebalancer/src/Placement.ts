@@ -1,9 +1,9 @@
-/** The placement port: who owns which shard, and how busy everybody is. It is read only; `MigrationDispatcher` changes what it shows. */
+/** The placement port: which node owns each shard, and how busy each node is. It is read-only; `MigrationDispatcher` makes the changes. */
 import { Context, type Effect, Schema } from "effect"
 
 import type { ClusterSnapshot } from "./core/planner/snapshot.ts"
 
-/** Nobody could say who owns what; the next sweep asks again. */
+/** The owners of the shards cannot be read. The next sweep tries again. */
 export class PlacementUnavailable extends Schema.TaggedError<PlacementUnavailable>()("PlacementUnavailable", {
   detail: Schema.String
 }) {
@@ -12,11 +12,11 @@ export class PlacementUnavailable extends Schema.TaggedError<PlacementUnavailabl
   }
 }
 
-/** What a planner plans from, as the engine or the owners themselves tell it. */
+/** The planner's input, as the engine or the owners themselves report it. */
 export class Placement extends Context.Service<
   Placement,
   {
-    /** The shards with their owners and loads, as of now. Fails with `PlacementUnavailable`. */
+    /** The shards with their current owners and loads. Fails with `PlacementUnavailable`. */
     readonly read: Effect.Effect<ClusterSnapshot, PlacementUnavailable>
     /** The dimension `cpu` only compares shards, and does not tell how busy a node is. `backpressureCpu` cannot use it. */
     readonly isCpuRelative?: boolean

@@ -1,4 +1,4 @@
-/** The planner port: from who owns what, and how busy it is, to the moves that are worth making. */
+/** The planner port. Given the owners and loads of the shards, it finds the moves that are worth making. */
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Context, Effect, Layer, Schema } from "effect"
 
@@ -33,9 +33,11 @@ export class Planner extends Context.Service<
   }
 >()("@coterie/rebalancer/Planner") {
   /**
-   * The planner of choice. It balances each kind of load by itself, keeps constraints, moves little, says why for every move and every node
-   * that stays hot, and remembers readings, so that noise moves nothing: give one planner one cluster, a snapshot per round. A value outside
-   * its range is a defect: decode options from outside with `PlannerOptions`. From 10,000 shards on it plans in a worker thread.
+   * The recommended planner. It balances each kind of load separately, respects constraints, moves little, and explains every move and
+   * every node that stays hot. From 10,000 shards on, it plans in a worker thread.
+   *
+   * It averages the readings so that noise causes no moves, so use one planner per cluster and give it one snapshot per round. A value
+   * outside its range is a defect: decode untrusted options with `PlannerOptions`.
    */
   static readonly layer = (options: PlannerOptionsInput = {}): Layer.Layer<Planner> =>
     Layer.effect(
@@ -43,7 +45,7 @@ export class Planner extends Context.Service<
       Effect.suspend(() => makePlanner(PlannerOptions.make(options)))
     )
 
-  /** The rule of the `nodedbCompat` policy: it compares one number per node and does not ask what a move improves. */
+  /** The rule of the `nodedbCompat` policy. It compares one score per node, and does not check whether a move is an improvement. */
   static readonly layerNodedbCompat = (options: Omit<LoadPlanOptions, "weights">): Layer.Layer<Planner> =>
     Layer.succeed(Planner, {
       plan: (snapshot) =>

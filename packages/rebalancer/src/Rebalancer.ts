@@ -1,8 +1,8 @@
 /**
- * The rebalancer port: sweeps that compare the nodes' loads and move the lead of shards from hot nodes to cold ones.
+ * The rebalancer port. Each sweep compares the nodes' loads, and moves the leaders of shards from hot nodes to cold ones.
  *
- * Only one node of a cluster should run it, or every move is dispatched several times: `election.whileLeader(rebalancer.run())`.
- * A layer that is built with `Decisions` at hand starts no move to a drained node, and in a pause only moves that empty a node.
+ * Run it on only one node of a cluster, or every move is dispatched several times: `election.whileLeader(rebalancer.run())`. If `Decisions`
+ * is provided, it starts no move to a drained node, and during a pause only moves that empty a node.
  */
 import { checkOptions } from "@coterie/membership/options"
 import { Context, DateTime, Duration, Effect, Latch, Layer, Option, PubSub, Semaphore, Stream } from "effect"
@@ -34,29 +34,29 @@ export class Rebalancer extends Context.Service<
   {
     /** The options in force, every default filled in. */
     readonly options: RebalancerOptions
-    /** Sweeps now, after a sweep that is under way, and returns what was decided. Dispatches are not waited for. */
+    /** Runs a sweep now, after any sweep in progress, and returns its decision. It does not wait for the moves. */
     readonly sweepOnce: Effect.Effect<SweepDecision>
-    /** Asks the running loop for one sweep as soon as possible; kicks that come before it starts are one kick. Never waits. */
+    /** Asks the running loop to sweep as soon as possible. Kicks that arrive before that sweep starts are merged. Never waits. */
     readonly kick: Effect.Effect<void>
     /**
-     * Sweeps every interval and after kicks until the signal completes, in whatever way: a signal that fails shuts down too. The sweep
-     * under way is finished first. Without a signal it runs until interrupted, as by a lost leadership; that interrupts the moves under way too.
-     * A second `run` waits for the first to end.
+     * Sweeps at every interval and after kicks, until the signal completes or fails. A sweep in progress is finished first. Without a
+     * signal, it runs until it is interrupted, as when leadership is lost; that also interrupts the moves in progress. A second `run` waits
+     * for the first to end.
      */
     run(shutdown?: Effect.Effect<unknown, unknown>): Effect.Effect<void>
-    /** The last plan over a control store, or undefined while no sweep came that far. */
+    /** The last plan over a control store, or undefined until a sweep has made one. */
     readonly lastPlan: Effect.Effect<LoadPlan | undefined>
-    /** The last plan of any planner with the snapshot behind it; undefined while no sweep came that far. */
+    /** The last plan of any planner, with its snapshot. Undefined until a sweep has made one. */
     readonly lastDecided?: Effect.Effect<DecidedPlan | undefined>
     /** The last `options.history` decisions, newest last. */
     readonly recent: Effect.Effect<ReadonlyArray<SweepDecision>>
-    /** Decisions from now on; a reader that is slower than `options.history` decisions loses the oldest and never blocks a sweep. */
+    /** Decisions from now on. A reader that falls more than `options.history` decisions behind loses the oldest, and never blocks a sweep. */
     readonly decisions: Stream.Stream<SweepDecision>
   }
 >()("@coterie/rebalancer/Rebalancer") {
   /**
-   * A rebalancer over a control store, by the rules of `nodedbCompat`; it waits to be asked. A wrong option is a defect, `OptionInvalid`:
-   * decode options from outside with `RebalancerOptions`.
+   * A rebalancer over a control store, with the rules of `nodedbCompat`. It is idle until you call `run` or `sweepOnce`. An invalid option
+   * is a defect (`OptionInvalid`): decode untrusted options with `RebalancerOptions`.
    */
   static readonly layer = (
     options: RebalancerOptionsInput = {}
@@ -71,9 +71,9 @@ export class Rebalancer extends Context.Service<
     )
 
   /**
-   * A rebalancer over any placement and with any planner, which also limits how much moves in a sweep; it waits to be asked.
-   * `backpressureCpu`, `maxMovesTotal` and `maxMovesPerGroup` have no default here: left out, they are `Infinity`. `weights` and
-   * `imbalanceThresholdPercent` belong to the other rule, and get a warning.
+   * A rebalancer over any placement and with any planner; the planner also limits how much a sweep moves. It is idle until you call `run`
+   * or `sweepOnce`. `backpressureCpu`, `maxMovesTotal` and `maxMovesPerGroup` default to `Infinity` here. `weights` and
+   * `imbalanceThresholdPercent` apply only to `nodedbCompat`, and cause a warning.
    */
   static readonly layerPlacement = (
     options: RebalancerOptionsInput = {}

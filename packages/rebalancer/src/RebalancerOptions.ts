@@ -50,7 +50,7 @@ export const RebalancerOptions = Schema.Struct({
   weights: withDefault(LoadWeights, LoadWeights.make({})),
   /** How long a sweep waits for each of its sources, such as the placement. 10 ms to 1 hour, default 10 s. */
   readTimeout: withDefault(durationBetween(Duration.millis(10), Duration.hours(1)), Duration.seconds(10)),
-  /** Maximum number of moves under way. Further moves are refused and counted. 1 to 100,000, default 256. */
+  /** Maximum number of moves in progress. Further moves are refused and counted. 1 to 100,000, default 256. */
   maxMovesPending: withDefault(countBetween(1, 100_000), 256),
   /** How many decisions are kept for `recent` and for a slow reader of `decisions`. 1 to 100,000, default 1000. */
   history: withDefault(countBetween(1, 100_000), 1000)

@@ -1,8 +1,9 @@
 /**
  * The routing port: where a shard is served, as this node sees it.
  *
- * A local view of the control store's table with leader hints of its own: doubting a member forgets it as a leader at once, without a write
- * to the store. A hint may be wrong or missing; a client that is refused learns the leader from the refusal and retries once.
+ * It is a local view of the control store's table, with its own leader hints. When a member becomes suspect, its hints are dropped
+ * immediately, without a write to the store. A hint may be wrong or missing: a client that is refused learns the leader from the refusal,
+ * and retries once.
  */
 import { Membership, type MembershipChange, type NodeId } from "@coterie/membership"
 import { Context, Effect, Layer, Ref, Schema, Stream } from "effect"
@@ -36,7 +37,7 @@ export class Routing extends Context.Service<
     locate(shard: number): Effect.Effect<MappedShard, ShardNotMapped>
     /** Finds the shard of a collection. Fails with `ShardNotMapped`. */
     locateCollection(name: string): Effect.Effect<MappedShard, ShardNotMapped>
-    /** Remembers who leads a group, as told by a node that does not. An unknown group is ignored. */
+    /** Remembers a group's leader, as reported by a follower. An unknown group is ignored. */
     learnLeader(group: number, leader: NodeId): Effect.Effect<void>
   }
 >()("@coterie/rebalancer/Routing") {

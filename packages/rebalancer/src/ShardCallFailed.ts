@@ -4,13 +4,13 @@ import { Schema } from "effect"
 /** Longest part of a key that the message shows. */
 const keyLengthMax = 100
 
-/** A call to the owner of a key has no answer. `outcome` says whether its handler ran. */
+/** A call to the owner of a key got no response. `outcome` says whether its handler ran. */
 export class ShardCallFailed extends Schema.TaggedError<ShardCallFailed>()("ShardCallFailed", {
   /** Name of the shards. */
   name: Schema.String,
   key: Schema.String,
   shard: Schema.Int,
-  /** `noOwner`: nobody took the question, so it may be asked again. `noAnswer`: its work may have been done, in part or in full. */
+  /** `noOwner`: no owner accepted the request, so it is safe to repeat. `noAnswer`: the handler may have run, in part or in full. */
   reason: Schema.Literals(["noOwner", "noAnswer"]),
   /** The cause, for programs; docs/reference/shard-calls.md lists the codes. Every failure of a call has one. */
   code: Schema.optionalKey(

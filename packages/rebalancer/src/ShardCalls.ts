@@ -1,4 +1,4 @@
-/** `Shards.call` and `ShardLease.answer` with your own types for questions, answers and errors. */
+/** `Shards.call` and `ShardLease.answer` with your own types for requests, responses and errors. */
 import type { Effect, Schema, Scope } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
@@ -7,15 +7,15 @@ import { type AnswerOptions, ShardLease, type ShardQuestion } from "./ShardLease
 import { Shards } from "./Shards.ts"
 import type { ShardCallOptions } from "./ShardsService.ts"
 
-/** Both ends of the calls to one kind of shards. `Asked` differs from `Question` when a schema transforms questions. */
+/** Both ends of the calls to one kind of shards. `Asked` differs from `Question` when a schema transforms requests. */
 export interface ShardCalls<Question, Answer, Failure = never, Asked = Question> {
-  /** Asks the owner of the key. When the handler fails or dies, the outcome is `failed`, and `error` is a copy of its error or defect. */
+  /** Calls the owner of the key. When the handler fails or dies, the outcome is `failed`, and `error` is a copy of its error or defect. */
   readonly call: (
     key: string,
     question: Asked,
     options?: ShardCallOptions
   ) => Effect.Effect<Answer, ShardCallFailure<Failure | Error>, Shards>
-  /** Answers the calls to this shard until the scope closes. */
+  /** Handles the calls to this shard until the scope closes. */
   readonly answer: <R>(
     handler: (asked: ShardQuestion<Question>) => Effect.Effect<Answer, Failure, R>,
     options?: Pick<AnswerOptions, "oneAtATime">
@@ -24,7 +24,7 @@ export interface ShardCalls<Question, Answer, Failure = never, Asked = Question>
 
 /** Typed calls. */
 export const ShardCalls = {
-  /** Names the types. The optional Standard Schema checks each question at the owner. */
+  /** Names the types. The optional Standard Schema checks each request at the owner. */
   make: <Question, Answer, Failure = never, Asked = Question>(
     options: { readonly schema?: StandardSchemaV1<Asked, Question> | undefined } = {}
   ): ShardCalls<Question, Answer, Failure, Asked> => {

@@ -1,7 +1,7 @@
 /**
- * The port to where every shard of the cluster is, since when and why. Any process may ask; the coordinator answers.
+ * The port that reports where every shard of the cluster is, since when, and why. Any process may query it, and the coordinator responds.
  *
- * To look up the owner of a key use `Shards.ownerOf`, which needs no network.
+ * To look up the owner of a key, use `Shards.ownerOf`, which needs no network.
  */
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
@@ -23,17 +23,17 @@ import type {
 export class ShardDirectory extends Context.Service<
   ShardDirectory,
   {
-    /** All names that processes run shards of. */
+    /** The names of all kinds of shards that processes run. */
     readonly spaces: Effect.Effect<ReadonlyArray<ShardSpace>, DirectoryUnavailable>
-    /** The shards of one name, in parts. */
+    /** The shards of one name, in pages. */
     list(selection: ShardSelection): Effect.Effect<ShardList, DirectoryUnavailable | ShardsUnknown>
     /** Why a shard is where it is. */
     explain(wanted: ShardWanted): Effect.Effect<ExplainedShard, DirectoryUnavailable | ShardsUnknown>
   }
 >()("@coterie/rebalancer/ShardDirectory") {
   /**
-   * Asks the coordinator, and coordinates the shards of all processes whenever this node leads, also if it runs none itself; processes renew their
-   * leases every `interval` then, by default 1 s. An election without fencing tokens is a defect, `OptionInvalid`.
+   * Queries the coordinator. Whenever this node leads, it coordinates the shards of all processes, even if it runs none itself; they then
+   * renew their leases every `interval`, by default 1 s. An election without fencing tokens is a defect (`OptionInvalid`).
    */
   static readonly layer = (
     options: { readonly interval?: TimeInput } = {}

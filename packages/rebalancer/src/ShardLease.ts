@@ -1,8 +1,8 @@
 /**
- * What the work of one shard may ask of the ownership that it relies on; the shape of `LeaderLease`.
+ * The ownership that a shard's work relies on, in the same shape as `LeaderLease`. `Shards` provides it to `run`.
  *
- * `Shards` provides it to `run`. Work is interrupted when its shard leaves, but a process that stood still learns of that late: ask `check` right
- * before an effect that only the owner may have, and give the resource `token` so that it can refuse what comes too late.
+ * Work is interrupted when its shard leaves, but a process that was paused notices that late. So call `check` right before an action that
+ * only the owner may take, and pass `token` to the resource so that it can reject late writes.
  */
 import { Context, type Duration, Effect, Schema, type Scope, type Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
@@ -31,7 +31,7 @@ export interface ShardCall<Question = Schema.Json> extends ShardQuestion<Questio
 
 /** The second argument of `answer`. */
 export interface AnswerOptions {
-  /** With Effect: a Standard Schema that every question must pass. The handler gets its output. `runShards` has its own option `schema`. */
+  /** With Effect: a Standard Schema that every request must pass. The handler gets its output. `runShards` has its own option `schema`. */
   readonly schema?: StandardSchemaV1 | undefined
   /**
    * Runs the calls of each key one after another. A handler's call to its own key is refused, and handlers that call each other's keys time out.
@@ -40,21 +40,22 @@ export interface AnswerOptions {
   readonly oneAtATime?: boolean | undefined
 }
 
-/** One ownership of a shard by this process, from its start to its end. */
+/** One period in which this process owns a shard. */
 export class ShardLease extends Context.Service<
   ShardLease,
   {
-    /** Number of the shard, from 0 on. */
+    /** The number of the shard, starting at 0. */
     readonly shard: number
-    /** Fencing token: higher than that of every owner that the shard had before. */
+    /** The fencing token, which is higher than that of every earlier owner of the shard. */
     readonly token: number
     /** Fails once this ownership has ended, decided by the clock at the moment of the call. */
     readonly check: Effect.Effect<void, ShardLost>
     /** How long this ownership lasts unless it is renewed: zero once it ended. */
     readonly remaining: Effect.Effect<Duration.Duration>
     /**
-     * Answers what `Shards.call` asks about this shard's keys, until the scope closes. Before the shard leaves, questions under way are
-     * answered, and later ones wait for the next owner. A shard has one handler; the latest counts. It is interrupted when its caller gives up.
+     * Handles `Shards.call` for this shard's keys until the scope closes. Before the shard leaves, requests in progress are completed, and
+     * later ones wait for the next owner. A shard has one handler: the latest one registered. The handler is interrupted when its caller
+     * gives up.
      */
     answer<R>(
       handler: (asked: ShardQuestion) => Effect.Effect<Schema.Json, never, R>,
@@ -69,7 +70,7 @@ export class ShardLease extends Context.Service<
     readonly leaving?: Effect.Effect<void>
   }
 >()("@coterie/rebalancer/ShardLease") {
-  /** Returns when the shard begins to leave, before its calls are waited for. A handler that waits for news should answer then. */
+  /** Returns when the shard begins to leave, before its calls are waited for. A handler that waits for news should respond then. */
   static readonly leaving: Effect.Effect<void, never, ShardLease> = ShardLease.use(
     (lease) => lease.leaving ?? Effect.never
   )

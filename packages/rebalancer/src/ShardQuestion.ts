@@ -1,4 +1,4 @@
-/** What the owner of a key is asked, by a call or by a subscription. */
+/** The request that a call or a subscription sends to the owner of a key. */
 import type { NodeId } from "@coterie/membership"
 import type { TimeInput } from "@coterie/membership/options"
 import type { Schema } from "effect"

@@ -1,4 +1,4 @@
-/** What a read at a copy of a shard's state takes, gives and fails with. */
+/** The options, result and errors of a read at a copy of a shard's state. */
 import type { ReadLevel } from "@coterie/election"
 import type { NodeId } from "@coterie/membership"
 import type { TimeInput } from "@coterie/membership/options"
@@ -29,7 +29,7 @@ export interface ShardRead<Answer = Schema.Json> {
 /** Longest part of a key that the message shows. */
 const keyLengthMax = 100
 
-/** A read has no answer. It changed nothing, so it is safe to repeat. */
+/** A read got no response. It changed nothing, so it is safe to repeat. */
 export class ShardReadFailed extends Schema.TaggedError<ShardReadFailed>()("ShardReadFailed", {
   /** Name of the shards. */
   name: Schema.String,

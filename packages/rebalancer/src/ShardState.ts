@@ -1,11 +1,12 @@
 /**
  * State that a shard keeps in memory, and that other processes keep copies of.
  *
- * The user's database is the only truth. Every copy follows the database by `catchUp`, also the owner's, so a copy holds committed data only.
+ * The user's database is the only source of truth. Every copy follows the database through `catchUp`, even the owner's, so a copy holds
+ * only committed data.
  */
 import { type Effect, Schema, type Scope } from "effect"
 
-/** A copy could not catch up: `catchUp` failed or hung, or the copy was thrown away meanwhile. A write before it stays committed. */
+/** A copy could not catch up: `catchUp` failed or hung, or the copy was dropped meanwhile. A write before it stays committed. */
 export class CatchUpFailed extends Schema.TaggedError<CatchUpFailed>()("CatchUpFailed", {
   /** Name of the shards. */
   name: Schema.String,
@@ -30,7 +31,7 @@ export interface ShardState<State, R = never> {
   open(shard: number): Effect.Effect<State, unknown, R | Scope.Scope>
   /**
    * Applies all that was committed before this call, and returns the position: a number that never falls. State changes nowhere else.
-   * `"reopen"` throws the state away and opens it anew.
+   * `"reopen"` throws the state away and opens it again.
    */
   catchUp(state: State, shard: number): Effect.Effect<number | "reopen", unknown, R>
   /** Makes the database refuse writes with a lower token. A new owner runs it before its last `catchUp`. */

@@ -1,4 +1,4 @@
-/** Streams from the owner of a key to any process, with your own types for questions, items and errors. */
+/** Streams from the owner of a key to any process, with your own types for requests, items and errors. */
 import { Effect, type Scope, Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
@@ -7,7 +7,7 @@ import { ShardLease } from "./ShardLease.ts"
 import type { ShardStreamOptions, ShardSubscription } from "./ShardQuestion.ts"
 import { Shards } from "./Shards.ts"
 
-/** Both ends of the streams of one kind of shards. `Asked` differs from `Question` when a schema transforms questions. */
+/** Both ends of the streams of one kind of shards. `Asked` differs from `Question` when a schema transforms requests. */
 export interface ShardStreams<Question, Item, Failure = never, Asked = Question> {
   /** The items of the key's owner, in order. When the shard moves, the stream opens again at the next owner. It fails as a call does. */
   readonly subscribe: (
@@ -25,7 +25,7 @@ const unsupported = Effect.die(new Error("this layer of Shards has no streams"))
 
 /** Typed streams. */
 export const ShardStreams = {
-  /** Names the types. The optional Standard Schema checks each question at the owner. */
+  /** Names the types. The optional Standard Schema checks each request at the owner. */
   make: <Question, Item, Failure = never, Asked = Question>(
     options: { readonly schema?: StandardSchemaV1<Asked, Question> | undefined } = {}
   ): ShardStreams<Question, Item, Failure, Asked> => {

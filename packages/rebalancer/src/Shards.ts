@@ -1,8 +1,8 @@
 /**
- * Work that runs in exactly one process: a fixed number of shards, each owned by one process of the cluster, and who owns which.
+ * Work that runs in exactly one process. There is a fixed number of shards, and each is owned by one process of the cluster.
  *
- * `run` starts in a process once it owns a shard, and is interrupted before anybody else gets it. Keys such as `room-17` are spread over the
- * shards; every process knows who owns a key, and asks there.
+ * `run` starts in a process once it owns a shard, and is interrupted before another process gets the shard. Keys such as `room-17` are
+ * hashed to shards. Every process knows the owner of each key, and can call it.
  */
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
@@ -19,7 +19,7 @@ import type { CodeNeeds, ShardCode } from "./standbys/hostWork.ts"
 /** The shards of one name, as this process sees them. */
 export class Shards extends Context.Service<Shards, ShardsService>()("@coterie/rebalancer/Shards") {
   /**
-   * Runs shards together with all other processes of the cluster that have a layer of this name. A wrong option is a defect, `OptionInvalid`.
+   * Runs shards together with all other processes of the cluster that have a layer of this name. An invalid option is a defect (`OptionInvalid`).
    */
   static readonly layer: {
     <State, R = never, R2 = never>(
@@ -32,7 +32,7 @@ export class Shards extends Context.Service<Shards, ShardsService>()("@coterie/r
       Effect.map(makeClusterShards(options), ({ shards }) => shards)
     )
 
-  /** Owns all shards at once, in this process alone: for tests and development. A wrong option is a defect, `OptionInvalid`. */
+  /** Owns all shards at once, in this process alone: for tests and development. An invalid option is a defect (`OptionInvalid`). */
   static readonly layerLocal: {
     <State, R = never, R2 = never>(
       options: Pick<StatefulShardsOptions<State, R, R2>, "name" | "shards" | "state" | "run">
@@ -42,8 +42,8 @@ export class Shards extends Context.Service<Shards, ShardsService>()("@coterie/r
     Layer.effect(Shards, makeLocalShards(options))
 
   /**
-   * Asks the nearest copy of a key's shard that is fresh enough for the level; `read` of the option `state` answers. The type of the answer is your
-   * promise. Fails with `ShardReadFailed`, and may always be repeated.
+   * Reads from the nearest copy of a key's shard that is fresh enough for the level. `read` of the option `state` produces the result,
+   * whose type is not checked. Fails with `ShardReadFailed`, and is always safe to repeat.
    */
   static readonly read = <Answer = Schema.Json>(
     key: string,

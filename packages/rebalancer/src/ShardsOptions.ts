@@ -30,7 +30,7 @@ const Load = Schema.declare(
   { expected: `"calls", "count" or a function` }
 )
 
-/** What this process takes part with, and how long things take. */
+/** How this process takes part, and the timing. */
 export const ShardsOptions = Schema.Struct({
   ...shardSetOptions,
   /** How much this process can carry compared with the others, above 0 and up to 1000. Default 1. */
@@ -53,8 +53,8 @@ export const ShardsOptions = Schema.Struct({
    */
   interval: duration("1 second"),
   /**
-   * How long a silent process keeps its shards. Before you change the length of the leases, restart all processes with `wait` set to the longer
-   * length. Default: the length of a lease.
+   * How long an unreachable process keeps its shards. Before you change the length of the leases, restart all processes with `wait` set to
+   * the longer length. Default: the length of a lease.
    */
   wait: Schema.optionalKey(Time),
   /** With `state`: how many other processes keep a copy of each shard, 0 to 10. The largest number among the processes counts. Default 0. */

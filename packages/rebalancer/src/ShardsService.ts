@@ -1,4 +1,4 @@
-/** The operations of `Shards` and their types. They stand apart from the service so that its layers need not import it. */
+/** The operations of `Shards` and their types. They are separate from the service so that its layers need not import it. */
 import type { NodeId } from "@coterie/membership"
 import type { TimeInput } from "@coterie/membership/options"
 import type { Effect, Schema, Stream } from "effect"

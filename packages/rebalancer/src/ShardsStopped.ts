@@ -1,4 +1,4 @@
-/** Why `ready` will never come. */
+/** The error of `ready` when the process stops first. */
 import { Schema } from "effect"
 
 /** This process has stopped taking part in the shards. */

@@ -1,7 +1,7 @@
 /**
  * Shards for programs that do not use Effect: an async function that runs for each shard, in one process at a time.
  *
- * Options name the place where the processes meet, and nothing else is to be assembled; it is `Shards.layer` all the same.
+ * The options say how the processes find each other, and nothing else needs to be set up. It is built on `Shards.layer`.
  */
 import { layerLogger } from "@coterie/election/lead/programLogger"
 import { untilProcessStops } from "@coterie/election/lead/untilProcessStops"
@@ -45,13 +45,13 @@ export type RunShardsOptions<
   Answers = never
 > = OptionsInput<typeof RunOptions> &
   ProgramOptions<Question, Asked> & {
-    /** The types of questions, answers and failures, in place of type arguments. Its value is ignored. */
+    /** The types of requests, responses and errors, in place of type arguments. Its value is ignored. */
     readonly types?: ShardTypes<Question, Answer, Failure, Answers> | undefined
     /** State that each shard keeps in memory. It allows at most 4,096 shards. In TypeScript, write it before `run`. */
     readonly state?: StateOptions<State, ReadQuestion, ReadAnswer> | undefined
     /**
-     * The work of one shard. It may return early: the shard stays, and its handlers go on answering. If it throws, it starts again after a pause that
-     * grows from 1 s to 1 min. Without `run`, this process owns no shards, but can call their owners.
+     * The work of one shard. It may return early: the shard stays, and its handlers keep running. If it throws, it starts again after a
+     * pause that grows from 1 s to 1 min. Without `run`, this process owns no shards, but can call their owners.
      */
     readonly run?: RunFunction<Question, Answer, State, Answers> | undefined
     /** Hands all shards over when it is aborted. Without it, SIGTERM and SIGINT hand them over and then end the process. */
@@ -92,10 +92,10 @@ const endShare = 1.97
 const quietTime = "2 seconds"
 
 /**
- * Takes part, and resolves when other processes can reach this one. Wrong options and a port that cannot be opened reject the promise.
+ * Joins the cluster, and resolves once other processes can reach this one. Rejects if an option is invalid or the port cannot be opened.
  *
- * The type arguments are what handlers get, return and throw, and what callers pass if `schema` transforms it; then the state of a shard, and what its `read` gets and returns.
- * The option `types` names the first three and leaves the rest to be inferred.
+ * The type arguments are, in order: what handlers receive, return and throw; what callers pass if `schema` transforms it; the state of a
+ * shard; and what its `read` receives and returns. The option `types` names the first three, and lets the rest be inferred.
  */
 export const runShards = async <
   Question = Schema.Json,

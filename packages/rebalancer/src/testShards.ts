@@ -79,7 +79,7 @@ export interface TestShards<
   readonly stop: () => Promise<void>
 }
 
-/** Starts the hosts, and resolves when every shard runs. Wrong options reject the promise. The type arguments are those of `runShards`. */
+/** Starts the hosts, and resolves when every shard runs. Rejects if an option is invalid. The type arguments are those of `runShards`. */
 export const testShards = async <
   Question = Schema.Json,
   Answer = Schema.Json,

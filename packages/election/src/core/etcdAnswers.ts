@@ -1,8 +1,8 @@
 /**
- * What the HTTP answers of etcd's JSON gateway mean. The gRPC code and the message in the body tell, not the HTTP status: etcd 3.4 says 412
- * where 3.5 says 400, and 3.4 has an `error` field beside `message`.
+ * Interprets the responses of etcd's JSON gateway. It goes by the gRPC code and the message in the body, not by the HTTP status: etcd 3.4
+ * returns 412 where 3.5 returns 400, and 3.4 has an `error` field beside `message`.
  *
- * Read in etcd 3.4 to 3.7-dev, measured on 3.4.23 and 3.5.16.
+ * Based on the source of etcd 3.4 to 3.7-dev, and tested on 3.4.23 and 3.5.16.
  */
 
 /** An HTTP answer. */

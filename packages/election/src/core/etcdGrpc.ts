@@ -1,6 +1,6 @@
 /**
- * etcd's calls as gRPC carries them: what a member's JSON gateway translates, translated here for members without one. Only the fields
- * that the driver uses; their numbers are those of etcd's `rpc.proto`, the same in 3.4 to 3.7.
+ * Encodes etcd's calls as gRPC, for members without a JSON gateway. It covers only the fields that the driver uses. The field numbers come
+ * from etcd's `rpc.proto`, and are the same in 3.4 to 3.7.
  */
 import type { EtcdAnswer } from "./etcdAnswers.ts"
 

@@ -1,8 +1,10 @@
 /**
- * Which process speaks for a member when two have its id: a copied machine, a restored snapshot, an old process that still stops.
+ * Decides which process represents a member when two have its id, as after a cloned machine, a restored snapshot, or while an old process
+ * is still stopping.
  *
- * Each process names its run, and of two names the smaller is the elder. The elder of those heard lately speaks for the member. Its votes count
- * once every other has yielded, which is to say that it lends none: else each could help another node to lead.
+ * Each process has a run id, and the smaller id is the elder. The eldest process that was heard from recently represents the member. Its
+ * votes count only once every other process has yielded, which means that it grants no vote. Otherwise each could help a different node to
+ * lead.
  */
 
 /** A process, and when it was last heard. */

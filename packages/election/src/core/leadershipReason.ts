@@ -1,4 +1,4 @@
-/** What the explanations of all strategies have in common: why a member leads or does not, said to people. */
+/** The explanations that all strategies share: why a member leads or does not, as readable text. */
 import type { MemberStanding, StandingReason } from "../LeadershipExplanation.ts"
 import type { Contact } from "./liveness.ts"
 

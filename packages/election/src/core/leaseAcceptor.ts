@@ -1,7 +1,8 @@
 /**
- * The acceptor of a leased quorum: to whom this node lends its vote, and until when.
+ * The acceptor of a leased quorum: which node gets this node's vote, and until when.
  *
- * Safety rests here: one unexpired grant at a time, no epoch granted to two bids, and the promise on disk before the answer leaves.
+ * Safety depends on three rules: only one grant is unexpired at a time, no epoch is granted to two bids, and the promise is on disk before
+ * the response is sent.
  */
 import type { GrantReport, LeaseRefusal, LeaseRelease, LeaseRequest } from "./leaseMessages.ts"
 

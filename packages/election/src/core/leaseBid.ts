@@ -1,4 +1,4 @@
-/** What candidates and holders share: the votes of one's own acceptor, requests to the others, and how long votes are valid. */
+/** What candidates and holders share: the vote of the node's own acceptor, requests to the others, and how long votes are valid. */
 import { decideGrant } from "./leaseAcceptor.ts"
 import {
   type Bid,

@@ -1,4 +1,4 @@
-/** A node that does not lead: when it bids, what becomes of the bid, and how a failed one is taken back. */
+/** The candidate: when a node that does not lead makes a bid, how the bid is decided, and how a failed bid is withdrawn. */
 import { acceptRelease, activeGrant, isReservedForAnother } from "./leaseAcceptor.ts"
 import { nothing, openBid, sendAll, type Step, validUntil, withVote } from "./leaseBid.ts"
 import { type Bid, isYounger, type LeasedQuorumState } from "./leasedQuorumState.ts"
@@ -59,7 +59,7 @@ export const countCandidateVote = (
 }
 
 /**
- * Notes who refused the bid. If the vote went to the bid of a preferred member, this node waits for its turn anew. A random pause would not
+ * Notes who refused the bid. If the vote went to the bid of a preferred member, this node waits for its turn again. A random pause would not
  * part two bids: it may be shorter than a poll, or than a write to a slow disk.
  */
 export const countRefusal = (

@@ -1,7 +1,7 @@
 /**
- * What the nodes of a leased quorum say to one another: plain JSON that fits in a heartbeat (`null` for nothing).
+ * The messages between the nodes of a leased quorum: plain JSON that fits in a heartbeat, with `null` for an absent value.
  *
- * A grant belongs to a run, which is one process of a node. Nodes of older releases name no run, and ignore the names of others.
+ * A grant belongs to a run, which is one process of a node. Nodes of older releases send no run id, and ignore those of others.
  */
 
 /** Asks an acceptor for its grant, or (`query`) only for what it knows. */

@@ -1,4 +1,4 @@
-/** Who should lead rather than whom: the smallest live member, willing ones first. */
+/** The order of preference among leaders: the live member with the smallest id, willing members first. */
 import { votes } from "./incarnations.ts"
 import { activeGrant } from "./leaseAcceptor.ts"
 import { type LeasedQuorumState, liveMembers, runTimingOf } from "./leasedQuorumState.ts"

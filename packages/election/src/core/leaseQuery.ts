@@ -1,4 +1,4 @@
-/** Whom a node that does not lead asks in a round. Under a steady leader the answers stay the same, so it asks less often. */
+/** Which peers a non-leader queries in a round. Under a stable leader the responses don't change, so it queries less often. */
 import { activeGrant } from "./leaseAcceptor.ts"
 import type { LeasedQuorumState } from "./leasedQuorumState.ts"
 import { isLive } from "./liveness.ts"

@@ -1,4 +1,4 @@
-/** When a node of a leased quorum needs no polls. */
+/** When a node of a leased quorum can stop polling. */
 import { activeGrant } from "./leaseAcceptor.ts"
 import type { LeasedQuorumState } from "./leasedQuorumState.ts"
 import { preferredTo } from "./leasePreference.ts"

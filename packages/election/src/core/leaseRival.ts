@@ -1,7 +1,7 @@
 /**
- * What a process does about another one with its id: the younger of the two lends no vote and does not lead, for as long as a peer knows the elder.
+ * What a process does when another one has its id: the younger of the two neither votes nor leads, for as long as a peer knows the elder.
  *
- * A restarted node is told of its own past for a moment, and does nothing else than to wait meanwhile.
+ * A restarted node briefly hears of its own previous process, and just waits until that ends.
  */
 import { hearRun, type MemberRun, sameProcesses } from "./incarnations.ts"
 import { nothing, type Step, validUntil } from "./leaseBid.ts"

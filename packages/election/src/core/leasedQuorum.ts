@@ -1,8 +1,8 @@
 /**
- * Leased quorum election: the smallest live member leads while a majority lends it their vote; never two leaders.
+ * Leased quorum election: the live member with the smallest id leads while a majority grants it their votes. There are never two leaders.
  *
- * A leader holds votes lent for a lease by a quorum of acceptors, counted from before it asked for them; by its own clock it stops before
- * any acceptor may lend its vote elsewhere. The epoch rises with every leader and is the fencing token.
+ * A quorum of acceptors grants its votes for one lease. The leader counts the lease from before it sent its request, so by its own clock it
+ * stops before any acceptor may vote for another node. The epoch increases with every leader, and is the fencing token.
  */
 import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./incarnations.ts"
 import { acceptRelease, activeGrant, isOf, reportGrant, reservedFor, startAcceptor } from "./leaseAcceptor.ts"

@@ -1,4 +1,4 @@
-/** Why a node of a leased quorum leads, or why nobody does: read from one node's state, deciding nothing. */
+/** Explains from one node's state why a node of a leased quorum leads, or why none does. It makes no decisions. */
 import type { LeadershipExplanation, LeadershipRule } from "../LeadershipExplanation.ts"
 import { because, handsOver, inSeconds, type Reason, standingOf } from "./leadershipReason.ts"
 import { activeGrant, isReservedForAnother, type LeaseGrant, reservedFor } from "./leaseAcceptor.ts"

@@ -1,4 +1,4 @@
-/** State, events and effects of a leased quorum, and the questions that can be asked of a state. */
+/** State, events and effects of a leased quorum, and queries on the state. */
 import type { MemberRun, RunTiming } from "./incarnations.ts"
 import { activeGrant, type LeaseAcceptor, type LeaseTiming } from "./leaseAcceptor.ts"
 import type { GrantReport, LeaseMessage } from "./leaseMessages.ts"

@@ -1,4 +1,4 @@
-/** When a node was heard of: the rules of contact that the election strategies share. */
+/** When a node was last heard from: the liveness rules that the election strategies share. */
 
 /** Contact with one node, in monotonic ms. */
 export interface Contact {

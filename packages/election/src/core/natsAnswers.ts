@@ -1,7 +1,7 @@
 /**
- * What JetStream's answers mean. `err_code` tells, not `code`, which is an HTTP status of sorts.
+ * Interprets JetStream's responses. It goes by `err_code`, not by `code`, which only resembles an HTTP status.
  *
- * Read in nats-server 2.15, measured on 2.9.10, 2.10.27 and 2.15.1.
+ * Based on the source of nats-server 2.15, and tested on 2.9.10, 2.10.27 and 2.15.1.
  */
 
 /** The `error` of a JetStream answer. */

@@ -1,4 +1,4 @@
-/** The Raft groups of JetStream, their names here, and everything that is ever asked about them. */
+/** JetStream's Raft groups, our names for them, and all requests that we send about them. */
 
 /** The group that keeps the cluster's catalogue, a replicated stream, or a replicated consumer. */
 export type NatsGroup =

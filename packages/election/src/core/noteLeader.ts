@@ -1,8 +1,9 @@
 /**
- * The leader's part in keeping its note: finds the newest text among a majority, writes it again under its own term, and only then relies on it.
+ * The leader's side of the note protocol. It finds the newest text among a majority, rewrites it under its own term, and only then relies
+ * on it.
  *
- * Without writing it again, a text that reached few voters, and was never confirmed, could come up at a later leader. One question is open at a time:
- * the shell asks it of every voter, again and again, until the leader has moved on.
+ * Without the rewrite, an unconfirmed text that reached only a few voters could reappear under a later leader. One request is open at a
+ * time, and the shell keeps sending it to every voter until the leader has moved on.
  */
 import { isNewer, neverAsked, type NoteAnswer, type NoteQuestion, type WrittenNote } from "./noteVoter.ts"
 import { quorumSize } from "./quorumSize.ts"

@@ -1,8 +1,8 @@
 /**
- * A voter's part in keeping the leader's note: which texts it takes, and from whom no longer.
+ * The voter's side of the note protocol: which texts it accepts, and which leaders it rejects.
  *
- * Terms are the election's epochs, which belong to one leader each. Who has answered a leader takes nothing from earlier ones any more; so what a
- * majority did not tell that leader can never come up later.
+ * Terms are the election's epochs, and each belongs to one leader. A voter that has responded to a leader accepts nothing more from earlier
+ * ones. So a text that a majority did not report to that leader can never reappear.
  */
 
 /** A text, when it was written: under which term, and as which of that term's texts from 1 on. Term 0 stands for no text. */

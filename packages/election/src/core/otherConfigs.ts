@@ -1,8 +1,7 @@
 /**
- * What the nodes of one election must have in common, and which nodes say that they have something else.
+ * The settings that all nodes of an election must share, and which nodes report different ones.
  *
- * Votes keep two nodes of one list of voters from leading at once, and nothing keeps two that have different lists: a majority of the one
- * need not meet a majority of the other.
+ * Voting prevents two leaders only among nodes with the same list of voters, because the majorities of different lists need not overlap.
  */
 import type { MemberStanding } from "../LeadershipExplanation.ts"
 import { because, inSeconds, type Reason, standingOf } from "./leadershipReason.ts"

@@ -1,9 +1,9 @@
 /**
- * The rule of `QuorumElection`: among the members that this node hears from, the smallest id leads; an incumbent is kept while it lives, and
- * a smaller id that returns waits out a cooldown before it takes over.
+ * The rule of `QuorumElection`: among the members that this node hears from, the smallest id leads. An incumbent stays while it is alive,
+ * and a smaller id that returns waits for a cooldown before it takes over.
  *
- * Each node decides alone from its own view; nothing is voted or persisted. Two nodes with different views can therefore both lead: the
- * scripts under `test/testdata/quorum` show when.
+ * Each node decides from its own view, without voting or persistence. So two nodes with different views can both lead: the scripts in
+ * `test/testdata/quorum` show when.
  */
 import { type Contact, contact, isLive } from "./liveness.ts"
 import { quorumSize } from "./quorumSize.ts"

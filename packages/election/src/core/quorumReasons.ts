@@ -1,4 +1,4 @@
-/** Why a node of a quorum election leads, or why nobody does: read from one node's state, deciding nothing. */
+/** Explains from one node's state why a node of a quorum election leads, or why none does. It makes no decisions. */
 import type { LeadershipExplanation, LeadershipRule } from "../LeadershipExplanation.ts"
 import { because, inSeconds, type Reason, silence, standingOf, standsBack } from "./leadershipReason.ts"
 import { disagrees, type HeardConfigs, standingsOfStrangers } from "./otherConfigs.ts"

@@ -1,9 +1,9 @@
 /**
- * What makes a lease safe in Redis, which may forget it: by a failover, a restart, `FLUSHALL` or eviction.
+ * Makes a lease safe in Redis, which may lose it in a failover, a restart, `FLUSHALL` or an eviction.
  *
- * A holder that the server has forgotten does not know, and leads until its time to live ends. So a process waits that time out wherever a
- * write may be missing. A primary that was replaced does not know either, and neither do the replicas that are cut off with it. So a write
- * counts only if a majority of the witnesses still names the server. The witnesses are the Sentinels, or the primaries of a Cluster.
+ * A holder does not notice that the server has lost its lease, and leads until the TTL ends. So wherever a write may be missing, a process
+ * waits for that TTL. A replaced primary does not notice either, nor do the replicas that are cut off with it. So a write counts only if a
+ * majority of the witnesses still names the server as the primary. The witnesses are the Sentinels, or the primaries of a Cluster.
  */
 import type { Lease } from "./leaseContenderState.ts"
 

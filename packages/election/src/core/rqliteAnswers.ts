@@ -1,7 +1,8 @@
 /**
- * What rqlite's HTTP answers mean. Status codes alone do not tell: failures of a transfer are plain text behind a 500, or JSON behind a 200.
+ * Interprets rqlite's HTTP responses. The status code is not enough: a failed transfer is plain text with status 500, or JSON with status
+ * 200.
  *
- * Read in rqlite 8.36 to 10.3, measured on 8.43.4 and 10.2.7.
+ * Based on the source of rqlite 8.36 to 10.3, and tested on 8.43.4 and 10.2.7.
  */
 
 /** An HTTP answer. */

@@ -2,25 +2,25 @@
  * How the list of voters of a leased quorum changes while the election runs.
  *
  * 1. The leader stores the next list in its note. Nodes use a list only once the note has confirmed it, so each version means one list.
- * 2. A list differs from the one before by one voter, so their majorities meet.
+ * 2. A list differs from the one before by one voter, so their majorities overlap.
  * 3. Only a leader that won its term under a list may store the next one. A majority has that list by then, the leases of the list before
  *    have ended, and the note has been written again.
- * 4. Voters give votes only to nodes with the same version of the list, and answer only such a leader about the note.
- * 5. A vote belongs to a state folder. A voter that has lost its folder is taken out, and added again as a new one.
- * 6. The first list names no folder for a voter that was silent. That vote stays with the founder: the folder that has lent its vote to a leader
- *    of the configured list, and so holds all that the voter has promised. An empty folder cannot become a founder later, because the
- *    configured list elects nobody once a majority has left it. The next change names the founder's folder.
+ * 4. Voters vote only for nodes with the same version of the list, and accept requests about the note only from such a leader.
+ * 5. A vote belongs to a state directory. A voter that has lost its directory is removed, and added again as a new one.
+ * 6. The first list names no directory for a voter that was unreachable. That vote stays with the founder: the directory that has voted for a
+ *    leader of the configured list, and so holds all that the voter has promised. An empty directory cannot become a founder later, because
+ *    the configured list elects nobody once a majority has left it. The next change names the founder's directory.
  */
 import { quorumSize } from "./quorumSize.ts"
 
 /** An entry of the list. */
 export interface Voter {
   readonly id: string
-  /** The name of the state folder that holds its promises. A voter that was silent when the first list was stored has none; see rule 6. */
+  /** The name of the state directory that holds its promises. A voter that was silent when the first list was stored has none; see rule 6. */
   readonly folder?: string | undefined
 }
 
-/** The voters of one version. Version 0 is the configured list, which names no folders. */
+/** The voters of one version. Version 0 is the configured list, which names no directories. */
 export interface VoterList {
   readonly version: number
   readonly voters: ReadonlyArray<Voter>
@@ -28,11 +28,11 @@ export interface VoterList {
 
 /** What a node has just told the leader. */
 export interface VoterReport {
-  /** The name of its state folder; undefined if it is not meant to vote. */
+  /** The name of its state directory; undefined if it is not meant to vote. */
   readonly folder?: string | undefined
   /** Whether it votes under the list that it has. */
   readonly votes: boolean
-  /** Whether its folder is a founder. Earlier releases don't say; the leader takes them out and adds them again. */
+  /** Whether its directory is a founder. Earlier releases don't say; the leader takes them out and adds them again. */
   readonly isFounder?: boolean | undefined
 }
 
@@ -46,7 +46,7 @@ export interface VoterChanges {
   readonly votersMax: number
 }
 
-/** Whether the node with this id and state folder votes under a stored list. */
+/** Whether the node with this id and state directory votes under a stored list. */
 export const holdsVote = (
   { voters }: VoterList,
   id: string,
@@ -58,7 +58,7 @@ export const holdsVote = (
     (voter) => voter.id === id && (voter.folder === undefined ? isFounder : voter.folder === folder)
   )
 
-/** The voters of the next version; undefined if nothing is to change, or if no majority of them would answer. The first version only names folders. */
+/** The voters of the next version; undefined if nothing is to change, or if no majority of them would answer. The first version only names directories. */
 export const nextVoters = (list: VoterList, changes: VoterChanges): ReadonlyArray<Voter> | undefined => {
   const { reports } = changes
   const wanted =
@@ -79,7 +79,7 @@ const withFolders = ({ voters }: VoterList, reports: VoterChanges["reports"]): R
     return votes && folder !== undefined ? { id, folder } : { id }
   })
 
-/** The same voters with the folders of founders that are back; undefined if there are none. */
+/** The same voters with the directories of founders that are back; undefined if there are none. */
 const withFounders = ({ voters }: VoterList, reports: VoterChanges["reports"]) => {
   const named = voters.map((voter) => {
     const { folder, isFounder = false } = reports.get(voter.id) ?? {}

@@ -26,7 +26,7 @@ export { etcdDiagnosis } from "./etcd/diagnosis.ts"
 export { explainWaitingEtcd } from "./etcd/explainWaiting.ts"
 export { EtcdOptions } from "./etcd/EtcdOptions.ts"
 
-/** The leadership of etcd clusters; a wrong option is a defect, `OptionInvalid`. */
+/** The `ConsensusGroups` driver for etcd. An invalid option is a defect (`OptionInvalid`). */
 export const layerEtcd = (
   options: (typeof EtcdOptions)["~type.make.in"],
   hooks: EngineHooks = {}

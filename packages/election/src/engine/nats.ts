@@ -28,7 +28,7 @@ export { natsDiagnosis } from "./nats/diagnosis.ts"
 export { type NatsHooks } from "./nats/NatsClient.ts"
 export { NatsOptions } from "./nats/NatsOptions.ts"
 
-/** The leadership of the groups that one NATS server is a replica of; a wrong option is a defect, `OptionInvalid`. */
+/** The `ConsensusGroups` driver for NATS, covering the groups of which one server is a replica. An invalid option is a defect (`OptionInvalid`). */
 export const layerNats = (
   options: (typeof NatsOptions)["~type.make.in"],
   hooks: NatsHooks = {}

@@ -23,7 +23,7 @@ export { type EngineHooks } from "./EngineHttp.ts"
 export { rqliteDiagnosis } from "./rqlite/diagnosis.ts"
 export { RqliteOptions } from "./rqlite/RqliteOptions.ts"
 
-/** The leadership of rqlite groups; a wrong option is a defect, `OptionInvalid`. */
+/** The `ConsensusGroups` driver for rqlite. An invalid option is a defect (`OptionInvalid`). */
 export const layerRqlite = (
   options: (typeof RqliteOptions)["~type.make.in"],
   hooks: EngineHooks = {}

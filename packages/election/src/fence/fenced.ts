@@ -5,7 +5,7 @@
  */
 import { Effect, Ref, Schema, Semaphore } from "effect"
 
-/** A write came from a deposed leader; there is nothing to retry under this leadership. */
+/** A write came from a deposed leader. Retrying with the same token cannot succeed. */
 export class FencedOut extends Schema.TaggedError<FencedOut>()("FencedOut", {
   resource: Schema.String,
   token: Schema.Int,
@@ -27,7 +27,10 @@ export interface FencedResource<E = never> {
   raise(token: number): Effect.Effect<void, E>
 }
 
-/** Guards writes to a resource: `fenced(resource)(token, write)` runs the write unless a higher token was there before. Equal ones pass. */
+/**
+ * Guards writes to a resource: `fenced(resource)(token, write)` runs the write unless the resource has seen a higher token. An equal token
+ * is accepted.
+ */
 export const fenced =
   <E>(resource: FencedResource<E>) =>
   <A, E2, R>(token: number, write: Effect.Effect<A, E2, R>): Effect.Effect<A, E | E2 | FencedOut, R> =>

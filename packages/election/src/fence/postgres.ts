@@ -1,8 +1,8 @@
 /**
- * A PostgreSQL database as a resource of `fenced`: only who leads writes to it, and the database itself refuses all others.
+ * A PostgreSQL database as a resource for `fenced`. Only the leader can write, because the database itself rejects deposed leaders.
  *
- * Works with the tokens of every election that has any. A leader that stands still in the middle of a write keeps the next one waiting for
- * `timeout`, then the server ends its transaction.
+ * It works with the fencing tokens of any election. A leader that stalls in the middle of a write blocks the next leader for `timeout`;
+ * then the server ends its transaction.
  */
 import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
 import { Effect, Schema, Semaphore } from "effect"
@@ -25,15 +25,15 @@ export const PostgresFenceOptions = Schema.Struct({
   election: ElectionName,
   /** The schema of the table `coterie_fence`, and of the election's lease when it is in this database. Default `public`. */
   schema: Schema.optionalKey(Schema.NonEmptyString.check(Schema.isMaxLength(63))),
-  /** How long a write waits for another one. PostgreSQL also undoes a write that pauses this long between two statements. Default 5 s. */
+  /** How long a write waits for another one. PostgreSQL also rolls back a write that pauses this long between two statements. Default 5 s. */
   timeout: duration("5 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
-/** A PostgreSQL database that takes writes only from who leads. */
+/** A PostgreSQL database that accepts writes only from the leader. */
 export interface PostgresFence extends FencedResource<FenceFailed> {
   /**
-   * Runs statements in the transaction of the `fenced` write around it; they must not begin or end one. A statement that fails
-   * fails the whole write, even if its error is caught, unless you roll back to a savepoint. Once the transaction has ended, `query` throws.
+   * Runs statements in the transaction of the enclosing `fenced` write. They must not begin or end a transaction. A failed statement fails
+   * the whole write, even if you catch its error, unless you roll back to a savepoint. Once the transaction has ended, `query` throws.
    */
   use<A>(statements: (client: PoolClient) => Promise<A>): Effect.Effect<A, FenceFailed>
 }
@@ -48,8 +48,8 @@ const query = (client: Pick<PoolClient, "query">, { parameters, sql }: SqlStatem
   )
 
 /**
- * Guards the database behind a pool of `pg`, which may serve other work too: `fenced(yield* postgresFence(pool))(token, write)`. The table
- * `coterie_fence` is created where it is missing. A wrong option is a defect, `OptionInvalid`.
+ * Guards the database behind a `pg` pool, which may serve other work too: `fenced(yield* postgresFence(pool))(token, write)`. Creates the
+ * table `coterie_fence` if it is missing. An invalid option is a defect (`OptionInvalid`).
  */
 export const postgresFence = Effect.fn("postgresFence")(function* (
   pool: Pool,
@@ -90,7 +90,7 @@ export const postgresFence = Effect.fn("postgresFence")(function* (
   }
 })
 
-/** Reads the epoch of the election's lease, 0 where there is none; until the transaction ends it can be renewed, but not taken over. */
+/** Reads the epoch of the election's lease, or 0 if there is none. Until the transaction ends, the lease can be renewed but not taken over. */
 const makeReadEpoch = (election: string, schema: string | undefined) => {
   const inSchema = `to_regclass('${escapeIdentifier(schema ?? "public").replaceAll("'", "''")}.${leaseTable}')`
   // Where the store looks as well: without a schema, the search path comes first.

@@ -10,7 +10,7 @@ import { Context, Effect, Schema } from "effect"
 import type { SqlStatement } from "../store/leaseSql.ts"
 import type { FencedResource } from "./fenced.ts"
 
-/** The database did not do what a fenced write asked of it. Nothing was written, unless the connection broke at the very end. */
+/** A fenced write failed in the database. Nothing was written, unless the connection broke at the very end. */
 export class FenceFailed extends Schema.TaggedError<FenceFailed>()("FenceFailed", {
   resource: Schema.String,
   cause: Schema.Defect()
@@ -64,7 +64,7 @@ interface Write<Connection> {
 
 let fences = 0
 
-/** The fence, and the connection of the write under way. */
+/** The fence, and the connection of the write in progress. */
 export const makeSqlFence = <Connection extends object>(database: FenceDatabase<Connection>) => {
   const { election, resource, table } = database
   const Current = Context.Reference<Write<Connection> | undefined>(`@coterie/election/fence/${++fences}`, {

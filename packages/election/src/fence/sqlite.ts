@@ -1,8 +1,8 @@
 /**
- * A SQLite file as a resource of `fenced`: only who leads writes to it, and the file itself refuses all others.
+ * A SQLite file as a resource for `fenced`. Only the leader can write, because the database itself rejects deposed leaders.
  *
- * Works with the tokens of every election that has any. A process that is stopped in the middle of a write keeps the file locked until it goes on
- * or ends.
+ * It works with the fencing tokens of any election. A process that is paused in the middle of a write keeps the file locked until it
+ * resumes or exits.
  */
 import type { DatabaseSync } from "node:sqlite"
 
@@ -36,9 +36,12 @@ export const SqliteFenceOptions = Schema.Struct({
   timeout: duration("5 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
-/** A SQLite file that takes writes only from who leads. */
+/** A SQLite file that accepts writes only from the leader. */
 export interface SqliteFence extends FencedResource<FenceFailed> {
-  /** Runs statements in the transaction of the `fenced` write around it; they must not begin or end one. Once that transaction has ended, every statement throws. */
+  /**
+   * Runs statements in the transaction of the enclosing `fenced` write. They must not begin or end a transaction. Once the transaction has
+   * ended, every statement throws.
+   */
   use<A>(statements: (database: DatabaseSync) => A): Effect.Effect<A, FenceFailed>
 }
 
@@ -47,7 +50,7 @@ const table = "coterie_fence"
 const selectHighest = `SELECT max(token, coalesce((SELECT epoch FROM ${leaseTable} WHERE name = ?1), 0)) AS highest
   FROM ${table} WHERE name = ?1`
 
-/** Opens the file until the scope closes: `fenced(yield* sqliteFence({ path }))(token, write)`. A wrong option is a defect, `OptionInvalid`. */
+/** Opens the file until the scope closes: `fenced(yield* sqliteFence({ path }))(token, write)`. An invalid option is a defect (`OptionInvalid`). */
 export const sqliteFence = Effect.fn("sqliteFence")(function* (
   options: (typeof SqliteFenceOptions)["~type.make.in"]
 ): Effect.fn.Return<SqliteFence, FenceFailed, Scope.Scope> {

@@ -48,7 +48,7 @@ export type OpenJobsOptions = OptionsInput<typeof Options> &
     readonly signal?: AbortSignal | undefined
   }
 
-/** The options with every default filled in. A wrong option is a defect, `OptionInvalid`. */
+/** The options with every default filled in. An invalid option is a defect (`OptionInvalid`). */
 export const checkJobsOptions = Effect.fnUntraced(function* (input: OpenJobsOptions) {
   const options = yield* checkOptions("openJobs", Options, input)
   const known = [...Object.keys(Options.fields), "signal", "logger"]
@@ -82,7 +82,7 @@ const JobOptions = Schema.Struct({
 /** Identifies a scheduled job. Every replica must pass the same values. */
 export type RunOnceOptions = (typeof JobOptions)["~type.make.in"]
 
-/** The name of a job's lease. A wrong name is a defect, `OptionInvalid`. */
+/** The name of a job's lease. A wrong name is a defect (`OptionInvalid`). */
 export const leaseNameOf = Effect.fnUntraced(function* (of: string, application: string, job: string) {
   yield* checkOptions(of, Schema.Struct({ name: Name }), { name: job })
   const name = `${application}.${job}`
@@ -91,6 +91,6 @@ export const leaseNameOf = Effect.fnUntraced(function* (of: string, application:
   return yield* Effect.die(new OptionInvalid({ of, option: "name", detail }))
 })
 
-/** The job's options. A wrong option is a defect, `OptionInvalid`. */
+/** The job's options. An invalid option is a defect (`OptionInvalid`). */
 export const checkJobOptions = (input: RunOnceOptions): Effect.Effect<typeof JobOptions.Type> =>
   checkOptions("runOnce", JobOptions, input)

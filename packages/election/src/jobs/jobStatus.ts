@@ -1,4 +1,4 @@
-/** How a job's last run went. It only reads. */
+/** Reads how a job's last run went, without writing anything. */
 import { monotonicMillis } from "@coterie/membership"
 import { DateTime, Duration, Effect, Layer, Result } from "effect"
 

@@ -76,7 +76,7 @@ const pollMillis = { first: 50, max: 500 }
 
 /**
  * Ends once another process has recorded the tick, or the period is over. A lease that is expiring is waited for even then: each election
- * counts that time anew, so with a short period no later tick would ever get the lease. So is a store that is not responding, as the period
+ * counts that time again, so with a short period no later tick would ever get the lease. So is a store that is not responding, as the period
  * may be over before the first call to it has returned. One tick of a process is enough for that.
  */
 const watch = Effect.fnUntraced(function* <A extends Ending, E>(

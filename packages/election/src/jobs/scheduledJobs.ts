@@ -43,7 +43,7 @@ interface Jobs {
   /** Opened by each tick. */
   readonly ticked: Latch.Latch
   isLeading: boolean
-  /** Number of claims and jobs under way. */
+  /** Number of claims and jobs in progress. */
   running: number
   /** Told of each tick that a later one replaces. */
   onReplaced?: ((tick: Tick) => void) | undefined
@@ -146,7 +146,7 @@ const claimAndStart = Effect.fnUntraced(function* (
   leading: Leading
 ) {
   const { replaced, tick, wasLeading } = due
-  // While the claim is under way, so that a later leadership of this process cannot run the tick too.
+  // While the claim is in progress, so that a later leadership of this process cannot run the tick too.
   jobs.pending.delete(tick.job)
   const claim = yield* Effect.catchTag(record.claim(tick, wasLeading, replaced), "OptionInvalid", (full) =>
     Effect.as(fail(due, full), "skipped")

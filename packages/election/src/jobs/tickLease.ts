@@ -1,7 +1,7 @@
 /**
  * The lease of a job, for the election of one tick.
  *
- * That election often ends while a takeover is under way, because another process has recorded the tick. If the takeover then succeeded
+ * That election often ends while a takeover is in progress, because another process has recorded the tick. If the takeover then succeeded
  * unnoticed, the next tick would wait for a holder that is gone. So this watches the calls to the store, and releases whatever was taken.
  */
 import { Deferred, type Duration, Effect, Schedule, Semaphore } from "effect"
@@ -21,7 +21,7 @@ export interface TickLease {
   readonly holder: () => Holder | undefined
   /** Stops contending and releases the lease. Run it before the election closes. */
   readonly release: Effect.Effect<void>
-  /** Stops contending, and leaves the lease to expire. Also ends a release that is under way. */
+  /** Stops contending, and leaves the lease to expire. Also ends a release that is in progress. */
   readonly abandon: Effect.Effect<void>
 }
 

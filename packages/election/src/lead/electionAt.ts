@@ -1,4 +1,4 @@
-/** The election that the options of `lead` name; only the code that it needs is loaded. */
+/** Builds the election that the options of `lead` describe, and loads only the code that it needs. */
 import { hostname } from "node:os"
 import process from "node:process"
 
@@ -34,13 +34,13 @@ export type LeadOptions = OptionsInput<typeof Options> &
     readonly signal?: AbortSignal | undefined
   }
 
-/** The options with every default filled in. A wrong option is a defect, `OptionInvalid`. */
+/** The options with every default filled in. An invalid option is a defect (`OptionInvalid`). */
 export const checkLeadOptions = (input: LeadOptions): Effect.Effect<typeof Options.Type> =>
   checkOptions("lead", Options, input)
 
 type Store = LeaseStore["Service"]
 
-/** The election at the place that the options name. With a store, the layer also offers the `LeaseStore` that `wrap` makes of it. */
+/** The election that the options describe. With a store, the layer also provides that `LeaseStore`, passed through `wrap`. */
 export const electionAt = (
   input: OptionsInput<typeof Options>,
   wrap = (store: Store): Store => store
@@ -53,7 +53,7 @@ export const electionAt = (
     Layer.provide(layerSuspendClock)
   )
 
-/** Plain JavaScript has no compiler to catch a misspelt option. A refusal would break programs that pass their whole settings. */
+/** Plain JavaScript has no compiler to catch a misspelt option. Rejecting it would break programs that pass their whole settings object. */
 const warnOfUnknown = (input: object): Effect.Effect<void> => {
   const known = [...Object.keys(Options.fields), "signal", "logger"]
   const unknown = Object.keys(input).filter((key) => !known.includes(key))

@@ -1,4 +1,4 @@
-/** Leadership as something to ask. */
+/** A handle through which a program asks who leads. */
 import { performance } from "node:perf_hooks"
 
 import { type Duration, Effect, Exit, Stream } from "effect"
@@ -45,7 +45,10 @@ export interface LeaderHandle {
   readonly stop: () => Promise<void>
 }
 
-/** The lease is kept this long after the last yes. A successor whose timer or clock is a little late would otherwise run the same job again. */
+/**
+ * The lease is kept this long after `isLeader()` last returned true. Otherwise a successor whose timer or clock is slightly late would run
+ * the same job again.
+ */
 const quietMillis = 1000
 
 type LogError = (message: string, cause: unknown) => void
@@ -129,7 +132,7 @@ const makeListeners = (read: () => LeaderState, logError: LogError) => {
     tell(listener)
     return () => void listeners.delete(listener)
   }
-  /** Each promise is waited for in one handover only: it may last as long as the program. */
+  /** Each promise is awaited in only one handover, because it may stay pending for as long as the program runs. */
   const settle = (handOver: Duration.Duration) =>
     Effect.suspend(() => {
       const calls = [...running]

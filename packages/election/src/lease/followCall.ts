@@ -35,7 +35,7 @@ export interface FollowCall {
 
 const unused: FollowCall = { ask: () => Effect.succeed(null), serve: () => Effect.void }
 
-/** The call for the lease of this name. Failsafe mode without `PeerCalls` is a defect, `OptionInvalid`. */
+/** The call for the lease of this name. Failsafe mode without `PeerCalls` is a defect (`OptionInvalid`). */
 export const makeFollowCall = Effect.fnUntraced(function* (
   name: string,
   { outageMillis, ttlMillis }: ContenderTiming

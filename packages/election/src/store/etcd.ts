@@ -1,9 +1,10 @@
 /**
- * `LeaseStore` in etcd 3.4 or newer, through its JSON gateway: a lease is a key, whose create revision is the epoch and whose version is `seq`.
+ * `LeaseStore` in etcd 3.4 or newer, through its JSON gateway. A lease is a key whose create revision is the epoch and whose version is
+ * `seq`.
  *
- * The key is bound to no etcd lease: a member that led and was slow may end those of living holders (etcd #15247), and two would lead. It
- * stays when its holder is gone; contenders judge by their own clocks, as in every store. A user needs to read and write the keys under
- * `prefix`.
+ * The key is not attached to an etcd lease: a slow former etcd leader may revoke the leases of live holders (etcd #15247), which would
+ * cause two leaders. So the key outlives its holder, and contenders measure expiry by their own clocks, as in every store. The user needs
+ * permission to read and write the keys under `prefix`.
  */
 import { checkOptions, duration, timeProblem, withDefault } from "@coterie/membership/options"
 import { Effect, Layer, Schema } from "effect"
@@ -32,7 +33,7 @@ const defaultPrefix = "coterie/lease/"
 export const EtcdLeaseOptions = Schema.Struct({
   /** The client URLs of 1 to 32 members. When one fails, the store uses the next. */
   urls: Schema.NonEmptyArray(EngineOrigin).check(Schema.isMaxLength(32)),
-  /** The login, if authentication is enabled. */
+  /** The credentials, if authentication is enabled. */
   auth: Schema.optionalKey(EtcdAuth),
   /** TLS for `https` URLs. */
   tls: Schema.optionalKey(EngineTls),
@@ -42,13 +43,13 @@ export const EtcdLeaseOptions = Schema.Struct({
   timeout: duration("2 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
-/** Leases in etcd. A wrong option is a defect, `OptionInvalid`; a cluster that is down at the start is none. */
+/** Leases in etcd. An invalid option is a defect (`OptionInvalid`). The layer starts even if the cluster is down. */
 export const layerEtcd = (options: (typeof EtcdLeaseOptions)["~type.make.in"]): Layer.Layer<LeaseStore> =>
   Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/etcd", EtcdLeaseOptions, options), make))
 
 /**
- * The condition of an etcd transaction that holds while `token` is the epoch of a lease that is held: put it under `compare`, and a
- * deposed leader's transaction does nothing. `prefix` as in the store's options.
+ * A condition for an etcd transaction that is true while the lease is held with the epoch `token`. Put it under `compare`, and a deposed
+ * leader's transaction does nothing. `prefix` is the one in the store's options.
  */
 export const leaseCompare = (name: string, token: number, prefix: string = defaultPrefix): EtcdCompare =>
   epochIs(encodeKey(prefix, name), token)
@@ -78,7 +79,7 @@ const make = Effect.fnUntraced(function* (options: typeof EtcdLeaseOptions.Type)
   })
 })
 
-/** A key that is there is removed first, so that the new one has a create revision of its own; each of the two steps compares. */
+/** An existing key is deleted first, so that the new one gets its own create revision. Both steps are conditional. */
 const takeOver = Effect.fnUntraced(function* (gateway: EtcdGateway, key: string, claim: TakeOver) {
   const { from, holder, ttlMillis } = claim
   if (from !== undefined) {

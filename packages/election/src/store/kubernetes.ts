@@ -1,8 +1,9 @@
 /**
- * `LeaseStore` in Kubernetes: a lease is a Lease object, and its notes are annotations. The account needs `get`, `create` and `update` on it.
+ * `LeaseStore` in Kubernetes: a lease is a Lease object, and its notes are annotations. The account needs `get`, `create` and `update` on
+ * it.
  *
- * Epochs are about 1.8e12, and go on rising when the Lease is deleted. A store that has seen the Lease reports a missing one as still held,
- * because its holder may not know yet, and puts the notes back when it creates the Lease again.
+ * Epochs are about 1.8e12, and keep increasing when the Lease is deleted. A store that has seen the Lease reports a missing one as still
+ * held, because its holder may not know yet, and restores the notes when it creates the Lease again.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
@@ -45,15 +46,15 @@ export const KubernetesLeaseOptions = Schema.Struct({
   ),
   /** The file with the bearer token, read for each request. Default: that of the pod's ServiceAccount. */
   tokenFile: Schema.optionalKey(Schema.NonEmptyString),
-  /** The PEM file of the API server's authority, read for each request. Default: that of the pod's ServiceAccount. */
+  /** The PEM file of the API server's CA, read for each request. Default: that of the pod's ServiceAccount. */
   caFile: Schema.optionalKey(Schema.NonEmptyString),
   /** The timeout of a call to the store, which takes two requests or more. Default 5 s. */
   timeout: duration("5 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
 /**
- * Leases in Kubernetes. A wrong option is a defect, `OptionInvalid`, and so is a process outside a pod that has no `url`. An API server that is
- * down at the start is none.
+ * Leases in Kubernetes. An invalid option is a defect (`OptionInvalid`), and so is a missing `url` outside a pod. The layer starts even if
+ * the API server is down.
  */
 export const layerKubernetes = (
   options: (typeof KubernetesLeaseOptions)["~type.make.in"] = {}
@@ -144,7 +145,7 @@ const makeLeases = (api: KubernetesApi) => {
     return { lease: leaseOf(object), object }
   })
 
-  /** Writes what `next` makes of the Lease, and reads again while other writes come first. Undefined when `next` refuses. */
+  /** Writes the result of `next` to the Lease, and retries after a conflict. Undefined if `next` declines. */
   const change = Effect.fnUntraced(function* (
     name: string,
     next: (found: Found, nowMillis: number) => LeaseDraft | undefined

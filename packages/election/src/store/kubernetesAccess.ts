@@ -31,7 +31,7 @@ export interface KubernetesAccess {
   >
 }
 
-/** Finds the API server. Outside a pod, and where a file cannot be read, that is a defect, `OptionInvalid`. */
+/** Finds the API server. Outside a pod, and where a file cannot be read, that is a defect (`OptionInvalid`). */
 export const findAccess = Effect.fnUntraced(function* (options: AccessOptions) {
   const { caFile = `${accountFolder}/ca.crt`, tokenFile = `${accountFolder}/token` } = options
   const origin = options.url ?? podOrigin()

@@ -71,7 +71,7 @@ export const releaseLease = (table: string, name: string, { epoch, holder }: Hol
   parameters: [name, holder, epoch]
 })
 
-/** The row of a note, in the table of leases, so that users need no further rights: its text is the `holder`, its version the `epoch`. */
+/** The row of a note, in the table of leases, so that users need no further permissions: its text is the `holder`, its version the `epoch`. */
 const noteRow = (name: string, note: string): string => `${name}#${note}`
 
 /** Reads the row of a note, of which `readNoteRow` makes a note. */
@@ -100,8 +100,8 @@ export const writeNote = (
 }
 
 /**
- * A condition that holds while `token` is the epoch of the lease and the lease is not released, to be put behind `WHERE` or `AND` of a
- * statement in the same database, with `?` for its two parameters. Then a deposed leader's statement changes no row.
+ * An SQL condition that is true while the lease is held with the epoch `token`. It has `?` for its two parameters. Put it after `WHERE` or
+ * `AND` in a statement on the same database, and a deposed leader's statement changes no rows.
  */
 export const leaseGuard = (name: string, token: number): SqlStatement => ({
   sql: "EXISTS(SELECT 1 FROM coterie_lease WHERE name = ? AND epoch = ? AND holder IS NOT NULL)",

@@ -1,8 +1,8 @@
 /**
- * `LeaseStore` in PostgreSQL 11 or newer, through the package `pg`, which is installed beside this one.
+ * `LeaseStore` in PostgreSQL 11 or newer. It needs the package `pg`, which you install separately.
  *
- * Connect to the primary. A failover to a standby that lags behind takes epochs back, and with them the fencing tokens: only synchronous
- * replication keeps them rising. No session state is kept, so poolers such as PgBouncer may stand in between, in any mode.
+ * Connect to the primary. A failover to a lagging standby rolls epochs back, and with them the fencing tokens; only synchronous replication
+ * prevents that. The store keeps no session state, so it works through poolers such as PgBouncer, in any mode.
  */
 import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
 import { Effect, Layer, Redacted, Schema } from "effect"
@@ -40,8 +40,8 @@ export const PostgresLeaseOptions = Schema.Struct({
 }).check(Schema.makeFilter((options) => timeProblem(options) ?? tlsTwice(options)))
 
 /**
- * Leases in PostgreSQL's table `coterie_lease`, created when it is first needed and missing. A wrong option is a defect,
- * `OptionInvalid`, and so is a URL that can never work; a server that is down at the start is none.
+ * Leases in the PostgreSQL table `coterie_lease`, which is created on first use if it is missing. An invalid option is a defect
+ * (`OptionInvalid`), and so is a URL that can never work. The layer starts even if the server is down.
  */
 export const layerPostgres = (
   options: (typeof PostgresLeaseOptions)["~type.make.in"]

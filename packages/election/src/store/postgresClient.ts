@@ -92,7 +92,7 @@ const openPool = (
     (pool) => Effect.promise(() => pool.end()).pipe(Effect.timeoutOption(timeout), Effect.asVoid)
   )
 
-/** Node's codes for a certificate whose authority it does not know. */
+/** Node's codes for a certificate whose CA it does not know. */
 const unknownAuthority: ReadonlySet<string> = new Set([
   "DEPTH_ZERO_SELF_SIGNED_CERT",
   "SELF_SIGNED_CERT_IN_CHAIN",

@@ -10,7 +10,7 @@ import { noTable, ReadOnly } from "./readOnly.ts"
 
 type Reason = LeaseStoreError["reason"]
 
-/** The schema of tables that are made anew, unless another is set. */
+/** The schema of new tables, unless another is set. */
 const defaultSchema = "public"
 
 /** As in `pg`, which `leaseLock` cannot wait for. */

@@ -17,7 +17,7 @@ export const usableUrl = (pg: Pg, given: Redacted.Redacted): Effect.Effect<Redac
       : Effect.die(new OptionInvalid({ of: "store/postgres", option: "url", detail: `url ${problem}` }))
   })
 
-/** To psql, `sslrootcert=system` means the public authorities with `sslmode=verify-full`. `pg` would look for a file named `system`. */
+/** To psql, `sslrootcert=system` means the public CAs with `sslmode=verify-full`. `pg` would look for a file named `system`. */
 const withSystemAuthorities = (url: string): string => {
   const [, start = "", query = ""] = /^([^?#]*)\?([^#]*)/.exec(url) ?? []
   const parameters = query.split("&")
@@ -32,7 +32,7 @@ const severalHosts =
   "names several hosts; name one that always leads to the primary, such as a DNS name or a load balancer"
 
 const textProblem = (url: string): string | undefined => {
-  // pg also takes `socket:/folder` and the bare folder of a Unix socket.
+  // pg also takes `socket:/folder` and the bare directory of a Unix socket.
   if (!/^\s*([a-z][a-z\d+.-]*:)?\//i.test(url)) return `must look like ${example}`
   if (/[?&]sslrootcert=system(&|$)/.test(url) && /[?&]sslmode=(disable|no-verify)/.test(url))
     return "has sslrootcert=system, which verifies the server, and an sslmode that does not; remove one of them"

@@ -1,8 +1,9 @@
 /**
- * `LeaseStore` in Redis 7 or Valkey, through the package `ioredis`, which is installed beside this one: one server, Sentinel or Cluster.
+ * `LeaseStore` in Redis 7 or Valkey: a single server, Sentinel or Cluster. It needs the package `ioredis`, which you install separately.
  *
- * A lease is a hash that never expires. Epochs are about 1.8e12, because they rise with the server's clock. The store remembers what it has
- * read: it waits out a lease that the server has lost, and puts the notes back. The rules are in `core/redisLease.ts`.
+ * A lease is a hash that never expires. Epochs are about 1.8e12, because they follow the server's clock. The store remembers what it has
+ * read: if the server loses a lease, the store waits for that lease to expire and restores the notes. The rules are in
+ * `core/redisLease.ts`.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
@@ -28,7 +29,10 @@ const RedisLeaseOptions = Schema.Struct({
   timeout: duration("2 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
-/** Leases in Redis or Valkey. A wrong option is a defect, `OptionInvalid`, and so is a missing `ioredis`; a server that is down at the start is none. */
+/**
+ * Leases in Redis or Valkey. An invalid option is a defect (`OptionInvalid`), and so is a missing `ioredis`. The layer starts even if the
+ * server is down.
+ */
 export const layerRedis = (options: (typeof RedisLeaseOptions)["~type.make.in"]): Layer.Layer<LeaseStore> =>
   Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/redis", RedisLeaseOptions, options), make))
 

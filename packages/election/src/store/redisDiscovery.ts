@@ -12,7 +12,7 @@ type Failure = Unauthorized | Unavailable
 /** The primary of a key. */
 export interface Primary extends Vote {
   /**
-   * Who can say whether it still is: the Sentinels, or the primaries of the Cluster; undefined for one server. A Cluster's list is read anew
+   * Who can say whether it still is: the Sentinels, or the primaries of the Cluster; undefined for one server. A Cluster's list is read again
    * each time, because a majority of its former primaries does not prevent a failover.
    */
   readonly witnesses: Effect.Effect<ReadonlyArray<string>, Failure> | undefined

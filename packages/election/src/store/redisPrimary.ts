@@ -26,7 +26,7 @@ interface Answered {
   readonly confirm: Effect.Effect<void, Failure>
 }
 
-/** A failed call is not repeated, because it may have been done. The next call looks for the primary anew. */
+/** A failed call is not repeated, because it may have been done. The next call looks for the primary again. */
 export const makeRedisPrimary = (place: RedisPlace, connect: Connect, timeoutMillis: number) => {
   const waitMillis = Math.ceil(timeoutMillis / 4)
   const voting = makeWitnesses(place, connect, timeoutMillis - waitMillis)

@@ -1,7 +1,7 @@
 /**
- * `LeaseStore` in rqlite, version 8.41 or newer: each change is one conditional statement in one request, each reading is linearizable.
+ * `LeaseStore` in rqlite 8.41 or newer. Each change is one conditional statement in one request, and each read is linearizable.
  *
- * Users need the permissions `execute` and `query`.
+ * The user needs the permissions `execute` and `query`.
  */
 import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Result, Schema } from "effect"
@@ -25,7 +25,7 @@ export { leaseGuard } from "./leaseSql.ts"
 export const RqliteLeaseOptions = Schema.Struct({
   /** The URLs of 1 to 32 nodes. When one fails, the store uses the next. */
   urls: Schema.NonEmptyArray(EngineOrigin).check(Schema.isMaxLength(32)),
-  /** The login, if authentication is enabled. */
+  /** The credentials, if authentication is enabled. */
   auth: Schema.optionalKey(RqliteAuth),
   /** TLS for `https` URLs. */
   tls: Schema.optionalKey(EngineTls),
@@ -34,7 +34,8 @@ export const RqliteLeaseOptions = Schema.Struct({
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
 /**
- * Leases in rqlite's table `coterie_lease`, created when it is first needed. A wrong option is a defect, `OptionInvalid`; a cluster that is down at the start is none.
+ * Leases in the rqlite table `coterie_lease`, which is created on first use. An invalid option is a defect (`OptionInvalid`). The layer
+ * starts even if the cluster is down.
  */
 export const layerRqlite = (options: (typeof RqliteLeaseOptions)["~type.make.in"]): Layer.Layer<LeaseStore> =>
   Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/rqlite", RqliteLeaseOptions, options), make))

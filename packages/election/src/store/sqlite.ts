@@ -1,8 +1,8 @@
 /**
  * `LeaseStore` in a SQLite file (WAL, synchronous = FULL), shared by processes on one machine.
  *
- * Not for network file systems, whose locks and shared memory SQLite cannot rely on. A process that is stopped in the middle of a write
- * keeps the file locked: until it goes on, or ends, nobody leads.
+ * Not for network file systems, whose locks and shared memory SQLite cannot rely on. A process that is paused in the middle of a write
+ * keeps the file locked, and no process leads until it resumes or exits.
  */
 import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Schema } from "effect"
@@ -24,7 +24,7 @@ export const SqliteLeaseOptions = Schema.Struct({
   timeout: duration("2 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
-/** Leases in a SQLite file; fails when the file cannot be opened. A wrong option is a defect, `OptionInvalid`. */
+/** Leases in a SQLite file; fails when the file cannot be opened. An invalid option is a defect (`OptionInvalid`). */
 export const layerSqlite = (
   options: (typeof SqliteLeaseOptions)["~type.make.in"]
 ): Layer.Layer<LeaseStore, LeaseStoreError> =>

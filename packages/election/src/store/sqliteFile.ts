@@ -32,7 +32,7 @@ export const openDatabase = (path: string, createTables: string | undefined): Da
 
 /**
  * Without a write-ahead log, no process has the file open, and it is read as it is. Otherwise even a reader creates the log: that fails in
- * a folder of another user, or leaves files that the owner cannot write.
+ * a directory of another user, or leaves files that the owner cannot write.
  */
 const leavingNoTrace = (path: string): string | URL =>
   existsSync(path) && !existsSync(`${realpathSync(path)}-wal`)

@@ -369,7 +369,7 @@ const safety: ReadonlyArray<ElectionContractCase> = [
   }
 ]
 
-/** The promises of the port: who leads and why, work, letting go of leadership, and safety under faults. */
+/** The contract of `Election`: who leads and why, running work, giving up leadership, and safety under faults. */
 export const electionContract: ReadonlyArray<ElectionContractCase> = [
   ...whoLeads,
   ...work,

@@ -16,13 +16,16 @@ export type LeaseStoreFault =
 /** A store and the fault in front of it. */
 export interface FaultyLeaseStore {
   readonly store: LeaseStore["Service"]
-  /** The fault of calls from now on; calls under way keep theirs. */
+  /** The fault of calls from now on; calls in progress keep theirs. */
   set(fault: LeaseStoreFault): void
   /** Calls so far, whatever became of them. */
   readonly calls: () => number
 }
 
-/** Puts faults in front of a store; none at first. Contenders that fail apart have a front each, over one store. */
+/**
+ * Wraps a store so that a test can inject faults; there are none at first. To make contenders fail independently, give each its own wrapper
+ * around one store.
+ */
 export const makeFaultyLeaseStore = (store: LeaseStore["Service"]): FaultyLeaseStore => {
   let fault: LeaseStoreFault = { _tag: "None" }
   let calls = 0

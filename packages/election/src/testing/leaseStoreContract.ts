@@ -306,7 +306,7 @@ const noting: ReadonlyArray<ContractCase<LeaseStore>> = [
   }
 ]
 
-/** The promises of the port: taking leases over, holding them, telling them apart, and the notes beside them. */
+/** The contract of `LeaseStore`: taking over leases, holding them, keeping them separate, and their notes. */
 export const leaseStoreContract: ReadonlyArray<ContractCase<LeaseStore>> = [
   ...taking,
   ...holding,

@@ -33,7 +33,7 @@ export type FakeTransfer =
   | { readonly _tag: "MovesSilently" }
   /** Leadership moves, but rqlite stopped waiting for it: 500. */
   | { readonly _tag: "MovesLate" }
-  /** Another transfer is under way: 500, or with `status` 200 a JSON error. */
+  /** Another transfer is in progress: 500, or with `status` 200 a JSON error. */
   | { readonly _tag: "InProgress"; readonly status: 200 | 500 }
 
 /** A request that reached a node of the fake. */

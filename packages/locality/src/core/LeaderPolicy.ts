@@ -1,4 +1,4 @@
-/** What a policy sees of one group in one round, and what it may answer. */
+/** The input of a policy for one group in one round, and its possible results. */
 import type { StayReason } from "../PlacementDecision.ts"
 
 /** A voter that did not answer, and what was heard instead. */

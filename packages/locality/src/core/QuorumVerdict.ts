@@ -1,4 +1,4 @@
-/** What the policies over a whole matrix answer: every no has a reason with the numbers behind it. */
+/** The result of the policies that use the whole matrix. Every decision not to move has a reason, with its numbers. */
 import type { StayReason } from "../PlacementDecision.ts"
 
 /** A transfer that is wanted. */

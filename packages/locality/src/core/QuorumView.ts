@@ -1,4 +1,4 @@
-/** What the policies over a whole matrix see of one group: voters, the distances between them, and what stands in the way. */
+/** The input of the policies that use the whole matrix: a group's voters, the round trips between them, and what blocks a move. */
 
 /** Round trip between two voters in ms, with how well it is known. Measured: `loMillis` equals `hiMillis`. */
 export interface Distance {
@@ -47,7 +47,7 @@ export interface QuorumView {
   readonly self: string
   readonly leader: string | undefined
   readonly term: number | undefined
-  /** The engine is between leaders, or a transfer is under way. */
+  /** The engine is between leaders, or a transfer is in progress. */
   readonly electing: boolean
   readonly voters: ReadonlyArray<QuorumVoter>
   /** Between voters, by index and index; last known where a voter is dead. */

@@ -1,4 +1,7 @@
-/** Places that a balancer gives to groups, so that no node leads too many: taken as long as writes hardly suffer. */
+/**
+ * The leaders that a balancer assigns to groups, so that no node leads too many. An assignment is followed as long as it barely slows
+ * writes down.
+ */
 import { scoreOf } from "./quorumCost.ts"
 import type { QuorumView } from "./QuorumView.ts"
 

@@ -1,8 +1,8 @@
 /**
- * Questions of what would be if, such as `n3 down`, `zone b +80ms` and `n1-n2 120ms`: read as text, laid over a view.
+ * Parses what-if assumptions such as `n3 down`, `zone b +80ms` and `n1-n2 120ms`, and applies them to a view.
  *
- * A subject is a node, `zone` with its name, or two nodes with a hyphen between them. A change is `down`, a round trip, or with a sign what is
- * added to it. What is said of a zone, or of one node, is said of every link that leaves it.
+ * The subject is a node, `zone` with a name, or two nodes joined by a hyphen. The change is `down`, a round trip, or a signed amount to add
+ * to the round trip. A change to a zone or a single node applies to every link that leaves it.
  */
 import { type Distance, measuredDistance, type QuorumView } from "./QuorumView.ts"
 

@@ -1,4 +1,4 @@
-/** What one agent attempted: told to the others for a day, and the limit of its own pace. */
+/** The transfers that one agent has attempted. They are shared with the other agents for a day, and limit this agent's own pace. */
 import type { GroupAttempt } from "../RowExchange.ts"
 import type { PlacementState } from "./placementState.ts"
 import { dayMillis } from "./transferGuards.ts"

@@ -1,6 +1,6 @@
 /**
- * The rest that a group is given after each attempt to move its leadership, for programs that run `nearestPeer` themselves; times are monotonic
- * ms of one node. `LeaderLocality` goes by the guards of `transferGuards.ts`.
+ * The cooldown of a group after each attempt to move its leader, for programs that run `nearestPeer` themselves. Times are monotonic ms of
+ * one node. `LeaderLocality` uses the guards of `transferGuards.ts` instead.
  */
 
 /** The last attempt of one group. */

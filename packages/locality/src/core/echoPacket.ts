@@ -1,7 +1,7 @@
 /**
- * What travels in an echo over UDP, less its seal: version, kind, time of day and nonce.
+ * The content of a UDP echo packet, without its MAC: version, kind, wall-clock time and nonce.
  *
- * Requests and replies have the same size, so that nobody can have a node send more than it was sent. A reply repeats the nonce of its request.
+ * Requests and replies have the same size, which prevents amplification attacks. A reply repeats the nonce of its request.
  */
 
 /** One packet. */

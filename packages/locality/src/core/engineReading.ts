@@ -1,4 +1,4 @@
-/** What an engine says of a group, as far as decisions need it. */
+/** The part of an engine's report on a group that decisions need. */
 
 /** A replica of a group. */
 export interface Replica {
@@ -16,7 +16,7 @@ export interface GroupStatus {
   readonly term: number | undefined
   readonly voters: ReadonlyArray<Replica>
   readonly nonVoters: ReadonlyArray<Replica>
-  /** The engine is between leaders, or a transfer is under way. */
+  /** The engine is between leaders, or a transfer is in progress. */
   readonly electing: boolean
 }
 
@@ -45,6 +45,6 @@ export interface Reading {
 /** What links are kept by: a replica's address, so that groups on the same nodes share them, or its id where the engine gives none. */
 export const placeOf = ({ address, id }: Replica): string => (address === "" ? id : address)
 
-/** Whether the local engine node leads, and nothing is under way. */
+/** Whether the local engine node leads, and nothing is in progress. */
 export const leadsHere = ({ status: { electing, leader, self } }: Reading): boolean =>
   leader === self && !electing

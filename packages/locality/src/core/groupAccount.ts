@@ -1,4 +1,4 @@
-/** What a policy over a matrix reckons with, voter by voter: the numbers behind a verdict, whatever it was. */
+/** The numbers behind a verdict of a matrix policy, for each voter. */
 import { reportedScore } from "./cheapest.ts"
 import {
   candidatesOf,

@@ -1,4 +1,4 @@
-/** Where leadership would belong, and what an operation would cost, in a world that is supposed: with the reconciler's own policy. */
+/** Where the leader would belong, and what an operation would cost, under given assumptions. It uses the reconciler's own policy. */
 import type { GroupPlanReport, PlacementReport } from "../LocalityPlan.ts"
 import type { StayReason } from "../PlacementDecision.ts"
 import { type Assumption, suppose } from "./assumptions.ts"

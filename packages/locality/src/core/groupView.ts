@@ -1,4 +1,4 @@
-/** What a policy sees of a group: the reading of the engine beside everything that this agent measured and heard. */
+/** Builds a policy's view of a group from the engine's reading and the round trips that this agent has measured or received. */
 import { agentRestMillis } from "./attempts.ts"
 import { type GroupStatus, placeOf, type Reachability, type Reading } from "./engineReading.ts"
 import { type Freshness, newestRound } from "./latencyMatrix.ts"

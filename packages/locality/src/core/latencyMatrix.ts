@@ -1,9 +1,8 @@
 /**
- * Round trips between all nodes: this node's own row, measured, and the rows that others claim.
+ * Round trips between all nodes: the row that this node measured, and the rows that others report.
  *
- * A link is read symmetrically from both ends, so one silent agent costs nothing: every link of its node is known from the other end. A
- * node's word counts less than the other end's: a claim may make a link look longer, never shorter, as long as the other end speaks too,
- * so a single liar cannot draw leadership to itself.
+ * A link is read from both ends, so one missing agent costs nothing: all links of its node are known from their other ends. While both ends
+ * report, one of them can make a link look longer but never shorter. So a single lying node cannot attract leadership.
  */
 import {
   addRound,
@@ -90,7 +89,7 @@ export const recordEngineRtt = (
   return { ...matrix, engine: new Map(engine).set(from, new Map(engine.get(from)).set(to, rounds)) }
 }
 
-/** What this node and its engine measured alone, without links that were not probed for `keepMillis`: the ground on which claims are laid anew. */
+/** What this node and its engine measured alone, without links that were not probed for `keepMillis`: the ground on which claims are laid again. */
 export const ownRows = (
   { engine, own, rows }: LatencyMatrix,
   { keepMillis, nowMillis }: { readonly nowMillis: number; readonly keepMillis: number }

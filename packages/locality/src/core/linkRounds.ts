@@ -1,8 +1,8 @@
 /**
- * What the last rounds of probes over one directed link say; times are monotonic ms of the node that probed.
+ * Estimates the round trip of one directed link from its latest rounds of probes. Times are monotonic ms of the probing node.
  *
- * Noise on a round trip only ever adds, so a round counts by its fastest probe and a link by the median of its rounds: one slow round, or one
- * slow spell shorter than half the window, changes nothing.
+ * Noise only ever adds to a round trip, so a round counts by its fastest probe, and a link by the median of its rounds. One slow round, or
+ * a slow spell shorter than half the window, changes nothing.
  */
 import { quantile } from "./quantile.ts"
 

@@ -1,6 +1,6 @@
 /**
- * The frame that every policy over a matrix shares: only the agent beside the leader decides, evacuation comes before everything, an
- * operator's pin comes before the policy, and the guards say when a good idea may be carried out.
+ * The rules that all matrix policies share. Only the agent beside the leader decides. Evacuation comes first, then an operator's pin, then
+ * the policy. The guards decide when a wanted transfer may start.
  */
 import { assignedVoter, detourMillis } from "./assigned.ts"
 import { cheapest, scoreNow } from "./cheapest.ts"

@@ -1,4 +1,4 @@
-/** Which links are probed when, and what the measurements are entered as. */
+/** Which links are probed when, and how the measurements are recorded. */
 import type { StayReason } from "../PlacementDecision.ts"
 import { placeOf, type Reading } from "./engineReading.ts"
 import { freshnessAt, measuringPlace } from "./groupView.ts"

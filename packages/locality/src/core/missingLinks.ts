@@ -1,8 +1,8 @@
 /**
- * Intervals for the links that nobody measured: both ends are silent, but others have measured each of them.
+ * Estimates an interval for each unmeasured link: neither end reports it, but other nodes have measured both ends.
  *
- * The triangle bounds a round trip from both sides. Coordinates fitted to the measured links say where in the band it lies; routes bend the
- * triangle, so what falls outside is clamped and the interval stays wide.
+ * The triangle inequality bounds the round trip from both sides. Coordinates fitted to the measured links place it within those bounds.
+ * Real routes can violate the inequality, so values outside are clamped and the interval stays wide.
  */
 import { estimateSeconds, observe, unplaced, type VivaldiNode } from "./vivaldi.ts"
 

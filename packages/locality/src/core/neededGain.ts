@@ -1,4 +1,4 @@
-/** The one rule for whether another leader is better: placement, `coterie check` and the web page all go by it. */
+/** The only rule for whether another leader would be better. Placement, `coterie check` and the web UI all use it. */
 
 /** What a move must save. */
 export interface GainLimits {

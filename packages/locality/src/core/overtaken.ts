@@ -1,4 +1,4 @@
-/** A decision in the light of who leads now: it may be older than the last change of leadership. */
+/** Reinterprets a decision given the current leader, because the decision may predate the last change of leader. */
 import type { PlacementDecision, LocalityAction } from "../PlacementDecision.ts"
 import type { GroupStatus } from "./engineReading.ts"
 import { whyNotOurs } from "./ownership.ts"

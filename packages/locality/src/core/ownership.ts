@@ -1,4 +1,4 @@
-/** Whether this node may decide about a group: it must lead it, and nothing may be under way. */
+/** Whether this node may decide about a group: it must lead the group, and no change may be in progress. */
 
 /** The part of a group's status that matters here. */
 interface Reading {

@@ -1,5 +1,6 @@
 /**
- * When groups are looked at: all of them once an interval, and some earlier, so that what is waited for does not wait for the next pass too.
+ * When groups are evaluated: all of them once per interval, and some earlier, so that a group that is waiting for something need not also
+ * wait for the next pass.
  */
 import { freshnessAt } from "./groupView.ts"
 import { considerProbes } from "./measuring.ts"
@@ -16,7 +17,7 @@ import { publish } from "./reports.ts"
 import { nextTick } from "./ticks.ts"
 import { openLinks } from "./wantedLinks.ts"
 
-/** When the agent must be woken next; Infinity while a pass is under way. */
+/** When the agent must be woken next; Infinity while a pass is in progress. */
 export const wakeMillis = ({
   beat,
   groups,

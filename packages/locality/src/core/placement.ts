@@ -1,17 +1,18 @@
 /**
- * Where leaders sit: the one place that decides about it. An event goes in, the next state and what to do come out.
+ * The state machine that places leaders. It takes an event, and returns the next state and the effects.
  *
- * An agent makes passes. In a pass it reads its engine's groups and measures round trips, the policy judges each group (`evaluations.ts`), and the
- * transfers that follow are carried out one at a time (`transfers.ts`). Between passes the agent measures what it does not know well yet
- * (`measuring.ts`), and looks again at groups that wait for something (`passes.ts`). Only the agent beside a group's leader moves it.
+ * An agent makes passes. In a pass it reads its engine's groups and measures round trips, the policy judges each group (`evaluations.ts`),
+ * and the transfers that follow are carried out one at a time (`transfers.ts`). Between passes the agent measures what it does not know
+ * well yet (`measuring.ts`), and evaluates groups again that are waiting for something (`passes.ts`). Only the agent beside a group's
+ * leader moves it.
  *
  * Where to find a rule:
  * - Which voter should lead: `quorumLatency.ts`, `staticPreference.ts` or `nearestPeer.ts`; what a write costs under it: `quorumCost.ts`.
  * - Who may lead, what a draining node does, when nothing may move: `matrixPolicy.ts`.
  * - How long a transfer waits: cooldown, budget and back-off of a group in `transferGuards.ts`, the pace of an agent in `attempts.ts`.
  * - When a transfer was not worth it: `payback.ts`. Where a balancer wants leaders: `assigned.ts`.
- * - When a group is looked at again: `nextEvaluation.ts`. When a link is probed: `probeSchedule.ts`.
- * - What a round trip is: `linkRounds.ts`. Whose word counts: `latencyMatrix.ts`. Links that nobody measured: `missingLinks.ts`.
+ * - When a group is evaluated again: `nextEvaluation.ts`. When a link is probed: `probeSchedule.ts`.
+ * - How a round trip is estimated: `linkRounds.ts`. Whose report counts: `latencyMatrix.ts`. Unmeasured links: `missingLinks.ts`.
  */
 import { judge, lookFailed, read, startLook } from "./evaluations.ts"
 import { applyInput, isInput, type PlacementInput } from "./inputs.ts"

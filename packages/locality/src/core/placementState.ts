@@ -1,7 +1,7 @@
 /**
  * State, events and effects of leader placement: what one agent knows, what it remembers of each group, and what it is doing.
  *
- * Groups share their measurements, as links are kept by place, and the agent's pace. Times are monotonic ms of this node.
+ * All groups share the agent's pace and its measurements, because links are keyed by address. Times are monotonic ms of this node.
  */
 import type { PolicyName } from "../LocalityOptions.ts"
 import type { LocalityStance } from "../LocalityStance.ts"
@@ -64,7 +64,7 @@ export const unknownGroup: GroupState = {
 /** What a decision is reported with. */
 export type Sight = Pick<PlacementDecision, "self" | "leader" | "term" | "row" | "scores">
 
-/** A look at one group that is under way. */
+/** A look at one group that is in progress. */
 export interface Look {
   readonly reachability: Reachability
   /** Questions that must be answered before the decision, by their keys. */

@@ -1,7 +1,7 @@
 /**
- * When a link is probed: at each pass, less often while it is steady, more often while it is young.
+ * When a link is probed: at each pass, less often while it is stable, and more often while it is new.
  *
- * Agents that start together must not probe together, so every time is shifted by chance; `random` is a number in [0, 1).
+ * Agents that start together must not probe together, so every time gets jitter. `random` is a number in [0, 1).
  */
 import { type LinkRounds, roundsKept } from "./linkRounds.ts"
 
@@ -17,7 +17,7 @@ export const restlessMillis = 1000
 /** Time between the rounds of a link until it has all that are kept, and while somebody lacks it to decide, in ms. */
 export const urgentPauseMillis = 5000
 
-/** For so long after its start an agent measures restless links anew all the time: what starts with it makes a machine busy, in ms. */
+/** For so long after its start an agent measures restless links again all the time: what starts with it makes a machine busy, in ms. */
 const startMillis = 300_000
 
 /** Whether the agent has just started. */

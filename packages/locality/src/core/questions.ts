@@ -1,4 +1,4 @@
-/** Questions that looks wait for. One question is asked once at a time, and once in a pass, whichever looks need its answer. */
+/** The requests that evaluations wait for. Each is sent at most once at a time and once per pass, however many evaluations need its response. */
 import { placeOf, type Reading } from "./engineReading.ts"
 import type { Look, Pass, PlacementEffect, PlacementState } from "./placementState.ts"
 import type { Link } from "./wantedLinks.ts"

@@ -1,8 +1,8 @@
 /**
- * What an operation costs under a leader, in ms: the way from its client and the round trip to a quorum.
+ * The latency of an operation under a given leader, in ms: the trip from its client, plus the round trip to a quorum.
  *
- * Order statistics are monotone and 1-Lipschitz in the sup norm. So the lower (upper) bounds of the links give the lower (upper) bound of the
- * cost, and links known within e give the cost within e: the ground of every guarantee of `quorumLatency`.
+ * Order statistics are monotone and 1-Lipschitz in the sup norm. So the lower (upper) bounds of the links give the lower (upper) bound of
+ * the cost, and links known to within e give the cost to within e. Every guarantee of `quorumLatency` rests on this.
  */
 import type { Distance, QuorumView } from "./QuorumView.ts"
 

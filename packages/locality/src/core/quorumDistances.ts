@@ -1,4 +1,4 @@
-/** The distances of a group, read from the matrix, with an interval for each link that nobody measured. */
+/** The round trips within a group, read from the matrix, with an interval for each unmeasured link. */
 import { type Freshness, type LatencyMatrix, type LinkReading, readLink } from "./latencyMatrix.ts"
 import { fitPlaces, intervalOf, type MeasuredLinks, triangleBand } from "./missingLinks.ts"
 import { type Distance, measuredDistance } from "./QuorumView.ts"

@@ -1,4 +1,4 @@
-/** What agents tell each other: their measurements and attempts, whether they go away, and the links that they lack. */
+/** What agents report to each other: their measurements, their attempted transfers, whether they are draining, and the links that they lack. */
 import type { HeardReport, RowReport } from "../RowExchange.ts"
 import { acceptClaim, ownRows } from "./latencyMatrix.ts"
 import type { PlacementState, Step } from "./placementState.ts"

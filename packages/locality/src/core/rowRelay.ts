@@ -1,8 +1,8 @@
 /**
- * How a report travels in parts over messages that may be lost, repeated or late.
+ * Sends a report in parts, over messages that may be lost, duplicated or delayed.
  *
- * The sender repeats the part that the receiver asked for last. A report counts when all its parts are there; until then the one before it
- * does. Reports are told apart by (epoch, seq): the highest wins, so an echo of an old run never replaces a newer report.
+ * The sender repeats the part that the receiver last requested. A report replaces the previous one once all its parts have arrived. Reports
+ * are ordered by (epoch, seq), so a late message from an old process never replaces a newer report.
  */
 
 /** Names a report of one sender: `epoch` rises with each run of the sender, `seq` with each report of a run. */

@@ -1,4 +1,4 @@
-/** Limits what each source may ask: buckets that fill steadily, for a bounded number of sources; times are monotonic ms. */
+/** Rate-limits each source with a token bucket, for a bounded number of sources. Times are monotonic ms. */
 
 interface Bucket {
   readonly tokens: number
@@ -10,7 +10,7 @@ export type SourceRates = Map<string, Bucket>
 
 /** Requests of one source in a second. */
 const perSecond = 100
-/** Sources remembered; more of them at a time make the oldest begin anew. */
+/** Sources remembered; more of them at a time make the oldest begin again. */
 const sourcesMax = 1024
 
 /** Takes one request of the source out of its bucket, in place, as this runs for every packet; false when there is none left. */

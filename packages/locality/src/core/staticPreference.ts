@@ -31,7 +31,8 @@ const assess: Assessment = (view, candidates, limits) => {
 }
 
 /**
- * Decides about one group: a voter that comes earlier in the preference than the leader takes over, once it has stayed the choice and the
- * guards allow it. Distances do not matter; the gain is reported and may be negative. Voters that are not named come last, all equal.
+ * Decides about one group. A voter that precedes the leader in the preference list takes over, once it has remained the choice for long
+ * enough and the guards allow it. Distances do not matter; the gain is reported and may be negative. Unlisted voters come last, and rank
+ * equally.
  */
 export const staticPreference = matrixPolicy(assess)

@@ -1,7 +1,7 @@
 /**
- * What stands between a good idea and a transfer, for one group: persistence, settling, cooldown, a budget, and back-off after failures.
+ * The guards that can delay a wanted transfer of one group: persistence, settling, cooldown, a budget, and backoff after failures.
  *
- * Attempts of all nodes count, as far as they are known here; times are monotonic ms of this node.
+ * The attempts of all nodes count, as far as this node knows them. Times are monotonic ms of this node.
  */
 import type { QuorumReason, TransferWish } from "./QuorumVerdict.ts"
 
@@ -81,7 +81,7 @@ export const seeLeadership = (
     ? state
     : { ...state, leadership: { leader, term, sinceMillis: nowMillis }, wish: undefined }
 
-/** Takes note of what this evaluation wants; another target, or none, begins anew. */
+/** Takes note of what this evaluation wants; another target, or none, begins again. */
 export const recordWish = (state: GuardState, target: string | undefined, nowMillis: number): GuardState => {
   if (target === undefined) return state.wish === undefined ? state : { ...state, wish: undefined }
   const { wish } = state

@@ -1,5 +1,5 @@
 /**
- * Network coordinates: places in a space in which distance stands for round trip, fitted to the links that were measured.
+ * Network coordinates: points whose distances approximate round trips, fitted to the links that were measured.
  *
  * The algorithm is Vivaldi (Dabek et al., SIGCOMM 2004) with height, adjustment, latency filter and gravity as in "Network Coordinates in
  * the Wild" (Ledlie et al., NSDI 2007); the constants are those that Serf uses. All values are in seconds, as the constants are.
@@ -35,7 +35,7 @@ export interface VivaldiNode {
   readonly filters: ReadonlyMap<string, ReadonlyArray<number>>
   /** Samples taken in. */
   readonly samples: number
-  /** Samples that were no round trip, and coordinates that had to be begun anew. */
+  /** Samples that were no round trip, and coordinates that had to be begun again. */
   readonly rejected: number
 }
 

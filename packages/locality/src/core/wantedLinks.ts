@@ -1,4 +1,4 @@
-/** Links that decide an open question and that nobody has measured: their agents are asked to probe them, and probe them soon. */
+/** Links that a pending decision needs but no agent has measured. We ask the agents at either end to probe them soon. */
 import { type Freshness, type LatencyMatrix, readLink } from "./latencyMatrix.ts"
 
 /** A link between two places, in no direction. */

@@ -23,7 +23,10 @@ type Read<A, E, R> = (servedBy: ServedBy) => Effect.Effect<A, E, R>
 /** The stamp of a read that promises nothing. */
 const unbounded: Stamp = { closedMillis: -Infinity, dataVersion: -1 }
 
-/** Runs `read` where the demand allows. It runs a second time, as a strong read, if the replica restarted, died or went silent meanwhile. */
+/**
+ * Runs `read` on the replica if the level allows. It runs a second time, as a strong read, if the replica restarted, died or stopped
+ * responding meanwhile.
+ */
 export const gatedRead = <A, E, R>(
   replica: TrackedReplica,
   demand: ReadDemand,

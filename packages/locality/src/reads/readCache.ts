@@ -14,7 +14,7 @@ import type { TrackedReplica } from "./trackReplica.ts"
 export interface ReadCache<Key, A, E> {
   /** The cached value, or a newly loaded one. Concurrent calls share a load. Failures are not cached. All callers get the same value, so don't change it. */
   readonly get: (key: Key) => Effect.Effect<A, E>
-  /** Drops the entry and any load under way, and makes the next load strong. Call it after your write. It acts in this process only. */
+  /** Drops the entry and any load in progress, and makes the next load strong. Call it after your write. It acts in this process only. */
   readonly invalidate: (key: Key) => Effect.Effect<void>
 }
 
@@ -34,7 +34,7 @@ export const makeReadCache = Effect.fnUntraced(function* <Key, A, E, R>(
   const isWithinBound = (closedMillis: number, atMillis: number) =>
     ageMillisAt(closedMillis, atMillis) <= stalenessMillis
   const invalidated = makeInvalidations<Key>((atMillis) => isWithinBound(atMillis, replica.nowMillis()))
-  // Loads under way are kept apart from the entries, so that they stay shared when a full cache evicts their keys.
+  // Loads in progress are kept apart from the entries, so that they stay shared when a full cache evicts their keys.
   const loads = yield* Cache.make({
     lookup: (key: Key) => load(key, invalidated.needsStrongLoad(key) ? 0 : stalenessMillis),
     capacity: Number.POSITIVE_INFINITY,

@@ -61,7 +61,10 @@ const silencePoll = Duration.millis(100)
 /** A failure is logged when this many rounds in a row have failed, so an election is not. */
 const failuresToWarn = 6
 
-/** Tracks how far a replica is behind in time, until the scope closes. It starts at once and never fails: errors only close nothing. */
+/**
+ * Tracks how far a replica lags in time, until the scope closes. It starts immediately and never fails: after an error, the closed
+ * timestamp just does not advance.
+ */
 export const trackReplica = Effect.fnUntraced(function* (
   options: TrackOptions
 ): Effect.fn.Return<TrackedReplica, never, Scope.Scope> {

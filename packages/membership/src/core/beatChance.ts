@@ -1,4 +1,7 @@
-/** How likely a node tells a peer something in a round over SWIM. A node gets a bounded number of beats, however large the cluster is. */
+/**
+ * The probability that a node sends a heartbeat to a peer in a round over SWIM. A node receives a bounded number of heartbeats, however
+ * large the cluster is.
+ */
 
 /** Members that a node meets at random in a round, beside the voters. */
 export const metPerRound = 2

@@ -1,4 +1,4 @@
-/** Limits that whoever configures a cluster has to keep, too. */
+/** Limits that a cluster's configuration must respect too. */
 
 /** Most voters: they beat each other, so traffic grows with the square, and an election needs no more. */
 export const votersMax = 9

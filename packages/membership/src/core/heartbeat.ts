@@ -1,9 +1,8 @@
 /**
- * Liveness from heartbeats over a fixed list of peers: what each tick, beat and reply means.
+ * Derives liveness from heartbeats over a fixed list of peers.
  *
- * A beat or a reply shows that its sender is alive. Ids outside the list never
- * count, a goodbye makes a peer `left` at once, and a stall of this process is not held against its peers.
- * In a long list a node watches only some peers: see `heartbeatRing.ts`.
+ * A heartbeat or a reply shows that its sender is alive. Ids outside the list never count, a leave message makes a peer `left` immediately,
+ * and a stall of this process is not held against its peers. With a long list, a node watches only some peers: see `heartbeatRing.ts`.
  */
 import {
   beats,

@@ -1,8 +1,9 @@
 /**
- * Whom a node watches when the list is long. Beats between all members would grow with the square of the cluster.
+ * Which peers a node watches when the list is long. Heartbeats between all members would grow with the square of the cluster's size.
  *
- * The members stand in a ring. A node watches the next member, and a voter also the other voters. When a watched member falls silent, the
- * node tells everybody, and everybody watches that member. So a node declares a death only after its own beats went unanswered.
+ * The members form a ring. A node watches the next member, and a voter also watches the other voters. When a watched member stops
+ * responding, the node tells all others, and they all watch that member. So a node declares a peer dead only after its own heartbeats went
+ * unanswered.
  */
 import { meshPeersMax } from "./clusterLimits.ts"
 import { hashText } from "./hashText.ts"

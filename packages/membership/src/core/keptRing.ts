@@ -1,9 +1,9 @@
 /**
- * Which keys a node holds after a restart: those that its ring had, changed by what changed in the configuration meanwhile.
+ * Which keys a node has after a restart: its saved keyring, plus the changes that were made to the configuration meanwhile.
  *
- * The configuration alone would forget keys that were installed while the node ran, which locks it out of its cluster, and bring back those that
- * were removed; the kept ring alone would make an edited configuration do nothing. A key that was removed while the node ran comes back only when
- * it is new in the configuration.
+ * Using only the configuration would lose keys that were installed at run time, which locks the node out, and would restore removed keys.
+ * Using only the saved keyring would ignore edits to the configuration. A key that was removed at run time returns only if it is newly
+ * added to the configuration.
  */
 
 /** A key and a name for it that does not tell the key. */

@@ -36,7 +36,7 @@ export class VersionNotNewer extends Schema.TaggedError<VersionNotNewer>()("Vers
   }
 }
 
-/** Peers that are remembered as reported; beyond, they are reported anew. */
+/** Peers that are remembered as reported; beyond, they are reported again. */
 const reportedMax = 1024
 
 const divergencesTotal = Metric.counter("document_divergences_total", {

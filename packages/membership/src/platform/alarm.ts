@@ -15,7 +15,7 @@ export interface Alarm {
   readonly set: (atMillis: number) => void
   /** Like `set`, this many ms from now. */
   readonly setIn: (millis: number) => void
-  /** Never rings again unless it is set anew. */
+  /** Never rings again unless it is set again. */
   readonly clear: () => void
 }
 

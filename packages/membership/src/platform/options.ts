@@ -1,5 +1,5 @@
 /**
- * How every package takes options: a schema holds defaults, ranges and relations, a time may be any `TimeInput`, and a wrong option is
+ * How every package takes options: a schema holds defaults, ranges and relations, a time may be any `TimeInput`, and an invalid option is
  * refused in one sentence that names it, its value and what would be right.
  */
 import { Duration, Effect, Option, Predicate, Schema, SchemaAST, SchemaGetter, SchemaIssue } from "effect"
@@ -70,9 +70,9 @@ export const timeProblem = (
     : wrongOption(options, found[0], `must be more than zero${endless ? "" : ", and finite"}`)
 }
 
-/** An option breaks a rule. It is a defect of the layer that was given the options: nothing was started, and trying again does not help. */
+/** An option is invalid. This is a defect of the layer that received it: nothing was started, and retrying does not help. */
 export class OptionInvalid extends Schema.TaggedError<OptionInvalid>()("OptionInvalid", {
-  /** Whose options they are, such as `LeaseElection`. */
+  /** What the options belong to, such as `LeaseElection`. */
   of: Schema.String,
   /** Which option, such as `ttl` or `groups[0].url`; empty when the combination is wrong. */
   option: Schema.String,

@@ -6,7 +6,7 @@ import { dirname } from "node:path"
 /** The text is written beside the file. */
 const draftOf = (path: string): string => `${path}.new`
 
-/** Writes a file, readable by this user only unless `mode` says otherwise; its folder is made when missing. Returns once a power cut cannot undo it. */
+/** Writes a file, readable by this user only unless `mode` says otherwise; its directory is made when missing. Returns once a power cut cannot undo it. */
 export const replaceFile = async (path: string, text: string, mode = 0o600): Promise<void> => {
   const folder = dirname(path)
   await makeFolder(folder)
@@ -21,7 +21,7 @@ export const replaceFile = async (path: string, text: string, mode = 0o600): Pro
   await syncFolder(folder)
 }
 
-/** Makes what happened in a folder survive a power cut. */
+/** Makes what happened in a directory survive a power cut. */
 export const syncFolder = async (folder: string): Promise<void> => {
   const file = await open(folder, "r")
   try {
@@ -31,14 +31,14 @@ export const syncFolder = async (folder: string): Promise<void> => {
   }
 }
 
-/** Syncs new folders too: one that vanished in a power cut would silently take the file with it. */
+/** Syncs new directories too: one that vanished in a power cut would silently take the file with it. */
 const makeFolder = async (folder: string): Promise<void> => {
   const topmost = await mkdir(folder, { recursive: true })
   if (topmost === undefined) return
   for (let made = folder; made !== dirname(topmost); made = dirname(made)) await syncFolder(dirname(made))
 }
 
-/** A synchronous `replaceFile` in an existing folder, for the few ms in which nothing else may run. */
+/** A synchronous `replaceFile` in an existing directory, for the few ms in which nothing else may run. */
 export const replaceFileSync = (path: string, text: string): void => {
   syncAfter(draftOf(path), "w", (file) => writeSync(file, text))
   renameSync(draftOf(path), path)

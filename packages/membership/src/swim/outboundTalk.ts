@@ -17,7 +17,7 @@ export interface Talk {
   readonly allow: (millis: number) => void
 }
 
-/** What is asked, and who hears the answer. */
+/** A request, and the callbacks for its response. */
 export interface Question {
   readonly address: string
   readonly timeoutMillis: number

@@ -23,9 +23,9 @@ export interface SwimMemoryNetwork {
   cut(from: string, to: string): void
   /** Cuts every link between the two groups, both ways. */
   part(one: ReadonlyArray<string>, other: ReadonlyArray<string>): void
-  /** Mends the link from one address to another. */
+  /** Fixes the link from one address to another. */
   mend(from: string, to: string): void
-  /** Mends all links. */
+  /** Fixes all links. */
   heal(): void
   /** Loses this share of all packets, 0 to 1; streams lose nothing. */
   lose(share: number): void

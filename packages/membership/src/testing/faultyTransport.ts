@@ -1,4 +1,4 @@
-/** A real transport between whose node and some addresses nothing passes, for tests of partitions without rights over the network. */
+/** A real transport between whose node and some addresses nothing passes, for tests of partitions without permissions over the network. */
 import { Context, Effect, Layer } from "effect"
 
 import { SwimTransport } from "../SwimTransport.ts"
@@ -7,11 +7,11 @@ import { SwimTransport } from "../SwimTransport.ts"
 export interface TransportFaults {
   /** Loses packets to and from these addresses, and streams to them; streams from them need the same at the other end. */
   readonly cut: (addresses: ReadonlyArray<string>) => void
-  /** Mends everything. */
+  /** Fixes everything. */
   readonly heal: () => void
 }
 
-/** The transport of a layer, with faults. */
+/** Wraps the transport of a layer so that a test can inject faults. */
 export const makeFaultyTransport = <E, R>(
   layer: Layer.Layer<SwimTransport, E, R>
 ): { readonly layer: Layer.Layer<SwimTransport, E, R>; readonly faults: TransportFaults } => {

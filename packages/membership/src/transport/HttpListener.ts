@@ -1,4 +1,4 @@
-/** A listener of its own for heartbeats, where no HTTP server exists that could mount them. */
+/** A dedicated listener for heartbeats, for programs without an HTTP server to mount them on. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http"
 import { createServer as createTlsServer, type ServerOptions as TlsOptions } from "node:https"
 import type { Duplex } from "node:stream"

@@ -9,7 +9,7 @@ import type { Effect } from "effect"
 
 /** What both ends of one stream have agreed on. */
 export interface StreamTicket {
-  /** Random, and sent in clear. */
+  /** Random, and sent in plain text. */
   readonly id: string
   /** The pre-shared key of TLS, 32 bytes. */
   readonly key: Uint8Array

@@ -40,7 +40,7 @@ const build = Effect.fnUntraced(function* (options: HttpClientOptions) {
 
 /** Heartbeats over HTTP. */
 export const HttpTransport = {
-  /** Sends over HTTP; what peers send is handed over by your server through `HttpInbox.handle`. */
+  /** Sends over HTTP. Your own server passes incoming heartbeats to `HttpInbox.handle`. */
   layer: (options: HttpClientOptions = {}): Layer.Layer<HeartbeatTransport | HttpInbox> =>
     Layer.effectContext(Effect.map(build(options), ({ context }) => context)),
 

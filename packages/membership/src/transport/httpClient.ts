@@ -27,7 +27,7 @@ export interface HttpClientOptions {
         Pick<RequestOptions, "socketPath"> &
         IgnoredTlsOptions)
     | undefined
-  /** The cluster's keys, from `makeHttpSeal`. With them, the node accepts only sealed messages. */
+  /** The cluster's keys, from `makeHttpSeal`. With them, the node accepts only encrypted messages. */
   readonly seal?: HttpSeal | undefined
 }
 

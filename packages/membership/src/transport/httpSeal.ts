@@ -1,8 +1,8 @@
 /**
- * Seals heartbeats over HTTP with the cluster's keys: each exchange is a stream of SWIM with one question and one answer.
+ * Encrypts HTTP heartbeats with the cluster's keys. Each exchange is a SWIM stream with one request and one response.
  *
- * Such a stream cannot be replayed to the process that heard it. So that it cannot be replayed to the next one either, a question names the process
- * that it is for; who does not know it yet, or knows the one before, is told to ask again.
+ * Such a stream cannot be replayed to the process that received it. To prevent a replay after a restart too, a request names the process
+ * that it is for. A sender that names none, or the previous one, is told to retry.
  */
 import { Effect, type Redacted } from "effect"
 
@@ -35,17 +35,17 @@ export interface HttpSealOptions {
   readonly acceptPlaintext?: boolean | undefined
 }
 
-/** The keys of one node at work. */
+/** Encrypts and decrypts the heartbeats of one node. */
 export interface HttpSeal {
   /** The keys, to change them while the node runs. */
   readonly keyring: Keyring
-  /** Asks with a seal. Fails with a string, in a clause, when the answer is none of a node with the same keys. */
+  /** Sends an encrypted request. Fails with a readable clause if the response is not from a node with the same keys. */
   ask<E>(question: SealedQuestion<E>): Effect.Effect<HttpAnswer, E | string>
-  /** Opens what came in, and seals the answer to it. Fails with why it was not sealed right, in a clause. */
+  /** Decrypts a request, and encrypts the response. Fails with a readable clause if the request cannot be authenticated. */
   answer(body: string, answer: (text: string) => Effect.Effect<HttpAnswer>): Effect.Effect<HttpAnswer, string>
 }
 
-/** The seal of this process. */
+/** Makes the `HttpSeal` of this process. */
 export const makeHttpSeal = Effect.fn("HttpSeal.make")(function* (
   options: HttpSealOptions
 ): Effect.fn.Return<HttpSeal, KeyInvalid | KeyringFull> {

@@ -25,10 +25,10 @@ const unsealed = Metric.counter("heartbeat_unsealed_total", {
   incremental: true
 })
 
-/** Counts an exchange in clear. */
+/** Counts an exchange in plain text. */
 export const countUnsealed = Metric.update(unsealed, 1)
 
-/** How long a node that could not open a seal is talked to in clear before a seal is tried again. */
+/** How long a node that could not open a seal is talked to in plain text before a seal is tried again. */
 const plainMillis = 60_000
 /** Addresses of which something is known. */
 const addressesMax = 256
@@ -37,7 +37,7 @@ const addressesMax = 256
 interface Known {
   /** The process that answered there last. */
   readonly process?: string
-  /** Until when it is talked to in clear. */
+  /** Until when it is talked to in plain text. */
   readonly plainUntilMillis?: number
 }
 
@@ -55,7 +55,7 @@ const makeKnown = () => {
   }
 }
 
-/** Asks with a seal; with `acceptPlaintext` a node that opens none is asked in clear. `open` begins a stream. */
+/** Asks with a seal; with `acceptPlaintext` a node that opens none is asked in plain text. `open` begins a stream. */
 export const makeAsk = (open: () => StreamEnd, acceptPlaintext: boolean) => {
   const known = makeKnown()
 
@@ -115,7 +115,7 @@ export const makeAsk = (open: () => StreamEnd, acceptPlaintext: boolean) => {
 const askPlain = <E>({ answerBytesMax, post, text }: SealedQuestion<E>) =>
   Effect.andThen(countUnsealed, post(text, answerBytesMax))
 
-/** The refusal that was answered in clear, if it is one. */
+/** The refusal that was answered in plain text, if it is one. */
 const refusalIn = ({ body }: HttpAnswer) =>
   decodeReply(body).pipe(
     Effect.map((reply) => (reply._tag === "Refusal" ? reply : undefined)),

@@ -1,4 +1,4 @@
-/** A text as a stream of SWIM seals it, written as a JSON string: every message in clear is a JSON object. */
+/** A text as a stream of SWIM seals it, written as a JSON string: every message in plain text is a JSON object. */
 import { Result } from "effect"
 
 import { callPartsOf } from "../core/swimWire/streamCodec.ts"

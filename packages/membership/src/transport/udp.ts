@@ -1,8 +1,8 @@
 /**
- * The transport of SWIM on a real network: packets over UDP and streams over TCP, on one port.
+ * SWIM's transport on a real network: packets over UDP and streams over TCP, on one port.
  *
- * It uses Node's sockets directly: their events hand packets over in the turn of the event loop in which they were read, which Effect's
- * `DatagramSocket`, a queue between fibers, does not promise.
+ * It uses Node's sockets directly, because their events deliver packets in the same turn of the event loop in which they were read.
+ * Effect's `DatagramSocket` is a queue between fibers, and does not guarantee that.
  */
 import { createSocket, type SocketOptions, type Socket as UdpSocket } from "node:dgram"
 import { isIP, isIPv6, type Socket as TcpSocket } from "node:net"

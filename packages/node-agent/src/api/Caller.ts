@@ -7,7 +7,7 @@ export interface Caller {
   readonly who: string
   /** What `--reason` said. */
   readonly reason?: string | undefined
-  /** The node whose agent was asked, and handed the request on to this one. */
+  /** The node whose agent received the request and forwarded it to this one. */
   readonly via?: string | undefined
 }
 

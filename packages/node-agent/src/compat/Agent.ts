@@ -32,9 +32,9 @@ export interface AgentParts extends GivenTransports, GroupsParts, LocalityParts,
 
 type Provided = AgentBlocks | ApiServer | Health
 
-/** An agent of one node. Closing its scope leaves the cluster, without a drain before. */
+/** The agent of one node. Closing its scope leaves the cluster without draining first. */
 export const Agent = {
-  /** An agent made of what its configuration names. Fails with `AgentFailed`, which names the key to change. */
+  /** Builds an agent from its configuration. Fails with `AgentFailed`, which names the key to change. */
   layer: (config: AgentConfig): Layer.Layer<Provided, AgentFailed> => Agent.layerWith({ config }),
 
   /** An agent with some parts given in code, such as an engine of the embedding program. */

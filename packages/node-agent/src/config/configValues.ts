@@ -171,7 +171,7 @@ const pathOf = (content: "any" | "pem") =>
     Schema.isPattern(/^[^\0]+$/, { message: "expected a path" })
   )
 
-/** The path of a file or folder, relative to the configuration file. A key `x_file` beside a `Secret` named `x` is read into `x`. */
+/** The path of a file or directory, relative to the configuration file. A key `x_file` beside a `Secret` named `x` is read into `x`. */
 export const FilePath = pathOf("any")
 
 /** The path of a file with certificates, keys or credentials. */

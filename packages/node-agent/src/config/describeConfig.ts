@@ -33,7 +33,7 @@ export const describeConfig = <Config>(
     }
   })
 
-/** The values that are not defaults, as text. Paths in the folder of `file` are relative to it again. */
+/** The values that are not defaults, as text. Paths in the directory of `file` are relative to it again. */
 export const writtenValues = <Config>(
   schema: Schema.Codec<Config, unknown>,
   loaded: LoadedConfig<Config>,

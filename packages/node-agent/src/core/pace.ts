@@ -1,4 +1,4 @@
-/** How long it takes until nothing is left, from how fast it became less so far. */
+/** Estimates the time until nothing is left, from the rate of progress so far. */
 
 /** What was seen of something that becomes less. */
 export interface Pace {

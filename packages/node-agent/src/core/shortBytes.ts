@@ -1,4 +1,4 @@
-/** Sizes for people. */
+/** Formats sizes for display. */
 import type { EngineMember } from "@coterie/election"
 
 const units = ["B", "KiB", "MiB", "GiB", "TiB"]

@@ -1,4 +1,4 @@
-/** Lengths of time, for people. */
+/** Formats durations for display. */
 
 /** A length of time in its two largest units, such as 3d4h, 2m5s, 1.2s or 12ms. */
 export const shortDuration = (millis: number): string => {

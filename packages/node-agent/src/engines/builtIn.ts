@@ -1,4 +1,4 @@
-/** The kinds of engine that Coterie brings. Each has its folder here, and no feature names one. */
+/** The kinds of engine that Coterie brings. Each has its directory here, and no feature names one. */
 import { etcd } from "./etcd/engine.ts"
 import { nats } from "./nats/engine.ts"
 import { rqlite } from "./rqlite/engine.ts"

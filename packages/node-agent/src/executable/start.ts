@@ -28,7 +28,7 @@ const runWithFlags = (script: string, args: ReadonlyArray<string>, flags: Readon
   const { Worker } = process.getBuiltinModule("node:worker_threads")
   const thread = new Worker(textOf("start.cjs"), {
     eval: true,
-    // `--permission` lets a program read its own script. Without `--eval`, Node would take the current folder for that script.
+    // `--permission` lets a program read its own script. Without `--eval`, Node would take the current directory for that script.
     execArgv: ["--eval", "0", ...flags.filter(isNodeFlag)],
     argv: [script, "--", ...args],
     // The script uses the descriptors itself. Streams in this thread would make them non-blocking.

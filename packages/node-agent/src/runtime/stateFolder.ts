@@ -10,7 +10,7 @@ import { AgentFailed } from "../AgentFailed.ts"
 import type { RuntimeConfig } from "../config/runtimeConfig.ts"
 
 /**
- * This node's folder below `node.stateFolder`, created for this user only if it is missing. Fails with `AgentFailed` if it cannot be
+ * This node's directory below `node.stateFolder`, created for this user only if it is missing. Fails with `AgentFailed` if it cannot be
  * created or written, so that the node fails before it joins an election.
  */
 export const openStateFolder = Effect.fn("openStateFolder")(function* ({ cluster, node }: RuntimeConfig) {
@@ -22,7 +22,7 @@ export const openStateFolder = Effect.fn("openStateFolder")(function* ({ cluster
   return folder
 })
 
-/** The cluster's folder in the default place, if one of these nodes has kept something there. */
+/** The cluster's directory in the default place, if one of these nodes has kept something there. */
 export const earlierState = (
   cluster: string,
   ids: ReadonlyArray<string>
@@ -33,7 +33,7 @@ export const earlierState = (
       ids.some((id) => existsSync(resolve(root, cluster, fileName(id)))) ? resolve(root, cluster) : undefined
   })
 
-/** The folder that systemd made for this service, the first where there are several; else where this user keeps the state of programs. */
+/** The directory that systemd made for this service, the first where there are several; else where this user keeps the state of programs. */
 const defaultFolder = Effect.gen(function* () {
   const [ofService] = (yield* Config.withDefault(Config.String("STATE_DIRECTORY"), "")).split(":")
   return ofService === undefined || ofService === ""

@@ -7,7 +7,7 @@ import { ShardDirectory } from "../ShardDirectory.ts"
 import type { DirectoryUnavailable, ShardsUnknown } from "../shards/shardReports.ts"
 import { CoordinatorUnavailable, NoSuchShards, ShardsApi } from "./ShardsApi.ts"
 
-/** Answers the group `shards` of an API called `coterie`. */
+/** Handles the group `shards` of an API called `coterie`. */
 export const shardsHandlers = HttpApiBuilder.group(ShardsApi, "shards", (handlers) =>
   Effect.gen(function* () {
     const directory = yield* ShardDirectory
@@ -40,10 +40,7 @@ const unavailable = ({ detail }: DirectoryUnavailable) => new CoordinatorUnavail
 const problemOf = (error: DirectoryUnavailable | ShardsUnknown) =>
   error._tag === "ShardsUnknown" ? new NoSuchShards({ detail: error.detail }) : unavailable(error)
 
-/**
- * The routes for the `HttpRouter` of a process without an agent. They tell everybody who reaches that server; guard them as you guard your
- * metrics.
- */
+/** The routes for the `HttpRouter` of a process without an agent. They have no authentication, so protect them as you protect your metrics. */
 export const shardRoutes: Layer.Layer<never, never, HttpRouter.HttpRouter | ShardDirectory> =
   HttpApiBuilder.layer(ShardsApi).pipe(
     Layer.provide(shardsHandlers),

@@ -1,7 +1,7 @@
 /**
  * Calls as messages of `PeerCalls`: for processes of earlier releases, and for transports without streams.
  *
- * SWIM works on 64 messages of one sender at a time, renewals of leases included. So only half as many calls are under way between two processes.
+ * SWIM works on 64 messages of one sender at a time, renewals of leases included. So only half as many calls are in progress between two processes.
  */
 import { type CallFailed, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { Duration, Effect, FiberSet, RcMap, Schema, Semaphore } from "effect"

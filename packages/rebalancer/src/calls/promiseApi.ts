@@ -23,9 +23,9 @@ import type { OfType } from "./QuestionTypes.ts"
 type AnswerFunction<Question, Answer> = (call: ShardCall<Question>) => Promise<Answer> | Answer
 type StreamFunction<Question, Item> = (call: StreamCall<Question, Item>) => AsyncIterable<Item>
 
-/** One ownership of a shard by this process. */
+/** One period in which this process owns a shard. */
 export interface OwnedShard<Question = Schema.Json, Answer = Schema.Json, Answers = never> {
-  /** Fires when the shard begins to leave, before its calls have ended. A handler that is waiting for news should answer then. */
+  /** Fires when the shard begins to leave, before its calls have ended. A handler that is waiting for news should respond then. */
   readonly leaving: AbortSignal
   /** Fires when the work must end. Pass it to everything that waits, because the next owner waits up to `handOver` for `run` to return. */
   readonly signal: AbortSignal
@@ -34,8 +34,8 @@ export interface OwnedShard<Question = Schema.Json, Answer = Schema.Json, Answer
   /** Throws `ShardLost` unless this process still owns the shard. Call it right before you use a resource that cannot compare tokens. */
   readonly check: () => void
   /**
-   * Registers the handler for `call`: one function, or one for each `type` of question. With `{ oneAtATime: true }`, the calls of each key run one by
-   * one, in the order of arrival.
+   * Registers the handler for `call`: one function, or one for each `type` of request. With `{ oneAtATime: true }`, the calls of each key
+   * run one by one, in the order of arrival.
    */
   readonly answer: (
     handler: [Answers] extends [never]
@@ -43,7 +43,7 @@ export interface OwnedShard<Question = Schema.Json, Answer = Schema.Json, Answer
       : { readonly [Type in keyof Answers]?: AnswerFunction<OfType<Question, Type>, Answers[Type]> },
     options?: Pick<AnswerOptions, "oneAtATime">
   ) => void
-  /** Registers the async generator for `subscribe`, or one generator for each `type` of question. */
+  /** Registers the async generator for `subscribe`, or one generator for each `type` of request. */
   readonly stream: (
     generator: [Answers] extends [never]
       ? StreamFunction<Question, Answer>
@@ -64,14 +64,14 @@ export type ShardCallResult<Answer = Schema.Json, Failure = Error> =
   | { readonly outcome: "answered"; readonly answer: Answer }
   | ShardCallFailure<Failure>
 
-/** What the owner gives for a question: the answer to a call, or the items of a stream. */
+/** What the owner returns for a request: the response to a call, or the items of a stream. */
 interface Gives<Answer, Failure> {
   call: Promise<Answer>
   tryCall: Promise<ShardCallResult<Answer, Failure>>
   subscribe: AsyncIterable<Answer>
 }
 
-/** The type of a method. With `Answers`, the question's `type` chooses the answer. */
+/** The type of a method. With `Answers`, the request's `type` selects the type of the response. */
 type Asking<Method extends keyof Gives<never, never>, Options, Question, Answer, Failure, Answers> = [
   Answers
 ] extends [never]
@@ -84,7 +84,7 @@ type Asking<Method extends keyof Gives<never, never>, Options, Question, Answer,
 
 /** The ways to reach the owner of a key. */
 export interface PromiseCalls<Question, Answer, Failure, Answers = never> {
-  /** Asks the owner of a key, and returns its answer. Rejects with `ShardCallFailed`, whose `outcome` says whether the handler ran. */
+  /** Calls the owner of a key, and returns its response. Rejects with `ShardCallFailed`, whose `outcome` says whether the handler ran. */
   readonly call: Asking<"call", CallOptions, Question, Answer, Failure, Answers>
   /** Like `call`, but never rejects. Returns `{ outcome: "answered", answer }` or the error. */
   readonly tryCall: Asking<"tryCall", CallOptions, Question, Answer, Failure, Answers>

@@ -1,4 +1,4 @@
-/** How far this node has come in joining its cluster: a tracker to show, not a guard; any state may follow any other. */
+/** Tracks this node's progress in joining its cluster. It is only for display: any state may follow any other. */
 
 /** The stages of a node's life in its cluster. */
 export type ClusterLifecycle =

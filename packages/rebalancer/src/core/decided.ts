@@ -1,4 +1,4 @@
-/** What operators decided about the cluster, and how one more decision changes that. */
+/** The operators' decisions about the cluster, and how a new decision changes them. */
 
 /** A shard that is to run on one node. */
 export interface Pin {

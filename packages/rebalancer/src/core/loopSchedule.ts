@@ -1,4 +1,4 @@
-/** When a sweep is due, and what comes first when several things are. All times are monotonic milliseconds. */
+/** When a sweep is due, and what comes first when several things are due. All times are monotonic ms. */
 
 /** What the loop does next. */
 export type LoopEvent =

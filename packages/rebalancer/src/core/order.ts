@@ -1,4 +1,4 @@
-/** The two orders that plans depend on. */
+/** The two sort orders that plans depend on. */
 
 /**
  * Orders node ids by UTF-16 code unit, so every node sorts them alike whatever its locale. Ids that are numbers sort as text: "10" before

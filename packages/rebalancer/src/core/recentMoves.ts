@@ -1,4 +1,4 @@
-/** Which shards moved a short time ago: one that keeps moving is passed around. */
+/** Tracks recently moved shards, to detect one that keeps bouncing between nodes. */
 
 /** How long a move counts as recent. */
 const recentMillis = 3_600_000

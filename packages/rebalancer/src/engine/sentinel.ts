@@ -1,6 +1,6 @@
 /**
  * Valkey or Redis outside a Cluster: a single server, a primary with replicas, or all the primaries that some Sentinels watch. It reads them,
- * and hands a primary over without losing an acknowledged write. docs/operators/sentinel.md lists the rights that this needs.
+ * and hands a primary over without losing an acknowledged write. docs/operators/sentinel.md lists the permissions that this needs.
  */
 import { checkOptions } from "@coterie/membership/options"
 import { Duration, Effect, type Scope } from "effect"

@@ -100,7 +100,7 @@ interface Call {
   abort: (() => void) | undefined
   onLeaving: ((reason: LeavingReason) => void) | undefined
   isCounted: boolean
-  /** Set when it has waited and is being asked anew. */
+  /** Set when it has waited and is being asked again. */
   forwarded: Withdraw | undefined
 }
 
@@ -181,7 +181,7 @@ const removeOffer = (state: State, offer: Offer): void => {
   for (const call of state.running.values()) if (call.kind === offer.kind) call.onLeaving?.("workFailed")
 }
 
-/** The calls that waited are asked anew through a queue, so that thousands of them take turns with the rest of the process. */
+/** The calls that waited are asked again through a queue, so that thousands of them take turns with the rest of the process. */
 const admitWaiting = (state: State, kind: Kind): void => {
   if (state.waiting.size === 0) return
   const queue = makeCallQueue((attempt, onReply) => ask(state, attempt, onReply))

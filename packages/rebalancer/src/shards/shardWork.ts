@@ -37,7 +37,7 @@ const pauseMillis = { first: 1000, longest: 60_000 }
 /** After work has run this long, its earlier failures are forgotten. */
 const healthyMillis = 60_000
 
-/** When a shard leaves, its work waits for this part of `handOver` for the calls under way. */
+/** When a shard leaves, its work waits for this part of `handOver` for the calls in progress. */
 export const callsFirstShare = 0.5
 
 /** What a user runs for one shard. */
@@ -71,10 +71,10 @@ export type OnCall = (shard: number, key: string, computeMillis: number) => void
 
 /** The work of one process. */
 export interface ShardWork {
-  /** Starts a shard's work; it goes on until `handOver` or `cut`, and begins anew when it fails. */
+  /** Starts a shard's work; it goes on until `handOver` or `cut`, and begins again when it fails. */
   readonly start: (grant: Grant) => Effect.Effect<void>
   /**
-   * Takes no more calls, and gives those under way `handOver` to end. After them, or after half of that time, it runs `interrupting` and interrupts
+   * Takes no more calls, and gives those in progress `handOver` to end. After them, or after half of that time, it runs `interrupting` and interrupts
    * the work. Returns when calls and finalizers have ended.
    */
   readonly handOver: (shard: number, interrupting?: Effect.Effect<unknown>) => Effect.Effect<void>

@@ -54,7 +54,7 @@ interface Held<State> {
   step: Fiber.Fiber<unknown> | undefined
   /** What the latest step threw, for the log. */
   cause: Cause.Cause<unknown> | undefined
-  /** For those who wait for the catch-up under way, and for the one after it. */
+  /** For those who wait for the catch-up in progress, and for the one after it. */
   current: Deferred.Deferred<number, CatchUpFailed> | undefined
   next: Deferred.Deferred<number, CatchUpFailed> | undefined
 }

@@ -25,7 +25,7 @@ export interface StateOptions<State, Question = Schema.Json, Answer = Schema.Jso
   ) => Promise<number | "reopen"> | number | "reopen"
   /** Makes the database refuse writes with a lower token. Without it, a new owner can miss a late write of the old owner. */
   readonly fence?: ((shard: number, token: number, options: Abortable) => unknown) | undefined
-  /** Answers `read` at any copy. It must be synchronous, and must not change the state. `schema` does not check its questions. */
+  /** Serves `read` at any copy. It must be synchronous, and must not change the state. `schema` does not check its requests. */
   readonly read?: ((state: State, asked: StateQuestion<Question>) => Answer) | undefined
   /** Frees what `open` made, when the copy is dropped. `stop()` waits for it. */
   readonly close?: ((state: State, shard: number) => unknown) | undefined
@@ -39,7 +39,10 @@ export interface ReadOptions extends ShardReadOptions {
 
 /** Reads as promises. */
 export interface PromiseReads<Question, Answer> {
-  /** Asks the nearest copy of a key's shard that is fresh enough. It works in any process, even without `run` and `state`. Rejects with `ShardReadFailed`. */
+  /**
+   * Reads from the nearest copy of a key's shard that is fresh enough. It works in any process, even without `run` and `state`. Rejects
+   * with `ShardReadFailed`.
+   */
   readonly read: (key: string, question: Question, options?: ReadOptions) => Promise<ShardRead<Answer>>
 }
 

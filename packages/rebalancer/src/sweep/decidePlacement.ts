@@ -23,7 +23,7 @@ import {
 /** The services that a decision over a placement is made from. */
 export type PlacementInputs = ElectionGate | Placement | Planner
 
-/** Decides one sweep, counting the moves under way as done. */
+/** Decides one sweep, counting the moves in progress as done. */
 export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
   options: RebalancerOptions,
   underWay: ReadonlyArray<PlannedMove>

@@ -6,7 +6,7 @@ import { noteMoves, type RecentMoves } from "../core/recentMoves.ts"
 import { type DispatchFailed, MigrationDispatcher, type PlannedMove } from "../MigrationDispatcher.ts"
 import { countMoves, countRepeatedMoves, loopMetrics, reportPendingMoves } from "./rebalancerMetrics.ts"
 
-/** The moves under way. */
+/** The moves in progress. */
 export interface Dispatches {
   /** Starts moves; one beyond the limit is refused and counted. */
   readonly start: (moves: ReadonlyArray<PlannedMove>) => Effect.Effect<void>
@@ -16,7 +16,7 @@ export interface Dispatches {
   readonly pending: () => ReadonlyArray<PlannedMove>
 }
 
-/** Keeps at most `maxPending` moves under way at a time; interrupts them when the scope ends. */
+/** Keeps at most `maxPending` moves in progress at a time; interrupts them when the scope ends. */
 export const makeDispatches: (
   maxPending: number
 ) => Effect.Effect<Dispatches, never, MigrationDispatcher | Scope.Scope> = Effect.fnUntraced(

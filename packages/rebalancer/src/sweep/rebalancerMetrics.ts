@@ -94,7 +94,7 @@ export const reportPlanning = (took: Duration.Duration): Effect.Effect<void> =>
 export const countNoMove = (reason: SkipReason["_tag"]): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(noMoves, { reason }), 1)
 
-/** Counts moves that ended; `refused` never started because too many were under way, `withdrawn` because they were no longer wanted. */
+/** Counts moves that ended; `refused` never started because too many were in progress, `withdrawn` because they were no longer wanted. */
 export const countMoves = (
   outcome: "completed" | "failed" | "refused" | "withdrawn",
   ended: ReadonlyArray<PlannedMove>
@@ -108,6 +108,6 @@ export const countMoves = (
 /** Counts moves of shards that had moved a short time before. */
 export const countRepeatedMoves = (count: number): Effect.Effect<void> => Metric.update(repeated, count)
 
-/** Reports how many moves are under way. */
+/** Reports how many moves are in progress. */
 export const reportPendingMoves = (pending: number): Effect.Effect<void> =>
   Metric.update(pendingMoves, pending)

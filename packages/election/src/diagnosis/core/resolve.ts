@@ -28,7 +28,10 @@ export const afterLasting = (finding: Finding, ageMillis: number): Finding => {
   return { ...finding, level: finding.becomesOutage === true ? "outage" : "problem" }
 }
 
-/** Raises the notes that have lasted, merges equal findings, mutes, and leaves out what another finding explains. A muted finding explains nothing. */
+/**
+ * Escalates notes that have lasted long enough, merges equal findings, applies muting, and drops findings that another one explains. A
+ * muted finding explains nothing.
+ */
 export const resolve = (
   all: ReadonlyArray<Finding>,
   { ageOf = () => 0, muted = [] }: ResolveOptions = {}

@@ -1,8 +1,8 @@
-/** A rule of the diagnosis: all that is known about one code, from how it is detected to its page in the manual. */
+/** A rule of the diagnosis. It holds everything about one code, from its detection to its page in the manual. */
 import type { Finding } from "../../EngineReading.ts"
 import { afterLasting, findingKey } from "./resolve.ts"
 
-/** One case that a rule has detected. Its fields take the place of the rule's own. */
+/** One case that a rule has detected. Its fields override those of the rule. */
 export interface Detection extends Partial<
   Pick<
     Finding,
@@ -18,13 +18,13 @@ export interface Detection extends Partial<
 export interface RulePage {
   /** What is wrong, and what follows from it. */
   readonly meaning: string
-  /** From which answers it is seen, and which rights that needs. */
+  /** Which responses reveal it, and which permissions that needs. */
   readonly seen: string
   /** What to do. */
   readonly remedy: string
 }
 
-/** What is known about a code without any facts. */
+/** The static information about a code. */
 export interface RuleInfo {
   /** The name of the finding, such as "etcd.noSpace". */
   readonly code: string
@@ -50,9 +50,9 @@ export interface RuleDeclaration<Facts, Case extends Detection> extends RuleInfo
   readonly detect: (facts: Facts) => ReadonlyArray<Case>
   /** One short line for a case. Leave out figures that change while the finding lasts. */
   readonly summary: (found: Case, facts: Facts) => string
-  /** What to do, only when the cause is known. With `command`, it leads up to the command. */
+  /** What to do; set only if the cause is known. With `command`, it introduces the command. */
   readonly remedy?: string | ((found: Case, facts: Facts) => string | undefined) | undefined
-  /** A shell command that mends the fault, and runs without editing. */
+  /** A shell command that fixes the fault, and runs without editing. */
   readonly command?: ((found: Case, facts: Facts) => string | undefined) | undefined
 }
 
@@ -94,13 +94,13 @@ export const rule = <Facts, Case extends Detection>({
   return { ...info, find: (facts) => detect(facts).map((found) => findingOf(found, facts)) }
 }
 
-/** An earlier look at the same engine. */
+/** An earlier check of the same engine. */
 export interface EarlierLook<Facts> {
   readonly facts: Facts
   readonly millisAgo: number
 }
 
-/** The findings of all rules, consequences included. Those that the `earlier` look shows too have held since then. */
+/** The findings of all rules, including consequences. Findings that the `earlier` check also shows count as having held since then. */
 export const applyRules = <Facts>(
   rules: ReadonlyArray<Rule<Facts>>,
   facts: Facts,

@@ -1,4 +1,4 @@
-/** Tells from a failed connection why a member is silent. */
+/** Derives from a connection error why a member is not responding. */
 import type { MemberSilence, SilenceCause } from "../../EngineReading.ts"
 
 /** Clients wrap the system's errors in their own, and often keep only the text. So codes and messages are searched alike. */
@@ -15,7 +15,7 @@ const signs: ReadonlyArray<readonly [SilenceCause, RegExp]> = [
 /** Errors that wrap each other are followed this deep. */
 const depthMax = 5
 
-/** The cause and the text of an error, or of an error's message. Only the engine can tell `login`, `loading`, `staleAddress` and `otherCluster`. */
+/** Classifies an error, or an error message, by its cause. Only the engine can recognize `login`, `loading`, `staleAddress` and `otherCluster`. */
 export const silenceOf = (error: unknown): MemberSilence => {
   const texts = textsOf(error, depthMax)
   const [cause] = signs.find(([, sign]) => texts.some((text) => sign.test(text))) ?? ["unknown"]

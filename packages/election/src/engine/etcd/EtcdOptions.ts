@@ -12,7 +12,7 @@ export const EtcdAuth = Schema.Struct({
 /** An etcd user. */
 export type EtcdAuth = typeof EtcdAuth.Type
 
-/** What the etcd driver needs. */
+/** Options of the etcd driver. */
 export const EtcdOptions = Schema.Struct({
   /** Clusters, each of which is one group, by name and URL of the local member; at most 1000. Default none. */
   groups: engineGroups(EtcdAuth),
@@ -20,11 +20,11 @@ export const EtcdOptions = Schema.Struct({
   auth: Schema.optionalKey(EtcdAuth),
   /** TLS for all groups. */
   tls: Schema.optionalKey(EngineTls),
-  /** Timeout of a reading of the local member, including a new token. Default 5 s. */
+  /** Timeout for reading the local member's status, including a token refresh. Default 5 s. */
   statusTimeout: duration("5 seconds"),
   /** Timeout of one probe of a member, including the wait for another probe of that member. Default 3 s. */
   probeTimeout: duration("3 seconds"),
-  /** Timeout of a transfer. etcd has none of its own: with a target that hangs it would never answer. Default 10 s. */
+  /** Timeout of a transfer. etcd has none of its own, and never responds if the target hangs. Default 10 s. */
   transferTimeout: duration("10 seconds"),
   /** How long to watch who leads after a transfer; keep it above twice `--election-timeout`. Default 15 s. */
   verifyWindow: duration("15 seconds"),
@@ -32,8 +32,8 @@ export const EtcdOptions = Schema.Struct({
   verifyInterval: duration("100 millis"),
   /** `rttRows` gives the mean since each member started, which needs no earlier reading but is slow to follow a change. Default false. */
   rttSinceStart: withDefault(Schema.Boolean, false),
-  /** Maximum size of an answer in bytes, 1 KiB to 64 MiB. Default 1,048,576. */
+  /** Maximum size of a response in bytes, 1 KiB to 64 MiB. Default 1,048,576. */
   responseBytesMax: count(1_048_576, 1024, 67_108_864)
 }).check(Schema.makeFilter(engineOptionProblem))
-/** What the etcd driver needs, defaults filled in. */
+/** Options of the etcd driver, with defaults filled in. */
 export type EtcdOptions = typeof EtcdOptions.Type

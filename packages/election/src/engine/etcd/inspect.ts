@@ -160,7 +160,7 @@ const withLaterStalls = (
       )
     : Effect.succeed(metrics)
 
-/** The metrics count since the member's start, so a slow disk is watched for a while: it may have been mended. */
+/** The metrics count since the member's start, so a slow disk is watched for a while: it may have been fixed. */
 const watchSyncs = Effect.fnUntraced(function* <E>(
   cluster: Cluster,
   origin: string,
@@ -250,7 +250,7 @@ const readList = (client: Client, origin: string, timeout: Duration.Duration) =>
     .ask(origin, { path: "/v3/cluster/member/list", body: { linearizable: false }, timeout })
     .pipe(Effect.mapError(reasonOf), Effect.flatMap(decodeMembers))
 
-/** etcd checks the right to read only after a quorum has confirmed the read, so a user without that right gets the proof too. */
+/** etcd checks permission to read only after a quorum has confirmed the read, so a user without that right gets the proof too. */
 const confirm = (
   client: Client,
   origin: string,

@@ -37,7 +37,7 @@ import { type Caller, readCommandLine } from "./peerPort.ts"
 import { decimalOf, decodeMembers, decodeStatus } from "./replies.ts"
 import { withGrpc } from "./withGrpc.ts"
 
-/** The members of etcd clusters, with the options of `layerEtcd`; a wrong option is a defect, `OptionInvalid`. */
+/** The members of etcd clusters, with the options of `layerEtcd`; an invalid option is a defect (`OptionInvalid`). */
 export const layerEtcdMembers = (
   input: (typeof EtcdOptions)["~type.make.in"],
   hooks: EngineHooks = {}

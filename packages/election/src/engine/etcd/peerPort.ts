@@ -1,4 +1,4 @@
-/** The peer port of a member. It lists the members without a login, also while the member serves no client. */
+/** The peer port of a member. It lists the members without credentials, also while the member serves no client. */
 import { connect } from "node:net"
 import { networkInterfaces } from "node:os"
 
@@ -14,7 +14,7 @@ import { listedOf } from "./core/EtcdState.ts"
 import type { EtcdPeerPort, EtcdState } from "./EtcdSurvey.ts"
 import { decodePeerList } from "./replies.ts"
 
-/** What asking without a login needs. */
+/** What asking without credentials needs. */
 export interface Caller {
   readonly http: EngineHttp
   readonly tls: EngineTls | undefined

@@ -53,7 +53,7 @@ export const makeRttRows = (
         ),
       { concurrency }
     )
-    // A member that said nothing keeps nothing: its next reading begins anew.
+    // A member that said nothing keeps nothing: its next reading begins again.
     const known = new Map(
       rows.flatMap(([memberId, row]) => (Result.isSuccess(row) ? [[memberId, row.success] as const] : []))
     )

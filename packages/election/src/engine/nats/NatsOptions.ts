@@ -1,4 +1,4 @@
-/** The options of the NATS driver: the local server, who asks it, and how long each call may take. */
+/** The options of the NATS driver: the local server, the credentials, and the timeouts. */
 import { duration, timeProblem, withDefault } from "@coterie/membership/options"
 import { Schema } from "effect"
 
@@ -26,7 +26,7 @@ export const NatsAuth = Schema.Union([
 /** Who asks. */
 export type NatsAuth = typeof NatsAuth.Type
 
-/** What the NATS driver needs: one driver to a local server and an account. */
+/** Options of the NATS driver. One driver serves one local server and one account. */
 export const NatsOptions = Schema.Struct({
   /** The local server. */
   url: NatsUrl,
@@ -36,24 +36,24 @@ export const NatsOptions = Schema.Struct({
   auth: Schema.optionalKey(NatsAuth),
   /** The system account: adds terms, and the group `meta`. */
   system: Schema.optionalKey(NatsAuth),
-  /** TLS for all servers. Without it, the driver uses TLS where a server offers it, and trusts the public authorities. */
+  /** TLS for all servers. Without it, the driver uses TLS if a server offers it, and trusts the public CAs. */
   tls: Schema.optionalKey(EngineTls),
   /** Whether replicated consumers are groups too, beside streams. Default true. */
   consumers: withDefault(Schema.Boolean, true),
   /** Maximum number of groups, 1 to 100,000; further groups are counted and left out. Default 1000. */
   groupsMax: count(1000, 1, 100_000),
-  /** Timeout of a reading, including the time to connect. Default 5 s. */
+  /** Timeout for reading a group's status, including the time to connect. Default 5 s. */
   statusTimeout: duration("5 seconds"),
-  /** Timeout of one probe of a server; where it has to connect first, that may take as long again. Default 3 s. */
+  /** Timeout of one probe of a server. If the probe has to connect first, that may take as long again. Default 3 s. */
   probeTimeout: duration("3 seconds"),
-  /** Timeout of the answer to a step-down; JetStream gives none when the group has no leader. Default 5 s. */
+  /** How long to wait for the response to a step-down. JetStream sends none if the group has no leader. Default 5 s. */
   transferTimeout: duration("5 seconds"),
   /** How long to watch who leads after a step-down; an election takes 4 s to 9 s. Default 15 s. */
   verifyWindow: duration("15 seconds"),
   /** Time between two checks of who leads. Default 100 ms. */
   verifyInterval: duration("100 millis"),
-  /** Maximum size of an answer in bytes, 1 KiB to 64 MiB. Default 1,048,576. */
+  /** Maximum size of a response in bytes, 1 KiB to 64 MiB. Default 1,048,576. */
   responseBytesMax: count(1_048_576, 1024, 67_108_864)
 }).check(Schema.makeFilter((options) => timeProblem(options)))
-/** What the NATS driver needs, defaults filled in. */
+/** Options of the NATS driver, with defaults filled in. */
 export type NatsOptions = typeof NatsOptions.Type

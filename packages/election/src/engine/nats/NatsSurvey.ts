@@ -91,7 +91,7 @@ export const NatsSurvey = Schema.Struct({
   look: NatsLook,
   /** Only while servers or routes are missing, or to read the routes' certificates. */
   search: Schema.optional(PortSearch),
-  /** A look one second later, if the first cannot tell a fault from a change that is under way. */
+  /** A look one second later, if the first cannot tell a fault from a change that is in progress. */
   later: Schema.optional(NatsLook)
 })
 /** One inspection. */

@@ -69,7 +69,7 @@ interface Open {
   readonly account: string | undefined
   /** Done when the connection ended. */
   readonly ended: Deferred.Deferred<void>
-  /** Calls under way. */
+  /** Calls in progress. */
   users: number
 }
 

@@ -33,7 +33,7 @@ import { NatsOptions } from "./NatsOptions.ts"
 import { nameOfPeer } from "./peerNames.ts"
 import type { JetStreamReport, Peer, ServerReport } from "./reports.ts"
 
-/** The servers of a NATS cluster, with the options of `layerNats`, of which `system` is needed; a wrong option is a defect, `OptionInvalid`. */
+/** The servers of a NATS cluster, with the options of `layerNats`, of which `system` is needed; an invalid option is a defect (`OptionInvalid`). */
 export const layerNatsMembers = (input: (typeof NatsOptions)["~type.make.in"]): Layer.Layer<GroupMembers> =>
   Layer.effect(
     GroupMembers,

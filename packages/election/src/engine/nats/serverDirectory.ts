@@ -13,7 +13,7 @@ export interface ServerDirectory {
   readonly find: (server: string) => Effect.Effect<string, Reason>
   /** The URL of every server that answers, by name; the one that it advertises, if that answers. */
   readonly all: Effect.Effect<ReadonlyMap<string, string>, Reason>
-  /** Looks the server up anew next time. */
+  /** Looks the server up again next time. */
   readonly forget: (server: string) => Effect.Effect<void>
 }
 

@@ -22,7 +22,7 @@ export interface RaftReader<State extends NodeState, Data = unknown> {
     before: State,
     timeout: Duration.Duration
   ) => Effect.Effect<State, Reason>
-  /** Origins that no node has announced, each with a peer address that the node there must have or list. A reader with a login must not guess. */
+  /** Origins that no node has announced, each with a peer address that the node there must have or list. A reader with credentials must not guess. */
   readonly guess?: ((view: ClusterView<State>) => ReadonlyMap<string, string>) | undefined
   /** What a node without members is waiting for, and what to check. */
   readonly whyNotJoined?: (state: State) => string

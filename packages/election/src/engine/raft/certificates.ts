@@ -54,7 +54,7 @@ const validityOf = (text: Buffer | string, host?: string, isOfOurCa = false): Va
     to: to.toISOString(),
     isForOtherHost: host !== undefined && !fits(host),
     lacksUsage: !usages.includes(anyUsage) && !(usages.includes(serverAuth) && usages.includes(clientAuth)),
-    // Members that sign their own certificates verify none. A CA that was made anew often has the old one's name.
+    // Members that sign their own certificates verify none. A CA that was recreated often has the old one's name.
     signer: issuer === subject ? undefined : `${isOfOurCa} ${issuer}`
   }
 }

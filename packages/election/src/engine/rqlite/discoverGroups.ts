@@ -1,4 +1,4 @@
-/** Groups found as records in a data folder: `<folder>/<any>/cluster-state.json`. */
+/** Groups found as records in a data directory: `<folder>/<any>/cluster-state.json`. */
 import { open, readdir } from "node:fs/promises"
 import { join } from "node:path"
 
@@ -33,8 +33,8 @@ export interface DiscoveredGroup {
 }
 
 /**
- * Reads the records as they are now. An unusable record is counted and skipped; a folder without a record is none. Fails with `Unavailable` when the
- * data folder cannot be read.
+ * Reads the records as they are now. An unusable record is counted and skipped; a directory without a record is none. Fails with `Unavailable` when the
+ * data directory cannot be read.
  */
 export const discoverGroups = Effect.fn("rqlite.discoverGroups")(function* (discovery: RqliteDiscovery) {
   const { folder, recordsMax } = discovery
@@ -70,7 +70,7 @@ const readRecord = Effect.fnUntraced(function* (
     Effect.tryPromise({ try: () => readStart(path, recordBytesMax + 1), catch: String })
   )
   if (Result.isFailure(start)) return yield* skip(path, "unreadable", start.failure)
-  // A folder without a record is no group, and no news.
+  // A directory without a record is no group, and no news.
   if (start.success === undefined) return undefined
   if (start.success.byteLength > recordBytesMax)
     return yield* skip(path, "too_large", `it has more than ${recordBytesMax} bytes`)

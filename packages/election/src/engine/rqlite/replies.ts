@@ -226,7 +226,7 @@ export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, Prot
     reaped: total(/^nodes_reaped_ok$/) === 0 ? undefined : reapsVoters ? "anyNode" : "readOnly",
     hasLetLeave: (cluster?.num_remove_node_req ?? 0) > 0 && flags["raft-cluster-remove-shutdown"] === "on",
     flags: cmdline.length === 0 ? undefined : flags,
-    // Other flags may hold secrets, and so may an address with a login.
+    // Other flags may hold secrets, and so may an address with credentials.
     joinFlags: (
       cmdline.join(" ").match(/-(bootstrap-expect|disco-mode|join)[ =][^\s@]{1,500}(?= |$)/g) ?? []
     ).join(" "),

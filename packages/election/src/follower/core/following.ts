@@ -1,4 +1,4 @@
-/** The rules of a node without a vote: which voter's answer counts, and how long it may wait before it asks again. */
+/** The rules for a non-voting node: which voter's response it trusts, and how long it may wait before it asks again. */
 
 /** What a voter says about leadership. */
 export interface VoterAnswer {

@@ -1,4 +1,4 @@
-/** What became of the last runs of one job. */
+/** The outcomes of one job's latest runs. */
 import { holderName, nodeOf } from "../../core/leaseContenderState.ts"
 import { isBefore, type Tick } from "./ticks.ts"
 
@@ -33,7 +33,7 @@ export const withRun = (runs: Runs, run: Run): Runs => ({
   ...(run.outcome === "succeeded" && { lastSuccess: run })
 })
 
-/** Whether a recent run was for this tick, as any process saw it. */
+/** Whether one of the recent runs was for this tick. Clocks differ between processes, so times less than half a period apart match. */
 export const hasRun = ({ recent }: Runs, tick: Tick): boolean =>
   recent.some(
     ({ atMillis }) => !isBefore({ ...tick, atMillis }, tick) && !isBefore(tick, { ...tick, atMillis })

@@ -1,7 +1,7 @@
 /**
- * Decides whether a tick of a scheduled job is still to run, from the last tick that a leader recorded.
+ * Decides whether a tick of a scheduled job still has to run, given the last tick that a leader recorded.
  *
- * This is the one place where wall clocks of different machines are compared. They must differ by less than half a period.
+ * This is the only place where the wall clocks of different machines are compared. They must differ by less than half a period.
  */
 
 /** One time at which a job is due, as one process saw it. */

@@ -1,16 +1,17 @@
 /**
- * Failsafe mode at a store that forgets. A forgotten leader that is cut off from the store may lead for `outageMillis`, so a process that
- * notices the loss waits that long. It waits only one `ttl` if it has a cover: it has just led, or the leader has just listed it.
+ * Failsafe mode with a store that can lose the lease. A forgotten leader that is cut off from the store may lead for `outageMillis`, so a
+ * process that notices the loss waits that long. It waits only one `ttl` if it has a cover: it has just led, or the leader has just listed
+ * it.
  *
- * That is safe, because no leader can go on without the store and without this process while the cover lasts:
+ * That is safe, because no leader can continue without the store and without this process while the cover lasts:
  *
  * - The known leader has stopped if it was this process. Otherwise it still lists this process, which confirms no lease that is lost.
- * - A later leader took over after the cover began. It goes on without the store only once it has settled: the store has confirmed a renewal
- *   that was sent after every such cover had ended. A term that is forgotten before that never settles, and ends within one `ttl`.
+ * - A later leader took over after the cover began. It continues without the store only once it has settled: the store has confirmed a
+ *   renewal that was sent after every such cover had ended. A term that is forgotten before that never settles, and ends within one `ttl`.
  *
  * So a leader that was paused and replaced wakes without a cover. Earlier releases don't wait to settle, and a process with a shorter `ttl`
- * settles too soon: a leader that has heard from either gives no covers for `outageMillis`. The exception is a new process at an empty store.
- * It cannot tell that store from a new one, so it leads and settles at once.
+ * settles too soon: a leader that has heard from either gives no covers for `outageMillis`. The exception is a new process at an empty
+ * store. It cannot tell that store from a new one, so it leads and settles at once.
  */
 import type { ContenderState, ContenderTiming } from "../../core/leaseContenderState.ts"
 import type { FollowRequest } from "./failsafe.ts"

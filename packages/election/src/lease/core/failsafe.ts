@@ -1,5 +1,5 @@
 /**
- * Failsafe mode: a leader goes on while the store is down, for as long as its followers confirm it.
+ * Failsafe mode: a leader continues while the store is down, for as long as its followers confirm it.
  *
  * The stored lease lasts `outageMillis`, and any process may take it over after that time, whatever its release. Only a listed follower may
  * take it sooner. A follower asks the leader several times per `ttl`, and each reply does two things:
@@ -7,8 +7,8 @@
  * - It lists the follower. The listing covers the states of the lease that the follower reads within one `ttl` of its request.
  * - It binds the follower, which takes nothing over for one `ttl`. The next request confirms that, and the leader counts on it.
  *
- * So the list is never stored. The leader drops a silent follower only once the store has confirmed a renewal that is newer than any state
- * which the listing covers: a takeover compares that state, and fails. `cover.ts` has the rules for a store that forgets.
+ * So the list is never stored. The leader drops an unreachable follower only once the store has confirmed a renewal that is newer than any
+ * state which the listing covers: a takeover compares that state, and fails. `cover.ts` has the rules for a store that can lose the lease.
  */
 
 /** What the rules need of a contender's timing. */

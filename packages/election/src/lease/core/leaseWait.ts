@@ -1,4 +1,4 @@
-/** What a contender is waiting for while the store answers and no leader is heard from. It decides nothing. */
+/** Explains what a contender is waiting for while the store responds but no leader is active. It makes no decisions. */
 import { type ContenderState, expiresAtMillis, nodeOf } from "../../core/leaseContenderState.ts"
 
 /** A wait for the lease. */

@@ -1,4 +1,4 @@
-/** The intent to take a member out of a group, and who plays which part in it. */
+/** The intent to remove a member from a group, and the role of each member in that. */
 import type { GroupMember, MembersReading, Newcomer, ReplicaSet } from "./MembersReading.ts"
 
 /** All that must be stored to remove or replace a member; the rest is read from the engine. */

@@ -1,4 +1,4 @@
-/** What an engine shows of a group's members, and the changes that it can be asked for. */
+/** A group's members as the engine reports them, and the changes that can be requested. */
 
 /** A member of a group. */
 export interface GroupMember {

@@ -1,4 +1,4 @@
-/** What a removal would do, and whether it may: the dry run, and the measure of its progress. */
+/** What a removal would do, and whether it is allowed. Used for the dry run and for reporting progress. */
 import { keepsSeat, lossWith, type MemberRemoval, type Roles, rolesIn } from "./MemberRemoval.ts"
 import type { MembersReading } from "./MembersReading.ts"
 import { type Blocker, removalBlockers, votersAfter } from "./removalBlockers.ts"

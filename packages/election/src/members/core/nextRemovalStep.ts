@@ -1,7 +1,9 @@
 /**
- * The next step of a removal, from its intent and one fresh reading. Nothing else is remembered, so any process can go on after a crash.
+ * Computes the next step of a removal from its intent and one fresh reading. There is no other state, so any process can resume after a
+ * crash.
  *
- * A dead member goes first, a living one last. One change is sent at a time, and its outcome is never trusted: the next reading shows it.
+ * A dead member is removed first, and a live one last. One change is sent at a time, and its reported outcome is never trusted: the next
+ * reading shows what happened.
  */
 import { quorumSize } from "../../core/quorumSize.ts"
 import { isHealthyVoter, keepsSeat, type MemberRemoval, type Roles, rolesIn } from "./MemberRemoval.ts"

@@ -1,5 +1,5 @@
 /**
- * Decides whether a replica may answer a read from what it has. All times are on the monotonic clock of the process that decides.
+ * Decides whether a replica may serve a read from its local data. All times are on the monotonic clock of the process that decides.
  *
  * A replica closes a timestamp in two steps: it notes the time, and only then fetches and applies all that is committed.
  */

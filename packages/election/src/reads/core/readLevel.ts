@@ -1,4 +1,4 @@
-/** How fresh the answer to a read must be. */
+/** How fresh the result of a read must be. */
 
 /**
  * A level as users write it. `strong` sees every write that was acknowledged before the read began, `bounded_staleness:2` every write that was

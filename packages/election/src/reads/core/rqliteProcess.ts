@@ -1,5 +1,5 @@
 /**
- * Tells whether two answers of rqlite's `/debug/vars` came from the same process, with the same database.
+ * Tells whether two responses of rqlite's `/debug/vars` came from the same process, with the same database.
  *
  * That route has no start time. But Go's runtime lists when each of its last 256 garbage collections ended, in ns, and a new process begins
  * with an empty list. So a collection that is still listed identifies the process as well as its start time does.

@@ -1,4 +1,4 @@
-/** Entering the cluster: pull first, make sure that nobody living has this name, then announce this node. */
+/** Joining the cluster: pull the state, check that no live member has this name, and then announce this node. */
 import { announceGeneration, announce } from "./announce.ts"
 import type { JoinFailure } from "./changes.ts"
 import { dropExchanges, openSync, pushBack } from "./exchanges.ts"

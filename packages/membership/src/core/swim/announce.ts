@@ -1,4 +1,4 @@
-/** What this node says about itself: every change is a new incarnation, and what no incarnation can say is a new generation. */
+/** This node's announcements about itself. Every change is a new incarnation, and a change that an incarnation cannot express is a new generation. */
 import { generationMax, incarnationMax } from "./memberKey.ts"
 import type { MemberRecord } from "./memberRecord.ts"
 import { putRecord } from "./memberTable.ts"

@@ -1,4 +1,4 @@
-/** Local health: how much this node doubts itself; it waits longer before it accuses others (Lifeguard, section IV-A). */
+/** Local health. A node that may itself be slow waits longer before it suspects others (Lifeguard, section IV-A). */
 import type { Turn } from "./swimState.ts"
 
 /** Moves the score, within 0 and the largest. */

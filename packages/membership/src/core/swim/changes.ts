@@ -1,4 +1,4 @@
-/** What a node tells the application: changes of members, and its own condition. */
+/** What a node reports to the application: changes to members, and its own health. */
 import type { MemberStanding } from "./memberKey.ts"
 import type { Accusation, Departure, MemberFact, MemberRecord } from "./memberRecord.ts"
 import type { UserEvent } from "./messages.ts"

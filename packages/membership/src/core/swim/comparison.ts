@@ -1,9 +1,9 @@
 /**
- * Finds out at once that gossip missed somebody: every answer to a probe carries a hash of the members that its sender sees.
+ * Detects quickly that gossip has missed a node: every ack carries a hash of the members that its sender sees.
  *
- * While news is under way views differ, so only answers count that come when this node has nothing left to tell. Two in a row that differ bring
- * the push/pull forward that would repair it anyway, a period later. Where views differ for good, as where rules admit different members, these
- * push/pulls become as rare as the periodic ones.
+ * Views differ while updates are spreading, so an ack counts only if this node has nothing left to gossip. Two mismatches in a row trigger
+ * the push/pull that would otherwise repair the view a period later. If views differ permanently, as when nodes admit different members,
+ * these push/pulls become as rare as the periodic ones.
  */
 import { hasFacts } from "./dissemination.ts"
 import { openSync } from "./exchanges.ts"

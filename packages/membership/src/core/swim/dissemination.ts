@@ -1,8 +1,8 @@
 /**
- * What still has to be told to others: at most one fact per member, each sent a limited number of times, within the bytes of a packet.
+ * The gossip queue. It holds at most one fact per member, and sends each a limited number of times, within the size of a packet.
  *
- * First this node's own refutation and goodbyes, then facts, then user events; in each lane what was sent the fewest times first, and of
- * those the newest. Facts are bounded by the number of members, user events by the options.
+ * This node's own refutation and leave messages go first, then facts, then user events. Within each lane, the item that was sent least
+ * often goes first, and among those the newest. Facts are bounded by the number of members, and user events by the options.
  */
 import { compareKeys } from "./memberKey.ts"
 import type { MemberFact } from "./memberRecord.ts"

@@ -1,4 +1,4 @@
-/** Answers old news with what this node holds: that is how a member that came back learns what it has to refute. */
+/** Responds to outdated gossip with this node's current view. That is how a returning member learns what it must refute. */
 import type { MemberFact } from "./memberRecord.ts"
 import { recordAt, slotOf } from "./memberTable.ts"
 import { gossip, send } from "./outbox.ts"

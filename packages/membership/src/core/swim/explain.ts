@@ -1,4 +1,4 @@
-/** Who said what about whom, and on what evidence, in one clause for a person. */
+/** Says which member reported a state and on what evidence, as a readable clause. */
 import type { MemberChanged } from "./changes.ts"
 import type { Evidence, MemberFact } from "./memberRecord.ts"
 import { slotOf } from "./memberTable.ts"

@@ -1,4 +1,4 @@
-/** The gossip tick: what is queued goes to a few members at random, the newly dead among them so that they can refute. */
+/** The gossip tick. Queued items go to a few random members, including recently dead ones so that they can refute. */
 import { pickSlots, recordAt } from "./memberTable.ts"
 import { gossip, scheduleGossip, send } from "./outbox.ts"
 import type { SwimState, Turn } from "./swimState.ts"

@@ -1,8 +1,9 @@
 /**
- * Another process announces itself under this node's name: a past life of this node, or a rival.
+ * Handles another process that announces itself under this node's name: either an earlier process of this node, or a rival.
  *
- * Whoever answers at its address is alive; nobody there, or this node's own address, means that it is the past. The holder keeps the name
- * while this node is joining; afterwards all observers see the greater (generation, instance), and the loser acts by `onConflict`.
+ * If something responds at its address, it is a rival. If nothing does, or the address is this node's own, it is an earlier process. While
+ * this node is joining, the current holder keeps the name. Afterwards all observers see the greater (generation, instance), and the loser
+ * follows `onConflict`.
  */
 import { failJoin, releaseHeld } from "./admission.ts"
 import { announce, announceGeneration, demandGeneration } from "./announce.ts"

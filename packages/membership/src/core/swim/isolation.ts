@@ -1,6 +1,7 @@
 /**
- * Is it them or me? When the last rounds failed against different members and the helpers are silent too, this node is the likelier
- * one to be cut off. Then its verdicts wait for one more minimum, which spares a burst of false failures when the network comes back.
+ * Detects that this node is probably the one that is cut off: the last probes of different members failed, and the helpers did not respond
+ * either. It then waits one more minimum suspicion timeout before it declares members dead, which avoids a burst of false failures when the
+ * network recovers.
  */
 import { isPresent } from "./memberKey.ts"
 import { shownAs } from "./memberTable.ts"

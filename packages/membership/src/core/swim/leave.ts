@@ -1,4 +1,4 @@
-/** Saying goodbye: `left` goes ahead of everything, and the node answers pings until it has been told often enough. */
+/** Leaving gracefully: `left` is gossiped before everything else, and the node responds to pings until `left` has been sent often enough. */
 import { isQueued } from "./dissemination.ts"
 import { dropExchanges } from "./exchanges.ts"
 import type { Departure } from "./memberRecord.ts"

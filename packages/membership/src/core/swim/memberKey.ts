@@ -1,8 +1,8 @@
 /**
- * The order of everything that can be said about one member: merging two views is taking the greater key.
+ * Orders all facts about one member, so that merging two views means taking the greater key.
  *
  * Keys are compared as (generation, instance, left, incarnation, rank), so merging is a join-semilattice: the order, grouping and number of
- * arrivals do not matter. `left` beats all else of its process; only a newer process of that member comes after it.
+ * arrivals do not matter. `left` overrides all other facts about its process; only a newer process of that member supersedes it.
  */
 
 /** Standing of a member in the order of keys; `left` has said goodbye and is final for its process. */

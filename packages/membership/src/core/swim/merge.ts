@@ -1,4 +1,4 @@
-/** Takes up facts: looks up the row of the state table and does what it says. */
+/** Applies facts: finds the matching row of the state table, and does what it says. */
 import type { ChangeName } from "./changes.ts"
 import { echo } from "./echo.ts"
 import { hasRoomFor, refusal } from "./eligibility.ts"

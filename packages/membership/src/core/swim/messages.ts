@@ -1,9 +1,9 @@
 /**
- * What members send to one another, as plain data; the wire codec gives it bytes, the core never sees any.
+ * What members send to one another, as plain data; the wire codec encodes it, and the core never sees bytes.
  *
  * A packet is one `PacketMessage` and the gossip items that fit beside it; facts are applied before the message is answered. A stream
  * carries one `StreamMessage` exchange. All integers are unsigned; `seq` and hashes have 32 bits. Peers are named by their id in the
- * (sealed) header of the packet or stream, which is no part of the message.
+ * (authenticated) header of the packet or stream, which is not part of the message.
  */
 import type { Accusation, Departure, MemberFact, MemberRecord } from "./memberRecord.ts"
 

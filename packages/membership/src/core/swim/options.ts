@@ -1,4 +1,4 @@
-/** Every number of the protocol, as profiles for kinds of network; all members of a cluster should use the same profile. */
+/** The protocol's parameters, as profiles for different kinds of network. All members of a cluster should use the same profile. */
 
 /** Timing and limits of one node. Durations are in ms, of periods and time-outs at least 1. */
 export interface SwimOptions {

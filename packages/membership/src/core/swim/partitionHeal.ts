@@ -1,4 +1,4 @@
-/** Finds the rest of the cluster again after a partition that both sides have taken for deaths, and seeds that came up late. */
+/** Reconnects to the rest of the cluster after a partition in which each side declared the other dead, and to seeds that started late. */
 import { openSync } from "./exchanges.ts"
 import { pickSlots, recordAt, shownAs, slotOf } from "./memberTable.ts"
 import type { SwimState, Turn } from "./swimState.ts"

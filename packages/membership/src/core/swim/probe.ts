@@ -1,8 +1,9 @@
 /**
- * One probe at a time: a direct ping, then helpers and a stream beside it, then a verdict; never blocking what comes in.
+ * The failure detector. It runs one probe at a time: a direct ping, then indirect pings through helpers and a stream in parallel, then a
+ * verdict. It never blocks incoming messages.
  *
- * Period and time-out both grow with local health (Lifeguard). Helpers report their own silence at 0.8 of the time left, so that a healthy
- * prober hears it before its round ends and does not blame itself for a member that is really dead.
+ * The period and the timeout both grow with the local health score (Lifeguard). A helper sends a nack at 0.8 of the remaining time, so that
+ * a healthy prober receives it before its round ends, and does not blame itself for a member that really is dead.
  */
 import { adjustAwareness } from "./awareness.ts"
 import { compareViews } from "./comparison.ts"

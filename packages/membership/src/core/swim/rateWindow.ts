@@ -1,4 +1,4 @@
-/** Counts per key over a second: a bound on what one peer can make a node do. */
+/** Counts per key and second, to limit the work that one peer can cause. */
 
 interface Tally {
   /** When the first of it was counted. */

@@ -1,4 +1,4 @@
-/** Packets: the facts beside a message are taken up first, so that an answer already knows them. */
+/** Handles packets. Piggybacked facts are applied first, so that the response reflects them. */
 import { viewHash } from "./comparison.ts"
 import { compareProcesses } from "./memberKey.ts"
 import { slotOf } from "./memberTable.ts"

@@ -1,4 +1,4 @@
-/** Pings done for others: an answer is passed on at once, silence is reported while the asker still waits. */
+/** Indirect pings on behalf of other members. An ack is forwarded immediately, and a nack is sent while the requester is still waiting. */
 import { viewHash } from "./comparison.ts"
 import { slotOf } from "./memberTable.ts"
 import type { Ack, NotMe, PingReq } from "./messages.ts"

@@ -1,4 +1,4 @@
-/** When the loops of a node begin, and how often it looks for what is to be forgotten. */
+/** When a node's loops start, and how often it checks for records to forget. */
 import type { SwimOptions } from "./options.ts"
 import type { Due, Turn } from "./swimState.ts"
 

@@ -1,4 +1,7 @@
-/** What a fact about this node itself does: refute what is false about this process, see off what is about its past, notice a rival. */
+/**
+ * How this node reacts to a fact about itself: it refutes a false claim about this process, dismisses a fact about an earlier process, or
+ * detects a rival.
+ */
 import { compareProcesses } from "./memberKey.ts"
 import type { MemberFact, MemberRecord } from "./memberRecord.ts"
 

@@ -1,8 +1,8 @@
 /**
- * Time during which this process stood still is nobody's silence.
+ * A stall of this process must not count against its peers.
  *
- * In Node.js a late timer runs before packets that wait in the socket, so a deadline that is noticed late is not judged: the packets are
- * asked for first, then every running deadline moves by the time lost.
+ * In Node.js, a late timer runs before the packets that are waiting in the socket. So a deadline that is noticed late is not acted on: the
+ * packets are read first, and then every running deadline is extended by the lost time.
  */
 import { adjustAwareness } from "./awareness.ts"
 import { openSync } from "./exchanges.ts"

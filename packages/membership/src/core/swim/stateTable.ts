@@ -1,8 +1,8 @@
 /**
- * What a fact about another member does to the view of it: one named row per case, one branch per row.
+ * How a fact about another member changes this node's view of it: one named row per case, and one branch per row.
  *
- * The key never goes down. An accusation counts from the incarnation that it names: at or above the known one it is taken up, below it is
- * answered with what this node knows (an echo), which is how a member that came back learns what it has to refute.
+ * The key never decreases. An accusation applies to the incarnation that it names. At or above the known incarnation, it is accepted. Below
+ * it, this node responds with what it knows (an echo), which is how a returning member learns what it must refute.
  */
 import type { ChangeName } from "./changes.ts"
 import { compareKeys, compareProcesses, type MemberKey } from "./memberKey.ts"

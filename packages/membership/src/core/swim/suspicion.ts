@@ -1,4 +1,4 @@
-/** How long a member stays suspected: long with one accuser, down to the least as others confirm (Lifeguard, section IV-B). */
+/** The suspicion timeout. It is long with one accuser, and falls to its minimum as others confirm (Lifeguard, section IV-B). */
 import type { SwimOptions } from "./options.ts"
 
 /** Suspicion of one member; each has its own, so that a timer can never fire for another than it was started for. */
@@ -60,7 +60,7 @@ export const startSuspicion = (
   }
 }
 
-/** Starts a suspicion again from now, where it ran while nobody looked; whoever confirms does so anew. */
+/** Starts a suspicion again from now, where it ran while nobody looked; whoever confirms does so again. */
 export const restartSuspicion = (suspicion: Suspicion, nowMillis: number): void => {
   suspicion.startedAtMillis = nowMillis
   suspicion.confirmedBy.length = 0

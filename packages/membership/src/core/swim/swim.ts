@@ -1,8 +1,8 @@
 /**
- * SWIM with Lifeguard: who is in the cluster and who is alive, by random probes, helpers, doubt that can be refuted, and gossip.
+ * SWIM with Lifeguard: membership and liveness by random probes, indirect probes, refutable suspicion, and gossip.
  *
- * One event and the time go in, effects come out. The state is changed in place, see `swimState.ts`. A shell delivers packets and stream
- * answers as events, calls `Tick` at `nextDeadlineMillis`, and does what the effects say; it decides nothing.
+ * A step takes one event and the time, and returns effects. The state is changed in place; see `swimState.ts`. The shell delivers packets
+ * and stream responses as events, sends `Tick` at `nextDeadlineMillis`, and performs the effects. It makes no decisions.
  */
 import { join } from "./admission.ts"
 import { onGenerationDue, update } from "./announce.ts"

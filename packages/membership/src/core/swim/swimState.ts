@@ -1,11 +1,13 @@
 /**
  * State, events and effects of one node.
  *
- * Unlike the other cores of this house the state is changed in place: a simulation holds 10^8 views and a busy node handles thousands of
- * packets a second, so copies of a member table per packet are out of the question. A view costs one pointer to a record that all share (10,000
- * observers of 10,000 members: 0.9 GB), and an object only while something is held against the member. Nobody can see it half-changed: a step is synchronous
- * and calls nothing of the outside but `random`, `sizes` and `admit`; callers hand the state back and read it between steps only, through
- * the functions of `view.ts` and `explain.ts`. What leaves a step (effects, records, facts) is never changed afterwards and is shared, not copied.
+ * Unlike in most cores, the state is changed in place. A simulation holds 10^8 views and a busy node handles thousands of packets a second,
+ * so copying the member table for each packet is too expensive. A view costs one pointer to a shared record (0.9 GB for 10,000 observers of
+ * 10,000 members), and an object only while there is an accusation against the member.
+ *
+ * No caller sees a half-changed state: a step is synchronous, and its only outside calls are `random`, `sizes` and `admit`. Callers pass
+ * the state back in, and read it only between steps, through `view.ts` and `explain.ts`. What a step returns (effects, records, facts) is
+ * never changed afterwards, so it is shared rather than copied.
  */
 import type { SwimNews } from "./changes.ts"
 import type { GossipQueue } from "./dissemination.ts"

@@ -1,4 +1,4 @@
-/** Forgetting: the dead and left after their time, and the oldest of what is only rumour when there is too much of it. */
+/** Forgets members: dead and left ones after their retention time, and the oldest unconfirmed ones when there are too many. */
 import { isPresent } from "./memberKey.ts"
 import { forgetMember, recordAt, shownAs, troubleShownAs } from "./memberTable.ts"
 import { sweepPeriodMillis } from "./schedule.ts"

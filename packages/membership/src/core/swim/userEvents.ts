@@ -1,4 +1,4 @@
-/** Messages of the application that ride on gossip: told on once, delivered once per node while they are remembered. */
+/** Application messages that are piggybacked on gossip. Each node forwards and delivers a message once, for as long as it remembers it. */
 import { enqueueUser } from "./dissemination.ts"
 import type { UserEvent } from "./messages.ts"
 import { itemBytesMax, scheduleGossip } from "./outbox.ts"

@@ -1,4 +1,4 @@
-/** Suspicions that run out become deaths, at the incarnation that was suspected and no other. */
+/** Declares a member dead when its suspicion times out, at exactly the incarnation that was suspected. */
 import { merge } from "./merge.ts"
 import type { Trouble, Turn } from "./swimState.ts"
 

@@ -1,4 +1,4 @@
-/** What can be asked of a node between two steps. */
+/** Queries on a node's state between two steps. */
 import type { MemberStanding } from "./memberKey.ts"
 import type { MemberFact, MemberRecord } from "./memberRecord.ts"
 import { recordAt, shownAs, slotOf } from "./memberTable.ts"

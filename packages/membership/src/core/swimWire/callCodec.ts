@@ -1,7 +1,4 @@
-/**
- * The bytes of questions between members. They travel in the frames of SWIM, but say nothing about who is alive: the protocol's core never
- * sees them.
- */
+/** Encodes calls between members. They travel in SWIM's frames but don't affect liveness: the protocol's core never sees them. */
 import type { PingTarget } from "../swim/messages.ts"
 import { wireLimits } from "./limits.ts"
 import { readTarget, writeTarget } from "./targetCodec.ts"

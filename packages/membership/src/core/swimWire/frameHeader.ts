@@ -1,7 +1,8 @@
 /**
- * What stands in clear before every body: to whom it belongs, who says it and by which key it is sealed.
+ * The plaintext header before every body: its cluster, its sender, and the key that protects it.
  *
- * The magic and the version stay where they are in all versions, so that a receiver can always tell a foreign datagram from another release.
+ * The magic number and the version have the same position in all versions, so that a receiver can always tell a foreign datagram from one
+ * of another release.
  */
 import type { MemberProcess } from "../swim/memberKey.ts"
 import {

@@ -1,4 +1,4 @@
-/** The bytes of what rides in packets: announcements, accusations, goodbyes and user events. */
+/** Encodes the items that are piggybacked on packets: announcements, accusations, leave messages and user events. */
 import type { Accusation, Departure, Evidence, MemberRecord } from "../swim/memberRecord.ts"
 import type { GossipItem, UserEvent } from "../swim/messages.ts"
 import { labelKey, wireLimits } from "./limits.ts"

@@ -1,4 +1,4 @@
-/** Bounds of everything on the wire; the decoder refuses what is beyond, so senders check their own values against them first. */
+/** The limits of everything on the wire. The decoder rejects values beyond them, so senders check their own values first. */
 
 /** Bounds of version 1 of the wire. */
 export const wireLimits = {

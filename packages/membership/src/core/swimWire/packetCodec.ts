@@ -1,7 +1,7 @@
 /**
- * The bytes of a packet's body: one message, then items to the end.
+ * Encodes a packet's body: one message, followed by items up to the end.
  *
- * Extensions of later versions ride as items with kinds from 128, which those that do not know them pass over and never tell on.
+ * Later versions add extensions as items with kinds from 128. A node that does not know them skips them, and never forwards them.
  */
 import type {
   Ack,

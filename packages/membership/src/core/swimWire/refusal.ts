@@ -1,7 +1,7 @@
 /**
- * Why frames are refused, and how a node says so on a stream that it cannot answer under seal.
+ * Why frames are refused, and how a node reports that on a stream where it cannot send an authenticated response.
  *
- * A refusal in clear proves nothing: it is there for the operator's eyes. Its first four bytes stay where they are in all versions.
+ * A plaintext refusal proves nothing, and only serves to inform the operator. Its first four bytes are the same in all versions.
  */
 import { frameMagic, wireVersion } from "./frameHeader.ts"
 import { written, writeU16, writeU8 } from "./wireWriter.ts"
@@ -36,7 +36,7 @@ export const refusalReasons = [
   "length",
   /** Authentic, but no message. */
   "body",
-  /** The other side refused, in clear. */
+  /** The other side refused, in plain text. */
   "told"
 ] as const
 
@@ -46,10 +46,10 @@ export type RefusalReason = (typeof refusalReasons)[number]
 /** In the place of `FrameUse`. */
 const refusalUse = 255
 
-/** Bytes of a refusal in clear. */
+/** Bytes of a refusal in plain text. */
 const refusalBytes = 5
 
-/** A refusal in clear. */
+/** A refusal in plain text. */
 export const encodeRefusal = (reason: RefusalReason): Uint8Array =>
   written((writer) => {
     writeU16(writer, frameMagic)
@@ -58,7 +58,7 @@ export const encodeRefusal = (reason: RefusalReason): Uint8Array =>
     writeU8(writer, refusalReasons.indexOf(reason))
   })
 
-/** The reason, if these bytes begin with a refusal in clear of any version; `told` for one that this version does not know. */
+/** The reason, if these bytes begin with a refusal in plain text of any version; `told` for one that this version does not know. */
 export const decodeRefusal = (bytes: Uint8Array): RefusalReason | undefined => {
   const [magicHigh = 0, magicLow = 0, , use, code = 0] = bytes
   if (bytes.length < refusalBytes || ((magicHigh << 8) | magicLow) !== frameMagic) return undefined

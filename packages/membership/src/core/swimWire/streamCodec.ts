@@ -1,7 +1,7 @@
 /**
- * The bytes of the messages of a stream. Answers and pushes come in parts, so that neither side ever holds more than one bounded message.
+ * Encodes the messages of a stream. Responses and pushes come in parts, so that neither side ever holds more than one bounded message.
  *
- * Extensions of later versions follow a message as codes from 128, which those that do not know them pass over.
+ * Later versions add extensions after a message, as codes from 128. A node that does not know them skips them.
  */
 import {
   bucketsMax,

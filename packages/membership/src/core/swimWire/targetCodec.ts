@@ -1,4 +1,4 @@
-/** The bytes of the process that a message is meant for. */
+/** Encodes the process that a message is addressed to. */
 import type { PingTarget } from "../swim/messages.ts"
 import { readGeneration, readId, readU32, type Reader } from "./wireReader.ts"
 import { type Writer, writeAscii, writeU32, writeVarint } from "./wireWriter.ts"

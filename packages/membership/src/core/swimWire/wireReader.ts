@@ -1,8 +1,8 @@
 /**
- * Reads the wire's primitives from bytes that anybody may have sent; never throws.
+ * Reads the wire's primitives from untrusted bytes, and never throws.
  *
- * The first failure stays and ends the input, so every read after it is a harmless default and every loop over the rest stops. Each value
- * has exactly one form: what could have been written otherwise is refused.
+ * The first failure is kept and ends the input, so every later read returns a harmless default and every loop stops. Each value has exactly
+ * one encoding, and any other is rejected.
  */
 import { generationMax } from "../swim/memberKey.ts"
 import { wireLimits } from "./limits.ts"

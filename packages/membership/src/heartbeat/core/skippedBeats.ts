@@ -1,4 +1,4 @@
-/** Which payloads a beat leaves out, and when no beat is sent at all. */
+/** Which payloads a heartbeat omits, and when no heartbeat is sent at all. */
 
 type Payloads<Payload> = Readonly<Record<string, Payload>>
 

@@ -33,7 +33,7 @@ const connectionsMax = 512
 /** The largest body of a request; those of this API hold a name. */
 const bodyMax = ByteSize.kibibytes(64)
 
-/** How long requests under way may take to end when the agent stops. */
+/** How long requests in progress may take to end when the agent stops. */
 const gracefulShutdownTimeout = Duration.seconds(2)
 
 /** Slow or huge requests are cut by the server itself, before anything of ours runs. */

@@ -20,7 +20,7 @@ type Origins = ReadonlyMap<string, Origin>
 interface Source {
   readonly schema: Schema.Top
   readonly origins: Origins
-  /** The folder of the configuration file. */
+  /** The directory of the configuration file. */
   readonly folder: string
 }
 

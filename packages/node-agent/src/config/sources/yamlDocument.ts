@@ -30,7 +30,7 @@ interface Reading {
   readonly shapeOf: (path: Path) => ReturnType<typeof shapeAt>
   readonly tree: SourceTree
   readonly problems: Array<ConfigProblem>
-  /** The first stray character: who mends that one, mends the others in the same way. */
+  /** The first stray character: who fixes that one, fixes the others in the same way. */
   stray?: ConfigProblem
   values: number
 }

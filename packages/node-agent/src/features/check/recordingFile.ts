@@ -9,7 +9,7 @@ import { Recording, recordingFormat } from "../../survey/Recording.ts"
 /** Far more than thousands of streams need. */
 const bytesMax = 256 * 1024 * 1024
 
-/** Replaces the file. Answers that the engine can judge anew are written in place of their reading. */
+/** Replaces the file. Answers that the engine can judge again are written in place of their reading. */
 export const saveRecording = Effect.fnUntraced(function* (
   file: string,
   recording: Recording,

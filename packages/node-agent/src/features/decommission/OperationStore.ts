@@ -14,13 +14,13 @@ const UnfinishedRestart = Schema.Struct({
     started: Schema.optional(Schema.Struct({ node: Schema.String, agent: Schema.optional(Schema.String) }))
   })
 })
-/** A rolling restart that is under way, or has stopped halfway. */
+/** A rolling restart that is in progress, or has stopped halfway. */
 export type UnfinishedRestart = typeof UnfinishedRestart.Type
 const StoredRestart = Schema.toCodecJson(Schema.NullOr(UnfinishedRestart))
 
 /** All fail with `LeaderUnavailable` unless this agent leads. */
 export interface OperationStore {
-  /** Oldest first; at most one is under way, and each node has at most one. */
+  /** Oldest first; at most one is in progress, and each node has at most one. */
   readonly read: Effect.Effect<ReadonlyArray<Operation>, StoreFailure>
   /** The rolling restart that is not finished, if there is one. */
   readonly restart: Effect.Effect<UnfinishedRestart | null, StoreFailure>

@@ -6,7 +6,7 @@ import { describe } from "../../api/parameters.ts"
 import { LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
 import { DecommissionReport, DecommissionRequest, DecommissionsReport } from "./responses.ts"
 
-/** The operation is not safe, or another one is under way; nothing was changed. `detail` has a line for each blocker. */
+/** The operation is not safe, or another one is in progress; nothing was changed. `detail` has a line for each blocker. */
 export class DecommissionRefused extends HttpApiError.Problem<DecommissionRefused>()("DecommissionRefused", {
   type: "urn:coterie:decommission-refused",
   status: 409,

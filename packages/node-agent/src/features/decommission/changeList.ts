@@ -97,7 +97,7 @@ const wantedChanges = Effect.fnUntraced(function* (
       (one) => one.agents !== undefined && [...list.peers, ...list.voters].some(({ id }) => id === one.node)
     )
     .map(({ node, replacement }) => ({ id: node, successor: replacement?.name }))
-  // A stored list keeps a voter that is replaced under its own name from voting with an empty folder.
+  // A stored list keeps a voter that is replaced under its own name from voting with an empty directory.
   const losesFolder = all.some(
     (one) =>
       isUnderWay(one) &&

@@ -11,7 +11,7 @@ import { Status } from "../../runtime/status/Status.ts"
 import { decommissionStatus } from "./status.ts"
 
 const OperationStatus = Schema.Struct({
-  /** The node of the operation under way. */
+  /** The node of the operation in progress. */
   leaving: Schema.optionalKey(Schema.String),
   decommissioned: Schema.Array(Schema.String),
   problems: Schema.Array(Schema.String),

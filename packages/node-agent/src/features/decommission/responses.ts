@@ -77,7 +77,7 @@ export const DecommissionReport = Schema.Struct({
 /** One operation. */
 export type DecommissionReport = typeof DecommissionReport.Type
 
-/** The operation under way and the latest finished ones, oldest first. */
+/** The operation in progress and the latest finished ones, oldest first. */
 export const DecommissionsReport = Schema.Struct({
   schema: Schema.Literal("decommissions/v1"),
   ...head,

@@ -2,7 +2,7 @@
 import type { Decided, Decisions } from "@coterie/rebalancer"
 import { Context, type Duration, type Effect, type Stream } from "effect"
 
-/** What operators overrode, for the whole cluster. */
+/** The operators' overrides for the whole cluster: drains, pins and pauses. */
 export class Overrides extends Context.Service<
   Overrides,
   {
@@ -15,8 +15,8 @@ export class Overrides extends Context.Service<
     /** Nodes that are drained, and live members that say they are draining, as they do before they stop. */
     readonly drainingNodes: Effect.Effect<ReadonlySet<string>>
     /**
-     * The draining nodes, for a request that may follow a drain or an undrain at once: asks the leader. If `blocks` holds only because of what a
-     * member says itself, waits up to 8 s, because that member may not have heard of its undrain yet.
+     * The draining nodes, for a request that may follow a drain or an undrain at once: asks the leader. If `blocks` holds only because of a
+     * member's own report, waits up to 8 s, because that member may not have heard of its undrain yet.
      */
     confirmDraining(blocks: (draining: ReadonlySet<string>) => boolean): Effect.Effect<ReadonlySet<string>>
     /** The replicated document, to pass to a library or to change; undefined where the agents keep no overrides. */

@@ -65,7 +65,7 @@ export class Workloads extends Context.Service<
     on(node: string, decided: Decided): Effect.Effect<ReadonlyArray<Workload>>
     /** How much there is of each kind; undefined if something cannot be counted now. */
     count(workloads: ReadonlyArray<Workload>): ReadonlyMap<string, number> | undefined
-    /** Notes what is left on a drained node. Returns the ms until it is empty at the pace so far; undefined until something has left. */
+    /** Records what is left on a drained node. Returns the ms until it is empty at the pace so far, or undefined until something has moved. */
     readonly eta: (node: string, workloads: ReadonlyArray<Workload>) => Effect.Effect<number | undefined>
   }
 >()("@coterie/node-agent/features/drain/Workloads") {}

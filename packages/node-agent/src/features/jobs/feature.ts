@@ -2,5 +2,5 @@
 import { defineFeature } from "../../Feature.ts"
 import { jobsCommand } from "./commands.ts"
 
-/** `coterie jobs` */
+/** Provides the command `coterie jobs`. */
 export const jobs = defineFeature({ name: "jobs", commands: [jobsCommand] })

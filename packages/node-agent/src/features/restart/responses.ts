@@ -139,7 +139,7 @@ export const Unfinished = Schema.Struct({
 /** A restart that is not finished. */
 export type Unfinished = typeof Unfinished.Type
 
-/** The restart that is under way or has stopped halfway, if there is one. */
+/** The restart that is in progress or has stopped halfway, if there is one. */
 export const RestartReport = Schema.Struct({
   schema: Schema.Literal("restart/v1"),
   unfinished: Schema.optional(Unfinished)

@@ -1,4 +1,4 @@
-/** This agent's list of agents, in `agents.json` of its state folder. The file does not exist until the list first changes. */
+/** This agent's list of agents, in `agents.json` of its state directory. The file does not exist until the list first changes. */
 import { randomUUID } from "node:crypto"
 import { existsSync } from "node:fs"
 import { readFile } from "node:fs/promises"
@@ -25,9 +25,9 @@ export interface KeptAgents {
   readonly changes: Stream.Stream<Core.OwnList>
   /** The configuration, with the peers and voters in use. */
   config(): RuntimeConfig
-  /** The name of the state folder, which it gets when it is first asked for. */
+  /** The name of the state directory, which it gets when it is first asked for. */
   readonly folder: Effect.Effect<string, AgentFailed>
-  /** Whether this folder has lent its vote to a leader of the configured list. It then keeps its vote if it misses the first stored list. */
+  /** Whether this directory has lent its vote to a leader of the configured list. It then keeps its vote if it misses the first stored list. */
   isFounder(): boolean
   /** Records that in the empty file `founder`. */
   readonly becomeFounder: Effect.Effect<void, AgentFailed>
@@ -73,7 +73,7 @@ export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
   const { configured } = part
   const stateFolder = yield* openStateFolder(config)
   const [path, founderPath] = [join(stateFolder, "agents.json"), join(stateFolder, "founder")]
-  // An agent that joins may have lost part of its folder.
+  // An agent that joins may have lost part of its directory.
   let isFounder = !part.joins && existsSync(founderPath)
   let kept = yield* start(path, configured)
   const own = yield* SubscriptionRef.make(Core.ownList(part, kept, isFounder))

@@ -7,7 +7,7 @@ import { Effect } from "effect"
 import { AgentFailed } from "../../AgentFailed.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 
-/** Reads them out of the node's own folder; undefined without keys. */
+/** Reads them out of the node's own directory; undefined without keys. */
 export const openKeys = Effect.fnUntraced(function* (
   { membership: { keys, keys_file } }: RuntimeConfig,
   folder: string

@@ -80,7 +80,7 @@ const sealWithKeys = Effect.fnUntraced(function* (config: RuntimeConfig) {
   if (kept === undefined) return undefined
   const acceptPlaintext = !arePeersProven(config)
   const seal = yield* makeHttpSeal({ cluster, self: node.id, keys: kept.keys, acceptPlaintext })
-  // A new key must not reach a node in clear, so the ring is changed when all of them seal.
+  // A new key must not reach a node in plain text, so the ring is changed when all of them seal.
   return { seal, keyring: acceptPlaintext ? undefined : yield* makeOwnKeyring(seal.keyring, kept) }
 })
 

@@ -9,7 +9,7 @@ export const markFounder = (agents: KeptAgents): Layer.Layer<never, never, Elect
   Layer.effectDiscard(
     Effect.gen(function* () {
       const { explain, self } = yield* Election
-      // Its own bid does not count: a voter with an empty folder may bid before it hears of a stored list.
+      // Its own bid does not count: a voter with an empty directory may bid before it hears of a stored list.
       const look = Effect.flatMap(explain, ({ members }) =>
         mayBecomeFounder(agents) && members.some(({ grants, id }) => id === self && grants === true)
           ? agents.becomeFounder

@@ -9,7 +9,7 @@ export type Check = typeof Check.Type
 /** Answer of every probe; load balancers read its HTTP status, people its checks. It names no peer, for it needs no authorisation. */
 export const HealthReport = Schema.Struct({
   status: Schema.Literals(["ok", "starting", "draining", "failed"]),
-  /** Startup phase that is under way; absent when startup is done. */
+  /** Startup phase that is in progress; absent when startup is done. */
   phase: Schema.optional(Schema.String),
   checks: Schema.Array(Check)
 })

@@ -32,7 +32,7 @@ export interface Reloader {
   register(prepare: PrepareReload<RuntimeConfig>): void
   /** The values that the running configuration sets, by key. Secrets are `***`, and files beside the configuration have relative paths. */
   written(): ReadonlyMap<string, string>
-  /** Waits for a reload that is under way. */
+  /** Waits for a reload that is in progress. */
   readonly reload: Effect.Effect<Reloaded, ReloadFailed>
   /** Why the last reload failed; undefined if it did not. */
   readonly lastFailure: Effect.Effect<ReloadFailed | undefined>

@@ -1,4 +1,4 @@
-/** What is known of consensus groups whose leaders are spread over nodes, and what is wanted. */
+/** The input and the goals for spreading the leaders of consensus groups over nodes. */
 import type { SnapshotNode } from "../planner/snapshot.ts"
 
 /** A group with one leader among its voters, such as a NATS stream. */

@@ -1,10 +1,10 @@
-/** The planner of leaders with a memory: writes that tremble move nothing, and neither does a leader that just moved. */
+/** The stateful planner of leaders. It ignores noise in the write rates, and leaves recently moved leaders alone. */
 import { makeLayout } from "../planner/layout.ts"
 import { makeSteadiness, type Steadiness, takeReading } from "../planner/steadiness.ts"
 import type { LeaderPlan, LeaderReading, LeaderSettings } from "./groups.ts"
 import { planLeaders } from "./planLeaders.ts"
 
-/** Rounds that a leader stays where a plan brought it. What elections did is mended at once. */
+/** Rounds that a leader stays where a plan brought it. What elections did is fixed at once. */
 const roundsToRest = 10
 
 interface Memory {
@@ -16,8 +16,8 @@ interface Memory {
 }
 
 /**
- * Evens out the leaders of consensus groups, by number and by writes. Give the returned function a reading every round, for instance every 30 s,
- * and it says which node should lead each group.
+ * Evens out the leaders of consensus groups, by number and by writes. Call the returned function with fresh data at regular intervals, such
+ * as 30 s. It returns which node should lead each group.
  */
 export const makeLeaderPlanner = (settings: LeaderSettings): ((reading: LeaderReading) => LeaderPlan) => {
   let memory: Memory = { steadiness: makeSteadiness(0, 1), groups: [], plan: undefined, resting: new Map() }

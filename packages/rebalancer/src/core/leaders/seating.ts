@@ -1,4 +1,4 @@
-/** The working copy in which leaders try their places. Groups and nodes go by their index. */
+/** The working copy in which the planner tries out placements of leaders. Groups and nodes are identified by index. */
 import { mustBeEmptied } from "../planner/snapshot.ts"
 import type { LeaderGroup, LeaderReading, LeaderSettings } from "./groups.ts"
 

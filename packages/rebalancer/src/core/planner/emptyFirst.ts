@@ -1,6 +1,4 @@
-/**
- * The rule in front of every planner: nodes that are dead, removed or draining are emptied before anything else moves, and get nothing.
- */
+/** The rule that precedes every planner: dead, removed and draining nodes are emptied before anything else moves, and receive nothing. */
 import { handLead, type Layout, makeLayout, place } from "./layout.ts"
 import { netMoves } from "./netMoves.ts"
 import type { Plan, ShardMove } from "./plan.ts"

@@ -1,4 +1,4 @@
-/** Gives nodes that are nearly empty, such as one that just joined, their part: one shard each from the fullest nodes. */
+/** Fills nearly empty nodes, such as one that has just joined, with one shard at a time from the fullest nodes. */
 import { copiesAt, firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, place } from "./layout.ts"
 import { mayHold } from "./rules.ts"
 import type { Search } from "./search.ts"

@@ -2,7 +2,7 @@
  * Replaces scattered moves by runs of neighbouring shards, where runs serve about as well.
  *
  * The search picks shards by load alone, so a drain deals them out like cards. Clients that load the owners as ranges pay for each range. This
- * phase keeps how much load goes from which node to which, and chooses anew which shards carry it.
+ * phase keeps how much load goes from which node to which, and chooses again which shards carry it.
  */
 import { isEmptying } from "../../planner/core/isEmptying.ts"
 import { bestRun, type Flow } from "./bestRun.ts"
@@ -152,7 +152,7 @@ const movableAt = ({ closing, home, rules }: Layout, node: number): ReadonlyArra
   return found
 }
 
-/** Mends with single shards what the runs left open. Nothing is pruned: that would take the idle shards out of each run. */
+/** Fixes with single shards what the runs left open. Nothing is pruned: that would take the idle shards out of each run. */
 const correct = (search: Search, { start }: PlannerSettings): void => {
   repair(search, true)
   shed(search)

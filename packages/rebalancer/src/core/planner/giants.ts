@@ -1,6 +1,6 @@
 /**
- * Giants first: shards so large that one alone fills a good part of a node. They are spread as if nothing else existed; the small ones fill
- * the gaps later. Placed last, a giant would find every node too full.
+ * Places giants first: shards so large that one fills a good part of a node. They are spread as if nothing else existed, and small shards
+ * fill the gaps later. If it were placed last, a giant would find every node too full.
  */
 import { type Layout, place, standingOf } from "./layout.ts"
 import { relieve } from "./relieve.ts"

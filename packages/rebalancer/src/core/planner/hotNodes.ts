@@ -1,4 +1,4 @@
-/** Why nodes stay hot: what a plan cannot mend, it names. */
+/** Explains why nodes stay hot when the plan cannot relieve them. */
 import { copiesAt, firstLoadOf, type Layout, loadsOf } from "./layout.ts"
 import type { HotNode, StayReason } from "./plan.ts"
 

@@ -50,7 +50,7 @@ export const makeLayout = (snapshot: ClusterSnapshot): Layout => {
   return layout
 }
 
-/** The replicas as they will be when the moves under way are done. */
+/** The replicas as they will be when the moves in progress are done. */
 const afterPending = ({ nodes, pending = [], shards }: ClusterSnapshot): Int32Array => {
   if (pending.length === 0) return shards.replicas
   const replicas = shards.replicas.slice()

@@ -1,4 +1,4 @@
-/** Handovers of the lead: the cheapest relief, since no data moves. They help where leading costs more than following. */
+/** Moves leaders, which is the cheapest relief because no data moves. It helps if leading costs more than following. */
 import { fullness, handLead, type Layout } from "./layout.ts"
 import { copiesAt, firstLoadOf } from "./layout.ts"
 import type { Search } from "./search.ts"

@@ -1,4 +1,4 @@
-/** From where copies were and where they ended up to the moves that lead there; what happened in between does not matter. */
+/** Derives the net moves from the initial and final positions of the copies, ignoring the steps in between. */
 import type { Layout } from "./layout.ts"
 
 /**

@@ -1,4 +1,4 @@
-/** A short name for a plan: two machines that planned alike can tell by it. */
+/** A short id for a plan, by which two machines can tell that they made the same plan. */
 import type { DimensionBalance } from "./plan.ts"
 import type { Schedule } from "./schedule.ts"
 

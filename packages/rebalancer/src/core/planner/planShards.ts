@@ -1,8 +1,8 @@
 /**
- * The planner: repairs first, then balances, phase by phase; each phase leaves a cluster that could be used as it is.
+ * The planner. It repairs first and then balances, in phases, and each phase leaves a usable placement.
  *
- * Its aims in their order: no broken constraint, no node above a limit, the fullest node as little full as possible, few moves. It looks at
- * the fullest kind of load of each node and never adds up different kinds.
+ * Its goals, in order: violate no constraint, keep every node within its limits, minimize the load of the fullest node, and make few moves.
+ * It rates a node by its fullest kind of load, and never adds different kinds together.
  */
 import { growByRuns } from "../../planner/core/growByRuns.ts"
 import { isEmptying } from "../../planner/core/isEmptying.ts"
@@ -77,7 +77,7 @@ export const planLayout = (
   return plan
 }
 
-/** What a search did. `wasHot`: whether the cluster was out of balance beyond doubt once it was mended. */
+/** What a search did. `wasHot`: whether the cluster was out of balance beyond doubt once it was fixed. */
 interface Outcome {
   readonly mended: Mended
   readonly wasHot: boolean

@@ -1,4 +1,4 @@
-/** Takes back moves that turned out not to be needed: a copy returns when its old node stays within the goal and its new one is not left empty. */
+/** Undoes moves that turned out to be unnecessary. A copy returns if its old node stays within the goal and its new node is not left empty. */
 import { fullnessWith, place } from "./layout.ts"
 import { largestFirst } from "./ranking.ts"
 import { mayHold } from "./rules.ts"

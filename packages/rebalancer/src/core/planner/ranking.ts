@@ -1,4 +1,4 @@
-/** Sorting by a key without a comparison function: what makes ranking a million copies cheap. */
+/** Sorts by a key without a comparison function, which makes ranking a million copies cheap. */
 
 /** Keys are sorted by two digits of this many bits. */
 const digitBits = 11

@@ -1,5 +1,5 @@
 /**
- * Saves the processor from waiting for memory where many copies are visited in no order of theirs.
+ * Prefetches memory where many copies are visited in random order.
  *
  * A plan for a million shards on 1,000 nodes takes a median of 472 ms of processor time, and 560 ms without it.
  */

@@ -1,6 +1,6 @@
 /**
- * The fine work: the fullest node gives one copy away, or exchanges two, whenever that leaves the fuller of both nodes less full. Each step
- * lowers the fullness of a pair, so the search ends; a node that finds no such step is stuck, and the next one is tried.
+ * Local search. The fullest node gives away one copy, or swaps two, whenever that lowers the load of the fuller of the two nodes. Each step
+ * improves a pair, so the search terminates. A node without such a step is stuck, and the next one is tried.
  */
 import { copiesAt, firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, place } from "./layout.ts"
 import { mayHold } from "./rules.ts"

@@ -1,6 +1,6 @@
 /**
- * What comes before any balance: shards that nobody owns, nodes that must be emptied, pins, tenants, failure domains, limits. Only what is
- * broken moves; what cannot be mended stays as it is and is reported.
+ * The repairs that precede balancing: unowned shards, nodes that must be emptied, pins, tenants, failure domains and limits. Only copies
+ * that violate a constraint move. What cannot be fixed stays in place and is reported.
  */
 import { isEmptying } from "../../planner/core/isEmptying.ts"
 import { copiesAt, firstLoadOf, fullnessWith, handLead, type Layout, loadsOf, place } from "./layout.ts"
@@ -14,7 +14,7 @@ const samples = 48
 /** Shards that moved because of a constraint, with the first one that they broke. */
 export type Mended = ReadonlyMap<number, "tenant" | "domain" | "limit">
 
-/** Mends what can be mended, the most urgent first. With `isDrainAlone`, nodes above a limit wait while other nodes are being emptied. */
+/** Fixes what can be fixed, the most urgent first. With `isDrainAlone`, nodes above a limit wait while other nodes are being emptied. */
 export const repair = (search: Search, isDrainAlone = false): Mended => {
   findRoomy(search)
   rehome(search)

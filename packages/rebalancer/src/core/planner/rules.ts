@@ -1,4 +1,4 @@
-/** Where a copy may be: what no balance is worth breaking. */
+/** The hard constraints on where a copy may be placed. Balancing never violates them. */
 import type { DomainLevel, Layout, Rules } from "./layoutModel.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
 import { makeTenants, tenantAllows } from "./tenants.ts"

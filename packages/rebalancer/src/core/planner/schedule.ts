@@ -1,6 +1,6 @@
 /**
- * In which order moves are made. What repairs comes first; then whatever relieves the node that is fullest at that moment, so that a plan cut
- * short is still a good one. Moves of one wave may run at once.
+ * Orders the moves. Repairs come first, and then whatever relieves the node that is fullest at that moment, so that a truncated plan is
+ * still a good one. The moves of one wave may run concurrently.
  */
 import { fullness, type Layout } from "./layout.ts"
 import { arrange, type NetMoves } from "./netMoves.ts"

@@ -26,7 +26,7 @@ export const randomBelow = (search: Search, limit: number): number => {
   return Math.floor((((mixed ^ (mixed >>> 14)) >>> 0) / 4_294_967_296) * limit)
 }
 
-/** Looks anew for nodes with room. */
+/** Looks again for nodes with room. */
 export const findRoomy = (search: Search): void => {
   const { layout } = search
   const found: Array<number> = []

@@ -1,4 +1,4 @@
-/** Plans in words, for operators. */
+/** Describes plans as text, for operators. */
 import type { HotNode, PlannedShardMove } from "./plan.ts"
 
 /** What people call a shard, such as "slot". Default "shard". */

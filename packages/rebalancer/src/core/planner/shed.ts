@@ -1,6 +1,6 @@
 /**
- * The bulk of balancing: every node above the goal lets go of a few large copies that fit its surplus, and each copy goes where it hurts
- * least, large ones first. Some rounds of this settle a million shards; what is left needs `relieve`.
+ * The bulk of balancing. Every node above the goal sheds a few large copies that fit its surplus, and each copy goes where it does the
+ * least harm, largest first. A few rounds settle a million shards, and `relieve` handles the rest.
  */
 import { firstLoadOf, fullness, type Layout, loadsOf, place } from "./layout.ts"
 import { largestFirst, makeRanking } from "./ranking.ts"
@@ -13,7 +13,7 @@ const roundsMax = 12
 /** Homes tried for each copy in a large cluster. */
 const samples = 12
 
-/** Placements after which roomy nodes are looked for anew. */
+/** Placements after which roomy nodes are looked for again. */
 const placementsPerLook = 2048
 
 /** Copies without a home, by index: which, where from, and their largest ratio of any dimension. */

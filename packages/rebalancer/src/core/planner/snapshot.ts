@@ -1,8 +1,8 @@
 /**
- * What a planner decides from: who owns which shard and how busy everything is, at one moment.
+ * The planner's input: the owners and loads of all shards at one moment.
  *
- * Plain data without clocks or handles: a snapshot can be stored, replayed, and sent to a worker. Nodes are few and objects; shards may be
- * a million, so each of their properties is one array.
+ * It is plain data without clocks or handles, so it can be stored, replayed, and sent to a worker. Nodes are few, so they are objects.
+ * There may be a million shards, so each of their properties is one array.
  */
 
 /**
@@ -40,7 +40,10 @@ export interface ShardColumns {
   readonly load: Float64Array
   /** The same for every other copy. Default: as much as the leading one. */
   readonly followerLoad?: Float64Array
-  /** How much data a copy of each shard has, in any unit: what relieves a node equally well moves the less data. Default: all the same. */
+  /**
+   * How much data a copy of each shard has, in any unit. Of two moves that relieve a node equally, the planner prefers the smaller.
+   * Default: all the same.
+   */
   readonly size?: Float64Array
 }
 
@@ -84,7 +87,7 @@ export interface ClusterSnapshot {
   readonly pins?: ReadonlyArray<Pin>
   /** Shards that belong together, and the nodes that may hold them. A shard that no node can take stays, and the plan lists it under `stranded`. */
   readonly tenants?: ReadonlyArray<Tenant>
-  /** Moves under way. The planner treats them as done, and does not move those shards again. */
+  /** Moves in progress. The planner treats them as done, and does not move those shards again. */
   readonly pending?: ReadonlyArray<PendingMove>
   /** Shards that balancing leaves alone for now, for instance because they have just moved. */
   readonly resting?: ReadonlyArray<number>
@@ -96,7 +99,7 @@ export interface ClusterSnapshot {
 
 /** A shard for `makeSnapshot`. */
 export interface SnapshotShard {
-  /** Ids of the nodes that have a copy, the leader first; an empty list for a shard that nobody owns. */
+  /** Ids of the nodes that have a copy, the leader first; an empty list for a shard without an owner. */
   readonly replicas: ReadonlyArray<string>
   /** One number per dimension. */
   readonly load: ReadonlyArray<number>

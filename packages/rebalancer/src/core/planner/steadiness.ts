@@ -1,10 +1,10 @@
 /**
- * From readings that tremble to loads that a decision can rest on.
+ * Smooths noisy load readings.
  *
- * Each shard's load is averaged over the last readings. How much whole nodes deviate from these averages tells how much noise there is, and so
- * how far an average can be trusted: a node counts as hot only if it is hot beyond doubt. A node whose load jumps, twice in a row the same
- * way, starts its averages anew: that was no noise.
- * What changes for all nodes alike, such as the load of day and night, is neither noise nor a jump: the averages follow it.
+ * Each shard's load is averaged over the latest readings. The deviation of whole nodes from these averages measures the noise, and a node
+ * counts as hot only if noise cannot explain its load. If a node's load jumps in the same direction twice in a row, the change is real and
+ * its averages start over. A change that affects all nodes alike, such as the daily cycle, is neither noise nor a jump: the averages follow
+ * it.
  */
 import type { Layout } from "./layout.ts"
 

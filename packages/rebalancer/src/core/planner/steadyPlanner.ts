@@ -1,4 +1,4 @@
-/** The planner with a memory: it plans from loads averaged over rounds, so that noise moves nothing, and lets shards rest that just moved. */
+/** The stateful planner. It plans from loads averaged over several rounds, so that noise causes no moves, and leaves recently moved shards alone. */
 import { newNodes } from "../../planner/core/growByRuns.ts"
 import { lowerBounds } from "./bounds.ts"
 import { findHotNodes } from "./hotNodes.ts"
@@ -44,7 +44,7 @@ interface Stuck {
 /** A search that was in vain is repeated once nodes carry this part of a fair share more beyond their goal. */
 const worseBy = 0.03
 
-/** Plans from each snapshot in turn and from what it remembers of the ones before; another number of shards or dimensions starts anew. */
+/** Plans from each snapshot in turn and from what it remembers of the ones before; another number of shards or dimensions starts again. */
 export const makeSteadyPlanner = (
   changes: Partial<PlannerSettings> = {}
 ): ((snapshot: ClusterSnapshot) => ExplainedPlan) => {

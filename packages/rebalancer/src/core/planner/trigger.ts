@@ -1,4 +1,4 @@
-/** Whether balance is worth starting: a little unfairness is cheaper than moving data. */
+/** Whether balancing is worth starting. A small imbalance is cheaper than moving data. */
 import { copiesAt, firstLoadOf, fullness, type Layout, loadsOf } from "./layout.ts"
 import type { PlannerSettings } from "./settings.ts"
 

@@ -1,6 +1,6 @@
 /**
- * Planning again and again while little changes: sums and indexes are kept, so that a plan costs what has changed, and a proof that nothing needs
- * to move costs one look at each node.
+ * Incremental planning. Sums and indexes are kept between plans, so the cost of a plan depends on what has changed, and proving that
+ * nothing needs to move takes one check per node.
  */
 import { lowerBounds } from "./bounds.ts"
 import { changeLoad, makeLayout, scaleFairShares } from "./layout.ts"

@@ -1,4 +1,4 @@
-/** Snapshots of clusters that do not exist yet, to plan with. */
+/** Builds hypothetical snapshots for what-if plans. */
 import type { ClusterSnapshot, SnapshotNode } from "./snapshot.ts"
 
 /** Changes to try. */
@@ -11,7 +11,7 @@ export interface ClusterEdit {
   readonly lose?: ReadonlyArray<string>
 }
 
-/** The snapshot with the changes made; plan from it with `planShards`. Ids that are not in it change nothing. */
+/** Returns the snapshot with the changes applied; plan from it with `planShards`. Unknown ids are ignored. */
 export const whatIf = (
   snapshot: ClusterSnapshot,
   { add = 0, drain = [], lose = [] }: ClusterEdit

@@ -1,6 +1,7 @@
 /**
- * The coordinator's answer to a renewal. It decides first and writes the answer; its shell then asks whether this leadership still lasts, and
- * sends exactly what was decided. In the other order a coordinator that stood still in between could lease what is no longer its own.
+ * The coordinator's response to a renewal. The core decides and builds the response first. Its shell then checks that this node still
+ * leads, and sends exactly that response. In the opposite order, a coordinator that stalled in between could grant leases after it was
+ * deposed.
  */
 import { hasProvedItself, takeWork } from "../../shards/core/probation.ts"
 import { noteStart, noteStop, tellRollout } from "../../shards/core/rollout.ts"

@@ -1,4 +1,4 @@
-/** Remembers in which order shards changed, so that everybody can be told what is new to them, in parts. */
+/** Records the order in which shards changed, so that each process can be sent only what is new to it, in parts. */
 
 /** The last change of every shard. Changed in place. */
 export interface ChangeLog {

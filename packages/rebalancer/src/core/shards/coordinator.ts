@@ -1,8 +1,8 @@
 /**
- * The coordinator: the elected leader, which alone says who runs which shard, for every space of the cluster.
+ * The coordinator is the elected leader. It alone assigns shards to processes, for every space (the shards of one name) of the cluster.
  *
- * One event and the time go in, effects come out; the state is changed in place. A shell calls `Tick` at `coordinatorDeadlineMillis` and does
- * what the effects say; it decides nothing.
+ * A step takes one event and the time, changes the state in place, and returns effects. The shell sends `Tick` at
+ * `coordinatorDeadlineMillis` and performs the effects. It makes no decisions.
  */
 import { announceOwners, isAnnouncing } from "../../shards/core/announceOwners.ts"
 import { hasHeardAll } from "../../shards/core/hasHeardAll.ts"

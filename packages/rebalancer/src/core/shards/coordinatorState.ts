@@ -72,7 +72,7 @@ export type CoordinatorEffect =
   | { readonly _tag: "Plan"; readonly space: string; readonly snapshot: ClusterSnapshot }
   /**
    * A host obeys another coordinator with this term, which is not below ours. If this node still leads, the election has forgotten that
-   * coordinator: wait until it leads no more, and start anew with a higher term and a predecessor.
+   * coordinator: wait until it leads no more, and start again with a higher term and a predecessor.
    */
   | { readonly _tag: "Outranked"; readonly term: number }
   /** To be logged: this shard ran well before, and fails at the node, which gets no more shards for now. */

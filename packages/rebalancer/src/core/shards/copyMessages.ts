@@ -1,7 +1,8 @@
 /**
- * What hosts and the coordinator say about copies of shards' state. These are optional fields of renewals and answers, which earlier releases drop.
+ * What hosts and the coordinator say about copies of shards' state. These are optional fields of renewals and their responses, which
+ * earlier releases drop.
  *
- * Both sides send their whole list each time, as one letter per shard. So a lost, late or doubled message needs no repair.
+ * Both sides send their whole list each time, as one letter per shard. So a lost, late or duplicated message needs no repair.
  */
 
 /** The most shards that a space with state may have: its lists must fit into one message beside the leases. */

@@ -1,4 +1,4 @@
-/** The figures of a space, as the coordinator knows them: who takes part, who owns which shard, since when and why, and what is to move. */
+/** Describes a space as the coordinator knows it: its hosts, the owner of each shard, since when and why, and the pending moves. */
 import { usageOf } from "../../shards/core/shardSetUsage.ts"
 import { awaitsCopies } from "../../standbys/core/reconcileCopies.ts"
 import { movesTo } from "../../standbys/core/shardSetCopies.ts"

@@ -1,4 +1,4 @@
-/** Answers to "where is this shard, why, and what is to become of it", from what the coordinator knows. */
+/** Explains where a shard is, why, and what will happen to it, from the coordinator's state. */
 import { foundInPlace } from "../../shards/core/foundInPlace.ts"
 import { hotShardsOf, usageOf } from "../../shards/core/shardSetUsage.ts"
 import { explainCopies, whatMoveAwaits } from "../../standbys/core/describeCopies.ts"

@@ -1,7 +1,7 @@
 /**
- * When a shard may be given to somebody: after its owner let it go, or after the owner's lease has run out on every clock.
+ * When a shard may be reassigned: after its owner has released it, or after the owner's lease has expired by every clock.
  *
- * The coordinator never concludes anything from what a host does not say.
+ * The coordinator never infers anything from what a host leaves unsaid.
  */
 import { want } from "./askToRenew.ts"
 import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"

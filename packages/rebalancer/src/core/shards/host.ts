@@ -1,8 +1,8 @@
 /**
- * The host: the part of a process that runs shards for as long as the coordinator leases them to it.
+ * The host is the part of a process that runs shards for as long as the coordinator leases them to it.
  *
- * One event and the time go in, effects come out; the state is changed in place. A shell calls `Tick` at `hostDeadlineMillis` and does what the
- * effects say; it decides nothing.
+ * A step takes one event and the time, changes the state in place, and returns effects. The shell sends `Tick` at `hostDeadlineMillis` and
+ * performs the effects. It makes no decisions.
  */
 import type { DropReason, HostEffect, HostEvent, HostOptions, HostState, HostTurn } from "./hostState.ts"
 import { endLeases, takeLeases } from "./leaseShards.ts"

@@ -23,9 +23,9 @@ export interface CopiesOptions {
 export interface Copy {
   readonly shard: number
   isOpen: boolean
-  /** The step under way. */
+  /** The step in progress. */
   step: { readonly id: number; readonly beganAtMillis: number } | undefined
-  /** When the next step is due, or the one under way has taken too long. */
+  /** When the next step is due, or the one in progress has taken too long. */
   dueMillis: number
   /** Whether somebody waits for a catch-up that has not begun. */
   isAwaited: boolean
@@ -72,11 +72,11 @@ export type StepResult =
 export type CopiesEffect =
   /** Run the step and report `Ended`. A catch-up serves those who were waiting before it began. */
   | { readonly _tag: "Open" | "CatchUp"; readonly shard: number; readonly step: number }
-  /** The catch-up under way has succeeded. */
+  /** The catch-up in progress has succeeded. */
   | { readonly _tag: "CaughtUp"; readonly shard: number; readonly position: number }
-  /** The step under way has failed, and will be tried again. */
+  /** The step in progress has failed, and will be tried again. */
   | { readonly _tag: "Failed"; readonly shard: number; readonly error: string }
-  /** Abort the step under way, fail all who wait, and throw the state away. */
+  /** Abort the step in progress, fail all who wait, and throw the state away. */
   | { readonly _tag: "Close"; readonly shard: number; readonly reason: string }
   /** The states or the roles have changed: tell the coordinator. */
   | { readonly _tag: "Changed" }
@@ -310,7 +310,7 @@ const serveWaiting = (turn: Turn, copy: Copy): void => {
   else schedule(turn, copy, Math.min(copy.dueMillis, turn.nowMillis + retryMillis))
 }
 
-/** Throws the state away, to open it anew. */
+/** Throws the state away, to open it again. */
 const discard = (turn: Turn, copy: Copy, error: string): void => {
   const pauseMillis = hasCaughtUp(copy) ? 0 : reopenMillis.first * 2 ** copy.failures
   fail(turn, copy, error)

@@ -1,6 +1,4 @@
-/**
- * What one run is leased, told as differences: whatever the host has not confirmed yet is told again with every answer.
- */
+/** The shards that are leased to one process, sent as differences. Whatever the host has not yet confirmed is repeated in every response. */
 
 /** Changes in the shards of a run. Changed in place. */
 export interface HostListing {
@@ -39,7 +37,7 @@ export const confirmListing = (listing: HostListing, version: number): void => {
   }
 }
 
-/** Begins anew with these shards: the host is leased them and nothing else, whatever it was told before. */
+/** Begins again with these shards: the host is leased them and nothing else, whatever it was told before. */
 export const restartListing = (listing: HostListing, shards: Iterable<number>): void => {
   listing.version++
   listing.beginning = listing.version

@@ -52,7 +52,7 @@ export type HostEvent =
       readonly token: number
       readonly work: "running" | "failing"
     }
-  /** The calls that were under way at a `Stop` have ended, and the work is interrupted now: its time to end counts from here. */
+  /** The calls that were in progress at a `Stop` have ended, and the work is interrupted now: its time to end counts from here. */
   | { readonly _tag: "WorkInterrupted"; readonly shard: number; readonly token: number }
   /** The work that a `Stop` interrupted has ended, finalizers included. */
   | { readonly _tag: "WorkEnded"; readonly shard: number; readonly token: number }

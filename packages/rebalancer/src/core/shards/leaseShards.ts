@@ -1,6 +1,6 @@
 /**
- * A host runs a shard only under a lease: an answer leases the shards that it lists, and no others, for a time that is counted from when the
- * host asked. At its end the shard stops, whoever is or is not reachable.
+ * A host runs a shard only under a lease. A response leases exactly the shards that it lists, for a time that starts when the host sent its
+ * request. When the lease expires, the shard stops, regardless of which nodes are reachable.
  */
 import type { HostedShard, HostState, HostTurn } from "./hostState.ts"
 import { giveBack, letGoOverdue, stopWork } from "./letGo.ts"

@@ -1,7 +1,7 @@
 /**
- * How a shard leaves its host: its work is interrupted, finalizers get their time, and only then the host lets the shard go, for good.
+ * How a shard leaves its host: its work is interrupted, its finalizers run, and only then does the host release the shard, for good.
  *
- * The host says so until the coordinator answers, and says it again whenever the shard is listed once more under a token that is over.
+ * The host repeats the release until the coordinator responds, and again whenever the shard is listed under a token that has ended.
  */
 import type { HostedShard, HostTurn, StopReason } from "./hostState.ts"
 import { renewSoon } from "./renewLeases.ts"

@@ -1,8 +1,8 @@
 /**
- * What hosts and the coordinator of shards say to each other: plain JSON, in parts that fit a peer call.
+ * The messages between hosts and the coordinator: plain JSON, in parts that fit a peer call.
  *
- * There are three messages. A host sends a `Renewal` and gets an `Answer` to it; with an `Ask` the coordinator tells a process to renew at
- * once. Orders to start and stop travel in answers only, so there is one place where they can be late, lost or doubled.
+ * There are three. A host sends a `Renewal` and gets an `Answer`. With an `Ask`, the coordinator tells a process to renew immediately.
+ * Orders to start and stop travel only in an `Answer`, so there is only one place where they can be delayed, lost or duplicated.
  */
 import type { CopiesReport, HostCopies } from "./copyMessages.ts"
 
@@ -142,7 +142,7 @@ export interface Renewal {
   readonly rolloutMillis?: number
 }
 
-/** A state of the table of owners: versions rise with every change and begin anew with every term. */
+/** A state of the table of owners: versions rise with every change and begin again with every term. */
 export interface TableVersion {
   readonly term: number
   readonly version: number
@@ -152,7 +152,7 @@ export interface TableVersion {
  * The shards that a run is leased, as the difference to an earlier listing. What was listed before and is not named here stays as it was.
  */
 export interface Listing {
-  /** The listing that this one continues; 0 begins anew, so that nothing is leased but what is named from here on. */
+  /** The listing that this one continues; 0 begins again, so that nothing is leased but what is named from here on. */
   readonly since: number
   readonly version: number
   /** Shards to run. */

@@ -1,7 +1,8 @@
 /**
- * How a shard moves: its owner is told to stop, lets go, and only then the next owner gets the shard, with a higher token.
+ * How a shard moves: its owner is told to stop, it releases the shard, and only then does the next owner get it, with a higher token.
  *
- * A shard is given in the answer to a renewal of its next owner, never before: what was not given need not expire.
+ * A shard is granted in the response to a renewal of its next owner, and never earlier, so there is no unused grant that would have to
+ * expire.
  */
 import type { MoveCause, ShardMove } from "../planner/plan.ts"
 import { want } from "./askToRenew.ts"
@@ -12,7 +13,7 @@ import { mayTake } from "./hostCondition.ts"
 import { noteListed } from "./hostListing.ts"
 import { clearTarget, ownerOfShard, setOwner, setTarget, type Space, type SpaceHost } from "./space.ts"
 
-/** Begins as many of the planned moves as may be under way; none once hosts or decisions have changed, until the next plan is there. */
+/** Begins as many of the planned moves as may be in progress; none once hosts or decisions have changed, until the next plan is there. */
 export const beginMoves = (turn: CoordinatorTurn, space: Space): void => {
   if (space.isPlanDue || space.isPlanning) return
   while (mayBeginMove(space)) {

@@ -2,7 +2,7 @@
 import type { HostState } from "./hostState.ts"
 
 /**
- * Whether a message of this term and coordinator counts. A higher term than before begins anew: its coordinator has to list the shards, and to be told of them,
+ * Whether a message of this term and coordinator counts. A higher term than before begins again: its coordinator has to list the shards, and to be told of them,
  * before anything is leased.
  */
 export const obeys = (state: HostState, term: number, by = ""): boolean => {

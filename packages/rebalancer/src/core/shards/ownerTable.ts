@@ -1,4 +1,4 @@
-/** Who owns which shard, as every process knows it: finding an owner is reading an array. */
+/** The owner of each shard, as every process knows it. Finding an owner is one array lookup. */
 import type { TableChanges, TableVersion } from "./messages.ts"
 
 /** The copy of one process. Changed in place. */

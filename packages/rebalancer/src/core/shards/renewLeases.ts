@@ -1,7 +1,7 @@
 /**
- * A host renews its leases every interval, and at once when the coordinator asks or there is news for it.
+ * A host renews its leases at every interval, and immediately when the coordinator asks or the host has news.
  *
- * A renewal tells only what the coordinator of this term does not know yet. It is told again until an answer shows that it arrived.
+ * A renewal contains only what the coordinator of this term does not know yet. That is repeated until a response acknowledges it.
  */
 import type { HostState, HostTurn } from "./hostState.ts"
 import type { HostWork, Renewal, ShardLoads } from "./messages.ts"

@@ -1,4 +1,4 @@
-/** What the coordinator knows of one space: its hosts, who owns which shard, and who is to get it next. */
+/** What the coordinator knows about one space (the shards of one name): its hosts, and the current and next owner of each shard. */
 import type { MoveCause, ShardMove } from "../planner/plan.ts"
 import { type ChangeLog, emptyLog, logChange } from "./changeLog.ts"
 import type { HostCopies } from "./copyMessages.ts"

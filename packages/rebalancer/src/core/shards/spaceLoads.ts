@@ -17,7 +17,7 @@ export const emptyLoads = (shards: number): SpaceLoads => ({
   isNew: false
 })
 
-/** Takes in what a host measured. Other kinds of load than before begin anew. */
+/** Takes in what a host measured. Other kinds of load than before begin again. */
 export const takeLoads = (loads: SpaceLoads, shards: number, { amounts, dimensions }: ShardLoads): void => {
   const width = dimensions.length
   if (width === 0) return

@@ -1,7 +1,8 @@
 /**
- * How a new coordinator learns who owns what: it asks everybody, and believes a host that obeys no earlier coordinator any more.
+ * How a new coordinator learns the owners. It asks every host, and trusts a report only once that host no longer obeys an earlier
+ * coordinator.
  *
- * An older report may be out of date, for the shard may have moved since: it is not counted, and the host reports again in a moment.
+ * An older report may be out of date, because the shard may have moved since. It is ignored, and the host reports again shortly.
  */
 import { want } from "./askToRenew.ts"
 import type { ClusterMember, CoordinatorTurn } from "./coordinatorState.ts"

@@ -1,4 +1,4 @@
-/** How long leases of shards last, and what must hold between the lengths. */
+/** The durations of shard leases, and the constraints between them. */
 import type { ShardTiming } from "./coordinatorState.ts"
 
 /** How much the clocks of two machines may differ in speed, as a part of 1. */

@@ -1,4 +1,4 @@
-/** When the planner is asked: when hosts came, went or changed, until nothing is left to move, and now and then when loads are measured. */
+/** When the planner runs: after hosts have joined, left or changed, until nothing is left to move, and periodically if loads are measured. */
 import type { ExplainedPlan, Plan } from "../planner/plan.ts"
 import { want } from "./askToRenew.ts"
 import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"

@@ -40,7 +40,7 @@ const ServerInfo = Schema.Struct({
   zone: Schema.UndefinedOr(Schema.String),
   /** Whether a replica follows its primary now; undefined on a primary. */
   isReplicating: Schema.UndefinedOr(Schema.Boolean),
-  /** Whether a replica is receiving or loading a full copy. */
+  /** Whether a replica is receiving or loading a full sync. */
   isSyncing: Schema.Boolean,
   /** Replicas that are connected to it, also those that still wait for their copy. */
   connectedReplicas: Schema.Finite

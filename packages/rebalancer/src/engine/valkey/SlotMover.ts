@@ -49,7 +49,7 @@ export class SlotMover extends Context.Service<
     readonly readiness?: Effect.Effect<Readiness, ClusterUnreachable>
     /** Why these shards cannot give all their slots away, such as the bytes that are missing; undefined when the others can take them. */
     drainRefusal(shards: ReadonlySet<string>): Effect.Effect<string | undefined, ClusterUnreachable>
-    /** The same, and all else that their moves need: versions, settings and rights. `layerValkey` always gives it. */
+    /** The same, and all else that their moves need: versions, settings and permissions. `layerValkey` always gives it. */
     checkDrain?(shards: ReadonlySet<string>): Effect.Effect<Precheck>
   }
 >()("@coterie/rebalancer/engine/valkey/SlotMover") {}

@@ -24,7 +24,7 @@ export const drainRefusal = Effect.fnUntraced(function* (cluster: Cluster, shard
   return findDrainRefusal(primaries, shards, cluster.options(), waits)
 })
 
-/** Everything that the moves will need: targets, versions, settings, statistics and rights. A cluster that cannot be read is a blocker too. */
+/** Everything that the moves will need: targets, versions, settings, statistics and permissions. A cluster that cannot be read is a blocker too. */
 export const checkDrain = Effect.fnUntraced(
   function* (cluster: Cluster, shards: ReadonlySet<string>) {
     const noTarget = yield* drainRefusal(cluster, shards)

@@ -34,7 +34,7 @@ export interface Precheck {
   readonly unchecked: ReadonlyArray<string>
 }
 
-/** One blocker for each user who lacks rights. A server that does not answer is left to the caller's own check. */
+/** One blocker for each user who lacks permissions. A server that does not answer is left to the caller's own check. */
 export const checkRights = Effect.fnUntraced(function* (
   send: Send,
   needed: ReadonlyArray<NeededRight>

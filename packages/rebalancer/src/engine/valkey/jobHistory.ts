@@ -17,7 +17,7 @@ const stuckMillis = 600_000
 
 /** The memory of one mover. Times are on one monotonic clock. */
 export interface JobHistory extends Experience {
-  /** A run of moves begins: its slots are other slots, so their estimates are trusted anew. */
+  /** A run of moves begins: its slots are other slots, so their estimates are trusted again. */
   begin(): void
   /** Takes in how a job ended. */
   noteEnd(end: JobEnd, nowMillis: number): void

@@ -12,12 +12,12 @@ import { reportPredictionError } from "./migrationMetrics.ts"
 import { askNodes, explainError } from "./observe.ts"
 import { rulesOf } from "./ValkeyOptions.ts"
 
-/** The port, and a way to begin anew. */
+/** The port, and a way to begin again. */
 export interface ClusterPlacement {
   readonly service: Placement["Service"]
-  /** Takes a new first reading, as the counters of slots that moved begin anew. The next loads tell whether these slots bring what was expected. */
+  /** Takes a new first reading, as the counters of slots that moved begin again. The next loads tell whether these slots bring what was expected. */
   readonly restart: (moved: ReadonlyArray<number>) => Effect.Effect<void>
-  /** Has the snapshot under way, or else the next one, measure loads for a second at most. */
+  /** Has the snapshot in progress, or else the next one, measure loads for a second at most. */
   readonly hurry: Effect.Effect<void>
   /** A snapshot that waits for a second reading only if a primary has load to measure. */
   readonly readPromptly: Placement["Service"]["read"]

@@ -1,7 +1,8 @@
 /**
- * How servers leave a Valkey or Redis Cluster: the next step from the intent and one fresh reading.
+ * How servers leave a Valkey or Redis Cluster: the next step, from the intent and one fresh reading.
  *
- * A server is reset before the others forget it, or it would return by gossip. Nobody forgets an owner of slots: that takes the cluster down.
+ * A server is reset before the others forget it, or it would return through gossip. A server that owns slots is never forgotten, because
+ * that takes the cluster down.
  */
 
 /** A server, as all servers that answer describe it together. */

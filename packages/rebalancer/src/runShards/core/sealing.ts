@@ -1,4 +1,4 @@
-/** Whether a cluster that meets at a store is sealed. Once it is, nothing unseals it. */
+/** Whether a cluster that uses a store encrypts its traffic (`sealed`). Once it does, that cannot be turned off. */
 
 /** How a cluster talks: `sealed` with the secret in its store, or `unsealed`, open to any process that reaches a port. */
 export type Sealing = "sealed" | "unsealed"

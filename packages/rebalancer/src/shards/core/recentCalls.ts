@@ -1,4 +1,4 @@
-/** How many calls a host's handlers ended lately, and how many of them failed. */
+/** How many calls a host's handlers have completed recently, and how many of them failed. */
 import type { CallCounts } from "../../core/shards/messages.ts"
 
 /** The totals since the host started, at one of its reports. */

@@ -1,4 +1,4 @@
-/** Sends a shard that has to leave its owner, or has none, to its best copy. The planner places only those that have no copy. */
+/** Sends a shard that must leave its owner, or has none, to the host with its best copy. The planner places only shards that have no copy. */
 import { want } from "../../core/shards/askToRenew.ts"
 import type { CoordinatorTurn } from "../../core/shards/coordinatorState.ts"
 import { copyState } from "../../core/shards/copyMessages.ts"

@@ -1,4 +1,4 @@
-/** Which copies a host is to keep, and why. A loaded copy is dropped only when the owner and enough standbys are ready. */
+/** Which copies a host must keep, and why. A loaded copy is dropped only when the owner and enough standbys are ready. */
 import type { CoordinatorState } from "../../core/shards/coordinatorState.ts"
 import { copyRole, copyState } from "../../core/shards/copyMessages.ts"
 import { conditionOf } from "../../core/shards/hostCondition.ts"

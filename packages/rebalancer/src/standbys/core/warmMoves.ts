@@ -1,7 +1,8 @@
 /**
- * How a shard with state moves: its target becomes a learner while the owner works on, and the owner is stopped only once the learner is warm.
+ * How a shard with state moves: its target becomes a learner while the owner keeps working, and the owner is stopped only once the learner
+ * is warm.
  *
- * A learner that does not get warm within `warmUp` is given up. A drain then goes on cold; any other move is put off.
+ * A learner that is not warm within `warmUp` is abandoned. A drain then proceeds with a cold start, and any other move is postponed.
  */
 import type { ShardMove } from "../../core/planner/plan.ts"
 import { want } from "../../core/shards/askToRenew.ts"
@@ -127,7 +128,7 @@ const advance = (
   }
 }
 
-/** A host loads a few shards at a time. While it gets them warm, the time of those that are waiting for their turn begins anew. */
+/** A host loads a few shards at a time. While it gets them warm, the time of those that are waiting for their turn begins again. */
 const noteProgress = ({ copies }: StatefulShardSet, host: SpaceHost, nowMillis: number): void => {
   for (const [shard, learner] of copies.learners) {
     const state = stateAt(host, shard)

@@ -1,4 +1,4 @@
-/** What holds the moves of a sweep over a placement back: a busy node, and the number of moves. */
+/** What limits the moves of a sweep over a placement: a busy node, and the maximum number of moves. */
 import type { PlannedMove } from "../../core/plannedMove.ts"
 import { makeLayout } from "../../core/planner/layout.ts"
 import type { ClusterSnapshot } from "../../core/planner/snapshot.ts"

@@ -20,7 +20,7 @@ export interface EtcdMember {
   readonly origins: ReadonlyArray<string>
 }
 
-/** The outcome of a linearizable read. The revision needs the right to read. */
+/** The outcome of a linearizable read. The revision needs permission to read. */
 export interface LinearizableRead {
   readonly isConfirmed: boolean
   readonly revision: number | undefined

@@ -1,4 +1,4 @@
-/** The rules of etcd. Read in etcd 3.7, measured on 3.4.23 and 3.7.4. */
+/** The rules for etcd. Based on the source of 3.7, and tested on 3.4.23 and 3.7.4. */
 import type { Rule } from "../../../diagnosis/core/rule.ts"
 import { addressRules } from "../../raft/core/rules/addresses.ts"
 import { certificateRules } from "../../raft/core/rules/certificates.ts"

@@ -1,4 +1,4 @@
-/** The members' command lines, which `/debug/vars` shows. etcd ignores the flags about its cluster once it has a data folder. */
+/** The members' command lines, which `/debug/vars` shows. etcd ignores the flags about its cluster once it has a data directory. */
 import { flagsIn } from "../../raft/core/flagsIn.ts"
 import type { EtcdData } from "../EtcdSurvey.ts"
 import type { EtcdView } from "./EtcdFacts.ts"

@@ -1,4 +1,4 @@
-/** From the survey of an etcd cluster to its reading. */
+/** Turns the survey of an etcd cluster into a reading. */
 import { listed } from "../../../diagnosis/core/names.ts"
 import type { EngineMember, EngineReading, Unchecked } from "../../../EngineReading.ts"
 import { dataUnread, raftReading } from "../../raft/core/raftReading.ts"

@@ -1,4 +1,4 @@
-/** The command line of a new member. It follows that of a member that runs, so that clients and scrapers find the same listeners. */
+/** The command line for a new member. It is modelled on that of a running member, so that clients and scrapers find the same listeners. */
 import { listed } from "../../../diagnosis/core/names.ts"
 import { copyOfFlags, flagsIn } from "../../raft/core/flagsIn.ts"
 import { sharedFlags } from "./flags.ts"

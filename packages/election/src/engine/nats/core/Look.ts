@@ -1,4 +1,4 @@
-/** A look, completed with what the search of the configured ports has found. */
+/** One round of responses from the cluster (a `Look`), plus the results of probing the configured ports. */
 import type { Contact, NatsLook, PortSearch } from "../NatsSurvey.ts"
 import { clientAddressBeside } from "./addresses.ts"
 

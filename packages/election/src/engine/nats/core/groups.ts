@@ -1,4 +1,4 @@
-/** The meta group, streams and consumers as replica groups, with the state of each copy. */
+/** The meta group, streams and consumers as replica groups, with the state of each replica. */
 import type { EngineMember, ReplicaCopy, ReplicaGroup } from "../../../EngineReading.ts"
 import { type Asset, hasUncertainVoters, holdersOf, isHeard, streamNameOf } from "./assets.ts"
 import type { NatsFacts } from "./facts.ts"
@@ -102,7 +102,7 @@ const isStalled = (facts: NatsFacts, asset: Asset, member: string): boolean => {
   return isQuiet || errorsOf(facts, member).some((error) => isAbout(asset, error))
 }
 
-/** A group that lacks a leader though all its servers run has a fault that no election mends. */
+/** A group that lacks a leader though all its servers run has a fault that no election fixes. */
 const canElect = (holders: ReadonlyArray<string>, { stuck, up }: Context): boolean => {
   const able = holders.filter((holder) => up.has(holder) && !stuck.has(holder)).length
   return able < holders.length && 2 * able > holders.length

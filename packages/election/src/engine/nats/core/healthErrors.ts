@@ -1,4 +1,4 @@
-/** What the servers' own health checks complain of. */
+/** Parses the errors of the servers' own health checks. */
 import type { NatsLook } from "../NatsSurvey.ts"
 import type { HealthReport } from "../reports.ts"
 import type { Asset } from "./assets.ts"

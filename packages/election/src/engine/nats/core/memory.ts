@@ -1,4 +1,4 @@
-/** What one inspection leaves for the next. */
+/** The state that one inspection passes to the next. */
 import type { EngineReading } from "../../../EngineReading.ts"
 import type { NatsLook } from "../NatsSurvey.ts"
 

@@ -1,4 +1,4 @@
-/** What an inspection does after its first look. A healthy cluster is asked nothing more, but for its routes' certificates in `check`. */
+/** The follow-up requests of an inspection. A healthy cluster gets none, except for its routes' certificates in `check`. */
 import type { EngineReading } from "../../../EngineReading.ts"
 import type { JetStreamAnswers, NatsLook } from "../NatsSurvey.ts"
 import { clientAddressBeside, configuredRoutes } from "./addresses.ts"
@@ -47,7 +47,7 @@ export const planSearch = (
   return hasTls && readsCertificates ? { routes, clients: [], isForCertificates: true } : undefined
 }
 
-/** A deletion or a new stream that is under way looks like one of these faults. */
+/** A deletion or a new stream that is in progress looks like one of these faults. */
 export const needsSecondLook = ({ findings }: EngineReading): boolean =>
   findings.some(
     ({ code, level }) => ["nats.copiesDiffer", "nats.unhealthy"].includes(code) && level === "note"

@@ -1,4 +1,4 @@
-/** Tells the reports of one JetStream cluster from those of its neighbours. */
+/** Separates the reports of one JetStream cluster from those of its neighbours. */
 import type { ServerInfo } from "../greeting.ts"
 import type { JetStreamReport, ServerReport } from "../reports.ts"
 

@@ -1,4 +1,4 @@
-/** Where JetStream may put a copy of a stream. */
+/** Where JetStream may put a replica of a stream. */
 import type { JetStreamReport } from "../reports.ts"
 
 /** The tag that keeps new streams off a server. */

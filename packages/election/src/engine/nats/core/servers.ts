@@ -1,4 +1,4 @@
-/** The servers of an inspection, and why some of them are silent. */
+/** The servers of an inspection, and why some of them are not responding. */
 import type { EngineMember, MemberSilence } from "../../../EngineReading.ts"
 import type { ServerInfo } from "../greeting.ts"
 import type { Contact, NatsLook } from "../NatsSurvey.ts"

@@ -1,4 +1,4 @@
-/** How long ago something happened, always by the clock of the server that tells it. */
+/** How long ago something happened, always by the clock of the server that reports it. */
 import type { Consumer } from "../reports.ts"
 import type { Asset } from "./assets.ts"
 

@@ -173,7 +173,7 @@ const ofNetwork = (facts: NatsFacts): Candidates => {
           reached.size < running
             ? "each server's address, and a connection to it"
             : needsOf(facts.denied, "STATZ", "$SYS.REQ.ACCOUNT.PING.STATZ"),
-        // After a reload, servers miss the roll call whatever the rights.
+        // After a reload, servers miss the roll call whatever the permissions.
         ...(heardBy?.size === running && { isLimit: true })
       },
     far.length > 0 && {

@@ -1,4 +1,4 @@
-/** Turns the answers of single nodes into one view: who the members are, who leads, and the state of each copy. */
+/** Combines the nodes' responses into one view: the members, the leader, and the state of each replica. */
 import type { NodeState, RaftSurvey } from "../RaftSurvey.ts"
 import { askedMember } from "./view/askedMember.ts"
 import type { ClusterView } from "./view/ClusterView.ts"

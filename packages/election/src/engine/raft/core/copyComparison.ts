@@ -1,4 +1,4 @@
-/** Compares the members' copies by what each was found to hold. No engine does that by default. */
+/** Compares the data of the members' replicas. No engine does that by default. */
 import type { NodeState } from "../RaftSurvey.ts"
 import type { ClusterView } from "./view/ClusterView.ts"
 

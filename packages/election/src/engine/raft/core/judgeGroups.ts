@@ -1,4 +1,4 @@
-/** From the surveys of a driver's clusters to its reading. */
+/** Turns the surveys of a driver's clusters into a reading. */
 import { applyRules } from "../../../diagnosis/core/rule.ts"
 import type { EngineReading } from "../../../EngineReading.ts"
 import { mergeReadings } from "./mergeReadings.ts"

@@ -1,4 +1,4 @@
-/** What the leader's report shows of members that do not answer themselves. */
+/** What the leader reports about members that are not responding. */
 import type { LeaderReport } from "../RaftSurvey.ts"
 
 /** What the leader knows of a member. */

@@ -1,4 +1,4 @@
-/** What an inspection asks next, by the answers that it has so far. */
+/** Which nodes an inspection queries next, given the responses so far. */
 import { isDowngrade } from "../../../core/isDowngrade.ts"
 import type { ListedMember, NodeState } from "../RaftSurvey.ts"
 import { atPeerHost } from "./addresses.ts"

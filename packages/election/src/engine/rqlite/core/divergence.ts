@@ -1,4 +1,4 @@
-/** Signs that a node's database differs from the others'. rqlite goes on when SQLite fails to apply an entry, and never compares its nodes. */
+/** Signs that a node's database differs from the others'. rqlite carries on when SQLite fails to apply an entry, and never compares its nodes. */
 import { listed } from "../../../diagnosis/core/names.ts"
 import type { Unchecked } from "../../../EngineReading.ts"
 import { differingCopies, readBytesMax } from "../../raft/core/copyComparison.ts"

@@ -1,4 +1,4 @@
-/** From the survey of an rqlite cluster to its reading. */
+/** Turns the survey of an rqlite cluster into a reading. */
 import { listed } from "../../../diagnosis/core/names.ts"
 import type { EngineMember, EngineReading, Unchecked } from "../../../EngineReading.ts"
 import { choiceOfLeader, dataUnread, raftReading } from "../../raft/core/raftReading.ts"

@@ -1,4 +1,4 @@
-/** Whether a node's log moves on between its first and its latest answer. */
+/** Whether a node's log advanced between its first and its latest response. */
 import { momentMillis, type RqliteRunning, type RqliteView } from "./RqliteFacts.ts"
 
 type Test = (member: RqliteRunning, view: RqliteView) => boolean

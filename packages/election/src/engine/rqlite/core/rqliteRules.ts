@@ -1,4 +1,4 @@
-/** The rules of rqlite. Read in rqlite 8.43.4, and checked against recorded answers of 10.2.7. */
+/** The rules for rqlite. Based on the source of 8.43.4, and checked against recorded responses of 10.2.7. */
 import type { Rule } from "../../../diagnosis/core/rule.ts"
 import { addressRules } from "../../raft/core/rules/addresses.ts"
 import { certificateRules } from "../../raft/core/rules/certificates.ts"

@@ -1,4 +1,4 @@
-/** The command line of a new node. It has the flags of a node that runs, as far as it could not join or serve without them. */
+/** The command line for a new node. It copies those flags of a running node that the new one needs to join and serve. */
 import { listed } from "../../../diagnosis/core/names.ts"
 import type { Newcomer } from "../../../members/core/MembersReading.ts"
 import { copyOfFlags, flagsIn } from "../../raft/core/flagsIn.ts"

@@ -1,4 +1,4 @@
-/** Joins the answers of one rqlite node. */
+/** Combines the responses of one rqlite node. */
 import { silenceOf } from "../../core/silenceOf.ts"
 import type { ListedMember } from "../../raft/RaftSurvey.ts"
 import type { NodeReading, StatusReading } from "../replies.ts"

@@ -28,7 +28,7 @@ export interface Wanted extends DecommissionRequest {
   readonly detach: boolean
 }
 
-/** A check waits for every silent member, and for a step that is under way. */
+/** A check waits for every silent member, and for a step that is in progress. */
 const checking = Duration.seconds(90)
 
 const ask = <A, E extends { readonly _tag: string; readonly message: string }>(

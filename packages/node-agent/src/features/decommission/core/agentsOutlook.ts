@@ -1,4 +1,4 @@
-/** What a node's leaving means for the agents themselves: their voters, and the addresses of their lease store. */
+/** How a node's departure affects the agents themselves: their voters, and the addresses of their lease store. */
 import { listed } from "@coterie/election/rules"
 
 /** The agents, and the node that leaves. */

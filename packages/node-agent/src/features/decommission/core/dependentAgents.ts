@@ -1,4 +1,4 @@
-/** Agents that stay, though their `backend.url` leads to a server that leaves. They would lose the cluster. */
+/** Finds remaining agents whose `backend.url` points to a departing server. They would lose their connection to the cluster. */
 import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
 
 interface Agent {

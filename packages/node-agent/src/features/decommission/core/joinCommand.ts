@@ -1,4 +1,4 @@
-/** The `coterie join` for a new agent: the settings of the agent that leads, with the addresses of the new one. */
+/** The `coterie join` command for a new agent: the leading agent's settings, with the new agent's addresses. */
 import { listed } from "@coterie/election/rules"
 
 import type { Peer } from "../../../runtime/agents/core/ownList.ts"

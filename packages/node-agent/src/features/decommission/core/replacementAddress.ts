@@ -1,4 +1,4 @@
-/** Where a new member listens, from what the operator said and what the group has. */
+/** Where a new member listens, derived from the operator's input and the group's current members. */
 
 interface Addresses {
   readonly peerAddress: string

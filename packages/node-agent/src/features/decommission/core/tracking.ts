@@ -1,4 +1,4 @@
-/** What the agent that leads remembers of the operation under way. It only serves reports: no step depends on it. */
+/** What the leading agent remembers about the operation in progress. It is only for reports: no step depends on it. */
 import { etaMillis, notePace, type Pace } from "../../../core/pace.ts"
 
 interface Blocker {

@@ -1,4 +1,4 @@
-/** Groups whose leader operators keep in a place: pins among what they decided. */
+/** The groups whose leaders operators have pinned. */
 import { hashText } from "@coterie/membership/core/hashText"
 
 /** A pin as the decisions have it. */

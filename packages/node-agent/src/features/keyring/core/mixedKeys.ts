@@ -1,4 +1,4 @@
-/** When it is a problem which keys the agents encrypt with. */
+/** Decides when it is a problem that the agents encrypt with different keys. */
 import { fewOf } from "@coterie/election/rules"
 
 /** What one agent holds; undefined if it did not answer. */
@@ -7,7 +7,7 @@ interface Ring {
   readonly keys: ReadonlyArray<{ readonly keyId: string; readonly primary: boolean }> | undefined
 }
 
-/** A sentence if the agents that answered encrypt with different keys: a rotation is under way, was left halfway, or was undone by a restart. */
+/** A sentence if the agents that answered encrypt with different keys: a rotation is in progress, was left halfway, or was undone by a restart. */
 export const mixedKeys = (rings: ReadonlyArray<Ring>): ReadonlyArray<string> => {
   const sealing = rings.flatMap(({ keys = [], node }) =>
     keys.filter(({ primary }) => primary).map(({ keyId }) => ({ keyId, node }))

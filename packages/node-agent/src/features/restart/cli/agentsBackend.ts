@@ -21,7 +21,7 @@ export type Asking = Effect.Services<ReturnType<typeof askOkToStop>>
 
 const transferTime = Duration.seconds(60)
 
-/** The agent that answers may be upgraded during the restart, so each answer says anew whether it has the facts to plan with. */
+/** The agent that answers may be upgraded during the restart, so each answer says again whether it has the facts to plan with. */
 export const makeAgentsBackend = (): RestartBackend<Asking> => {
   let routes: ReadonlyMap<string, RestartFacts["routes"][number]> | undefined
   const routeOf = (group: ReplicaGroup) => routes?.get(titleOf(group))

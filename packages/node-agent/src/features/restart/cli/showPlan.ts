@@ -69,7 +69,7 @@ const checkHandOvers = Effect.fnUntraced(function* <R>({ order, backend, view }:
   }))
 })
 
-/** Fails with all blockers that waiting cannot mend. Otherwise it says what clients will notice, and what was not checked. */
+/** Fails with all blockers that waiting cannot fix. Otherwise it says what clients will notice, and what was not checked. */
 export const checkPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
   const step = nextStep(run.order, run.view)
   const rights = (yield* checkHandOvers(run)).filter(({ isLasting }) => isLasting).map(({ detail }) => detail)

@@ -1,4 +1,4 @@
-/** What a restart decides from: the operator's order, and a view of the engine. */
+/** The input of a restart's decisions: the operator's order, and a view of the engine. */
 import type { EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
 import type { RestartNode } from "../responses.ts"

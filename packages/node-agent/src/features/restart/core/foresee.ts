@@ -1,10 +1,10 @@
-/** Readings of the future, to plan with. No command runs on one of them. */
+/** Predicts readings for planning. No command is ever run on the basis of a prediction. */
 import type { EngineReading, Finding, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
 import { survives, votersOf } from "../../../runtime/engines/core/survival.ts"
 import type { View } from "./Order.ts"
 
-/** The reading once these members answer and have caught up. A restart is not expected to mend a fault of their data or settings. */
+/** The reading once these members answer and have caught up. A restart is not expected to fix a fault of their data or settings. */
 export const afterReturn = (reading: EngineReading, names: ReadonlyArray<string>): EngineReading => {
   const caughtUp = (copy: ReplicaCopy): ReplicaCopy =>
     names.includes(copy.member) ? { ...copy, state: "current", follows: undefined } : copy

@@ -1,4 +1,4 @@
-/** From readings to the nodes that a restart takes. */
+/** Derives the nodes to restart from the readings. */
 import type { EngineMember, EngineReading, ReplicaGroup } from "@coterie/election"
 
 import type { NamedReading } from "../../../runtime/engines/core/chooseReadings.ts"

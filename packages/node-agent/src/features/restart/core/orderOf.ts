@@ -1,4 +1,4 @@
-/** The order with which a restart begins or goes on. */
+/** The order with which a restart begins or resumes. */
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import type { RestartProgress } from "../responses.ts"
 import { atBest } from "./foresee.ts"

@@ -1,4 +1,4 @@
-/** Plans the turns that are left, each on the reading as it would be after the earlier turns and its own handovers. */
+/** Plans the remaining turns. Each is planned on the reading that is predicted after the earlier turns and its own handovers. */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 

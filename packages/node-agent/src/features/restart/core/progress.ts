@@ -1,4 +1,4 @@
-/** Which nodes a restart takes, in which order, and when one has restarted. */
+/** Which nodes are restarted, in which order, and when a node counts as restarted. */
 import { fewOf } from "@coterie/election/rules"
 
 import type { RestartNode, RestartProgress } from "../responses.ts"

@@ -73,7 +73,7 @@ const finish = [
   "DROP DATABASE template1",
   "ALTER DATABASE postgres OWNER TO coterie",
   "REVOKE TEMP ON DATABASE postgres FROM PUBLIC",
-  // A client can always return to the user of its session, so that user must have no rights.
+  // A client can always return to the user of its session, so that user must have no permissions.
   "UPDATE pg_authid SET rolsuper = false, rolcreaterole = false, rolcreatedb = false, rolreplication = false, rolbypassrls = false WHERE rolname = 'postgres'"
 ]
 

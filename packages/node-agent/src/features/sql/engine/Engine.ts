@@ -30,7 +30,7 @@ export interface Engine {
   readonly receive: Effect.Effect<Message, SqlError>
 }
 
-/** The folder of PGlite's files. The build puts them beside the bundled program, for the library too; the sources use the package. */
+/** The directory of PGlite's files. The build puts them beside the bundled program, for the library too; the sources use the package. */
 export const pgliteFolder = (): string =>
   ["pglite", "../../../program/pglite"]
     .map((copy) => join(import.meta.dirname, copy))
@@ -57,7 +57,7 @@ export const spawnEngine = Effect.fnUntraced(function* (
     flags
   )
   const child = yield* Effect.acquireRelease(
-    // The environment stays here, because it may hold the token. So does the current folder: if that is gone, no thread can start.
+    // The environment stays here, because it may hold the token. So does the current directory: if that is gone, no thread can start.
     Effect.sync(() => spawn(executable, args, { env: {}, cwd: "/" })),
     (started) => Effect.sync(() => started.kill("SIGKILL"))
   )

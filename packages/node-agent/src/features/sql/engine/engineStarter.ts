@@ -1,4 +1,4 @@
-/** Starts engines from a snapshot of the empty database. Making the snapshot takes seconds, so it is kept in the user's cache folder. */
+/** Starts engines from a snapshot of the empty database. Making the snapshot takes seconds, so it is kept in the user's cache directory. */
 import { createHash } from "node:crypto"
 import { readFileSync, statSync } from "node:fs"
 import { mkdir, rename, rm, writeFile } from "node:fs/promises"

@@ -27,7 +27,7 @@ export interface Session {
   run(message: Message, emit: Emit): Effect.Effect<void, SqlError, Asking>
   /** Sets a setting, and the value that RESET returns to. It needs an open transaction, and an invalid value ends the engine. */
   setDefault(name: string, value: string): Effect.Effect<void, SqlError>
-  /** Fails the `run` that is under way, if there is one. */
+  /** Fails the `run` that is in progress, if there is one. */
   readonly cancel: Effect.Effect<void>
 }
 

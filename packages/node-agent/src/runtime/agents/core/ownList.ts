@@ -14,7 +14,7 @@ export interface AgentList extends VoterList {
 
 /** What an agent keeps on disk, once the list has begun to change. */
 export interface KeptList {
-  /** The name of this state folder. */
+  /** The name of this state directory. */
   readonly folder: string
   /** What the configuration said at the last start. */
   readonly configured: AgentList

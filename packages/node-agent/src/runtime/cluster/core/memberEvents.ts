@@ -1,4 +1,4 @@
-/** Which events a change of a member is worth. */
+/** Which events a change to a member produces. */
 
 /** What an agent's labels say. */
 export interface Said {

@@ -7,7 +7,7 @@
 export interface JoinObservation {
   /** What came of the last attempt to enter through seeds; undefined before its end, and without seeds. */
   readonly lastJoin: "answered" | "no_answer" | "refused" | "name_conflict" | undefined
-  /** An attempt is under way. */
+  /** An attempt is in progress. */
   readonly isJoining: boolean
   /** Another member is alive. */
   readonly hasCompany: boolean

@@ -1,4 +1,4 @@
-/** The newest events of a node under numbers that rise by one, in bounded space. */
+/** A bounded buffer of a node's newest events, numbered consecutively. */
 
 /** Numbered events; changed in place, since every event of the node goes through it. */
 export interface EventRing<E> {

@@ -1,7 +1,7 @@
 /**
- * Whether this process works: its event loop turns, and each of its loops ticked lately.
+ * Whether this process is live: its event loop is running, and each of its loops has ticked recently.
  *
- * It judges this process alone. A probe that also failed for sick peers would have healthy nodes restarted.
+ * It judges only this process. A probe that also failed for unhealthy peers would get healthy nodes restarted.
  */
 
 /** Lag of the event loop from which the process counts as stuck. */

@@ -1,4 +1,4 @@
-/** Puts the answers together: who is whose primary, and what each Sentinel sees. A server is believed about itself. */
+/** Combines the responses: which server is whose primary, and what each Sentinel sees. A server's report about itself takes precedence. */
 import { clientFor } from "../../../core/valkeyCommands.ts"
 import {
   answers,

@@ -1,4 +1,4 @@
-/** Which addresses an answer leads to, and which of all those that were asked are members. */
+/** Which addresses a response points to, and which of the queried addresses are members. */
 import type { ServerStatus } from "../../valkey/ClusterSurvey.ts"
 import { readReplicaLinks } from "../../valkey/core/replicaLinks.ts"
 import { formatAddress } from "../../valkey/core/replies.ts"

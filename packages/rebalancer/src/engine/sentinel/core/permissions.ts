@@ -1,4 +1,4 @@
-/** The permissions that a failover takes on a server, each with a command for `ACL DRYRUN`. */
+/** The permissions that a failover needs on a server, each with a command for `ACL DRYRUN`. */
 
 /** By permission, as `ACL SETUSER` grants it. */
 export type Permissions = Readonly<Record<string, string>>

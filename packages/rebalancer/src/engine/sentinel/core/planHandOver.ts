@@ -42,7 +42,7 @@ export interface Plan {
   readonly downAfterMillis: number
 }
 
-/** Why not. Waiting may mend what is `notNow`. */
+/** Why not. Waiting may fix what is `notNow`. */
 export interface Refusal {
   readonly kind: "notNow" | "refused"
   readonly detail: string

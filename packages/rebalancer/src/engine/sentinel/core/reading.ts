@@ -1,4 +1,4 @@
-/** Servers outside a Cluster, and their Sentinels, in the form that the one diagnosis reads. */
+/** Builds the reading of servers outside a Cluster, and of their Sentinels, for the shared diagnosis. */
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
 

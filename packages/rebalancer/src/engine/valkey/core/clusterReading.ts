@@ -1,4 +1,4 @@
-/** A Valkey or Redis Cluster in the form that the one diagnosis reads. */
+/** Builds the reading of a Valkey or Redis Cluster, for the shared diagnosis. */
 import type { EngineMember, EngineReading, MemberSilence, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
 

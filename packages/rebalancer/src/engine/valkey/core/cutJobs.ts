@@ -1,4 +1,4 @@
-/** Cuts moves into jobs that the servers can run at the same time and that no client notices. */
+/** Splits moves into jobs that the servers can run concurrently, and that are too small for clients to notice. */
 
 /** A slot that should go from one shard to another. */
 export interface SlotMove {

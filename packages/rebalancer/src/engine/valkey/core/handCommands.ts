@@ -1,4 +1,4 @@
-/** The command lines with which a person moves slots by hand: what a server's version offers. */
+/** The command lines for moving slots manually, depending on the server's version. */
 import type { PrimaryView } from "./clusterView.ts"
 import { clientOf, addressFlags, quote } from "./commandLine.ts"
 import { routeOf, type SlotMove } from "./cutJobs.ts"

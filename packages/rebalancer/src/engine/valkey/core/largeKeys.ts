@@ -1,6 +1,6 @@
 /**
- * Slots among which a very large key hides. Valkey reports no memory by slot, so such a key shows only when a job has carried it. To balance
- * these slots by their estimates would pass the key from primary to primary, so they stay where they are.
+ * Slots that may contain a very large key. Valkey does not report memory by slot, so large keys are detected only after they have been
+ * migrated. Balancing these slots by their estimates would pass the key from primary to primary, so they stay where they are.
  */
 import type { ClusterView } from "./clusterView.ts"
 import type { Job } from "./cutJobs.ts"

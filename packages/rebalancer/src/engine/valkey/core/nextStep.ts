@@ -1,6 +1,6 @@
 /**
- * Decides what to do next so that the slots come to where they are wanted. Only what the servers say counts, never what was done before:
- * after a crash of anybody the answer is right again.
+ * Decides the next step that brings the slots to their intended owners. It uses only what the servers report now, never earlier steps, so
+ * it is still correct after any process crashes.
  */
 import { type ClusterView, findObstacle, type PrimaryView } from "./clusterView.ts"
 import { cutJobs, type Hold, type Job, type JobLimits, routeOf, type SlotMove } from "./cutJobs.ts"

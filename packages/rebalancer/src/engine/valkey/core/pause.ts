@@ -1,8 +1,8 @@
 /**
- * How long the clients of a server waited, and how much one job may move so that they do not wait too long.
+ * How long a server's clients were blocked, and how much one job may move without blocking them for too long.
  *
- * A source answers nobody while it lets go of the keys that it handed over, so its clients wait in proportion to the keys of a job: also
- * those whose slots stay. How long a key takes depends on the machine and on the values, so it is learned from job to job.
+ * A source serves no client while it deletes the keys that it has migrated. So all its clients wait in proportion to the keys in a job,
+ * even those whose slots stay. The time per key depends on the machine and the values, so it is learned from job to job.
  */
 
 /** One look at a server during a job. */

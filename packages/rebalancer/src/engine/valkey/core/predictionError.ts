@@ -1,4 +1,4 @@
-/** How well it was known what a move would bring: the load of the slots that moved, before and after. */
+/** How accurately the effect of a move was predicted: the load of the moved slots, before and after. */
 
 /** The part of all load that some slots carry, by dimension. */
 export type LoadShares = ReadonlyArray<number>

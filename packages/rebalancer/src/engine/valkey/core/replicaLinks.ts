@@ -6,7 +6,7 @@ export interface ReplicaLink {
   /** The host that it connects from, with the port that it listens on. */
   readonly address: string
   readonly port: number
-  /** False until the primary has sent it the full copy. */
+  /** False until the primary has sent it the full sync. */
   readonly isOnline: boolean
   /** How much of the stream of writes it has acknowledged. */
   readonly offset: number

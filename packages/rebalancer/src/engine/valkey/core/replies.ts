@@ -1,4 +1,4 @@
-/** Reads what Valkey and Redis servers answer. A field that is missing or of another kind reads as empty, 0 or undefined. */
+/** Parses the replies of Valkey and Redis servers. A field that is missing or has another type reads as empty, 0 or undefined. */
 
 /** Slots from `first` to `last`, both included. */
 export interface SlotRange {

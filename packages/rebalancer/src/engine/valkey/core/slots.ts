@@ -1,4 +1,4 @@
-/** Sets of slots: as ranges for people and commands, and by owner as most servers see it. */
+/** Sets of slots: as ranges for display and commands, and by owner according to most servers. */
 import type { Shard, SlotRange } from "./replies.ts"
 
 /** Slots of a cluster: 0 to 16383. */

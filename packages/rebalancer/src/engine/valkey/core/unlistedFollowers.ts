@@ -1,4 +1,4 @@
-/** A primary's `INFO` shows where its replicas connect from, whatever the cluster takes for their address. */
+/** A primary's `INFO` shows where its replicas connect from, whatever the cluster has recorded as their address. */
 import type { Follower, SurveyedServer } from "../ClusterSurvey.ts"
 import { readReplicaLinks } from "./replicaLinks.ts"
 

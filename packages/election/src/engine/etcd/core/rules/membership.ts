@@ -1,4 +1,4 @@
-/** Changes of the cluster that were begun and not finished. */
+/** Membership changes that were started but not finished. */
 import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../../diagnosis/core/rule.ts"
 import { canSpare } from "../../../raft/core/view/ClusterView.ts"

@@ -1,4 +1,4 @@
-/** Peer ports that are not where, or not what, the list of members says. */
+/** Peer ports whose address or scheme differs from the member list. */
 import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../../diagnosis/core/rule.ts"
 import { bySigns, notFollowing } from "../../../raft/core/rules/cases.ts"

@@ -1,4 +1,4 @@
-/** Members that run, and take no part in the quorum's work. */
+/** Members that are running, but don't take part in the quorum. */
 import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../../diagnosis/core/rule.ts"
 import { bySigns, notFollowing } from "../../../raft/core/rules/cases.ts"

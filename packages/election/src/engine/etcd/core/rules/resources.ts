@@ -1,4 +1,4 @@
-/** Members that lack time, file descriptors or a quick disk. */
+/** Members that are short of processor time or file descriptors, or have a slow disk. */
 import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../../diagnosis/core/rule.ts"
 import { notFollowing } from "../../../raft/core/rules/cases.ts"

@@ -1,4 +1,4 @@
-/** Copies that Raft calls current, but that lack messages or hold other ones than the leader's. */
+/** Replicas that Raft reports as current, but whose messages are missing or differ from the leader's. */
 import { type Rule, rule } from "../../../../diagnosis/core/rule.ts"
 import type { Stream } from "../../reports.ts"
 import { type Asset, type Held, isHeard } from "../assets.ts"
@@ -58,7 +58,7 @@ const differenceOf = (asset: StreamAsset, copy: Held<Stream>, { later }: NatsFac
     : "possible"
 }
 
-/** Whether a measure of the leader's and this copy's states is the same at both looks. A deletion that was under way has changed it. */
+/** Whether a measure of the leader's and this copy's states is the same at both looks. A deletion that was in progress has changed it. */
 const isUnchanged = (
   [first, again]: readonly [Asset, Asset | undefined],
   { server: { name } }: Held<Stream>,

@@ -1,4 +1,4 @@
-/** Gives streams with the same fault one finding. */
+/** Merges streams with the same fault into one finding. */
 import type { Detection } from "../../../../diagnosis/core/rule.ts"
 import type { NatsFacts, StreamAsset } from "../facts.ts"
 import { namesOf } from "../words.ts"

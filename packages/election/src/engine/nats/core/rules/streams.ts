@@ -1,4 +1,4 @@
-/** What is wrong with single streams, apart from their limits and from the messages in their copies. */
+/** What is wrong with single streams, apart from their limits and from the messages in their replicas. */
 import { type Detection, type Rule, rule } from "../../../../diagnosis/core/rule.ts"
 import type { Stream } from "../../reports.ts"
 import { type Asset, holdersOf } from "../assets.ts"
@@ -116,7 +116,7 @@ const silentSource = (asset: StreamAsset): SourceFault | undefined => {
   }
 }
 
-/** After its origin was created anew, a mirror or source waits for the old sequence number, and reports no lag. */
+/** After its origin was recreated, a mirror or source waits for the old sequence number, and reports no lag. */
 const rewoundSource = ({ name, stream }: StreamAsset, { ledStreams }: NatsFacts): SourceFault | undefined => {
   const { config, created, state } = stream
   const all = sourcesOf(stream)

@@ -1,4 +1,4 @@
-/** Nodes that are not the members that the cluster takes them for. */
+/** Nodes whose identity differs from what the cluster expects. */
 import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, type Rule, rule } from "../../../../diagnosis/core/rule.ts"
 import type { NodeState } from "../../RaftSurvey.ts"

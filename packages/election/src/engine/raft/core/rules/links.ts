@@ -1,4 +1,4 @@
-/** Members that run, and have no connection to each other. */
+/** Members that are running, but have no connection to each other. */
 import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, type Rule, rule } from "../../../../diagnosis/core/rule.ts"
 import type { NodeState } from "../../RaftSurvey.ts"

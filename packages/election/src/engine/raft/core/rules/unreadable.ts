@@ -1,4 +1,4 @@
-/** One of several clusters that gave no survey. */
+/** Reports a cluster that could not be surveyed, for a driver that has several. */
 import { type Rule, rule } from "../../../../diagnosis/core/rule.ts"
 
 /** The rule of the engine with this prefix. Its fact is the error. */

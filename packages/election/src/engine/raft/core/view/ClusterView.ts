@@ -61,7 +61,7 @@ export interface ClusterView<State extends NodeState> {
   readonly strays: ReadonlyArray<Answers<State>>
 }
 
-/** Whether asking again could change the view: an election may be under way, or a member may be about to catch up. */
+/** Whether asking again could change the view: an election may be in progress, or a member may be about to catch up. */
 export const isChanging = ({ leader, members, running }: ClusterView<NodeState>): boolean => {
   if (leader === undefined) return running.filter(({ isVoter }) => isVoter).length >= quorumOf(members)
   const isLeaderProven = leader.answers !== undefined || running.some(({ last }) => last.isConfirmed === true)

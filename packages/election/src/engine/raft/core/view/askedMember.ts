@@ -1,4 +1,4 @@
-/** Finds a member's answers, or the cause of its silence. */
+/** Finds a member's responses, or the reason why it did not respond. */
 import { isDowngrade } from "../../../../core/isDowngrade.ts"
 import type { MemberSilence } from "../../../../EngineReading.ts"
 import type { ListedMember, NodeState, PeerPort } from "../../RaftSurvey.ts"

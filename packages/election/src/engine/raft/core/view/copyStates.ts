@@ -1,4 +1,4 @@
-/** Who leads, and the state of each member's copy. */
+/** Who leads, and the state of each member's replica. */
 import { isDowngrade } from "../../../../core/isDowngrade.ts"
 import type { ReplicaCopy } from "../../../../EngineReading.ts"
 import type { ListedMember, NodeState } from "../../RaftSurvey.ts"

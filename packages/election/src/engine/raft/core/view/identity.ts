@@ -16,7 +16,7 @@ const areOneCluster = (a: NodeState, b: NodeState): boolean =>
 
 /**
  * The node whose list of members counts: the most advanced one of the largest set of nodes that list each other. The local node only breaks a
- * tie, because it may be the one that was removed, or bootstrapped anew.
+ * tie, because it may be the one that was removed, or bootstrapped again.
  */
 export const referenceOf = ({ answers, local }: Survey<NodeState>): NodeState | undefined => {
   const nodes = answers

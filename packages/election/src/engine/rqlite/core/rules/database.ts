@@ -1,4 +1,4 @@
-/** SQLite databases that do not serve. */
+/** SQLite databases that are unusable. */
 import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../../diagnosis/core/rule.ts"
 import { notFollowing } from "../../../raft/core/rules/cases.ts"

@@ -98,7 +98,7 @@ const failingSnapshots = ({
 }: RqliteRunning): ReadonlyArray<Detection & { readonly isUnfinished?: boolean }> => {
   if (health === undefined) return []
   const { committed, database, lastSnapshotIndex, snapshotsUnfinished, snapshotThreshold = Infinity } = health
-  // No counter shows a snapshot that fails in its last step. Each attempt stays in the store, and one may be under way.
+  // No counter shows a snapshot that fails in its last step. Each attempt stays in the store, and one may be in progress.
   if (snapshotsUnfinished > 1) return [{ members: [name], lasts: momentMillis, isUnfinished: true }]
   const entries = (committed - lastSnapshotIndex) / snapshotThreshold
   const wal = (database?.walBytes ?? 0) / walBytesDue

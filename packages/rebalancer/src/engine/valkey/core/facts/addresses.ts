@@ -1,4 +1,4 @@
-/** Silent servers that run, or may run, at an address that cannot be reached from here. */
+/** Unreachable servers that are running, or may be, at an address that cannot be reached from here. */
 import { hasFailed, isReachedByPeers, isSuspected } from "./bus.ts"
 import type { ClusterFacts, ClusterServer } from "./ClusterFacts.ts"
 import { answers, fieldOf, refusalOf } from "./serverFacts.ts"

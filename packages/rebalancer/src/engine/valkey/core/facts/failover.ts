@@ -1,4 +1,4 @@
-/** Whether a replica will take over from a silent primary. */
+/** Whether a replica will take over from an unreachable primary. */
 import { hasFailed, isUnknownAt, lacksVoters } from "./bus.ts"
 import type { ClusterFacts, ClusterServer, ClusterShard } from "./ClusterFacts.ts"
 import { successorIn } from "./replication.ts"

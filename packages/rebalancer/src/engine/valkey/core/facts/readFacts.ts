@@ -1,4 +1,7 @@
-/** Puts the answers of all servers together. A server is believed about itself; the others speak only for one that is silent. */
+/**
+ * Combines the responses of all servers. A server's report about itself takes precedence, and the others' reports count only if it does not
+ * respond.
+ */
 import type { MemberSilence } from "@coterie/election"
 
 import { clientFor } from "../../../../core/valkeyCommands.ts"

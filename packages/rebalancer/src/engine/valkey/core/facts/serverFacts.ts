@@ -110,7 +110,7 @@ export const refusalOf = ({
   return cause === "unknown" && detail.startsWith("ERR ") ? "unreadable" : undefined
 }
 
-/** A replica that loads a full copy is not silent, and neither is a server that says why it refuses us: rules judge those. */
+/** A replica that loads a full sync is not silent, and neither is a server that says why it refuses us: rules judge those. */
 export const silenceOf = (server: Server): MemberSilence | undefined => {
   const { answer, failure } = server
   if (fieldOf(answer, "loading") === "1" && fieldOf(answer, "master_sync_in_progress") !== "1")

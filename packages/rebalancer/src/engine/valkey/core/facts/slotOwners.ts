@@ -1,4 +1,4 @@
-/** Whom the servers take for the owners of the slots. */
+/** Which server each of the servers considers the owner of a slot. */
 import { countSlots, slotCount } from "../slots.ts"
 import type { ClusterFacts, ClusterServer } from "./ClusterFacts.ts"
 import { type Answering, fieldOf } from "./serverFacts.ts"

@@ -1,4 +1,4 @@
-/** Servers that run, or may run, at another address than clients are sent to. */
+/** Servers that are running, or may be, at a different address from the one that clients are sent to. */
 import { type Detection, fewOf, rule } from "@coterie/election/rules"
 
 import { clusterCommand, serverCommand } from "../../../../core/valkeyCommands.ts"

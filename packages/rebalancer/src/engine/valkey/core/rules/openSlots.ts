@@ -1,4 +1,4 @@
-/** Slots whose move key by key was left half done. */
+/** Slots whose key-by-key migration was left unfinished. */
 import { fewOf, rule } from "@coterie/election/rules"
 
 import { clusterCommand } from "../../../../core/valkeyCommands.ts"
@@ -36,7 +36,7 @@ const movesOf = ({ answering, ownerOf }: ClusterFacts, open: ReadonlyArray<Prima
     })
 }
 
-/** A source that does not know of the move sends no client after the keys, and takes writes to them anew. */
+/** A source that does not know of the move sends no client after the keys, and takes writes to them again. */
 const reopen = ({ client }: ClusterFacts, { slot, source, target }: Move): ReadonlyArray<string> => {
   if (!target.node.openSlots.includes(slot))
     return [clusterCommand(client, target, `SETSLOT ${slot} IMPORTING ${source.id}`)]

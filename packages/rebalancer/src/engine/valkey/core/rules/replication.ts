@@ -1,4 +1,4 @@
-/** Replicas that hold no current copy, and servers that could not become replicas. */
+/** Replicas whose data is not current, and servers that could not become replicas. */
 import { fewOf, plural, rule } from "@coterie/election/rules"
 
 import { serverCommand } from "../../../../core/valkeyCommands.ts"

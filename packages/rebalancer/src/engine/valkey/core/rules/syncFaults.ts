@@ -1,4 +1,4 @@
-/** Why a replica that is set to follow its primary has no current copy. */
+/** Why a replica's data is not current, although it is configured to follow its primary. */
 import type { Detection } from "@coterie/election/rules"
 
 import { type Client, serverCommand } from "../../../../core/valkeyCommands.ts"
@@ -76,7 +76,7 @@ const otherKeys = (primary: Answering, replica: Answering): SyncFault | undefine
             : "have it do a full sync"
       }
 
-/** The oldest RDB version in which a server sends a full copy, which is also the newest that it is sure to read. */
+/** The oldest RDB version in which a server sends a full sync, which is also the newest that it is sure to read. */
 const snapshotFormat = (version: string): number => {
   if (version.startsWith("Redis 7.0.")) return 10
   return version.startsWith("Valkey") || version.startsWith("Redis 7.2.") ? 11 : 12
@@ -103,7 +103,7 @@ const isRefusingLogins = (primary: Server): boolean =>
     (field) => riseOf(primary, field) > 0
   )
 
-/** The buffer may take longer to fill than the time between two looks. So without a rise, the counter must account for most full copies. */
+/** The buffer may take longer to fill than the time between two looks. So without a rise, the counter must account for most full syncs. */
 const overrunsBuffer = (primary: Answering): boolean => {
   const counter = "client_output_buffer_limit_disconnections"
   const [dropped, copies] = [countOf(primary.answer, counter), countOf(primary.answer, "sync_full")]
