@@ -71,7 +71,6 @@ interface TimingOptions {
 export const failOverOf = ({ drift, pollMillis, ttlMillis }: ContenderTiming): Duration.Duration =>
   Duration.millis(ttlMillis * (1 + drift) + 2 * pollMillis)
 
-/** The core's timing for these options. */
 export const timingOf = ({
   cooldown,
   drain,

@@ -38,5 +38,4 @@ export class PromiseStore extends Context.Service<
   )
 }
 
-/** An epoch as stored. */
 export const PromisedEpoch = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))

@@ -35,7 +35,7 @@ export type DrainState =
   | { readonly _tag: "Serving" }
   | { readonly _tag: "Draining" | "Drained"; readonly elapsed: Duration.Duration }
 
-/** A loop, and how it shows that it goes on. */
+/** A loop, and how it shows that it is making progress. */
 export interface WatchedLoop {
   /** A later loop of the same name replaces an earlier one. */
   readonly name: string

@@ -3,7 +3,6 @@ import { cacheCompiledCode } from "./cli/process/cacheCompiledCode.ts"
 import { skipWasmOptimizer } from "./cli/process/keepMemorySmall.ts"
 import { surviveHangUps } from "./cli/process/surviveHangUps.ts"
 
-/** Runs the command line. */
 export const launch = (): void => {
   const words = process.argv.slice(2).filter((word) => /^[a-z]+$/.test(word))
   if (words[0] === "agent" || words[0] === "lead") surviveHangUps()

@@ -20,7 +20,6 @@ export interface HttpNode {
   readonly tls: EngineTls | undefined
 }
 
-/** What to ask. */
 export interface HttpQuestion {
   readonly method: "GET" | "POST" | "PUT" | "DELETE"
   readonly path: string
@@ -56,10 +55,9 @@ export interface EngineHooks {
   readonly onRequest?: (method: string, path: string, origin: string) => void
 }
 
-/** Why a question has no answer. */
+/** Why a request got no response. */
 export type Silence = TimedOut | Unavailable | ProtocolViolation
 
-/** HTTP to an engine's nodes. */
 export interface EngineHttp {
   readonly ask: (node: HttpNode, question: HttpQuestion) => Effect.Effect<HttpAnswer, Silence>
   /** Time and answer of one request over a connection that is already open; timed requests to one origin go one at a time. */

@@ -28,7 +28,6 @@ export const EngineTls = Schema.Struct({
   /** Refuse a certificate that does not verify. Default true; false only for trials. */
   rejectUnauthorized: withDefault(Schema.Boolean, true)
 })
-/** TLS towards an engine's nodes. */
 export type EngineTls = typeof EngineTls.Type
 
 /** Groups of an engine, at most 1000, each with credentials and TLS of its own when it needs others than the rest. Default none. */

@@ -2,7 +2,6 @@ import { DateTime } from "effect"
 
 import type { Tick } from "./core/ticks.ts"
 
-/** The fields that name a tick in the log. */
 export const fieldsOf = ({ atMillis, job }: Tick): { readonly job: string; readonly due: string } => ({
   job,
   due: DateTime.formatIso(DateTime.makeUnsafe(atMillis))

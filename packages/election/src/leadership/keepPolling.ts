@@ -5,7 +5,6 @@ import { Clock, Duration, Effect } from "effect"
 
 import { leaseTimeReader } from "../SuspendClock.ts"
 
-/** What is polled. */
 export interface Polled {
   readonly poll: Effect.Effect<void>
   /** No poll is needed before this time, by the lease clock. */

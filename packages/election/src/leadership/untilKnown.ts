@@ -1,7 +1,6 @@
 /** Retries a read until it has a result. */
 import { Duration, Effect } from "effect"
 
-/** Time between two tries. */
 export const retryDelay = Duration.millis(100)
 
 /** Repeats the effect until its result is not undefined. */

@@ -23,7 +23,6 @@ const Reply = Schema.Struct({
   covers: Schema.optionalKey(Schema.Boolean)
 })
 
-/** Both sides of the call. */
 export interface FollowCall {
   /** Null when the holder does not answer, or no longer leads. */
   readonly ask: (request: FollowRequest) => Effect.Effect<FollowReply | null>

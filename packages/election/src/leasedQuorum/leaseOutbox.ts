@@ -6,7 +6,6 @@ import type { LeaseMessage } from "../core/leaseMessages.ts"
 /** Maximum number of messages that wait for one peer. Beyond it, the oldest is dropped. */
 const waitingMax = 8
 
-/** An empty outbox. */
 export const makeLeaseOutbox = () => {
   const waiting = new Map<NodeId, ReadonlyArray<LeaseMessage>>()
   return {

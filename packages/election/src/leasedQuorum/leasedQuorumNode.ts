@@ -52,7 +52,6 @@ const firstState = Effect.fnUntraced(function* (timing: LeasedQuorumTiming) {
   })
 })
 
-/** A node that starts now. */
 export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
   timing: LeasedQuorumTiming,
   owner: LeasedQuorumOwner

@@ -77,7 +77,6 @@ export const membersOver = ({ engine, list, observe }: MembersDriver): GroupMemb
 export const untilCaughtUp = <A, E>(ask: Effect.Effect<A, E>, isCaughtUp: (answer: A) => boolean) =>
   Effect.repeat(ask, { until: isCaughtUp, schedule: Schedule.spaced("100 millis"), times: 3 })
 
-/** The outcome of a change that the engine accepted. */
 export const accepted: ChangeOutcome = { _tag: "Accepted" }
 
 /** The outcome of a change that this engine doesn't have. */

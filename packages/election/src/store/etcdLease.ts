@@ -15,14 +15,11 @@ export interface EtcdCompare {
   readonly value?: string
 }
 
-/** The key of a lease. */
 export const encodeKey = (prefix: string, name: string): string => base64(`${prefix}${name}`)
 
-/** The key of a note beside a lease. */
 export const encodeNoteKey = (prefix: string, name: string, note: string): string =>
   encodeKey(prefix, `${name}#${note}`)
 
-/** The value of a note. */
 export const encodeText = (text: string): string => base64(text)
 
 /** The value of a lease: holder and time to live, each on a line. */
@@ -75,10 +72,8 @@ const bodyReader = <S extends Schema.Top & { readonly DecodingServices: never }>
   }
 }
 
-/** Reads the answer to a range. */
 export const readRange = bodyReader("/v3/kv/range", Range)
 
-/** Reads the answer to a transaction. */
 export const readTransaction = bodyReader("/v3/kv/txn", Transaction)
 
 /** The lease among the keys of an answer, if there is one. */

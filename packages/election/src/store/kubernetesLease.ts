@@ -114,7 +114,6 @@ export const renewed = (before: LeaseObject, nowMillis: number): LeaseDraft => {
   return { ...before, spec: { ...before.spec, renewTime: timeOf(micros) } }
 }
 
-/** The Lease after a release. */
 export const released = (before: LeaseObject, nowMillis: number): LeaseDraft => {
   const next = renewed(before, nowMillis)
   return { ...next, spec: { ...next.spec, holderIdentity: "" } }
@@ -134,7 +133,6 @@ export const noteOf = (lease: LeaseObject | undefined, note: string): LeaseNote 
   return text === undefined ? undefined : { version: Number(version), text }
 }
 
-/** The Lease with this note. */
 export const withNote = (before: LeaseObject, note: string, { text, version }: LeaseNote): LeaseDraft => {
   const annotations = { ...before.metadata.annotations, [noteKey(note)]: `${version} ${text}` }
   return { ...before, metadata: { ...before.metadata, annotations } }

@@ -13,7 +13,6 @@ import type { Holder, LeaseNote, NoteChange, TakeOver } from "../LeaseStore.ts"
 /** A value that every SQL database knows. */
 export type SqlValue = string | number | null
 
-/** A statement with its parameters. */
 export interface SqlStatement {
   readonly sql: string
   readonly parameters: ReadonlyArray<SqlValue>

@@ -3,7 +3,6 @@ import { OptionInvalid } from "@coterie/membership/options"
 import { Effect } from "effect"
 import type * as Module from "pg"
 
-/** The module. */
 export type Pg = typeof Module
 
 /** Dies with `OptionInvalid` where the package is not installed. */

@@ -25,7 +25,6 @@ interface Place {
   readonly role: string
 }
 
-/** The table, as statements need it. */
 export interface PostgresTable {
   /** Its name in SQL; looks for it, and makes it when it was never there, until that has succeeded. */
   readonly name: Effect.Effect<string, Reason>

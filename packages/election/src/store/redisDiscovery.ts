@@ -9,7 +9,6 @@ import type { Vote, Witnesses } from "./redisWitnesses.ts"
 
 type Failure = Unauthorized | Unavailable
 
-/** The primary of a key. */
 export interface Primary extends Vote {
   /**
    * Who can say whether it still is: the Sentinels, or the primaries of the Cluster; undefined for one server. A Cluster's list is read again

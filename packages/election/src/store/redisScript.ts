@@ -74,14 +74,12 @@ return { done and 1 or 0, isNamed and 1 or 0, synced, server, writtenAt(), get('
   number('epoch'), number('seq'), number('ttl'), number('notesAt'), get('notesAt') == knownAt and '' or get('notes') }
 `
 
-/** All notes of a lease. */
 export interface Notes {
   /** When they were last changed, on the server's clock; 0 if never. */
   readonly atMillis: number
   readonly byName: Readonly<Record<string, LeaseNote>>
 }
 
-/** What the script returned. */
 export interface ScriptReply extends RedisReading {
   readonly isDone: boolean
   /** False if the script did nothing, because the witnesses must first name the server. */

@@ -5,7 +5,7 @@ import { OptionInvalid } from "@coterie/membership/options"
 
 import { readTlsParameters, tlsParameters } from "./tlsParameters.ts"
 
-/** As whom to log in. */
+/** The user and the password. */
 export interface RedisLogin {
   readonly username?: string
   readonly password?: string

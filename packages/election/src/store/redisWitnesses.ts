@@ -32,7 +32,6 @@ export const redirection = (
   return said === kind ? `${host === "" ? asked : host}:${port}` : undefined
 }
 
-/** The ways to ask. */
 export type Witnesses = ReturnType<typeof makeWitnesses>
 
 /** `ask` gives one witness's vote, and `askMajority` the vote of most witnesses, of which each has `timeoutMillis` to answer. */

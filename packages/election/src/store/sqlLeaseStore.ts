@@ -30,7 +30,6 @@ export interface LeaseDatabase {
   change(statement: SqlStatement): Effect.Effect<boolean, LeaseStoreError["reason"]>
 }
 
-/** The store in this database. */
 export const makeSqlLeaseStore = (database: LeaseDatabase): LeaseStore["Service"] => {
   const during = makeStoreCall(database.system, database.timeout)
   const find = (statement: (table: string) => SqlStatement) =>

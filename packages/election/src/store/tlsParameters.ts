@@ -4,7 +4,6 @@ import { createSecureContext } from "node:tls"
 
 import { asciiLines } from "./asciiLines.ts"
 
-/** Their names. */
 export const tlsParameters = ["caFile", "certFile", "keyFile", "servername"]
 
 /** What they say, with the files as PEM text. */

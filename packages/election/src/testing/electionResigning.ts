@@ -171,5 +171,4 @@ const stops: ReadonlyArray<ElectionContractCase> = (["closed", "interrupted"] as
 const refused = (node: Node, to: string) =>
   Effect.mapError(Effect.flip(node.transfer(to)), () => broken("a refusal", "a transfer"))
 
-/** The promises about letting go of leadership. */
 export const resigning: ReadonlyArray<ElectionContractCase> = [...resignation, ...transfers, ...stops]

@@ -7,7 +7,6 @@ import { Duration, Effect, Fiber } from "effect"
 import type { Election, Leadership } from "../Election.ts"
 import { ElectionWorld } from "./ElectionWorld.ts"
 
-/** The election of one node. */
 export type Node = Election["Service"]
 
 /** What a case needs and how it fails. */
@@ -23,7 +22,6 @@ export interface ElectionContractCase extends ContractCase<ElectionWorld> {
 /** Steps that a waiting time is cut into. */
 const steps = 24
 
-/** Starts every member. */
 export const startAll = Effect.gen(function* () {
   const world = yield* ElectionWorld
   return yield* Effect.forEach(world.members, (member) => world.start(member))
@@ -156,7 +154,6 @@ export const someLeads = (nodes: ReadonlyArray<Node>): Effect.Effect<boolean> =>
     (leaders) => leaders.length > 0
   )
 
-/** Whether the condition does not hold. */
 export const not = (condition: Effect.Effect<boolean>): Effect.Effect<boolean> =>
   Effect.map(condition, (holds) => !holds)
 

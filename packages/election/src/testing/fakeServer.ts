@@ -64,7 +64,6 @@ export const closeKeepingPort = (server: Server): Effect.Effect<void> =>
 
 const hangUp = (socket: Socket): void => void socket.destroy()
 
-/** The body of a request. */
 export const textOf = async (message: IncomingMessage): Promise<string> => {
   const parts: Array<string> = []
   for await (const part of message.setEncoding("utf8")) parts.push(String(part))

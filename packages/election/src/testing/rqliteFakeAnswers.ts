@@ -11,7 +11,6 @@ import {
   versionNumber
 } from "./rqliteFakeState.ts"
 
-/** An answer to send. */
 export interface FakeAnswer {
   readonly status: number
   readonly body: string

@@ -46,7 +46,6 @@ export interface FakeRequest {
   readonly body: string
 }
 
-/** A node of the fake. */
 export interface FakeNode {
   readonly id: string
   readonly voter: boolean

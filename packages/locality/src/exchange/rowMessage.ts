@@ -70,9 +70,7 @@ const RowMessage = Schema.Struct({
 /** What the answer to a beat carries: how much of the report is here. */
 const RowAnswer = Schema.Struct({ ...version, next: Count })
 
-/** Reads a message from the network. */
 export const decodeRowMessage = Schema.decodeUnknownOption(RowMessage)
-/** Reads an answer from the network. */
 export const decodeRowAnswer = Schema.decodeUnknownOption(RowAnswer)
 
 /** Links that fit into a report. */

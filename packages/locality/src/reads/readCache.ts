@@ -26,7 +26,6 @@ interface ReadCacheParts<Key, A, E, R> {
   readonly load: (key: Key, stalenessMillis: number) => Effect.Effect<GatedAnswer<A>, E, R>
 }
 
-/** Makes an empty cache. */
 export const makeReadCache = Effect.fnUntraced(function* <Key, A, E, R>(
   parts: ReadCacheParts<Key, A, E, R>
 ): Effect.fn.Return<ReadCache<Key, A, E>, never, R> {

@@ -7,7 +7,6 @@ import { replicaAge, roundsLoop } from "./readMetrics.ts"
 import { ageMillisAt } from "./readRoute.ts"
 import { makeSharedCall } from "./sharedCall.ts"
 
-/** Which replica to track. */
 export interface TrackOptions {
   /** Names the replica's group in the metric and in logs. */
   readonly group: string

@@ -7,7 +7,6 @@ import type { GroupExplanation, VoterExplanation } from "../GroupExplanation.ts"
 import type { PolicyName } from "../LocalityOptions.ts"
 import type { PlacementDecision, HandOverOutcome, LocalityAction, StayReason } from "../PlacementDecision.ts"
 
-/** What an explanation is made of. */
 export interface Explainable {
   readonly decision: PlacementDecision
   readonly policy: PolicyName
@@ -18,7 +17,6 @@ export interface Explainable {
   readonly rho: number
 }
 
-/** Explains a group. */
 export const explainGroup = ({
   account,
   decidedAgoMillis,

@@ -43,11 +43,9 @@ export const countRefusedRows = (reason: "unreadable" | "too_many_links"): Effec
 /** Why an echo is dropped: not an echo, wrong seal, too old, above the rate limit, an unexpected answer, sending failed, or our event loop was late. */
 export type EchoDrop = "malformed" | "forged" | "stale" | "rate" | "unexpected" | "unsent" | "late"
 
-/** Counts an echo that was dropped. */
 export const countEchoDropped = (reason: EchoDrop): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(echoesDropped, { reason }), 1)
 
-/** Counts an engine that did not show its round trips. */
 export const countEngineRowsFailed = (kind: string): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(engineRowsFailed, { kind }), 1)
 

@@ -16,7 +16,6 @@ export interface CallAnswers {
 /** The refusal of a call that has no handler. Keep the text: callers of earlier releases recognize the refusal by it. */
 export const nobodyAnswers = (name: string): string => `this node has no handler for ${name}`
 
-/** No answers yet. */
 export const makeCallAnswers = (): CallAnswers => {
   const answers = new Map<string, CallHandler>()
   return {

@@ -44,7 +44,6 @@ export interface Sealed<A> {
   readonly revision: typeof Revision.Type
 }
 
-/** Both directions of a document. */
 export interface DocumentCodec<A> {
   /** Bounds and digests a value; the version must be a whole number from 0. */
   readonly seal: (value: A, version: number) => Effect.Effect<Sealed<A>, DocumentTooLarge | DocumentInvalid>
@@ -52,7 +51,6 @@ export interface DocumentCodec<A> {
   readonly open: (answer: Schema.Json) => Effect.Effect<Sealed<A>, DocumentTooLarge | DocumentInvalid>
 }
 
-/** The codec of one document. */
 export const makeDocumentCodec = <A>(
   document: string,
   schema: Schema.Codec<A, unknown>,

@@ -44,7 +44,6 @@ const divergencesTotal = Metric.counter("document_divergences_total", {
   incremental: true
 })
 
-/** A copy that starts with the given content. */
 export const makeDocumentCopy = Effect.fnUntraced(function* <A>(document: string, initial: Sealed<A>) {
   const changes = yield* makeChangeFeed<Versioned<A>>(`document:${document}`)
   const divergences = yield* makeChangeFeed<Divergence>(`divergences:${document}`)

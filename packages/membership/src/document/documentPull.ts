@@ -10,7 +10,6 @@ import type { CallFailed } from "../PeerCalls.ts"
 import type { DocumentInvalid, DocumentTooLarge } from "./documentCodec.ts"
 import type { VersionNotNewer } from "./documentCopy.ts"
 
-/** What a pull does. */
 export interface DocumentPull {
   /** Fetches the peer's copy. */
   readonly content: (peer: NodeId) => Effect.Effect<Schema.Json, CallFailed>

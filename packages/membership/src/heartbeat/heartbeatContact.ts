@@ -36,7 +36,6 @@ export const makeGoodbyes = (node: HeartbeatNode, exchange: Exchange): Effect.Ef
     )
   )
 
-/** Makes a call to one peer. */
 export const makeCall = (node: HeartbeatNode, exchange: Exchange): PeerCalls["Service"]["call"] =>
   Effect.fn("PeerCalls.call")(function* (peer, { name, payload, ...options }) {
     const fail = ({ kind, detail }: ExchangeFailure) => new CallFailed({ peer, name, kind, detail })

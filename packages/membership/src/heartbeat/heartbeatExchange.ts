@@ -33,7 +33,6 @@ export interface Exchange {
   readonly accept: (reply: BeatReply) => Effect.Effect<void, ExchangeFailure>
 }
 
-/** The exchanges of a node. */
 export const makeExchange = (
   node: HeartbeatNode,
   piggybacks: Piggybacks,

@@ -12,7 +12,6 @@ import type { Piggybacks } from "./piggybacks.ts"
 
 type Of<Tag> = Extract<HeartbeatRequest, { _tag: Tag }>
 
-/** The inbound side of a node. */
 export interface Inbound {
   readonly handle: (request: HeartbeatRequest) => Effect.Effect<HeartbeatReply>
   /** Answers calls of this name until the scope closes. Dies when the name is taken. */

@@ -41,7 +41,6 @@ export const countRefused = (refusal: Refusal): Effect.Effect<void> =>
     Effect.logDebug("heartbeat request refused", { reason: refusal.reason, detail: refusal.detail })
   )
 
-/** Counts a piggyback that died. */
 export const countRiderFailure = (rider: string): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(riderFailures, { rider }), 1)
 
@@ -49,7 +48,6 @@ export const countRiderFailure = (rider: string): Effect.Effect<void> =>
 export const countUnclaimed = (payloads: number): Effect.Effect<void> =>
   payloads === 0 ? Effect.void : Metric.update(unclaimed, payloads)
 
-/** Counts a stall of this process. */
 export const countStall = Metric.update(stalls, 1)
 
 /** Records how many members are in each state. */

@@ -59,7 +59,6 @@ const settingsOf = ({
   deadAfterMillis: Duration.toMillis(deadAfter)
 })
 
-/** A node that starts now. */
 export const makeHeartbeatNode = Effect.fnUntraced(function* (options: HeartbeatOptions) {
   const feed = yield* makeChangeFeed<MembershipChange>("membership")
   const own = yield* makeOwnPresence(options, feed)

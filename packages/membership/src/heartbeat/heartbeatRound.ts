@@ -12,7 +12,6 @@ import { makeNewsSearch } from "./newsSearch.ts"
 import type { Payloads, Piggybacks } from "./piggybacks.ts"
 import type { SentPayloads } from "./sentPayloads.ts"
 
-/** What a round is made of. */
 export interface RoundParts {
   readonly node: HeartbeatNode
   readonly piggybacks: Piggybacks

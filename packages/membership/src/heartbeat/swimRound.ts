@@ -20,7 +20,6 @@ const beatCall = PeerCall.make({ name: "beat", request: RiderPayloads, reply: Sc
 /** A beat times out before the next round begins, so that a silent peer still gets a beat in every round. */
 const deadlineShare = 0.95
 
-/** What a round is made of. */
 export interface SwimRoundParts {
   readonly self: NodeId
   readonly voters: () => ReadonlyArray<NodeId>

@@ -148,7 +148,6 @@ const parseKey = (key: Redacted.Redacted, index: number): Effect.Effect<SwimKey,
   return Effect.succeed(keyOf(bytes))
 }
 
-/** The key of these bytes. */
 export const keyOf = (bytes: Uint8Array): SwimKey => ({
   keyId: createHash("sha256").update("coterie swim key").update(bytes).digest().readUInt32BE(0),
   bytes

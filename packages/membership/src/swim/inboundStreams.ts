@@ -70,7 +70,6 @@ interface Visits {
   exchanges: number
 }
 
-/** No streams yet. */
 export const makeInboundStreams = (net: StreamNet): InboundStreams => {
   const visits: Visits = { net, asking: new Map(), open: new Set(), exchanges: 0 }
   return {

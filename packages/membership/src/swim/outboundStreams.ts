@@ -22,7 +22,6 @@ export interface OutboundStreams {
 /** Addresses of one name that are tried. */
 const candidatesMax = 4
 
-/** No streams yet. */
 export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
   /** Exchanges whose answer is in, until the core closes them. */
   const answered = new Map<number, Talk>()

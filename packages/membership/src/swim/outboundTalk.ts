@@ -7,7 +7,7 @@ import { openStream } from "./seal/streamSeal.ts"
 import type { StreamNet } from "./streamNet.ts"
 import { writeInPieces } from "./syncPieces.ts"
 
-/** A stream in conversation. */
+/** An open stream. */
 export interface Talk {
   readonly say: (message: StreamMessage) => void
   /** Tells entries, of which there may be many, and then has nothing more to say or to hear. */
@@ -27,7 +27,7 @@ export interface Question {
   readonly fail: (detail: string, refusal: string | undefined) => void
 }
 
-/** Opens a stream and says the first thing. */
+/** Opens a stream and sends the first message. */
 export const ask = (net: StreamNet, { address, fail, first, hear, timeoutMillis }: Question): Talk => {
   const end = openStream(net.trust, net.state.self)
   const life = { isOver: false }

@@ -19,7 +19,6 @@ export interface RoundTrips {
   readonly of: (id: string, nowMillis: number) => RoundTrip | undefined
 }
 
-/** Nothing measured yet. */
 export const makeRoundTrips = (): RoundTrips => {
   const measured = new Map<string, Measured>()
   return {

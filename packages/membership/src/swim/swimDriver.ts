@@ -17,7 +17,6 @@ const restMillisMax = 1000
 /** Runs an effect beside the others. */
 export type RunFork = <A>(effect: Effect.Effect<A>) => Fiber.Fiber<A>
 
-/** What a driver needs. */
 export interface DriverParts {
   readonly state: SwimState
   readonly clock: Clock.Clock
@@ -35,7 +34,7 @@ export interface DriverParts {
   readonly died: (defect: unknown) => void
 }
 
-/** A core in motion. */
+/** Runs a core in real time. */
 export interface SwimDriver {
   /** Applies an event now, or right after the one that is being applied. */
   readonly turn: (event: SwimEvent) => void
@@ -46,7 +45,6 @@ export interface SwimDriver {
   readonly stop: () => void
 }
 
-/** A driver at rest. */
 export const makeSwimDriver = (parts: DriverParts): SwimDriver => {
   const { clock, random, run, state } = parts
   const nowMillis = () => monotonicMillisOf(clock)

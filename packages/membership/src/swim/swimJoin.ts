@@ -7,7 +7,7 @@ import type { SwimState } from "../core/swim/swimState.ts"
 import { JoinFailed } from "../Membership.ts"
 import type { SwimDriver } from "./swimDriver.ts"
 
-/** The comings and goings of one node. */
+/** How one node joins and leaves. */
 export interface Passages {
   /** Enters through these seeds and returns how many answered. */
   readonly join: (seeds: ReadonlyArray<string>) => Effect.Effect<number, JoinFailed>

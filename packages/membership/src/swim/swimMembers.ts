@@ -7,7 +7,6 @@ import { type MemberView, memberViews } from "../core/swim/view.ts"
 import { changeKind } from "../members/changeKind.ts"
 import type { Member, MembershipChange, Metadata } from "../Membership.ts"
 
-/** The members of one node. */
 export interface SwimMembers {
   readonly list: () => ReadonlyArray<Member>
   /** What a change of another member means for the port; undefined for one that is forgotten or is this node itself. */
@@ -16,7 +15,6 @@ export interface SwimMembers {
   readonly ownChange: (nowMillis: number) => MembershipChange | undefined
 }
 
-/** The members as they are now. */
 export const makeSwimMembers = (
   state: SwimState,
   startMillis: number,

@@ -56,7 +56,6 @@ const health = Metric.gauge("swim_local_health", {
   description: "Local health score: 0 is well, higher means slower probes (Lifeguard)"
 })
 
-/** The counts of one node. */
 export interface SwimMetrics {
   readonly refused: (reason: RefusalReason) => void
   readonly streamFault: (fault: StreamFault) => void

@@ -21,7 +21,6 @@ export interface SwimPublisher {
   readonly takeRefusedBroadcast: () => "QueueFull" | "TooLarge" | undefined
 }
 
-/** No subscribers yet. */
 export const makeSwimPublisher = Effect.fnUntraced(function* (run: RunFork) {
   const changes = yield* makeChangeFeed<MembershipChange>("membership")
   const events = yield* makeChangeFeed<UserMessage>("swim_events")

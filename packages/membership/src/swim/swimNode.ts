@@ -24,7 +24,6 @@ import type { StreamNet } from "./streamNet.ts"
 import { type DriverParts, makeSwimDriver, type RunFork, type SwimDriver } from "./swimDriver.ts"
 import { makeSwimMetrics, swimLoop, type SwimMetrics } from "./swimMetrics.ts"
 
-/** What a node is made of. */
 export interface SwimNodeParts {
   readonly self: MemberRecord
   readonly settings: SwimSettings
@@ -54,7 +53,6 @@ export interface SwimNode {
 /** How old the metrics may be, in ms. An agent watches the loop by them. */
 const reportMillis = 3000
 
-/** Makes a node of its parts. */
 export const makeSwimNode = Effect.fnUntraced(function* (parts: SwimNodeParts) {
   const { run, self, settings, transport, trust } = parts
   const clock = yield* Clock.Clock

@@ -12,7 +12,6 @@ import type { Passages } from "./swimJoin.ts"
 import type { SwimPublisher } from "./swimNews.ts"
 import type { SwimNode } from "./swimNode.ts"
 
-/** Operations and observations of the node. */
 export const makeSwimOperations = (
   node: SwimNode,
   {

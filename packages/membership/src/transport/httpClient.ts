@@ -37,7 +37,6 @@ interface IgnoredTlsOptions {
   readonly preferH2?: boolean
 }
 
-/** Path of heartbeat requests unless configured. */
 export const defaultPath = "/coterie/heartbeat"
 
 /** Connections per peer: one for beats, one for a call that takes long. */

@@ -15,7 +15,6 @@ export interface Inbox extends Pick<Serving<HeartbeatHandler>, "serve"> {
   readonly refuse: (reason: Refusal["reason"], detail: string) => Effect.Effect<Refusal>
 }
 
-/** A receiving end without a handler. */
 export const makeInbox = (): Inbox => {
   const { handler, serve } = makeServing<HeartbeatHandler>()
   return {

@@ -8,7 +8,6 @@ export interface Serving<Handler> {
   readonly serve: (handler: Handler) => Effect.Effect<void, never, Scope.Scope>
 }
 
-/** A place without a handler. */
 export const makeServing = <Handler>(): Serving<Handler> => {
   let served: Handler | undefined
   return {

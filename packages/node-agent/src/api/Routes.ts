@@ -7,7 +7,6 @@ import { NotThere } from "./problems.ts"
 
 type AnyHandler = (request: never) => Effect.Effect<unknown, unknown, unknown>
 
-/** A handler for each endpoint of a group. */
 export type HandlersOf<Group extends HttpApiGroup.Constraint> = {
   readonly [Name in keyof Group["endpoints"]]: HttpApiEndpoint.Handler<
     Group["endpoints"][Name],
@@ -44,7 +43,6 @@ export class Routes extends Context.Service<
   }
 >()("@coterie/node-agent/api/Routes") {}
 
-/** No routes yet. */
 export const makeRoutes = (): Routes["Service"] => {
   const groups: Array<ServedGroup> = []
   const plain = new Map<string, PlainRoute>()

@@ -27,7 +27,6 @@ export function joinGroups(first: HttpApiGroup.Top, second: HttpApiGroup.Top): H
   )
 }
 
-/** The operators' API with these groups. */
 export const apiOf = <
   const Groups extends readonly [HttpApiGroup.Constraint, ...Array<HttpApiGroup.Constraint>]
 >(

@@ -12,6 +12,5 @@ export class ConfigInvalid extends Schema.TaggedError<ConfigInvalid>()("ConfigIn
   }
 }
 
-/** Fails with `ConfigInvalid`. */
 export const invalid = (problems: ReadonlyArray<ConfigProblem>) =>
   Effect.fail(new ConfigInvalid({ problems: problems.map(formatProblem) }))

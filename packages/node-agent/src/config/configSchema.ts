@@ -40,7 +40,6 @@ type SchemasOf<All> = {
   readonly [Name in keyof All]: Defaulted<Schema.Struct<Extract<All[Name], Schema.Struct.Fields>>>
 }
 
-/** The schema of the configuration of an agent with the features `F`. */
 export type ConfigSchema<F> = Schema.Struct<
   typeof clusterKeys &
     SchemasOf<SectionsOf<F>> &
@@ -48,7 +47,6 @@ export type ConfigSchema<F> = Schema.Struct<
     typeof processKeys
 >
 
-/** The configuration of an agent with the features `F`. */
 export type ConfigOf<F> = ConfigSchema<F>["Type"]
 
 /** Throws if two features claim the same key, kind of engine or strategy. */

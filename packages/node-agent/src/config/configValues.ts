@@ -214,7 +214,6 @@ export const withDefault = <S extends Schema.Top>(schema: S, fallback: S["Encode
 /** How the message on a key that a section does not know begins; its keys follow. */
 export const unknownKey = "unknown key; known here: "
 
-/** A group of keys under one name. */
 export const section = <const Fields extends Schema.Struct.Fields>(fields: Fields) =>
   Schema.Struct(fields).annotate({
     message: "expected a section: keys indented under it",
@@ -223,7 +222,6 @@ export const section = <const Fields extends Schema.Struct.Fields>(fields: Field
       .join(", ")}`
   })
 
-/** Several values. */
 export const listOf = <S extends Schema.Constraint>(entry: S, max: number) =>
   Schema.Array(entry)
     .annotate({ message: 'expected a list: [a, b], or a line that begins with "-" for each entry' })

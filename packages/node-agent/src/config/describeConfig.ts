@@ -8,7 +8,6 @@ import { Schema } from "effect"
 import type { LoadedConfig } from "./loadConfig.ts"
 import { formatOrigin, originOf, type Origin, type Path, pathKey } from "./sources/SourceTree.ts"
 
-/** One value of a configuration. */
 export interface DescribedValue {
   /** Keys joined by dots, such as "membership.interval". */
   readonly path: string

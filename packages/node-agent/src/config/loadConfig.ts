@@ -27,7 +27,6 @@ export interface LoadedConfig<Config> {
   readonly origins: ReadonlyMap<string, Origin>
 }
 
-/** Where to look. */
 export interface ConfigSources {
   /** The YAML or JSON file; without one everything comes from the environment. */
   readonly file: string | undefined
@@ -60,7 +59,6 @@ export const readConfig = Effect.fn("loadConfig")(function* <Config extends Runt
   return { config, origins } satisfies LoadedConfig<Config>
 })
 
-/** Checks a configuration that is given in code. Fails with `ConfigInvalid`. */
 export const configFromCode = <Config>(
   schema: Schema.Codec<Config, unknown>,
   input: object

@@ -81,7 +81,6 @@ export const strategyKey = (further: ReadonlyArray<string>) =>
     "How the agents elect. `leased`: a majority of the voters elects one leader at a time, whose term is a fencing token. `lease`: a lease in `election.store` decides instead of voters. `quorum`: the live node with the smallest id leads, without votes or disk, but a network fault can cause two leaders. `none`: no election."
   )
 
-/** The other keys of `election`. */
 export const electionKeys = {
   voters: optional(
     listOf(name(128), votersMax).check(Schema.isMinLength(1, { message: "expected at least one id" })),

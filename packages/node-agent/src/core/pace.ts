@@ -1,6 +1,6 @@
 /** Estimates the time until nothing is left, from the rate of progress so far. */
 
-/** What was seen of something that becomes less. */
+/** The observed progress of a decreasing count. */
 export interface Pace {
   /** When it was last seen whole, and how much there was. */
   readonly startMillis: number

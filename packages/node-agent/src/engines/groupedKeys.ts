@@ -5,7 +5,6 @@ import { loginProblems } from "../config/checks/backendProblems.ts"
 import { httpOrigin, listOf, name, once, optional, required, section } from "../config/configValues.ts"
 import { localNode, type Login } from "../config/sections/engineKeys.ts"
 
-/** The schemes of their URLs. */
 export const httpSchemes = { http: { isSecure: false, port: 80 }, https: { isSecure: true, port: 443 } }
 
 /** The keys `url` and `groups`. `example` is a usual URL. */

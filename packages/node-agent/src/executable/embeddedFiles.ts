@@ -22,7 +22,6 @@ const nameAt = (place: unknown): string | undefined => {
 /** A copy: the executable's own bytes are read-only. */
 const bytesOf = (name: string): Buffer => Buffer.from(getAsset(name))
 
-/** The text of an embedded file. */
 export const textOf = (name: string): string => Buffer.from(getRawAsset(name)).toString()
 
 /** The URL of an embedded module. No other is found, so a `node_modules` on the host or in NODE_PATH has no effect. */

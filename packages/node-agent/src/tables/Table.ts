@@ -45,7 +45,6 @@ export interface Column {
   readonly comment: string
 }
 
-/** A table of the console. */
 export interface Table extends RowSource<Readonly<Record<string, unknown>>> {
   readonly name: string
   readonly comment: string

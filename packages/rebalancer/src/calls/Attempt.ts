@@ -25,7 +25,7 @@ export interface Attempt {
   readonly channel?: Channel | undefined
 }
 
-/** Why there is no answer. */
+/** Why there is no response. */
 export interface NoAnswer {
   /** `Retry` and `NotRun`: the handler did not run and will not; after `Retry` another attempt may succeed. `Unknown`: it may have run. */
   readonly _tag: "Retry" | "NotRun" | "Unknown"

@@ -7,7 +7,6 @@
 import { untilNextTurn } from "./turnTimer.ts"
 import type { Encoded } from "./values.ts"
 
-/** What a channel is for. */
 export type ChannelKind = "stream" | "connection"
 
 /** What a stream or a connection says to its other end. */
@@ -19,7 +18,6 @@ export type Payload =
   /** This end sends nothing more. */
   | { readonly _tag: "End" }
 
-/** A message of a channel. */
 export type ChannelMessage = Payload | { readonly _tag: "Credit"; readonly bytes: number }
 
 /** The other end of a channel, in this process or behind a connection. */
@@ -42,7 +40,6 @@ const windowBytes = 64 * 1024
 /** Small values cost memory too. */
 const costOf = (value: Encoded): number => value.length + 64
 
-/** One end of a channel. */
 export class ChannelEnd implements Peer {
   /** Set when the channel opens. */
   peer: Peer | undefined

@@ -37,7 +37,6 @@ const isJson = Schema.is(Schema.Json)
 /** How long the call of an earlier release waits for a handler: less than its default timeout, so that it asks again. */
 const earlierWaitMillis = 4000
 
-/** The message of an attempt. */
 export const writeRequest = ({ key, name, question, shard, waitMillis }: Attempt): Schema.Json => {
   const value = decodeValue(question)
   const head = { name, shard, key, waitMillis }
@@ -66,7 +65,6 @@ export const readRequest = (
   }
 }
 
-/** The message of a reply. */
 export const writeResponse = (reply: Reply, readsFrames: boolean): Response => {
   if (!readsFrames) return earlierResponse(reply)
   const batch: Batch = { parts: [], bytesMax: 0 }

@@ -47,7 +47,6 @@ export interface Batch {
   bytesMax: number
 }
 
-/** Adds a frame to a batch. */
 export const addFrame = (batch: Batch, frame: Frame): void => {
   const head = JSON.stringify(headOf(frame))
   const value = valueOf(frame)

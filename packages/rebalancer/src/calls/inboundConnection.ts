@@ -9,7 +9,6 @@ import type { Peer } from "./Channel.ts"
 import { makeFramedStream } from "./framedStream.ts"
 import type { Frame } from "./frames.ts"
 
-/** What a connection leads to. */
 export interface InboundParts {
   readonly clock: Clock.Clock
   readonly deliver: Send

@@ -17,7 +17,6 @@ export const defaultTimeoutMillis = 5000
 const openMax = 100_000
 const keyLengthMax = 1024 * 1024
 
-/** The process has stopped. */
 export const hasStopped: Refusal = { code: "stopped", detail: "this process has stopped taking part" }
 
 /** The question cannot be encoded. */
@@ -100,5 +99,4 @@ export const makeOpenRequests = (kind: string) => {
   }
 }
 
-/** The open requests of one kind. */
 export type OpenRequests = ReturnType<typeof makeOpenRequests>

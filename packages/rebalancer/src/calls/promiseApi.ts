@@ -94,7 +94,6 @@ export interface PromiseCalls<Question, Answer, Failure, Answers = never> {
   readonly forward: Forward
 }
 
-/** The calls of a caller as promises. */
 export const promiseCalls = <Question, Answer, Failure, Answers>(
   caller: Caller
 ): PromiseCalls<Question, Answer, Failure, Answers> => {

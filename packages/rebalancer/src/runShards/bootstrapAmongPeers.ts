@@ -9,7 +9,6 @@ import { Context, type Duration, Effect, Layer, Redacted } from "effect"
 import { secretKey } from "./secretKey.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
 
-/** Who meets, and how. */
 export interface PeerBootstrap {
   readonly name: string
   readonly self: NodeId
@@ -19,7 +18,6 @@ export interface PeerBootstrap {
   readonly secret: string | undefined
 }
 
-/** Elects among the peers. */
 export const bootstrapAmongPeers = (options: PeerBootstrap) =>
   electionOver({ ...options, cluster: options.name }).pipe(
     Layer.provide(Layer.effect(HeartbeatTransport, joinPort(options)))

@@ -16,7 +16,6 @@ import { withStandAside } from "./standAside.ts"
 import { givenSecret, makeStoreSecret } from "./storeSecret.ts"
 import { waitForName } from "./waitForName.ts"
 
-/** Where and how processes meet. */
 export interface StoreBootstrap extends ShardCount {
   readonly store: Store
   /** Name of the lease and of the cluster. */

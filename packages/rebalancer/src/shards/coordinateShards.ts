@@ -29,7 +29,6 @@ import { countDropped } from "./shardMessages.ts"
 import { takeTerms, type Term } from "./takeTerms.ts"
 import { watchCluster } from "./watchCluster.ts"
 
-/** The coordinator of one node. */
 export interface ShardCoordinator {
   /** Answers a renewal; undefined while this node does not lead. */
   readonly renew: (from: NodeId, renewal: Renewal) => Effect.Effect<Answer | undefined>

@@ -24,7 +24,6 @@ import {
   type ShardWanted
 } from "./shardReports.ts"
 
-/** The answer as of now. */
 export const describeShards = (
   state: CoordinatorState,
   question: DirectoryQuestion,

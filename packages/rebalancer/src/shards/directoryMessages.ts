@@ -18,7 +18,6 @@ export const DirectoryQuestion = Schema.TaggedUnion({
   List: { selection: ShardSelection },
   Explain: { wanted: ShardWanted }
 })
-/** A question to the coordinator. */
 export type DirectoryQuestion = typeof DirectoryQuestion.Type
 
 /** What it knows. */
@@ -27,7 +26,6 @@ export const DirectoryAnswer = Schema.TaggedUnion({
   Listed: { listed: ShardList },
   Explained: { explanation: ExplainedShard }
 })
-/** What it knows. */
 export type DirectoryAnswer = typeof DirectoryAnswer.Type
 
 /** Any node asks the coordinator. */

@@ -16,7 +16,6 @@ import type { Answer, RefusalReason, Renewal } from "../core/shards/messages.ts"
 import { countDropped } from "./shardMessages.ts"
 import type { ShardWork } from "./shardWork.ts"
 
-/** What a host needs. */
 export interface HostDependencies {
   readonly work: ShardWork
   /** Runs after each answer of a coordinator. */
@@ -25,7 +24,6 @@ export interface HostDependencies {
   readonly renew: (to: NodeId, renewal: Renewal) => Effect.Effect<Answer | undefined>
 }
 
-/** One host. */
 export interface ShardHost extends CoreDriver<HostEvent, HostEffect> {
   /** To be read only. */
   readonly state: HostState

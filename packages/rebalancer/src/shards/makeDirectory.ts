@@ -10,7 +10,7 @@ import { timingOf } from "./timingOf.ts"
 
 const Options = Schema.Struct({ interval: ShardsOptions.fields.interval })
 
-/** Asks whoever coordinates, which may be this node. */
+/** Queries the current coordinator, which may be this node. */
 export const makeDirectory = Effect.fnUntraced(function* (options: { readonly interval?: TimeInput }) {
   const { interval } = yield* checkOptions("ShardDirectory", Options, options)
   const node = yield* nodeShards(yield* timingOf({ interval }))

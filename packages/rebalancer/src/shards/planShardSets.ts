@@ -10,7 +10,6 @@ import { makePlanner, Planner } from "../Planner.ts"
 /** The coordinator limits how many shards move at once, and a shard moves within milliseconds: plans are whole, and no shard has to rest. */
 const settings = { maxMoves: Number.POSITIVE_INFINITY, rest: 0 }
 
-/** Plans one space. */
 export type PlanShardSet = (name: string, snapshot: ClusterSnapshot) => Effect.Effect<Plan>
 
 /** Plans spaces until the scope closes. A planner remembers the loads of one space, so that noise moves nothing. */

@@ -56,7 +56,6 @@ export class RequestHandler extends Context.Service<
   }
 >()("@coterie/rebalancer/shards/requestHandler") {}
 
-/** What a request handler needs. */
 export interface RequestHandlerOptions {
   readonly clock: Clock.Clock
   /** Asked at the moment when a handler is to start. */

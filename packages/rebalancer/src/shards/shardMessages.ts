@@ -132,6 +132,5 @@ const dropped = Metric.counter("shards_messages_dropped_total", {
   incremental: true
 })
 
-/** Counts a message that was dropped. */
 export const countDropped = (reason: string): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(dropped, { reason }), 1)

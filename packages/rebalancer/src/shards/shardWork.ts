@@ -44,7 +44,6 @@ export const callsFirstShare = 0.5
 export type RunShard<R> = (shard: number) => Effect.Effect<unknown, unknown, R>
 /** What each shard has of its own, for its work. */
 export type ShardOwn = ShardLease | RequestHandler | Scope.Scope
-/** What the work needs from outside. */
 export type WorkNeeds<R> = Exclude<R, ShardOwn>
 
 /** One ownership, as the one who granted it tells it. */

@@ -23,7 +23,6 @@ export type ShardCode<State, R, R2> =
   | { readonly state?: undefined; readonly run?: RunShard<R> | undefined }
   | { readonly state: ShardState<State, R2>; readonly run?: RunWithState<State, R> | undefined }
 
-/** What that code needs from outside. */
 export type CodeNeeds<R, R2> = WorkNeeds<R | ShardOwn> | R2
 
 /** The options that work and copies depend on. */

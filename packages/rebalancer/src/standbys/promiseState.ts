@@ -37,7 +37,6 @@ export interface ReadOptions extends ShardReadOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-/** Reads as promises. */
 export interface PromiseReads<Question, Answer> {
   /**
    * Reads from the nearest copy of a key's shard that is fresh enough. It works in any process, even without `run` and `state`. Rejects
@@ -95,7 +94,6 @@ export const promiseState = <State, Question, Answer>(
   ...(options.read && { read: options.read.bind(options) })
 })
 
-/** The reads of a reader as promises. */
 export const promiseReads = <Question, Answer>(reader: Reader): PromiseReads<Question, Answer> => ({
   read: async (key, question, options) => {
     const signal = options?.signal

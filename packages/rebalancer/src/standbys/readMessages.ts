@@ -20,7 +20,6 @@ export type ReadRequest = typeof ReadRequest.Type
 
 /** Why a copy gives no answer. */
 export const ReadRefusal = Schema.Struct({ code: ShardReadFailed.fields.code, detail: Schema.String })
-/** Why a copy gives no answer. */
 export type ReadRefusal = typeof ReadRefusal.Type
 
 /** What a copy replies, unless its `read` throws. */
@@ -33,5 +32,4 @@ export const ReadReply = Schema.Union([
   }),
   ReadRefusal
 ])
-/** What a copy replies. */
 export type ReadReply = typeof ReadReply.Type

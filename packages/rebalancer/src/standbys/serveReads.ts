@@ -33,7 +33,6 @@ interface Server<State> {
   readonly nowMillis: () => number
 }
 
-/** Serves reads from these copies. */
 export const serveReads = Effect.fnUntraced(function* <State>(self: NodeId, copies: Copies<State>) {
   const server: Server<State> = { self, copies, nowMillis: yield* leaseTimeReader }
   const runFork = Effect.runForkWith(yield* Effect.context())

@@ -19,7 +19,6 @@ const closingMillis = 100
 /** Time for the response to a repeatable request to begin, when the shard is leaving. */
 const repeatAfterMillis = 1000
 
-/** A handler of connections. */
 export const connectionHandler = (given: Server | RequestListener): Handler => {
   const server = typeof given === "function" ? createServer(reportingThrown(given)) : given
   if (!(server instanceof Server)) {

@@ -1,6 +1,5 @@
 /** Headers as they are on the wire. Each character is one byte. */
 
-/** A name and a value. */
 export type Header = [name: string, value: string]
 
 /** The headers in one of Node's raw lists, where names and values alternate. */
@@ -10,6 +9,5 @@ export const pairsOf = (raw: ReadonlyArray<string>): Array<Header> => {
   return headers
 }
 
-/** One line for each header. */
 export const headerLines = (headers: ReadonlyArray<Header>): string =>
   headers.map(([name, value]) => `${name}: ${value}\r\n`).join("")

@@ -15,7 +15,6 @@ export type RebalancerErrorKind =
   | "metrics_snapshot"
   | "planner"
 
-/** `rebalancer_loop_*`. */
 export const loopMetrics: LoopMetrics<RebalancerErrorKind> = makeLoopMetrics("rebalancer_loop")
 
 const noMoves = Metric.counter("rebalancer_no_move_total", {
@@ -90,7 +89,6 @@ export const reportPlan: (decided: DecidedPlan) => Effect.Effect<void> = Effect.
 export const reportPlanning = (took: Duration.Duration): Effect.Effect<void> =>
   Metric.update(planning, Duration.toSeconds(took))
 
-/** Counts a sweep that moved nothing. */
 export const countNoMove = (reason: SkipReason["_tag"]): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(noMoves, { reason }), 1)
 

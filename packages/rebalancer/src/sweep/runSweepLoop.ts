@@ -5,7 +5,6 @@ import { Deferred, Duration, Effect, type Latch } from "effect"
 import { type LoopEvent, nextDeadlineMillis, nextLoopEvent } from "../core/loopSchedule.ts"
 import { loopMetrics } from "./rebalancerMetrics.ts"
 
-/** What drives the loop. */
 export interface SweepLoop {
   readonly interval: Duration.Duration
   /** Open while a kick waits to be served. */

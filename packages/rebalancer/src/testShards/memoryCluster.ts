@@ -32,7 +32,6 @@ export interface MemoryClusterOptions {
   readonly handOver: Duration.Duration
 }
 
-/** A cluster without hosts. */
 export const makeMemoryCluster = (options: MemoryClusterOptions) => {
   const { handOver, name, shards: count } = options
   const running = new Map<NodeId, Host>()

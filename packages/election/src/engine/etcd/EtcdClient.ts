@@ -14,7 +14,6 @@ export type EtcdRoute =
   | "/v3/maintenance/status"
   | "/v3/maintenance/transfer-leadership"
 
-/** What to ask. */
 export interface EtcdRequest<Route extends string = EtcdRoute> {
   readonly path: Route
   readonly body: Readonly<Record<string, unknown>>
@@ -31,7 +30,7 @@ export interface EtcdEndpoint {
   readonly tls: EngineTls | undefined
 }
 
-/** etcd answered, and it was no success. */
+/** etcd responded with an error. */
 export class EtcdRefused extends Data.TaggedError("EtcdRefused")<{ readonly failure: EtcdFailure }> {}
 
 /** The members of one cluster, as one user asks them; a success is the body of the answer. */

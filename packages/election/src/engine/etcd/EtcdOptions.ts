@@ -9,7 +9,6 @@ export const EtcdAuth = Schema.Struct({
   username: Schema.NonEmptyString,
   password: Schema.RedactedFromValue(Schema.String)
 })
-/** An etcd user. */
 export type EtcdAuth = typeof EtcdAuth.Type
 
 /** Options of the etcd driver. */

@@ -67,7 +67,7 @@ const EtcdState = Schema.Struct({
   /** The revision that a linearizable read returned. */
   revision: optional(Figure)
 })
-/** All that one look learns from a member. */
+/** Everything that one poll learns from a member. */
 export type EtcdState = typeof EtcdState.Type
 
 const EtcdPeerPort = Schema.Struct({ ...PeerPort.fields, members: optional(Schema.Array(ListedMember)) })
@@ -87,12 +87,10 @@ const EtcdData = Schema.Struct({
 /** What is asked only along with the members' data. */
 export type EtcdData = typeof EtcdData.Type
 
-/** One inspection of a cluster. */
 export const EtcdSurvey = Schema.Struct({
   ...surveyFields(EtcdState),
   /** Whether a login was given. */
   hasLogin: optional(Flag),
   data: optional(EtcdData)
 })
-/** One inspection of a cluster. */
 export type EtcdSurvey = typeof EtcdSurvey.Type

@@ -17,7 +17,6 @@ import { type EtcdClient, makeEtcdClient, type EtcdRefused, type EtcdRequest } f
 import type { EtcdOptions } from "./EtcdOptions.ts"
 import { decodeReading, decodeStatus, type EtcdReading } from "./replies.ts"
 
-/** One cluster. */
 export interface Cluster {
   readonly name: string
   readonly options: EtcdOptions
@@ -27,14 +26,12 @@ export interface Cluster {
   readonly tls: EtcdOptions["tls"] | undefined
 }
 
-/** Everything that a call needs. */
 export interface Driver {
   readonly clusters: ReadonlyMap<string, Cluster>
   /** The last reading of each cluster: who was meant by an id, and where that member is. */
   readonly readings: Cache.Cache<string, EtcdReading, Reason>
 }
 
-/** Puts the parts together. */
 export const makeDriver = (options: EtcdOptions, http: EngineHttp): Effect.Effect<Driver> => {
   const clusters = new Map(
     options.groups.map(({ auth = options.auth, name, tls = options.tls, url }): [string, Cluster] => {
@@ -55,7 +52,6 @@ export const makeDriver = (options: EtcdOptions, http: EngineHttp): Effect.Effec
 /** Names that an error lists at most. */
 const knownShown = 20
 
-/** The cluster of this name. */
 export const find = <A>(clusters: ReadonlyMap<string, A>, group: string): Effect.Effect<A, UnknownGroup> => {
   const cluster = clusters.get(group)
   return cluster === undefined

@@ -16,7 +16,6 @@ const key = "coterie/reads"
 
 type Client = EtcdClient<"/v3/kv/range" | "/v3/maintenance/status">
 
-/** Makes `confirmed` and `readable`. */
 export const makePositions = Effect.fnUntraced(function* (options: EtcdOptions, hooks: EngineHooks) {
   const { responseBytesMax, statusTimeout: timeout } = options
   const connect = Effect.map(makeEngineHttp({ ...hooks, engine: "etcd", responseBytesMax }), (http) =>

@@ -113,7 +113,6 @@ export interface EtcdReading {
   readonly replicaOf: (id: string) => string
 }
 
-/** Reads a token. */
 export const decodeToken = (body: string): Effect.Effect<string, ProtocolViolation> =>
   Effect.map(decoded("/v3/auth/authenticate", decodeTokenReply(body)), ({ token }) => token)
 

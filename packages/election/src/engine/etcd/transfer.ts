@@ -16,7 +16,6 @@ import { type Cluster, type Driver, etcdReason, find, probeMember } from "./driv
 import type { EtcdOptions } from "./EtcdOptions.ts"
 import { decimalOf, type EtcdReading } from "./replies.ts"
 
-/** Hands the cluster's leadership to the target. */
 export const transfer = (
   driver: Driver,
   group: string,

@@ -2,7 +2,6 @@
 import { Effect } from "effect"
 import type * as Module from "undici"
 
-/** The module. */
 export type Undici = typeof Module
 
 /** Where Node's `fetch`, and undici before version 8, keep their dispatcher. */

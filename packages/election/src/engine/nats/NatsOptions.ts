@@ -23,7 +23,6 @@ export const NatsAuth = Schema.Union([
   Schema.Struct({ token: Schema.RedactedFromValue(Schema.NonEmptyString) }),
   Schema.Struct({ credentials: Schema.RedactedFromValue(Schema.NonEmptyString) })
 ])
-/** Who asks. */
 export type NatsAuth = typeof NatsAuth.Type
 
 /** Options of the NATS driver. One driver serves one local server and one account. */

@@ -84,7 +84,6 @@ const PortSearch = Schema.Struct({
 /** What answers at the ports that the servers' configuration names. */
 export type PortSearch = typeof PortSearch.Type
 
-/** One inspection. */
 export const NatsSurvey = Schema.Struct({
   /** By the clock here, in ms since 1970. */
   atMillis: Schema.Finite,
@@ -94,5 +93,4 @@ export const NatsSurvey = Schema.Struct({
   /** A look one second later, if the first cannot tell a fault from a change that is in progress. */
   later: Schema.optional(NatsLook)
 })
-/** One inspection. */
 export type NatsSurvey = typeof NatsSurvey.Type

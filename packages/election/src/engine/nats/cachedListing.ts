@@ -4,7 +4,6 @@
  */
 import { type Duration, Effect, Fiber, type Scope } from "effect"
 
-/** What it is made of. */
 export interface SlowList<E> {
   /** Lists the groups as they are now; ends within deadlines of its own. */
   readonly list: Effect.Effect<ReadonlyArray<string>, E>

@@ -14,10 +14,10 @@ import type { EngineTls } from "../optionFields.ts"
 import { decodeServerInfo, greet, parseAddress, readRefusal, type ServerInfo } from "./greeting.ts"
 import type { NatsAuth, NatsOptions } from "./NatsOptions.ts"
 
-/** Nobody serves the subject. */
+/** No server is subscribed to the subject. */
 export class NoResponders extends Data.TaggedError("NoResponders")<{ readonly subject: string }> {}
 
-/** Why a request has no answer. */
+/** Why a request got no response. */
 export type NatsSilence = Silence | Unauthorized | NoResponders
 
 /** Which connection: to which server, and with whose credentials. */

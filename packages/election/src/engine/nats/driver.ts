@@ -38,7 +38,6 @@ export interface NatsReading {
   readonly version: string
 }
 
-/** Everything that a call needs. */
 export interface Driver {
   readonly options: NatsOptions
   readonly client: NatsClient
@@ -51,7 +50,6 @@ export interface Driver {
   readonly readings: Cache.Cache<string, NatsReading, Reason>
 }
 
-/** Puts the parts together. */
 export const makeDriver = (parts: Omit<Driver, "readings">): Effect.Effect<Driver> =>
   Effect.map(
     Cache.makeWith((name: string) => readGroup(parts, name), {
@@ -255,7 +253,7 @@ export const reasoned = <A>(effect: Effect.Effect<A, NatsSilence>): Effect.Effec
       : error
   )
 
-/** The error for an answer of JetStream's that is none. */
+/** The error for an invalid response from JetStream. */
 export const answerReason = (
   { known }: Pick<Driver, "known">,
   subject: string,

@@ -33,7 +33,6 @@ export const ServerInfo = Schema.Struct({
   /** The account that the connection belongs to. */
   remote_account: Schema.optional(Schema.String.check(Schema.isMaxLength(256)))
 })
-/** What a server says about itself. */
 export type ServerInfo = typeof ServerInfo.Type
 
 const decodeInfo = Schema.decodeUnknownResult(ServerInfo)

@@ -13,7 +13,6 @@ import { type Driver, groupOf, readCluster, reasoned } from "./driver.ts"
 
 type RaftGroup = Pick<Extract<NatsRequest, { readonly _tag: "RaftState" }>, "account" | "raftGroup">
 
-/** Makes `confirmed` and `readable`. */
 export const makePositions = Effect.fnUntraced(function* (driver: Driver) {
   const { client, options } = driver
   const raftGroups = yield* Cache.makeWith((name: string) => findRaftGroup(driver, name), {

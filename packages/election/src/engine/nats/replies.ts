@@ -79,7 +79,6 @@ export interface ClusterReading {
   readonly replicas: ReadonlyMap<string, ReplicaHealth>
 }
 
-/** A page of assets. */
 export interface AssetPage {
   readonly error: JetStreamError | undefined
   readonly total: number
@@ -121,7 +120,6 @@ const decodeUser = decoding(UserReply)
 export const decodeAccount = (subject: string, text: string) =>
   Effect.map(decodeUser(subject, text), ({ data }) => data?.account)
 
-/** Reads the answer to a step-down. */
 export const decodeStepDown = decoding(ChangeReply)
 
 /** Reads the information about a stream or consumer; no `cluster` means that the server is alone. */
@@ -190,7 +188,6 @@ export const decodeRaftState = (
     }
   })
 
-/** Reads `ROUTEZ`. */
 export const decodeRoutes = (
   subject: string,
   text: string

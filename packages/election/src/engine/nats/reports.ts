@@ -41,7 +41,6 @@ export const Cluster = Schema.Struct({
   /** From 2.15 on, present while the stream moves. */
   desired: optional(Schema.Struct({ name: optional(Text) }))
 })
-/** The replicas of a stream or consumer. */
 export type Cluster = typeof Cluster.Type
 
 /** `active` is in nanoseconds, and -1 before the first contact. `seq` is the origin's last sequence that was copied; older servers lack it. */
@@ -136,7 +135,6 @@ const page = {
 
 /** A page of `STREAM.LIST` or `CONSUMER.LIST`. */
 export const ListPage = Schema.Struct({ ...page, streams: listOf(Stream), consumers: listOf(Consumer) })
-/** A page of `STREAM.LIST` or `CONSUMER.LIST`. */
 export type ListPage = typeof ListPage.Type
 
 const usage = {
@@ -211,7 +209,6 @@ export const JetStreamReport = Schema.Struct({
     account_details: listOf(Schema.Struct({ id: Text, ...usage, stream_detail: listOf(Stream) }))
   })
 })
-/** One server's answer to `JSZ`. */
 export type JetStreamReport = typeof JetStreamReport.Type
 
 const Listener = Schema.Struct({ port: optional(Schema.Int) })
@@ -247,7 +244,6 @@ export const ServerReport = Schema.Struct({
     })
   })
 })
-/** One server's answer to `VARZ`. */
 export type ServerReport = typeof ServerReport.Type
 
 /** One server's answer to `STATZ`, of which only the sender matters. */
@@ -258,7 +254,6 @@ export const HealthReport = Schema.Struct({
   server: Server,
   data: Schema.Struct({ errors: listOf(Schema.Struct({ error: optional(Text) })) })
 })
-/** One server's answer to `HEALTHZ`. */
 export type HealthReport = typeof HealthReport.Type
 
 /** Reads an answer; undefined if it has another form. */

@@ -20,7 +20,7 @@ export interface ServerDirectory {
 /** Addresses asked at a time. */
 const concurrency = 16
 
-/** Makes the directory; it asks nobody before it is asked. */
+/** It makes no request until it is first used. */
 export const makeServerDirectory = (
   options: NatsOptions,
   local: Effect.Effect<

@@ -23,7 +23,6 @@ export const ListedMember = Schema.Struct({
   /** Of its peer port, where that speaks HTTP or TLS. */
   peerOrigin: optional(Text)
 })
-/** An entry of a node's list of members. */
 export type ListedMember = typeof ListedMember.Type
 
 /** What is behind a member's peer port. */
@@ -36,7 +35,6 @@ export const PeerPort = Schema.Struct({
   /** In the form of `NodeState.clusterId`. */
   clusterId: optional(Text)
 })
-/** What is behind a member's peer port. */
 export type PeerPort = typeof PeerPort.Type
 
 /** What a running node says about itself. Members are given by id. */
@@ -77,7 +75,7 @@ export const PeerCounters = Schema.Struct({
   failedSnapshots: Schema.ReadonlyMap(Text, Schema.Number)
 })
 
-/** What the leader knows of the members that are silent. */
+/** What the leader knows about unreachable members. */
 export const LeaderReport = Schema.Struct({
   /** Its commit index when the inspection began. */
   committed: optional(Count),
@@ -87,7 +85,6 @@ export const LeaderReport = Schema.Struct({
   /** Raft's progress of each member, by id. */
   members: Schema.Record(Text, Schema.Struct({ match: Count, state: Text }))
 })
-/** What the leader knows of the members that are silent. */
 export type LeaderReport = typeof LeaderReport.Type
 
 const Chain = Schema.Array(Validity)

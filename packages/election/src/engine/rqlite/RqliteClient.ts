@@ -18,7 +18,6 @@ export interface RqliteEndpoint {
   readonly tls: EngineTls | undefined
 }
 
-/** What to ask. */
 export type RqliteRequest = RqliteRoute & {
   /** Without the question mark. */
   readonly query?: string
@@ -27,7 +26,6 @@ export type RqliteRequest = RqliteRoute & {
   readonly timeout: Duration.Duration
 }
 
-/** HTTP to rqlite nodes. */
 export interface RqliteClient {
   /** Any answer, whatever its status. */
   readonly ask: (endpoint: RqliteEndpoint, request: RqliteRequest) => Effect.Effect<RqliteAnswer, Silence>

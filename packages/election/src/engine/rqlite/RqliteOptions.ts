@@ -26,7 +26,6 @@ const RqliteDiscovery = Schema.Struct({
   /** Size of one record, 64 B to 16 MiB; a larger one is counted and skipped. Default 64 KiB. */
   recordBytesMax: count(65_536, 64, 16_777_216)
 })
-/** Where groups are discovered. */
 export type RqliteDiscovery = typeof RqliteDiscovery.Type
 
 /** Options of the rqlite driver. Without `groups` or `discovery`, it has no groups. */

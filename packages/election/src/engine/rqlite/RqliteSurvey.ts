@@ -74,7 +74,7 @@ const RqliteState = Schema.Struct({
   /** How often this inspection has asked it, and at how many of these times `statementErrors` had risen. */
   looks: Schema.Struct({ count: Figure, withNewErrors: Figure })
 })
-/** All that one look learns from a node. */
+/** Everything that one poll learns from a node. */
 export type RqliteState = typeof RqliteState.Type
 
 const DataReading = Schema.Struct({
@@ -89,10 +89,8 @@ const DataReading = Schema.Struct({
 /** What the database of a node that is caught up was found to hold. */
 export type DataReading = typeof DataReading.Type
 
-/** One inspection of a cluster. */
 export const RqliteSurvey = Schema.Struct({
   ...surveyFields(RqliteState),
   data: optional(Schema.Array(DataReading))
 })
-/** One inspection of a cluster. */
 export type RqliteSurvey = typeof RqliteSurvey.Type

@@ -18,7 +18,6 @@ import { bodyOf, decodeNodes, decodeStatus, type NodeReading, type StatusReading
 import type { RqliteClient, RqliteEndpoint, RqliteRequest } from "./RqliteClient.ts"
 import type { RqliteOptions } from "./RqliteOptions.ts"
 
-/** Everything that a call needs. */
 export interface Driver {
   readonly options: RqliteOptions
   readonly client: RqliteClient
@@ -27,7 +26,6 @@ export interface Driver {
   readonly nodes: Cache.Cache<string, SteadyCache<ReadonlyMap<string, NodeReading>, Reason, never>>
 }
 
-/** Puts the parts together. */
 export const makeDriver = (parts: Omit<Driver, "nodes">): Effect.Effect<Driver> => {
   // Nodes that answer at all do so at once; waiting longer for a hung one would cost the probes of all others.
   const patience = Duration.divideUnsafe(parts.options.probeTimeout, 3)

@@ -6,7 +6,6 @@ import { discoverGroups } from "./discoverGroups.ts"
 import type { RqliteEndpoint } from "./RqliteClient.ts"
 import type { RqliteOptions } from "./RqliteOptions.ts"
 
-/** Groups by name. */
 export interface GroupDirectory {
   /** Names as of now; discovery reads its records again. */
   readonly list: Effect.Effect<ReadonlyArray<string>, Unavailable>
@@ -19,7 +18,7 @@ export interface GroupDirectory {
 /** Names that an error lists at most. */
 const knownShown = 20
 
-/** Makes the directory; it reads nothing before it is asked. */
+/** It reads nothing until it is first used. */
 export const makeGroupDirectory = (options: RqliteOptions): Effect.Effect<GroupDirectory> =>
   Effect.gen(function* () {
     const configured = new Map(

@@ -11,7 +11,6 @@ import { makeReadable, type NodeRequests } from "./duringLongWrites.ts"
 import { violation } from "./replies.ts"
 import { type RqliteEndpoint, rqliteHeaders } from "./RqliteClient.ts"
 
-/** Makes `confirmed` and `readable`. */
 export const makePositions = Effect.fnUntraced(function* (
   { client, directory, options }: Driver,
   hooks: EngineHooks

@@ -29,7 +29,6 @@ import {
 import { type Driver, probeReplica, readStatus } from "./driver.ts"
 import type { StatusReading } from "./replies.ts"
 
-/** Hands the group's leadership to the target. */
 export const transfer = (
   driver: Driver,
   group: string,

@@ -26,7 +26,6 @@ export interface Runs {
 /** Enough for a process that was cut off for a few periods to learn that its tick has run. */
 const recentMax = 5
 
-/** The runs after one more has ended. */
 export const withRun = (runs: Runs, run: Run): Runs => ({
   ...runs,
   recent: [...runs.recent.filter(({ id }) => id !== run.id), run].slice(-recentMax),

@@ -1,7 +1,6 @@
 /** Explains what a contender is waiting for while the store responds but no leader is active. It makes no decisions. */
 import { type ContenderState, expiresAtMillis, nodeOf } from "../../core/leaseContenderState.ts"
 
-/** A wait for the lease. */
 export interface LeaseWait {
   /** The node whose lease must expire; undefined if the store may have forgotten the holder. */
   readonly holder: string | undefined

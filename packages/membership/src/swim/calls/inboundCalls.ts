@@ -33,7 +33,6 @@ export interface HeardCall {
   readonly call: Call
 }
 
-/** What answers need of their node. */
 export interface InboundCallsParts {
   readonly state: SwimState
   readonly answers: CallAnswers
@@ -48,7 +47,6 @@ interface Refusal {
   readonly detail: string
 }
 
-/** The answering side of a node. */
 export const makeInboundCalls = (parts: InboundCallsParts): ((heard: HeardCall) => void) => {
   const { alarm, answers, countRefused, post, run, state } = parts
   const working = new Map<string, number>()

@@ -22,7 +22,7 @@ export const waitingMax = 1024
 /** Bytes of a reply that are read unless the question says otherwise. */
 const replyBytesDefault = 65_536
 
-/** Why a call has no answer; a `kind` of `CallFailed`. */
+/** Why a call got no response; a `kind` of `CallFailed`. */
 export type CallFailure =
   | "no_address"
   | "left"
@@ -45,7 +45,6 @@ interface Waiting {
   readonly settle: (answer: Effect.Effect<Uint8Array, Failure>) => void
 }
 
-/** What calls need of their node. */
 export interface OutboundCallsParts {
   readonly state: SwimState
   readonly random: () => number
@@ -62,7 +61,6 @@ export interface OutboundCalls extends Pick<PeerCalls["Service"], "addressOf" | 
   readonly expectedBytes: (from: NodeId) => number
 }
 
-/** No calls yet. */
 export const makeOutboundCalls = ({
   alarm,
   countFailed,

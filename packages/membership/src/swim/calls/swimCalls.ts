@@ -11,7 +11,6 @@ import { makeCallPost } from "./callPost.ts"
 import { makeInboundCalls } from "./inboundCalls.ts"
 import { makeOutboundCalls } from "./outboundCalls.ts"
 
-/** The calls of one node. */
 export interface SwimCalls extends CallInlet {
   readonly peerCalls: PeerCalls["Service"]
 }
@@ -19,7 +18,6 @@ export interface SwimCalls extends CallInlet {
 /** Room for what a message has besides its payload. */
 const headBytesMax = 512
 
-/** No calls yet. */
 export const makeSwimCalls = (
   net: StreamNet,
   packets: PacketSeal,

@@ -83,7 +83,6 @@ export interface FramePrefix {
 
 const defaults = { sendersMax: 8192, retiredMax: 131_072, unknownPerSecond: 1000 }
 
-/** The keys and checks of one node's frames. */
 export const makeFrameTrust = (options: SealingOptions): FrameTrust => {
   const { instance, label } = options
   const labelHash = hashLabel(label)

@@ -42,7 +42,6 @@ export interface PacketSeal {
   readonly open: (datagram: Uint8Array, nowMillis: number) => OpenedPacket | Refused
 }
 
-/** The packets of one node. */
 export const makePacketSeal = (trust: FrameTrust): PacketSeal => {
   const scratch = Buffer.alloc(wireLimits.packetBytesMax)
   let own: { readonly name: string; readonly subkey: KeyObject } | undefined

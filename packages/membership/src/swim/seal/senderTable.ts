@@ -14,7 +14,6 @@ export interface KnownSender {
   readonly window: ReplayWindow
 }
 
-/** Bounds of a table. */
 export interface SenderLimits {
   /** Senders with subkey and window. */
   readonly sendersMax: number
@@ -34,7 +33,6 @@ export interface SenderTable {
   readonly forgotten: () => number
 }
 
-/** An empty table. */
 export const makeSenderTable = ({ retiredMax, sendersMax }: SenderLimits): SenderTable => {
   const senders = new Map<string, KnownSender>()
   const retired = new Map<string, number>()

@@ -26,7 +26,6 @@ import {
 import { packetSubkey } from "./packetSeal.ts"
 import { deriveSubkey, noSubkey, openBody, sealBody, sealBytes } from "./seal.ts"
 
-/** One end of a stream. */
 export interface StreamEnd {
   /** The bytes of the next message; an answering end has nothing to say before it received. Dies on a message beyond `wireLimits`. */
   readonly seal: (message: StreamMessage) => Uint8Array

@@ -9,7 +9,7 @@ export const reasonHeader = "coterie-reason"
 /** The agent's own page sends its origin in this header. A browser lets no page of another origin send it, because the API allows no CORS. */
 export const pageHeader = "coterie-page"
 
-/** Carries a token where a proxy uses `Authorization` for a login of its own. */
+/** Carries a token if a proxy uses `Authorization` for its own credentials. */
 export const tokenHeader = "coterie-token"
 
 /** In answers to the agent's own page: why its user may not change anything, percent-encoded. Absent if the user may. */

@@ -131,5 +131,5 @@ const rules: ReadonlyArray<Rule> = [
   engines
 ]
 
-/** What is wrong with keys that are right one by one; empty when nothing is. */
+/** Problems between keys that are each valid on their own. Empty if there are none. */
 export const crossFieldProblems: Rule = (config) => rules.flatMap((rule) => rule(config))

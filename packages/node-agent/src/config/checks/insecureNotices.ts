@@ -10,7 +10,7 @@ export interface InsecureNotice {
   readonly notice: string
 }
 
-/** A sentence for each thing that is open. */
+/** A warning for each insecure setting. */
 export const insecureNotices = (config: RuntimeConfig): ReadonlyArray<InsecureNotice> => [
   ...apiNotices(config.api).map((notice) => ({ event: "insecure.api", notice }) as const),
   ...peerNotices(config).map((notice) => ({ event: "insecure.peer", notice }) as const)

@@ -18,13 +18,11 @@ export type ApiTokens = ReadonlyMap<string, TokenHolder>
 /** Names that the file can hold. */
 export const holderName = /^[\w.@-]{1,64}$/
 
-/** A new token. */
 export const newToken = (): string => `cot_${randomBytes(32).toString("base64url")}`
 
 /** The hash that the file stores for a token. A token has 256 random bits and cannot be guessed, so a plain hash is enough. */
 export const hashToken = (token: string): string => createHash("sha256").update(token).digest("hex")
 
-/** A line of the file. */
 export const tokenLine = (token: string, { name, role }: TokenHolder): string =>
   `${name} ${role} ${hashToken(token)}`
 

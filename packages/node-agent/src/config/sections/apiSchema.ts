@@ -84,5 +84,4 @@ const missingGuards = ({ ops, tls, tokens_file }: Fields): ReadonlyArray<Schema.
       ]
 }
 
-/** The listener for operators. */
 export const Api = section(fields).check(Schema.makeFilter(problems))

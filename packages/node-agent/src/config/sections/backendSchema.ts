@@ -63,7 +63,6 @@ export interface EngineAt<Keys = unknown> {
   readonly engine: Engine & Keys
 }
 
-/** The configured engines. */
 export const enginesOf = (config: {
   readonly backend: Engine
   readonly backends: ReadonlyArray<Engine>

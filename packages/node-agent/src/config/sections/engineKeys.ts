@@ -14,7 +14,7 @@ import {
   withDefault
 } from "../configValues.ts"
 
-/** Login with a user and a password. */
+/** The keys for a user name and a password. */
 export const userKeys = {
   username: optional(
     matching(/^[^:\s]{1,256}$/, "1 to 256 characters without spaces and colons"),
@@ -24,17 +24,16 @@ export const userKeys = {
   password_file: optional(FilePath, "File that holds the password.")
 }
 
-/** Login with a token or credentials instead of a user. */
+/** The keys for a token or a credentials file, instead of a user. */
 export const tokenKeys = {
   token: optional(Secret, "Token instead of a user. Prefer `token_file`."),
   token_file: optional(FilePath, "File that holds the token."),
   credentials_file: optional(PemFile, "File with a JWT and its key (`.creds`) instead of a user.")
 }
 
-/** Who asks an engine: a user, or with NATS a token or credentials. */
+/** The credentials for an engine: a user, or with NATS a token or a credentials file. */
 export type Login = Schema.Struct.Type<typeof userKeys & typeof tokenKeys>
 
-/** TLS to the engine. */
 export const tlsKeys = {
   tls: optional(
     section({
@@ -51,7 +50,7 @@ export const tlsKeys = {
   )
 }
 
-/** The keys of a login with a user, and of TLS: a reload may change them. */
+/** The keys for a user's credentials and for TLS. A reload may change them. */
 export const loginKeyNames: ReadonlyArray<string> = Object.keys({ ...userKeys, ...tlsKeys })
 
 /** Describes `url`. */

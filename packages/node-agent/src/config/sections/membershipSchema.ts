@@ -99,7 +99,6 @@ const likelyMode = (written: unknown): "heartbeat" | "swim" | undefined => {
 export const withMode = (section: typeof MembershipSection.Type): typeof MembershipSection.Type =>
   Object.assign({ mode: likelyMode(section) ?? "swim" }, section)
 
-/** Who is in the cluster, and who is alive. */
 export const MembershipSection = sectionBy({
   tag: "mode",
   description:

@@ -13,8 +13,6 @@ export const isSwimKey = (key: Redacted.Redacted): boolean => {
   return bytes.length === swimKeyBytes && bytes.toString("base64") === text
 }
 
-/** The message for an invalid key. */
 export const noSwimKey = "is not a key; `coterie keyring generate` prints one"
 
-/** A new key. */
 export const newSwimKey = (): string => randomBytes(swimKeyBytes).toString("base64")

@@ -20,7 +20,6 @@ type WithTimes<Written, Value> = Value extends Duration.Duration
         }
       : Written
 
-/** A configuration as code gives it. */
 export type ConfigInput<S extends Schema.Top> = WithTimes<S["Encoded"], S["Type"]>
 
 /** The same configuration with its times as text. */

@@ -3,7 +3,6 @@ import type { ErrorCode, YAMLParseError } from "yaml"
 
 import { strayIn } from "./strayCharacters.ts"
 
-/** Something that keeps a text from being YAML. */
 export interface SyntaxProblem {
   readonly offset: number
   readonly message: string

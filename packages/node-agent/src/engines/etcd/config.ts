@@ -4,8 +4,6 @@ import type { Schema } from "effect"
 import { tlsKeys, userKeys } from "../../config/sections/engineKeys.ts"
 import { groupedKeys } from "../groupedKeys.ts"
 
-/** The keys. */
 export const etcdKeys = { ...groupedKeys("http://127.0.0.1:2379"), ...userKeys, ...tlsKeys }
 
-/** Their values. */
 export type EtcdConfig = Schema.Struct.Type<typeof etcdKeys>

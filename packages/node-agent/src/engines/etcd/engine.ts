@@ -11,7 +11,6 @@ import { recognize } from "./core/recognize.ts"
 const sessionLayer = Effect.promise(() => import("./sessionLayer.ts"))
 const otherPorts = Effect.promise(() => import("./otherPorts.ts"))
 
-/** `backend.kind: etcd` */
 export const etcd = defineEngine({
   keys: etcdKeys,
   reloadable: loginKeyNames,

@@ -17,7 +17,6 @@ const systemProblems = (login: Login): ReadonlyArray<Schema.FilterIssue> =>
     ? ["needs username and password_file, token_file or credentials_file"]
     : loginProblems(login)
 
-/** The keys. */
 export const natsKeys = {
   ...clusteredKeys(NatsUrl),
   consumers: optional(Switch, "Whether replicated consumers are groups too. Default: true."),
@@ -30,5 +29,4 @@ export const natsKeys = {
   ...tlsKeys
 }
 
-/** Their values. */
 export type NatsConfig = Schema.Struct.Type<typeof natsKeys>

@@ -11,7 +11,6 @@ import { recognize } from "./core/recognize.ts"
 const sessionLayer = Effect.promise(() => import("./sessionLayer.ts"))
 const otherPorts = Effect.promise(() => import("./otherPorts.ts"))
 
-/** `backend.kind: nats` */
 export const nats = defineEngine({
   keys: natsKeys,
   title: "NATS",

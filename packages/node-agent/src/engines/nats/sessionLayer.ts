@@ -35,7 +35,6 @@ const loginOf = Effect.fnUntraced(function* (login: Login, key: string) {
 /** A server without a name goes by its id, which is new at each start. */
 const serverId = /^N[A-Z2-7]{55}$/
 
-/** Opens the driver of its groups. */
 export const open = Effect.fnUntraced(function* (engine: NatsConfig, key: string) {
   const groups = Context.get(yield* Layer.build(layerNats(yield* optionsOf(engine, key))), ConsensusGroups)
   // NATS lists its servers whatever the group, and also while JetStream has no quorum.

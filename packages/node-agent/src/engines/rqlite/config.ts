@@ -5,7 +5,6 @@ import { FilePath, optional } from "../../config/configValues.ts"
 import { tlsKeys, userKeys } from "../../config/sections/engineKeys.ts"
 import { groupedKeys } from "../groupedKeys.ts"
 
-/** The keys. */
 export const rqliteKeys = {
   ...groupedKeys("http://127.0.0.1:4001"),
   dataFolder: optional(
@@ -16,5 +15,4 @@ export const rqliteKeys = {
   ...tlsKeys
 }
 
-/** Their values. */
 export type RqliteConfig = Schema.Struct.Type<typeof rqliteKeys>

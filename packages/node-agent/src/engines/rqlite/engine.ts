@@ -9,7 +9,6 @@ import { rqliteKeys } from "./config.ts"
 /** Imported on demand, as each driver costs memory. */
 const sessionLayer = Effect.promise(() => import("./sessionLayer.ts"))
 
-/** `backend.kind: rqlite` */
 export const rqlite = defineEngine({
   keys: rqliteKeys,
   reloadable: loginKeyNames,

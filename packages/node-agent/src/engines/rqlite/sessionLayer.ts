@@ -17,7 +17,6 @@ const optionsOf = Effect.fnUntraced(function* (engine: RqliteConfig, key: string
 
 export { rqliteDiagnosis as diagnosis } from "@coterie/election/engine/rqlite"
 
-/** Opens the driver of its groups. */
 export const open = Effect.fnUntraced(function* (engine: RqliteConfig, key: string) {
   const driver = yield* Layer.build(layerRqlite(yield* optionsOf(engine, key)))
   return { groups: Context.get(driver, ConsensusGroups) } satisfies EngineSession

@@ -45,5 +45,5 @@ export const CheckReport = Schema.StructWithRest(
   }),
   [Schema.Record(Schema.String, Schema.Unknown)]
 )
-/** An engine as one look from this machine shows it. */
+/** The result of one check of an engine from this machine. */
 export type CheckReport = typeof CheckReport.Type

@@ -13,7 +13,6 @@ import type { CheckedGroup } from "../../survey/CheckedGroup.ts"
 import type { CheckReport } from "./CheckReport.ts"
 import { describeTables } from "./describeTables.ts"
 
-/** What the lines need besides the report. */
 export interface CheckView {
   readonly title: string
   readonly reading: EngineReading

@@ -16,7 +16,6 @@ import type { Recording } from "../../survey/Recording.ts"
 import { judgeRecording } from "./judgeRecording.ts"
 import { readRecording } from "./recordingFile.ts"
 
-/** An engine that was judged. */
 export interface Checked {
   readonly kind: EngineKind
   readonly title: string

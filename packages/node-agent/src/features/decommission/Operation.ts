@@ -27,12 +27,11 @@ export const GroupIntent = Schema.Struct({
   /** Agents that stay, though their `backend.url` leads to the old member. */
   agents: Schema.optionalKey(Strings)
 })
-/** The node's member of one group. */
 export type GroupIntent = typeof GroupIntent.Type
 
 /** What an engine's `MemberRemover` is to take out. `engine` is the engine's name, or its kind. */
 const EngineIntent = Schema.Struct({ engine: Schema.String, intent: Schema.Json })
-/** What an engine is to take out. */
+/** What an engine must remove. */
 export type EngineIntent = typeof EngineIntent.Type
 
 /** A decommission or a replacement. */
@@ -59,7 +58,6 @@ export const Operation = Schema.Struct({
   /** How many steps each part had at first, for the progress bar. */
   stepCounts: Schema.Array(Schema.Natural)
 })
-/** A decommission or a replacement. */
 export type Operation = typeof Operation.Type
 
 /** The field of `Operation` that is named after its kind of engine. */
@@ -82,11 +80,9 @@ export const storedIntents = (
   return { ...(Schema.is(ValkeyIntent)(own) && { [ownField]: own }), ...(engines.length > 0 && { engines }) }
 }
 
-/** Whether the operation changes the members of any engine. */
 export const changesMembers = (operation: Operation): boolean =>
   operation.groups.length > 0 || intentsOf(operation).length > 0
 
-/** Whether the operation still takes steps. */
 export const isUnderWay = ({ state }: Pick<Operation, "state">): boolean =>
   state === "running" || state === "cancelling"
 

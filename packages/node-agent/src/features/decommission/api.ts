@@ -20,7 +20,6 @@ const one = {
   error: [DecommissionRefused, LeaderUnavailable, MutationRefused, NotThere]
 } as const
 
-/** Decommissions and replacements. */
 export const DecommissionGroup = HttpApiGroup.make("decommission")
   .add(
     HttpApiEndpoint.get("decommissions", "/v1/decommissions", {

@@ -1,7 +1,6 @@
 /** The keys of `decommission`. */
 import { Switch, withDefault } from "../../config/configValues.ts"
 
-/** The feature's section. */
 export const decommissionSections = {
   decommission: {
     enabled: withDefault(

@@ -97,7 +97,6 @@ export const makeCoordinator = Effect.fnUntraced(function* (
   }
 })
 
-/** What `makeCoordinator` returns. */
 export type Coordinator = Effect.Success<ReturnType<typeof makeCoordinator>>
 
 const takeTurn = Effect.fnUntraced(function* (

@@ -25,10 +25,8 @@ export const Replacement = Schema.Struct({
   peerPort: Schema.optional(Port),
   clientPort: Schema.optional(Port)
 })
-/** The node that takes the place of another. */
 export type Replacement = typeof Replacement.Type
 
-/** A request to decommission or replace a node. */
 export const DecommissionRequest = Schema.Struct({
   replacement: Schema.optional(Replacement),
   ...Consent.fields,
@@ -37,10 +35,8 @@ export const DecommissionRequest = Schema.Struct({
   /** Only check. */
   dryRun: Schema.optional(Schema.Boolean)
 })
-/** A request to decommission or replace a node. */
 export type DecommissionRequest = typeof DecommissionRequest.Type
 
-/** How far an operation is. */
 export const Progress = Schema.Struct({
   member: NodeId,
   replacement: Schema.optional(Schema.String),
@@ -63,18 +59,15 @@ export const Progress = Schema.Struct({
   /** What is left for the operator to do, in a safe order. */
   followUps: Lines
 })
-/** How far an operation is. */
 export type Progress = typeof Progress.Type
 
 const head = { node: Schema.String, asOf: Schema.String }
 
-/** One operation. */
 export const DecommissionReport = Schema.Struct({
   schema: Schema.Literal("decommission/v1"),
   ...head,
   ...Progress.fields
 })
-/** One operation. */
 export type DecommissionReport = typeof DecommissionReport.Type
 
 /** The operation in progress and the latest finished ones, oldest first. */

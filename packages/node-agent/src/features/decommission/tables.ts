@@ -28,5 +28,4 @@ const operations = defineTable({
   )
 })
 
-/** `operations` */
 export const decommissionTables: FeatureTables = { tables: [operations] }

@@ -13,7 +13,6 @@ export const overrideRefusals = [MutationRefused, NotThere, LeaderUnavailable] a
 const member = { id: NodeId }
 const drainPath = "/v1/members/:id/drain"
 
-/** Operators' overrides: drains, pins and pauses. */
 export const OverridesApi = HttpApiGroup.make("steering")
   .add(
     HttpApiEndpoint.get("steering", "/v1/steering", {

@@ -21,7 +21,6 @@ import type { NodeDrainReport } from "./responses.ts"
 import { versionsReport } from "./versionsReport.ts"
 import { Workloads } from "./Workloads.ts"
 
-/** Serves the routes of `api.ts`. */
 export const serveOverrides = serve(OverridesApi, {
   steering: Effect.fnUntraced(function* () {
     return yield* overridesAnswer(yield* Effect.mapError((yield* keptDecisions).read, leaderUnavailable))

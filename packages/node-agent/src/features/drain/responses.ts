@@ -38,7 +38,6 @@ export const NodeDrainReport = Schema.Struct({
   /** What a drain leads to in a Valkey Cluster, one sentence each. */
   notes: Schema.optional(Schema.Array(Schema.String))
 })
-/** Whether a node is drained, and what is still there. */
 export type NodeDrainReport = typeof NodeDrainReport.Type
 
 /** What operators decided about the cluster and have not taken back. */
@@ -65,7 +64,6 @@ export const OverridesReport = Schema.Struct({
     })
   )
 })
-/** What operators decided about the cluster and have not taken back. */
 export type OverridesReport = typeof OverridesReport.Type
 
 /** The version of operators' decisions at each agent. */
@@ -84,7 +82,6 @@ export const VersionsReport = Schema.Struct({
     })
   )
 })
-/** The version of operators' decisions at each agent. */
 export type VersionsReport = typeof VersionsReport.Type
 
 /** Why these workloads do not leave, each reason once. */

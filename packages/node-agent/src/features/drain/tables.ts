@@ -85,5 +85,4 @@ const overrideVersions = defineTable({
   )
 })
 
-/** `overrides`, `override_history` and `override_versions` */
 export const drainTables: FeatureTables = { tables: [overrides, overrideHistory, overrideVersions] }

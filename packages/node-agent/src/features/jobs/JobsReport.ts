@@ -15,7 +15,6 @@ const ReportedJob = Schema.Struct({
   /** Only with `--max-age`. */
   isOverdue: Schema.optionalKey(Schema.Boolean)
 })
-/** One job of the report. */
 export type ReportedJob = typeof ReportedJob.Type
 
 /** The jobs, in the order in which they were named. */

@@ -24,7 +24,6 @@ const wentWrong = ({ outcome }: ReportedJob): boolean =>
 const outcomeOf = ({ error, outcome }: ReportedJob): string =>
   error === null ? (outcome ?? "no record") : `${outcome}: ${error}`
 
-/** A table with a row for each job. */
 export const jobLines = (
   jobs: ReadonlyArray<ReportedJob>,
   nowMillis: number,
@@ -46,7 +45,6 @@ export const jobLines = (
     })
   )
 
-/** Says when a job last succeeded. */
 export const describeSuccess = ({ lastSuccess, lastTick, name }: ReportedJob, nowMillis: number): string => {
   if (lastSuccess !== null) return `${name} last succeeded ${ago(lastSuccess, nowMillis)}`
   return lastTick === null ? `${name} has no record` : `${name} has no successful run on record`

@@ -13,7 +13,6 @@ import { ageMillis, describeSuccess, jobLines, nagiosJobs, prometheusJobs } from
 import type { JobsFlags } from "./flags.ts"
 import { JobsReport, type ReportedJob } from "./JobsReport.ts"
 
-/** Prints the report in the format that was asked for. */
 export const showJobs = Effect.fnUntraced(function* (given: JobsFlags) {
   const flags = { ...given, names: [...new Set(given.names)] }
   const read = yield* Effect.result(readJobs(flags))

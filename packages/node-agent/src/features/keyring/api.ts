@@ -13,7 +13,6 @@ const { install } = KeyChange.cases
 const ChosenKey = Schema.Struct({ keyId: KeyId, force: Schema.optionalKey(Schema.Boolean) })
 const keyRefusals = [MutationRefused, NotThere, KeyChangeRefused] as const
 
-/** The keys of the members. */
 export const KeyringGroup = HttpApiGroup.make("keyring")
   .add(
     HttpApiEndpoint.get("keyring", "/v1/keyring", { success: KeyringReport, error: NotThere }).annotateMerge(

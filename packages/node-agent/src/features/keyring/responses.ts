@@ -23,9 +23,7 @@ const head = {
   rings: Schema.Array(RingReport)
 }
 
-/** The keys of all members. */
 export const KeyringReport = Schema.Struct({ schema: Schema.Literal("keyring/v1"), ...head })
-/** The keys of all members. */
 export type KeyringReport = typeof KeyringReport.Type
 
 /** What became of a change of all rings. */
@@ -35,7 +33,6 @@ export const KeyringChangeReport = Schema.Struct({
   keyId: Schema.String,
   ...head
 })
-/** What became of a change of all rings. */
 export type KeyringChangeReport = typeof KeyringChangeReport.Type
 
 /** The change would lock a member out; nothing was changed. */

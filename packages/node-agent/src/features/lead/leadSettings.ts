@@ -13,7 +13,6 @@ import { watchdogProblem } from "./spawnWatchdog.ts"
 
 const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
 
-/** The options of the election. */
 export const leadSettings = Effect.fnUntraced(function* (flags: LeadFlags) {
   const [program] = flags.command
   // `-- $UNSET` must not become a sidecar, which would hold the lease and run nothing.

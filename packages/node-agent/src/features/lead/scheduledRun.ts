@@ -6,7 +6,6 @@ import { type Duration, Effect, Option } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 
-/** How the command ended. */
 export interface CommandEnd {
   /** Undefined if the command was stopped because the lease was not renewed. */
   readonly code: number | undefined

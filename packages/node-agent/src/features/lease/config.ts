@@ -13,7 +13,6 @@ const Store = Schema.Union([
   lengthMin: 0
 })
 
-/** The feature's keys. */
 export const leaseSections = {
   election: {
     store: optional(

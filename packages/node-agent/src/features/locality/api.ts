@@ -11,7 +11,6 @@ import {
   ReportedDecision
 } from "./responses.ts"
 
-/** Why leaders are where they are, and what-if plans. */
 export const LocalityGroup = HttpApiGroup.make("locality")
   .add(
     HttpApiEndpoint.get("explainGroup", "/v1/explain/group", {
@@ -38,7 +37,6 @@ export const LocalityGroup = HttpApiGroup.make("locality")
   )
   .annotateMerge(OpenApi.annotations({ description: "Why leaders are where they are, and what-if plans." }))
 
-/** The decisions about where leaders sit. */
 export const DecisionsApi = HttpApiGroup.make("state").add(
   HttpApiEndpoint.get("decisions", "/v1/decisions", {
     query: { limit },

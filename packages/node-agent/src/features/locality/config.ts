@@ -81,7 +81,6 @@ const keys = {
   probeKey_file: optional(FilePath, "`probe: udp`: file that holds the secret.")
 }
 
-/** The section `locality`. */
 export const localitySections = { locality: keys }
 
 /** The keys that a reload may change: the library's, and `maxDetour`, which the agent applies itself. The others decide what is measured, and how. */
@@ -89,7 +88,6 @@ export const localityReloadable: ReadonlyArray<string> = (
   [...adjustableOptions, "maxDetour"] satisfies Array<keyof typeof keys>
 ).map((key) => `locality.${key}`)
 
-/** A configuration with that section. */
 export type LocalityConfig = ConfigWith<typeof localitySections>
 
 /** What a program may give in code. */

@@ -113,6 +113,6 @@ const echoes: Rule = ({ locality: { enabled, probe, probeKey, probeKey_file }, m
   ]
 }
 
-/** What is wrong with keys that are valid one by one. */
+/** Problems between keys that are each valid on their own. */
 export const localityProblems: Rule = (config, kinds) =>
   [spreading, locality, echoes].flatMap((rule) => rule(config, kinds))

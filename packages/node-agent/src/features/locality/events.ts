@@ -8,7 +8,6 @@ import { describeAction } from "../groups/cli/describeAction.ts"
 /** This agent asked the engine to move a group's leadership. */
 export const LocalityEvent = Schema.TaggedStruct("locality", { ...eventHead, decision: Decision })
 
-/** The event, and its line in `coterie events`. */
 export const localityEvents: EventKind<typeof LocalityEvent.Type> = {
   schema: LocalityEvent,
   describe: ({ decision }) => [decision.group, describeAction(decision.action)]

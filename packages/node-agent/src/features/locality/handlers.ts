@@ -17,7 +17,6 @@ import { mergePlans } from "./reports/mergedReports.ts"
 import { explainGroupReport, localityPlanReport, ownLocality, rttReport } from "./reports/reports.ts"
 import { LocalityPlanReport } from "./responses.ts"
 
-/** Serves the routes of `api.ts`. */
 export const serveLocality = Effect.gen(function* () {
   const { report: groups } = yield* Groups
   const { self } = yield* Membership

@@ -23,7 +23,6 @@ export const ExplainGroupReport = Schema.Struct({
   /** What is wrong with the group, as in `status`; absent from an agent of an earlier release. */
   problems: Schema.optional(Schema.Array(Schema.String))
 })
-/** Why a group of the engine is led from where it is. */
 export type ExplainGroupReport = typeof ExplainGroupReport.Type
 
 /** A link as the node at `from` measured it. An unmeasured link appears once, with bounds. */
@@ -68,7 +67,7 @@ export const RttReport = Schema.Struct({
 /** Round trips between the places of replicas. */
 export type RttReport = typeof RttReport.Type
 
-/** What would be if: every group, as the agent beside its leader plans it. */
+/** A what-if plan for every group, as the agent beside its leader computes it. */
 export const LocalityPlanReport = Schema.Struct({
   schema: Schema.Literal("locality-plan/v1"),
   ...head,
@@ -88,12 +87,10 @@ export const LocalityPlanReport = Schema.Struct({
   problems: Schema.optional(Schema.Array(Schema.String)),
   missing
 })
-/** What would be if. */
 export type LocalityPlanReport = typeof LocalityPlanReport.Type
 
 /** A decision about where a leader sits, and the node whose agent made it. */
 export const ReportedDecision = Schema.Struct({ ...Decision.fields, node: Schema.optional(Schema.String) })
-/** A decision about where a leader sits, and the node whose agent made it. */
 export type ReportedDecision = typeof ReportedDecision.Type
 
 /** The latest decisions about leader placement, newest last. */
@@ -103,5 +100,4 @@ export const DecisionsReport = Schema.Struct({
   decisions: Schema.Array(ReportedDecision),
   missing
 })
-/** The latest decisions. */
 export type DecisionsReport = typeof DecisionsReport.Type

@@ -74,5 +74,4 @@ const decisions = defineTable({
   )
 })
 
-/** `round_trips` and `decisions` */
 export const localityTables: FeatureTables = { tables: [roundTrips, decisions] }

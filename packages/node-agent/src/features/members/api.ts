@@ -6,7 +6,6 @@ import { describe } from "../../api/parameters.ts"
 import { MutationRefused, NotThere } from "../../api/problems.ts"
 import { ForceLeaveReport, MemberNotDead, MembersReport } from "./responses.ts"
 
-/** Who is in the cluster. */
 export const MembersGroup = HttpApiGroup.make("members")
   .add(
     HttpApiEndpoint.post("forceLeave", "/v1/members/:id/force-leave", {
@@ -21,7 +20,6 @@ export const MembersGroup = HttpApiGroup.make("members")
   )
   .annotateMerge(OpenApi.annotations({ description: "Who is in the cluster." }))
 
-/** The list of members. */
 export const MemberListApi = HttpApiGroup.make("state").add(
   HttpApiEndpoint.get("members", "/v1/members", { success: MembersReport }).annotateMerge(
     describe("Every member as this node sees it.")

@@ -10,7 +10,6 @@ import { MemberListApi, MembersGroup } from "./api.ts"
 import { membersReport } from "./membersReport.ts"
 import { type ForceLeaveReport, MemberNotDead } from "./responses.ts"
 
-/** Serves the routes of `api.ts`. */
 export const membersLayer = Layer.effectDiscard(
   Effect.gen(function* () {
     const { self: node } = yield* Membership

@@ -10,7 +10,6 @@ import { AgentEvent } from "../../runtime/events/AgentEvent.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"
 import type { MembersReport } from "./responses.ts"
 
-/** Every member as this node sees it. */
 export const membersReport = Effect.gen(function* () {
   const membership = yield* Membership
   const reachability = yield* Reachability

@@ -12,7 +12,6 @@ export const ForceLeaveReport = Schema.Struct({
   /** What the member was; for one that had left nothing was to be done. */
   was: Schema.Literals(["dead", "left"])
 })
-/** A member was declared left. */
 export type ForceLeaveReport = typeof ForceLeaveReport.Type
 
 /** One member as this node sees it. */
@@ -51,7 +50,6 @@ export const MemberReport = Schema.Struct({
     })
   )
 })
-/** One member as this node sees it. */
 export type MemberReport = typeof MemberReport.Type
 
 /** Every member as this node sees it, by id. */
@@ -61,7 +59,6 @@ export const MembersReport = Schema.Struct({
   asOf: Schema.String,
   members: Schema.Array(MemberReport)
 })
-/** Every member as this node sees it. */
 export type MembersReport = typeof MembersReport.Type
 
 /** The member is not dead, so it cannot be declared left; `state` is what it is. */

@@ -32,5 +32,4 @@ const members = defineTable({
   )
 })
 
-/** `members` */
 export const membersTables: FeatureTables = { tables: [members] }

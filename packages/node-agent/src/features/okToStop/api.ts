@@ -32,7 +32,6 @@ export type OkToStopReport = typeof OkToStopReport.Type
 const name = Schema.String.check(Schema.isMaxLength(512))
 const names = Schema.optionalKey(Schema.Union([name, Schema.Array(name).check(Schema.isMaxLength(1000))]))
 
-/** `/v1/ok-to-stop` */
 export const OkToStopApi = HttpApiGroup.make("state").add(
   HttpApiEndpoint.get("okToStop", "/v1/ok-to-stop", {
     query: {

@@ -10,7 +10,6 @@ import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
 import { answerFor } from "./answerFor.ts"
 import { OkToStopApi, type OkToStopReport, SelectionInvalid } from "./api.ts"
 
-/** Serves the route of `api.ts`. */
 export const okToStopLayer = Layer.effectDiscard(
   serve(OkToStopApi, {
     okToStop: ({ query: { acceptUnchecked, host = [], node = [], zone = [] } }) =>

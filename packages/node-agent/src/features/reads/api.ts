@@ -41,7 +41,6 @@ const group = Schema.optionalKey(GroupId)
 // Text, so that the handler can say what a wrong value should be.
 const duration = Schema.optionalKey(Schema.String)
 
-/** `/replica` and `/near`. */
 export const ReadsGroup = HttpApiGroup.make("reads")
   .add(
     HttpApiEndpoint.get("replica", "/replica", {

@@ -7,7 +7,6 @@ import type { ConfigWith } from "../../config/runtimeConfig.ts"
 /** Groups that one agent tracks at most. Each costs the engine a few requests per round. */
 export const groupsMax = 64
 
-/** The feature's section. */
 export const readsSections = {
   reads: {
     enabled: withDefault(
@@ -27,5 +26,4 @@ export const readsSections = {
   }
 }
 
-/** A configuration with this section. */
 export type ReadsConfig = ConfigWith<typeof readsSections>

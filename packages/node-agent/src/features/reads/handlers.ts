@@ -14,7 +14,6 @@ import type { TrackedGroup, TrackedGroups } from "./trackGroups.ts"
 /** How long `/replica` waits for the replica to show that it still runs. */
 const refreshTimeout = Duration.millis(500)
 
-/** Serves the routes of `api.ts`. */
 export const serveProbes = Effect.fnUntraced(function* (node: string, tracked: TrackedGroups) {
   const health = yield* Health
   const draining = Effect.map(health.drainState, ({ _tag }) =>

@@ -8,7 +8,6 @@ import { type LeaderDistance, makeLeaderDistance } from "./leaderDistance.ts"
 
 type Engine = ConsensusGroups["Service"]
 
-/** One group that is tracked. */
 export interface TrackedGroup {
   readonly group: string
   readonly replica: TrackedReplica
@@ -19,7 +18,6 @@ export interface TrackedGroup {
   readonly leaderDistance: Effect.Effect<LeaderDistance>
 }
 
-/** The groups that are tracked now. */
 export interface TrackedGroups {
   readonly groups: ReadonlyMap<string, TrackedGroup>
   /** Why no group can be tracked, if so. */

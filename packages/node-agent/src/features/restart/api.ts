@@ -26,7 +26,6 @@ const answer = {
   error: [LeaderUnavailable, MutationRefused, RestartRefused]
 } as const
 
-/** Rolling restarts. */
 export const RestartApi = HttpApiGroup.make("restart")
   .add(
     HttpApiEndpoint.get("nodes", `${path}/nodes`, {

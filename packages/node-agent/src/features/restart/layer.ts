@@ -10,7 +10,6 @@ import { openTurns, type TurnRequest } from "./turns.ts"
 
 const caller = Caller.useSync(({ who }) => who.slice(0, 128))
 
-/** Serves the routes of `api.ts`. */
 export const restartLayer = Layer.effectDiscard(
   Effect.gen(function* () {
     const askLeader = yield* openTurns

@@ -35,7 +35,6 @@ export const RestartNode = Schema.Struct({
     })
   )
 })
-/** A member of the engines. */
 export type RestartNode = typeof RestartNode.Type
 
 /** How the agents hand a group over. */
@@ -58,7 +57,6 @@ export const RestartFacts = Schema.Struct({
   draining: Names,
   obstacle: Schema.optional(Schema.String)
 })
-/** What a restart plans with. */
 export type RestartFacts = typeof RestartFacts.Type
 
 /** Asks the engine's session to hand a group over, or with `dryRun` whether it would. */
@@ -88,7 +86,6 @@ export const RestartNodesReport = Schema.Struct({
   facts: Schema.optional(RestartFacts)
 })
 
-/** How far a restart is. */
 export const RestartProgress = Schema.Struct({
   done: Names,
   left: Names,
@@ -111,7 +108,6 @@ export const RestartProgress = Schema.Struct({
     })
   )
 })
-/** How far a restart is. */
 export type RestartProgress = typeof RestartProgress.Type
 
 const Turn = Schema.Struct({
@@ -136,7 +132,6 @@ export const Unfinished = Schema.Struct({
   /** For how many ms its command line has not been heard; absent once that has stopped. */
   silentMs: Schema.optional(Schema.Finite)
 })
-/** A restart that is not finished. */
 export type Unfinished = typeof Unfinished.Type
 
 /** The restart that is in progress or has stopped halfway, if there is one. */

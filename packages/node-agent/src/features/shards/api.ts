@@ -10,7 +10,6 @@ import { OverridesReport } from "../drain/responses.ts"
 const shard = { space: Schema.String, shard: Index }
 const shardPinPath = "/v1/shards/:space/:shard/pin"
 
-/** Pins of shards. */
 export const ShardPinsApi = HttpApiGroup.make("steering").add(
   HttpApiEndpoint.post("pinShard", shardPinPath, {
     params: shard,

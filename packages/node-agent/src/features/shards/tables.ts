@@ -98,7 +98,6 @@ const rangesOf = (all: ReadonlyArray<Shard>): ReadonlyArray<Range> => {
   return ranges
 }
 
-/** `shards` and `shard_copies` */
 export const shardsTables: FeatureTables = {
   tables: [shards, shardCopies],
   ranges: fromShards(rangesOf),

@@ -11,7 +11,6 @@ export class SqlError extends Data.TaggedError("SqlError")<{ readonly problem: S
   }
 }
 
-/** An error with this SQLSTATE and message. */
 export const sqlError = (code: string, message: string): SqlError =>
   new SqlError({ problem: { code, message } })
 

@@ -17,7 +17,6 @@ import { engineStarter } from "./engine/engineStarter.ts"
 import { type Address, checkAddress, listen } from "./listener/listen.ts"
 import { makeTableCache } from "./session/tableCache.ts"
 
-/** What was asked for on the command line. */
 export interface Wanted {
   readonly file: Option.Option<string>
   readonly command: Option.Option<string>

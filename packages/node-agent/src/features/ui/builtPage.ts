@@ -6,5 +6,4 @@ const bundler: { bundlePage(folder: URL): Promise<BuiltPage> } = await import(
   new URL("../../../../rebalancer/page/bundle.ts", import.meta.url).href
 )
 
-/** The agent's page. */
 export const builtPage: BuiltPage = await bundler.bundlePage(new URL("../../../page/", import.meta.url))

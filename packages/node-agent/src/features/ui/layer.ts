@@ -18,7 +18,6 @@ const pageRoutes = pagePaths
   .filter((path) => path !== "/ui/")
   .map((path) => HttpRouter.route("GET", path, respond(path)))
 
-/** Serves the page's files. */
 export const uiLayer = Layer.effectDiscard(
   Routes.use((routes) => Effect.forEach(pageRoutes, (route) => routes.addStatic(route)))
 )

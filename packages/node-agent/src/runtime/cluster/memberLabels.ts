@@ -7,10 +7,9 @@ import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { version } from "../../version.ts"
 import { noServer, serverLabel } from "./core/labels.ts"
 
-/** The label that names the version of the agent. */
 export const versionLabel = "coterie/version"
 
-/** The label of a node that withdraws. */
+/** The label of a draining node. */
 export const drainingLabel = "coterie/draining"
 
 /** The labels of a node: its tags, its zone, the version of its agent, and whether it runs apart from all servers. */
@@ -40,6 +39,6 @@ export const setLabel = Effect.fnUntraced(
   (change) => changingLabels.withPermit(change)
 )
 
-/** Whether a member withdraws, as it says itself. */
+/** Whether a member reports that it is draining. */
 export const isDraining = ({ metadata }: Pick<Member, "metadata">): boolean =>
   metadata[drainingLabel] !== undefined

@@ -13,14 +13,13 @@ import {
 } from "../../api/problems.ts"
 import { ExplainLeaderReport, LeaderReport, TransferReport } from "./responses.ts"
 
-/** Who is to lead. */
+/** The node that should lead. */
 export const Target = Schema.Struct({
   to: Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(128))
 })
 /** What every transfer may fail with. */
 export const transferRefusals = [MutationRefused, NotThere, TransferConflict, TargetUnfit] as const
 
-/** Explain and transfer leadership. */
 export const LeadershipGroup = HttpApiGroup.make("leadership")
   .add(
     HttpApiEndpoint.get("explainLeader", "/v1/explain/leader", {

@@ -31,7 +31,7 @@ export const leaderName = (leader: string | undefined, isSelf: boolean): string 
 export const describeQuorum = ({ alive, needed, present }: NonNullable<LeaderReport["quorum"]>): string =>
   `${present ? "" : "lost: "}${alive} alive, ${needed} needed`
 
-/** What became of the wish to move leadership, so far. */
+/** The state of a requested transfer so far. */
 export const describeTransfer = ({ from, released, term, to }: TransferReport): ReadonlyArray<string> => [
   released
     ? `${from} has resigned from term ${term}; ${to} is next`

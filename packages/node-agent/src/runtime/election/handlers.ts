@@ -24,7 +24,6 @@ import { LeaderApi, LeadershipGroup } from "./api.ts"
 import { quorumNow } from "./quorumNow.ts"
 import type { ExplainLeaderReport, LeaderReport, TransferReport } from "./responses.ts"
 
-/** Serves the routes about the agents' leader. */
 export const serveElection = Effect.gen(function* () {
   yield* serveLeader((group) =>
     Effect.fail(new NotThere({ detail: `there is no group ${group}: this agent knows no groups` }))

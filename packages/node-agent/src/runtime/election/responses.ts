@@ -22,7 +22,6 @@ export const LeaderReport = Schema.Struct({
   term: Schema.optional(Schema.Finite),
   quorum: Schema.optional(QuorumReport)
 })
-/** Who leads. */
 export type LeaderReport = typeof LeaderReport.Type
 
 /** The agents' leader was asked to hand leadership over. */
@@ -32,7 +31,6 @@ export const TransferReport = Schema.Struct({
   node: Schema.String,
   ...LeaderHandOver.fields
 })
-/** The agents' leader was asked to hand leadership over. */
 export type TransferReport = typeof TransferReport.Type
 
 /** Why the agents' leader leads and the other nodes do not. */
@@ -49,5 +47,4 @@ export const ExplainLeaderReport = Schema.Struct({
   noVote: Schema.optional(Schema.String),
   explanation: LeadershipExplanation
 })
-/** Why the agents' leader leads and the other nodes do not. */
 export type ExplainLeaderReport = typeof ExplainLeaderReport.Type

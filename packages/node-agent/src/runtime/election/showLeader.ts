@@ -8,7 +8,6 @@ import { LeaderApi, LeadershipGroup } from "./api.ts"
 import { describeExplanation, describeLeader } from "./describeLeadership.ts"
 import { ExplainLeaderReport, LeaderReport } from "./responses.ts"
 
-/** `coterie why leader`. */
 export const whyLeader = Effect.gen(function* () {
   const report = yield* ask(LeadershipGroup, (agent) => agent.leadership.explainLeader())
   yield* printReport(ExplainLeaderReport, report, (paint) => describeExplanation(report, paint))

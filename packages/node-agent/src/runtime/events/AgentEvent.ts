@@ -34,12 +34,10 @@ export const AgentEvent = Schema.TaggedUnion({
   /** The agents have another leader, or none. */
   leader: { ...eventHead, leader: Schema.optional(Schema.String), term: Schema.Finite }
 })
-/** One event. */
 export type AgentEvent = typeof AgentEvent.Type
 
 /** Marks missing events in a stream: those between `after`, the reader's last event, and `next` are no longer retained. */
 export const EventGap = Schema.TaggedStruct("gap", { after: Schema.Int, next: Schema.Int })
-/** A gap in a stream of events. */
 export type EventGap = typeof EventGap.Type
 
 /** An event of the runtime or of a feature. */

@@ -6,7 +6,7 @@ import { Clock, Context, DateTime, Deferred, Effect, Metric, Option, Stream } fr
 import type { AnyEvent, EventGap, Happening } from "./AgentEvent.ts"
 import { append, eventsAfter, makeEventRing, oldestId } from "./core/eventRing.ts"
 
-/** Which of the events that are kept. */
+/** Selects from the stored events. */
 export interface EventSelection {
   /** Maximum number of events; the newest are kept. */
   readonly limit: number
@@ -14,7 +14,6 @@ export interface EventSelection {
   readonly maxAgeMillis?: number | undefined
 }
 
-/** The events of a node. */
 export interface Events<Event> {
   /** Gives the event its number and time, and publishes it to followers. */
   readonly record: (happening: Happening | Happening<Event>) => Effect.Effect<void>

@@ -13,7 +13,6 @@ const eventSelection = {
   )
 }
 
-/** What happened at this node. */
 export const eventsApi = <Event extends Schema.Codec<AnyEvent, unknown>>(event: Event) =>
   HttpApiGroup.make("events")
     .add(
@@ -37,7 +36,7 @@ export const eventsApi = <Event extends Schema.Codec<AnyEvent, unknown>>(event: 
     )
     .annotateMerge(OpenApi.annotations({ description: "What happened at this node." }))
 
-/** As many readers follow as this node serves. */
+/** This node already has its maximum number of followers of events. */
 export class TooManyReaders extends HttpApiError.Problem<TooManyReaders>()("TooManyReaders", {
   type: "urn:coterie:too-many-readers",
   status: 503,

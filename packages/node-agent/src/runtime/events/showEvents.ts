@@ -10,7 +10,6 @@ import { type AnyEvent, EventGap, eventKindsOf, eventSchema } from "./AgentEvent
 import { eventsApi } from "./api.ts"
 import { describeEvent } from "./describeEvent.ts"
 
-/** Which events to show. */
 export interface EventsWanted {
   readonly follow: boolean
   readonly since: Option.Option<Duration.Duration>

@@ -8,7 +8,6 @@ import { DrainReport, HealthReport } from "./responses.ts"
 /** A probe answers 200 or 503 with the same body. */
 const probeAnswers = [HealthReport, HealthReport.pipe(HttpApiSchema.status(503))] as const
 
-/** Probes and drain. */
 export const HealthGroup = HttpApiGroup.make("health")
   .add(
     HttpApiEndpoint.get("live", "/health/live", { success: probeAnswers }).annotateMerge(

@@ -69,7 +69,6 @@ const aliases = {
   ready: ["/healthz", "/readyz", "/readiness"]
 } as const
 
-/** Every path of a probe. */
 export const probePaths: ReadonlySet<string> = new Set([
   ...Object.keys(aliases).map((name) => `/health/${name}`),
   ...Object.values(aliases).flat()

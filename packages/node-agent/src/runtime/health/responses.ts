@@ -1,9 +1,7 @@
 /** What the probes answer; `api/responses.ts` has the conventions. */
 import { Schema } from "effect"
 
-/** One thing that was checked. */
 export const Check = Schema.Struct({ name: Schema.String, ok: Schema.Boolean })
-/** One thing that was checked. */
 export type Check = typeof Check.Type
 
 /** Answer of every probe; load balancers read its HTTP status, people its checks. It names no peer, for it needs no authorisation. */
@@ -16,7 +14,7 @@ export const HealthReport = Schema.Struct({
 /** Answer of every probe. */
 export type HealthReport = typeof HealthReport.Type
 
-/** How far this node has withdrawn. */
+/** How far this node's drain has progressed. */
 export const DrainReport = Schema.Struct({
   schema: Schema.Literal("drain/v1"),
   /** `draining`: not ready, and load balancers are still looking away; `drained`: they had `drain.readinessDelay` to do so. */
@@ -24,5 +22,4 @@ export const DrainReport = Schema.Struct({
   /** Time since the drain began. */
   elapsedMs: Schema.optional(Schema.Finite)
 })
-/** How far this node has withdrawn. */
 export type DrainReport = typeof DrainReport.Type

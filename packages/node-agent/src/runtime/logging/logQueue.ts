@@ -30,7 +30,6 @@ const queueBytesMax = 1_048_576
 const batchBytesMax = 4096
 const retryMillis = 100
 
-/** An empty queue. */
 export const makeLogQueue = ({ onDrop, onRecovery, write }: LogQueueOptions): LogQueue => {
   let dropped = 0
   const lines = makeLines((kind) => {

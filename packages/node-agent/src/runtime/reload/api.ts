@@ -5,7 +5,6 @@ import { HttpApiEndpoint, HttpApiError, HttpApiGroup, OpenApi } from "effect/htt
 import { describe } from "../../api/parameters.ts"
 import { MutationRefused, NotThere } from "../../api/problems.ts"
 
-/** What a reload changed. */
 export const ReloadReport = Schema.Struct({
   schema: Schema.Literal("reload/v1"),
   node: Schema.String,
@@ -27,7 +26,6 @@ export class ReloadRefused extends HttpApiError.Problem<ReloadRefused>()(
   { reason: Schema.String, problems: Schema.Array(Schema.String) }
 ) {}
 
-/** Reload the configuration. */
 export const ReloadGroup = HttpApiGroup.make("reload")
   .add(
     HttpApiEndpoint.post("reload", "/v1/reload", {

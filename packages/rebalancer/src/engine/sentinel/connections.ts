@@ -6,7 +6,6 @@ import { causeOf } from "../valkey/readGreeting.ts"
 import { connectionOptions, describeError, makeSend, type Send } from "../valkey/ValkeyClient.ts"
 import type { ValkeyOptions } from "../valkey/ValkeyOptions.ts"
 
-/** A user and a password. */
 export type Login = Pick<ValkeyOptions, "password" | "username">
 
 /** Where Sentinels announce themselves, every 2 s. */

@@ -14,7 +14,7 @@ export interface NeededRight {
   readonly command: string
 }
 
-/** A login without a name is that of the user `default`. */
+/** Credentials without a name belong to the user `default`. */
 export const need = (
   address: string,
   user: string | undefined,

@@ -1,5 +1,5 @@
-import { afterFailure, explainFailure, type Backoff } from "./core/backoff.ts"
 /** What a mover remembers of its jobs: how large they may be, which keep failing, and what an operator should know. */
+import { afterFailure, explainFailure, type Backoff } from "./core/backoff.ts"
 import { routeOf } from "./core/cutJobs.ts"
 import { growthRatio, firstTrust, nextTrust, type Trust } from "./core/jobBytes.ts"
 import { type Experience, type Inspection, type JobRules } from "./core/jobLimits.ts"
@@ -31,7 +31,6 @@ export interface JobHistory extends Experience {
   forgetFailures(): void
 }
 
-/** Remembers nothing at first. */
 export const makeJobHistory = (rules: () => JobRules): JobHistory => {
   const keys = new Map<string, number>()
   const trust = new Map<string, Trust>()

@@ -19,7 +19,6 @@ import type { SlotMover } from "./SlotMover.ts"
 import type { ValkeyCommandFailed } from "./ValkeyClient.ts"
 import { rulesOf } from "./ValkeyOptions.ts"
 
-/** The three services. */
 export interface ClusterDispatcher {
   readonly mover: Omit<SlotMover["Service"], "hurry">
   readonly service: Required<MigrationDispatcher["Service"]>

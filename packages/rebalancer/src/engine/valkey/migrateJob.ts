@@ -14,14 +14,12 @@ import type { ClusterUnreachable } from "./readCluster.ts"
 import type { Send } from "./ValkeyClient.ts"
 import type { ValkeyEvent } from "./ValkeyEvent.ts"
 
-/** What following a job takes. */
 export interface JobWorld {
   readonly send: Send
   readonly observe: Effect.Effect<ClusterView, ClusterUnreachable>
   readonly publish: (event: ValkeyEvent) => Effect.Effect<void>
 }
 
-/** How a job ended. */
 export interface JobEnd {
   readonly job: PlacedJob
   /** Why the slots stay; undefined when they moved. */

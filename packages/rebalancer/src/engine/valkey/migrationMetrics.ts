@@ -60,7 +60,7 @@ export const countMigration = (event: ValkeyEvent): Effect.Effect<void> => {
   }
 }
 
-/** Counts a migration that somebody else began. */
+/** Counts a migration that another process started. */
 export const countResume = (step: MigrationStep): Effect.Effect<void> =>
   Metric.update(Metric.withAttributes(resumes, { step }), 1)
 

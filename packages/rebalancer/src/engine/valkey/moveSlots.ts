@@ -14,7 +14,6 @@ import { type JobWorld, migrateJob } from "./migrateJob.ts"
 /** Time between two readings of a cluster in which no job can start. */
 const retryInterval = Duration.millis(500)
 
-/** What moving takes. */
 export interface MoveWorld extends JobWorld {
   readonly rules: () => JobRules
   /** How long moves wait while nothing moves. */

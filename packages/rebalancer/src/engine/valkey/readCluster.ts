@@ -21,7 +21,6 @@ export class ClusterUnreachable extends Schema.TaggedError<ClusterUnreachable>()
   }
 }
 
-/** What asking takes. */
 export interface Asking {
   readonly send: Send
   readonly isTls: boolean
@@ -65,7 +64,6 @@ export const findShards = Effect.fnUntraced(function* (
   )
 })
 
-/** Whether any of the shards owns a slot. */
 export const hasSlots = (shards: ReadonlyArray<Shard>): boolean =>
   shards.some(({ slots }) => slots.length > 0)
 

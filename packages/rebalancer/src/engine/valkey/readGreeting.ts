@@ -32,7 +32,7 @@ const readGreeting = (address: string): Effect.Effect<string | undefined> =>
     (socket) => Effect.sync(() => socket.destroy())
   )
 
-/** Why the server counts as silent. */
+/** Why the server counts as not responding. */
 export const causeOf = ({ detail, isRefusal }: ValkeyCommandFailed): SilenceCause => {
   if (/^(NOAUTH|NOPERM|WRONGPASS|ERR AUTH)\b/.test(detail)) return "login"
   if (detail.includes("cluster support disabled")) return "otherCluster"

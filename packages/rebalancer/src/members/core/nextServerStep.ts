@@ -55,7 +55,6 @@ interface Blocker {
   readonly remedy: string
 }
 
-/** What to do now. */
 export type ServerStep =
   | { readonly _tag: "Change"; readonly change: ServerCommand; readonly summary: string }
   | { readonly _tag: "Wait"; readonly waitsFor: string }

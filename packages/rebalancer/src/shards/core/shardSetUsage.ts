@@ -15,7 +15,6 @@ export interface ShardSetUsage {
 /** Fewer streams or connections than this are no load. Else a single one would weigh as much as all calls. */
 const channelsMin = 100
 
-/** Adds up the reports. */
 export const usageOf = ({ hosts }: Space): ShardSetUsage => {
   const totals = new Map<string, number>()
   for (const { report } of hosts.values())

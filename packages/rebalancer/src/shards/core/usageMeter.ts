@@ -18,7 +18,6 @@ export interface UsageMeter {
   cpu: number
 }
 
-/** A meter that has measured nothing. */
 export const emptyMeter = (): UsageMeter => ({ tallies: new Map(), cpu: 0 })
 
 /** The time constant of the averages. */

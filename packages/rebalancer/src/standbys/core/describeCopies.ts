@@ -9,7 +9,6 @@ import { copySettings, isLoadedAt, movesTo, stateAt, type StatefulShardSet } fro
 /** How far a copy has come; a `waiting` one has not had its turn to load. */
 type StateName = "waiting" | "loading" | "failing" | "behind" | "warm"
 
-/** One copy. */
 export interface CopyStanding {
   readonly node: string
   readonly zone?: string

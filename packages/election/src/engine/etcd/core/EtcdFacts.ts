@@ -9,14 +9,12 @@ export type EtcdView = ClusterView<EtcdState>
 /** A member that answered. */
 export type EtcdRunning = RunningMember<EtcdState>
 
-/** One cluster. */
 export interface EtcdFacts extends RaftFacts<EtcdState> {
   /** `etcdctl` would need a login or certificates. */
   readonly needsCredentials: boolean
   readonly data: EtcdData | undefined
 }
 
-/** The facts of a survey. */
 export const etcdFacts = (survey: EtcdSurvey): EtcdFacts => ({
   ...raftFacts(survey, () => true),
   needsCredentials: survey.hasLogin === true || survey.local.startsWith("https:"),

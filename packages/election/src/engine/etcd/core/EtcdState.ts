@@ -3,7 +3,6 @@ import { isDowngrade } from "../../../core/isDowngrade.ts"
 import type { ListedMember } from "../../raft/RaftSurvey.ts"
 import type { EtcdMetrics, EtcdState, EtcdStatus } from "../EtcdSurvey.ts"
 
-/** An entry of the list of members. */
 export interface EtcdMember {
   /** Hexadecimal, as etcd's own tools print it. */
   readonly id: string

@@ -36,5 +36,4 @@ export const currentVoters = ({ running }: EtcdFacts): ReadonlyArray<EtcdRunning
 export const credentialsNote =
   "With authentication or TLS, the finding gives the `etcdctl` command, and you add the credentials."
 
-/** The size in MiB, for a sentence. */
 export const mebibytes = (bytes: number): string => `${Number((bytes / 2 ** 20).toFixed(1))} MiB`

@@ -3,7 +3,6 @@ import type { GrpcCalls } from "../../../core/etcdGrpc.ts"
 
 const byId = new Map([[1, { name: "ID", holds: "uint64" }]] as const)
 
-/** The changes. */
 export const etcdMemberCalls: GrpcCalls = new Map([
   [
     "/v3/cluster/member/add",

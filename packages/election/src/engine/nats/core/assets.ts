@@ -19,7 +19,7 @@ export interface Asset {
   readonly copies?: ReadonlyArray<Held<Stream>>
 }
 
-/** One server's word about something that it holds. */
+/** What one server reports about something that it holds. */
 export interface Held<A> {
   readonly server: JetStreamReport["server"]
   readonly held: A

@@ -4,7 +4,6 @@ import type { JetStreamAnswers, NatsLook } from "../NatsSurvey.ts"
 import { clientAddressBeside, configuredRoutes } from "./addresses.ts"
 import { isCoreNats, missingServers } from "./servers.ts"
 
-/** The ports to try. */
 export interface SearchPlan {
   readonly routes: ReadonlyArray<string>
   readonly clients: ReadonlyArray<string>

@@ -6,7 +6,6 @@ import { groupsOf } from "./groups.ts"
 import { natsRules } from "./rules/natsRules.ts"
 import { uncheckedOf } from "./unchecked.ts"
 
-/** The reading of a NATS cluster. */
 export const readingOf = (facts: NatsFacts): EngineReading => {
   const judged = { groups: groupsOf(facts), findings: applyRules(natsRules, facts) }
   return { members: facts.members, ...judged, unchecked: uncheckedOf(facts, judged) }

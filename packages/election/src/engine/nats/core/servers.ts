@@ -10,14 +10,14 @@ import type { Look } from "./Look.ts"
 /** A server at its limit of connections runs, and has a finding of its own. */
 export const isFull = ({ silence }: Contact): boolean => /maximum connections/i.test(silence?.detail ?? "")
 
-/** A server that refuses only us runs all the same. */
+/** A server that only rejects us is still running. */
 export const isRunning = ({ isReachedByPeers, silence }: EngineMember): boolean =>
   silence === undefined ||
   isReachedByPeers === true ||
   silence.cause === "login" ||
   silence.cause === "certificate"
 
-/** What the servers of the entry's cluster have greeted with. */
+/** The greetings of the servers in the entry's cluster. */
 export const routedServers = ({ contacts, entry }: Look): ReadonlyArray<ServerInfo> =>
   contacts.flatMap(({ info }) =>
     info?.cluster !== undefined && info.cluster === entry?.cluster ? [info] : []

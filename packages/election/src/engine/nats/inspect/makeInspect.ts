@@ -23,7 +23,6 @@ const forbiddenMillis = 600_000
 /** A deletion, or a new stream, reaches every current copy within this time. */
 const gapMillis = 1000
 
-/** Makes `inspect` for a driver. */
 export const makeInspect = (driver: Driver): NonNullable<ConsensusGroups["Service"]["inspect"]> => {
   let memory: Memory = { servers: new Map() }
   const { denied, optional } = unlessForbidden()

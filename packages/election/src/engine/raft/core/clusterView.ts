@@ -5,7 +5,6 @@ import type { ClusterView } from "./view/ClusterView.ts"
 import { leaderOf, outOfReach, withStates } from "./view/copyStates.ts"
 import { isForeign, isNode, referenceOf } from "./view/identity.ts"
 
-/** Judges a survey. */
 export const clusterView = <State extends NodeState>(given: RaftSurvey<State>): ClusterView<State> => {
   const answers = given.answers.map(({ first, last = first, millisBetween, origin }) => ({
     origin,

@@ -11,7 +11,6 @@ export interface GroupSurvey<Survey> {
   readonly failure?: string
 }
 
-/** An engine's rules. */
 export interface RaftJudge<Survey> {
   /** The prefix of its codes. */
   readonly name: string

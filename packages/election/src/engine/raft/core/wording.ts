@@ -7,7 +7,6 @@ import { canSpare, type ClusterView } from "./view/ClusterView.ts"
 
 type View = ClusterView<NodeState>
 
-/** The names of these members. */
 export const namesOf = (members: ReadonlyArray<{ readonly name: string }>): ReadonlyArray<string> =>
   members.map(({ name }) => name)
 

@@ -8,12 +8,10 @@ export type RqliteView = ClusterView<RqliteState>
 /** A node that answered. */
 export type RqliteRunning = RunningMember<RqliteState>
 
-/** One cluster. */
 export interface RqliteFacts extends RaftFacts<RqliteState> {
   readonly data: ReadonlyArray<DataReading> | undefined
 }
 
-/** The facts of a survey. */
 export const rqliteFacts = (survey: RqliteSurvey): RqliteFacts => ({
   ...raftFacts(survey, verifiesHosts),
   data: survey.data
@@ -24,7 +22,7 @@ const verifiesHosts = ({ counters }: RqliteState): boolean =>
   counters.flags["node-no-verify"] !== "on" &&
   !("node-verify-server-name" in counters.flags)
 
-/** A healthy cluster may be in many a state for this long. */
+/** A healthy cluster may be in many transient states for this long. */
 export const momentMillis = 300
 
 /** The Raft address of a leader that the node follows, and does not list. */

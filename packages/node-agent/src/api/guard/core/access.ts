@@ -1,11 +1,10 @@
 /** Who may do what with the API: one rule for every route, by its method and path. */
 
-/** What a token permits, each role also what those before it do. */
+/** The roles of tokens. Each role also permits what the earlier ones do. */
 export const roles = ["probe", "viewer", "operator"] as const
-/** What a token permits. */
 export type Role = (typeof roles)[number]
 
-/** What a request shows of its caller. */
+/** What a request reveals about its caller. */
 export interface Asking {
   readonly method: string
   /** The path as the route declares it, such as `/v1/groups/:group/transfer`. */
@@ -29,7 +28,6 @@ export interface Asking {
   readonly isEncrypted: boolean
 }
 
-/** What the configuration allows. */
 export interface AccessRules {
   /** Callers on other machines may change this node without a token. */
   readonly allowRemoteChanges: boolean
@@ -64,7 +62,6 @@ export const neededRole = ({ method, route }: Pick<Asking, "method" | "route">):
   return forProbes.test(route) ? "probe" : "viewer"
 }
 
-/** Why the request is refused, or undefined. */
 export const refusalOf = (asking: Asking, rules: AccessRules): Refusal | undefined => {
   const needed = neededRole(asking)
   if (needed === undefined) return undefined

@@ -22,7 +22,6 @@ import {
   progressBar
 } from "./describeProgress.ts"
 
-/** What was asked for on the command line. */
 export interface Wanted extends DecommissionRequest {
   readonly cancel: boolean
   readonly detach: boolean
@@ -81,7 +80,6 @@ export const replace = Effect.fnUntraced(function* (
   return yield* operate(old, { ...wanted, replacement })
 })
 
-/** Lists the operations. */
 export const listOperations = Effect.fnUntraced(function* (wanted: Wanted) {
   if (Object.values(wanted).includes(true)) return yield* usage("these flags need a NODE")
   const report = yield* ask((routes) => routes.decommissions())

@@ -1,7 +1,6 @@
 /** How a node's departure affects the agents themselves: their voters, and the addresses of their lease store. */
 import { listed } from "@coterie/election/rules"
 
-/** The agents, and the node that leaves. */
 export interface AgentsFacts {
   readonly node: string
   readonly replacement: string | undefined

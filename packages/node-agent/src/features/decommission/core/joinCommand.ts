@@ -4,7 +4,6 @@ import { listed } from "@coterie/election/rules"
 import type { Peer } from "../../../runtime/agents/core/ownList.ts"
 import { hostIn } from "./replacementAddress.ts"
 
-/** The agent that leads, and the new one. */
 export interface JoinFacts {
   /** The values that the leader's configuration sets, by key. Secrets are `***`. */
   readonly settings: ReadonlyMap<string, string>

@@ -3,7 +3,6 @@ import { nextVoters, type VoterChanges, type VoterReport } from "@coterie/electi
 
 import type { AgentList, OwnList } from "../../../runtime/agents/core/ownList.ts"
 
-/** What the leader knows. */
 export interface ListChanges extends VoterChanges {
   readonly reports: ReadonlyMap<string, VoterReport & { readonly address?: string | undefined }>
   /** The agents that must be among the peers, with their addresses. */

@@ -9,7 +9,7 @@ import type { EngineIntent } from "../Operation.ts"
 /** What to do when the agent that leads cannot reach an engine at all. */
 export const backendRemedy = "give every voter the backend"
 
-/** The engine's remover with the newest login. Fails with a blocker. */
+/** The engine's remover, with the latest credentials. Fails with a blocker. */
 export const removerOf = ({ remover }: OpenEngine) =>
   Effect.mapError(remover, ({ detail, key }) => ({
     problem: detail,

@@ -5,7 +5,6 @@ import { Effect } from "effect"
 import type { Consent, Mode, PartReport } from "../../../runtime/engines/MemberRemover.ts"
 import type { GroupIntent } from "../Operation.ts"
 
-/** What is asked of a group. */
 export interface GroupOrder {
   readonly intent: GroupIntent
   readonly consent: Consent

@@ -28,7 +28,6 @@ const ifNotExists = Schema.optionalKey(Schema.Boolean)
 const pin = { action: Schema.Literal("pin"), node: NodeId, ifNotExists }
 const unpin = { action: Schema.Literal("unpin"), ifExists }
 
-/** One change of the overrides. */
 export const Change = Schema.Union([
   Schema.Struct({ action: Schema.Literal("drain"), node: NodeId, ifExists }),
   Schema.Struct({ action: Schema.Literal("undrain"), node: NodeId, ifExists }),
@@ -41,10 +40,8 @@ export const Change = Schema.Union([
   Schema.Struct({ action: Schema.Literal("pause"), forMs: PauseMillis, ifNotExists }),
   Schema.Struct({ action: Schema.Literal("resume") })
 ])
-/** One change of the overrides. */
 export type Change = typeof Change.Type
 
-/** Maximum number of changes in a batch. */
 export const changesMax = 100
 
 /** Changes that are stored together or not at all. */
@@ -53,7 +50,6 @@ export const Batch = Schema.Struct({
   /** The `version` of `/v1/steering` that the caller has seen. At any other version the batch is refused. */
   expectedVersion: Schema.optionalKey(Schema.Natural)
 })
-/** Changes that are stored together or not at all. */
 export type Batch = typeof Batch.Type
 
 /** A batch is stored. */
@@ -66,7 +62,6 @@ export const BatchReport = Schema.Struct({
   /** What the operator should know, such as which changes were skipped; one sentence each. */
   notes: Schema.Array(Schema.String)
 })
-/** A batch is stored. */
 export type BatchReport = typeof BatchReport.Type
 
 /** Nothing of the batch was stored. `reason` is a word for scripts, and `change` the index of the change at fault. */

@@ -33,7 +33,6 @@ export const askOverrides = <
     deciding
   )
 
-/** What was asked for on the command line. */
 export interface Drain {
   readonly node: Option.Option<string>
   readonly dryRun: boolean
@@ -86,7 +85,7 @@ export const undrainNode = Effect.fnUntraced(function* (node: string) {
   yield* printReport(NodeDrainReport, report, () => [describeUndrain(report), ...(report.notes ?? [])])
 })
 
-/** Has nothing move by itself for a while. */
+/** Pauses automatic moves for a while. */
 export const pauseMoves = Effect.fnUntraced(function* (duration: Duration.Duration) {
   const payload = { forMs: Duration.toMillis(duration) }
   const report = yield* askOverrides(OverridesApi, (agent) => agent.steering.pause({ payload }))
@@ -95,13 +94,12 @@ export const pauseMoves = Effect.fnUntraced(function* (duration: Duration.Durati
   ])
 })
 
-/** Ends the pause. */
 export const resumeMoves = Effect.gen(function* () {
   const report = yield* askOverrides(OverridesApi, (agent) => agent.steering.resume())
   yield* printReport(OverridesReport, report, () => ["resumed automatic moves of leaders, slots and shards"])
 })
 
-/** What operators keep where. */
+/** Says what operators have pinned, and where. */
 export const describePin = (pin: OverridesReport["pins"][number]): string =>
   `${nameOfPin(pin)} is pinned to ${pin.node}`
 

@@ -6,7 +6,6 @@ import { OverridesApi } from "../api.ts"
 import { OverridesReport } from "../responses.ts"
 import { askOverrides, describePin } from "./drain.ts"
 
-/** Shows every pin. */
 export const showPins = Effect.gen(function* () {
   const report = yield* askOverrides(OverridesApi, (agent) => agent.steering.steering())
   yield* printReport(OverridesReport, report, () =>

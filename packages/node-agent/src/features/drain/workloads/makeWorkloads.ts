@@ -6,7 +6,6 @@ import { etaMillis, notePace, type Pace } from "../../../core/pace.ts"
 import type { Workload } from "../responses.ts"
 import type { Workloads, WorkloadSource } from "../Workloads.ts"
 
-/** No source is registered yet. */
 export const makeWorkloads = (): Workloads["Service"] => {
   const sources: Array<WorkloadSource> = []
   const paces = new Map<string, ReadonlyMap<string, Pace>>()

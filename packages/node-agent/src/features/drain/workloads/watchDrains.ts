@@ -29,7 +29,6 @@ const follow = (nodes: ReadonlyArray<string>) =>
     yield* Effect.sleep(!isLeader || left.some((count) => count > 0) ? busyInterval : restInterval)
   }).pipe(Effect.forever, Effect.ensuring(Effect.forEach(nodes, forgetDrain)))
 
-/** Reports until the scope closes. */
 export const watchDrains = Overrides.use(({ changes }) =>
   changes.pipe(
     Stream.changesWith((one, other) => one.version === other.version),

@@ -18,7 +18,6 @@ export const generateKey = Effect.suspend(() => {
   return printReport(NewKey, { schema: "keyring-generate/v1", key }, () => [key])
 })
 
-/** `coterie keyring list`. */
 export const listKeys = Effect.gen(function* () {
   const report = yield* ask(KeyringGroup, (agent) => agent.keyring.keyring())
   yield* printReport(KeyringReport, report, (paint) => describeKeyring(report, paint))
@@ -38,12 +37,10 @@ interface ChosenKey {
   readonly force: boolean
 }
 
-/** `coterie keyring use`. */
 export const useKey = Effect.fnUntraced(function* (chosen: ChosenKey) {
   yield* showChange(yield* ask(KeyringGroup, (agent) => agent.keyring.useKey({ payload: chosen })))
 })
 
-/** `coterie keyring remove`. */
 export const removeKey = Effect.fnUntraced(function* (chosen: ChosenKey) {
   yield* showChange(yield* ask(KeyringGroup, (agent) => agent.keyring.removeKey({ payload: chosen })))
 })

@@ -55,7 +55,6 @@ export const describeDecisions = (
 ): ReadonlyArray<string> =>
   tableLines(["AT", "AGENT", "GROUP", "LEADER", "ACTION"].map(paint.strong), decisions.map(decisionRow))
 
-/** One decision on a line of its own. */
 export const describeDecision = (decision: ReportedDecision): string => decisionRow(decision).join("  ")
 
 const decisionRow = (decision: ReportedDecision): ReadonlyArray<string> => [

@@ -80,7 +80,6 @@ const heat = (link: RttLink, longest: number, paint: Paint): string => {
 const marked = ({ asymmetric, estimated, p50Ms, unusable }: RttLink): string =>
   estimated ? `~${shortMillis(p50Ms)}` : `${shortMillis(p50Ms)}${unusable || asymmetric ? "!" : ""}`
 
-/** One line for each link. */
 export const describeLinks = (report: RttReport, paint: Paint): ReadonlyArray<string> => {
   if (report.links.length === 0) return []
   const labels = labelsOf(report)

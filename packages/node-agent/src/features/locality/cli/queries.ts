@@ -30,7 +30,6 @@ export interface RttSelection {
   readonly matrix: boolean
 }
 
-/** `coterie rtt`. */
 export const showRtt = Effect.fnUntraced(function* ({ from, matrix, to }: RttSelection) {
   const report = yield* ask(LocalityGroup, (agent) => agent.locality.rtt())
   if (Option.isSome(from)) {
@@ -67,7 +66,6 @@ const findPlace = (report: RttReport, name: string) => {
   })
 }
 
-/** `coterie locality plan`. */
 export const showPlan = Effect.fnUntraced(function* (assumptions: ReadonlyArray<string>) {
   const report = yield* ask(LocalityGroup, (agent) => agent.locality.plan({ query: { if: assumptions } }))
   yield* printReport(LocalityPlanReport, report, (paint) => describePlan(report, paint))

@@ -96,7 +96,7 @@ export const rttReport = Effect.fnUntraced(function* (groups: GroupsReport) {
   } satisfies RttReport
 })
 
-/** What would be if. Fails with `AssumptionUnreadable`. */
+/** A what-if plan. Fails with `AssumptionUnreadable`. */
 export const localityPlanReport = Effect.fnUntraced(function* (
   assumptions: ReadonlyArray<string>,
   groups: GroupsReport

@@ -8,7 +8,7 @@ import { printReport } from "../../../cli/print/output.ts"
 import { MembersGroup } from "../api.ts"
 import { ForceLeaveReport } from "../responses.ts"
 
-/** Has a dead member declared left. */
+/** Declares a dead member left. */
 export const forceLeave = Effect.fnUntraced(function* (node: string) {
   const id = yield* nodeId(node)
   const report = yield* ask(MembersGroup, (agent) =>

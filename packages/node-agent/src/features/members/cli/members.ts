@@ -8,7 +8,6 @@ import { shortDuration, shortMillis } from "../../../core/shortDuration.ts"
 import { MemberListApi } from "../api.ts"
 import { type MemberReport, MembersReport } from "../responses.ts"
 
-/** `coterie members`. */
 export const showMembers = Effect.fnUntraced(function* (wide: boolean) {
   const members = yield* ask(MemberListApi, (agent) => agent.state.members())
   yield* printReport(MembersReport, members, (paint) =>

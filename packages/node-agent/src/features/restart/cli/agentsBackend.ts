@@ -16,7 +16,6 @@ import { askOkToStop, askRestart } from "./askAgents.ts"
 import type { RestartBackend } from "./RestartBackend.ts"
 import { NotYet } from "./waiting.ts"
 
-/** What asking an agent needs. */
 export type Asking = Effect.Services<ReturnType<typeof askOkToStop>>
 
 const transferTime = Duration.seconds(60)

@@ -22,7 +22,6 @@ import type { RestartBackend } from "./RestartBackend.ts"
 import { checkPlan, showPlan } from "./showPlan.ts"
 import { type Run, takeSteps } from "./takeSteps.ts"
 
-/** What was asked for on the command line. */
 export interface Wanted {
   /** The nodes, then the command. */
   readonly words: ReadonlyArray<string>

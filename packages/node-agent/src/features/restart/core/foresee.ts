@@ -34,7 +34,7 @@ const withCandidates = (group: ReplicaGroup): ReplicaGroup => ({
   copies: group.copies.map((copy) => (copy.rank === undefined ? copy : { ...copy, canLead: true }))
 })
 
-/** The best that waiting could bring about. */
+/** The best state that waiting could lead to. */
 export const atBest = (view: View): View => {
   const reading = afterReturn(
     view.reading,

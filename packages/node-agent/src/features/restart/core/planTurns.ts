@@ -39,7 +39,6 @@ export const planTurns = (order: Order, view: View): ReadonlyArray<PlannedTurn> 
   ]
 }
 
-/** How many turns these nodes take. */
 export const countTurns = ({ by }: Order, { nodes }: View, names: ReadonlyArray<string>): number =>
   by === "node"
     ? names.length

@@ -8,7 +8,6 @@ import { OverridesReport } from "../../drain/responses.ts"
 import { ShardPinsApi } from "../api.ts"
 import { findShard, type WantedShard } from "./shards.ts"
 
-/** Keeps a shard on a node. */
 export const pinShard = Effect.fnUntraced(function* (wanted: WantedShard, name: string) {
   const node = yield* nodeId(name)
   const { owner, shard, space } = yield* findShard(wanted)
@@ -19,7 +18,6 @@ export const pinShard = Effect.fnUntraced(function* (wanted: WantedShard, name: 
   ])
 })
 
-/** Keeps a shard nowhere. */
 export const unpinShard = Effect.fnUntraced(function* (wanted: WantedShard) {
   const { shard, space } = yield* findShard(wanted)
   const report = yield* askOverrides(ShardPinsApi, (agent) =>

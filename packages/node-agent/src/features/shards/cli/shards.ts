@@ -105,7 +105,6 @@ export const findShard = Effect.fnUntraced(function* ({ isNumber, key, space }: 
   return yield* askShards((agent) => agent.shards.explain({ query }))
 })
 
-/** `coterie shard KEY`. */
 export const showShard = Effect.fnUntraced(function* (wanted: WantedShard) {
   const report = yield* findShard(wanted)
   yield* printReport(ShardReport, report, (paint) => [

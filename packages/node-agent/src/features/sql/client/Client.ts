@@ -82,5 +82,4 @@ export const openClient = Effect.fnUntraced(function* (startEngine: StartEngine,
   }
 })
 
-/** The command line's connection. */
 export type Client = Effect.Success<ReturnType<typeof openClient>>

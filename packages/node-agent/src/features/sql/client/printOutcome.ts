@@ -10,7 +10,6 @@ import type { Piece } from "../core/script.ts"
 import { type SqlProblem, sqlState } from "../core/SqlProblem.ts"
 import type { Outcome } from "./Client.ts"
 
-/** How rows are printed. */
 export type Format = "csv" | "json" | "table"
 
 /** Prints the results and the notices, and leaves the error to the caller. */

@@ -22,7 +22,6 @@ export interface Framer {
   next(expected: Expected): Message | SqlProblem | undefined
 }
 
-/** No bytes yet. */
 export const makeFramer = (): Framer => {
   let head: Buffer = Buffer.alloc(0)
   /** Joined to `head` only when needed, so that a large message is copied once. */

@@ -2,7 +2,6 @@
 import type { Message } from "./framing.ts"
 import { stringsOf } from "./messages.ts"
 
-/** A column of a result. */
 export interface ResultColumn {
   readonly name: string
   readonly typeId: number

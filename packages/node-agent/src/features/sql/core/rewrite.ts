@@ -14,7 +14,7 @@ export interface Rewritten {
   readonly originalPosition: (position: number) => number
 }
 
-/** Returns why a value is no read level; undefined for a level. */
+/** Returns why a value is not a read level; undefined if it is one. */
 export type CheckLevel = (level: string) => string | undefined
 
 /** The query for PostgreSQL, or why none of it may run. */

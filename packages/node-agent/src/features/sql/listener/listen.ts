@@ -14,7 +14,6 @@ import type { StartEngine } from "../engine/engineStarter.ts"
 import type { SessionOptions } from "../session/Session.ts"
 import { type Listener, serveConnection } from "./serveConnection.ts"
 
-/** Where to listen. */
 export interface Address {
   readonly host: string
   readonly port: number

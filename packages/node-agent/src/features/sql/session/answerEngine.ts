@@ -28,7 +28,7 @@ export interface Answer {
   readonly hasCommitted?: boolean
 }
 
-/** Returns why a value is no read level. */
+/** Returns why a value is not a read level. */
 export const checkLevel: CheckLevel = (level) => {
   const staleness = stalenessMillisOf(level)
   return typeof staleness === "string" ? staleness : undefined

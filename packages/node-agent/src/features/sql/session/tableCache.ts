@@ -41,7 +41,6 @@ export const readFresh = Effect.fnUntraced(function* <Row>(
   return { rows, warnings, askedMillis, trueAtMillis: isLocal ? -Infinity : askedMillis - cachedMillis }
 })
 
-/** Nothing is loaded yet. */
 export const makeTableCache = () => {
   let entries = new Map<Table, Entry>()
   const load = Effect.fnUntraced(function* (table: Table, freshness: Freshness) {
@@ -70,5 +69,4 @@ export const makeTableCache = () => {
   return { read, forget: Effect.sync(() => void (entries = new Map())) }
 }
 
-/** The rows that the console has loaded. */
 export type TableCache = ReturnType<typeof makeTableCache>

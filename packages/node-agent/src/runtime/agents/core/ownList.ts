@@ -40,7 +40,6 @@ export interface OwnList {
   readonly votes: boolean
 }
 
-/** The ids of the voters. */
 export const voterIds = ({ voters }: VoterList): ReadonlyArray<string> => voters.map(({ id }) => id)
 
 const haveSameVoters = (one: AgentList, other: AgentList): boolean =>

@@ -7,7 +7,6 @@ export interface Said {
   readonly drains: boolean
 }
 
-/** A member that has said nothing yet. */
 export const nothingSaid: Said = { isIntroduced: false, drains: false }
 
 /**

@@ -22,7 +22,6 @@ export interface StartupJoin {
   readonly quietRounds: number
 }
 
-/** A node that has only just started. */
 export const notJoined: StartupJoin = { isJoined: false, wasRefused: false, quietRounds: 0 }
 
 /** The state one round later. A first node that gets no answer for enough rounds forms its own cluster. */

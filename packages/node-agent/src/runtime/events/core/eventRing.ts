@@ -10,7 +10,6 @@ export interface EventRing<E> {
   readonly slots: Array<E>
 }
 
-/** A ring without events. */
 export const makeEventRing = <E>(firstId: number, capacity: number): EventRing<E> => ({
   capacity,
   firstId,

@@ -35,7 +35,6 @@ export interface Group extends Shard<WatchedServer> {
   readonly sentinels: ReadonlyArray<Sentinel>
 }
 
-/** What the rules see. */
 export interface SentinelFacts extends ServerFacts<WatchedServer> {
   readonly shards: ReadonlyArray<Group>
   readonly sentinels: ReadonlyArray<Sentinel>

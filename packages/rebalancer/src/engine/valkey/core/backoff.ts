@@ -1,7 +1,6 @@
 /** When a job that failed is tried again. Each try forks the source, so tries back off, and after a few the moves are given up for a while. */
 import type { PlacedJob } from "./nextStep.ts"
 
-/** The jobs from one shard to another that failed in a row. */
 export interface Backoff {
   readonly failures: number
   /** The cause of the last failure and its remedy, in one sentence. */

@@ -25,7 +25,6 @@ export interface PrimaryView {
   readonly equipment: Equipment
 }
 
-/** The cluster at one moment. */
 export interface ClusterView {
   /** Those that answered. */
   readonly primaries: ReadonlyArray<PrimaryView>
@@ -35,7 +34,6 @@ export interface ClusterView {
   readonly owners: ReadonlyArray<string | undefined>
 }
 
-/** Puts the answers together. */
 export const viewOf = (
   primaries: ReadonlyArray<PrimaryView>,
   silent: ReadonlyArray<string>

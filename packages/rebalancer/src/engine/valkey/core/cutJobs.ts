@@ -31,7 +31,6 @@ export interface Hold {
   readonly reason: string
 }
 
-/** What a job may hold. */
 export interface JobLimits {
   /** Keys in each slot. */
   readonly keysOf: (slot: number) => number

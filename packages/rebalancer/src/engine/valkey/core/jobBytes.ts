@@ -12,7 +12,6 @@ export interface Trust {
   readonly caution: number
 }
 
-/** The trust before the first job. */
 export const firstTrust: Trust = { surprise: 1, caution: 8 }
 
 /** Clients write during a job, too. Less than this may be their doing. */

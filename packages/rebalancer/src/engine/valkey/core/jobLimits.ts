@@ -1,5 +1,5 @@
-import { isGivenUp, type Backoff } from "./backoff.ts"
 /** What the next jobs may do, from a fresh reading of the cluster and from what earlier jobs showed. */
+import { isGivenUp, type Backoff } from "./backoff.ts"
 import type { ClusterView, PrimaryView } from "./clusterView.ts"
 import { type Hold, type JobLimits, routeOf, type SlotMove } from "./cutJobs.ts"
 import { howToMakeRoom } from "./drainFit.ts"
@@ -34,7 +34,6 @@ export interface JobRules extends MemoryRules {
   readonly backpressureCpu: number
 }
 
-/** The limits of the next jobs. */
 export const jobLimits = (inspection: Inspection, experience: Experience, rules: JobRules): JobLimits => {
   const { cpu, reading, view, waits } = inspection
   const primaries = new Map(view.primaries.map((primary) => [primary.shard, primary]))

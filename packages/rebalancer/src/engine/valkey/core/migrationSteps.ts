@@ -5,7 +5,6 @@
  * writes back and gives the slots up; `confirm`: most primaries hear of the new owner.
  */
 export const migrationSteps = ["prepare", "copy", "hand_over", "confirm"] as const
-/** A step of a migration. */
 export type MigrationStep = (typeof migrationSteps)[number]
 
 /** The step of a migration that has not ended. A state that is not known belongs to the first step. */

@@ -5,7 +5,7 @@
  * even those whose slots stay. The time per key depends on the machine and the values, so it is learned from job to job.
  */
 
-/** One look at a server during a job. */
+/** One probe of a server during a job. */
 export interface PauseSample {
   /** When the answer came. */
   readonly atMillis: number

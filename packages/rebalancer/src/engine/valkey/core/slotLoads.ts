@@ -124,7 +124,6 @@ export const withoutTrifles = (
   return load.map((amount, index) => (counts[index % width] === true ? amount : 0))
 }
 
-/** The keys in each slot. */
 export const keysIn = (load: Float64Array): Float64Array =>
   load.filter((_, index) => index % loadDimensions.length === loadDimensions.indexOf("keys"))
 

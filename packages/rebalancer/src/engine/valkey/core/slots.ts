@@ -4,7 +4,6 @@ import type { Shard, SlotRange } from "./replies.ts"
 /** Slots of a cluster: 0 to 16383. */
 export const slotCount = 16_384
 
-/** Ascending slots as ranges. */
 export const toRanges = (slots: ReadonlyArray<number>): ReadonlyArray<SlotRange> => {
   const ranges: Array<{ first: number; last: number }> = []
   for (const slot of slots) {
@@ -15,7 +14,6 @@ export const toRanges = (slots: ReadonlyArray<number>): ReadonlyArray<SlotRange>
   return ranges
 }
 
-/** How many slots the ranges hold. */
 export const countSlots = (ranges: ReadonlyArray<SlotRange>): number =>
   ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0)
 

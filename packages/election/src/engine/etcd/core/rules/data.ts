@@ -27,7 +27,6 @@ const byHash = (facts: EtcdFacts) =>
     sign: "their keys have different hashes at the same revision"
   }))
 
-/** The rule of this file. */
 export const diverged = rule({
   code: "etcd.diverged",
   level: "problem",

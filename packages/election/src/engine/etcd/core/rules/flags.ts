@@ -132,5 +132,4 @@ const settingsDiffer = rule({
   }
 })
 
-/** The rules of this file. */
 export const flagRules = [split, removed, forcedCluster, settingsDiffer]

@@ -148,5 +148,4 @@ const downgrading = rule({
   }
 })
 
-/** The rules of this file. */
 export const memberRules = [notStarted, clusterIdMismatch, learner, noVote, downgrading]

@@ -86,5 +86,4 @@ const peerScheme = rule({
   }
 })
 
-/** The rules of this file. */
 export const peerPortRules = [peerPortClosed, peerScheme]

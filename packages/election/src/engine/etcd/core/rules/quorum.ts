@@ -217,5 +217,4 @@ const elections = rule({
   }
 })
 
-/** The rules of this file. */
 export const quorumRules = [isolated, noCommit, stalled, notServing, awaitsSnapshot, elections]

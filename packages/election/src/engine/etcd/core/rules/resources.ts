@@ -136,5 +136,4 @@ const gatewayFails = rule({
   }
 })
 
-/** The rules of this file. */
 export const resourceRules = [defragmenting, applyBacklog, descriptors, slowDisk, gatewayFails]

@@ -138,5 +138,4 @@ const corrupt = rule({
   }
 })
 
-/** The rules of this file. */
 export const spaceRules = [corrupt, noSpace, nearQuota]

@@ -245,7 +245,6 @@ const apiBacklog = rule({
   }
 })
 
-/** The rules about JetStream's API. */
 export const apiRules: ReadonlyArray<Rule<NatsFacts>> = [
   noMetaLeader,
   noJetStream,

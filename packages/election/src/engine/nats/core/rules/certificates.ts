@@ -27,7 +27,6 @@ const certificateExpires = rule({
   }
 })
 
-/** The rules about certificates. */
 export const certificateRules: ReadonlyArray<Rule<NatsFacts>> = [
   ...peerCertificateRules("nats", ["nats.noRoute"]),
   certificateExpires

@@ -165,5 +165,4 @@ const lostMessages = rule({
   }
 })
 
-/** The rules about the messages in a stream's copies. */
 export const copyRules: ReadonlyArray<Rule<NatsFacts>> = [copiesDiffer, lostMessages]

@@ -106,7 +106,6 @@ const remedyOf = ({ account, error, lasts }: Failure): string => {
   return `${disk}fix the error in its log, and then restart it; keep its files`
 }
 
-/** A server fails its own health check. */
 export const unhealthy = rule({
   code: "nats.unhealthy",
   level: "problem",

@@ -101,7 +101,6 @@ const slowConsumers = rule({
   }
 })
 
-/** The rules about limits other than storage. */
 export const limitRules: ReadonlyArray<Rule<NatsFacts>> = [
   streamLimit,
   consumerLimit,

@@ -116,5 +116,4 @@ const leafDown = rule({
   }
 })
 
-/** The rules about routes and leaf nodes. */
 export const linkRules: ReadonlyArray<Rule<NatsFacts>> = [isolated, routeTls, noRoute, leafDown]

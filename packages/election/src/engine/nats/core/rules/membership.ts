@@ -223,7 +223,6 @@ const orphaned = rule({
   }
 })
 
-/** The rules about who belongs to the cluster. */
 export const membershipRules: ReadonlyArray<Rule<NatsFacts>> = [
   orphaned,
   jetStreamOff,

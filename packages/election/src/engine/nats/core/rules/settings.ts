@@ -227,5 +227,4 @@ const otherDomain = rule({
   }
 })
 
-/** The rules that compare the servers. */
 export const settingRules: ReadonlyArray<Rule<NatsFacts>> = [otherDomain, settingsDiffer, accountsDiffer]

@@ -213,7 +213,6 @@ const streamNearlyFull = rule({
   }
 })
 
-/** The rules about storage. */
 export const spaceRules: ReadonlyArray<Rule<NatsFacts>> = [
   serverFull,
   serverNearlyFull,

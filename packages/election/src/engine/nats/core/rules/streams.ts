@@ -159,7 +159,6 @@ const sourceBroken = rule({
   }
 })
 
-/** The rules about single streams. */
 export const streamRules: ReadonlyArray<Rule<NatsFacts>> = [
   noStreams,
   streamSealed,

@@ -49,7 +49,6 @@ export interface RunningMember<State extends NodeState> extends MemberView<State
   readonly origin: string
 }
 
-/** One cluster. */
 export interface ClusterView<State extends NodeState> {
   /** Origin of the configured node. */
   readonly local: string

@@ -247,5 +247,4 @@ const reaped = rule({
   }
 })
 
-/** The rules of this file. */
 export const clusterRules = [addressChanged, isolated, alone, reaped, cannotForward]

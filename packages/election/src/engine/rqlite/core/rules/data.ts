@@ -127,5 +127,4 @@ const diverged = rule({
   }
 })
 
-/** The rules of this file. */
 export const dataRules = [corrupt, writesFailed, diverged]

@@ -87,5 +87,4 @@ const walLost = rule({
   }
 })
 
-/** The rules of this file. */
 export const databaseRules = [notReady, openTransaction, databaseUnreadable, walLost]

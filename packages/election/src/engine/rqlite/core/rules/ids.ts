@@ -4,7 +4,6 @@ import { keepData } from "../../../raft/core/rules/identity.ts"
 import { canSpare, twinOf } from "../../../raft/core/view/ClusterView.ts"
 import type { RqliteView } from "../RqliteFacts.ts"
 
-/** The rules of this file. */
 export const idRules = [
   rule({
     code: "rqlite.idChanged",

@@ -148,5 +148,4 @@ const backupsFail = rule({
   }
 })
 
-/** The rules of this file. */
 export const logRules = [noCommit, logStuck, busy, snapshotsFail, backupsFail]

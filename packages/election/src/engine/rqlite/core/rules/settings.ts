@@ -21,7 +21,6 @@ const lackingExtensions = ({ leader, running }: RqliteView): ReadonlyArray<strin
   )
 }
 
-/** The rule of this file. */
 export const settingsDiffer = rule({
   code: "rqlite.settingsDiffer",
   level: "problem",

@@ -32,7 +32,7 @@ export const isReachedByPeers = ({ opinions }: ClusterServer): boolean | undefin
 export const isSuspected = ({ opinions }: ClusterServer): boolean =>
   opinions.some(({ isMarkedFailed }) => isMarkedFailed)
 
-/** Whether it is silent, and the others have given it up. */
+/** Whether it is unreachable, and the others have marked it as failed. */
 export const hasFailed = (server: ClusterServer): boolean =>
   !answers(server) &&
   refusalOf(server) !== "unreadable" &&

@@ -12,7 +12,6 @@ export interface Answer extends ServerStatus {
   readonly links: ReadonlyArray<ReplicaLink>
 }
 
-/** One server. */
 export interface Server {
   readonly id: string
   /** What operators call it. */
@@ -34,7 +33,6 @@ export interface Server {
   readonly isMovingKeys: boolean
 }
 
-/** A server that answered. */
 export type Answering<S extends Server = Server> = S & { readonly answer: NonNullable<S["answer"]> }
 
 /** A primary that serves clients, and the servers that should follow it. */
@@ -61,10 +59,8 @@ export const withLinks = <Status extends ServerStatus>(status: Status): Status &
   links: readReplicaLinks(status.fields)
 })
 
-/** Whether the server answered. */
 export const answers = <S extends Server>(server: S): server is Answering<S> => server.answer !== undefined
 
-/** The names of the servers. */
 export const namesOf = (servers: ReadonlyArray<Server>): ReadonlyArray<string> =>
   servers.map(({ name }) => name)
 

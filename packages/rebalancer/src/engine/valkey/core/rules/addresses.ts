@@ -189,5 +189,4 @@ const isolated = rule({
   }
 })
 
-/** The rules about addresses. */
 export const addressRules = [addressesChanged, isolated, wrongAddress, duplicateId]

@@ -168,5 +168,4 @@ const handshake = rule({
   }
 })
 
-/** The rules about the cluster bus. */
 export const busRules = [busBlocked, unknownMember, handshake]

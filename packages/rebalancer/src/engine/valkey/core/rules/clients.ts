@@ -165,5 +165,4 @@ const paused = rule({
   }
 })
 
-/** The rules about a server's clients. */
 export const clientRules = [maxClients, nearMaxClients, protectedMode, unreadable, busy, paused]

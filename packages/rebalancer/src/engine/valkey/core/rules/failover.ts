@@ -164,5 +164,4 @@ const drainedPrimary = rule({
   }
 })
 
-/** The rules about failovers. */
 export const failoverRules = [noFailover, restartedEmpty, failoverDisabled, tooFewPrimaries, drainedPrimary]

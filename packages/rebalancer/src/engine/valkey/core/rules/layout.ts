@@ -170,5 +170,4 @@ const clusterSettingsDiffer = rule({
   }
 })
 
-/** The rules about the layout of a cluster. */
 export const layoutRules = [wrongPrimary, missingReplica, noReplicas, clusterSettingsDiffer]

@@ -156,5 +156,4 @@ const mixedVersions = rule({
   }
 })
 
-/** The rules that compare servers. */
 export const likenessRules = [settingsDiffer, missingUser, missingModule, mixedVersions]

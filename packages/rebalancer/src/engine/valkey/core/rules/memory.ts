@@ -169,5 +169,4 @@ const nearHostMemory = rule({
   }
 })
 
-/** The rules about memory. */
 export const memoryRules = [outOfMemory, nearMaxMemory, replicaTooSmall, evicting, nearHostMemory]

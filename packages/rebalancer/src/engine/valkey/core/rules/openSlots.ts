@@ -75,7 +75,6 @@ const unawareReplicas = ({ shards }: ClusterFacts, open: ReadonlyArray<ClusterSe
   return { members, level: "note", impairs: "copy", symptom, advice: undefined } as const
 }
 
-/** The rule about open slots. */
 export const openSlots = rule({
   code: "valkey.openSlots",
   level: "problem",

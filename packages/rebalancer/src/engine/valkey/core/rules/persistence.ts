@@ -101,5 +101,4 @@ const noPersistence = rule({
   }
 })
 
-/** The rules about persistence. */
 export const persistenceRules = [snapshotFailed, aofWriteFailed, aofRewriteFailed, noPersistence]

@@ -117,5 +117,4 @@ const cannotRejoin = rule({
   }
 })
 
-/** The rules about replication. */
 export const replicationRules = [replicaNotInSync, tooFewReplicas, cannotRejoin]

@@ -138,5 +138,4 @@ const clusterDown = rule({
   }
 })
 
-/** The rules about the owners of slots. */
 export const slotOwnerRules = [twoOwners, slotsDisputed, hiddenKeys, clusterDown]

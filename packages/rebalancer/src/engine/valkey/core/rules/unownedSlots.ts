@@ -141,5 +141,4 @@ const unownedSlots = rule({
   }
 })
 
-/** The rules about slots without an owner. */
 export const unownedSlotRules = [noSlots, unownedSlots]
