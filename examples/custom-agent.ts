@@ -13,7 +13,8 @@ import {
   serve,
   Status,
   statusField,
-  withDefault
+  withDefault,
+  withHelp
 } from "@coterie/node-agent/compose"
 import { members } from "@coterie/node-agent/features/members"
 import { Console, Effect, Layer, Ref, Schema } from "effect"
@@ -31,7 +32,9 @@ const greetings = statusField({ name: "greetings", schema: Schema.Int, line: (co
 
 const greet = Command.make("greet", { name: Argument.String("name") }, (payload) =>
   askAgent(GreeterApi, (agent) => agent.greeter.greet({ payload })).pipe(Effect.flatMap(Console.log))
-).pipe(Command.withDescription("Ask the agent for a greeting"))
+).pipe(
+  withHelp({ description: "Ask the agent for a greeting", examples: { "coterie greet Ann": "Greet Ann" } })
+)
 
 const startGreeter = Effect.fn(function* (word: string, node: string) {
   const { election } = yield* AgentElection

@@ -58,7 +58,7 @@ extraResources:
         cluster: nats
         node: { stateFolder: /var/lib/coterie }
         membership: { mode: swim, seeds: ["nats-headless:7481"], keys_file: /etc/coterie/secrets/keys }
-        election: { strategy: lease, store: "kubernetes:", lease: 15s }
+        election: { strategy: store, store: "kubernetes:", lease: 15s }
         backend:
           kind: nats
           url: "nats://127.0.0.1:4222"

@@ -29,7 +29,7 @@ data:
     cluster: rqlite
     node: { stateFolder: /var/lib/coterie }
     membership: { mode: swim, seeds: ["rqlite-peers:7481"], keys_file: /etc/coterie/keys/keys }
-    election: { strategy: lease, store: "kubernetes:", lease: 15s }
+    election: { strategy: store, store: "kubernetes:", lease: 15s }
     backend: { kind: rqlite, url: "http://127.0.0.1:4001" }
     # With `advise` the agents only report, and hand no leadership over when a pod stops.
     locality: { mode: act }

@@ -137,7 +137,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} of the groups of {{ $labels.job }} have lost a voter, and one more loss stops them."
-          command: coterie store
+          command: coterie engine
 
       - alert: CoterieEngineDown
         expr: coterie_store_engine_up == 0
@@ -153,7 +153,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The replica beside {{ $labels.instance }} is more than 10 s behind, so reads go to other nodes."
-          command: coterie store
+          command: coterie engine
 
       - alert: CoterieLeaderFlapping
         # A rolling restart changes a group's leader about once per voter.
@@ -196,7 +196,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $value }} of the servers of {{ $labels.job }} do not answer."
-          command: coterie store
+          command: coterie engine
 
       - alert: CoterieSlotMovesBlocked
         expr: max by (job) (coterie_slots_moves_blocked) == 1

@@ -47,6 +47,6 @@ export class AssumptionInvalid extends Schema.TaggedError<AssumptionInvalid>()("
   expected: Schema.String
 }) {
   override get message(): string {
-    return `"${this.text}": "${this.part}" at ${this.at} is invalid; expected ${this.expected}`
+    return `cannot use "${this.part}" in the assumption "${this.text}"; expected ${this.expected}`
   }
 }

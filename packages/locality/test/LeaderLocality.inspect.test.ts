@@ -93,7 +93,7 @@ describe("LeaderLocality explains and plans", () => {
       const locality = yield* watching
       const wrong = yield* Effect.flip(locality.plan(["n1 down", "n3-n9 120ms"]))
       assert.deepInclude(wrong, { text: "n3-n9 120ms", part: "n9", at: 3 })
-      assert.include(wrong.message, 'n3-n9 120ms": "n9" at 3 is invalid; expected a node')
+      assert.include(wrong.message, 'cannot use "n9" in the assumption "n3-n9 120ms"; expected a node')
       assert.include(wrong.message, "nodes: far, n1, n2, n3, n4")
     }).pipe(Effect.scoped, Effect.provide(InMemoryGroups.layer(fiveNodes)))
   )

@@ -4,6 +4,7 @@ export { ApiServer } from "./api/ApiServer.ts"
 export { Caller } from "./api/Caller.ts"
 export { serve, serveNotThere, servePlain } from "./api/Routes.ts"
 export { askAgent } from "./cli/client/askOnce.ts"
+export { type CommandHelp, withHelp } from "./cli/help/withHelp.ts"
 export { printReport } from "./cli/print/output.ts"
 export {
   durationBetween,

@@ -7,13 +7,14 @@ import { builtInFeatures } from "./features/builtIn.ts"
 const description = "Checks and maintains a cluster, and keeps its leaders, slots and shards well placed"
 
 const byTask: CommandsByTask = {
-  "Without an agent": ["check", "explain", "restart", "lead", "jobs", "dev"],
+  "Without an agent": ["check", "explain", "ok-to-stop", "restart", "leader", "lead", "jobs", "dev"],
   "Set up agents": ["init", "join", "agent", "config", "reload", "keyring", "token"],
-  "Look at the cluster": ["status", "store", "members", "events", "history", "why", "sql"],
-  "Place leaders": ["leader", "groups", "decisions", "rtt", "locality"],
+  "Inspect the cluster": ["status", "engine", "members", "events", "history", "why", "sql"],
+  "Place leaders": ["groups", "decisions", "rtt", "locality"],
   "Balance slots and shards": ["rebalance", "shards", "shard"],
   "Hold things in place": ["pin", "unpin", "pause", "resume"],
-  "Take nodes out": ["ok-to-stop", "drain", "undrain", "replace", "decommission", "recommission"]
+  "Take nodes out": ["drain", "undrain", "replace", "decommission", "recommission"],
+  "About this program": ["help", "version", "completion"]
 }
 
 /** Its command line: the built-in features, and the demo. */

@@ -1,12 +1,13 @@
 /** What users and their scripts see of the agent. A change shows in the diff of testdata/surface; `-u` rewrites it. */
 import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
-import type { Command } from "effect/cli"
 import { OpenApi } from "effect/http-api"
 
+import { helpText } from "../src/cli/help/helpPage.ts"
 import { AgentApi } from "../src/index.ts"
 import { coterie } from "../src/main.ts"
 import { withAgent } from "./api/withAgent.ts"
+import { pathsOf } from "./cli/help/pathsOf.ts"
 import { runCommand } from "./cli/localityFleet.ts"
 
 const golden = (name: string) => `./testdata/surface/${name}`
@@ -26,14 +27,6 @@ const linesOf = (document: unknown): string => {
   return `${lines.toSorted().join("\n")}\n`
 }
 
-const pathsOf = ({ subcommands }: Command.Command.Any): Array<Array<string>> => [
-  [],
-  ...subcommands
-    .flatMap(({ commands }) => commands)
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1))
-    .flatMap((command) => pathsOf(command).map((path) => [command.name].concat(path)))
-]
-
 it("serves the same /openapi.json as before, which is that of AgentApi", async () => {
   const served = withAgent((send) => send("/openapi.json"))
   const { body } = await Effect.runPromise(Effect.scoped(served))
@@ -42,11 +35,8 @@ it("serves the same /openapi.json as before, which is that of AgentApi", async (
 })
 
 it("has the same --help for every command as before", async () => {
-  const pages = await Effect.runPromise(
-    Effect.forEach(pathsOf(coterie), (path) => runCommand([...path, "--help"]))
-  )
-  const text = pages.map(({ out }, index) => (index === 0 ? out : out.replace(/GLOBAL FLAGS\n(.+\n?)+/, "")))
-  await expect(`${text.join("\n----\n")}\n`).toMatchFileSnapshot(golden("help.txt"))
+  const pages = pathsOf(coterie).map((path) => helpText(coterie, path))
+  await expect(`${pages.join("\n----\n")}\n`).toMatchFileSnapshot(golden("help.txt"))
 })
 
 it("shows the same keys and defaults in config show as before", async () => {

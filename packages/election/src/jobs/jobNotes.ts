@@ -31,6 +31,8 @@ const OutcomesNote = Schema.Struct({
 
 /** A note as it was read. */
 type Opened<A> = A & {
+  /** The note is there but cannot be decoded, so it counts as empty. */
+  readonly isUnreadable: boolean
   /** False if the note has changed since, or `by` does not hold the lease. */
   readonly replace: (next: A, by: Holder) => Effect.Effect<boolean, LeaseStoreError>
 }
@@ -56,7 +58,7 @@ const reader =
         Effect.flatMap(Effect.orDie(Schema.encodeEffect(json)({ ...next, version: 1 })), (text) =>
           notes.write(name, note, { by, from: found?.version ?? 0, text })
         )
-      return { ...value, replace }
+      return { ...value, isUnreadable: found !== undefined && value === empty, replace }
     })
 
 /** Reads the last tick of each job beside the lease of this name. */

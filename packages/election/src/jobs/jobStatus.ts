@@ -19,13 +19,13 @@ export interface JobStatus {
   /** The `self` of the process that ran it. */
   readonly ranOn: string | null
   /**
-   * `succeeded`, `failed`, `running` or `interrupted`. It is `unknown` if an earlier release ran the job, or if the lease is too long to see
+   * `succeeded`, `failed`, `running` or `interrupted`. It is `unknown` if version 1.0 ran the job, if its record cannot be read, or if the lease is too long to see
    * a renewal in time.
    */
   readonly outcome: "succeeded" | "failed" | "running" | "interrupted" | "unknown" | null
   /** How long it took. */
   readonly durationMillis: number | null
-  /** Why it failed: the first line of the error's message, up to 200 characters. */
+  /** Why it failed: the first line of the error's message, up to 200 characters. With `unknown`, it says that the record cannot be read. */
   readonly error: string | null
   /** When the last successful run ended. */
   readonly lastSuccess: string | null
@@ -74,11 +74,14 @@ const readUntil = Effect.fnUntraced(function* (name: string, endMillis: number) 
 /** The status, supposing that the job is not running. `held` is the lease if its holder may still be running the job. */
 const readOnce = Effect.fnUntraced(function* (name: string) {
   // In this order: a run that has released its lease has recorded its outcome.
-  const { ticks } = yield* Effect.catchIf(readTicks(name), isUnused, () => Effect.succeed({ ticks: [] }))
+  const { isUnreadable, ticks } = yield* Effect.catchIf(readTicks(name), isUnused, () =>
+    Effect.succeed({ isUnreadable: false, ticks: [] })
+  )
+  if (isUnreadable) return { status: { name, ...noRecord, ...unreadable }, held: undefined }
   const tick = ticks.find(({ job }) => job === name)
   if (tick === undefined) return { status: { name, ...noRecord }, held: undefined }
   const lease = yield* LeaseStore.use((store) => store.read(name))
-  const { lastSuccess, recent } = yield* readRuns(name)
+  const { isUnreadable: lacksOutcomes, lastSuccess, recent } = yield* readRuns(name)
   const run = recent.find(({ id }) => id === tick.id)
   const signer = signerOf(tick)
   const status: JobStatus = {
@@ -90,6 +93,7 @@ const readOnce = Effect.fnUntraced(function* (name: string) {
     ...(run && { outcome: run.outcome, durationMillis: run.durationMillis, error: run.error ?? null }),
     ...(lastSuccess && { lastSuccess: timeOf(lastSuccess.endedAtMillis) })
   }
+  if (lacksOutcomes) return { status: { ...status, ...unreadable }, held: undefined }
   const isRunnersLease =
     lease?.holder !== undefined && (signer === undefined || nodeOf(lease.holder) === signer)
   return { status, held: run === undefined && isRunnersLease ? lease : undefined }
@@ -103,5 +107,10 @@ const noRecord = {
   error: null,
   lastSuccess: null
 }
+
+const unreadable = {
+  outcome: "unknown",
+  error: "its record in the store cannot be read; the next run replaces it"
+} as const
 
 const timeOf = (millis: number): string => DateTime.formatIso(DateTime.makeUnsafe(millis))

@@ -6,6 +6,7 @@ import { eventsCommand } from "../runtime/events/commands.ts"
 import { reloadCommand } from "../runtime/reload/commands.ts"
 import { statusCommand } from "../runtime/status/commands.ts"
 import { agentCommand, configCommand } from "./commands.ts"
+import { completionCommand, completionsFlag, helpCommand, versionCommand } from "./help/commands.ts"
 import { globalOptions } from "./options.ts"
 import type { StopSignal } from "./StopSignal.ts"
 import { token } from "./tokenCommand.ts"
@@ -28,6 +29,8 @@ export const commandLine = (
   }: Program = {},
   byTask: CommandsByTask = {}
 ) => {
+  const self = (): Command.Command.Any => root
+  const about = [helpCommand(self), versionCommand(program), completionCommand(self, features)]
   const first = [
     agentCommand(features),
     statusCommand(features),
@@ -45,6 +48,8 @@ export const commandLine = (
       .flatMap((feature) => [...(feature.commands ?? []), ...(feature.commandsFor?.(features) ?? [])])
       .map((command) => [command.name, command])
   )
+  // They come last in the help, but a feature's own command of that name wins.
+  for (const command of about) if (!byName.has(command.name)) byName.set(command.name, command)
   for (const { name, subcommands = {} } of features) {
     const parent = Object.keys(subcommands).find((command) => !byName.has(command))
     if (parent !== undefined)
@@ -56,11 +61,12 @@ export const commandLine = (
       all.flatMap(({ subcommands }) => subcommands?.[command.name] ?? [])
     )
   )
-  return Command.make(program).pipe(
+  const root = Command.make(program).pipe(
     Command.withDescription(description),
     Command.withSubcommands(grouped(commands, byTask)),
-    Command.withGlobalFlags(globalOptions)
+    Command.withGlobalFlags([...globalOptions, completionsFlag(self, features)])
   )
+  return root
 }
 
 /** A command as the root sees it: it may fail in any way, and needs what `runMain` provides. */

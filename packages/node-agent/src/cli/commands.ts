@@ -1,25 +1,36 @@
 /** Commands that need no running agent: to run one, and to check what it is given. */
 import { Effect, Option } from "effect"
-import { Command, Flag } from "effect/cli"
+import { Argument, Command, Flag } from "effect/cli"
 
 import type { ConfigSources } from "../config/loadConfig.ts"
 import type { Feature } from "../Feature.ts"
+import { CliFailure, exitCode } from "./exit.ts"
+import { withHelp } from "./help/withHelp.ts"
 import { environment } from "./process/environment.ts"
 import { keepDebuggerClosed } from "./process/keepDebuggerClosed.ts"
 import { keepMemorySmall } from "./process/keepMemorySmall.ts"
 import { surviveHangUps } from "./process/surviveHangUps.ts"
 
-const file = Flag.String("config").pipe(
-  Flag.withAlias("c"),
-  Flag.withMetavar("FILE"),
-  Flag.withDescription("YAML configuration; COTERIE_... variables override it"),
-  Flag.optional
-)
+const fileFlags = {
+  file: Argument.String("file").pipe(
+    Argument.withDescription("YAML configuration; COTERIE_... variables override it"),
+    Argument.optional
+  ),
+  config: Flag.String("config").pipe(
+    Flag.withAlias("c"),
+    Flag.withMetavar("FILE"),
+    Flag.withDescription("The same as FILE"),
+    Flag.optional
+  )
+}
 
-const sources = ({ config }: { readonly config: Option.Option<string> }): ConfigSources => ({
-  file: Option.getOrUndefined(config),
-  environment
-})
+const sourcesOf = ({
+  config,
+  file
+}: Command.Command.Config.Infer<typeof fileFlags>): Effect.Effect<ConfigSources, CliFailure> =>
+  Option.isSome(config) && Option.isSome(file)
+    ? Effect.fail(new CliFailure({ code: exitCode.usage, detail: "give either FILE or -c FILE" }))
+    : Effect.succeed({ file: Option.getOrUndefined(Option.orElse(config, () => file)), environment })
 
 const loadAgent = () => {
   keepDebuggerClosed()
@@ -30,10 +41,16 @@ const loadAgent = () => {
 
 /** `coterie agent` */
 export const agentCommand = (features: ReadonlyArray<Feature>) =>
-  Command.make("agent", { config: file }, (flags) =>
-    Effect.flatMap(Effect.promise(loadAgent), ({ runAgent }) => runAgent(features, sources(flags)))
+  Command.make("agent", fileFlags, (flags) =>
+    Effect.flatMap(Effect.zip(sourcesOf(flags), Effect.promise(loadAgent)), ([sources, { runAgent }]) =>
+      runAgent(features, sources)
+    )
   ).pipe(
-    Command.withDescription("Run an agent; SIGTERM or SIGINT drains and stops it, and SIGHUP reloads it")
+    withHelp({
+      description: "Run an agent; SIGTERM or SIGINT drains and stops it, and SIGHUP reloads it",
+      uses: [],
+      examples: { "coterie agent -c coterie.yaml": "Run the agent of this node" }
+    })
   )
 
 const configCommands = Effect.promise(() => import("./configCommands.ts"))
@@ -41,16 +58,44 @@ const configCommands = Effect.promise(() => import("./configCommands.ts"))
 /** `coterie config` */
 export const configCommand = (features: ReadonlyArray<Feature>) =>
   Command.make("config").pipe(
-    Command.withDescription("Check a configuration, show every value, or print its JSON Schema"),
+    withHelp({
+      description: "Check a configuration, show every value, or print its JSON Schema",
+      uses: [],
+      examples: {}
+    }),
     Command.withSubcommands([
-      Command.make("check", { config: file }, (flags) =>
-        Effect.flatMap(configCommands, ({ checkConfig }) => checkConfig(features, sources(flags)))
-      ).pipe(Command.withDescription("List all errors in the configuration; exit code 9 if there are any")),
-      Command.make("show", { config: file }, (flags) =>
-        Effect.flatMap(configCommands, ({ showConfig }) => showConfig(features, sources(flags)))
-      ).pipe(Command.withDescription("Print every value and where it comes from; secrets are ***")),
+      Command.make("check", fileFlags, (flags) =>
+        Effect.flatMap(Effect.zip(sourcesOf(flags), configCommands), ([sources, { checkConfig }]) =>
+          checkConfig(features, sources)
+        )
+      ).pipe(
+        withHelp({
+          description: "List all errors in the configuration; exit code 9 if there are any",
+          uses: ["json"],
+          examples: {
+            "coterie config check coterie.yaml": "Check a file before you restart or reload its agent"
+          }
+        })
+      ),
+      Command.make("show", fileFlags, (flags) =>
+        Effect.flatMap(Effect.zip(sourcesOf(flags), configCommands), ([sources, { showConfig }]) =>
+          showConfig(features, sources)
+        )
+      ).pipe(
+        withHelp({
+          description: "Print every value and where it comes from; secrets are ***",
+          uses: ["json", "no-color"],
+          examples: { "coterie config show coterie.yaml": "Show all values, with the defaults" }
+        })
+      ),
       Command.make("schema", {}, () =>
         Effect.flatMap(configCommands, ({ showSchema }) => showSchema(features))
-      ).pipe(Command.withDescription("Print the JSON Schema of the configuration, for editors"))
+      ).pipe(
+        withHelp({
+          description: "Print the JSON Schema of the configuration, for editors",
+          uses: [],
+          examples: { "coterie config schema > coterie.schema.json": "Write the schema for your editor" }
+        })
+      )
     ])
   )

@@ -37,16 +37,12 @@ export const exitMeanings: ReadonlyArray<readonly [code: number, meaning: string
   [exitCode.interrupted, "Interrupted"]
 ]
 
-/** The section of the help about them. */
-export const exitCodesHelp: string = [
-  "EXIT CODES",
-  ...exitMeanings.map(([code, meaning]) => `  ${String(code).padEnd(5)}${meaning}`)
-].join("\n")
-
 /** A command failed; the message is for the standard error output. */
 export class CliFailure extends Schema.TaggedError<CliFailure>()("CliFailure", {
   code: Schema.Int,
-  detail: Schema.String
+  detail: Schema.String,
+  /** The cause alone, if `detail` goes on with advice that a caller may want to replace. */
+  problem: Schema.optional(Schema.String)
 }) {
   override readonly [Runtime.errorExitCode] = this.code
 

@@ -1,4 +1,4 @@
-/** Flags that every command accepts, before or after its name. */
+/** The common flags. Every command accepts them, before or after its name, and its help lists those that it uses. */
 import { Config } from "effect"
 import { Flag, GlobalFlag } from "effect/cli"
 
@@ -24,18 +24,18 @@ export const Endpoint = GlobalFlag.Setting("endpoint")({
 /** JSON instead of tables. */
 export const Json = GlobalFlag.Setting("json")({
   flag: Flag.Boolean("json").pipe(
-    Flag.withDescription("Print JSON; its field schema names the format and version"),
+    Flag.withDescription("Print the result or the error as JSON"),
     Flag.withDefault(false),
     Flag.withoutNegation
   )
 })
 
-/** Maximum time to wait for an answer. */
+/** Maximum time to wait for a response. */
 export const Timeout = GlobalFlag.Setting("timeout")({
   flag: Flag.String("timeout").pipe(
     Flag.withMetavar("DURATION"),
     Flag.withDescription(
-      `Maximum time to wait for an answer, such as 500ms or 5s (default ${timeoutDefault})`
+      `Maximum time to wait for a response, such as 500ms or 5s (default ${timeoutDefault})`
     ),
     Flag.withDefault(timeoutDefault),
     Flag.withSchema(durationBetween("1ms", "1h"))
@@ -72,13 +72,11 @@ export const TokenFile = GlobalFlag.Setting("token-file")({
   )
 })
 
-/** File with the authority of the API's certificate. `httpClient` reads `COTERIE_CA_FILE`, so that commands without an agent warn only of the flag. */
+/** File with the CA of the API's certificate. `httpClient` reads `COTERIE_CA_FILE`, so that commands without an agent warn only of the flag. */
 export const CaFile = GlobalFlag.Setting("ca-file")({
   flag: Flag.String("ca-file").pipe(
     Flag.withMetavar("FILE"),
-    Flag.withDescription(
-      "PEM file of the authority that signed the agent's certificate (env COTERIE_CA_FILE)"
-    ),
+    Flag.withDescription("PEM file of the CA that signed the agent's certificate (env COTERIE_CA_FILE)"),
     Flag.optional
   )
 })
@@ -86,5 +84,17 @@ export const CaFile = GlobalFlag.Setting("ca-file")({
 /** All of them. */
 export const globalOptions = [Endpoint, Json, Timeout, NoColor, Reason, TokenFile, CaFile] as const
 
+/** The name of a common flag. */
+export type CommonFlag = "ca-file" | "endpoint" | "json" | "no-color" | "reason" | "timeout" | "token-file"
+
+/** The common flags of a command that asks an engine or a store. */
+export const directFlags: ReadonlyArray<CommonFlag> = ["json", "no-color", "timeout"]
+
+/** The common flags of a command that reads from an agent. */
+export const readFlags: ReadonlyArray<CommonFlag> = [...directFlags, "ca-file", "endpoint", "token-file"]
+
+/** The common flags of a command that changes something through an agent. */
+export const changeFlags: ReadonlyArray<CommonFlag> = [...readFlags, "reason"]
+
 /** The flags of Effect's own that the program offers. */
-export const builtIns = [GlobalFlag.Help, GlobalFlag.Version, GlobalFlag.Completions] as const
+export const builtIns = [GlobalFlag.Help, GlobalFlag.Version] as const

@@ -22,7 +22,7 @@ export const watch = Flag.String("watch").pipe(
   Flag.withAlias("w"),
   Flag.withMetavar("DURATION"),
   Flag.withOptionalValue("2s"),
-  Flag.withDescription("Refresh every 2s until Ctrl-C; --watch=10s sets another interval"),
+  Flag.withDescription("Refresh every 2s until Ctrl-C; --watch 10s sets another interval"),
   Flag.withSchema(durationBetween("100ms", "1h")),
   Flag.optional
 )

@@ -3,10 +3,15 @@ import { Effect } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
 import { roles } from "../api/guard/core/access.ts"
+import { withHelp } from "./help/withHelp.ts"
 
 /** `coterie token` */
 export const token = Command.make("token").pipe(
-  Command.withDescription("Create tokens for callers on other machines"),
+  withHelp({
+    description: "Create tokens for callers on other machines",
+    uses: [],
+    examples: {}
+  }),
   Command.withSubcommands([
     Command.make(
       "create",
@@ -30,6 +35,15 @@ export const token = Command.make("token").pipe(
           Effect.promise(() => import("./token.ts")),
           ({ createToken }) => createToken(holder, file)
         )
-    ).pipe(Command.withDescription("Print a new token without contacting an agent"))
+    ).pipe(
+      withHelp({
+        description: "Print a new token without contacting an agent",
+        uses: ["json"],
+        examples: {
+          "coterie token create alice --role operator --file tokens":
+            "Create a token that may make changes, and add its hash to the file"
+        }
+      })
+    )
   ])
 )

@@ -19,12 +19,12 @@ type Defaulted<S extends Schema.Top> = ReturnType<typeof withDefault<S>>
 
 type Merged<Union> = Types.UnionToIntersection<Union>
 
+type Strategy<F> = "leased" | "quorum" | "none" | TypesOf<F>["strategy"]
+
 type SectionsOf<F> = Merged<TypesOf<F>["keys"]> & {
   readonly diagnosis: typeof diagnosisKeys
   readonly election: typeof electionKeys & {
-    readonly strategy: Defaulted<
-      Schema.Literals<ReadonlyArray<"leased" | "quorum" | "none" | TypesOf<F>["strategy"]>>
-    >
+    readonly strategy: Defaulted<Schema.Codec<Strategy<F>, Strategy<F> | "store" | "voters">>
   }
 }
 
@@ -59,7 +59,8 @@ export function configSchema(features: ReadonlyArray<Feature>): Schema.Top {
   const strategies = Object.keys(tableOf(features, "election.strategy", (feature) => feature.elections))
   const backends = backendKeys(
     Record.map(engines, ({ keys }) => keys),
-    (engine) => engines[engine.kind]?.check?.(engine) ?? []
+    (engine) => engines[engine.kind]?.check?.(engine) ?? [],
+    Record.map(engines, ({ title }) => title)
   )
   const reserved = { ...clusterKeys, ...backends, ...processKeys }
   const election = { strategy: strategyKey(strategies), ...electionKeys }

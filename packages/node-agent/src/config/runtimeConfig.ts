@@ -24,6 +24,7 @@ import {
 import { Api } from "./sections/apiSchema.ts"
 import type { Engine } from "./sections/backendSchema.ts"
 import { MembershipSection } from "./sections/membershipSchema.ts"
+import { strategyOf } from "./strategyNames.ts"
 
 /** Three labels are the agent's own. */
 const tagsMax = labelsMax - 3
@@ -76,9 +77,9 @@ const Node = section({
 /** The key `election.strategy`, with these further strategies. */
 export const strategyKey = (further: ReadonlyArray<string>) =>
   withDefault(
-    oneOf("leased", "quorum", ...further, "none"),
-    "leased",
-    "How the agents elect. `leased`: a majority of the voters elects one leader at a time, whose term is a fencing token. `lease`: a lease in `election.store` decides instead of voters. `quorum`: the live node with the smallest id leads, without votes or disk, but a network fault can cause two leaders. `none`: no election."
+    strategyOf(["leased", "quorum", ...further, "none"]),
+    "voters",
+    "How the agents elect. `voters`: a majority of the voters elects one leader at a time, whose term is a fencing token. `store`: a lease in `election.store` decides instead of voters. `quorum`: the live node with the smallest id leads, without votes or disk, but a network fault can cause two leaders. `none`: no election. `leased` is an alias of `voters`, and `lease` of `store`; JSON output uses the aliases."
   )
 
 export const electionKeys = {
@@ -89,7 +90,7 @@ export const electionKeys = {
   lease: withDefault(
     durationBetween("500ms", "10m"),
     "4s",
-    "`leased`, `lease`: duration of the leader's lease, and so the time without a leader after a crash. Use the same value on every node."
+    "`voters`, `store`: duration of the leader's lease, and so the time without a leader after a crash. Use the same value on every node."
   ),
   cooldown: withDefault(
     durationBetween("0s", "1d"),

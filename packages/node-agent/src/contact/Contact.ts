@@ -15,7 +15,7 @@ export interface Contact {
   readonly name: string | undefined
   /** host:port */
   readonly address: string
-  /** Without a login. */
+  /** Without credentials. */
   readonly url: string
   /** Every address that was given, in the form of `url`. */
   readonly urls?: ReadonlyArray<string> | undefined
@@ -64,7 +64,7 @@ export const explainProblem = (contact: Contact, problem: EngineProblem): CliFai
     return refused(`TLS to ${engine} failed (${problem.detail}); check --tls-ca, --tls-cert and --tls-key`)
   return problem.kind === "ProtocolViolation"
     ? refused(
-        `${engine} gives an answer that Coterie cannot read (${problem.detail}); check that this is its port for clients: ${usualPorts([kind])}`
+        `${engine} sends a response that Coterie cannot read (${problem.detail}); check that this is its port for clients: ${usualPorts([kind])}`
       )
     : new CliFailure({
         code: exitCode.unreachable,
@@ -76,6 +76,6 @@ const loginAdvice = ({ access, kind: { address } }: Contact): string => {
   const rights = address.rights === undefined ? "" : `, and that the user has ${address.rights}`
   const hint = address.loginHint === undefined ? "" : `; ${address.loginHint}`
   return (access.password ?? access.token ?? access.credentials_file ?? access.system) === undefined
-    ? `requires a login; give --username and --password-file${hint}`
-    : `refuses the login; check the user name and the password${rights}${hint}`
+    ? `requires credentials; give --username and --password-file${hint}`
+    : `refuses the credentials; check the user name and the password${rights}${hint}`
 }

@@ -29,7 +29,9 @@ export const chooseLogin = Effect.fnUntraced(function* (
   const isToken = target.username !== undefined && "token" in kind.keys
   if (defaults?.login === undefined) return yield* given
   const { source, value } = defaults.login
-  const withheld = (why: string) => [`not using the login from ${source}, because ${target.address} ${why}`]
+  const withheld = (why: string) => [
+    `not using the credentials from ${source}, because ${target.address} ${why}`
+  ]
   if (!isSecure && isForTls(defaults))
     return { ...(yield* given), withheld: hasLogin(access) ? [] : withheld("does not offer TLS") }
   // A system account always demands its login.
@@ -43,7 +45,7 @@ export const chooseLogin = Effect.fnUntraced(function* (
   return {
     access: { ...Struct.omit(access, ["username"]), ...system },
     source: fromSystem,
-    withheld: isIdle ? withheld("did not demand one") : []
+    withheld: isIdle ? withheld("did not demand any") : []
   }
 })
 
@@ -93,7 +95,7 @@ const completeLogin = (
     : Effect.fail(
         new CliFailure({
           code: exitCode.usage,
-          detail: `the login from ${source} is not one user with a password; give --username and --password-file`
+          detail: `the credentials from ${source} are not one user with a password; give --username and --password-file`
         })
       )
 }

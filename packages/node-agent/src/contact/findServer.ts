@@ -53,8 +53,8 @@ const askEachKind = Effect.fnUntraced(function* (
         Effect.undefined,
       { concurrency: "unbounded" }
     )
-    const detail = sentences.find((sentence) => sentence !== undefined) ?? failure.detail
-    return yield* new CliFailure({ code: exitCode.unreachable, detail })
+    const detail = sentences.find((sentence) => sentence !== undefined)
+    return yield* detail === undefined ? failure : new CliFailure({ code: exitCode.unreachable, detail })
   }
   for (const kind of kinds)
     if (yield* kind.address.probe?.(engineAt(port, kind, isSecure), timeout) ?? Effect.succeed(false))

@@ -95,7 +95,7 @@ export const identify = Effect.fnUntraced(function* (
   for (const isSecure of [isTlsFirst, !isTlsFirst]) {
     const call = { timeout, request: question(), tls: isSecure ? tls : undefined }
     const first = yield* listen(target, call)
-    if (!first.isConnected) return yield* unreachable(explainNoConnection(target, kinds, first.error))
+    if (!first.isConnected) return yield* explainNoConnection(target, kinds, first.error)
     const distrust = isSecure ? explainTls(target, first.error) : undefined
     if (distrust !== undefined) return yield* refused(distrust)
     // A reverse proxy needs the host's name.
@@ -118,23 +118,30 @@ export const identify = Effect.fnUntraced(function* (
   return { kind: undefined, isSecure, hasHungUp, failure: explainUnknownServer(target, kinds, attempts) }
 })
 
-const unreachable = (detail: string) => new CliFailure({ code: exitCode.unreachable, detail })
+const unreachable = (problem: string, advice: string) =>
+  new CliFailure({ code: exitCode.unreachable, detail: `${problem}; ${advice}`, problem })
 const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })
 
 const explainNoConnection = (
   { address, host }: Target,
   kinds: ReadonlyArray<FindableKind>,
   code: string | undefined
-): string => {
+): CliFailure => {
   if (code === "ENOENT")
-    return `there is no Unix socket at ${address}; check the path, and that the server runs`
+    return unreachable(
+      `there is no Unix socket at ${address}`,
+      "check the path, and that the server is running"
+    )
   if (code === "EACCES" && isSocket({ address }))
-    return `this user may not open ${address}; run check as a user of the socket's group`
+    return unreachable(`this user may not open ${address}`, "run the command as a user of the socket's group")
   if (code === "ECONNREFUSED")
-    return `nothing listens at ${address}; if the server has stopped, read its log, and check another member; ${usualPorts(kinds)}`
+    return unreachable(
+      `nothing listens at ${address}`,
+      `if the server has stopped, read its log, and check another member; ${usualPorts(kinds)}`
+    )
   return code === "ENOTFOUND" || code === "EAI_AGAIN"
-    ? `the name ${host} cannot be resolved; check its spelling`
-    : `${address} cannot be reached (${code}); check the address and the firewall`
+    ? unreachable(`the name ${host} cannot be resolved`, "check its spelling")
+    : unreachable(`${address} cannot be reached (${code})`, "check the address and the firewall")
 }
 
 /** An alert is the server's word about our certificate; any other code is ours about the server's. */
@@ -150,7 +157,7 @@ export const explainTls = ({ address }: Pick<Target, "address">, code = ""): str
     return `the certificate of ${address} is for another host; use a name or address that it lists`
   if (code === "CERT_HAS_EXPIRED") return `the certificate of ${address} has expired, or its CA has; renew it`
   return /CERT|SIGNATURE/.test(code)
-    ? `the certificate of ${address} is not trusted (${code}); give its authority with --tls-ca`
+    ? `the certificate of ${address} is not trusted (${code}); give its CA with --tls-ca`
     : undefined
 }
 
@@ -176,11 +183,13 @@ const explainUnknownServer = (
     )
   if (attempts.some(isStalled))
     return unreachable(
-      `${address} accepts TLS but does not answer in time; it may be busy, as etcd is during a defragmentation; run check at another member, or raise --timeout`
+      `${address} accepts TLS but does not answer in time`,
+      "it may be busy, as etcd is during a defragmentation; try another member, or raise --timeout"
     )
   return attempts.every(isMute) && attempts.some(({ error }) => error === "ETIMEDOUT")
     ? unreachable(
-        `${address} accepts connections but does not answer; its process hangs, is out of file descriptors, is busy for longer than --timeout, or waits for a quorum, as etcd does after a start; read its log, and run check at another member; if none answers, check their peer ports and peer certificates`
+        `${address} accepts connections but does not answer`,
+        "its process hangs, is out of file descriptors, is busy for longer than --timeout, or waits for a quorum, as etcd does after a start; read its log, and try another member; if none answers, check their peer ports and peer certificates"
       )
     : refused(`${address} is not a client port of ${anyOf(kinds)}; ${usualPorts(kinds)}`)
 }

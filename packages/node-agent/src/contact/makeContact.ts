@@ -1,4 +1,4 @@
-/** From an address to an engine of a known kind, with the login and the TLS that it gets. */
+/** From an address to an engine of a known kind, with the credentials and the TLS settings that it gets. */
 import { listed } from "@coterie/election/rules"
 import { Effect, Result, Struct } from "effect"
 
@@ -33,7 +33,7 @@ export const makeContact = Effect.fnUntraced(function* (
   const proxy = `${address} is a proxy in front of several members of ${kind.title}`
   const remark =
     direct === contact
-      ? `${proxy}, so their answers may mix; run check where ${member.address} can be reached`
+      ? `${proxy}, so their answers may mix; run this command where ${member.address} can be reached`
       : `${proxy}; using ${member.address}`
   return { ...direct, remarks: [...direct.remarks, remark] } satisfies Contact
 })
@@ -46,7 +46,7 @@ const contactAt = Effect.fnUntraced(function* (
   const given = yield* readAccess(target, endpoints.flags)
   const server = yield* Effect.mapError(
     findWithAnyTls(endpoints, target, { access: given, timeout: limits.timeout }),
-    ({ code, detail }) => new CliFailure({ code, detail: detail + endpoints.unfindable })
+    ({ code, detail, problem }) => new CliFailure({ code, detail: detail + endpoints.unfindable, problem })
   )
   const wrong = whyUnfit(target, server, given)
   if (wrong !== undefined)
@@ -92,7 +92,7 @@ const withLogin = Effect.fnUntraced(function* (
   const login = yield* chooseLogin(contact, target, defaults)
   const taken = [
     ...(endpoints.source === undefined ? [] : [{ what: "the address", source: endpoints.source }]),
-    ...(login.source === undefined ? [] : [{ what: "the login", source: login.source }]),
+    ...(login.source === undefined ? [] : [{ what: "the credentials", source: login.source }]),
     ...(tls === undefined ? [] : [{ what: "TLS", source: tls.source }])
   ]
   const using = [...Map.groupBy(taken, ({ source }) => source)].map(
@@ -128,7 +128,7 @@ const findWithAnyTls = Effect.fnUntraced(function* (
   )
 })
 
-/** A login that was meant for TLS must never travel in plain text. */
+/** Credentials that were meant for TLS must never travel in plain text. */
 const whyUnfit = (
   { address, scheme }: Target,
   { isSecure, kind, unfit }: Server,

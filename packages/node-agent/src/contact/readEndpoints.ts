@@ -20,7 +20,7 @@ import {
   type Target,
   unfindable
 } from "./core/target.ts"
-import type { LoginFlags } from "./flags.ts"
+import type { AddressFlags, LoginFlags } from "./flags.ts"
 import { type Defaults, fromConfig, fromVariables, readConfigFile } from "./readDefaults.ts"
 
 /** The members to try, and how to log in. */
@@ -43,17 +43,17 @@ export const allKinds = (features: ReadonlyArray<Feature>): Readonly<Record<stri
 
 const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
 
-/** Each of the `addresses` may be a list with commas. Also gives the configuration, if `config` names one. */
+/** Each address may be a list with commas. Also gives the configuration, if `config` names one. */
 export const readEndpoints = Effect.fnUntraced(function* (
   features: ReadonlyArray<Feature>,
-  addresses: ReadonlyArray<string>,
-  flags: LoginFlags & { readonly config?: Option.Option<string> }
+  flags: Omit<AddressFlags, "endpoint" | "urls"> & Partial<AddressFlags>
 ) {
   const all = allKinds(features)
   const kinds = findableKinds(all)
-  const file = Option.getOrUndefined(flags.config ?? Option.none())
+  const file = Option.getOrUndefined(flags.config)
   const config = file === undefined ? undefined : yield* readConfigFile(features, file)
   const defaults = config === undefined ? fromVariables(kinds) : fromConfig(kinds, config, file ?? "")
+  const addresses = yield* givenAddresses(flags, defaults)
   const chosen = addresses.length > 0 ? undefined : yield* onlyWithAddresses(defaults, file)
   const source = chosen?.addresses?.source
   const [first, ...others] = yield* Effect.forEach(
@@ -66,9 +66,9 @@ export const readEndpoints = Effect.fnUntraced(function* (
     }
   )
   if (first === undefined) return yield* usage(noAddress)
-  // Not an error, and not the engine's authority either: a wrapper may pass the flag to every command.
+  // Not an error, and not the engine's CA either: a wrapper may pass the flag to every command.
   if (Option.isSome(yield* CaFile) && Option.isNone(flags.tlsCa))
-    yield* note("coterie: --ca-file applies only to agents; name the engine's authority with --tls-ca")
+    yield* note("coterie: --ca-file applies only to agents; name the engine's CA with --tls-ca")
   const shared = { kinds, unfindable: unfindable(all), source, flags }
   const endpoints: Endpoints =
     chosen === undefined
@@ -80,6 +80,18 @@ export const readEndpoints = Effect.fnUntraced(function* (
         }
   return { endpoints, config }
 })
+
+/** `--endpoint` counts only if nothing else gives an address, because a wrapper may pass an agent's to every command. */
+const givenAddresses = (
+  { addresses, endpoint = [], urls = [] }: Pick<AddressFlags, "addresses"> & Partial<AddressFlags>,
+  defaults: ReadonlyArray<Defaults>
+): Effect.Effect<ReadonlyArray<string>> => {
+  const given = [...urls, ...addresses]
+  if (endpoint.length === 0) return Effect.succeed(given)
+  return given.length === 0 && defaults.every((one) => one.addresses === undefined)
+    ? Effect.succeed(endpoint)
+    : Effect.as(note("coterie: ignoring --endpoint, which is for agents; --engine names the engine"), given)
+}
 
 const noAddress = "give the address of a member, such as 10.0.0.1:2379"
 

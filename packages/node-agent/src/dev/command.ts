@@ -2,6 +2,7 @@
 import { Effect } from "effect"
 import { Command } from "effect/cli"
 
+import { withHelp } from "../cli/help/withHelp.ts"
 import { devFlags } from "./flags.ts"
 
 /** How the demo starts its nodes: the same program, called with this subcommand. */
@@ -19,8 +20,13 @@ export const devCommand = Command.make("dev", devFlags, (flags) =>
     ({ runDev }) => runDev(flags)
   )
 ).pipe(
-  Command.withDescription(
-    "Run a demo with a web page: five agents on this machine move a badly placed leader"
-  ),
+  withHelp({
+    description: "Run a demo with a web UI: five agents on this machine move a badly placed leader",
+    uses: ["json"],
+    examples: {
+      "coterie dev": "Run the demo until Ctrl-C",
+      "coterie dev --once --latency a-b=80ms": "Add a slow link, and stop when the leader is well placed"
+    }
+  }),
   Command.withSubcommands([node])
 )

@@ -25,12 +25,12 @@ import { takeLooks } from "./takeLooks.ts"
 
 /** Finds the engine as `check` does, and takes the same reading. The session stays open until the scope closes, and remembers the members. */
 export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, flags: EngineFlags) {
-  if (flags.addresses.length === 0)
+  if (flags.addresses.length === 0 && !flags.noAgent)
     return yield* new CliFailure({
       code: exitCode.usage,
-      detail: "-c and the flags for the engine's credentials require --engine ADDRESS"
+      detail: "-c and the flags for the engine's credentials require --engine ADDRESS or --no-agent"
     })
-  const { endpoints } = yield* readEndpoints(features, flags.addresses, flags)
+  const { endpoints } = yield* readEndpoints(features, flags)
   const {
     contact,
     judgement,

@@ -2,7 +2,7 @@
 import type { EngineReading } from "@coterie/election"
 import { Duration, Effect, Fiber } from "effect"
 
-import { type CliFailure, exitCode } from "../cli/exit.ts"
+import type { CliFailure } from "../cli/exit.ts"
 import { type Contact, timeLeft } from "../contact/Contact.ts"
 import { makeContact } from "../contact/makeContact.ts"
 import type { Endpoints } from "../contact/readEndpoints.ts"
@@ -11,10 +11,8 @@ import { resolveNames } from "../runtime/engines/resolveHosts.ts"
 import { placesOf, unclaimed } from "./core/givenAddresses.ts"
 
 /** Another address has answered, so the advice on finding the engine, which follows the cause, does not apply. */
-const remedyFor = ({ code, detail }: CliFailure): string =>
-  code === exitCode.unreachable
-    ? `${detail.split("; ")[0]}; start that server, or correct or drop the address`
-    : detail
+const remedyFor = ({ detail, problem }: CliFailure): string =>
+  problem === undefined ? detail : `${problem}; start that server, or correct or drop the address`
 
 /**
  * Starts the probes, so that they run beside the reading. The returned function waits only for the addresses that belong to no member of that

@@ -4,12 +4,13 @@ import type { LocalityOptionsInput } from "@coterie/locality"
 import { makeMemoryNetwork } from "@coterie/membership/testing"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Console, Context, Effect, Exit, Layer, Metric, Random, References, Scope } from "effect"
-import { Command } from "effect/cli"
+import { CliConfig, Command } from "effect/cli"
 import { TestClock } from "effect/testing"
 
 import { AgentBlocks } from "../../src/AgentBlocks.ts"
 import { configFrom } from "../../src/AgentConfig.ts"
 import { ApiServer } from "../../src/api/ApiServer.ts"
+import { builtIns } from "../../src/cli/options.ts"
 import { StopSignal } from "../../src/cli/StopSignal.ts"
 import { type AgentParts, layerWithBlocks } from "../../src/compat/Agent.ts"
 import type { Runtime } from "../../src/Feature.ts"
@@ -156,7 +157,7 @@ export const runCommand = Effect.fnUntraced(function* (args: ReadonlyArray<strin
       error: (...words: ReadonlyArray<unknown>) => void err.push(words.join(" "))
     }),
     Effect.provideService(StopSignal, { claim: Effect.succeed(Effect.never), endWithin: () => Effect.void }),
-    Effect.provide(NodeServices.layer),
+    Effect.provide([NodeServices.layer, CliConfig.layer({ builtIns })]),
     Effect.exit
   )
   return { out: out.join("\n"), err: err.join("\n"), exit } satisfies Ran

@@ -15,7 +15,9 @@ const nats = "name: jobs, kind: nats, url: nats://127.0.0.1:4222"
 const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]>> = {
   "an unknown engine": [
     "backends: [{ name: a, kind: redis }]",
-    ['$:2:29  backends.0.kind: expected one of rqlite, etcd, nats, valkey, sentinel, got "redis"']
+    [
+      '$:2:29  backends.0.kind: expected one of rqlite, etcd, nats, valkey (also for Redis), sentinel (also for Redis), got "redis"'
+    ]
   ],
   "a reserve without its percent sign": [
     "rebalancer: { memoryReserve: 20 }",

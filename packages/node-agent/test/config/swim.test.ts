@@ -38,7 +38,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   "SWIM without voters": [
     "membership: { mode: swim, plaintext: true }",
     [
-      "$:1:1  election.voters: is required with SWIM: the ids of the nodes that vote, the same list on every node; or set election.strategy to lease or none"
+      "$:1:1  election.voters: is required with SWIM: the ids of the nodes that vote, the same list on every node; or set election.strategy to store or none"
     ]
   ],
   "more peers than vote": [

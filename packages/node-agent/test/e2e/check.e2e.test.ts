@@ -183,7 +183,9 @@ it.skipIf(lacks("nats"))(
               }),
             ({ stdout }) => stdout.startsWith("NATS at")
           )
-          expect(stderr).toContain(`not using the login from NATS_URL, because ${proxy} did not demand one`)
+          expect(stderr).toContain(
+            `not using the credentials from NATS_URL, because ${proxy} did not demand any`
+          )
           expect(sent).toContain("CONNECT")
           expect(sent + stderr).not.toContain("s3cr3t")
         })
@@ -207,12 +209,12 @@ it.skipIf(lacks("valkey"))(
             () => check([address, "--save", file], { REDISCLI_AUTH: "s3cr3t" }),
             ({ stdout }) => stdout.includes("SLOTS")
           )
-          expect(live.stderr).toContain("using the login from REDISCLI_AUTH")
+          expect(live.stderr).toContain("using the credentials from REDISCLI_AUTH")
           expect(await readFile(file, "utf8")).not.toContain("s3cr3t")
           expect(await check(["--from", file])).toMatchObject({ code: live.code, stdout: live.stdout })
           expect(await check([address], { REDISCLI_AUTH: "wrong" })).toMatchObject({
             code: 5,
-            stderr: expect.stringMatching(/refuses the login.*\n.*from REDISCLI_AUTH/)
+            stderr: expect.stringMatching(/refuses the credentials.*\n.*from REDISCLI_AUTH/)
           })
         })
       })

@@ -18,7 +18,7 @@ const calls: Readonly<Record<string, readonly [ReadonlyArray<string>, number, Re
   "help names defaults": [
     ["status", "--help"],
     0,
-    /--endpoint HOST:PORT .*default 127\.0\.0\.1:7480\)[\s\S]*--timeout DURATION .*\(default 10s\)/,
+    /--endpoint HOST:PORT [^]*default\s+127\.0\.0\.1:7480\)[^]*--timeout DURATION [^]*\(default\s+10s\)/,
     /^$/
   ],
   "no command is a wish for help": [[], 0, /Without an agent:/, /^$/],
@@ -98,6 +98,7 @@ const calls: Readonly<Record<string, readonly [ReadonlyArray<string>, number, Re
     /^$/,
     /add --engine/
   ],
+  "leader without agents names --engine": [["leader", ...nowhere], 3, /^$/, /add --engine.*--no-agent/],
   "shards speaks of processes, not agents": [
     ["shards", ...nowhere],
     3,
@@ -125,7 +126,7 @@ const calls: Readonly<Record<string, readonly [ReadonlyArray<string>, number, Re
   "a wrong command line ends a watch of the metrics": [
     ["check", "127.0.0.1:1", "--format", "prometheus", "--watch", "1s", "--json"],
     2,
-    /^$/,
+    /^\{"schema":"error\/v1","exitCode":2,/,
     /--format cannot be combined/
   ],
   "a configuration that is missing": [["config", "check", "-c", "/nowhere"], 9, /^$/, /no such file/]
@@ -231,6 +232,8 @@ describe("coterie", () => {
     const missing = await run(["leader", "nosuch"], environment)
     assert.strictEqual(missing.code, 1)
     assert.include(missing.stderr, "no such group")
+    for (const command of ["undrain", "history"])
+      assert.match((await run([command, "nosuch"], environment)).stderr, /not a member|no such group/)
     const stranger = await run(["members", "force-leave", "nx"], environment)
     assert.strictEqual(stranger.code, 5, stranger.stderr)
     const events = await run(["events", "--json"], environment)

@@ -42,7 +42,7 @@ const addressOf = ({ url }: { readonly url: string }) => url.replace(/^\w+:\/\//
 const check = (args: ReadonlyArray<string>, holds: (report: CheckReport) => boolean) =>
   eventually(async () => {
     const { code, stderr, stdout } = await run(["check", "--json", ...patient, ...args])
-    if (stdout === "") throw new Error(stderr)
+    if (stdout === "" || stdout.includes("error/v1")) throw new Error(stderr)
     return { code, stdout, ...(JSON.parse(stdout) as CheckReport) }
   }, holds)
 
@@ -150,11 +150,15 @@ it.skipIf(lacks("rqlite"))(
         const args = [`admin:s3cr3t@/#@${address}`, "--tls-ca", authority]
         yield* Effect.promise(async () => {
           await expectSentence([address], 5, "is not trusted")
-          await expectSentence([address, "--tls-ca", authority], 5, "requires a login")
+          await expectSentence([address, "--tls-ca", authority], 5, "requires credentials")
           expect((await run(["check", ...patient, address, "--ca-file", authority])).stderr).toMatch(
             /--ca-file applies only to agents.*is not trusted/s
           )
-          await expectSentence([`admin:s3cr3t@${address}`, "--tls-ca", authority], 5, "refuses the login")
+          await expectSentence(
+            [`admin:s3cr3t@${address}`, "--tls-ca", authority],
+            5,
+            "refuses the credentials"
+          )
           expect((await check(args, isWhole)).stdout).not.toContain("s3cr3t")
           const { agents, folder } = await initAndStart(args)
           await adviseThenAct(agents, args)
@@ -251,7 +255,7 @@ it.skipIf(lacks("nats"))("NATS, also without a quorum", long, (context) =>
       const { nodes, systemUser } = yield* startNatsCluster()
       const args = [addressOf(nodes[0])]
       yield* Effect.promise(async () => {
-        await expectSentence([`nats://nobody:s3cr3t@${args[0]}`], 5, "refuses the login")
+        await expectSentence([`nats://nobody:s3cr3t@${args[0]}`], 5, "refuses the credentials")
         await expectSentence(
           [`127.0.0.1:${nodes[0].ports["cluster"]}`],
           5,
@@ -336,7 +340,7 @@ it.skipIf(lacks("valkey"))(
             ...Array.from({ length: 2000 }, (_, index) => [`{${tag}}${index}`, "1"]).flat()
           )
         const { agents, folder } = yield* Effect.promise(async () => {
-          await expectSentence([`valkey://:no-s3cr3t@${address}`], 5, "refuses the login")
+          await expectSentence([`valkey://:no-s3cr3t@${address}`], 5, "refuses the credentials")
           const { plan, unmeasured } = await check(
             [`reader:s3cr3t@${address}`],
             (report) => report.plan !== undefined
@@ -518,7 +522,7 @@ it("a closed port, a server that hangs and a server of another kind get one sent
     expectSentence(
       [await listen(() => {}), "--timeout", "4s"],
       3,
-      "does not answer; its process hangs, is out of file descriptors, is busy for longer than --timeout, or waits for a quorum, as etcd does after a start; read its log, and run check at another member; if none answers, check their peer ports and peer certificates"
+      "does not answer; its process hangs, is out of file descriptors, is busy for longer than --timeout, or waits for a quorum, as etcd does after a start; read its log, and try another member; if none answers, check their peer ports and peer certificates"
     ),
     expectSentence(
       [await listen((socket) => socket.end("SSH-2.0-OpenSSH_9.2\r\n"))],

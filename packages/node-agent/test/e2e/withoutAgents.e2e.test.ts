@@ -22,6 +22,12 @@ it.live.skipIf(!requireEngine("etcd", "commands without agents").available)(
       const engine = ["--engine", first.url]
       assert.match(yield* coterie("ok-to-stop", third.id, "--wait=1m", ...engine), /^0 ok to stop/)
       assert.match(yield* coterie("ok-to-stop", first.id, second.id, ...engine), /^4 not ok to stop/)
+      assert.match(yield* coterie("ok-to-stop", hosts[0], ...engine), /^4 not ok to stop/)
+      assert.match(yield* coterie("leader", ...engine), /^0 group +default\nleader +\S/)
+      const withVariable = (...words) =>
+        Effect.promise(() => run(words, { ETCDCTL_ENDPOINTS: first.url, COTERIE_ENDPOINT: "127.0.0.1:1" }))
+      assert.strictEqual((yield* withVariable("ok-to-stop", third.id)).code, 3)
+      assert.strictEqual((yield* withVariable("ok-to-stop", third.id, "--no-agent")).code, 0)
       assert.match(yield* coterie("ok-to-stop", first.id, "--username", "root"), /^2 .*require --engine/)
       assert.match(
         yield* coterie("restart", ...engine, "--", "true", "{host}"),

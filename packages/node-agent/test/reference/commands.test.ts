@@ -1,67 +1,42 @@
 /** The commands, flags and exit codes of docs/reference/commands.md come from `--help`. */
 import { expect, it } from "@effect/vitest"
-import { Effect, Option } from "effect"
-import { CliConfig, CliOutput, type HelpDoc } from "effect/cli"
 
 import { exitMeanings } from "../../src/cli/exit.ts"
-import { builtIns } from "../../src/cli/options.ts"
+import type { Row } from "../../src/cli/help/core/layout.ts"
+import { helpPage } from "../../src/cli/help/helpPage.ts"
 import { coterie } from "../../src/main.ts"
-import { runCommand } from "../cli/localityFleet.ts"
 import { plain, referencePage, table, withGeneratedPart } from "./generatedPart.ts"
 
 const page = referencePage("commands.md")
 
-const helpOf = async (path: ReadonlyArray<string>): Promise<HelpDoc.HelpDoc> => {
-  const shown: Array<HelpDoc.HelpDoc> = []
-  const presenter = CliOutput.layerPresenter({
-    present: (event) => Effect.sync(() => void (event._tag === "Help" && shown.push(event.helpDoc)))
-  })
-  await Effect.runPromise(
-    Effect.provide(runCommand([...path, "--help"]), [presenter, CliConfig.layer({ builtIns })])
+const tableOf = (title: string, rows: ReadonlyArray<Row>) =>
+  table(
+    [title, "meaning"],
+    rows.map(([name, meaning]) => [`\`${name}\``, plain(meaning)])
   )
-  return shown[0]
-}
 
-const meaningOf = (description: Option.Option<string>) => plain(Option.getOrElse(description, () => ""))
-
-const flagRow = ({ aliases, description, name, type }: HelpDoc.FlagDoc) => [
-  `\`${[`--${name}`, ...aliases].join(", ")}${type === "boolean" ? "" : ` ${type}`}\``,
-  meaningOf(description)
-]
-
-/** The sections of these commands, each followed by those of its subcommands. */
-const sectionsOf = async (
-  parent: ReadonlyArray<string>,
-  commands: ReadonlyArray<HelpDoc.SubcommandDoc>
-): Promise<Array<string>> => {
-  const sections = commands.map(async ({ name }) => {
-    const path = [...parent, name]
-    const { args = [], description, flags, subcommands = [], usage } = await helpOf(path)
-    const rows = [
-      ...args.map((arg) => [`\`${arg.name}\``, meaningOf(arg.description)]),
-      ...flags.map(flagRow)
-    ]
-    const children = subcommands.flatMap((group) => group.commands)
-    return [
-      `### coterie ${path.join(" ")}`,
-      `\`${usage}\`: ${plain(description)}.`,
-      ...(rows.length > 0 ? [table(["argument", "meaning"], rows)] : []),
-      ...(await sectionsOf(path, children))
-    ]
-  })
-  return (await Promise.all(sections)).flat()
+/** The section of a command, followed by those of its subcommands. */
+const sectionsOf = (path: ReadonlyArray<string>): Array<string> => {
+  const { args, commands, description, examples, flags, usages } = helpPage(coterie, path)
+  const rows = [...args, ...flags]
+  const children = commands.flatMap((group) => group.rows.map(([name]) => [...path, name]))
+  const lines = examples
+    .filter(({ command }) => !children.some((child) => command.startsWith(child.join(" "))))
+    .map((example) => `# ${example.description}\n${example.command}`)
+  return [
+    `### ${path.join(" ")}`,
+    `\`${usages[0]}\`: ${plain(description)}.`,
+    ...(lines.length > 0 ? [["```sh", ...lines, "```"].join("\n")] : []),
+    ...(rows.length > 0 ? [tableOf("argument", rows)] : []),
+    ...children.flatMap(sectionsOf)
+  ]
 }
 
 it("--help lists every command under a task", () => {
-  const ungrouped = coterie.subcommands.filter(({ group }) => group === undefined)
-  expect(ungrouped.flatMap(({ commands }) => commands.map(({ name }) => name))).toEqual([])
+  expect(helpPage(coterie, ["coterie"]).commands.filter(({ task }) => task === undefined)).toEqual([])
 })
 
 it("the page of commands says what --help says", async () => {
-  const { globalFlags = [], subcommands = [] } = await helpOf([])
-  const tasks = subcommands.map(async ({ commands, group }) =>
-    [`## ${group}`].concat(await sectionsOf([], commands))
-  )
   const paragraphs = [
     "## Exit codes",
     table(
@@ -69,8 +44,12 @@ it("the page of commands says what --help says", async () => {
       exitMeanings.map(([code, meaning]) => [String(code), meaning])
     ),
     "## Flags of every command",
-    table(["flag", "meaning"], globalFlags.map(flagRow)),
-    ...(await Promise.all(tasks)).flat()
+    "Every command accepts these flags. Its `--help` lists those that it uses.",
+    // `drain` uses them all.
+    tableOf("flag", helpPage(coterie, ["coterie", "drain"]).commonFlags),
+    ...helpPage(coterie, ["coterie"]).commands.flatMap(({ rows, task }) =>
+      [`## ${task}`].concat(rows.flatMap(([name]) => sectionsOf(["coterie", name])))
+    )
   ]
   await expect(withGeneratedPart(page, paragraphs)).toMatchFileSnapshot(page)
 })

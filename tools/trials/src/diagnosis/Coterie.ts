@@ -137,7 +137,8 @@ export class Coterie {
       ...words,
       "--json"
     ])
-    return this.#read(stdout.startsWith("{") ? stdout : `exit code ${code}: ${stderr.trim()}`)
+    const isReport = stdout.startsWith("{") && !stdout.includes('"error/v1"')
+    return this.#read(isReport ? stdout : `exit code ${code}: ${stderr.trim()}`)
   }
 
   #read(text: string): Verdict {

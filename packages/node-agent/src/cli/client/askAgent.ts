@@ -5,6 +5,8 @@ import { HttpApi, HttpApiClient, type HttpApiGroup, HttpApiMiddleware } from "ef
 
 import { CliFailure, exitCode } from "../exit.ts"
 import { Endpoint, Timeout } from "../options.ts"
+import { note } from "../print/output.ts"
+import { printable } from "../print/table.ts"
 
 /** A client of one group of routes: to load and prepare all of them would take longer than the answer. */
 const clientOf = <Group extends HttpApiGroup.Constraint>(routes: Group) =>
@@ -33,7 +35,9 @@ const orWithoutAgents = (advice: string) =>
 export const orCheck = orWithoutAgents("run coterie check with the address of a member of the engine")
 
 /** For a command that takes `--engine`. */
-export const orEngine = orWithoutAgents("add --engine with the address of a member of the engine")
+export const orEngine = orWithoutAgents(
+  "add --engine with the address of a member, or --no-agent to use ETCDCTL_ENDPOINTS or NATS_URL"
+)
 
 /** Asks the agent at the endpoint and words what went wrong. Waits for `needs` at least, for answers that take their time. */
 export const ask = Effect.fnUntraced(function* <
@@ -64,6 +68,23 @@ export const ask = Effect.fnUntraced(function* <
     })
   )
 })
+
+/** Asks only to learn whether the agent knows a name, and prints its message if it does not. Returns whether it printed one, and never fails. */
+export const noteIfUnknown = <
+  Group extends HttpApiGroup.Constraint,
+  A,
+  E extends { readonly _tag: string; readonly message: string }
+>(
+  routes: Group,
+  question: (agent: Agent<Group>) => Effect.Effect<A, E>
+) =>
+  ask(routes, (agent) =>
+    Effect.matchEffect(question(agent), {
+      onSuccess: () => Effect.succeed(false),
+      onFailure: ({ _tag, message }) =>
+        _tag === "NotThere" ? Effect.as(note(`coterie: ${printable(message)}`), true) : Effect.succeed(false)
+    })
+  ).pipe(Effect.orElseSucceed(() => false))
 
 const decodeProblem = Schema.decodeUnknownOption(Schema.Struct({ detail: Schema.String }))
 

@@ -1,68 +1,16 @@
-/** The `coterie` process: arguments in, output and exit code out. */
+/** The `coterie` process: its signals, its output streams and its end. */
 import { fstatSync, writeFileSync } from "node:fs"
 
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { Cause, Console, Effect, Exit, Layer, Logger, Runtime } from "effect"
-import { CliConfig, CliError, CliOutput, Command } from "effect/cli"
+import { Effect, Exit, Layer, Logger, Stdio } from "effect"
 
-import { version } from "../../version.ts"
 import type { commandLine } from "../commandLine.ts"
-import { CliFailure, exitCode, exitCodesHelp } from "../exit.ts"
-import { builtIns } from "../options.ts"
+import { exitCode } from "../exit.ts"
+import { runCommandLine } from "../runCommandLine.ts"
 import { StopSignal } from "../StopSignal.ts"
 import { listenForSignals } from "./listenForSignals.ts"
 
-/** The password of a URL, in its credentials or as a parameter. */
-const passwordInUrl = /(?<=\/\/[^:/]*):.+@|password=[^&]+/gi
-
-/** Prints an error. It may quote an argument, such as a URL that was given in the wrong place. */
-const complain = (message: string): Effect.Effect<void> =>
-  Console.error(
-    process.argv
-      .flatMap((argument) => argument.match(passwordInUrl) ?? [])
-      .reduce(
-        (rest, found) => rest.replaceAll(found, found.startsWith(":") ? ":***@" : "password=***"),
-        message
-      )
-  )
-
-/** Help that was asked for is data; what explains a mistake is not. */
-const presenter: CliOutput.Presenter = {
-  present: Effect.fnUntraced(function* (event) {
-    if (event._tag !== "InvalidInvocation") {
-      yield* CliOutput.defaultPresenter.present(event)
-      if (event._tag === "Help" && event.commandPath.length === 1) yield* Console.log(`\n${exitCodesHelp}`)
-      return
-    }
-    const formatter = yield* CliOutput.Formatter
-    const command = event.commandPath.join(" ")
-    yield* complain(formatter.formatErrors(event.errors))
-    yield* Console.error(`\ncoterie: see ${command} --help`)
-  })
-}
-
-/** What a command's end means for the process; what went wrong is said once, here. */
-const exitCodeOf = <E>(exit: Exit.Exit<void, E>): Effect.Effect<number> => {
-  if (Exit.isSuccess(exit)) return Effect.succeed(exitCode.ok)
-  const { cause } = exit
-  if (Cause.hasInterruptsOnly(cause)) return Effect.succeed(exitCode.interrupted)
-  const error = Cause.squash(cause)
-  if (error instanceof CliError.ShowHelp)
-    return Effect.succeed(error.errors.length === 0 ? exitCode.ok : exitCode.usage)
-  // Such a command has said it all on the standard output.
-  if (error instanceof CliFailure && error.detail === "") return Effect.succeed(error.code)
-  if (Cause.hasDies(cause) || !(error instanceof Error))
-    return Effect.as(complain(`coterie: ${Cause.pretty(cause)}`), Runtime.getErrorExitCode(error))
-  // A configuration has a line for each problem: each begins like the others.
-  return Effect.as(complain(error.message.replace(/^/gm, "coterie: ")), Runtime.getErrorExitCode(error))
-}
-
-const surroundings = Layer.mergeAll(
-  NodeServices.layer,
-  Layer.succeed(Logger.LogToStderr, true),
-  CliOutput.layerPresenter(presenter),
-  CliConfig.layer({ builtIns })
-)
+const surroundings = Layer.merge(NodeServices.layer, Layer.succeed(Logger.LogToStderr, true))
 
 /** A pipe takes only so much at once, and `process.exit` would drop the rest. */
 const flushed = (stream: NodeJS.WriteStream): Effect.Effect<void> =>
@@ -102,9 +50,8 @@ export const runMain = (root: ReturnType<typeof commandLine>): void => {
   writeFilesWhole()
   process.stdout.on("error", (error: Error) => endProcess(code, error))
   const stopSignal = listenForSignals(() => fiber.interruptUnsafe())
-  const fiber = Command.run(root, { version }).pipe(
-    Effect.exit,
-    Effect.flatMap(exitCodeOf),
+  const fiber = Stdio.Stdio.use(({ args }) => args).pipe(
+    Effect.flatMap((args) => runCommandLine(root, args)),
     Effect.tap((result) => Effect.sync(() => (code = result))),
     Effect.tap(flushOutput),
     Effect.provide(Layer.merge(surroundings, Layer.succeed(StopSignal, stopSignal))),

@@ -9,6 +9,7 @@ import { Duration, type Schema } from "effect"
 import { formatDuration, issueAt } from "../configValues.ts"
 import { ownAddress } from "../ownAddress.ts"
 import type { RuntimeConfig } from "../runtimeConfig.ts"
+import { strategyName } from "../strategyNames.ts"
 import { addressProblems } from "./addressProblems.ts"
 import { swimProblems } from "./swimProblems.ts"
 
@@ -47,7 +48,10 @@ const voters: Rule = ({ election: { strategy, voters = [] }, membership, node })
   if (voters.length === 0) return []
   if (strategy === "none" || strategy === "lease")
     return [
-      issueAt(["election", "voters"], `is not used by strategy "${strategy}"; remove one of the two settings`)
+      issueAt(
+        ["election", "voters"],
+        `is not used by strategy "${strategyName(strategy)}"; remove one of the two settings`
+      )
     ]
   const isKnown = (id: string) => id === node.id || membership.peers.some((peer) => peer.id === id)
   return voters.flatMap((id, index) => {

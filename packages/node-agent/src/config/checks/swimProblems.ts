@@ -49,7 +49,7 @@ const voters = (config: RuntimeConfig): Problems => {
         {
           path: ["election", "voters"],
           issue:
-            "is required with SWIM: the ids of the nodes that vote, the same list on every node; or set election.strategy to lease or none"
+            "is required with SWIM: the ids of the nodes that vote, the same list on every node; or set election.strategy to store or none"
         }
       ]
     : []

@@ -4,14 +4,21 @@ import { Effect, Predicate, Schema } from "effect"
 import { identifier, listOf, once, required, withDefault } from "../configValues.ts"
 import { sectionBy } from "./sectionBy.ts"
 
-/** The keys of `backend` and `backends`, for engines with these keys by kind. */
+/** The keys of `backend` and `backends`, for engines with these keys and titles by kind. */
 export const backendKeys = <Cases extends Readonly<Record<string, Schema.Struct.Fields>>>(
   cases: Cases,
-  check: (engine: Engine) => ReadonlyArray<Schema.FilterIssue>
+  check: (engine: Engine) => ReadonlyArray<Schema.FilterIssue>,
+  titles: Readonly<Record<string, string | undefined>> = {}
 ) => {
+  // A kind such as "Valkey or Redis" is named after its first engine, so users of the second need a hint.
+  const label = (kind: string) => {
+    const [, other] = titles[kind]?.split(" or ") ?? []
+    return other === undefined ? kind : `${kind} (also for ${other})`
+  }
   const isValid = Schema.makeFilter((engine: unknown) => (isEngine(engine) ? check(engine) : []))
   const only = sectionBy({
     tag: "kind",
+    label,
     description: "Kind of the engine beside this agent.",
     shared: {},
     cases: { none: {}, ...cases },
@@ -20,6 +27,7 @@ export const backendKeys = <Cases extends Readonly<Record<string, Schema.Struct.
   })
   const named = sectionBy({
     tag: "kind",
+    label,
     description: "Kind of the engine. The entry takes the same keys as `backend`.",
     shared: {
       name: required(

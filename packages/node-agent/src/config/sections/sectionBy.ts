@@ -1,7 +1,7 @@
 /** Sections whose keys depend on one of them: those of an engine on its `kind`, those of membership on its `mode`. */
 import { Effect, Predicate, Schema, SchemaParser } from "effect"
 
-import { oneOf, section } from "../configValues.ts"
+import { section } from "../configValues.ts"
 
 type Fields = Schema.Struct.Fields
 type Cases = Readonly<Record<string, Fields>>
@@ -50,6 +50,8 @@ interface SectionBy<Tag extends string, Shared extends Fields, All extends Cases
   readonly untagged?: (written: unknown) => Untagged | undefined
   /** Says that the tag is required, and when. */
   readonly missing?: string
+  /** How the message about a wrong tag lists a case. Default: by its name. */
+  readonly label?: (name: string) => string
 }
 
 /**
@@ -65,6 +67,7 @@ export const sectionBy = <
 >({
   cases,
   description,
+  label = (name) => name,
   missing,
   shared,
   tag,
@@ -88,7 +91,9 @@ export const sectionBy = <
   })
   /** For a section with an invalid tag, whose other values cannot be checked. */
   const unknown: Fields = {
-    [tag]: oneOf(...names).pipe(Schema.annotateKey({ description, messageMissingKey })),
+    [tag]: Schema.Literals(names)
+      .annotate({ message: `expected one of ${names.map(label).join(", ")}` })
+      .pipe(Schema.annotateKey({ description, messageMissingKey })),
     ...shared,
     ...Object.fromEntries(keys.map((key) => [key, Schema.optionalKey(Schema.Unknown)]))
   }

@@ -3,8 +3,8 @@
  */
 import { Result, Schema, SchemaIssue } from "effect"
 
+import { nearestWord } from "../../core/nearestWord.ts"
 import { unknownKey } from "../configValues.ts"
-import { nearestKey } from "./schemaKeys.ts"
 import { type ConfigProblem, originOf, type Path, pathKey, type SourceTree } from "./SourceTree.ts"
 
 const formatIssue = SchemaIssue.makeFormatterStandardSchemaV1()
@@ -26,7 +26,7 @@ export const decodeConfig = <Config>(
           return [
             { origin: originOf(tree.origins, path), path, message: `${message}${got(tree, path, message)}` }
           ]
-        const meant = nearestKey(String(path.at(-1)), message.slice(unknownKey.length).split(", "))
+        const meant = nearestWord(String(path.at(-1)), message.slice(unknownKey.length).split(", "))
         // A key that is misspelt is not missing as well.
         if (meant !== undefined) seen.add(pathKey([...path.slice(0, -1), meant]))
         return [

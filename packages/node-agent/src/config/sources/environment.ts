@@ -7,7 +7,8 @@
  */
 import type { Schema } from "effect"
 
-import { keysAt, nearestKey, shapeAt } from "./schemaKeys.ts"
+import { nearestWord } from "../../core/nearestWord.ts"
+import { keysAt, shapeAt } from "./schemaKeys.ts"
 import { type ConfigProblem, type Origin, type Path, pathKey, type SourceTree } from "./SourceTree.ts"
 import { readYaml } from "./yamlDocument.ts"
 
@@ -56,7 +57,7 @@ const unknownKey = (schema: Schema.Top, path: Path, segment: string): string => 
   const known = keysAt(schema, path)
   const where = path.length === 0 ? "the configuration" : path.map(String).join(".")
   if (known.length === 0) return `names no key: ${where} has none`
-  const meant = nearestKey(normalise(segment), known)
+  const meant = nearestWord(normalise(segment), known)
   const help =
     meant === undefined
       ? `known there: ${known.join(", ")}`

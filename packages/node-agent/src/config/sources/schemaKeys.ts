@@ -53,28 +53,6 @@ export const shapeAt = (
   return "text"
 }
 
-/** The allowed key that the word most likely meant, when one is near: at most a third of its letters differ. */
-export const nearestKey = (word: string, keys: ReadonlyArray<string>): string | undefined => {
-  const near = keys
-    .map((key) => ({ key, distance: editDistance(word.toLowerCase(), key.toLowerCase()) }))
-    .filter(({ distance, key }) => distance <= Math.max(1, Math.floor(Math.max(key.length, word.length) / 3)))
-  return near.toSorted((a, b) => a.distance - b.distance)[0]?.key
-}
-
-/** Levenshtein's distance: least number of letters to insert, delete or replace. */
-const editDistance = (from: string, to: string): number => {
-  let row = Array.from({ length: to.length + 1 }, (_, column) => column)
-  for (let index = 0; index < from.length; index++) {
-    const next = [index + 1]
-    for (let column = 0; column < to.length; column++) {
-      const replaced = (row[column] ?? 0) + (from[index] === to[column] ? 0 : 1)
-      next.push(Math.min(replaced, (row[column + 1] ?? 0) + 1, (next[column] ?? 0) + 1))
-    }
-    row = next
-  }
-  return row[to.length] ?? 0
-}
-
 /** What the file at the path must hold; undefined unless the value is a `FilePath` or a `PemFile`. */
 export const fileContentAt = (schema: Schema.Top, path: Path): unknown =>
   schemaAt(schema, path)?.annotations?.["content"]

@@ -22,7 +22,7 @@ import type { ValkeyConfig } from "./config.ts"
 import { valkeyConnection } from "./connection.ts"
 import { ValkeyIntent } from "./RemovalIntent.ts"
 
-const unreadableRemedy = "coterie store shows the servers"
+const unreadableRemedy = "coterie engine shows the servers"
 
 /** Its connections close with the scope. */
 export const openRemoval = Effect.fnUntraced(function* (engine: ValkeyConfig, key: string) {

@@ -1,8 +1,10 @@
 import { Effect, Option } from "effect"
 import { Argument, Command } from "effect/cli"
 
+import { Values, withHelp } from "../../cli/help/withHelp.ts"
+import { directFlags } from "../../cli/options.ts"
 import type { Feature } from "../../Feature.ts"
-import { checkFlags } from "./flags.ts"
+import { checkFlags, findingCodes } from "./flags.ts"
 
 /** `coterie check` */
 export const checkCommand = (features: ReadonlyArray<Feature>) =>
@@ -12,13 +14,22 @@ export const checkCommand = (features: ReadonlyArray<Feature>) =>
       ({ runCheck }) => runCheck(features, flags)
     )
   ).pipe(
-    Command.withDescription(
-      "Show a cluster's health, with the cause and remedy of each problem; changes nothing"
-    )
+    withHelp({
+      description: "Show a cluster's health, with the cause and remedy of each problem; changes nothing",
+      uses: directFlags,
+      examples: {
+        "coterie check 10.0.0.1:2379": "Check a cluster through any of its members",
+        "coterie check https://10.0.0.1:2379 --tls-ca ca.pem --username root --password-file password":
+          "Connect with TLS and credentials",
+        "coterie check 10.0.0.1:2379 --without n2": "Ask whether n2 may stop now",
+        "coterie check /run/valkey/valkey.sock --watch 5s": "Watch Valkey or Redis through a Unix socket"
+      }
+    })
   )
 
 const code = Argument.String("code").pipe(
   Argument.withDescription("A finding's code, such as etcd.noSpace; or its prefix, such as etcd"),
+  Argument.annotate(Values, findingCodes),
   Argument.optional
 )
 
@@ -29,4 +40,13 @@ export const explainCommand = (features: ReadonlyArray<Feature>) =>
       Effect.promise(() => import("./explain/runExplain.ts")),
       ({ runExplain }) => runExplain(features, Option.getOrUndefined(code))
     )
-  ).pipe(Command.withDescription("Explain a finding and its remedy; without a code, list all codes"))
+  ).pipe(
+    withHelp({
+      description: "Explain a finding and its remedy; without a code, list all codes",
+      uses: ["json", "no-color"],
+      examples: {
+        "coterie explain group.noQuorum": "Explain one finding",
+        "coterie explain etcd": "List the codes for etcd"
+      }
+    })
+  )

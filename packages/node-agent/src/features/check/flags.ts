@@ -1,13 +1,18 @@
+import { Effect } from "effect"
 import { type Command, Flag } from "effect/cli"
 
+import { Values } from "../../cli/help/withHelp.ts"
 import { acceptUnchecked, verbose, watch } from "../../cli/runCommand.ts"
-import { configFlag, loginFlags, textFlag, urls } from "../../contact/flags.ts"
+import { addressFlags, textFlag } from "../../contact/flags.ts"
+
+/** The codes of all findings, for the completions. */
+export const findingCodes: Values["Service"] = async (features) => {
+  const { allRules } = await import("./explain/runExplain.ts")
+  return (await Effect.runPromise(allRules(features))).map(({ code }) => code)
+}
 
 /** The flags of `coterie check`. */
 export const checkFlags = {
-  urls,
-  config: configFlag,
-  ...loginFlags,
   without: Flag.String("without").pipe(
     Flag.withMetavar("NODE"),
     Flag.withDescription(
@@ -18,7 +23,7 @@ export const checkFlags = {
   acceptsUnchecked: acceptUnchecked,
   expect: Flag.Int("expect").pipe(
     Flag.withMetavar("N"),
-    Flag.withDescription("Report a problem if fewer members answer"),
+    Flag.withDescription("Report a problem if fewer members respond"),
     Flag.filter(
       (count) => count >= 1,
       (count) => `expected 1 or more, got ${count}`
@@ -28,6 +33,7 @@ export const checkFlags = {
   ignore: Flag.String("ignore").pipe(
     Flag.withMetavar("CODE"),
     Flag.withDescription("Mute the findings with this code; may be repeated"),
+    Flag.annotate(Values, findingCodes),
     Flag.atLeast(0)
   ),
   verbose,
@@ -38,8 +44,13 @@ export const checkFlags = {
     ),
     Flag.optional
   ),
-  save: textFlag("save", "FILE", "Also record the members' answers in this file, without passwords or data"),
-  from: textFlag("from", "FILE", "Diagnose a file that --save wrote, without using the network")
+  save: textFlag(
+    "save",
+    "FILE",
+    "Also record the members' responses in this file, without passwords or data"
+  ),
+  from: textFlag("from", "FILE", "Diagnose a file that --save wrote, without using the network"),
+  ...addressFlags
 }
 
 /** What `coterie check` is given. */

@@ -56,7 +56,7 @@ const prepare = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, f
     const checked = yield* checkFile(flags.from.value, kinds, { muted: flags.ignore, expected })
     return { target: checked.recording.url.replace(/^.*:\/\//, ""), check: finish(checked, flags) }
   }
-  const { config, endpoints } = yield* readEndpoints(features, flags.urls, flags)
+  const { config, endpoints } = yield* readEndpoints(features, flags)
   const muted = [...flags.ignore, ...(config?.diagnosis.ignore ?? [])]
   return {
     target: endpoints.targets[0].address,
@@ -70,8 +70,11 @@ const prepare = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, f
 type Prepared = Effect.Success<ReturnType<typeof prepare>>
 
 const conflictOf = (flags: CheckFlags, isJson: boolean): string | undefined => {
-  const { config, format, from, save, urls, watch, without } = flags
-  if (Option.isSome(from) && (urls.length > 0 || [config, save, watch].some((flag) => flag._tag === "Some")))
+  const { addresses, config, format, from, save, urls, watch, without } = flags
+  if (
+    Option.isSome(from) &&
+    (urls.length + addresses.length > 0 || [config, save, watch].some((flag) => flag._tag === "Some"))
+  )
     return "--from asks no engine, so it takes no address, -c, --save or --watch"
   return Option.isSome(format) && (isJson || without.length > 0)
     ? "--format cannot be combined with --json or --without"

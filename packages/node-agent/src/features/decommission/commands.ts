@@ -2,6 +2,8 @@
 import { Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { changeFlags } from "../../cli/options.ts"
 import { acceptUnchecked, asking } from "../../cli/runCommand.ts"
 
 const load = () => import("./cli/decommission.ts")
@@ -26,10 +28,10 @@ const shared = {
   dryRun: onOff("dry-run", "Only print the check and the steps; exit code 5 if something blocks them"),
   cancel: onOff("cancel", "Stop the operation, and undo what can be undone"),
   detach: onOff("detach", "Return as soon as the operation has begun"),
-  isDead: onOff("dead", "The node does not answer, and is gone for good"),
+  isDead: onOff("dead", "The node is unreachable, and is gone for good"),
   allowsFewer: onOff(
     "allow-fewer",
-    "Accept fewer than three voters or primaries, or fewer copies than wanted"
+    "Accept fewer than three voters or primaries, or fewer replicas than wanted"
   ),
   acceptsLoss: onOff(
     "accept-loss",
@@ -53,7 +55,16 @@ export const decommissionCommand = Command.make(
     asking(load, ({ listOperations, operate }) =>
       Option.isSome(node) ? operate(node.value, wanted) : listOperations(wanted)
     )
-).pipe(Command.withDescription("Take a node out of the cluster for good; without NODE, list the operations"))
+).pipe(
+  withHelp({
+    description: "Take a node out of the cluster for good; without NODE, list the operations",
+    uses: changeFlags,
+    examples: {
+      "coterie decommission n4 --dry-run": "Show the checks and the steps",
+      "coterie decommission n4": "Move its work away, and remove it"
+    }
+  })
+)
 
 /** `coterie replace` */
 export const replaceCommand = Command.make(
@@ -78,9 +89,24 @@ export const replaceCommand = Command.make(
   },
   ({ clientPort, host, name, old, peerPort, ...wanted }) =>
     asking(load, ({ replace }) => replace(old, { name, host, peerPort, clientPort }, wanted))
-).pipe(Command.withDescription("Replace a node with a new one, in every group of the engines"))
+).pipe(
+  withHelp({
+    description: "Replace a node with a new one, in every group of the engines",
+    uses: changeFlags,
+    examples: {
+      "coterie replace n3 --with n4 --host 10.0.0.4": "Replace a running node",
+      "coterie replace n3 --with n4 --host 10.0.0.4 --dead": "Replace a node that is gone for good"
+    }
+  })
+)
 
 /** `coterie recommission` */
 export const recommissionCommand = Command.make("recommission", { node: node("node") }, (wanted) =>
   asking(load, ({ recommission }) => recommission(wanted.node))
-).pipe(Command.withDescription("Let a decommissioned node take work again; adds no member to the engine"))
+).pipe(
+  withHelp({
+    description: "Let a decommissioned node take work again; adds no member to the engine",
+    uses: changeFlags,
+    examples: { "coterie recommission n4": "Let n4 take work again" }
+  })
+)

@@ -152,7 +152,7 @@ const afterCancel = (operation: Operation, { peers }: AgentList): ReadonlyArray<
   ...(operation.replacement === undefined
     ? []
     : [
-        `stop ${operation.replacement.name} if you have started it, unless coterie store lists it: a new member that votes stays until you decommission it`
+        `stop ${operation.replacement.name} if you have started it, unless coterie engine lists it: a new member that votes stays until you decommission it`
       ]),
   ...peers
     .filter(
@@ -163,7 +163,7 @@ const afterCancel = (operation: Operation, { peers }: AgentList): ReadonlyArray<
     )
     .map(({ id }) => `run coterie decommission ${id}, unless its agent is to stay: it has joined the others`),
   ...(changesMembers(operation)
-    ? ["check coterie store: data that has moved, and members that were removed, are not brought back"]
+    ? ["check coterie engine: data that has moved, and members that were removed, are not brought back"]
     : [])
 ]
 

@@ -145,7 +145,7 @@ export const agentsWith = (group: string, survey: Survey): ReadonlyArray<string>
 
 /** What to do about a group that no agent can read. */
 export const unreadableRemedy =
-  "if it has lost its quorum, start the voters that coterie store shows as unreachable: no member can be changed without one"
+  "if it has lost its quorum, start the voters that coterie engine shows as unreachable: no member can be changed without one"
 
 const anyOf = Effect.fnUntraced(function* <A>(
   group: string,

@@ -30,7 +30,7 @@ export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted, survey: 
   if (hasNothing && agent === undefined && earlier === undefined) {
     const known = fewOf(members.map(({ id }) => id).toSorted())
     return yield* new NotThere({
-      detail: `${node} is neither an agent (${known}) nor a member of an engine (coterie store lists them)`
+      detail: `${node} is neither an agent (${known}) nor a member of an engine (coterie engine lists them)`
     })
   }
   const answers = survey.has(node) || isOtherProcess(agent)
@@ -74,7 +74,7 @@ const misfits = ({ earlier, isDead, node, replacement, wholeShard }: Wanted, fou
     isUnknown &&
       isDead !== true && {
         problem: `the agent of ${node} does not answer, and no member of an engine has that name`,
-        remedy: "name the member as coterie store shows it, or add --dead to take out only the agent"
+        remedy: "name the member as coterie engine shows it, or add --dead to take out only the agent"
       }
   ].filter((blocker) => blocker !== false)
 }

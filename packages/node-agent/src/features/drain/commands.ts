@@ -1,6 +1,8 @@
 /** Commands that drain nodes, pause moves, and pin work. */
 import { Argument, Command, Flag } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { readFlags, changeFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
 
@@ -29,15 +31,26 @@ export const drainCommand = Command.make(
   },
   (wanted) => asking(steering, ({ drainNode }) => drainNode(wanted))
 ).pipe(
-  Command.withDescription(
-    "Move a node's leaders, slots and shards to other nodes; without NODE, list the drains"
-  )
+  withHelp({
+    description: "Move a node's leaders, slots and shards to other nodes; without NODE, list the drains",
+    uses: changeFlags,
+    examples: {
+      "coterie drain n2 --dry-run": "Show what would move",
+      'coterie drain n2 --wait --reason "kernel upgrade"': "Empty n2 before maintenance"
+    }
+  })
 )
 
 /** `coterie undrain` */
 export const undrainCommand = Command.make("undrain", { node }, (wanted) =>
   asking(steering, ({ undrainNode }) => undrainNode(wanted.node))
-).pipe(Command.withDescription("End a node's drain, so that it gets work again"))
+).pipe(
+  withHelp({
+    description: "End a node's drain, so that it gets work again",
+    uses: changeFlags,
+    examples: { "coterie undrain n2": "Let n2 take work after maintenance" }
+  })
+)
 
 const pauseDefault = "2h"
 
@@ -53,12 +66,24 @@ export const pauseCommand = Command.make(
     )
   },
   (wanted) => asking(steering, ({ pauseMoves }) => pauseMoves(wanted.for))
-).pipe(Command.withDescription("Pause automatic moves in the whole cluster"))
+).pipe(
+  withHelp({
+    description: "Pause automatic moves in the whole cluster",
+    uses: changeFlags,
+    examples: { 'coterie pause --for 30m --reason "load test"': "Stop automatic moves for half an hour" }
+  })
+)
 
 /** `coterie resume` */
 export const resumeCommand = Command.make("resume", {}, () =>
   asking(steering, ({ resumeMoves }) => resumeMoves)
-).pipe(Command.withDescription("End the pause"))
+).pipe(
+  withHelp({
+    description: "End the pause",
+    uses: changeFlags,
+    examples: { "coterie resume": "Allow automatic moves again" }
+  })
+)
 
 /** The node to which something is pinned. */
 export const memberArgument = Argument.String("node").pipe(
@@ -72,12 +97,18 @@ export const pinCommand = Command.make("pin", {}, () =>
     ({ showPins }) => showPins
   )
 ).pipe(
-  Command.withDescription(
-    "Keep a leader, a shard or a slot on a node; without a subcommand, show what is pinned"
-  )
+  withHelp({
+    description: "Keep a leader, a shard or a slot on a node; without a subcommand, show what is pinned",
+    uses: readFlags,
+    examples: { "coterie pin": "List the pins" }
+  })
 )
 
 /** `coterie unpin`. Features add the subcommands of both `pin` and `unpin`. */
 export const unpinCommand = Command.make("unpin").pipe(
-  Command.withDescription("Unpin a leader, a shard or a slot, so that it may move again")
+  withHelp({
+    description: "Unpin a leader, a shard or a slot, so that it may move again",
+    uses: [],
+    examples: {}
+  })
 )

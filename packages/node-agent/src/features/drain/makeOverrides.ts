@@ -67,7 +67,7 @@ const openDecisions = Effect.gen(function* () {
   const { election, note } = yield* AgentElection
   if (election === undefined || note === undefined)
     return Result.fail(
-      "this needs election.strategy: leased or lease, which can store drains, pins and pauses"
+      "this needs election.strategy: voters or store, which can store drains, pins and pauses"
     )
   if (!arePeersProven(config) && !isAlone(config))
     return Result.fail(

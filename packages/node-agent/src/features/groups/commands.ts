@@ -2,6 +2,8 @@ import { Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { readFlags, changeFlags } from "../../cli/options.ts"
 import { acceptUnchecked, asking, limitFlag, showing, watch } from "../../cli/runCommand.ts"
 import { engineFlags, wantsEngine } from "../../contact/flags.ts"
 import type { Feature } from "../../Feature.ts"
@@ -12,20 +14,38 @@ import { memberArgument } from "../drain/commands.ts"
 const queries = () => import("./cli/groups.ts")
 const storeModule = () => import("./cli/store.ts")
 
-/** `coterie store` */
-export const storeCommand = (kinds: Engines["Service"]) =>
-  Command.make("store", { watch }, ({ watch }) =>
+const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
+
+const listReplicas = (name: string, kinds: Engines["Service"]) =>
+  Command.make(name, { watch }, ({ watch }) =>
     showing(watch, storeModule, ({ showStore }) => showStore(kinds))
   ).pipe(
-    Command.withDescription(
-      "List the engine's replicas with their role, state and lag, or their slots and memory"
-    )
+    withHelp({
+      description: "List the engine's replicas with their role, state and lag, or their slots and memory",
+      uses: readFlags,
+      examples: {
+        "coterie engine": "List the members of the engine",
+        "coterie engine --watch": "Watch a replica catch up"
+      }
+    })
   )
+
+/** `coterie engine`, and the same under its earlier name. */
+export const engineCommands = (kinds: Engines["Service"]) => [
+  listReplicas("engine", kinds),
+  Command.unlisted(listReplicas("store", kinds))
+]
 
 /** `coterie groups` */
 export const groupsCommand = Command.make("groups", { watch }, ({ watch }) =>
   showing(watch, queries, ({ showGroups }) => showGroups)
-).pipe(Command.withDescription("List the engine's groups, their leaders, and why each leader is there"))
+).pipe(
+  withHelp({
+    description: "List the engine's groups, their leaders, and why each leader is there",
+    uses: readFlags,
+    examples: { "coterie groups": "Show who leads each group" }
+  })
+)
 
 /** `coterie history` */
 export const historyCommand = Command.make(
@@ -38,7 +58,16 @@ export const historyCommand = Command.make(
     limit: limitFlag("changes")
   },
   (wanted) => asking(storeModule, ({ showHistory }) => showHistory(wanted))
-).pipe(Command.withDescription("List the changes of leader, each with its cause and who requested it"))
+).pipe(
+  withHelp({
+    description: "List the changes of leader, each with its cause and who requested it",
+    uses: readFlags,
+    examples: {
+      "coterie history": "Show all recent changes",
+      "coterie history default -n 10": "Show the last ten changes of one group"
+    }
+  })
+)
 
 /** `coterie leader`, for a group too. */
 export const groupLeaderCommand = (features: ReadonlyArray<Feature>) =>
@@ -47,7 +76,7 @@ export const groupLeaderCommand = (features: ReadonlyArray<Feature>) =>
     {
       group: Argument.String("group").pipe(
         Argument.withDescription(
-          "A group of the engine, or a shard by one of its slots or servers; without it, the agents' own leader"
+          "A group of the engine, or a shard by one of its slots or servers; without it, the agents' own leader, or with --engine the engine's only group"
         ),
         Argument.optional
       ),
@@ -62,31 +91,40 @@ export const groupLeaderCommand = (features: ReadonlyArray<Feature>) =>
       engine: engineFlags
     },
     ({ acceptsUnchecked, engine, group, stay, transfer, wait }) => {
-      if (wantsEngine(engine))
-        return Option.isSome(group) && Option.isSome(transfer) && !stay
-          ? asking(
-              () => import("./cli/transferAtEngine.ts"),
-              ({ transferAtEngine }) =>
-                transferAtEngine(features, engine, {
-                  group: group.value,
-                  to: transfer.value,
-                  acceptsUnchecked
-                })
-            )
-          : new CliFailure({
-              code: exitCode.usage,
-              detail: "--engine requires GROUP --transfer NODE, and takes no --stay"
-            })
+      if (wantsEngine(engine)) {
+        if (stay) return usage("--stay needs agents, because they keep the pin")
+        if (wait && Option.isNone(transfer)) return usage("--wait requires --transfer NODE")
+        const wanted = { group: Option.getOrUndefined(group), acceptsUnchecked }
+        return asking(
+          () => import("./cli/transferAtEngine.ts"),
+          ({ showLeaderAtEngine, transferAtEngine }) =>
+            Option.isSome(transfer)
+              ? transferAtEngine(features, engine, { ...wanted, to: transfer.value })
+              : showLeaderAtEngine(features, engine, wanted.group)
+        )
+      }
       if (Option.isSome(group) && Option.isSome(transfer))
         return asking(
           () => import("./cli/transferGroup.ts"),
           ({ moveGroup }) => moveGroup({ group: group.value, to: transfer.value, stay, acceptsUnchecked })
         )
       return stay
-        ? new CliFailure({ code: exitCode.usage, detail: "--stay requires GROUP --transfer NODE" })
-        : runLeader({ transfer, wait }, group)
+        ? usage("--stay requires GROUP --transfer NODE")
+        : runLeader({ transfer, wait }, group, { hasEngineFlag: true })
     }
-  ).pipe(Command.withDescription("Show the leader of the agents or of a group, or transfer leadership"))
+  ).pipe(
+    withHelp({
+      description: "Show the leader of a group or of the agents, or transfer leadership",
+      uses: changeFlags,
+      examples: {
+        "coterie leader --engine 10.0.0.1:2379": "Show who leads etcd, without an agent",
+        "coterie leader --transfer n2 --engine 10.0.0.1:2379": "Make n2 its leader",
+        "coterie leader": "Show the agents' own leader",
+        "coterie leader stream/ORDERS --transfer n2 --stay":
+          "Through the agents, move a NATS stream's leader and pin it"
+      }
+    })
+  )
 
 const group = Argument.String("group").pipe(
   Argument.withDescription("A group of the engine, as coterie groups shows it")
@@ -102,9 +140,12 @@ export const pinGroupCommand = Command.make(
       ({ moveGroup }) => moveGroup({ group, to: node, stay: true, acceptsUnchecked })
     )
 ).pipe(
-  Command.withDescription(
-    "Transfer a group's leadership to the replica beside a node, and pin it there; the same as leader GROUP --transfer NODE --stay"
-  )
+  withHelp({
+    description:
+      "Transfer a group's leadership to the replica beside a node, and pin it there; the same as leader GROUP --transfer NODE --stay",
+    uses: changeFlags,
+    examples: { "coterie pin group default n2": "Keep the leader of etcd or rqlite on n2" }
+  })
 )
 
 /** `coterie unpin group` */
@@ -113,4 +154,10 @@ export const unpinGroupCommand = Command.make("group", { group }, ({ group }) =>
     () => import("./cli/transferGroup.ts"),
     ({ unpinGroup }) => unpinGroup(group)
   )
-).pipe(Command.withDescription("Unpin a group, so that its leader may move again"))
+).pipe(
+  withHelp({
+    description: "Unpin a group, so that its leader may move again",
+    uses: changeFlags,
+    examples: { "coterie unpin group default": "Unpin the leader of etcd or rqlite" }
+  })
+)

@@ -8,11 +8,11 @@ import { defineFeature } from "../../Feature.ts"
 import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
 import { engineKindsOf } from "../../runtime/engines/Engines.ts"
 import {
+  engineCommands,
   groupLeaderCommand,
   groupsCommand,
   historyCommand,
   pinGroupCommand,
-  storeCommand,
   unpinGroupCommand
 } from "./commands.ts"
 import { backendStatus } from "./status.ts"
@@ -23,12 +23,12 @@ export interface GroupsParts {
   readonly consensusGroups?: Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices>
 }
 
-/** The engines rqlite, etcd and NATS, and `coterie store`, `groups` and `history`. Needs `drain`; provides `Groups`. */
+/** The engines rqlite, etcd and NATS, and `coterie engine`, `groups` and `history`. Needs `drain`; provides `Groups`. */
 export const groups = defineFeature({
   name: "groups",
   engines: enginesWithGroups,
   commands: [groupsCommand, historyCommand],
-  commandsFor: (features) => [groupLeaderCommand(features), storeCommand(engineKindsOf(features))],
+  commandsFor: (features) => [groupLeaderCommand(features), ...engineCommands(engineKindsOf(features))],
   subcommands: { pin: [pinGroupCommand], unpin: [unpinGroupCommand] },
   status: [backendStatus],
   tables: async (features) => (await import("./tables.ts")).groupsTables(engineKindsOf(features)),

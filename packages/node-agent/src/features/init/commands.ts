@@ -1,6 +1,8 @@
 import { Effect } from "effect"
 import { Command } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { directFlags } from "../../cli/options.ts"
 import type { Feature } from "../../Feature.ts"
 import { initFlags, joinFlags } from "./flags.ts"
 
@@ -12,9 +14,15 @@ export const initCommand = (features: ReadonlyArray<Feature>) =>
       ({ runInit }) => runInit(features, flags)
     )
   ).pipe(
-    Command.withDescription(
-      "Write a configuration for each member of an engine, and a key file; overwrites nothing"
-    )
+    withHelp({
+      description: "Write an agent's configuration for each member of an engine; overwrites nothing",
+      uses: directFlags,
+      examples: {
+        "coterie init 10.0.0.1:2379": "Write the files for an etcd cluster",
+        "coterie init valkey://10.0.0.1:6379 --cluster cache --folder /etc/coterie":
+          "Choose the name and the directory"
+      }
+    })
   )
 
 /** `coterie join` */
@@ -24,4 +32,13 @@ export const joinCommand = (features: ReadonlyArray<Feature>) =>
       Effect.promise(() => import("./runJoin.ts")),
       ({ runJoin }) => runJoin(features, flags)
     )
-  ).pipe(Command.withDescription("Write the configuration of an agent that joins a running cluster"))
+  ).pipe(
+    withHelp({
+      description: "Write the configuration of an agent that joins a running cluster",
+      uses: ["json"],
+      examples: {
+        "coterie join n4 cluster=prod --peer n1=10.0.0.1:7481 --peer n4=10.0.0.4:7481":
+          "Write the file of agent n4; coterie replace prints the whole command for you"
+      }
+    })
+  )

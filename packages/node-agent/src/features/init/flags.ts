@@ -1,18 +1,17 @@
 import { Argument, type Command, Flag } from "effect/cli"
 
 import { identifier } from "../../config/configValues.ts"
-import { loginFlags, urls } from "../../contact/flags.ts"
+import { addressFlags } from "../../contact/flags.ts"
 
 const folder = Flag.String("folder").pipe(
-  Flag.withMetavar("FOLDER"),
-  Flag.withDescription("Where to write the files (default: the current folder)"),
+  Flag.withAlias("directory"),
+  Flag.withMetavar("DIRECTORY"),
+  Flag.withDescription("Where to write the files (default: the current directory)"),
   Flag.withDefault(".")
 )
 
 /** The flags of `coterie init`. */
 export const initFlags = {
-  urls,
-  ...loginFlags,
   folder,
   allowsReplace: Flag.Boolean("allow-replace").pipe(
     Flag.withDescription("Let the agents change the engine's members, as replace and decommission do"),
@@ -34,7 +33,8 @@ export const initFlags = {
       (port) => port >= 1 && port <= 64_000,
       (port) => `expected 1 to 64000, got ${port}`
     )
-  )
+  ),
+  ...addressFlags
 }
 
 /** What `coterie init` is given. */

@@ -50,7 +50,7 @@ const needsTcp = "agents reach an engine over TCP; give HOST:PORT in place of th
 /** Writes the files, and prints the next step. */
 export const runInit = Effect.fnUntraced(
   function* (features: ReadonlyArray<Feature>, flags: InitFlags) {
-    const { endpoints } = yield* readEndpoints(features, flags.urls, flags)
+    const { endpoints } = yield* readEndpoints(features, flags)
     if (endpoints.targets.some(isSocket))
       return yield* new CliFailure({ code: exitCode.usage, detail: needsTcp })
     const contact = yield* atAnyMember(endpoints, Effect.succeed)

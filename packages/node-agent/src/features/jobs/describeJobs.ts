@@ -18,8 +18,10 @@ const ago = (time: string, nowMillis: number): string => {
   return seconds < 0 ? `${length} in the future` : `${length} ago`
 }
 
-const wentWrong = ({ outcome }: ReportedJob): boolean =>
-  outcome === null || outcome === "failed" || outcome === "interrupted"
+const isUnreadable = ({ error, outcome }: ReportedJob): boolean => outcome === "unknown" && error !== null
+
+const wentWrong = (job: ReportedJob): boolean =>
+  job.outcome === null || job.outcome === "failed" || job.outcome === "interrupted" || isUnreadable(job)
 
 const outcomeOf = ({ error, outcome }: ReportedJob): string =>
   error === null ? (outcome ?? "no record") : `${outcome}: ${error}`
@@ -45,7 +47,9 @@ export const jobLines = (
     })
   )
 
-export const describeSuccess = ({ lastSuccess, lastTick, name }: ReportedJob, nowMillis: number): string => {
+export const describeSuccess = (job: ReportedJob, nowMillis: number): string => {
+  const { lastSuccess, lastTick, name } = job
+  if (isUnreadable(job)) return `the record of ${name} cannot be read`
   if (lastSuccess !== null) return `${name} last succeeded ${ago(lastSuccess, nowMillis)}`
   return lastTick === null ? `${name} has no record` : `${name} has no successful run on record`
 }
@@ -85,7 +89,7 @@ export const prometheusJobs = (
   const up = gauge(
     "up",
     "Whether the job's record could be read.",
-    names.map((name) => [{ name }, jobs !== undefined])
+    names.map((name) => [{ name }, jobs?.some((job) => job.name === name && !isUnreadable(job)) ?? false])
   )
   if (jobs === undefined) return up
   const byJob = (value: (job: ReportedJob) => Sample[1]) =>

@@ -23,18 +23,23 @@ export const showJobs = Effect.fnUntraced(function* (given: JobsFlags) {
       Result.match(read, { onSuccess: (jobs) => nagiosJobs(jobs, nowMillis), onFailure: nagiosFailure })
     )
   if (format === "prometheus") {
+    if (Result.isFailure(read) && isMistake(read.failure, flags, yield* Json)) return yield* read.failure
     // It succeeds whatever was read, so that `jobs ... > new && mv new old` does not keep the metrics of a healthy past.
     yield* Console.log(prometheusJobs(flags.names, Result.getOrUndefined(read)).join("\n"))
     return yield* Result.isFailure(read) ? note(`coterie: ${read.failure.detail}`) : Effect.void
   }
   const jobs = yield* Effect.fromResult(read)
   yield* printReport(JobsReport, { schema: "jobs/v1", jobs }, (paint) => jobLines(jobs, nowMillis, paint))
-  if (jobs.some(({ lastTick, name }) => lastTick === null && !name.includes(".")))
+  if (jobs.some(({ name, outcome }) => outcome === null && !name.includes(".")))
     yield* note("coterie: a job of openJobs is named APPLICATION.JOB")
   const overdue = jobs.filter(({ isOverdue }) => isOverdue === true)
   const detail = overdue.map((job) => describeSuccess(job, nowMillis)).join("; ")
   if (overdue.length > 0) return yield* new CliFailure({ code: exitCode.degraded, detail })
 })
+
+/** Whether the command line is wrong. A `--store-file` may go missing later, and the metrics must show that. */
+const isMistake = ({ code }: CliFailure, { store, storeFile }: JobsFlags, isJson: boolean): boolean =>
+  code === exitCode.usage && (isJson || Option.isNone(storeFile) || Option.isSome(store))
 
 const readJobs = Effect.fnUntraced(
   function* (flags: JobsFlags) {

@@ -2,6 +2,8 @@
 import { Effect, Schema } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { readFlags, changeFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 
 const keyringModule = () => import("./cli/keyring.ts")
@@ -23,13 +25,27 @@ const force = Flag.Boolean("force").pipe(
 
 /** `coterie keyring` */
 export const keyringCommand = Command.make("keyring").pipe(
-  Command.withDescription("List or rotate the members' keys: generate, install, use, remove"),
+  withHelp({
+    description: "List or rotate the members' keys: generate, install, use, remove",
+    uses: [],
+    examples: {}
+  }),
   Command.withSubcommands([
     Command.make("generate", {}, () =>
       Effect.flatMap(Effect.promise(keyringModule), ({ generateKey }) => generateKey)
-    ).pipe(Command.withDescription("Print a new key without contacting an agent")),
+    ).pipe(
+      withHelp({
+        description: "Print a new key without contacting an agent",
+        uses: ["json"],
+        examples: { "coterie keyring generate > new.key": "Create a key" }
+      })
+    ),
     Command.make("list", {}, () => asking(keyringModule, ({ listKeys }) => listKeys)).pipe(
-      Command.withDescription("Ids of the keys that the members hold, and which key they encrypt with")
+      withHelp({
+        description: "List the keys that the members hold, and which key they encrypt with",
+        uses: readFlags,
+        examples: { "coterie keyring list": "Show the ids of the keys" }
+      })
     ),
     Command.make(
       "install",
@@ -40,15 +56,29 @@ export const keyringCommand = Command.make("keyring").pipe(
       },
       ({ file }) => asking(keyringModule, ({ installKey }) => installKey(file))
     ).pipe(
-      Command.withDescription("Install a key on every member; exit code 6 if a live member did not get it")
+      withHelp({
+        description: "Install a key on every member; exit code 6 if a live member did not get it",
+        uses: changeFlags,
+        examples: { "coterie keyring install new.key": "Give a new key to every member" }
+      })
     ),
     Command.make("use", { keyId, force }, (wanted) =>
       asking(keyringModule, ({ useKey }) => useKey(wanted))
     ).pipe(
-      Command.withDescription("Make every member encrypt with a key; refused if a member lacks the key")
+      withHelp({
+        description: "Make every member encrypt with a key; refused if a member lacks the key",
+        uses: changeFlags,
+        examples: { "coterie keyring use 3f2a9c1e": "Encrypt with the new key" }
+      })
     ),
     Command.make("remove", { keyId, force }, (wanted) =>
       asking(keyringModule, ({ removeKey }) => removeKey(wanted))
-    ).pipe(Command.withDescription("Remove a key from every member; refused while a member encrypts with it"))
+    ).pipe(
+      withHelp({
+        description: "Remove a key from every member; refused while a member encrypts with it",
+        uses: changeFlags,
+        examples: { "coterie keyring remove 7b01d4aa": "Remove the old key" }
+      })
+    )
   ])
 )

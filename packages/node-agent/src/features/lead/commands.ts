@@ -1,6 +1,7 @@
 import { Effect } from "effect"
 import { Command } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
 import { keepDebuggerClosed } from "../../cli/process/keepDebuggerClosed.ts"
 import { keepMemorySmall } from "../../cli/process/keepMemorySmall.ts"
 import { leadFlags } from "./flags.ts"
@@ -16,4 +17,16 @@ const load = () => {
 /** `coterie lead` */
 export const leadCommand = Command.make("lead", leadFlags, (given) =>
   Effect.flatMap(Effect.promise(load), ({ runLead }) => runLead(given))
-).pipe(Command.withDescription("Run a command only while this process leads; needs a store, and no agent"))
+).pipe(
+  withHelp({
+    description: "Run a command only while this process leads; needs a store, and no agent",
+    usage: "[flags] [-- COMMAND...]",
+    uses: ["timeout"],
+    examples: {
+      "coterie lead --store redis://10.0.0.1:6379 --name worker -- node worker.js":
+        "Run one worker among several machines",
+      "coterie lead --store redis://10.0.0.1:6379 --name backup --period 1d -- ./backup.sh":
+        "In every machine's crontab: run the job once a day"
+    }
+  })
+)

@@ -17,7 +17,7 @@ export const leadFlags = {
   lease: text(
     "lease",
     "DURATION",
-    "How long the other processes wait before they replace a silent leader (default 10s; 15s with kubernetes:)"
+    "How long the other processes wait before they replace an unreachable leader (default 10s; 15s with kubernetes:)"
   ).pipe(Flag.withSchema(durationBetween("1s", "24h")), Flag.optional),
   handOver: text(
     "hand-over",

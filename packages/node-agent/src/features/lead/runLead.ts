@@ -4,10 +4,11 @@ import { electionAt } from "@coterie/election/lead/electionAt"
 import { refuseShards } from "@coterie/election/lead/holderAddress"
 import { makeTickLease, type TickLease } from "@coterie/election/runTick"
 import { OptionInvalid } from "@coterie/membership/options"
-import { Console, Deferred, Effect, flow, identity, Option, References, Schema, Stream } from "effect"
+import { Console, Deferred, Effect, flow, identity, Layer, Option, References, Schema, Stream } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { Timeout } from "../../cli/options.ts"
+import { plainLogger } from "../../cli/print/plainLogger.ts"
 import { type StopReason, StopSignal } from "../../cli/StopSignal.ts"
 import type { LeadFlags } from "./flags.ts"
 import { leadSettings } from "./leadSettings.ts"
@@ -57,7 +58,7 @@ export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
     return yield* Effect.raceFirst(work, refuseShards(election, settings.name))
   }).pipe(
     Effect.scoped,
-    Effect.provide(electionAt(settings, wrap)),
+    Effect.provide(Layer.provideMerge(electionAt(settings, wrap), plainLogger)),
     Effect.catchDefect((defect) => (isWrongOption(defect) ? Effect.fail(defect) : Effect.die(defect))),
     Effect.mapError((error) =>
       isWrongOption(error) ? new CliFailure({ code: exitCode.usage, detail: error.message }) : error

@@ -3,6 +3,7 @@ import { Redacted, Schema } from "effect"
 
 import { FilePath, optional, Secret } from "../../config/configValues.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
+import { strategyName } from "../../config/strategyNames.ts"
 
 /** An address is a secret only if it may hold a password. `lengthMin` makes `store_file` its twin, as for a plain `Secret`. */
 const Store = Schema.Union([
@@ -17,9 +18,9 @@ export const leaseSections = {
   election: {
     store: optional(
       Store,
-      "`lease`: the database that all agents reach: `etcd:http://10.0.0.1:2379` or `rqlite:http://10.0.0.1:4001`, further nodes after commas; `postgres://user:password@host/database`; `redis://10.0.0.1:6379`; or `sqlite:/path/lease.db` for agents of one machine. In a pod, `kubernetes:` uses a Lease; set `lease: 15s` with it. With a password, prefer `store_file`."
+      "With the strategy `store`: the database that all agents reach: `etcd:http://10.0.0.1:2379` or `rqlite:http://10.0.0.1:4001`, further nodes after commas; `postgres://user:password@host/database`; `redis://10.0.0.1:6379`; or `sqlite:/path/lease.db` for agents of one machine. In a pod, `kubernetes:` uses a Lease; set `lease: 15s` with it. With a password, prefer `store_file`."
     ),
-    store_file: optional(FilePath, "`lease`: file that holds the address of the store.")
+    store_file: optional(FilePath, "With the strategy `store`: file that holds the address of the store.")
   }
 }
 
@@ -36,8 +37,8 @@ export const storeProblem = ({ election }: LeaseConfig): string | undefined => {
   if (strategy !== "lease")
     return (store ?? file) === undefined
       ? undefined
-      : `is not used by strategy "${strategy}"; set election.strategy: lease, or drop it`
-  if (store === undefined) return file === undefined ? 'is required by strategy "lease"' : undefined
+      : `is not used by strategy "${strategyName(strategy)}"; set election.strategy: store, or drop it`
+  if (store === undefined) return file === undefined ? 'is required by strategy "store"' : undefined
   return file === undefined
     ? addressProblem(storeOf(election))
     : "cannot be combined with store_file; keep the file"

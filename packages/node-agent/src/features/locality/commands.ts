@@ -1,6 +1,8 @@
 /** Commands that explain where leaders sit, and where they would be better. */
 import { Argument, Command, Flag } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { readFlags } from "../../cli/options.ts"
 import { asking, limitFlag } from "../../cli/runCommand.ts"
 const localityQueries = () => import("./cli/queries.ts")
 
@@ -22,11 +24,24 @@ export const rttCommand = Command.make(
     )
   },
   (selection) => asking(localityQueries, ({ showRtt }) => showRtt(selection))
-).pipe(Command.withDescription("Show the round trips between all replicas, or those of one link"))
+).pipe(
+  withHelp({
+    description: "Show the round trips between all replicas, or those of one link",
+    uses: readFlags,
+    examples: {
+      "coterie rtt --matrix": "Show all round trips as a table",
+      "coterie rtt n1 n2": "Show one link"
+    }
+  })
+)
 
 /** `coterie locality` */
 export const localityCommand = Command.make("locality").pipe(
-  Command.withDescription("Show where leaders would go if nodes failed or links changed"),
+  withHelp({
+    description: "Show where leaders would go if nodes failed or links changed",
+    uses: [],
+    examples: {}
+  }),
   Command.withSubcommands([
     Command.make(
       "plan",
@@ -38,7 +53,15 @@ export const localityCommand = Command.make("locality").pipe(
         )
       },
       ({ assumptions }) => asking(localityQueries, ({ showPlan }) => showPlan(assumptions))
-    ).pipe(Command.withDescription("Leaders and costs of the groups, before and after the assumptions"))
+    ).pipe(
+      withHelp({
+        description: "Show the leaders and costs of the groups, before and after the assumptions",
+        uses: readFlags,
+        examples: {
+          'coterie locality plan --if "n3 down" --if "zone b +80ms"': "Assume a failed node and a slow zone"
+        }
+      })
+    )
   ])
 )
 
@@ -59,7 +82,16 @@ export const decisionsCommand = Command.make(
       () => import("./cli/decisions.ts"),
       ({ showDecisions }) => showDecisions(flags)
     )
-).pipe(Command.withDescription("List the latest decisions about leaders, newest last"))
+).pipe(
+  withHelp({
+    description: "List the latest decisions about leaders, newest last",
+    uses: readFlags,
+    examples: {
+      "coterie decisions -n 20": "Show the last 20 decisions",
+      "coterie decisions --follow": "Keep printing new ones"
+    }
+  })
+)
 
 /** `coterie why group` */
 export const whyGroupCommand = Command.make(
@@ -75,7 +107,10 @@ export const whyGroupCommand = Command.make(
       ({ whyGroup }) => whyGroup(group)
     )
 ).pipe(
-  Command.withDescription(
-    "Why a group's leader is where it is, what another voter would gain, and what blocks a move for how long"
-  )
+  withHelp({
+    description:
+      "Explain why a group's leader is where it is, what another voter would gain, and what blocks a move",
+    uses: readFlags,
+    examples: { "coterie why group default": "Explain the leader of etcd or rqlite" }
+  })
 )

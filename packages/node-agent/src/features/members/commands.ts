@@ -1,6 +1,8 @@
 /** Commands that show the members and what happened to them. */
 import { Argument, Command, Flag } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { readFlags, changeFlags } from "../../cli/options.ts"
 import { asking, showing, watch } from "../../cli/runCommand.ts"
 
 /** `coterie members` */
@@ -21,7 +23,11 @@ export const membersCommand = Command.make(
       ({ showMembers }) => showMembers(wide)
     )
 ).pipe(
-  Command.withDescription("List the members as one agent sees them; * marks that agent"),
+  withHelp({
+    description: "List the members as one agent sees them; * marks that agent",
+    uses: readFlags,
+    examples: { "coterie members --wide": "List the agents with their versions and round trips" }
+  }),
   Command.withSubcommands([
     Command.make(
       "force-leave",
@@ -36,9 +42,11 @@ export const membersCommand = Command.make(
           ({ forceLeave }) => forceLeave(node)
         )
     ).pipe(
-      Command.withDescription(
-        "With SWIM: permanently mark a dead member as left; exit code 5 if it is not dead"
-      )
+      withHelp({
+        description: "With SWIM: permanently mark a dead member as left; exit code 5 if it is not dead",
+        uses: changeFlags,
+        examples: { "coterie members force-leave n4": "Mark a dead agent as left" }
+      })
     )
   ])
 )

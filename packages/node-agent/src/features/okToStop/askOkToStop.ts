@@ -31,9 +31,6 @@ export const askOkToStop = Effect.fnUntraced(function* (
   selection: Selection,
   { engine, features, isVerbose, wait }: Asking
 ) {
-  const time = Option.isSome(wait) ? selection.nodes.find((node) => /^\d+(ms|s|m|h)$/.test(node)) : undefined
-  if (time !== undefined)
-    return yield* new CliFailure({ code: exitCode.usage, detail: `${time} is no node; write --wait=${time}` })
   const query = {
     node: selection.nodes,
     host: selection.hosts,

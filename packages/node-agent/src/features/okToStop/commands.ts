@@ -1,6 +1,8 @@
 /** The command that asks whether nodes may stop. */
 import { Argument, Command, Flag } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { readFlags } from "../../cli/options.ts"
 import { acceptUnchecked, asking, verbose } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
 import { engineFlags } from "../../contact/flags.ts"
@@ -19,27 +21,37 @@ export const okToStopCommand = (features: ReadonlyArray<Feature>) =>
     "ok-to-stop",
     {
       nodes: Argument.String("node").pipe(
-        Argument.withDescription("A member of the engine, as coterie store shows it, or the agent beside it"),
+        Argument.withDescription("A member of the engine, the agent beside it, a host or a zone"),
         Argument.atLeast(0)
       ),
       hosts: place("host"),
       zones: place("zone"),
-      engine: engineFlags,
       acceptsUnchecked: acceptUnchecked,
       verbose,
       wait: Flag.String("wait").pipe(
         Flag.withMetavar("DURATION"),
         Flag.withOptionalValue("10m"),
         Flag.withDescription(
-          "Ask again until the answer is yes, for at most 10m; --wait=30s sets another limit"
+          "Ask again until the answer is yes, for at most 10m; --wait 30s sets another limit"
         ),
         Flag.withSchema(durationBetween("1s", "1d")),
         Flag.optional
-      )
+      ),
+      engine: engineFlags
     },
     ({ engine, verbose, wait, ...selection }) =>
       asking(
         () => import("./askOkToStop.ts"),
         ({ askOkToStop }) => askOkToStop(selection, { features, engine, wait, isVerbose: verbose })
       )
-  ).pipe(Command.withDescription("Say whether these nodes may stop together: exit code 0 for yes, 4 for no"))
+  ).pipe(
+    withHelp({
+      description: "Say whether these nodes may stop together: exit code 0 for yes, 4 for no",
+      uses: readFlags,
+      examples: {
+        "coterie ok-to-stop n2 --engine 10.0.0.1:2379": "Ask the engine, without an agent",
+        "coterie ok-to-stop --zone eu-west-1a": "Ask the agent about a whole zone",
+        "coterie ok-to-stop n2 --wait 5m": "Wait until n2 may stop"
+      }
+    })
+  )

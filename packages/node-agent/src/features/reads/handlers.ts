@@ -55,7 +55,7 @@ const judgeReplica = Effect.fnUntraced(function* (
 ) {
   if (!isRoutable) {
     return yield* new NotThere({
-      detail: `the engine of ${group} sends a read to any replica, so no probe can bound its age; coterie store shows the ages`
+      detail: `the engine of ${group} sends a read to any replica, so no probe can bound its age; coterie engine shows the ages`
     })
   }
   const answers = Option.getOrElse(yield* Effect.timeoutOption(replica.refresh, refreshTimeout), () => false)

@@ -10,7 +10,7 @@ import { readsFindings } from "./problems.ts"
 import { shareAges } from "./shareAges.ts"
 import { trackGroups } from "./trackGroups.ts"
 
-/** Tracks the replicas, serves the probes, and adds the ages to `coterie store`. */
+/** Tracks the replicas, serves the probes, and adds the ages to `coterie engine`. */
 export const readsLayer = (config: ReadsConfig) =>
   Layer.effectDiscard(
     Effect.gen(function* () {

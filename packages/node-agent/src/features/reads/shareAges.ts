@@ -1,4 +1,4 @@
-/** The ages of all replicas, for `coterie store`. Ages travel between agents; times do not. */
+/** The ages of all replicas, for `coterie engine`. Ages travel between agents; times do not. */
 import { Membership, monotonicMillis, PeerCall } from "@coterie/membership"
 import { Duration, Effect, Schema } from "effect"
 

@@ -1,6 +1,8 @@
 /** The command that shows and carries out a plan. The features `rebalancer` and `slots` both have it. */
 import { Command, Flag } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { readFlags, changeFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 
 const rebalanceModule = () => import("./cli/rebalance.ts")
@@ -29,16 +31,24 @@ export const rebalanceCommand = Command.make(
   },
   ({ commands, ...wanted }) => asking(rebalanceModule, ({ showBalance }) => showBalance(wanted, commands))
 ).pipe(
-  Command.withDescription(
-    "Measure the load and print which slots or shards should move, and what that gains"
-  ),
+  withHelp({
+    description: "Measure the load and print which slots or shards should move, and what that gains",
+    uses: readFlags,
+    examples: {
+      "coterie rebalance": "Show the plan",
+      'coterie rebalance --if "add 2 nodes"': "Show what two more nodes would gain"
+    }
+  }),
   Command.withSubcommands([
     Command.make("apply", { allowsNoReplica }, (flags) =>
       asking(rebalanceModule, ({ applyBalance }) => applyBalance(flags.allowsNoReplica))
     ).pipe(
-      Command.withDescription(
-        "Carry out the plan; exit code 6 if a move fails. After Ctrl-C, run it again to continue"
-      )
+      withHelp({
+        description:
+          "Carry out the plan; exit code 6 if a move fails. After Ctrl-C, run it again to continue",
+        uses: changeFlags,
+        examples: { "coterie rebalance apply": "Move the slots or shards now" }
+      })
     )
   ])
 )

@@ -1,6 +1,8 @@
 /** The command that restarts nodes. */
 import { Argument, Command, Flag } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { changeFlags } from "../../cli/options.ts"
 import { acceptUnchecked, asking } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
 import { engineFlags } from "../../contact/flags.ts"
@@ -15,12 +17,12 @@ export const restartCommand = (features: ReadonlyArray<Feature>) =>
     "restart",
     {
       words: Argument.String("word").pipe(
+        Argument.withMetavar("NODE... -- COMMAND"),
         Argument.withDescription(
-          "NODE... -- COMMAND: the nodes to restart (default: all), and the command that restarts one node. The command runs on this machine, without a shell; {node}, {host}, {zone}, {port} and {agent} are filled in"
+          "The nodes to restart (default: all), and the command that restarts one node. The command runs on this machine, without a shell; {node}, {host}, {zone}, {port} and {agent} are filled in"
         ),
         Argument.atLeast(0)
       ),
-      engine: engineFlags,
       by: Flag.Literals("by", ["node", "host", "zone"]).pipe(
         Flag.withDescription(
           "What one run of your command stops; by default a node, but a whole host or zone if the command names only {host} or {zone}"
@@ -29,9 +31,9 @@ export const restartCommand = (features: ReadonlyArray<Feature>) =>
       ),
       allowsDowntime: onOff(
         "allow-downtime",
-        "Accept that data with a single copy is unavailable while its node restarts"
+        "Accept that data with a single replica is unavailable while its node restarts"
       ),
-      acceptsLoss: onOff("accept-loss", "Accept the loss of data whose only copy is in memory"),
+      acceptsLoss: onOff("accept-loss", "Accept the loss of data whose only replica is in memory"),
       acceptsUnchecked: acceptUnchecked,
       dryRun: onOff(
         "dry-run",
@@ -46,11 +48,25 @@ export const restartCommand = (features: ReadonlyArray<Feature>) =>
         Flag.withDescription("Maximum time for each step, such as the command or catching up (default 10m)"),
         Flag.withDefault("10m"),
         Flag.withSchema(durationBetween("1s", "1d"))
-      )
+      ),
+      engine: engineFlags
     },
     (wanted) =>
       asking(
         () => import("./cli/restart.ts"),
         ({ restart }) => restart(features, wanted)
       )
-  ).pipe(Command.withDescription("Restart the engine's nodes one at a time, with your command"))
+  ).pipe(
+    withHelp({
+      description: "Restart the engine's nodes one at a time, with your command",
+      usage: "[NODE...] [flags] -- COMMAND...",
+      uses: changeFlags,
+      examples: {
+        "coterie restart --engine 10.0.0.1:2379 -- ssh {host} sudo systemctl restart etcd":
+          "Restart every member, without agents",
+        "coterie restart --dry-run -- ssh {host} sudo systemctl restart etcd":
+          "Ask the agents, and only print the order and the commands",
+        "coterie restart n2 n3 -- docker restart {node}": "Restart two nodes"
+      }
+    })
+  )

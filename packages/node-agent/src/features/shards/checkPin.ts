@@ -17,7 +17,7 @@ export const mayPin = Effect.fnUntraced(function* (
 ) {
   if (shards === undefined)
     return yield* new NotThere({
-      detail: "this agent knows of no shards; they need election.strategy: leased or lease"
+      detail: "this agent knows of no shards; they need election.strategy: voters or store"
     })
   const found = yield* shards.list({ space, order: "number", from: shard, limit: 1 }).pipe(
     Effect.catchTags({

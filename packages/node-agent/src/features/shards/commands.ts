@@ -1,6 +1,8 @@
 /** Commands that show the shards of the user's own processes. */
 import { Argument, Command, Flag } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { readFlags, changeFlags } from "../../cli/options.ts"
 import { asking, showing, watch } from "../../cli/runCommand.ts"
 import { memberArgument } from "../drain/commands.ts"
 
@@ -22,7 +24,16 @@ export const shardsCommand = Command.make(
     watch
   },
   ({ hot, name, watch }) => showing(watch, shardsModule, ({ showShards }) => showShards(name, hot))
-).pipe(Command.withDescription("Show which process runs which shards, since when and why"))
+).pipe(
+  withHelp({
+    description: "Show which process runs which shards, since when and why",
+    uses: readFlags,
+    examples: {
+      "coterie shards": "Show the processes and their shards",
+      "coterie shards rooms --hot": "Show the busiest shards of rooms"
+    }
+  })
+)
 
 /** Names one shard. */
 const oneShard = {
@@ -43,9 +54,11 @@ const oneShard = {
 export const shardCommand = Command.make("shard", oneShard, (wanted) =>
   asking(shardsModule, ({ showShard }) => showShard(wanted))
 ).pipe(
-  Command.withDescription(
-    "Show which process owns a key's shard, since when and why, and where the shard goes next"
-  )
+  withHelp({
+    description: "Show which process owns a key's shard, why, and where the shard goes next",
+    uses: readFlags,
+    examples: { "coterie shard room-17": "Find the owner of a key" }
+  })
 )
 
 /** `coterie pin shard` */
@@ -57,7 +70,13 @@ export const pinShardCommand = Command.make(
       () => import("./cli/pins.ts"),
       ({ pinShard }) => pinShard(wanted, node)
     )
-).pipe(Command.withDescription("Move the shard of a key to a node, and pin it there"))
+).pipe(
+  withHelp({
+    description: "Move the shard of a key to a node, and pin it there",
+    uses: changeFlags,
+    examples: { "coterie pin shard room-17 n2": "Keep a key's shard on n2" }
+  })
+)
 
 /** `coterie unpin shard` */
 export const unpinShardCommand = Command.make("shard", oneShard, (wanted) =>
@@ -65,4 +84,10 @@ export const unpinShardCommand = Command.make("shard", oneShard, (wanted) =>
     () => import("./cli/pins.ts"),
     ({ unpinShard }) => unpinShard(wanted)
   )
-).pipe(Command.withDescription("Unpin the shard of a key, so that it may move again"))
+).pipe(
+  withHelp({
+    description: "Unpin the shard of a key, so that it may move again",
+    uses: changeFlags,
+    examples: { "coterie unpin shard room-17": "Unpin a key's shard" }
+  })
+)

@@ -64,7 +64,7 @@ const openDirectory = Effect.fnUntraced(function* (config: RuntimeConfig) {
 const absent = Effect.fail(
   new DirectoryUnavailable({
     detail:
-      "the agents coordinate shards only with an election that gives fencing tokens; set election.strategy to leased or lease"
+      "the agents coordinate shards only with an election that gives fencing tokens; set election.strategy to voters or store"
   })
 )
 

@@ -1,6 +1,8 @@
 /** Commands about the slots of a Valkey Cluster. */
 import { Argument, Command, Flag } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { readFlags, changeFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 
 /** Names one slot of a Valkey Cluster. */
@@ -27,7 +29,11 @@ export const whySlotCommand = Command.make("shard", oneSlot, (wanted) =>
     ({ whySlot }) => whySlot(wanted)
   )
 ).pipe(
-  Command.withDescription("Why a slot, or the slot of a key, is where it is, and where else it could be")
+  withHelp({
+    description: "Explain why a slot, or the slot of a key, is where it is, and where else it could be",
+    uses: readFlags,
+    examples: { "coterie why shard '{user:17}:cart'": "Explain the place of a key's slot" }
+  })
 )
 
 /** `coterie why node` */
@@ -43,7 +49,13 @@ export const whyNodeCommand = Command.make(
       () => import("../rebalancer/cli/rebalance.ts"),
       ({ whyPlaced }) => whyPlaced({ node })
     )
-).pipe(Command.withDescription("Why a primary has its present load, and what would reduce it"))
+).pipe(
+  withHelp({
+    description: "Explain why a primary has its present load, and what would reduce it",
+    uses: readFlags,
+    examples: { "coterie why node 10.0.0.1:6379": "Explain a primary's load" }
+  })
+)
 
 /** `coterie pin slot` */
 export const pinSlotCommand = Command.make("slot", { ...oneSlot, node: server }, ({ node, ...wanted }) =>
@@ -51,7 +63,13 @@ export const pinSlotCommand = Command.make("slot", { ...oneSlot, node: server },
     () => import("./cli/slots.ts"),
     ({ pinSlot }) => pinSlot(wanted, node)
   )
-).pipe(Command.withDescription("Keep a slot of the Valkey Cluster on a node's shard, even across failovers"))
+).pipe(
+  withHelp({
+    description: "Keep a slot of the Valkey Cluster on a node's shard, even across failovers",
+    uses: changeFlags,
+    examples: { "coterie pin slot 866 10.0.0.1:6379": "Keep slot 866 on that server's shard" }
+  })
+)
 
 /** `coterie unpin slot` */
 export const unpinSlotCommand = Command.make("slot", oneSlot, (wanted) =>
@@ -59,4 +77,10 @@ export const unpinSlotCommand = Command.make("slot", oneSlot, (wanted) =>
     () => import("./cli/slots.ts"),
     ({ unpinSlot }) => unpinSlot(wanted)
   )
-).pipe(Command.withDescription("Let a slot move again"))
+).pipe(
+  withHelp({
+    description: "Let a slot move again",
+    uses: changeFlags,
+    examples: { "coterie unpin slot 866": "Unpin slot 866" }
+  })
+)

@@ -129,7 +129,7 @@ const registerWorkloads = Effect.gen(function* () {
     drainedAs: (node, decided) => provide(drainedAs(decided, node)),
     undrainNotes: (node, decided) => provide(undrainOutlook(decided, node)),
     otherNodes: {
-      hint: "coterie store lists the addresses of the servers",
+      hint: "coterie engine lists the addresses of the servers",
       has: (name) => provide(isServer(name))
     }
   })

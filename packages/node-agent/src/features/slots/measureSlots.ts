@@ -1,4 +1,4 @@
-/** What `coterie store` and `coterie rebalance` would say about a Valkey Cluster, for `coterie check`. It only reads. */
+/** What `coterie engine` and `coterie rebalance` would say about a Valkey Cluster, for `coterie check`. It only reads. */
 import { fewOf, plural } from "@coterie/election/rules"
 import { makeSteadyPlanner, Placement, planShards } from "@coterie/rebalancer"
 import { type ClusterSurvey, SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"

@@ -1,6 +1,8 @@
 /** The command of the SQL console. */
 import { Argument, Command, Flag } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { changeFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 import { durationBetween, HostPort } from "../../config/configValues.ts"
 import type { Feature } from "../../Feature.ts"
@@ -15,7 +17,7 @@ export const sqlCommand = (features: ReadonlyArray<Feature>) =>
     {
       file: Argument.String("file").pipe(
         Argument.withDescription(
-          "Run the statements of this file; without it, those of the prompt or the standard input"
+          "Run the statements of this file; without it, read them from the prompt or the standard input"
         ),
         Argument.optional
       ),
@@ -51,4 +53,14 @@ export const sqlCommand = (features: ReadonlyArray<Feature>) =>
         () => import("./runConsole.ts"),
         ({ runConsole }) => runConsole(features, wanted)
       )
-  ).pipe(Command.withDescription("Query the cluster in SQL, and make several changes together or not at all"))
+  ).pipe(
+    withHelp({
+      description: "Query the cluster in SQL, or make several changes in one transaction",
+      uses: changeFlags,
+      examples: {
+        "coterie sql": "Open a prompt",
+        'coterie sql -c "SELECT * FROM members"': "Run one query",
+        "coterie sql --listen": "Serve psql and drivers"
+      }
+    })
+  )

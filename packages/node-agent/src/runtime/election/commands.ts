@@ -3,6 +3,8 @@ import { Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { readFlags, changeFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 
 /** The flags of `coterie leader`. */
@@ -24,28 +26,44 @@ export const leaderFlags = {
 /** Shows who leads the agents or the group, or transfers the agents' leadership. */
 export const runLeader = (
   { transfer, wait }: Command.Command.Config.Infer<typeof leaderFlags>,
-  group: Option.Option<string>
+  group: Option.Option<string>,
+  { hasEngineFlag = false } = {}
 ) => {
   if (Option.isSome(transfer))
     return asking(
       () => import("./transferLeader.ts"),
-      ({ moveLeader }) => moveLeader(transfer.value, wait)
+      ({ moveLeader }) => moveLeader(transfer.value, wait, hasEngineFlag)
     )
   return wait
     ? Effect.fail(new CliFailure({ code: exitCode.usage, detail: "--wait requires --transfer NODE" }))
     : asking(
         () => import("./showLeader.ts"),
-        ({ showLeader }) => showLeader(group)
+        ({ showLeader }) => showLeader(group, hasEngineFlag)
       )
 }
 
 /** `coterie leader` */
 export const leaderCommand = Command.make("leader", leaderFlags, (flags) =>
   runLeader(flags, Option.none())
-).pipe(Command.withDescription("Show the agents' leader, or transfer leadership"))
+).pipe(
+  withHelp({
+    description: "Show the agents' leader, or transfer leadership",
+    uses: changeFlags,
+    examples: {
+      "coterie leader": "Show the leader",
+      "coterie leader --transfer n2 --wait": "Make n2 the leader"
+    }
+  })
+)
 
 /** `coterie why`, to which features add subcommands. */
-export const whyCommand = Command.make("why").pipe(Command.withDescription("Explain what the agents decided"))
+export const whyCommand = Command.make("why").pipe(
+  withHelp({
+    description: "Explain what the agents decided",
+    uses: [],
+    examples: {}
+  })
+)
 
 /** `coterie why leader` */
 export const whyLeaderCommand = Command.make("leader", {}, () =>
@@ -54,7 +72,10 @@ export const whyLeaderCommand = Command.make("leader", {}, () =>
     ({ whyLeader }) => whyLeader
   )
 ).pipe(
-  Command.withDescription(
-    "Why the agents' leader leads, whose votes it has, and why the other nodes do not lead"
-  )
+  withHelp({
+    description:
+      "Explain why the agents' leader leads, whose votes it has, and why the other nodes do not lead",
+    uses: readFlags,
+    examples: { "coterie why leader": "Explain the agents' election" }
+  })
 )

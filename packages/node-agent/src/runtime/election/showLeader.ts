@@ -1,7 +1,7 @@
 /** `coterie why`: commands that explain. */
 import { Effect, Option } from "effect"
 
-import { ask, orCheck } from "../../cli/client/askAgent.ts"
+import { ask, orCheck, orEngine } from "../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { printReport } from "../../cli/print/output.ts"
 import { LeaderApi, LeadershipGroup } from "./api.ts"
@@ -14,9 +14,11 @@ export const whyLeader = Effect.gen(function* () {
 })
 
 /** `coterie leader`: fails with exit code 3 when there is no leader. */
-export const showLeader = Effect.fnUntraced(function* (group: Option.Option<string>) {
+export const showLeader = Effect.fnUntraced(function* (group: Option.Option<string>, hasEngineFlag: boolean) {
   const query = Option.isSome(group) ? { group: group.value } : {}
-  const leader = yield* ask(LeaderApi, (agent) => agent.state.leader({ query })).pipe(orCheck)
+  const leader = yield* ask(LeaderApi, (agent) => agent.state.leader({ query })).pipe(
+    hasEngineFlag ? orEngine : orCheck
+  )
   yield* printReport(LeaderReport, leader, () => describeLeader(leader))
   if (leader.leader === undefined)
     return yield* new CliFailure({

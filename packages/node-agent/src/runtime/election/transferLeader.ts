@@ -1,7 +1,7 @@
 /** `coterie leader --transfer`: has leadership handed over, and says how that ended. */
 import { Duration, Effect, Schedule } from "effect"
 
-import { ask } from "../../cli/client/askAgent.ts"
+import { ask, orEngine } from "../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { Timeout } from "../../cli/options.ts"
 import { printReport } from "../../cli/print/output.ts"
@@ -13,10 +13,9 @@ import { LeaderReport, TransferReport } from "./responses.ts"
 const pollInterval = Duration.millis(50)
 
 /** Transfers the agents' leadership; with `wait`, returns when the next leader is seen. */
-export const moveLeader = Effect.fnUntraced(function* (to: string, wait: boolean) {
-  const handOver = yield* ask(LeadershipGroup, (agent) =>
-    agent.leadership.transferLeader({ payload: { to } })
-  )
+export const moveLeader = Effect.fnUntraced(function* (to: string, wait: boolean, hasEngineFlag: boolean) {
+  const request = ask(LeadershipGroup, (agent) => agent.leadership.transferLeader({ payload: { to } }))
+  const handOver = yield* hasEngineFlag ? orEngine(request) : request
   if (!wait) return yield* printReport(TransferReport, handOver, () => describeTransfer(handOver))
   const successor = yield* awaitSuccessor(handOver)
   yield* printReport(LeaderReport, successor, () => describeLeader(successor))

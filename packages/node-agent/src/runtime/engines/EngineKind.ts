@@ -16,7 +16,7 @@ export interface OpenOptions {
   readonly lookTimeout?: Duration.Duration | undefined
 }
 
-/** An engine's own field of `/v1/store`, which `coterie store` prints in place of the list of members. */
+/** An engine's own field of `/v1/store`, which `coterie engine` prints in place of the list of members. */
 export interface StoreField<S extends Schema.Codec<unknown, unknown> = Schema.Codec<unknown, unknown>> {
   readonly name: string
   readonly schema: S

@@ -1,6 +1,8 @@
 /** The command that shows events. */
 import { Command, Flag } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { readFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
 import type { Feature } from "../../Feature.ts"
@@ -29,5 +31,12 @@ export const eventsCommand = (features: ReadonlyArray<Feature>) =>
         ({ showEvents }) => showEvents(features, wanted)
       )
   ).pipe(
-    Command.withDescription("Show what happened to members and leaders; with --json, one object per line")
+    withHelp({
+      description: "Show what happened to members and leaders; with --json, one object per line",
+      uses: readFlags,
+      examples: {
+        "coterie events --since 2h": "Show the last two hours",
+        "coterie events --follow --json": "Stream events to a script"
+      }
+    })
   )

@@ -1,5 +1,7 @@
 import { Command } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { changeFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 
 /** `coterie reload` */
@@ -8,4 +10,10 @@ export const reloadCommand = Command.make("reload", {}, () =>
     () => import("./askToReload.ts"),
     ({ askToReload }) => askToReload
   )
-).pipe(Command.withDescription("Make one agent read its configuration again; it applies all changes or none"))
+).pipe(
+  withHelp({
+    description: "Make one agent read its configuration again; it applies all changes or none",
+    uses: changeFlags,
+    examples: { "coterie reload": "Reload the agent on this machine" }
+  })
+)

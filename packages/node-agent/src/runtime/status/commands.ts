@@ -1,6 +1,8 @@
 /** The command that shows the status. */
 import { Command, Flag } from "effect/cli"
 
+import { withHelp } from "../../cli/help/withHelp.ts"
+import { readFlags } from "../../cli/options.ts"
 import { showing, verbose, watch } from "../../cli/runCommand.ts"
 import type { Feature } from "../../Feature.ts"
 import { statusFieldsOf } from "./StatusField.ts"
@@ -24,5 +26,13 @@ export const statusCommand = (features: ReadonlyArray<Feature>) =>
         ({ showStatus }) => showStatus(statusFieldsOf(features), failOn, verbose)
       )
   ).pipe(
-    Command.withDescription("Show the health of the engine and the agents, and the remedy for each problem")
+    withHelp({
+      description: "Show the health of the engine and the agents, with a remedy for each problem",
+      uses: readFlags,
+      examples: {
+        "coterie status": "Ask the agent on this machine",
+        "coterie status --endpoint 10.0.0.2:7480 --watch": "Watch through another agent",
+        "coterie status --fail-on degraded": "Exit with 4 if there is a problem"
+      }
+    })
   )

@@ -231,7 +231,7 @@ describe.skipIf(!canRun)("the single executable, in a read-only root without Nod
       join(import.meta.dirname, "../../../../../docs/reference/commands.md"),
       "utf8"
     )
-    const usages = [...reference.matchAll(/^`coterie ([a-z -]+?)(?: <subcommand>)? \[flags\](.*?)`/gm)]
+    const usages = [...reference.matchAll(/^`coterie ([a-z -]+?) ([A-Z[].*?)`/gm)]
     assert.isAbove(usages.length, 50)
     const runAbove = new Set(["agent", "check", "dev", "init", "lead", "sql"])
     const flags: Readonly<Record<string, string>> = {
@@ -247,8 +247,9 @@ describe.skipIf(!canRun)("the single executable, in a read-only root without Nod
       if (runAbove.has(name)) continue
       const required =
         parameters
-          .match(/(?<= <)[a-z-]+/g)
-          ?.map((parameter) => (parameter === "key-id" ? "0123abcd" : "1")) ?? []
+          .replaceAll(/\[.*?\]|--.*|COMMAND/g, "")
+          .match(/[A-Z-]+/g)
+          ?.map((parameter) => ({ "KEY-ID": "0123abcd", SHELL: "bash" })[parameter] ?? "1") ?? []
       const words = [...name.split(" "), ...required, ...(flags[name]?.split(" ") ?? [])]
       const output = await coterie(words, { ...writable, COTERIE_ENDPOINT: url })
       // A defect has a stack trace, and a wrong command line ends before the command's code is loaded.

@@ -88,7 +88,7 @@ describe("steering the cluster", () => {
           assert.deepInclude((yield* send("/v1/members/n1/drain", json("DELETE"))).body, { draining: false })
           const refused = yield* send("/v1/pause", json("POST", { forMs: 60_000 }))
           assert.strictEqual(refused.status, 403)
-          assert.include(JSON.stringify(refused.body), "election.strategy: leased")
+          assert.include(JSON.stringify(refused.body), "election.strategy: voters")
         }),
       { election: { strategy: "none" } }
     )

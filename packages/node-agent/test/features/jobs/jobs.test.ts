@@ -150,6 +150,37 @@ it("leaves no files beside the database, and reads the log of a process that has
   await open.stop()
 })
 
+it("with --format prometheus, fails for a wrong command line, but not for a missing --store-file", async () => {
+  for (const words of [
+    [store, "backup#jobs"],
+    [store, "backup", "--json"],
+    ["--store=ftp://x", "backup"]
+  ])
+    expect(await jobs(...words, "--format=prometheus")).toMatchObject({ code: 2, out: "" })
+  expect(await jobs(`--store-file=${folder}/gone`, "backup", "--format=prometheus")).toMatchObject({
+    code: 0,
+    out: expect.stringContaining('coterie_jobs_up{name="backup"} 0')
+  })
+})
+
+it("tells a record that cannot be read from no record", async () => {
+  const tick = { job: "torn", atMillis: 0, periodMillis: 1000, id: "k3x" }
+  const notes = {
+    "junk#jobs": "junk",
+    "torn#jobs": JSON.stringify({ version: 1, ticks: [tick] }),
+    "torn#outcomes": "{"
+  }
+  for (const [name, text] of Object.entries(notes))
+    sql("app.db", `INSERT INTO coterie_lease VALUES('${name}', '${text}', 1, 1, 1)`)
+  for (const name of ["junk", "torn"]) {
+    expect((await jobs(store, name)).out).toContain("unknown: its record in the store cannot be read")
+    expect(await jobs(store, name, "--format=nagios")).toMatchObject({ code: 1 })
+    expect((await jobs(store, name, "--format=prometheus")).out).toContain(
+      `coterie_jobs_up{name="${name}"} 0`
+    )
+  }
+})
+
 it("refuses a name that no job can have, and two formats", async () => {
   expect(await jobs(store, "backup#jobs")).toMatchObject({ code: 2, detail: expect.stringContaining("name") })
   expect(await jobs(store, "backup", "--json", "--format=nagios")).toMatchObject({ code: 3 })

@@ -139,16 +139,16 @@ describe("election.strategy: lease", () => {
   it.effect("needs a store and no voters, and no other strategy takes a store", () =>
     Effect.gen(function* () {
       const store = "sqlite:lease.db"
-      assert.include(yield* refusal({ strategy: "lease" }), 'is required by strategy "lease"')
+      assert.include(yield* refusal({ strategy: "lease" }), 'is required by strategy "store"')
       assert.include(
         yield* refusal({ strategy: "lease", store: "10.0.0.1:2379" }),
         "must begin with etcd:http"
       )
       assert.include(
         yield* refusal({ strategy: "lease", store, voters: ["n1"] }),
-        'is not used by strategy "lease"'
+        'is not used by strategy "store"'
       )
-      assert.include(yield* refusal({ voters: ["n1"], store }), 'is not used by strategy "leased"')
+      assert.include(yield* refusal({ voters: ["n1"], store }), 'is not used by strategy "voters"')
     })
   )
 })

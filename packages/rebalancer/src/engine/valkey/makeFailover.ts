@@ -62,7 +62,7 @@ export const makeFailover = (
     if (promoted === undefined)
       return yield* new FailoverFailed({
         kind: "unknown",
-        detail: `${replica.address} stopped answering during its failover; coterie store shows the primary`
+        detail: `${replica.address} stopped answering during its failover; coterie engine shows the primary`
       })
     if (promoted.slots.length === 0)
       return yield* new FailoverFailed({

@@ -1,4 +1,4 @@
-/** The field `valkey` of `/v1/store`, and its lines in `coterie store`. */
+/** The field `valkey` of `/v1/store`, and its lines in `coterie engine`. */
 import { noteLines, problemLines } from "../../../cli/print/describeProblems.ts"
 import type { StoreField } from "../../../runtime/engines/EngineKind.ts"
 import { describeShards } from "./describeShards.ts"

@@ -10,7 +10,7 @@ import { engineKindsOf } from "../../../runtime/engines/Engines.ts"
 import { rulesOf, sharedRules } from "../../../runtime/engines/knownRules.ts"
 import { expectationRules } from "../../../survey/core/expectations.ts"
 import { checkRules } from "../../../survey/core/rules.ts"
-import { levelOf, matchRules, pageOf, wrapped } from "./core/rulePage.ts"
+import { levelOf, matchRules, pageOf, similarCodes, summaryOf, wrapped } from "./core/rulePage.ts"
 
 const Explained = Schema.Struct({
   schema: Schema.Literal("explain/v1"),
@@ -40,7 +40,12 @@ export const runExplain = Effect.fnUntraced(function* (features: ReadonlyArray<F
   const found = wanted === undefined ? all : matchRules(all, wanted)
   if (found.length === 0) {
     const prefixes = new Set(all.map(({ code }) => code.replace(/\..*/, "")))
-    const detail = `no finding has the code ${wanted}; coterie explain lists all, which begin with ${listed([...prefixes], "or")}`
+    const meant = similarCodes(all, wanted ?? "")
+    const advice =
+      meant.length > 0
+        ? `did you mean ${listed(meant, "or")}?`
+        : `coterie explain lists all, which begin with ${listed([...prefixes], "or")}`
+    const detail = `no finding has the code ${wanted}; ${advice}`
     return yield* new CliFailure({ code: exitCode.usage, detail })
   }
   const rules = found.map(({ code, lasts, level, page }) => ({ code, level, lastsMillis: lasts, ...page }))
@@ -48,8 +53,8 @@ export const runExplain = Effect.fnUntraced(function* (features: ReadonlyArray<F
   return yield* printReport(Explained, { schema: "explain/v1", rules }, ({ strong }) =>
     only === undefined
       ? tableLines(
-          ["CODE", "LEVEL"].map(strong),
-          found.map((rule) => [rule.code, levelOf(rule)])
+          ["CODE", "LEVEL", "SUMMARY"].map(strong),
+          found.map((rule) => [rule.code, rule.level, summaryOf(rule)])
         )
       : [
           `${strong(only.code)}: ${levelOf(only)}`,

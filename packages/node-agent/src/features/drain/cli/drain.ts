@@ -2,7 +2,7 @@
 import { Duration, Effect, Option } from "effect"
 import type { HttpApiGroup } from "effect/http-api"
 
-import { type Agent, ask as askAgent } from "../../../cli/client/askAgent.ts"
+import { type Agent, ask as askAgent, noteIfUnknown } from "../../../cli/client/askAgent.ts"
 import { afterChange, CliFailure, exitCode } from "../../../cli/exit.ts"
 import { nodeId } from "../../../cli/nodeId.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
@@ -83,6 +83,9 @@ export const undrainNode = Effect.fnUntraced(function* (node: string) {
   const params = { id: yield* nodeId(node) }
   const report = yield* askOverrides(OverridesApi, (agent) => agent.steering.undrainNode({ params }))
   yield* printReport(NodeDrainReport, report, () => [describeUndrain(report), ...(report.notes ?? [])])
+  // Scripts undrain nodes that have left, so an unknown name is no failure.
+  if (report.undrained?.length === 0)
+    yield* noteIfUnknown(OverridesApi, (agent) => agent.steering.nodeDrain({ params }))
 })
 
 /** Pauses automatic moves for a while. */

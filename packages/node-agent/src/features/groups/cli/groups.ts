@@ -17,6 +17,6 @@ export const showGroups = Effect.gen(function* () {
     return yield* new CliFailure({ code: exitCode.unreachable, detail: groups.error })
   if (groups.engine === undefined)
     yield* note(
-      "no agent reports an engine with groups; for a Valkey Cluster run coterie store, otherwise set backend.kind"
+      "no agent reports an engine with groups; for a Valkey Cluster run coterie engine, otherwise set backend.kind"
     )
 })

@@ -1,13 +1,14 @@
-/** `coterie store` and `coterie history`: the whole engine, and who led before, from any node. */
+/** `coterie engine` and `coterie history`: the whole engine, and who led before, from any node. */
 import { Effect, Option } from "effect"
 
-import { ask, orCheck } from "../../../cli/client/askAgent.ts"
+import { ask, noteIfUnknown, orCheck } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { problemLines } from "../../../cli/print/describeProblems.ts"
 import { note, type Paint, printReport } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"
 import { sizeOf } from "../../../core/shortBytes.ts"
 import { shortDuration, shortMillis } from "../../../core/shortDuration.ts"
+import { LeaderApi } from "../../../runtime/election/api.ts"
 import { sentencesOf } from "../../../runtime/engines/core/sentencesOf.ts"
 import { describeMembers, type MemberColumns } from "../../../runtime/engines/describeMembers.ts"
 import type { StoreField } from "../../../runtime/engines/EngineKind.ts"
@@ -59,12 +60,12 @@ export const showHistory = Effect.fnUntraced(function* (wanted: {
   const query = { limit: wanted.limit, ...(Option.isSome(wanted.group) ? { group: wanted.group.value } : {}) }
   const report = yield* ask(GroupsApi, (agent) => agent.state.history({ query }))
   yield* printReport(HistoryReport, report, (paint) => describeHistory(report, paint))
-  if (report.changes.length === 0)
-    yield* note(
-      Option.isSome(wanted.group)
-        ? `no leader changes are recorded for group ${wanted.group.value}; coterie groups lists the groups`
-        : "no leader changes are recorded"
-    )
+  if (report.changes.length > 0) return
+  if (Option.isNone(wanted.group)) return yield* note("no leader changes are recorded")
+  const group = wanted.group.value
+  // The history outlives its groups, so an unknown name is no failure.
+  if (!(yield* noteIfUnknown(LeaderApi, (agent) => agent.state.leader({ query: { group } }))))
+    yield* note(`no leader changes are recorded for group ${group}`)
 })
 
 const none = "-"

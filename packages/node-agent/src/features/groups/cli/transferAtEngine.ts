@@ -1,13 +1,15 @@
-/** `coterie leader GROUP --transfer NODE --engine ADDRESS`. */
+/** `coterie leader --engine ADDRESS`. */
 import type { EngineReading } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 import { Effect, References } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { note } from "../../../cli/print/output.ts"
+import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import type { EngineFlags } from "../../../contact/flags.ts"
 import type { Feature } from "../../../Feature.ts"
+import { describeLeader } from "../../../runtime/election/describeLeadership.ts"
+import { LeaderReport } from "../../../runtime/election/responses.ts"
 import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
 import {
   driverIdOf,
@@ -22,12 +24,37 @@ import { reportTransfer } from "./transferGroup.ts"
 
 const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })
 
+/** Prints who leads the group. Fails with exit code 3 if no member does. */
+export const showLeaderAtEngine = Effect.fnUntraced(
+  function* (features: ReadonlyArray<Feature>, flags: EngineFlags, given: string | undefined) {
+    const { contact, reading } = yield* openEngine(features, flags)
+    const group = yield* findGroup(reading, given)
+    const { leader } = group
+    const self = memberCalled(reading, contact.address)
+    const report = {
+      schema: "leader/v1",
+      group: given ?? driverIdOf(group),
+      self,
+      leader,
+      isLeader: leader === self
+    } as const
+    yield* printReport(LeaderReport, report, () => describeLeader(report))
+    if (leader === undefined)
+      return yield* new CliFailure({
+        code: exitCode.unreachable,
+        detail: `${titleOf(group)} has no leader; coterie check says why`
+      })
+  },
+  Effect.scoped,
+  Effect.provideService(References.MinimumLogLevel, "None")
+)
+
 /** Hands the group over without agents, and prints who leads it afterwards. */
 export const transferAtEngine = Effect.fnUntraced(
   function* (
     features: ReadonlyArray<Feature>,
     flags: EngineFlags,
-    wanted: { readonly group: string; readonly to: string; readonly acceptsUnchecked: boolean }
+    wanted: { readonly group: string | undefined; readonly to: string; readonly acceptsUnchecked: boolean }
   ) {
     const { contact, handOver, obstacle, reading } = yield* openEngine(features, flags)
     if (handOver === undefined) return yield* refused(`${contact.kind.title} cannot hand leadership over`)
@@ -73,7 +100,7 @@ export const transferAtEngine = Effect.fnUntraced(
     yield* reportTransfer({
       schema: "group-transfer/v1",
       node: contact.address,
-      group: wanted.group,
+      group: wanted.group ?? driverIdOf(group),
       to,
       outcome,
       leader
@@ -87,23 +114,29 @@ export const transferAtEngine = Effect.fnUntraced(
 const memberCalled = ({ members }: EngineReading, given: string): string =>
   members.find((member) => isCalled(member, given))?.name ?? given
 
-/** A shard may also be named by one of its servers or slots. */
-const findGroup = (reading: EngineReading, given: string) => {
+/** An engine's only group needs no name. */
+const findGroup = (reading: EngineReading, given: string | undefined) => {
   const groups = reading.groups.filter(({ rule }) => rule !== "vote")
+  const only = groups.length === 1 ? groups[0] : undefined
+  const found = given === undefined ? only : groupCalled({ ...reading, groups }, given)
+  if (found !== undefined) return Effect.succeed(found)
+  const known = fewOf(groups.map((group) => (group.rule === "promotion" ? group.name : driverIdOf(group))))
+  const problem = given === undefined ? "GROUP is missing" : `the engine has no group ${given}`
+  return Effect.fail(new CliFailure({ code: exitCode.usage, detail: `${problem}; groups: ${known}` }))
+}
+
+/** A shard may also be named by one of its servers or slots. */
+const groupCalled = (reading: EngineReading, given: string) => {
+  const { groups } = reading
   const server = memberCalled(reading, given)
-  const found =
+  return (
     groups.find((group) => driverIdOf(group) === given) ??
     groups.find(({ name }) => name === given) ??
     groups.find(
       ({ copies, name, rule }) =>
         rule === "promotion" && (copies.some(({ member }) => member === server) || hasSlot(name, given))
     )
-  const known = fewOf(groups.map((group) => (group.rule === "promotion" ? group.name : driverIdOf(group))))
-  return found === undefined
-    ? Effect.fail(
-        new CliFailure({ code: exitCode.usage, detail: `the engine has no group ${given}; groups: ${known}` })
-      )
-    : Effect.succeed(found)
+  )
 }
 
 const hasSlot = (ranges: string, slot: string): boolean =>

@@ -58,7 +58,7 @@ export const promote = Effect.fnUntraced(function* (wanted: {
   if (wanted.stay === true)
     return yield* new MutationRefused({
       detail:
-        "a primary cannot be pinned; transfer without --stay, and run coterie pause to keep the agents from moving it"
+        "a primary cannot be pinned; move it with coterie leader GROUP --transfer NODE, and run coterie pause to keep the agents from moving it"
     })
   const head = { schema: "group-transfer/v1", node: (yield* Membership).self } as const
   const cause = yield* callersCause

@@ -93,6 +93,6 @@ const howToGoOn =
   }
 
 const loginWords = (flags: EngineFlags): ReadonlyArray<string> =>
-  Object.entries(Struct.omit(flags, ["addresses"])).flatMap(([key, value]) =>
+  Object.entries(Struct.omit(flags, ["addresses", "noAgent"])).flatMap(([key, value]) =>
     Option.isSome(value) ? [`--${Text.kebabCase(key)}`, value.value] : []
   )

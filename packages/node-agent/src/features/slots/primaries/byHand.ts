@@ -28,7 +28,7 @@ export interface FailoverParts {
 /** The shard that operators mean by the name. */
 export const shardNamed = (shards: ReadonlyArray<ShardRoles>, name: string) => {
   const shard = findShard(shards, name)
-  const detail = `there is no group or shard ${name}; name a shard by one of its slots or servers, as coterie store shows them`
+  const detail = `there is no group or shard ${name}; name a shard by one of its slots or servers, as coterie engine shows them`
   return shard === undefined ? Effect.fail(new NotThere({ detail })) : Effect.succeed(shard)
 }
 

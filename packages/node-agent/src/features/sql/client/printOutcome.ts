@@ -1,6 +1,6 @@
 /** Prints what became of a query: rows on the standard output, notices on the standard error output. */
 import { plural } from "@coterie/election/rules"
-import { Effect } from "effect"
+import { Console, Effect } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note } from "../../../cli/print/output.ts"
@@ -21,7 +21,7 @@ export const printOutcome = Effect.fnUntraced(function* (
   const keptUntil =
     error === undefined ? results.length : results.findLastIndex(({ command }) => command === "COMMIT") + 1
   for (const result of results.filter(({ columns }, index) => index < keptUntil || columns !== undefined))
-    yield* write(textOf(result, format))
+    yield* format === "json" ? Console.log(jsonLineOf(result)) : write(textOf(result, format))
   for (const { message, severity } of notices) yield* note(printable(`${severity}: ${message}`))
 })
 
@@ -31,7 +31,6 @@ const write = (text: string) =>
 
 const textOf = (result: StatementResult, format: Format): string => {
   const { columns, command, copied, rows } = result
-  if (format === "json") return `${jsonLineOf(result)}\n`
   if (command.startsWith("COPY")) return copied
   if (columns === undefined) return format === "csv" ? "" : `${command}\n`
   if (format === "csv") return `${csvLinesOf(result).join("\n")}\n`

@@ -27,7 +27,10 @@ export interface StopAnswer extends StopVerdict {
 }
 
 /** Takes each name for a node if there is one of that name, else for a host or a zone. */
-export const selectionOf = ({ members }: EngineReading, names: ReadonlyArray<string>): Selection => {
+export const selectionOf = (
+  { members }: Pick<EngineReading, "members">,
+  names: ReadonlyArray<string>
+): Selection => {
   const domains = failureDomains({ members })
   const byKind = Object.groupBy(names, (name) =>
     members.some((member) => isCalled(member, name))

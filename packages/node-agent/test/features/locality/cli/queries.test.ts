@@ -152,7 +152,7 @@ describe("coterie locality plan", () => {
         yield* (yield* measured).run(["locality", "plan", "--if", "mars down"])
       )
       assert.strictEqual(code, 2)
-      assert.include(message, '"mars down": "mars" at 0 is invalid; expected a node')
+      assert.include(message, 'cannot use "mars" in the assumption "mars down"; expected a node')
     })
   )
 

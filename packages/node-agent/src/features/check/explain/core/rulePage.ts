@@ -1,6 +1,8 @@
 /** A rule's page, for the terminal and for the manual. */
 import type { RuleInfo } from "@coterie/election/rules"
 
+import { nearestWord } from "../../../../core/nearestWord.ts"
+
 /** The rule with this code, in any case. Failing that, the rules whose code contains the text. */
 export const matchRules = (rules: ReadonlyArray<RuleInfo>, text: string): ReadonlyArray<RuleInfo> => {
   const wanted = text.trim().toLowerCase()
@@ -14,6 +16,23 @@ export const matchRules = (rules: ReadonlyArray<RuleInfo>, text: string): Readon
     ].find(({ length }) => length > 0) ?? []
   )
 }
+
+/** The codes or the prefix that a misspelt text probably means. It may lack the prefix, or have a wrong one. */
+export const similarCodes = (rules: ReadonlyArray<RuleInfo>, text: string): ReadonlyArray<string> => {
+  const codes = rules.map(({ code }) => code)
+  const whole = nearestWord(text, [...codes, ...codes.map((code) => code.replace(/\..*/, ""))])
+  if (whole !== undefined) return [whole]
+  const name = nearestWord(withoutPrefix(text), codes.map(withoutPrefix))
+  return codes.filter((code) => withoutPrefix(code) === name)
+}
+
+const withoutPrefix = (code: string): string => code.replace(/^.*\./, "")
+
+/** The first sentence of its page. */
+export const summaryOf = ({ page }: RuleInfo): string =>
+  withoutLinks(page.meaning).split(/(?<=\.)\s+|\n/, 1)[0] ?? ""
+
+const withoutLinks = (markdown: string): string => markdown.replaceAll(/\[([^\]]+)\]\([^)]+\)/g, "$1")
 
 const units = [
   [3_600_000, "h"],
@@ -37,8 +56,7 @@ export const pageOf = ({ page }: RuleInfo): ReadonlyArray<readonly [title: strin
 
 /** Markdown as indented lines of at most 80 columns. What stands in backticks is never broken, so that it can be copied. */
 export const wrapped = (markdown: string): ReadonlyArray<string> =>
-  markdown
-    .replaceAll(/\[([^\]]+)\]\([^)]+\)/g, "$1")
+  withoutLinks(markdown)
     .split("\n")
     .flatMap((paragraph) => {
       const lines: Array<string> = []
