@@ -142,7 +142,7 @@ export const ReplicaGroup = Schema.Struct({
   ),
   /** With `vote`: it also needs this many votes, if that is more than a majority. */
   votesMin: Schema.optional(Schema.Finite),
-  /** With `vote`: only a failover needs it, so its loss is no outage. */
+  /** With `vote`: only a failover needs it, so its loss is not an outage. */
   isForFailOver: Schema.optional(Schema.Boolean),
   /** With `promotion`: it takes writes only while this many copies take part, the leader's included. Default 1. */
   copiesMin: Schema.optional(Schema.Finite),

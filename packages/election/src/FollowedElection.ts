@@ -11,17 +11,17 @@ import type { LeadershipExplanation } from "./LeadershipExplanation.ts"
 /** What is followed. */
 export interface FollowOptions {
   readonly voters: ReadonlyArray<NodeId>
-  /** Time between two questions, and for an answer; longer where many ask, and while nothing changes. */
+  /** The time between two polls, and the timeout of each. It grows when many nodes poll, and while nothing changes. */
   readonly interval: Duration.Duration
-  /** Silence of all voters after which nobody is known to lead. */
+  /** How long all voters may be unreachable before this node knows no leader. */
   readonly deadAfter: Duration.Duration
-  /** Terms are fencing tokens: an answer with a smaller one is old. */
+  /** Terms are fencing tokens, so a response with a smaller term is out of date. */
   readonly termsFence: boolean
 }
 
 /** `Election` of a node without a vote. */
 export const FollowedElection = {
-  /** Follows until its scope closes; `whileLeader` waits for ever. */
+  /** Follows the election until its scope closes. `whileLeader` never starts its work. */
   layer: (options: FollowOptions): Layer.Layer<Election, never, Membership | PeerCalls> =>
     Layer.effect(Election, make(options))
 }

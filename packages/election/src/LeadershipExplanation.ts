@@ -3,7 +3,7 @@ import { Schema } from "effect"
 
 /** The rule that says why the leader leads, or why there is none. */
 export const LeadershipRule = Schema.Literals([
-  /** No other member is alive, willing and in sight of a majority. */
+  /** No other member is alive, willing and in contact with a majority. */
   "onlyCandidate",
   /** It is the smallest member that is alive and willing. */
   "mostPreferred",
@@ -13,21 +13,21 @@ export const LeadershipRule = Schema.Literals([
   "leaseHeld",
   /** It leads until its work has stopped, and then resigns. */
   "handingOver",
-  /** The leader is silent or sees no majority, or nobody leads: what was lent to it, vote or lease, has to run out first. */
+  /** The leader is unreachable, sees no majority or is gone, and its votes or its lease must expire first. */
   "waitingForExpiry",
-  /** This node does not see a majority of the members alive: nobody leads, or nobody will from the next decision on. */
+  /** This node does not see a majority of the members alive, so there is no leader, or will be none after the next decision. */
   "noQuorum",
-  /** Nobody leads: a candidate is waiting for votes. */
+  /** No leader: a candidate is waiting for votes. */
   "votesPending",
-  /** Nobody leads: this node restarted, and a vote that it lent before may still be on loan. */
+  /** No leader: this node restarted, and a vote that it granted earlier may still be valid. */
   "bootHold",
-  /** Nobody leads: another member is first in line. */
+  /** No leader: another member is first in line. */
   "waitingForPreferred",
-  /** Nobody leads: this node moves, or decides, when it looks next. */
+  /** No leader: this node acts at its next poll. */
   "nextMove",
-  /** Nobody leads: this node resigned and is not a candidate, and no other takes it. */
+  /** No leader: this node resigned and is not a candidate, and no other node has taken over. */
   "standingBack",
-  /** Nobody leads as far as is known: the store did not answer the last call. */
+  /** No known leader: the store did not respond to the last call. */
   "storeUnreachable"
 ])
 /** The rule that says why the leader leads, or why there is none. */
@@ -40,25 +40,25 @@ export const StandingReason = Schema.Literals([
   "handingOver",
   /** Leadership goes to it next. */
   "successor",
-  /** Another member comes before it. */
+  /** Another member is preferred. */
   "lessPreferred",
-  /** It comes before the leader, and has not been alive for the cooldown. */
+  /** It is preferred to the leader, but has not been alive for the whole cooldown. */
   "coolingDown",
-  /** Not heard of lately. */
+  /** It has not been heard from recently. */
   "dead",
-  /** It gave leadership up, for one cooldown, or cannot save a promise. */
+  /** It resigned less than one cooldown ago, or cannot save a promise. */
   "unwilling",
-  /** It does not see a majority alive, or restarted and lends no vote yet. */
+  /** It does not see a majority alive, or has restarted and cannot vote yet. */
   "noQuorum",
-  /** It asks for votes. */
+  /** It is asking for votes. */
   "bidding",
-  /** It restarted and lends no vote yet, not to itself either. */
+  /** It has restarted and cannot vote yet, even for itself. */
   "bootHold",
-  /** It may lead and waits for its chance. */
+  /** It is eligible, and is waiting for its turn. */
   "waiting",
-  /** Its list of voters is another than this node's. */
+  /** Its list of voters differs from this node's. */
   "otherVoters",
-  /** Its strategy or its lease is another than this node's. */
+  /** Its strategy or its lease differs from this node's. */
   "otherElection",
   /** The store did not answer its last call. */
   "storeUnreachable"
@@ -69,10 +69,10 @@ export type StandingReason = typeof StandingReason.Type
 /** Where one member stands, as far as the node that explains knows. */
 export const MemberStanding = Schema.Struct({
   id: Schema.String,
-  /** Whether its vote is lent to the leader; absent when that is not known, nobody leads, or the strategy has no votes. */
+  /** Whether it has granted its vote to the leader. Absent if that is unknown, there is no leader, or the strategy has no votes. */
   grants: Schema.optional(Schema.Boolean),
   reason: StandingReason,
-  /** The same for people, with the numbers. */
+  /** The reason as readable text, with the numbers. */
   detail: Schema.String
 })
 /** Where one member stands, as far as the node that explains knows. */
@@ -92,7 +92,7 @@ export const LeadershipExplanation = Schema.Struct({
    */
   leaseLeftMillis: Schema.optional(Schema.Finite),
   rule: LeadershipRule,
-  /** Every member that this node knows, by id; then the nodes that are no members here and have another configuration. */
+  /** Every member that this node knows, by id, followed by non-members that have a different configuration. */
   members: Schema.Array(MemberStanding)
 })
 /** Who leads and why, and where every known member stands, as one node sees it at one moment. */

@@ -27,8 +27,9 @@ export const QuorumElectionOptions = Schema.Struct({
    */
   masterCooldown: duration("120 seconds"),
   /**
-   * `strict` (default) counts configured members only, and a leader that lost its quorum leads no more at once; its work stops at the next
-   * beat. `exact` reproduces the original rule with its quirks: anybody heard from counts, and a leader leads until its next decision.
+   * `strict` (the default) counts only configured members. A leader that loses its quorum stops leading immediately, and its work stops at
+   * the next heartbeat. `exact` reproduces the original rule with its quirks: every node that is heard from counts, and a leader leads
+   * until its next decision.
    */
   mode: withDefault(Schema.Literals(["exact", "strict"]), "strict")
 })

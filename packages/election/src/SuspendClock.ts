@@ -9,7 +9,7 @@ import { platform, uptime } from "node:os"
 import { monotonicMillisOf } from "@coterie/membership"
 import { Clock, Context, Effect, Layer } from "effect"
 
-/** Time that the machine was suspended since some fixed moment, in ms; never falls. By default none. */
+/** The total time that the machine has been suspended since some fixed moment, in ms. It never decreases. Default 0. */
 export const SuspendClock: Context.Reference<{ readonly suspendedMillis: () => number }> = Context.Reference(
   "@coterie/election/SuspendClock",
   { defaultValue: () => ({ suspendedMillis: () => 0 }) }
@@ -22,7 +22,7 @@ export const leaseTimeReader: Effect.Effect<() => number> = Effect.gen(function*
   return () => monotonicMillisOf(clock) + suspend.suspendedMillis()
 })
 
-/** Monotonic time in ms that goes on while the machine is suspended: the time of leases. */
+/** Monotonic time in ms that keeps running while the machine is suspended. Leases are measured by it. */
 export const leaseNowMillis: Effect.Effect<number> = Effect.map(leaseTimeReader, (read) => read())
 
 /** Differences between two clocks below this are the coarseness of `uptime` (10 ms), and covered by a lease's guard. */
@@ -35,8 +35,8 @@ const readingMillisMax = 5
 const rereadMillis = 1000
 
 /**
- * Suspended time as the growth of one clock that counts it (`uptime`) beyond one that does not. Readings that were interrupted in between
- * are ignored: an acceptor whose clock jumps ahead without cause would lend its vote twice.
+ * Measures suspended time as the difference between a clock that counts it (`uptime`) and one that does not. A pair of readings that was
+ * interrupted is ignored, because an acceptor whose clock jumps ahead would vote twice.
  */
 export const makeSuspendClock = (clocks: {
   readonly uptimeMillis: () => number

@@ -17,7 +17,7 @@ import { type NoteFileFailed, openNoteFile, WrittenNote } from "./note/noteFile.
 
 /** The leader's note on the voters' disks. */
 export const VotersNote = {
-  /** Keeps this voter's copy in `file`, whose directory is made when missing. Fails with `NoteFileFailed` when the file is damaged. */
+  /** Stores this voter's copy in `file`, and creates its directory if necessary. Fails with `NoteFileFailed` if the file is damaged. */
   layer: (options: {
     readonly file: string
   }): Layer.Layer<LeaderNote, NoteFileFailed, Heartbeats | PeerCalls> =>

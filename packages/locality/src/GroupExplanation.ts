@@ -4,7 +4,7 @@ import { Schema } from "effect"
 import { PolicyName } from "./LocalityOptions.ts"
 import { LocalityAction, LocalityMode } from "./PlacementDecision.ts"
 
-/** Why a voter may not be given leadership: it does not answer, goes away, is excluded, is behind, or was not reached lately. */
+/** Why a voter may not become the leader: it does not respond, is draining, is excluded, is behind, or was not reached recently. */
 export const VoterObstacle = Schema.Literals(["away", "draining", "excluded", "lagging", "failedLately"])
 /** Why a voter may not be given leadership. */
 export type VoterObstacle = typeof VoterObstacle.Type
@@ -14,15 +14,15 @@ export const VoterExplanation = Schema.Struct({
   id: Schema.String,
   /** Round trip from the local engine node; absent for that node, and where it was not measured. */
   rttMillis: Schema.optional(Schema.Finite),
-  /** T: the clients' way to it. */
+  /** T: the clients' latency to it. */
   clientMillis: Schema.optional(Schema.Finite),
   /** C: its round trip to a quorum. */
   commitMillis: Schema.optional(Schema.Finite),
-  /** P: what leading from here costs beside distance. */
+  /** P: the cost of leading from here, apart from distance. */
   penaltyMillis: Schema.optional(Schema.Finite),
   /** S = T + rho C + P: what an operation is expected to cost. */
   scoreMillis: Schema.optional(Schema.Finite),
-  /** Absent when it may lead, and where this node does not look into it. */
+  /** Absent if it may lead, and if this node does not check. */
   obstacle: Schema.optional(VoterObstacle)
 })
 /** A voter as leader. */
@@ -42,11 +42,11 @@ export const GroupExplanation = Schema.Struct({
   action: LocalityAction,
   /** Whole ms since that decision. */
   decidedAgoMillis: Schema.Finite,
-  /** The voter that the policy would choose, the leader included, whatever stands in the way; absent where that is not known. */
+  /** The voter that the policy would choose, including the leader and ignoring what blocks a move. Absent if that is not known. */
   best: Schema.optional(Schema.String),
-  /** What `best` would save for certain, in ms per operation, */
+  /** What `best` is certain to save, in ms per operation. */
   gainMillis: Schema.optional(Schema.Finite),
-  /** and what it would have to save. */
+  /** What `best` would have to save to justify a move. */
   neededMillis: Schema.optional(Schema.Finite),
   /** Sorted by id; with numbers only where this node leads. Empty when the engine could not be read. */
   voters: Schema.Array(VoterExplanation)
@@ -59,9 +59,9 @@ export class NotDecided extends Schema.TaggedError<NotDecided>()("NotDecided", {
   group: Schema.String,
   /** Groups with a decision, at most 20. */
   known: Schema.Array(Schema.String),
-  /** How long until the engine is asked for its groups, while it has told none; */
+  /** The time until the engine is next asked for its groups, while it has reported none. */
   remainingMillis: Schema.optional(Schema.Finite),
-  /** and why it told none when it was asked last. */
+  /** Why the engine reported no groups when it was last asked. */
   detail: Schema.optional(Schema.String)
 }) {
   override get message(): string {

@@ -11,15 +11,15 @@ export const PlacementReport = Schema.Struct({
   bestMillis: Schema.optional(Schema.Finite),
   /** No voter reaches a quorum: nothing can be written. */
   quorumLost: Schema.Boolean,
-  /** The transfer that the agent would make once its waits are over, */
+  /** The transfer that the agent would make once its waits are over. */
   target: Schema.optional(Schema.String),
-  /** or the tag of the `StayReason` why it would make none. */
+  /** The tag of the `StayReason`, if the agent would make no transfer. */
   reason: Schema.optional(Schema.String)
 })
-/** Leadership of a group in one world. */
+/** A group's leadership in one scenario. */
 export type PlacementReport = typeof PlacementReport.Type
 
-/** A group before and after what is assumed. */
+/** A group before and after the assumptions. */
 export const GroupPlanReport = Schema.Struct({
   group: Schema.String,
   before: PlacementReport,
@@ -29,15 +29,15 @@ export const GroupPlanReport = Schema.Struct({
     Schema.Struct({
       voter: Schema.String,
       quorumLost: Schema.Boolean,
-      /** How much dearer an operation becomes under the best leader that remains, in ms. */
+      /** How much slower an operation becomes under the best remaining leader, in ms. */
       costMillis: Schema.optional(Schema.Finite)
     })
   )
 })
-/** A group before and after what is assumed. */
+/** A group before and after the assumptions. */
 export type GroupPlanReport = typeof GroupPlanReport.Type
 
-/** Text that is no assumption. */
+/** The text is not a valid assumption. */
 export class AssumptionInvalid extends Schema.TaggedError<AssumptionInvalid>()("AssumptionInvalid", {
   text: Schema.String,
   /** The part that is wrong, and where in the text it begins, from 0. */

@@ -2,8 +2,8 @@
 import { Schema } from "effect"
 
 /**
- * What is asked of this node's agent: `normal`; `paused`, to move nothing; `draining`, to give all leadership away and take none, which
- * `nearestPeer` does not heed.
+ * What this node's agent must do. `normal`: place leaders. `paused`: move nothing. `draining`: give all leadership away and accept none;
+ * `nearestPeer` ignores this.
  */
 export const LocalityStance = Schema.Literals(["normal", "paused", "draining"])
 /** What is asked of this node's agent. */

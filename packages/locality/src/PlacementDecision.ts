@@ -70,7 +70,7 @@ export const StayReason = Schema.TaggedUnion({
   },
   /** There is no other voter. */
   singleVoter: {},
-  /** A voter did not answer the engine or no probe of the round; nothing is moved while one is away. */
+  /** A voter did not respond to the engine, or to any probe of the round. Nothing is moved while a voter is unreachable. */
   voterUnreachable: { voters: Schema.Array(Schema.Struct({ id: Schema.String, detail: Schema.String })) },
   /** The nearest voter is near enough. */
   withinThreshold: {
@@ -80,21 +80,21 @@ export const StayReason = Schema.TaggedUnion({
   },
   /** The policy would transfer, but this group had an attempt lately. */
   cooldown: waiting,
-  /** The agent is told to do nothing. */
+  /** The agent is paused. */
   paused: {},
   /** One more lost voter would stop the group, so no voluntary transfer is made. */
   noSpare: { alive: Schema.Int, needed: Schema.Int },
   /** No other voter may lead. */
   noTarget: { detail: Schema.String },
-  /** These links decide and were never measured, or in too few rounds. */
+  /** The decision needs these links, but they were measured in too few rounds, or never. */
   insufficientData: lacking,
-  /** These links decide and were measured too long ago. */
+  /** The decision needs these links, but they were measured too long ago. */
   staleData: lacking,
   /** No voter is better by enough; `best` is the leader itself when none is better at all. */
   gainTooSmall: { best: Schema.String, gainMillis: Schema.Finite, neededMillis: Schema.Finite },
-  /** The most preferred voter that may lead does; `assigned` is true where a balancer or an operator prefers it, though another may be faster. */
+  /** The most preferred eligible voter already leads. `assigned` is true if a balancer or an operator prefers it, though another may be faster. */
   preferred: { assigned: Schema.optional(Schema.Literal(true)) },
-  /** The policy would transfer, but has not wanted the same for long enough. */
+  /** The policy would transfer, but has not wanted the same target for long enough. */
   notPersistent: { ...waiting, evaluations: Schema.Int },
   /**
    * The group was moved too often in the last 24 h (`budget`), or a transfer cost more than it could win back (`payback`); the wait ends by time
@@ -115,11 +115,11 @@ export type StayReason = typeof StayReason.Type
 export const HandOverOutcome = Schema.TaggedUnion({
   /** The target leads. */
   moved: { term: Schema.optional(Schema.Finite) },
-  /** Another replica than the target leads. */
+  /** A replica other than the target leads. */
   movedElsewhere: { leader: Schema.String, term: Schema.optional(Schema.Finite) },
   /** The old leader still leads, or leads again. */
   unchanged: {},
-  /** Nobody was seen to lead before the deadline. */
+  /** No leader was observed before the deadline. */
   unknown: {},
   /** The engine refused or did not answer the call. */
   failed: engineFailure
@@ -139,7 +139,7 @@ export const LocalityAction = Schema.TaggedUnion({
     outcome: HandOverOutcome,
     /** From the call to the verified outcome, in ms. */
     tookMillis: Schema.Finite,
-    /** True where the engine chose the next leader itself, and `target` was hoped for. */
+    /** True if the engine chose the next leader itself, so that `target` was only the expected one. */
     untargeted: Schema.optional(Schema.Boolean),
     /** How long the gain takes to win back what the transfer cost, in ms; where that counts, see the option `payback`. */
     paybackMillis: Schema.optional(Schema.Finite)
@@ -158,9 +158,9 @@ export const PlacementDecision = Schema.Struct({
   term: Schema.optional(Schema.Finite),
   /** Round trip in ms to each voter that was measured, by id; empty when nothing was measured. */
   row: Schema.Record(Schema.String, Schema.Finite),
-  /** Expected ms of an operation under each voter, by id, where this node leads and the policy reckons with it; 1e9 where it is not known. */
+  /** Expected ms of an operation under each voter, by id, if this node leads and the policy uses scores; 1e9 where it is not known. */
   scores: Schema.optional(Schema.Record(Schema.String, Schema.Finite)),
-  /** Wall clock, ISO 8601 UTC; for people only, nothing is computed from it. */
+  /** Wall-clock time in ISO 8601 UTC. It is only for display: nothing is computed from it. */
   at: Schema.String,
   mode: LocalityMode,
   /** The policy that decided, such as "nearestPeer". */

@@ -46,7 +46,10 @@ export const ReadsOptions = Schema.Struct({
       Schema.makeFilter((url) => (isOrigin(url) ? undefined : "expected a URL such as http://10.0.0.1:2379"))
     )
   ),
-  /** The login for the rounds. It needs the permissions `status` and `query` in rqlite, or permission to read the key `coterie/reads` in etcd. */
+  /**
+   * The credentials for the rounds. They need the permissions `status` and `query` in rqlite, or permission to read the key `coterie/reads`
+   * in etcd.
+   */
   auth: Schema.optionalKey(Schema.Struct({ username: Schema.NonEmptyString, password: Secret })),
   /** TLS for the rounds, with certificates and key as PEM text. */
   tls: Schema.optionalKey(

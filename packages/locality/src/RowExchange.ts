@@ -20,7 +20,7 @@ export interface GroupAttempt extends TransferAttempt {
 export interface RowReport {
   /** Round trips measured from the agent's places, by from and to. */
   readonly rows: ReadonlyMap<string, ReadonlyMap<string, LinkEstimate>>
-  /** Places that are about to go away: they should be given no leadership. */
+  /** Places that are draining, and must not be given leadership. */
   readonly draining: ReadonlySet<string>
   /** The agent's attempts of the last 24 h. */
   readonly attempts: ReadonlyArray<GroupAttempt>

@@ -26,7 +26,7 @@ import { ProbeFailed, type ProbeTarget, RttProbe } from "./RttProbe.ts"
 
 /** Options of `UdpEchoProbe`. */
 export interface UdpEchoProbeOptions {
-  /** The secret that all agents of the cluster share, of 16 characters or more; another one is a defect. */
+  /** The secret that all agents of the cluster share. Fewer than 16 characters is a defect. */
   readonly key: Redacted.Redacted
   /** The address of the agent beside a replica, host:port; undefined where none is known. */
   readonly addressOf: (target: ProbeTarget) => Effect.Effect<string | undefined>

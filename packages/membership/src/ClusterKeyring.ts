@@ -18,7 +18,7 @@ import { makeSteadyCache } from "./platform/monotonicCache.ts"
 export interface MemberRing {
   readonly node: string
   readonly state: MemberState
-  /** Undefined when it was not asked, as it is dead, or did not answer. */
+  /** Undefined if the member did not respond, or was not asked because it is dead. */
   readonly keys: ReadonlyArray<HeldKey> | undefined
   /** Why there are no keys, or why the change was not made. */
   readonly detail: string | undefined
@@ -26,11 +26,11 @@ export interface MemberRing {
 
 /** The keys of all members. */
 export interface ClusterKeyring {
-  /** The rings of all members that have not left; who asks while an answer is in progress gets that one. */
+  /** The keyrings of all members that have not left. Concurrent callers share one result. */
   readonly list: Effect.Effect<ReadonlyArray<MemberRing>>
   /**
-   * Changes every ring, this node's own first. Fails with `KeyChangeFailed`, and changes nothing, where that would lock a member out, when another
-   * member changes keys, or when this node cannot do it. `force` passes over the dead, which may be locked out.
+   * Changes every keyring, this node's own first. Fails with `KeyChangeFailed`, and changes nothing, if that would lock a member out,
+   * another member is changing keys, or this node cannot make the change. `force` skips dead members, which may then be locked out.
    */
   readonly change: (
     change: KeyChange,

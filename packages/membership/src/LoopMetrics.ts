@@ -5,13 +5,13 @@
  */
 import { type Context, Duration, Effect, Metric } from "effect"
 
-/** The observations of one loop; `Kind` are the errors that it counts. */
+/** The metrics of one loop. `Kind` lists the errors that it counts. */
 export interface LoopMetrics<Kind extends string = string> {
   /** Makes all four visible before anything happened; harmless when repeated. */
   readonly register: Effect.Effect<void>
   /** Counts one iteration. */
   completed(duration: Duration.Duration): Effect.Effect<void>
-  /** Counts some iterations at once, and how long the last took; for loops that are no fibers. */
+  /** Counts several iterations at once, and records how long the last one took. For loops that are not fibers. */
   completedUnsafe(iterations: number, lastDuration: Duration.Duration, context: Context.Context<never>): void
   /** Counts one error. */
   failed(kind: Kind): Effect.Effect<void>

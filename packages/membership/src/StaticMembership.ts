@@ -27,7 +27,7 @@ export interface StaticMembershipOptions {
     | undefined
 }
 
-/** A static membership together with the hand that moves it in tests. */
+/** A static membership with controls for tests. */
 export interface ControlledMembership {
   readonly membership: Membership["Service"]
   /** Puts a member into a state and publishes the change; an unknown id becomes a new member. */

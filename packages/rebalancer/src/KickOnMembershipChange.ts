@@ -5,7 +5,7 @@ import { Effect, Layer, Stream } from "effect"
 import { shouldKick } from "./core/liveness.ts"
 import { Rebalancer } from "./Rebalancer.ts"
 
-/** Kicks the rebalancer when a member is new, back, dead or gone, until the scope ends; a suspicion kicks nobody. */
+/** Kicks the rebalancer when a member joins, returns, dies or leaves, until the scope closes. A suspicion causes no kick. */
 export const layerKickOnMembershipChange: Layer.Layer<never, never, Membership | Rebalancer> =
   Layer.effectDiscard(
     Effect.gen(function* () {

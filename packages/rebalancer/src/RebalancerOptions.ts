@@ -31,7 +31,7 @@ const LoadWeights = Schema.Struct({
   latencyMillis: weight(0.001)
 })
 
-/** The options of `Rebalancer.layerPlacement` and of the older rule `nodedbCompat`. */
+/** The options of `Rebalancer.layerPlacement` and of the simpler planner `nodedbCompat`. */
 export const RebalancerOptions = Schema.Struct({
   /** Time between two sweeps. The first sweep comes one interval after the start. 10 ms to 1 day, default 30 s. */
   interval: withDefault(durationBetween(Duration.millis(10), Duration.days(1)), Duration.seconds(30)),

@@ -3,7 +3,7 @@ import type { NodeId } from "@coterie/membership"
 import type { TimeInput } from "@coterie/membership/options"
 import type { Schema } from "effect"
 
-/** A question as `Shards.call` asked it. */
+/** A request as `Shards.call` sent it. */
 export interface ShardQuestion<Question = Schema.Json> {
   /** The key that led to this shard. */
   readonly key: string

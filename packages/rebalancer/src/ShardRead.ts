@@ -4,9 +4,9 @@ import type { NodeId } from "@coterie/membership"
 import type { TimeInput } from "@coterie/membership/options"
 import { Schema } from "effect"
 
-/** How fresh the answer must be, and how long it may take. */
+/** How fresh the result must be, and how long the read may take. */
 export interface ShardReadOptions {
-  /** How fresh the answer must be: `"strong"`, `"bounded_staleness:N"` with N in seconds, or `"eventual"`. Default `"strong"`. */
+  /** How fresh the result must be: `"strong"`, `"bounded_staleness:N"` with N in seconds, or `"eventual"`. Default `"strong"`. */
   readonly level?: ReadLevel | undefined
   /** A position that the copy must have applied, such as that of your own write. */
   readonly after?: number | undefined
@@ -14,15 +14,15 @@ export interface ShardReadOptions {
   readonly timeout?: TimeInput | undefined
 }
 
-/** The answer of a copy. */
+/** The result of a read at a copy. */
 export interface ShardRead<Answer = Schema.Json> {
   /** What `read` of the option `state` returned. */
   readonly answer: Answer
   /** The copy had applied at least this position. */
   readonly position: number
-  /** In seconds. The answer holds every write that was acknowledged this long before the read began. */
+  /** In seconds. The result includes every write that was acknowledged this long before the read began. */
   readonly age: number
-  /** The process that answered. */
+  /** The process that served the read. */
   readonly servedBy: NodeId
 }
 

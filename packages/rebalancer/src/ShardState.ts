@@ -18,7 +18,7 @@ export class CatchUpFailed extends Schema.TaggedError<CatchUpFailed>()("CatchUpF
   }
 }
 
-/** A question as `read` asked it. */
+/** A request as `read` sent it. */
 export interface StateQuestion<Question = Schema.Json> {
   /** The key that led to this shard. */
   readonly key: string
@@ -30,8 +30,8 @@ export interface ShardState<State, R = never> {
   /** Loads the state. It may take minutes, but must not block the event loop. The scope closes when the copy is dropped. */
   open(shard: number): Effect.Effect<State, unknown, R | Scope.Scope>
   /**
-   * Applies all that was committed before this call, and returns the position: a number that never falls. State changes nowhere else.
-   * `"reopen"` throws the state away and opens it again.
+   * Applies everything that was committed before this call, and returns the position, a number that never decreases. The state changes
+   * nowhere else. `"reopen"` drops the state and opens it again.
    */
   catchUp(state: State, shard: number): Effect.Effect<number | "reopen", unknown, R>
   /** Makes the database refuse writes with a lower token. A new owner runs it before its last `catchUp`. */
@@ -44,6 +44,6 @@ export interface ShardState<State, R = never> {
 export interface OwnedState<State> {
   /** Holds every write of every earlier owner. */
   readonly state: State
-  /** Returns the position after a catch-up that begins from now on. Run it after a write, to apply that write. */
+  /** Runs a catch-up that starts after this call, and returns the position. Run it after a write, to apply that write. */
   readonly catchUp: Effect.Effect<number, CatchUpFailed>
 }

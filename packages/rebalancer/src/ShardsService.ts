@@ -20,20 +20,20 @@ export interface ShardOwner {
 /** Where a shard is, and why. */
 export interface ShardAccount {
   readonly shard: number
-  /** Who owns it now, or undefined while nobody does. */
+  /** The current owner, or undefined if there is none. */
   readonly owner: NodeId | undefined
   readonly token: number | undefined
-  /** Why it is there, or why nobody owns it, in one clause for a person. */
+  /** Why the shard is there, or why it has no owner, as a readable clause. */
   readonly reason: string
   /** Where it goes next, and why; undefined while it stays. */
   readonly planned: { readonly to: NodeId | undefined; readonly reason: string } | undefined
 }
 
-/** How to ask the owner of a key. */
+/** Options of a call to the owner of a key. */
 export interface ShardCallOptions {
   /**
-   * How long the whole call may take; it may be `Infinity`. To outlast a crash, allow over three times `lease`. Without it, a call waits 5 s for an
-   * owner, and then 5 s for the answer.
+   * How long the whole call may take; it may be `Infinity`. To outlast a crash, allow over three times `lease`. Without it, a call waits
+   * 5 s for an owner, and then 5 s for the response.
    */
   readonly timeout?: TimeInput | undefined
 }

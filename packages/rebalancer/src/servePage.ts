@@ -3,7 +3,7 @@ import { createHash } from "node:crypto"
 import { promisify } from "node:util"
 import { gzip } from "node:zlib"
 
-/** A page as its build leaves it. */
+/** The built files of a web UI. */
 export interface BuiltPage {
   readonly script: string
   readonly style: string
@@ -24,7 +24,7 @@ export type PagePath = (typeof pagePaths)[number]
 
 type RequestHeaders = Readonly<Record<string, string | ReadonlyArray<string> | undefined>>
 
-/** Returns what answers a GET of one of `pagePaths`. It calls `load` when a browser asks for the script or the style. */
+/** Returns the handler for a GET of one of `pagePaths`. It calls `load` when a browser requests the script or the style sheet. */
 export const servePage =
   (load: () => Promise<BuiltPage>) =>
   async (path: PagePath, headers: RequestHeaders): Promise<PageAnswer> => {

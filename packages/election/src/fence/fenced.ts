@@ -16,7 +16,7 @@ export class FencedOut extends Schema.TaggedError<FencedOut>()("FencedOut", {
   }
 }
 
-/** A resource that remembers the highest token it was written with, in the same place and as durably as what it guards. */
+/** A resource that stores the highest token that it has seen, in the same place and as durably as the data that it guards. */
 export interface FencedResource<E = never> {
   readonly name: string
   /** Runs an effect alone, and undoes what it did to the resource and its token when it fails: a transaction, where there are any. */
@@ -43,7 +43,7 @@ export const fenced =
       })
     )
 
-/** A resource in this process's memory. It undoes nothing: a write that fails has still shown its token. */
+/** A resource in this process's memory. It rolls nothing back: the token of a failed write still counts as seen. */
 export const memoryFence = (name: string): Effect.Effect<FencedResource> =>
   Effect.gen(function* () {
     const turn = yield* Semaphore.make(1)

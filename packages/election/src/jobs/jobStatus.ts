@@ -19,8 +19,8 @@ export interface JobStatus {
   /** The `self` of the process that ran it. */
   readonly ranOn: string | null
   /**
-   * `succeeded`, `failed`, `running` or `interrupted`. It is `unknown` if version 1.0 ran the job, if its record cannot be read, or if the lease is too long to see
-   * a renewal in time.
+   * `succeeded`, `failed`, `running` or `interrupted`. It is `unknown` if version 1.0 ran the job, if its record cannot be read, or if the
+   * lease is too long to see a renewal in time.
    */
   readonly outcome: "succeeded" | "failed" | "running" | "interrupted" | "unknown" | null
   /** How long it took. */

@@ -17,9 +17,9 @@ export interface Leading {
 const patience = "10 seconds"
 
 /**
- * Runs the function with a signal that is aborted on interruption, and then waits for it to end: whoever comes next must not start beside it.
- * What it throws then is logged, unless it only passes on that it was aborted. The wait also ends when `giveUp` does, which starts at the
- * interruption; by default never.
+ * Runs the function with a signal that is aborted on interruption, and then waits for the function to end, so that its successor never runs
+ * beside it. What it throws after the abort is logged, unless that only reports the abort. The wait also ends when `giveUp` does, which
+ * starts at the interruption; by default it never ends.
  */
 export const promiseWork = <A, E>(
   run: (signal: AbortSignal) => Promise<A> | A,

@@ -18,7 +18,7 @@ export interface RedisPlace {
   readonly addresses: ReadonlyArray<string>
   readonly login: RedisLogin
   readonly tls: ConnectionOptions | undefined
-  /** The primary's name at the Sentinels, and the login there. */
+  /** The primary's name at the Sentinels, and their credentials. */
   readonly sentinel: { readonly name: string; readonly login: RedisLogin } | undefined
   readonly prefix: string
   /** The IP version to which host names are resolved: 4, 6, or 0 for both. */

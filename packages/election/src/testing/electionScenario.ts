@@ -12,7 +12,7 @@ export type Node = Election["Service"]
 /** What a case needs and how it fails. */
 export type Move<A> = Effect.Effect<A, ContractBroken, ElectionWorld>
 
-/** One promise of the port. */
+/** One case of the contract. */
 export interface ElectionContractCase extends ContractCase<ElectionWorld> {
   /** Stable name for lists of known exceptions. */
   readonly id: string

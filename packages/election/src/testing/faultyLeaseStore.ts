@@ -4,7 +4,7 @@ import { type Duration, Effect } from "effect"
 import { Unavailable } from "../ConsensusGroups.ts"
 import { type LeaseNotes, type LeaseStore, LeaseStoreError } from "../LeaseStore.ts"
 
-/** What happens to calls: refused at once, dying at once, never done and never answered, done and never answered, or done after a while. */
+/** What happens to calls: they are refused immediately, die immediately, hang without taking effect, hang after taking effect, or are delayed. */
 export type LeaseStoreFault =
   | { readonly _tag: "None" }
   | { readonly _tag: "Outage" }

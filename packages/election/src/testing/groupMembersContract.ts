@@ -7,7 +7,7 @@ import { findNewcomer, isHealthyVoter } from "../members/core/MemberRemoval.ts"
 import type { GroupMember, MemberChange, MembersReading } from "../members/core/MembersReading.ts"
 import { MembersWorld } from "./MembersWorld.ts"
 
-/** The cases of the contract. */
+/** The contract of `GroupMembers`. */
 export const groupMembersContract: ReadonlyArray<ContractCase<MembersWorld>> = [
   {
     name: "lists the group, and names it when another one is asked for",

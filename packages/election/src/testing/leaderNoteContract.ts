@@ -26,7 +26,7 @@ const expectText = Effect.fnUntraced(function* (note: OpenNote, expected: string
   yield* expect(text === expected, `the text ${expected.slice(0, 50)}`, text?.slice(0, 50))
 })
 
-/** The promises of the port. */
+/** The contract of `LeaderNote`. */
 export const leaderNoteContract: ReadonlyArray<ContractCase<LeaderNoteWorld>> = [
   {
     name: "a note is empty at first, and each leader finds what the one before wrote last",

@@ -12,7 +12,7 @@ const expectPromised = Effect.fnUntraced(function* (expected: number) {
 
 const save = (promised: number) => Effect.flatMap(PromiseStore, (store) => store.save(promised))
 
-/** The promises of the port. */
+/** The contract of `PromiseStore`. */
 export const promiseStoreContract: ReadonlyArray<ContractCase<PromiseStore>> = [
   {
     name: "a store that was never used holds 0",

@@ -18,7 +18,7 @@ import {
   type RqliteFakeOptions
 } from "./rqliteFakeState.ts"
 
-/** The hands that move a running fake; naming a node that it does not have is a defect. */
+/** The controls of a running fake. Naming an unknown node is a defect. */
 export interface RqliteFake {
   /** Origin of a node's HTTP API; stays the same over kill and revive. */
   url(node: string): string

@@ -17,7 +17,7 @@ export interface Versioned<A> {
   readonly digest: string
 }
 
-/** A peer holds other content under our version. */
+/** A peer has different content for the same version. */
 export interface Divergence {
   readonly peer: NodeId
   readonly version: number

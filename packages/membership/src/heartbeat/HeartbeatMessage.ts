@@ -12,7 +12,7 @@ import { Metadata, NodeId } from "../Membership.ts"
 /** Version of this format; nodes of different versions refuse each other with a reason. */
 export const protocolVersion = 1
 
-/** Largest request, and largest answer to a beat, in bytes of JSON: 64 KiB. */
+/** Largest request, and largest reply to a heartbeat, in bytes of JSON: 64 KiB. */
 export const messageBytesMax = 65_536
 
 /** Deepest nesting of a message. */
@@ -63,9 +63,9 @@ const RingReport = Schema.Struct({
 
 const presence = { metadata: Metadata, riders: RiderPayloads, ring: Schema.optionalKey(RingReport) }
 
-/** A regular sign of life; the answer to one has the same fields. */
+/** A heartbeat. Its reply has the same fields. */
 export const Beat = Schema.TaggedStruct("Beat", { ...envelope, ...presence })
-/** A regular sign of life. */
+/** A heartbeat. */
 export type Beat = typeof Beat.Type
 
 /** The sender leaves on purpose. */

@@ -30,7 +30,7 @@ const Content = Schema.fromJsonString(
 const decode = Schema.decodeUnknownEffect(Content)
 const encode = Schema.encodeEffect(Content)
 
-/** Keys of a ring, the first of which seals. */
+/** The keys of a keyring. The node sends with the first. */
 export type RingKeys = readonly [Redacted.Redacted, ...ReadonlyArray<Redacted.Redacted>]
 
 /** A ring on disk. */

@@ -31,7 +31,7 @@ export const makeAlarm = (clock: Clock.Clock, ring: (wokeMillis: number) => void
   }
 }
 
-/** The next multiple of the period. Loops that ring on such beats wake the process once for all of them. */
+/** The next multiple of the period. Loops that are aligned to it wake the process only once for all of them. */
 export const nextBeat = (nowMillis: number, periodMillis: number): number =>
   (Math.floor(nowMillis / periodMillis) + 1) * periodMillis
 

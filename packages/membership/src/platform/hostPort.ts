@@ -13,7 +13,7 @@ export interface HostPort {
 /** Enough for every name in DNS, and for an IPv6 address with a zone, as in `fe80::1%eth0`. */
 const form = /^(?:\[([\da-f:.]{2,45}(?:%[^\s\]]{1,64})?)\]|([^\s:[\]/]{1,255})):(\d{1,5})$/i
 
-/** The parts of an address; undefined when the text is none. Where this node listens, `portMin` may be 0. */
+/** The parts of an address, or undefined if the text is not one. For a listening address, `portMin` may be 0. */
 export const parseHostPort = (text: string, portMin = 1): HostPort | undefined => {
   const [, bracketed, bare, digits] = form.exec(text) ?? []
   const host = bracketed ?? bare

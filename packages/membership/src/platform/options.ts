@@ -55,7 +55,7 @@ export const Time = Schema.make<Time>(timeText.pipe(Schema.decodeTo(anyTime)).as
 /** A time with a default. */
 export const duration = (value: Duration.Input) => withDefault(Time, Duration.fromInputUnsafe(value))
 
-/** What a schema's filter returns when one of the options is a time of zero or less, or, unless `endless` is set, without an end. */
+/** What a schema's filter returns if one of the options is a time of zero or less, or is infinite without `endless`. */
 export const timeProblem = (
   options: Readonly<Record<string, unknown>>,
   { endless = false }: { readonly endless?: boolean } = {}

@@ -6,7 +6,7 @@ const unitMillis = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 } as
 /** A time as users write it: `"5s"`, `"5 seconds"`, `{ seconds: 5 }`, a number of milliseconds or a `Duration`. */
 export type TimeInput = Duration.Input | `${number}${keyof typeof unitMillis}`
 
-/** The time that the input stands for; none if it is no `TimeInput`. */
+/** Parses a time. None if the input is not a `TimeInput`. */
 export const readTime = (input: unknown): Option.Option<Duration.Duration> => {
   const [, amount, unit] = (typeof input === "string" ? /^(\d+(?:\.\d+)?)([a-z]+)$/.exec(input) : null) ?? []
   const millis = Object.entries(unitMillis).find(([name]) => name === unit)?.[1]

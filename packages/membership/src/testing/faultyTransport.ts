@@ -3,7 +3,7 @@ import { Context, Effect, Layer } from "effect"
 
 import { SwimTransport } from "../SwimTransport.ts"
 
-/** The hand that cuts. */
+/** The controls that cut links. */
 export interface TransportFaults {
   /** Loses packets to and from these addresses, and streams to them; streams from them need the same at the other end. */
   readonly cut: (addresses: ReadonlyArray<string>) => void

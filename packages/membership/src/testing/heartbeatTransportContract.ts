@@ -47,7 +47,7 @@ const echo: HeartbeatHandler = (request) =>
       : { _tag: "Refusal", reason: "no_answer", detail: "?" }
   )
 
-/** The promises of `HeartbeatTransport`. */
+/** The contract of `HeartbeatTransport`. */
 export const heartbeatTransportContract: ReadonlyArray<ContractCase<TransportWorld>> = [
   {
     name: "brings a request to the handler and its reply back, unchanged",

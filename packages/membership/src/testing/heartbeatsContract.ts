@@ -6,13 +6,13 @@ import { Context, Effect, Exit, Queue } from "effect"
 import type { HeartbeatPiggyback, Heartbeats } from "../Heartbeats.ts"
 import type { ContractCase } from "./ContractCase.ts"
 
-/** Two members, and nobody rides yet. */
+/** Two members without piggybacks. */
 export class HeartbeatsWorld extends Context.Service<
   HeartbeatsWorld,
   { readonly one: Heartbeats["Service"]; readonly other: Heartbeats["Service"] }
 >()("@coterie/membership/testing/heartbeatsContract/HeartbeatsWorld") {}
 
-/** The promises of `Heartbeats`. */
+/** The contract of `Heartbeats`. */
 export const heartbeatsContract: ReadonlyArray<ContractCase<HeartbeatsWorld>> = [
   {
     name: "knows itself and the configured members, sorted",

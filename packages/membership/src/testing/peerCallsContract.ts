@@ -18,7 +18,7 @@ export class PeerCallsWorld extends Context.Service<
 
 const timeout = Duration.seconds(5)
 
-/** The promises of `PeerCalls`. */
+/** The contract of `PeerCalls`. */
 export const peerCallsContract: ReadonlyArray<ContractCase<PeerCallsWorld>> = [
   {
     name: "brings a question to whoever answers its name, with who asks, and the answer back",

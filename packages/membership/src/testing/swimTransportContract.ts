@@ -17,7 +17,7 @@ export class SwimTransportWorld extends Context.Service<
   }
 >()("@coterie/membership/testing/swimTransportContract/SwimTransportWorld") {}
 
-/** The promises of `SwimTransport`. */
+/** The contract of `SwimTransport`. */
 export const swimTransportContract: ReadonlyArray<ContractCase<SwimTransportWorld>> = [
   {
     name: "brings packets with the address that they came from",

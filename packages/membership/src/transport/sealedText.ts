@@ -4,7 +4,7 @@ import { Result } from "effect"
 import { callPartsOf } from "../core/swimWire/streamCodec.ts"
 import type { StreamEnd } from "../swim/seal/streamSeal.ts"
 
-/** The most bytes that a text of so many has when it is sealed. */
+/** The maximum size in bytes of a text of this size once it is encrypted. */
 export const sealedBytesMax = (bytes: number): number => Math.ceil((bytes * 4) / 3) + 1024
 
 /** Whether the body may be a sealed text. */

@@ -20,7 +20,7 @@ import { readYaml } from "./sources/yamlDocument.ts"
 
 const fileBytesMax = 256 * 1024
 
-/** A right configuration, and where each value of it was written. */
+/** A valid configuration, and where each of its values was written. */
 export interface LoadedConfig<Config> {
   readonly config: Config
   /** By `pathKey`; a value without an entry is a default. */

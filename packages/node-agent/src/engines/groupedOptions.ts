@@ -1,4 +1,4 @@
-/** The options of a driver, out of `groupedKeys`, a login and TLS. */
+/** The options of a driver, out of `groupedKeys`, credentials and TLS. */
 import { Effect, type Schema } from "effect"
 
 import type { Login, tlsKeys } from "../config/sections/engineKeys.ts"

@@ -18,7 +18,7 @@ export class NoSuchShards extends HttpApiError.Problem<NoSuchShards>()("NoSuchSh
   title: "No such shards"
 }) {}
 
-/** Nobody coordinates shards at the moment, or the coordinator does not answer. */
+/** There is no coordinator at the moment, or it is not responding. */
 export class CoordinatorUnavailable extends HttpApiError.Problem<CoordinatorUnavailable>()(
   "CoordinatorUnavailable",
   { type: "urn:coterie:coordinator-unavailable", status: 503, title: "No coordinator of shards answers" }

@@ -29,7 +29,7 @@ export interface SentinelOptions extends Pick<
   (typeof ValkeyOptions)["~type.make.in"],
   "nodes" | "password" | "timeout" | "tls" | "username"
 > {
-  /** The Sentinels' own login. Default: none, or that of the servers if they demand one. */
+  /** The Sentinels' own credentials. Default: none, or those of the servers if the Sentinels require authentication. */
   readonly sentinelLogin?: Login | undefined
 }
 
@@ -42,7 +42,7 @@ interface HandOverOptions {
 export interface SentinelDriver {
   /** Whether the address belongs to a Cluster, which this driver does not read. */
   isCluster(address: string): Effect.Effect<boolean, ValkeyCommandFailed>
-  /** Takes what `sentinelReading` judges, within `timeout`. `isThorough` adds users and logins. Fails only if no member is known. */
+  /** Takes what `sentinelReading` judges, within `timeout`. `isThorough` adds users and credentials. Fails only if no member is known. */
   inspect(
     timeout: Duration.Duration,
     isThorough?: boolean

@@ -96,8 +96,8 @@ export const RunOptions = Schema.Struct({
     )
   ),
   /**
-   * With a store: `true` encrypts the traffic of an unsealed cluster, and `false` starts a new cluster unsealed, for processes of earlier releases.
-   * Without it, a new cluster is sealed, and an existing cluster stays as it is.
+   * With a store: `true` turns encryption on for a cluster that has none, and `false` starts a new cluster without encryption.
+   * If it is unset, a new cluster is encrypted, and an existing cluster stays as it is.
    */
   sealed: Schema.optionalKey(Schema.Boolean),
   /**

@@ -171,16 +171,16 @@ export const ShardList = Schema.Struct({ space: ShardSpace, shards: Schema.Array
 /** Some shards of one name. */
 export type ShardList = typeof ShardList.Type
 
-/** One shard, and in sentences why it is there and what becomes of it. */
+/** One shard, with sentences that say why it is there and what will happen to it. */
 export const ExplainedShard = Schema.Struct({
   space: Schema.String,
   ...ShardPlace.fields,
   sentences: Schema.Array(Schema.String)
 })
-/** One shard, and in sentences why it is there and what becomes of it. */
+/** One shard, with sentences that say why it is there and what will happen to it. */
 export type ExplainedShard = typeof ExplainedShard.Type
 
-/** No coordinator answers: nobody leads, or the leader is out of reach. Ask again. */
+/** There is no coordinator, or it is unreachable. Try again. */
 export class DirectoryUnavailable extends Schema.TaggedError<DirectoryUnavailable>()("DirectoryUnavailable", {
   detail: Schema.String
 }) {

@@ -38,7 +38,7 @@ const expectPauseToEnd = (millis: number): Effect.Effect<void, ContractBroken, D
     yield* expect(told.length === 2, "the pause, and its end", told)
   })
 
-/** The promises of the port. */
+/** The contract of `Decisions`. */
 export const decisionsContract: ReadonlyArray<ContractCase<Decisions>> = [
   {
     name: "nothing is decided at first; what was decided holds until it is taken back",

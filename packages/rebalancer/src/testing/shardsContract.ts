@@ -42,7 +42,7 @@ const finished = Effect.fnUntraced(function* <A, E>(what: string, effect: Effect
 
 const isOwned = (lease: ShardLease["Service"]) => Effect.map(Effect.exit(lease.check), Exit.isSuccess)
 
-/** The promises of `Shards`. */
+/** The contract of `Shards`. */
 export const shardsContract: ReadonlyArray<ContractCase<ShardsWorld>> = [
   {
     name: "runs every shard once, under a lease of its own, and is ready then",

@@ -89,7 +89,7 @@ export type EtcdData = typeof EtcdData.Type
 
 export const EtcdSurvey = Schema.Struct({
   ...surveyFields(EtcdState),
-  /** Whether a login was given. */
+  /** Whether credentials were given. */
   hasLogin: optional(Flag),
   data: optional(EtcdData)
 })

@@ -51,7 +51,7 @@ export const askHashes = (
 
 const portsMax = 20
 
-/** The members' flags, and the peer ports that only those name. It sends no login. */
+/** The members' flags, and the peer ports that only those name. It sends no credentials. */
 export const askFlags = Effect.fnUntraced(function* (
   caller: Caller,
   view: ClusterView<EtcdState>,

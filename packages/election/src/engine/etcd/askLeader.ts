@@ -1,4 +1,4 @@
-/** Asks the leader how far the members are, for those that do not say so themselves. It sends no login. */
+/** Asks the leader how far the members are, for those that do not say so themselves. It sends no credentials. */
 import { Duration, Effect, Record, Schema } from "effect"
 
 import type { Answers } from "../raft/core/view/ClusterView.ts"

@@ -8,7 +8,7 @@ import type { ListedMember } from "../raft/RaftSurvey.ts"
 import { type AskedPeer, clientUrlOf, type PeerAnswers, peersOf, whyWaiting } from "./core/whyWaiting.ts"
 import { askPeerPort, type Caller, findPeerPort, readMetrics } from "./peerPort.ts"
 
-/** Says why the member at this client URL accepts connections and does not answer. It sends no login. Undefined if nothing points to etcd. */
+/** Says why the member at this client URL accepts connections but does not respond. It sends no credentials. Undefined if nothing points to etcd. */
 export const explainWaitingEtcd = Effect.fnUntraced(function* (
   { tls, url }: { readonly url: string; readonly tls?: EngineTls | undefined },
   timeout: Duration.Duration

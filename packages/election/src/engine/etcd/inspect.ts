@@ -180,8 +180,8 @@ const watchSyncs = Effect.fnUntraced(function* <E>(
 })
 
 /**
- * A learner lists no members, and a member without a leader can check no login. If no other member is known, its peer port lists them,
- * and they give the token.
+ * A learner lists no members, and a member without a leader cannot verify credentials. If no other member is known, its peer port lists
+ * them, and they give the token.
  */
 const listAtPeerPort = Effect.fnUntraced(
   function* (

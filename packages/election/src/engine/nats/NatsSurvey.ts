@@ -10,7 +10,7 @@ const Text = Schema.String
 
 const Contact = Schema.Struct({
   address: Text,
-  /** What the server there said about itself. A server says that before it checks a login. */
+  /** What the server there said about itself. A server says that before it checks credentials. */
   info: Schema.optional(ServerInfo),
   /** Why no client can use it. */
   silence: Schema.optional(MemberSilence)

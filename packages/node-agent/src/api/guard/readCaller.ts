@@ -69,7 +69,7 @@ const plainAddress = (address = "unknown"): string => address.replace(/^::ffff:/
 const hostOf = (header: string): string =>
   URL.parse(`http://${header}`)?.hostname.replace(/^\[|\]$/g, "") ?? header
 
-/** Other schemes are left to a proxy before this node, which may pass its own login on. */
+/** Other schemes are left to a proxy before this node, which may pass its own credentials on. */
 const holderOf = (
   headers: RequestHeaders,
   tokens: ApiTokens | undefined

@@ -5,7 +5,7 @@ import type { Login } from "../sections/engineKeys.ts"
 
 type Problems = ReadonlyArray<Schema.FilterIssue>
 
-/** What is wrong with credentials. */
+/** What is wrong with the credentials. */
 export const loginProblems = (login: Login, { isUserOptional = false } = {}): Problems => {
   const { credentials_file, password, password_file, token, token_file, username } = login
   const hasPassword = (password ?? password_file) !== undefined

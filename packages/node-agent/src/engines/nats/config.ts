@@ -11,7 +11,7 @@ const NatsUrl = engineUrl(
   (text) => /^(nats|tls):\/\/[^/@?#\s]+\/?$/.test(text) && URL.canParse(text)
 )
 
-/** What is wrong with the login of a system account, which must not be empty. */
+/** What is wrong with the credentials of a system account, which must not be empty. */
 const systemProblems = (login: Login): ReadonlyArray<Schema.FilterIssue> =>
   Object.keys(login).length === 0
     ? ["needs username and password_file, token_file or credentials_file"]

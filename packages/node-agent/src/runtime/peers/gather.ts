@@ -12,7 +12,7 @@ export interface Answer<A> {
   readonly askedAtMillis: number
 }
 
-/** Who answered and who did not, each in the order of the question. */
+/** Which agents responded and which did not, each in the order in which they were listed. */
 export interface Gathered<A, E> {
   readonly answers: ReadonlyArray<Answer<A>>
   readonly silent: ReadonlyArray<{ readonly agent: string; readonly error: E }>

@@ -1,4 +1,4 @@
-/** The connections to servers and to Sentinels, which may each have a login of their own. */
+/** The connections to servers and to Sentinels, which may each have their own credentials. */
 import { Effect, Struct } from "effect"
 
 import { endpointOf, readInfo, textOf } from "../valkey/core/replies.ts"
@@ -14,7 +14,7 @@ export const helloChannel = "__sentinel__:hello"
 /** The connections, which close with the scope. */
 export type Connections = Effect.Success<ReturnType<typeof makeConnections>>
 
-/** Without `sentinelLogin`, a Sentinel that demands a login gets that of the servers. */
+/** Without `sentinelLogin`, a Sentinel that requires authentication gets the servers' credentials. */
 export const makeConnections = Effect.fnUntraced(function* (options: ValkeyOptions, sentinelLogin?: Login) {
   const anonymous = Struct.omit(options, ["username", "password"])
   const [toServer, withoutLogin] = [yield* makeSend(() => options), yield* makeSend(() => anonymous)]
@@ -25,7 +25,7 @@ export const makeConnections = Effect.fnUntraced(function* (options: ValkeyOptio
     options,
     toServer,
     toSentinel,
-    /** A Sentinel lacks the command `CLUSTER`, and says so before it asks for a login. */
+    /** A Sentinel lacks the command `CLUSTER`, and says so before it asks for credentials. */
     lacksCluster: (address: string) =>
       Effect.match(withoutLogin(address, "CLUSTER INFO"), {
         onSuccess: () => false,

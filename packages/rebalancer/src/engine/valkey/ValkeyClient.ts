@@ -1,4 +1,7 @@
-/** Sends single commands to single servers, each over one connection that is opened when first used and replaced when it broke or the login changed. */
+/**
+ * Sends single commands to single servers, each over one connection that is opened when first used and replaced when it broke or the
+ * credentials changed.
+ */
 import { describeRedisError } from "@coterie/election/describeRedisError"
 import { Duration, Effect, Equal, Redacted, Schema, type Scope } from "effect"
 import type { Redis } from "ioredis"

@@ -50,8 +50,8 @@ export class ValkeyCluster extends Context.Service<
     /** What happens while slots move, from now on; a reader that is 1000 events behind loses the oldest. */
     readonly events: Stream.Stream<ValkeyEvent>
     /**
-     * Replaces the options, and keeps what was measured. New limits apply from the next job on, and a new login or TLS from the next command on.
-     * Options that break a rule are a defect. `layerValkey` always gives it.
+     * Replaces the options, and keeps what was measured. New limits apply from the next job on, and new credentials or TLS settings from
+     * the next command on. Options that break a rule are a defect. `layerValkey` always gives it.
      */
     reconfigure?(options: (typeof ValkeyOptions)["~type.make.in"]): Effect.Effect<void>
   }

@@ -4,7 +4,7 @@ import { Context, type Effect } from "effect"
 import type { ServerInfo } from "./ClusterSurvey.ts"
 import type { ValkeyCommandFailed } from "./ValkeyClient.ts"
 
-/** Asks single servers. Each question fails with `ValkeyCommandFailed` when the server refuses or does not answer. */
+/** Queries single servers. Each request fails with `ValkeyCommandFailed` if the server refuses or does not respond. */
 export class ValkeyServers extends Context.Service<
   ValkeyServers,
   {

@@ -10,7 +10,7 @@ export type EtcdView = ClusterView<EtcdState>
 export type EtcdRunning = RunningMember<EtcdState>
 
 export interface EtcdFacts extends RaftFacts<EtcdState> {
-  /** `etcdctl` would need a login or certificates. */
+  /** `etcdctl` would need credentials or certificates. */
   readonly needsCredentials: boolean
   readonly data: EtcdData | undefined
 }

@@ -1,4 +1,4 @@
-/** Asks JetStream, by way of one server, for all that the login may see. No call fails: what is missing is part of the answer. */
+/** Asks JetStream, by way of one server, for everything that the user may see. No call fails: what is missing is part of the answer. */
 import { Duration, Effect, Result } from "effect"
 
 import { isAssetName, type NatsGroup, type NatsRequest } from "../../../core/natsGroups.ts"

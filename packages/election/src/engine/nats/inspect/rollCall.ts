@@ -11,7 +11,10 @@ const replyTimeout = Duration.millis(1500)
 
 const decodeReply = decoderOf(RollCallReply)
 
-/** Leaves out each server that gives no reply itself, as when the login may not ask. Undefined if there are too few or too many servers, or no time. */
+/**
+ * Leaves out each server that gives no reply itself, as when the user may not ask. Undefined if there are too few or too many servers, or
+ * no time.
+ */
 export const rollCall = Effect.fnUntraced(function* (
   { driver, left, optional, server }: Omit<Inquiry, "address" | "routed">,
   attempts: ReadonlyArray<Fiber.Fiber<Contact>>

@@ -11,7 +11,7 @@ import { toRanges } from "./slots.ts"
 export interface Cautions {
   /** Why a move could lose writes. */
   readonly risk?: string | undefined
-  /** Whether the servers ask for a login. */
+  /** Whether the servers require authentication. */
   readonly needsLogin?: boolean
 }
 

@@ -30,7 +30,7 @@ export const failoverSettings = [
   ...secrets
 ]
 
-/** Reads the answer of `CONFIG GET`. A login becomes "set" or "unset". */
+/** Reads the answer of `CONFIG GET`. Credentials become "set" or "unset". */
 export const readHealthSettings = (reply: unknown): Readonly<Record<string, string>> =>
   Object.fromEntries(
     [...fieldsOf(reply)].map(([name, value]) => [

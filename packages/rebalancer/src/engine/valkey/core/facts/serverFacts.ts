@@ -93,7 +93,10 @@ export const riseOf = ({ answer, earlier }: Server, field: InfoField): number =>
   return answer === undefined || earlier === undefined ? 0 : read(answer) - read(earlier)
 }
 
-/** Why a server that runs has answered with an error, other than over the login. `unreadable` has no known cause, as with a server older than Redis 7. */
+/**
+ * Why a server that runs has answered with an error, other than an authentication error. `unreadable` has no known cause, as with a server
+ * older than Redis 7.
+ */
 export const refusalOf = ({
   answer,
   failure
