@@ -18,20 +18,6 @@ export const scoreNow = (view: QuorumView, voter: number, rho: number): number =
 export const indifferenceMillis = (millis: number): number => Math.max(1, 0.02 * millis)
 
 /**
- * The score to report, in ms. It is Infinity while it depends on a link that no agent has measured: the upper bound of such a link is a detour
- * through a third node, which makes near voters look farther than the far one.
- */
-export const reportedScore = (
-  view: QuorumView,
-  voter: number,
-  { allowEstimated, rho }: { readonly allowEstimated: boolean; readonly rho: number }
-): number => {
-  const most = scoreNow(view, voter, rho)
-  const least = scoreOf(view, voter, rho, { bound: "loMillis", outlook: "now" })
-  return allowEstimated || most <= least + indifferenceMillis(least) ? most : Number.POSITIVE_INFINITY
-}
-
-/**
  * The least score. Among equals the leader, then the voter that was wanted last time, so that noise between equals does not make a wish
  * fickle, then the voter whose farthest peer is nearest, then the smallest id.
  */

@@ -1,6 +1,5 @@
 /** One evaluation of a group (a `Look` in the state): read the engine, request what else the decision needs, then run the policy. */
 import type { PlacementDecision, LocalityAction, StayReason } from "../PlacementDecision.ts"
-import { reportedScore } from "./cheapest.ts"
 import { type GroupStatus, leadsHere, type Reading } from "./engineReading.ts"
 import { groupView, newestRow } from "./groupView.ts"
 import { linkQuestions, nameLacking } from "./measuring.ts"
@@ -21,6 +20,7 @@ import { isStarting } from "./probeSchedule.ts"
 import { ask, engineRttsKey, type Question, reachabilityKey } from "./questions.ts"
 import { boundedMillis } from "./QuorumVerdict.ts"
 import type { QuorumView } from "./QuorumView.ts"
+import { reportedScore } from "./reportedScore.ts"
 
 /** Reads the next group. */
 export const startLook = (state: PlacementState, pass: Pass): Step => {

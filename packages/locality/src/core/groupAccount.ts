@@ -1,5 +1,4 @@
 /** The numbers behind a verdict of a matrix policy, for each voter. */
-import { reportedScore } from "./cheapest.ts"
 import {
   candidatesOf,
   type MatrixPolicyLimits,
@@ -10,6 +9,7 @@ import {
 } from "./matrixPolicy.ts"
 import { clientCost, commitCost } from "./quorumCost.ts"
 import type { QuorumView } from "./QuorumView.ts"
+import { reportedScore } from "./reportedScore.ts"
 import type { GuardState } from "./transferGuards.ts"
 
 /** One voter as leader, one that is away as if it were back, in ms per operation; Infinity where nothing is committed, or a link is not measured. */

@@ -2,10 +2,11 @@
 import type { GroupPlanReport, PlacementReport } from "../LocalityPlan.ts"
 import type { StayReason } from "../PlacementDecision.ts"
 import { type Assumption, suppose } from "./assumptions.ts"
-import { cheapest, reportedScore } from "./cheapest.ts"
+import { cheapest } from "./cheapest.ts"
 import { candidatesOf, type MatrixPolicy, type MatrixPolicyLimits, type Weigh } from "./matrixPolicy.ts"
 import { commitCost } from "./quorumCost.ts"
 import type { QuorumView } from "./QuorumView.ts"
+import { reportedScore } from "./reportedScore.ts"
 import { unguarded } from "./transferGuards.ts"
 
 /** The policy of a plan. */
