@@ -2,6 +2,7 @@
 import { Membership, monotonicMillis, type NodeId, type PeerCall, PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Layer, Option, Schedule, Stream, SubscriptionRef } from "effect"
 
+import { quorumSize } from "./core/quorumSize.ts"
 import { Election, type Leadership, NotLeading, type Quorum } from "./Election.ts"
 import { hintCall, leadershipCall, noVote } from "./follower/answerFollowers.ts"
 import { bestAnswer, calmMillis, isSure, restMillis, type VoterAnswer } from "./follower/core/following.ts"
@@ -69,7 +70,7 @@ const make = Effect.fnUntraced(function* (options: FollowOptions) {
 
 const noQuorum = ({ voters }: FollowOptions): Quorum => ({
   alive: 0,
-  needed: Math.floor(voters.length / 2) + 1,
+  needed: quorumSize(voters.length),
   present: false
 })
 

@@ -13,7 +13,6 @@ export { outdate, readAgain, type Reading, useReading } from "../../rebalancer/p
 export { Card, Empty } from "../../rebalancer/page/parts/Card.tsx"
 export {
   byName,
-  bytes,
   counted,
   duration,
   fromTo,

@@ -1,6 +1,2 @@
-/**
- * How many members must be alive for one of them to lead: a majority of the configured members.
- *
- * `memberCount` counts self. No members at all (a node on its own) need one.
- */
+/** The smallest majority of `memberCount` members. It is 1 if there are none, as for a node on its own. */
 export const quorumSize = (memberCount: number): number => Math.floor(memberCount / 2) + 1

@@ -1,6 +1,10 @@
-/** Reads how a job's last run went, without writing anything. */
+/**
+ * Reads the outcome of a job's last run, and writes nothing.
+ *
+ * Internal: this path is exported for `coterie jobs`. Applications use `status` of `openJobs`.
+ */
 import { monotonicMillis } from "@coterie/membership"
-import { DateTime, Duration, Effect, Layer, Result } from "effect"
+import { DateTime, Duration, Effect, Layer, Result, Schema } from "effect"
 
 import { type Lease, nodeOf } from "../core/leaseContenderState.ts"
 import { silenceOf } from "../engine/core/silenceOf.ts"
@@ -11,25 +15,27 @@ import { signerOf } from "./core/runs.ts"
 import { readRuns, readTicks } from "./jobNotes.ts"
 
 /** The last run of a job. Times are in ISO 8601, by the clock of the process that ran it. What is not known is `null`. */
-export interface JobStatus {
+export const JobStatus = Schema.Struct({
   /** The name of the job's lease, `APPLICATION.JOB`. */
-  readonly name: string
+  name: Schema.String,
   /** When the last run was due; `null` if the store has no record of the job. */
-  readonly lastTick: string | null
+  lastTick: Schema.NullOr(Schema.String),
   /** The `self` of the process that ran it. */
-  readonly ranOn: string | null
+  ranOn: Schema.NullOr(Schema.String),
   /**
    * `succeeded`, `failed`, `running` or `interrupted`. It is `unknown` if version 1.0 ran the job, if its record cannot be read, or if the
    * lease is too long to see a renewal in time.
    */
-  readonly outcome: "succeeded" | "failed" | "running" | "interrupted" | "unknown" | null
+  outcome: Schema.NullOr(Schema.Literals(["succeeded", "failed", "running", "interrupted", "unknown"])),
   /** How long it took. */
-  readonly durationMillis: number | null
+  durationMillis: Schema.NullOr(Schema.Finite),
   /** Why it failed: the first line of the error's message, up to 200 characters. With `unknown`, it says that the record cannot be read. */
-  readonly error: string | null
+  error: Schema.NullOr(Schema.String),
   /** When the last successful run ended. */
-  readonly lastSuccess: string | null
-}
+  lastSuccess: Schema.NullOr(Schema.String)
+})
+/** The last run of a job. */
+export type JobStatus = typeof JobStatus.Type
 
 /** The store of this URL, opened so that it creates no file and no table. */
 export const storeToRead = (url: string): Layer.Layer<LeaseStore, LeaseStoreError> =>

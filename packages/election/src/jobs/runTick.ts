@@ -1,4 +1,8 @@
-/** One tick of a job in one process, for `openJobs` and `coterie lead --period`: win the job's lease, record the tick, run, record the outcome. */
+/**
+ * Runs one tick of a job in one process: wins the job's lease, records the tick, runs the job, and records the outcome.
+ *
+ * Internal: this path is exported for `coterie lead --period`. Applications use `openJobs` of `@coterie/election/jobs`.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Duration, Effect, Schema, Semaphore } from "effect"
 

@@ -6,7 +6,7 @@ import type { LeaseStore, LeaseStoreError } from "../LeaseStore.ts"
 import { readHttpStoreUrl } from "../store/httpStoreUrl.ts"
 import type { PgPool } from "../store/postgresPool.ts"
 
-/** The option `store`: a URL, or the application's `pg` pool, with or without a schema. */
+/** The type of the option `store`: a URL, or the application's `pg` pool, with or without a schema. Exported for Coterie's own packages. */
 export type Store = string | PgPool | { readonly pool: PgPool; readonly schema?: string | undefined }
 
 /** What a store's name looks like. */

@@ -1,10 +1,10 @@
-/** The words of an error of `ioredis`, for the store and for the rebalancer's engines. */
+/** Makes errors of `ioredis` safe to show. Internal: this path is exported for `@coterie/rebalancer`. */
 import { hidePasswords } from "../engine/core/hidePasswords.ts"
 
 /** Replies that callers parse. They repeat nothing, but a weak password may be one of their words. */
 const fixedReply = /^((ASK|MOVED) \d+ \S+|ERR This instance has cluster support disabled)$/
 
-/** What the server or the connection said, without the password. */
+/** Returns the message of an error of `ioredis`, without the password and without arguments that the server has repeated. */
 export const describeRedisError = (cause: unknown, password = ""): string => {
   // A name with several addresses fails with an error for each.
   const first: unknown = cause instanceof AggregateError ? cause.errors[0] : cause

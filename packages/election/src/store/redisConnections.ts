@@ -1,11 +1,9 @@
-/** Connections to single servers. A connection never reconnects or repeats a command: `WAIT` speaks only for the writes of its own connection. */
-import { isIP } from "node:net"
-
+/** The store's connections, one for each server. A connection that has closed is replaced at its next use. */
 import { OptionInvalid } from "@coterie/membership/options"
 import { Effect } from "effect"
 
 import { Unauthorized, Unavailable } from "../ConsensusGroups.ts"
-import { describeRedisError } from "./describeRedisError.ts"
+import { connectToRedis } from "./redisConnection.ts"
 import type { RedisLogin, RedisPlace } from "./redisUrl.ts"
 
 /** Sends a command over one connection. The detail of a failure is the address, `: ` and the server's own words. */
@@ -40,38 +38,12 @@ export const makeConnect = Effect.fnUntraced(function* ({ family, tls }: RedisPl
     const known = open.get(address)
     if (known !== undefined) return known.send
     const host = address.slice(0, address.lastIndexOf(":"))
-    const client = new Redis({
-      host,
-      port: Number(address.slice(host.length + 1)),
-      family,
-      ...login,
-      ...(tls === undefined ? {} : { tls: { ...(isIP(host) === 0 ? { servername: host } : {}), ...tls } }),
-      ...connectionOptions,
-      commandTimeout: timeoutMillis,
-      connectTimeout: timeoutMillis
-    })
-    /** Why the connection broke: the commands that fail with it say only that it did. */
-    let problem: Error | undefined
-    const close = () => {
-      if (open.get(address)?.send !== send) return
-      open.delete(address)
-      client.disconnect()
-    }
-    const send: Send = (command, ...words) =>
-      Effect.tryPromise({
-        // In the promise, so that a silent connection is closed also when its caller has given up.
-        try: () =>
-          client.call(command, ...words).catch((cause: Error) => {
-            if (cause.name !== "ReplyError" || mayBeReplaced.test(cause.message)) close()
-            throw cause
-          }),
-        catch: (cause) => failure(address, describeRedisError(problem ?? cause, login.password))
-      })
-    client.on("error", (cause: Error) => {
-      problem ??= cause
-      close()
-    })
-    client.once("end", close)
+    const endpoint = { host, port: Number(address.slice(host.length + 1)) }
+    const settings = { endpoint, ...login, family, tls, timeoutMillis, closesOn: mayBeReplaced }
+    const connection = connectToRedis(Redis, settings, () => open.delete(address))
+    const { client, close } = connection
+    const send: Send = (...words) =>
+      Effect.mapError(connection.send(...words), ({ detail }) => failure(address, detail))
     // Every call has a timer. An idle connection must not keep a script alive.
     client.once("connect", () => client.stream.unref())
     open.set(address, { send, close })
@@ -86,17 +58,6 @@ export const isRefusal = ({ detail }: Unauthorized | Unavailable): boolean =>
 
 /** Answers of a primary that was replaced. It keeps its connections, and only a new one follows a name or a proxy to its successor. */
 const mayBeReplaced = /^(READONLY|NOREPLICAS|MASTERDOWN|LOADING) /
-
-const connectionOptions = {
-  protocol: 2,
-  // The connection of a daily job is idle for longer than firewalls remember it.
-  keepAlive: 30_000,
-  connectionName: "coterie",
-  enableReadyCheck: false,
-  maxRetriesPerRequest: 0,
-  retryStrategy: null,
-  disconnectTimeout: 0
-} as const
 
 const failure = (address: string, said: string): Unauthorized | Unavailable => {
   const detail = `${address}: ${said}`

@@ -1,10 +1,10 @@
+import { shellLine } from "@coterie/election/rules"
 /** Every change goes through this dialog: it shows what will happen and the command that does the same, and then does exactly that. */
 import { signal } from "@preact/signals"
 import type { ComponentChildren } from "preact"
 import { useEffect, useRef, useState } from "preact/hooks"
 
 import { clusterHeader, readOnlyHeader, reasonHeader } from "../../src/api/guard/callerHeaders.ts"
-import { shellLine } from "../../src/core/shellLine.ts"
 import { useStatus } from "../cluster/readings.ts"
 import {
   ask,

@@ -1,12 +1,12 @@
 /** The changes that the page offers. */
-import { listed } from "@coterie/election/rules"
+import { formatBytes, listed } from "@coterie/election/rules"
 
 import type { NodeDrainReport, Workload } from "../../src/features/drain/responses.ts"
 import type { GroupTransferReport } from "../../src/features/groups/responses.ts"
 import type { BalanceReport } from "../../src/features/rebalancer/responses.ts"
 import { nameOf, placementOf } from "../cluster/placement.ts"
 import { drainPath, type Group, type Replica, useStore } from "../cluster/readings.ts"
-import { ask, bytes, counted, duration, millis, Note, sentence, sum, whole } from "../kit.ts"
+import { ask, counted, duration, millis, Note, sentence, sum, whole } from "../kit.ts"
 import type { Change, Outcome, Send } from "./Confirm.tsx"
 
 /** Sends one request, whose success needs no reading. */
@@ -248,7 +248,7 @@ export const applyPlan: Change = {
             {moves.map(({ bytes: size, count, from, to }) => (
               <li key={`${from} ${to}`}>
                 {counted(count, "slot")}
-                {size !== undefined && ` (${bytes(size)})`} from {from} to {to}
+                {size !== undefined && ` (${formatBytes(size)})`} from {from} to {to}
               </li>
             ))}
           </ul>

@@ -1,8 +1,8 @@
+import { shellLine } from "@coterie/election/rules"
 /** What is under way, how far it is and what it waits for; and what operators have decided. */
 import type { ComponentChildren } from "preact"
 import { useRef } from "preact/hooks"
 
-import { shellLine } from "../../src/core/shellLine.ts"
 import type { DecommissionsReport, Progress } from "../../src/features/decommission/responses.ts"
 import { nameOfPin } from "../../src/features/drain/core/pins.ts"
 import type { NodeDrainReport } from "../../src/features/drain/responses.ts"

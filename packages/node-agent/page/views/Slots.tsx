@@ -1,3 +1,4 @@
+import { formatBytes } from "@coterie/election/rules"
 /** The primaries of a Valkey Cluster with their slots and memory, before and after the plan. */
 import { useEffect, useState } from "preact/hooks"
 
@@ -8,7 +9,6 @@ import {
   Badge,
   Bar,
   byName,
-  bytes,
   Card,
   type Column,
   counted,
@@ -249,8 +249,8 @@ const Memory = ({
   return (
     <span class="longer">
       <Bar value={usedBytes} after={after} max={maxBytes ?? max} tone={isFull ? "warn" : "info"}>
-        {fromTo(bytes(usedBytes), bytes(after))}
-        {maxBytes !== undefined && <span class="why"> of {bytes(maxBytes)}</span>}
+        {fromTo(formatBytes(usedBytes), formatBytes(after))}
+        {maxBytes !== undefined && <span class="why"> of {formatBytes(maxBytes)}</span>}
       </Bar>
     </span>
   )

@@ -29,13 +29,6 @@ const dateAndTime = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", ti
 /** A time in ms since 1970, in the browser's language and time zone. */
 export const moment = (atMs: number): string => dateAndTime.format(atMs)
 
-/** "512 B", "1.2 GiB". */
-export const bytes = (count: number): string => {
-  const power = Math.min(4, Math.floor(Math.log2(Math.max(1, count)) / 10))
-  const value = count / 1024 ** power
-  return `${power > 0 && value < 100 ? value.toFixed(1) : Math.round(value)} ${["B", "KiB", "MiB", "GiB", "TiB"][power]}`
-}
-
 /** "12", or "12 → 9" if a plan changes it. */
 export const fromTo = (before: string, after: string): string =>
   before === after ? before : `${before} → ${after}`

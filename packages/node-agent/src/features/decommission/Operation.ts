@@ -1,7 +1,7 @@
+import { shellLine } from "@coterie/election/rules"
 /** The stored intent of an operation. Agents of different releases read it: add only optional fields. */
 import { Schema } from "effect"
 
-import { shellLine } from "../../core/shellLine.ts"
 import { ValkeyIntent } from "../../engines/valkey/RemovalIntent.ts"
 import { Consent } from "../../runtime/engines/MemberRemover.ts"
 import { Replacement } from "./responses.ts"

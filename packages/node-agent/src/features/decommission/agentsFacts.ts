@@ -1,10 +1,9 @@
 /** Reads what `core/agentsOutlook.ts` needs, and what else is left for the operator at the end. */
-import { listed } from "@coterie/election/rules"
+import { listed, shellLine } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import { Effect, Predicate, Redacted } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
-import { shellLine } from "../../core/shellLine.ts"
 import { voterIds } from "../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"

@@ -1,7 +1,7 @@
 /** `coterie init`. */
 import { join } from "node:path"
 
-import { listed, plural } from "@coterie/election/rules"
+import { listed, plural, shellLine } from "@coterie/election/rules"
 import { Effect, Option, Redacted, References, Schema } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
@@ -15,7 +15,6 @@ import { atAnyMember } from "../../contact/atAnyMember.ts"
 import { isSocket } from "../../contact/core/target.ts"
 import { openNode } from "../../contact/openNode.ts"
 import { readEndpoints } from "../../contact/readEndpoints.ts"
-import { shellLine } from "../../core/shellLine.ts"
 import type { Feature } from "../../Feature.ts"
 import type { Access, InitAdvice } from "../../runtime/engines/EngineAddress.ts"
 import { earlierState } from "../../runtime/stateFolder.ts"

@@ -1,6 +1,7 @@
 /** `coterie join`. */
 import { join } from "node:path"
 
+import { shellLine } from "@coterie/election/rules"
 import { Effect, Predicate, Schema } from "effect"
 import { Document } from "yaml"
 
@@ -9,7 +10,6 @@ import { printReport } from "../../cli/print/output.ts"
 import { configSchema } from "../../config/configSchema.ts"
 import { configFromCode } from "../../config/loadConfig.ts"
 import { shapeAt } from "../../config/sources/schemaKeys.ts"
-import { shellLine } from "../../core/shellLine.ts"
 import type { Feature } from "../../Feature.ts"
 import type { JoinFlags } from "./flags.ts"
 import { writeAll } from "./writeAll.ts"

@@ -1,17 +1,10 @@
+import { JobStatus } from "@coterie/election/jobStatus"
 /** What `coterie jobs --json` prints. */
 import { Schema } from "effect"
 
-const Text = Schema.NullOr(Schema.String)
-
 /** The library's `JobStatus`, and what `--max-age` makes of it. */
 const ReportedJob = Schema.Struct({
-  name: Schema.String,
-  lastTick: Text,
-  ranOn: Text,
-  outcome: Schema.NullOr(Schema.Literals(["succeeded", "failed", "running", "interrupted", "unknown"])),
-  durationMillis: Schema.NullOr(Schema.Finite),
-  error: Text,
-  lastSuccess: Text,
+  ...JobStatus.fields,
   /** Only with `--max-age`. */
   isOverdue: Schema.optionalKey(Schema.Boolean)
 })

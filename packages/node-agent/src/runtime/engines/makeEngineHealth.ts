@@ -1,11 +1,10 @@
 /** Takes the readings, completes them with what other agents know, and has them diagnosed. */
 import type { Finding } from "@coterie/election"
-import { findingKey } from "@coterie/election/rules"
+import { findingKey, shellLine } from "@coterie/election/rules"
 import { type CallFailed, type Member, Membership, monotonicMillis } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Effect, Hash, Latch } from "effect"
 
-import { shellLine } from "../../core/shellLine.ts"
 import { noServer, serverLabel } from "../cluster/core/labels.ts"
 import { gather, livingAgents } from "../peers/gather.ts"
 import { Status } from "../status/Status.ts"

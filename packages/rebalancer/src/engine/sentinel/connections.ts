@@ -1,9 +1,11 @@
 /** The connections to servers and to Sentinels, which may each have their own credentials. */
+import { describeRedisError } from "@coterie/election/describeRedisError"
+import { connectToRedis } from "@coterie/election/redisConnection"
 import { Effect, Struct } from "effect"
 
-import { endpointOf, readInfo, textOf } from "../valkey/core/replies.ts"
+import { readInfo, textOf } from "../valkey/core/replies.ts"
 import { causeOf } from "../valkey/readGreeting.ts"
-import { connectionOptions, describeError, makeSend, type Send } from "../valkey/ValkeyClient.ts"
+import { makeSend, type Send, settingsFor } from "../valkey/ValkeyClient.ts"
 import type { ValkeyOptions } from "../valkey/ValkeyOptions.ts"
 
 export type Login = Pick<ValkeyOptions, "password" | "username">
@@ -58,12 +60,13 @@ export const listenForSentinels = Effect.fnUntraced(function* (
   onHello: (message: string) => void
 ) {
   const { Redis } = yield* Effect.promise(() => import("ioredis"))
-  const client = yield* Effect.acquireRelease(
-    Effect.sync(() => new Redis({ ...endpointOf(address), ...connectionOptions(options) })),
-    (open) => Effect.sync(() => open.disconnect())
+  const settings = settingsFor(address, options)
+  const { client } = yield* Effect.acquireRelease(
+    Effect.sync(() => connectToRedis(Redis, settings)),
+    ({ close }) => Effect.sync(close)
   )
   return yield* Effect.callback<string>((resume) => {
-    const end = (cause: unknown) => resume(Effect.succeed(describeError(cause, options)))
+    const end = (cause: unknown) => resume(Effect.succeed(describeRedisError(cause, settings.password)))
     client.on("error", end).on("message", (_, message: string) => onHello(message))
     client.subscribe(helloChannel).catch(end)
   })

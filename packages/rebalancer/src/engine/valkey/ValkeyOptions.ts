@@ -1,3 +1,4 @@
+import { EngineTls } from "@coterie/election/redisConnection"
 /** The options of the Valkey engine: one schema holds the defaults and the ranges. */
 import { parseHostPort } from "@coterie/membership/hostPort"
 import { duration, timeProblem, withDefault, wrongOption } from "@coterie/membership/options"
@@ -12,20 +13,6 @@ const Address = Schema.String.check(
   )
 )
 
-/** TLS towards the servers; all files as PEM text. */
-const ValkeyTls = Schema.Struct({
-  /** Authorities that may sign a server's certificate. Default: the public ones. */
-  ca: Schema.optionalKey(Schema.String),
-  /** This client's certificate, for servers that verify clients. */
-  cert: Schema.optionalKey(Schema.String),
-  /** The key of `cert`. */
-  key: Schema.optionalKey(Schema.RedactedFromValue(Schema.String)),
-  /** Name to expect in a server's certificate. Default: the host that it announces. */
-  servername: Schema.optionalKey(Schema.String),
-  /** Refuse a certificate that does not verify. Default true; false only for trials. */
-  rejectUnauthorized: withDefault(Schema.Boolean, true)
-})
-
 /** How to reach a Valkey or Redis Cluster, and how gently to move its slots. */
 export const ValkeyOptions = Schema.Struct({
   /** Some of the cluster's nodes, 1 to 1000; the others are found through them. */
@@ -34,7 +21,7 @@ export const ValkeyOptions = Schema.Struct({
   username: Schema.optionalKey(Schema.String),
   password: Schema.optionalKey(Schema.RedactedFromValue(Schema.String)),
   /** TLS towards every node. Default: none. */
-  tls: Schema.optionalKey(ValkeyTls),
+  tls: Schema.optionalKey(EngineTls),
   /** How long clients of a node may wait because of a move. At least 10 ms, default 150 ms. */
   pauseMax: duration("150 millis"),
   /** The part of `maxmemory` that no move may fill, 0 to 0.9. Default 0.1. */

@@ -35,5 +35,3 @@ export const currentVoters = ({ running }: EtcdFacts): ReadonlyArray<EtcdRunning
 /** For the rules' pages. */
 export const credentialsNote =
   "With authentication or TLS, the finding gives the `etcdctl` command, and you add the credentials."
-
-export const mebibytes = (bytes: number): string => `${Number((bytes / 2 ** 20).toFixed(1))} MiB`

@@ -1,6 +1,7 @@
+import { shellLine } from "@coterie/election/rules"
+
 /** An operation in words. */
 import { toGo } from "../../../cli/print/progressLine.ts"
-import { shellLine } from "../../../core/shellLine.ts"
 import type { Progress } from "../responses.ts"
 
 /** The dry run: steps, warnings and what the operator must do afterwards. */

@@ -1,5 +1,5 @@
 /** How a node's departure affects the agents themselves: their voters, and the addresses of their lease store. */
-import { listed } from "@coterie/election/rules"
+import { listed, quorumSize } from "@coterie/election/rules"
 
 export interface AgentsFacts {
   readonly node: string
@@ -40,7 +40,7 @@ export const agentBlockers = ({
   const missing = voters.filter((voter) => voter !== node && !staying.includes(voter))
   const isStoreLost =
     storeAddresses.length > 0 && storeAddresses.every((address) => leavingAddresses.includes(address))
-  const lacksQuorum = voters.includes(node) && replacement !== node && 2 * left.length <= voters.length
+  const lacksQuorum = voters.includes(node) && replacement !== node && left.length < quorumSize(voters.length)
   return [
     lacksQuorum && {
       problem: `without ${node}, only ${left.length} of the agents' ${voters.length} voters would be left`,

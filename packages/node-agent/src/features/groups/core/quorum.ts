@@ -1,5 +1,5 @@
 /** How many of a group's voters answer, for the reports on groups and their leaders. */
-import { listed } from "@coterie/election/rules"
+import { listed, quorumSize } from "@coterie/election/rules"
 
 import type { GroupView, ReplicaView } from "./groupView.ts"
 
@@ -25,7 +25,7 @@ export const countVoters = ({ leader, replicas }: Pick<GroupView, "leader" | "re
   const voters = votersIn({ replicas })
   return {
     alive: voters.length - missingFrom(voters, leader).length,
-    needed: Math.floor(voters.length / 2) + 1
+    needed: quorumSize(voters.length)
   }
 }
 

@@ -1,11 +1,11 @@
 /** A restart without agents. It stores nothing. */
 import type { EngineReading } from "@coterie/election"
+import { shellLine } from "@coterie/election/rules"
 import { Effect, Option, String as Text, Struct } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import type { Contact } from "../../../contact/Contact.ts"
 import type { EngineFlags } from "../../../contact/flags.ts"
-import { shellLine } from "../../../core/shellLine.ts"
 import type { Feature } from "../../../Feature.ts"
 import { driverIdOf } from "../../../runtime/engines/core/leadership.ts"
 import { HandOverFailed } from "../../../runtime/engines/HandOver.ts"

@@ -1,11 +1,10 @@
 /** What a restart says before its first step, and `coterie restart --dry-run`. */
-import { fewOf, plural } from "@coterie/election/rules"
+import { fewOf, plural, shellLine } from "@coterie/election/rules"
 import { Effect, Result, Schema } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
-import { shellLine } from "../../../core/shellLine.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import { atBest } from "../core/foresee.ts"
 import { nextStep } from "../core/nextStep.ts"

@@ -1,12 +1,11 @@
 /** Carries out what `nextStep` decides, until the restart is done. */
-import { fewOf, listed } from "@coterie/election/rules"
+import { fewOf, listed, shellLine } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Cause, Duration, Effect, Exit, Result } from "effect"
 
 import { afterChange, CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
-import { shellLine } from "../../../core/shellLine.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { sampleOf } from "../core/checkData.ts"

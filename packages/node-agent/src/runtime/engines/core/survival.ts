@@ -1,6 +1,6 @@
 /** What a replica group needs in order to work, and what becomes of an engine's groups when some members stop. */
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
-import { fewOf } from "@coterie/election/rules"
+import { fewOf, quorumSize } from "@coterie/election/rules"
 
 import { advertisedHost } from "./hosts.ts"
 
@@ -33,9 +33,6 @@ export const isPartialView = ({ findings, members }: EngineReading): boolean =>
 export const votersOf = ({ copies }: ReplicaGroup): ReadonlyArray<ReplicaCopy> =>
   copies.filter(({ canLead }) => canLead)
 
-/** The smallest majority of `count`. */
-export const majorityOf = (count: number): number => Math.floor(count / 2) + 1
-
 /** Whether a copy counts towards a quorum. A copy of unknown state counts while the group has a leader, which proves a majority. */
 export const takesPart = ({ leader, rule }: ReplicaGroup, { state }: ReplicaCopy): boolean =>
   state === "unknown" ? leader !== undefined || rule === "vote" : state === "current" || state === "behind"
@@ -54,7 +51,7 @@ export const survives = (group: ReplicaGroup, gone: ReadonlySet<string>): boolea
         ({ canLead, member, state }) => member === group.leader || (canLead && state === "current")
       )
     )
-  const needed = Math.max(majorityOf(votersOf(group).length), group.votesMin ?? 0)
+  const needed = Math.max(quorumSize(votersOf(group).length), group.votesMin ?? 0)
   return remaining.filter(({ canLead }) => canLead).length >= needed
 }
 

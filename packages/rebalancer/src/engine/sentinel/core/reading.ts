@@ -1,10 +1,9 @@
 /** Builds the reading of servers outside a Cluster, and of their Sentinels, for the shared diagnosis. */
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
-import { applyRules } from "@coterie/election/rules"
+import { applyRules, shellWord } from "@coterie/election/rules"
 
 import { serverCommand } from "../../../core/valkeyCommands.ts"
 import { gapMillis } from "../../valkey/core/clusterReading.ts"
-import { quote } from "../../valkey/core/commandLine.ts"
 import { keyCountsOf } from "../../valkey/core/facts/keyCounts.ts"
 import { cannotWrite, replicasNeededBy, volatilityOf } from "../../valkey/core/facts/limits.ts"
 import { offsetOf, replicaState } from "../../valkey/core/facts/replication.ts"
@@ -143,7 +142,7 @@ const aboutSilent = (facts: SentinelFacts, member: Sentinel | WatchedServer): Pa
   const resets = facts.shards.flatMap(({ name, views }) =>
     views
       .filter((view) => instanceIn(view, member) !== undefined)
-      .map(({ of }) => serverCommand(facts.client, of, `SENTINEL RESET ${quote(name)}`))
+      .map(({ of }) => serverCommand(facts.client, of, `SENTINEL RESET ${shellWord(name)}`))
   )
   return {
     isReachedByPeers,

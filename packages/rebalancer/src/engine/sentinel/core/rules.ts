@@ -1,5 +1,5 @@
 /** What keeps a failover from working, or makes one lose data. The rules about a server and about replication are those of a Cluster. */
-import { differences, fewOf, listed, plural, type Rule, rule } from "@coterie/election/rules"
+import { differences, fewOf, listed, plural, quorumSize, rule, type Rule } from "@coterie/election/rules"
 
 import { answers, moment } from "../../valkey/core/facts/serverFacts.ts"
 import { serverRules } from "../../valkey/core/rules/allRules.ts"
@@ -53,7 +53,7 @@ const tooFew = rule({
   remedy: ({ count, group }) =>
     count < 3
       ? "run three Sentinels, on separate hosts"
-      : `run SENTINEL SET ${group.name} quorum ${Math.floor(count / 2) + 1} on each Sentinel`,
+      : `run SENTINEL SET ${group.name} quorum ${quorumSize(count)} on each Sentinel`,
   page: {
     meaning:
       "A failover needs both `quorum` and a majority of all known Sentinels. If that is more than there are, it can never happen. If it takes all of them, this is a note.",

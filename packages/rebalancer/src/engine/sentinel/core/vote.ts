@@ -1,5 +1,6 @@
 /** Whether the Sentinels of a group could fail it over. */
 import type { ReplicaCopy } from "@coterie/election"
+import { quorumSize } from "@coterie/election/rules"
 
 import {
   type Group,
@@ -15,7 +16,7 @@ import {
 
 /** A failover needs both `quorum` and a majority of all known Sentinels, dead ones included. */
 export const votesNeeded = ({ sentinels, views }: Group): number =>
-  Math.max(Math.floor(sentinels.length / 2) + 1, ...views.map(({ quorum }) => quorum))
+  Math.max(quorumSize(sentinels.length), ...views.map(({ quorum }) => quorum))
 
 const misses = (view: View, member: Sentinel | WatchedServer): boolean => {
   const instance = instanceIn(view, member)

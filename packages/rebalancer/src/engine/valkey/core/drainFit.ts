@@ -1,7 +1,9 @@
+import { formatBytes } from "@coterie/election/rules"
+
 /** Whether the other primaries have room for what a drain moves. */
 import type { PrimaryView } from "./clusterView.ts"
 import { type SlotWait, waitBetween } from "./readiness.ts"
-import { formatBytes, type MemoryRules, roomOf } from "./usage.ts"
+import { type MemoryRules, roomOf } from "./usage.ts"
 
 /** What makes room, for the end of a sentence. `evicts`: whether the full primary may have an eviction policy. */
 export const howToMakeRoom = ({ evicts }: { readonly evicts: boolean }): string =>

@@ -1,6 +1,8 @@
 /** The command lines for moving slots manually, depending on the server's version. */
+import { shellWord } from "@coterie/election/rules"
+
 import type { PrimaryView } from "./clusterView.ts"
-import { clientOf, addressFlags, quote } from "./commandLine.ts"
+import { clientOf, addressFlags } from "./commandLine.ts"
 import { routeOf, type SlotMove } from "./cutJobs.ts"
 import { moveKeyByKey } from "./moveKeyByKey.ts"
 import { parseAddress } from "./replies.ts"
@@ -52,11 +54,11 @@ const commandFor = (source: PrimaryView, target: PrimaryView, slots: ReadonlyArr
     .join(" ")
   // A migration is atomic, and a server lists only the slots that it owns.
   const hasArrived = `${atTarget} CLUSTER SLOT-STATS SLOTSRANGE ${slots[0]} ${slots[0]} | grep -q key-count`
-  const fail = `echo ${quote(`the slots did not move from ${source.address} to ${target.address}`)} >&2; exit 1`
+  const fail = `echo ${shellWord(`the slots did not move from ${source.address} to ${target.address}`)} >&2; exit 1`
   switch (migrationOf(source.version)) {
     case "source":
       return (
-        `${atSource} CLUSTER MIGRATESLOTS SLOTSRANGE ${ranges} NODE ${quote(target.id)} || exit 1; ` +
+        `${atSource} CLUSTER MIGRATESLOTS SLOTSRANGE ${ranges} NODE ${shellWord(target.id)} || exit 1; ` +
         `while ${atSource} CLUSTER GETSLOTMIGRATIONS | ${hasStateBut("success|failed|cancelled")}; do sleep 1; done; ` +
         `${hasArrived} || { ${fail}; }`
       )
@@ -78,5 +80,5 @@ const hasStateBut = (ends: string): string => `grep -A1 '^state$' | grep -qvE '^
 
 const serverWords = ({ address, id }: PrimaryView): string => {
   const { host, port } = parseAddress(address)
-  return `${quote(host)} ${port} ${quote(id)}`
+  return `${shellWord(host)} ${port} ${shellWord(id)}`
 }

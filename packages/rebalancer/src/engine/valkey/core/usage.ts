@@ -70,10 +70,3 @@ export interface MemoryRules {
 /** Bytes that the server may still be given; below 0 when it has used part of its reserve. */
 export const roomOf = (usage: Usage, { acceptEvictions, memoryReserve }: MemoryRules): number =>
   acceptEvictions && usage.evicts ? Infinity : usage.limitBytes * (1 - memoryReserve) - usage.usedBytes
-
-/** Such as `12.5 MiB`, rounded up. */
-export const formatBytes = (bytes: number): string => {
-  const [unit, size] =
-    bytes >= 2 ** 30 ? ["GiB", 2 ** 30] : bytes >= 2 ** 20 ? ["MiB", 2 ** 20] : ["KiB", 2 ** 10]
-  return `${Math.ceil((10 * bytes) / size) / 10} ${unit}`
-}

@@ -1,9 +1,9 @@
 /** Command lines that contradict the cluster, or each other. */
 import { differences } from "../../../../diagnosis/core/differences.ts"
+import { formatBytes } from "../../../../diagnosis/core/formatBytes.ts"
 import { listed } from "../../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../../diagnosis/core/rule.ts"
 import { describeDifference, namesOf } from "../../../raft/core/wording.ts"
-import { mebibytes } from "../advice.ts"
 import { type EtcdFacts, quotaOf } from "../EtcdFacts.ts"
 import { outsiders, sharedFlags, withFlags } from "../flags.ts"
 
@@ -98,7 +98,7 @@ const forcedCluster = rule({
 
 const describeQuota = (bytes: number | undefined): string | undefined => {
   if (bytes === undefined) return undefined
-  return bytes === Infinity ? "unlimited" : mebibytes(bytes)
+  return bytes === Infinity ? "unlimited" : formatBytes(bytes, "MiB")
 }
 
 /** A member without `--name` on its command line takes its settings from elsewhere, so a missing flag says nothing. */

@@ -1,9 +1,10 @@
+import { formatBytes } from "../../../../diagnosis/core/formatBytes.ts"
 /** etcd's alarms, and databases that are close to their quota. */
 import { listed } from "../../../../diagnosis/core/names.ts"
 import { rule } from "../../../../diagnosis/core/rule.ts"
 import { notFollowing } from "../../../raft/core/rules/cases.ts"
 import { namesOf, replacing } from "../../../raft/core/wording.ts"
-import { type Advice, advise, credentialsNote, currentVoters, mebibytes } from "../advice.ts"
+import { type Advice, advise, credentialsNote, currentVoters } from "../advice.ts"
 import { type EtcdFacts, type EtcdRunning, noteShare, problemShare, quotaOf } from "../EtcdFacts.ts"
 
 const shareOf = ({ last }: EtcdRunning, size: "sizeBytes" | "usedBytes"): number =>
@@ -96,7 +97,7 @@ const nearQuota = rule({
         member
       })),
   summary: ({ member: { last, name } }) =>
-    `the database of ${name} is close to its quota of ${mebibytes(quotaOf(last) ?? 0)}, at which the whole cluster refuses writes`,
+    `the database of ${name} is close to its quota of ${formatBytes(quotaOf(last) ?? 0, "MiB")}, at which the whole cluster refuses writes`,
   remedy: ({ member }, facts) => shrink(member, facts).remedy,
   command: ({ member }, facts) => shrink(member, facts).command,
   page: {

@@ -4,6 +4,7 @@
  * One plan cures all hosts and zones together, so that the command for one of them does not expose another.
  */
 import type { EngineMember, EngineReading } from "@coterie/election"
+import { quorumSize } from "@coterie/election/rules"
 import {
   type Client,
   clientFor,
@@ -12,7 +13,7 @@ import {
 } from "@coterie/rebalancer/core/valkeyCommands"
 
 import type { Rearrange } from "../../../../runtime/engines/core/sharedFacts.ts"
-import { type FailureDomain, majorityOf, placeOf } from "../../../../runtime/engines/core/survival.ts"
+import { type FailureDomain, placeOf } from "../../../../runtime/engines/core/survival.ts"
 
 /** For each shard, the servers that may lead it, with its primary first. */
 export type Layout = ReadonlyArray<ReadonlyArray<EngineMember>>
@@ -44,7 +45,7 @@ export const rearrange: Rearrange = (reading, exposed, { kind, name }) => {
     member !== undefined && placeOf(kind, member) === name
   const isCured = exposed.every((group) =>
     group.rule === "vote"
-      ? after.filter(([primary]) => !isWithin(primary)).length >= majorityOf(after.length)
+      ? after.filter(([primary]) => !isWithin(primary)).length >= quorumSize(after.length)
       : after[shards.findIndex((shard) => shard.name === group.name)]?.every(isWithin) === false
   )
   if (steps.length === 0 || !isCured)
@@ -79,7 +80,7 @@ const plan = (first: Layout, movable: ReadonlySet<EngineMember>): ReadonlyArray<
 
 /** How many primaries a host or zone may hold so that the others keep a majority; no limit where there are too few places for that. */
 export const primariesMax = (layout: Layout, kind: FailureDomain["kind"]): number => {
-  const spare = layout.length - majorityOf(layout.length)
+  const spare = layout.length - quorumSize(layout.length)
   const room = sum(
     sizesBy((member) => placeOf(kind, member), layout.flat()).map((size) => Math.min(size, spare))
   )

@@ -1,8 +1,8 @@
 /** Who leads each shard, and which replicas could take over now without making clients wait. */
 import type { EngineMember, EngineReading, ReplicaGroup } from "@coterie/election"
+import { quorumSize } from "@coterie/election/rules"
 import type { ClusterFacts } from "@coterie/rebalancer/engine/valkey"
 
-import { majorityOf } from "../../../../runtime/engines/core/survival.ts"
 import { factsBlocking } from "../../../../runtime/engines/core/unreadFacts.ts"
 
 type Shard = ClusterFacts["shards"][number]
@@ -125,7 +125,7 @@ const wouldLoseVote = (cluster: ClusterFacts, shard: Shard, replica: Answering, 
   }
   const votes = cluster.shards.filter((other) => wouldVote(other.primary)).length
   const knownEpoch = primary.opinions.find(({ of }) => of === replica.id)?.node.epoch ?? 0
-  if (!wouldVote(primary) || votes < majorityOf(cluster.shards.length) || knownEpoch < primary.node.epoch)
+  if (!wouldVote(primary) || votes < quorumSize(cluster.shards.length) || knownEpoch < primary.node.epoch)
     return "would not get the primaries' votes yet"
   return tooSoon(shard, replica, facts)
 }

@@ -1,17 +1,9 @@
 /** Hosts and zones whose loss would stop the engine, or part of it. That is a problem if the engine's own members could be arranged better. */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
-import { rule } from "@coterie/election/rules"
+import { quorumSize, rule } from "@coterie/election/rules"
 
 import type { SharedFacts } from "../sharedFacts.ts"
-import {
-  type FailureDomain,
-  failureDomains,
-  groupNames,
-  lossOf,
-  majorityOf,
-  placeOf,
-  votersOf
-} from "../survival.ts"
+import { type FailureDomain, failureDomains, groupNames, lossOf, placeOf, votersOf } from "../survival.ts"
 
 /** The domains whose loss would stop groups that could, or could not, be arranged better. It judges the layout, as if every copy were up. */
 const exposures = ({ groups, reading }: SharedFacts, kind: FailureDomain["kind"], isAvoidable: boolean) => {
@@ -125,7 +117,7 @@ const improvable = ({ groups, members }: EngineReading, kind: FailureDomain["kin
         voters > (group.copiesMin ?? 1) &&
         sizes.reduce((sum, size) => sum + size, 0) - Math.max(0, ...sizes) >= promoted
       )
-    const spare = voters - Math.max(majorityOf(voters), group.votesMin ?? 0)
+    const spare = voters - Math.max(quorumSize(voters), group.votesMin ?? 0)
     return sizes.reduce((sum, size) => sum + Math.min(size, spare), 0) >= voters
   }
 }

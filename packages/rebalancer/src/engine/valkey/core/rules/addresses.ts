@@ -1,8 +1,7 @@
 /** Servers that are running, or may be, at a different address from the one that clients are sent to. */
-import { type Detection, fewOf, rule } from "@coterie/election/rules"
+import { type Detection, fewOf, rule, shellWord } from "@coterie/election/rules"
 
 import { clusterCommand, serverCommand } from "../../../../core/valkeyCommands.ts"
-import { quote } from "../commandLine.ts"
 import { answersElsewhere, farSide, hasLostContact, isHeardFrom } from "../facts/addresses.ts"
 import type { ClusterFacts, ClusterServer } from "../facts/ClusterFacts.ts"
 import { answers, isPrimary, namesOf } from "../facts/serverFacts.ts"
@@ -20,7 +19,11 @@ const about = (facts: ClusterFacts, ...servers: ReadonlyArray<ClusterServer>): D
 })
 
 const announce = ({ client }: ClusterFacts, address: string): string =>
-  serverCommand(client, { address }, `CONFIG SET cluster-announce-ip ${quote(parseAddress(address).host)}`)
+  serverCommand(
+    client,
+    { address },
+    `CONFIG SET cluster-announce-ip ${shellWord(parseAddress(address).host)}`
+  )
 
 /** It does not answer at the address that the cluster has for it, but there is a sign that it runs. */
 const misplaced = (facts: ClusterFacts, server: ClusterServer): WrongAddress | undefined => {

@@ -1,8 +1,7 @@
 /** Servers that run, but do not reach or do not know each other over the cluster bus. */
-import { fewOf, rule } from "@coterie/election/rules"
+import { fewOf, rule, shellWord } from "@coterie/election/rules"
 
 import { clusterCommand } from "../../../../core/valkeyCommands.ts"
-import { quote } from "../commandLine.ts"
 import { areApart, hasRun, isBroken, isUnknownAt } from "../facts/bus.ts"
 import type { ClusterFacts, ClusterServer } from "../facts/ClusterFacts.ts"
 import { isPrimary, moment, namesOf } from "../facts/serverFacts.ts"
@@ -20,7 +19,7 @@ const introduce = ({ client }: ClusterFacts, pairs: ReadonlyArray<Pair>): string
     .flatMap(([at, { node }]) => {
       if (node.address === undefined) return []
       const { host, port } = parseAddress(node.address)
-      return clusterCommand(client, at, `MEET ${quote(host)} ${port} ${node.busPort}`)
+      return clusterCommand(client, at, `MEET ${shellWord(host)} ${port} ${node.busPort}`)
     })
     .join(" && ") || undefined
 
