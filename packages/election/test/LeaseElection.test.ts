@@ -377,9 +377,10 @@ describe("LeaseElection", () => {
         const { store } = yield* makeCluster
         const full = makeFaultyLeaseStore(store)
         full.set({ _tag: "Outage" })
+        let delayMillis = 300
         const slowlyRefusing: LeaseStore["Service"] = {
           ...store,
-          takeOver: (name, claim) => Effect.delay(full.store.takeOver(name, claim), "300 millis")
+          takeOver: (name, claim) => Effect.delay(full.store.takeOver(name, claim), delayMillis)
         }
         const election = Context.get(
           yield* Layer.build(
@@ -394,6 +395,9 @@ describe("LeaseElection", () => {
         }
         yield* TestClock.adjust("6 minutes")
         assert.deepStrictEqual(logged, ["Warn", "Warn"])
+        // Closing the election waits for a claim in flight, which a stopped clock would never end.
+        delayMillis = 0
+        yield* TestClock.adjust("1 second")
       }).pipe(Effect.provide(Logger.layer([logger])))
     }
   )
