@@ -1,3 +1,14 @@
+/**
+ * One contender for a lease in a store with compare-and-set.
+ *
+ * Invariant: a holder has stopped leading before any other contender takes its lease, and an epoch that has ended is never held again.
+ *
+ * The holder leads for its time to live, less a guard, counted from before it sent the last call that the store confirmed. A contender takes
+ * a held lease only after it has seen the same (epoch, seq) for longer than that time to live, and only if the store still has that pair.
+ * Each node measures on its own clock. Failsafe mode changes both durations: see `lease/core/failsafe.ts`.
+ *
+ * This file passes each event to its phase in `lease/core/contender/`: observe, acquire, hold and follow.
+ */
 import { claimOn, taken, vacantSince } from "../lease/core/contender/acquire.ts"
 import {
   ask,
@@ -12,17 +23,6 @@ import { extend, follow, followed, replied } from "../lease/core/contender/follo
 import { confirmed, lose, stepDown, workStopped } from "../lease/core/contender/hold.ts"
 import { seen } from "../lease/core/contender/observe.ts"
 import { noteFollower } from "../lease/core/cover.ts"
-/**
- * One contender for a lease in a store with compare-and-set.
- *
- * Invariant: a holder has stopped leading before any other contender takes its lease, and an epoch that has ended is never held again.
- *
- * The holder leads for its time to live, less a guard, counted from before it sent the last call that the store confirmed. A contender takes
- * a held lease only after it has seen the same (epoch, seq) for longer than that time to live, and only if the store still has that pair.
- * Each node measures on its own clock. Failsafe mode changes both durations: see `lease/core/failsafe.ts`.
- *
- * This file passes each event to its phase in `lease/core/contender/`: observe, acquire, hold and follow.
- */
 import {
   type ContenderEvent,
   type ContenderState,

@@ -1,5 +1,5 @@
-import { shellLine } from "@coterie/election/rules"
 /** Every change goes through this dialog: it shows what will happen and the command that does the same, and then does exactly that. */
+import { shellLine } from "@coterie/election/rules"
 import { signal } from "@preact/signals"
 import type { ComponentChildren } from "preact"
 import { useEffect, useRef, useState } from "preact/hooks"

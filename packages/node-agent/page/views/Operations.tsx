@@ -1,5 +1,5 @@
-import { shellLine } from "@coterie/election/rules"
 /** What is under way, how far it is and what it waits for; and what operators have decided. */
+import { shellLine } from "@coterie/election/rules"
 import type { ComponentChildren } from "preact"
 import { useRef } from "preact/hooks"
 

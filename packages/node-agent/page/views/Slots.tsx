@@ -1,5 +1,5 @@
-import { formatBytes } from "@coterie/election/rules"
 /** The primaries of a Valkey Cluster with their slots and memory, before and after the plan. */
+import { formatBytes } from "@coterie/election/rules"
 import { useEffect, useState } from "preact/hooks"
 
 import type { ValkeyShardReport } from "../../src/engines/valkey/report/responses.ts"

@@ -1,5 +1,5 @@
-import { shellLine } from "@coterie/election/rules"
 /** The stored intent of an operation. Agents of different releases read it: add only optional fields. */
+import { shellLine } from "@coterie/election/rules"
 import { Schema } from "effect"
 
 import { ValkeyIntent } from "../../engines/valkey/RemovalIntent.ts"

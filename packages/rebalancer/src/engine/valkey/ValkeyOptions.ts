@@ -1,5 +1,5 @@
-import { EngineTls } from "@coterie/election/redisConnection"
 /** The options of the Valkey engine: one schema holds the defaults and the ranges. */
+import { EngineTls } from "@coterie/election/redisConnection"
 import { parseHostPort } from "@coterie/membership/hostPort"
 import { duration, timeProblem, withDefault, wrongOption } from "@coterie/membership/options"
 import { Duration, Schema } from "effect"

@@ -1,6 +1,6 @@
+/** An operation in words. */
 import { shellLine } from "@coterie/election/rules"
 
-/** An operation in words. */
 import { toGo } from "../../../cli/print/progressLine.ts"
 import type { Progress } from "../responses.ts"
 

@@ -1,6 +1,6 @@
+/** How a shell reaches a server with the client that comes with it. */
 import { shellWord } from "@coterie/election/rules"
 
-/** How a shell reaches a server with the client that comes with it. */
 import { parseAddress } from "./replies.ts"
 import type { ServerVersion } from "./settings.ts"
 

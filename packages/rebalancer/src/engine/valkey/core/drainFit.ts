@@ -1,6 +1,6 @@
+/** Whether the other primaries have room for what a drain moves. */
 import { formatBytes } from "@coterie/election/rules"
 
-/** Whether the other primaries have room for what a drain moves. */
 import type { PrimaryView } from "./clusterView.ts"
 import { type SlotWait, waitBetween } from "./readiness.ts"
 import { type MemoryRules, roomOf } from "./usage.ts"

@@ -1,5 +1,5 @@
-import { formatBytes } from "../../../../diagnosis/core/formatBytes.ts"
 /** etcd's alarms, and databases that are close to their quota. */
+import { formatBytes } from "../../../../diagnosis/core/formatBytes.ts"
 import { listed } from "../../../../diagnosis/core/names.ts"
 import { rule } from "../../../../diagnosis/core/rule.ts"
 import { notFollowing } from "../../../raft/core/rules/cases.ts"
