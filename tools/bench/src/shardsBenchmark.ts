@@ -40,18 +40,23 @@ const kinds: ReadonlyArray<{
   { what: "`kill -9`, coordinator's process", coordinates: true, signal: "SIGKILL" }
 ]
 
-const departures = Effect.fnUntraced(function* (system: ShardSystem, shards: number, rounds: number) {
+/** Each departure gets a new cluster. Restarts in turn would look like a rollout, which leaves the shards uneven for two minutes. */
+const timeDeparture = Effect.fnUntraced(function* (
+  system: ShardSystem,
+  shards: number,
+  coordinates: boolean,
+  signal: Departure
+) {
   const processes = yield* system.start(shards)
+  yield* Effect.promise(() => processes.settled())
+  return yield* Effect.promise(() => processes.departure(processes.find(coordinates), signal))
+}, Effect.scoped)
+
+const departures = Effect.fnUntraced(function* (system: ShardSystem, shards: number, rounds: number) {
   const rows: Array<DepartureRow> = []
   // Effect's cluster has no coordinator.
   for (const { coordinates, signal, what } of system.coordinates ? kinds : kinds.slice(0, 2)) {
-    const times: Array<number> = []
-    for (let round = 0; round < rounds; round++) {
-      yield* Effect.promise(() => processes.settled())
-      const name = processes.find(coordinates)
-      times.push(yield* Effect.promise(() => processes.departure(name, signal)))
-      processes.start(name)
-    }
+    const times = yield* Effect.replicateEffect(timeDeparture(system, shards, coordinates, signal), rounds)
     rows.push({
       what,
       system: system.name,
@@ -61,7 +66,7 @@ const departures = Effect.fnUntraced(function* (system: ShardSystem, shards: num
     })
   }
   return rows
-}, Effect.scoped)
+})
 
 /** From a key to its owner, in the copy that every process has. */
 const lookups = (): number => {
