@@ -1,4 +1,5 @@
 /** The interface between the agent's runtime and everything that plugs into it. docs/developers/custom-agent.md shows how to write a feature. */
+import type { RuleInfo } from "@coterie/election/rules"
 import type { Reachability } from "@coterie/membership"
 import type { Layer, Schema } from "effect"
 import type { Command } from "effect/cli"
@@ -46,6 +47,8 @@ export interface Feature {
   readonly subcommands?: Readonly<Record<string, ReadonlyArray<Command.Command.Any>>>
   /** Its fields of `/v1/status`. `statusField` makes each field, with its line in `coterie status`. */
   readonly status?: ReadonlyArray<StatusField>
+  /** Loads the rules of the findings that it gives to `reportFindings` of `Status`, for `coterie explain` and `diagnosis.ignore`. */
+  readonly rules?: () => Promise<ReadonlyArray<RuleInfo>>
   /** Loads its own kinds of event, each with a `schema` and a `describe`. For plain text, record a `notice` instead. */
   readonly events?: () => Promise<ReadonlyArray<EventKind>>
   /** Loads its tables for `coterie sql`. */

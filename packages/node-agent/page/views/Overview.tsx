@@ -1,7 +1,7 @@
 /** The verdict, the leaders' places, and the nodes. */
 import type { Finding, Unchecked } from "@coterie/election"
 
-import { bySentence } from "../../src/runtime/engines/core/sentencesOf.ts"
+import { bySentence } from "../../src/runtime/status/core/sentencesOf.ts"
 import { nameOf, placementOf } from "../cluster/placement.ts"
 import { type Group, type Status, useShards, useStore } from "../cluster/readings.ts"
 import {

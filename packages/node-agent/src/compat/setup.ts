@@ -9,5 +9,6 @@ import { init } from "../features/init/feature.ts"
  */
 export const setup = defineFeature({
   name: "setup",
+  rules: async () => (await check.rules?.()) ?? [],
   commandsFor: (features) => [check, init].flatMap((feature) => feature.commandsFor?.(features) ?? [])
 })

@@ -25,6 +25,7 @@ import { EventLog, makeEventLog } from "./events/EventLog.ts"
 import { listenForProbes } from "./health/listenForProbes.ts"
 import { processMetrics } from "./processMetrics.ts"
 import { serveRuntime } from "./serveRuntime.ts"
+import { followMuted } from "./status/followMuted.ts"
 import { makeStatus, Status } from "./status/Status.ts"
 import { watchProblems } from "./status/watchProblems.ts"
 import { watchLoops } from "./watchLoops.ts"
@@ -58,11 +59,13 @@ const runtimeLayer = (features: ReadonlyArray<Feature>, config: RuntimeConfig, p
   ).pipe(
     Layer.provideMerge(clusterLayer(config, parts)),
     Layer.provideMerge([
-      Layer.succeed(CurrentConfig, config),
-      Layer.succeed(Engines, engineKindsOf(features)),
       Layer.effect(EventLog, makeEventLog),
       Layer.sync(Routes, makeRoutes),
-      Layer.sync(Status, makeStatus)
+      Layer.effect(Status, Effect.map(followMuted(features), makeStatus))
+    ]),
+    Layer.provideMerge([
+      Layer.succeed(CurrentConfig, config),
+      Layer.succeed(Engines, engineKindsOf(features))
     ])
   )
 

@@ -1,9 +1,9 @@
-import { Schema, Struct } from "effect"
+import { Schema } from "effect"
 
-import { StoreReplica } from "../features/groups/responses.ts"
+import { replicaFields } from "../runtime/engines/responses.ts"
 
 const Replica = Schema.Struct({
-  ...Struct.pick(StoreReplica.fields, ["id", "address", "role", "answers", "version", "position", "lag"]),
+  ...replicaFields,
   /** The round trip from this machine. */
   fromHereMs: Schema.optional(Schema.Finite),
   /** Bounds of the time that a quorum would take to answer it as the leader; absent if unknown. */

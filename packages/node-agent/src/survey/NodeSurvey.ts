@@ -1,8 +1,8 @@
 /** What one node of an engine with groups has told. */
 import { Schema } from "effect"
 
-import { GroupObservation } from "../features/groups/observe/Observation.ts"
 import { EngineProblem } from "../runtime/engines/EngineSession.ts"
+import { GroupObservation } from "../runtime/engines/groups/GroupObservation.ts"
 
 /** One node of the engine. */
 export const NodeSurvey = Schema.Struct({

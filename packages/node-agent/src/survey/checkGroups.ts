@@ -3,13 +3,18 @@ import type { EngineReading, Finding } from "@coterie/election"
 import { applyRules, fewOf } from "@coterie/election/rules"
 
 import { usualPort } from "../contact/core/target.ts"
-import { type GroupView, viewGroups } from "../features/groups/core/groupView.ts"
-import { type Healths, type ReplicaHealth, replicaKey } from "../features/groups/core/replicaHealth.ts"
-import { groupsReading } from "../features/groups/groupsReading.ts"
 import { diagnose } from "../runtime/engines/core/diagnose.ts"
 import { unreadable } from "../runtime/engines/core/rules/reading.ts"
 import { isPartialView } from "../runtime/engines/core/survival.ts"
 import type { EngineKind } from "../runtime/engines/EngineKind.ts"
+import { type GroupView, viewGroups } from "../runtime/engines/groups/core/groupView.ts"
+import {
+  failedWith,
+  type Healths,
+  type ReplicaHealth,
+  replicaKey
+} from "../runtime/engines/groups/core/replicaHealth.ts"
+import { groupsReading } from "../runtime/engines/groups/groupsReading.ts"
 import type { CheckedGroup } from "./CheckedGroup.ts"
 import { boundsOf, type Distances, findGain, writeTime } from "./core/gain.ts"
 import { checkRules } from "./core/rules.ts"
@@ -30,12 +35,7 @@ export const checkGroups = (
   unreachable: ReadonlyMap<string, string>
 ) => {
   const nodes = surveyed.map((node) => unlessForeign(node, inspected))
-  const observations = nodes.map(({ groups, name }) => ({
-    agent: name,
-    seenAtMillis: 0,
-    placesLeaders: false,
-    groups
-  }))
+  const observations = nodes.map(({ groups, name }) => ({ agent: name, groups }))
   const views = viewGroups(
     observations,
     healthsOf(nodes, viewGroups(observations, new Map()), inspected, unreachable)
@@ -131,7 +131,7 @@ const healthsOf = (
   const known = new Map<string, ReplicaHealth>([
     ...nodes.map(({ groups, name, problem }) => {
       const answers = problem === undefined || problem.kind === "Unauthorized" || groups.length > 0
-      return [name, answers ? { answers } : { answers, detail: problem.detail }] as const
+      return [name, answers ? { answers } : failedWith(problem)] as const
     }),
     ...(inspected?.members ?? []).map(
       ({ name, silence }) => [name, { answers: silence === undefined }] as const

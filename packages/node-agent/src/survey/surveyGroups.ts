@@ -6,13 +6,13 @@ import { Duration, Effect, Result } from "effect"
 import { exitCode } from "../cli/exit.ts"
 import { type Contact, explainProblem, inTime } from "../contact/Contact.ts"
 import { openNode } from "../contact/openNode.ts"
-import { observeGroup } from "../features/groups/observe/ownObservation.ts"
 import {
   type EngineNodes,
   type EngineProblem,
   engineProblemOf,
   type EngineSession
 } from "../runtime/engines/EngineSession.ts"
+import { observeGroup } from "../runtime/engines/groups/GroupObservation.ts"
 import type { NodeSurvey } from "./NodeSurvey.ts"
 
 type Driver = ConsensusGroups["Service"]

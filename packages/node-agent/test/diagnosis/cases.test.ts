@@ -7,7 +7,7 @@ import { Effect } from "effect"
 import { assert, describe, expect, it } from "vitest"
 
 import { answerStop } from "../../src/runtime/engines/core/answerStop.ts"
-import { rulesOf, sharedRules } from "../../src/runtime/engines/knownRules.ts"
+import { rulesOf, sharedRules } from "../../src/runtime/status/knownRules.ts"
 import { answerOf, casesOf, edited, findingLines, judge, type Judged, whoMayStop } from "./Suite.ts"
 import { suites } from "./suites.ts"
 

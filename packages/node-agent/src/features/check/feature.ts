@@ -4,5 +4,9 @@ import { checkCommand, explainCommand } from "./commands.ts"
 /** `coterie check` and `explain`, which need neither an agent nor a configuration. */
 export const check = defineFeature({
   name: "check",
+  rules: async () => [
+    ...(await import("../../survey/core/expectations.ts")).expectationRules,
+    ...(await import("../../survey/core/rules.ts")).checkRules
+  ],
   commandsFor: (features) => [checkCommand(features), explainCommand(features)]
 })

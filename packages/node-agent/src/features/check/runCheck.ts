@@ -10,7 +10,7 @@ import { printAgain } from "../../cli/print/printAgain.ts"
 import { printable } from "../../cli/print/table.ts"
 import { allKinds, readEndpoints } from "../../contact/readEndpoints.ts"
 import type { Feature } from "../../Feature.ts"
-import { unknownCodes } from "../../runtime/engines/knownRules.ts"
+import { unknownCodes } from "../../runtime/status/knownRules.ts"
 import { CheckReport } from "./CheckReport.ts"
 import { describeCheck, headline } from "./describeCheck.ts"
 import type { CheckFlags } from "./flags.ts"
@@ -46,7 +46,7 @@ const prepare = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, f
   const conflict = conflictOf(flags, yield* Json)
   if (conflict !== undefined) return yield* usage(conflict)
   const kinds = allKinds(features)
-  const unknown = yield* unknownCodes(Object.values(kinds), flags.ignore)
+  const unknown = yield* unknownCodes(features, Object.values(kinds), flags.ignore)
   if (unknown.length > 0)
     return yield* usage(
       `--ignore: no finding has the code ${listed(unknown, "or")}; coterie explain lists all`

@@ -1,16 +1,19 @@
 /** The agent that leads carries the operations out. Whichever agent leads next goes on from the stored intent. */
-import { type Election, LeaderLease } from "@coterie/election"
+import { type Election, type Finding, LeaderLease } from "@coterie/election"
+import { applyRules } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Latch, Option, Semaphore, Stream } from "effect"
 
 import type { AgentList } from "../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import type { PartReport } from "../../runtime/engines/MemberRemover.ts"
+import { sentencesOf } from "../../runtime/status/core/sentencesOf.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { advance, record } from "./advance.ts"
 import { agentsFacts, followUpsOf } from "./agentsFacts.ts"
 import { listNews, stepInList } from "./changeList.ts"
 import { blankProgress } from "./checkOperation.ts"
+import { awaitsStart, blocked } from "./core/rules.ts"
 import { track, type Tracking, untracked } from "./core/tracking.ts"
 import { joinOf } from "./newAgent.ts"
 import { changesMembers, commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
@@ -41,7 +44,7 @@ export const makeCoordinator = Effect.fnUntraced(function* (
   const lock = yield* Semaphore.make(1)
   const ordered = Latch.makeUnsafe()
   let latest: Latest | undefined
-  let returned: ReadonlyArray<string> = []
+  let returned: ReadonlyArray<Finding> = []
   let stored: ReadonlyArray<Operation> = []
   yield* Effect.forkScoped(
     Stream.runForEach(
@@ -170,21 +173,18 @@ const afterCancel = (operation: Operation, { peers }: AgentList): ReadonlyArray<
 const statusOf = (
   all: ReadonlyArray<Operation>,
   latest: Latest | undefined,
-  returned: ReadonlyArray<string>
+  returned: ReadonlyArray<Finding>
 ): OperationStatus => {
   const decommissioned = all.filter(hasLeft).map(({ node }) => node)
   const operation = all.find(isUnderWay)
-  if (operation === undefined) return { decommissioned, problems: returned, notes: [] }
-  const command = commandOf(operation)
+  if (operation === undefined) return { decommissioned, findings: returned, ...sentencesOf(returned) }
   const { report, tracking } =
     latest?.node === operation.node ? latest : { report: undefined, tracking: untracked }
-  return {
-    leaving: operation.node,
-    decommissioned,
-    problems: tracking.blockers.map(({ problem, remedy }) => `${command} is blocked: ${problem}; ${remedy}`),
-    notes:
-      report?.start === undefined
-        ? []
-        : [`${report.start.name} must be started; ${command} prints the command`]
-  }
+  const findings = applyRules([blocked, awaitsStart], {
+    node: operation.node,
+    command: commandOf(operation),
+    blockers: tracking.blockers,
+    newcomer: report?.start?.name
+  })
+  return { leaving: operation.node, decommissioned, findings, ...sentencesOf(findings) }
 }

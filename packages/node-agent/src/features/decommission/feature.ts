@@ -18,6 +18,7 @@ export const decommission = defineFeature({
   commands: [decommissionCommand, replaceCommand, recommissionCommand],
   status: [decommissionStatus],
   tables: async () => (await import("./tables.ts")).decommissionTables,
+  rules: async () => (await import("./core/rules.ts")).decommissionRules,
   layer: async (config): Promise<Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Workloads>> =>
     (await import("./layer.ts")).decommissionLayer(config)
 })

@@ -1,4 +1,5 @@
 /** What the agent that leads tells all others about the operations, and what a node does when it has been decommissioned. */
+import { Finding } from "@coterie/election"
 import { Membership, VersionedDocument } from "@coterie/membership"
 import { Effect, Schema, Stream } from "effect"
 
@@ -7,13 +8,17 @@ import { Health } from "../../Health.ts"
 import { voterIds } from "../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
+import { findingsIn } from "../../runtime/status/ProblemSource.ts"
 import { Status } from "../../runtime/status/Status.ts"
+import { stillVoter } from "./core/rules.ts"
 import { decommissionStatus } from "./status.ts"
 
 const OperationStatus = Schema.Struct({
   /** The node of the operation in progress. */
   leaving: Schema.optionalKey(Schema.String),
   decommissioned: Schema.Array(Schema.String),
+  /** Earlier releases send and read only the sentences. */
+  findings: Schema.optionalKey(Schema.Array(Finding)),
   problems: Schema.Array(Schema.String),
   notes: Schema.Array(Schema.String)
 })
@@ -47,16 +52,12 @@ export const shareOperationStatus = Effect.gen(function* () {
       leaving === undefined ? decommissioned : [...decommissioned, leaving]
     )
   )
-  yield* status.reportProblems("decommission", {
-    read: Effect.zipWith(
-      current,
-      Effect.map(members, livingAgents),
-      ({ decommissioned, notes, problems }, living) => {
-        const voters = voterIds(agents.current().list)
-        const lost = decommissioned.filter((node) => voters.includes(node) && !living.includes(node))
-        return { notes, problems: [...problems, ...lost.map(stillListed)] }
-      }
-    )
+  yield* status.reportFindings("decommission", {
+    read: Effect.zipWith(current, Effect.map(members, livingAgents), (operations, living) => {
+      const voters = voterIds(agents.current().list)
+      const lost = operations.decommissioned.filter((node) => voters.includes(node) && !living.includes(node))
+      return { findings: [...findingsIn(operations), ...stillVoter.find(lost)] }
+    })
   })
   yield* status.show(
     decommissionStatus,
@@ -75,9 +76,6 @@ export const shareOperationStatus = Effect.gen(function* () {
     })
   })
 })
-
-const stillListed = (voter: string): string =>
-  `${voter} is decommissioned and down, but still a listed voter; take it out of membership.peers and election.voters on every agent`
 
 /**
  * Only a process that saw itself leave stops: one that is started again afterwards stays up and not ready, or its supervisor would restart it for

@@ -1,10 +1,12 @@
 /** Removed nodes of rqlite and NATS rejoin when they are started again, and so may a Valkey server that was dead. */
+import type { Finding } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { undrain } from "./advance.ts"
+import { returned } from "./core/rules.ts"
 import { agentsWith } from "./groupDelegates.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
 import { hasLeft, intentsOf, type Operation } from "./Operation.ts"
@@ -17,7 +19,7 @@ export const watchDecommissioned = Effect.fnUntraced(function* (all: ReadonlyArr
   if (left.length === 0) return []
   yield* renewDrains(all)
   const listed = yield* listedIds(left)
-  const problems: Array<string> = []
+  const problems: Array<Finding> = []
   for (const operation of left) {
     const returns = yield* returnOf(operation, listed)
     problems.push(...returns)
@@ -61,10 +63,7 @@ const returnOf = Effect.fnUntraced(function* (
       .map(({ group }) => `group ${group}`),
     ...engines.map(({ engine }) => `the ${engine} cluster`)
   ]
-  const remedy = `run coterie decommission ${node} again and then stop its engine, or keep it with coterie recommission ${node}`
-  return places.length === 0
-    ? []
-    : [`${node} was decommissioned, and is back in ${places.join(" and ")}; ${remedy}`]
+  return returned.find({ node, places })
 })
 
 /** What cannot be read lists nobody: `status` reports that already. */

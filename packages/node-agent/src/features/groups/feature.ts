@@ -31,6 +31,10 @@ export const groups = defineFeature({
   commandsFor: (features) => [groupLeaderCommand(features), ...engineCommands(engineKindsOf(features))],
   subcommands: { pin: [pinGroupCommand], unpin: [unpinGroupCommand] },
   status: [backendStatus],
+  rules: async () => [
+    ...(await import("./core/agentRules.ts")).agentRules,
+    (await import("./core/discoveryRules.ts")).skippedRecords
+  ],
   tables: async (features) => (await import("./tables.ts")).groupsTables(engineKindsOf(features)),
   layer: async (config, parts: GroupsParts) =>
     (await import("./layer.ts")).groupsLayer(config, parts.consensusGroups)

@@ -15,6 +15,7 @@ import {
   transferLeader
 } from "../../runtime/election/handlers.ts"
 import { Engines } from "../../runtime/engines/Engines.ts"
+import { Status } from "../../runtime/status/Status.ts"
 import { pinOf } from "../drain/core/pins.ts"
 import { unpin } from "../drain/decide.ts"
 import {
@@ -46,11 +47,10 @@ const mergedMaxAge = Duration.seconds(1)
 export const serveGroups = Effect.gen(function* () {
   const { observer, report } = yield* Groups
   const others = othersAnswers({ schema: GroupsReport, url: "/v1/groups" })
-  const merge = Effect.zipWith(
-    Effect.zipWith(report, others, mergeGroups, { concurrent: true }),
-    observer.situation,
-    (merged, view) => withDiagnosis(merged, view.groups),
-    { concurrent: true }
+  const { mutedCodes } = yield* Status
+  const merge = Effect.map(
+    Effect.all([report, others, observer.situation, mutedCodes], { concurrency: "unbounded" }),
+    ([own, answers, view, muted]) => withDiagnosis(mergeGroups(own, answers), view.groups, muted)
   )
   const { get: ofAllAgents } = yield* makeSteadyCache(
     Effect.provideContext(

@@ -17,6 +17,7 @@ import { EventLog } from "../../runtime/events/EventLog.ts"
 import { openStateFolder } from "../../runtime/stateFolder.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { Workloads } from "../drain/Workloads.ts"
+import { skippedRecords } from "./core/discoveryRules.ts"
 import { Groups, type ReadReplicaAges, type StoreFields } from "./Groups.ts"
 import { groupWorkloads } from "./groupWorkloads.ts"
 import { serveGroups } from "./handlers.ts"
@@ -30,7 +31,6 @@ import type { Primaries } from "./Primaries.ts"
 import { groupProblems } from "./problems.ts"
 import { groupsReport } from "./reports/groupReports.ts"
 import type { GroupsReport } from "./responses.ts"
-import { skippedRecords } from "./skippedRecords.ts"
 import { backendStatus } from "./status.ts"
 
 /** The engine is read at most this often for reports, however many ask. */
@@ -46,9 +46,13 @@ export const groupsLayer = (
       const { engine, report } = yield* Groups
       const status = yield* Status
       yield* status.show(backendStatus, Effect.map(report, backendReport))
-      // Replaces the runtime's own source: what became of an agent and of its replica is one diagnosis.
-      yield* status.reportProblems("agents", yield* groupProblems(yield* enginesWithGroups(given && engine)))
-      yield* status.reportProblems("discovery", skippedRecords(engine))
+      // Replaces the runtime's source, which knows nothing of the replica beside each agent.
+      yield* status.reportFindings("agents", yield* groupProblems(yield* enginesWithGroups(given && engine)))
+      yield* status.reportFindings("discovery", {
+        read: Effect.map(engine?.skipped ?? Effect.succeed([]), (records) => ({
+          findings: skippedRecords.find(records)
+        }))
+      })
       yield* status.logAtStart({ backend: engine?.engine ?? "none" })
       yield* (yield* Workloads).register(yield* groupWorkloads)
       yield* recordAgentLeaders

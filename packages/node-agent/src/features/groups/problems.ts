@@ -1,4 +1,4 @@
-/** What is wrong with the agents beside the groups: one sentence for each problem, with its remedy. */
+/** Watches the groups, and reports what is wrong with the agents beside them. */
 import { Membership } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Duration, Effect, Option } from "effect"
@@ -7,15 +7,17 @@ import type { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import type { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { missingLeader } from "../../runtime/election/missingLeader.ts"
-import { EngineHealth, type EngineReport, findingsOf } from "../../runtime/engines/EngineHealth.ts"
+import { EngineHealth, type EngineReport } from "../../runtime/engines/EngineHealth.ts"
+import { hasProblem } from "../../runtime/engines/groups/core/replicaHealth.ts"
 import type { EventLog } from "../../runtime/events/EventLog.ts"
-import { type Diagnosis, fault } from "../../runtime/status/core/problemChanges.ts"
-import { type ProblemSource, Status } from "../../runtime/status/Status.ts"
-import { judge, type ClusterView } from "./core/diagnosis.ts"
-import { hasProblem } from "./core/replicaHealth.ts"
+import type { Checked } from "../../runtime/status/core/problemChanges.ts"
+import type { FindingSource } from "../../runtime/status/FindingSource.ts"
+import { Status } from "../../runtime/status/Status.ts"
+import { checkAgents } from "./checkAgents.ts"
+import type { ClusterView } from "./core/clusterView.ts"
 import { countEarlyChecks, faultsIn, restAfterCheck } from "./core/watchPace.ts"
 import { Groups } from "./Groups.ts"
-import { groupsByEngine } from "./groupsReading.ts"
+import { groupsByEngine } from "./groupsByEngine.ts"
 import { groupLeaderRecorder } from "./history/recordLeaders.ts"
 import { makeGroupMetrics } from "./observe/groupMetrics.ts"
 import { asOfObservations } from "./reports/storeReport.ts"
@@ -39,13 +41,13 @@ export const groupProblems = Effect.fnUntraced(function* (engines: Parameters<ty
   yield* health.setGroups({ fresh: byEngine(fresh), known: byEngine(known) })
   const read = Effect.gen(function* () {
     const [view, reports] = yield* Effect.all([fresh, health.fresh], { concurrency: 2 })
-    const { problems } = yield* diagnoseAgents(view, reports)
-    return { problems: problems.map(({ sentence }) => sentence), asOf: yield* asOfObservations(view.sights) }
+    const { findings } = yield* diagnoseAgents(view, reports)
+    return { findings, asOf: yield* asOfObservations(view.sights) }
   })
   return {
     read: Effect.provideContext(read, services),
     watch: (report) => Effect.provideContext(watchGroups(report, remember), services)
-  } satisfies ProblemSource
+  } satisfies FindingSource
 })
 
 const freshView = Effect.gen(function* () {
@@ -60,25 +62,17 @@ const hasFailed = ({ error, groups }: GroupsReport): boolean =>
   error !== undefined || groups.some((group) => group.error !== undefined)
 
 const diagnoseAgents = Effect.fnUntraced(function* (view: ClusterView, reports: ReadonlyArray<EngineReport>) {
-  const { self } = yield* Membership
-  // An agent that is rejected, or votes under a wrong name, has no leader for that reason alone.
-  const isRejected = view.sights.some(({ outsiders = [] }) =>
-    outsiders.some(({ id, instead }) => id === self || instead === self)
-  )
-  const { problems, ...rest } = judge(
-    view,
-    findingsOf(reports),
-    isRejected ? undefined : yield* missingLeader(view.gone)
-  )
-  // Nobody should start a retired agent, or the engine beside it.
-  const retired = yield* (yield* Status).retiredMembers
-  const expected = new Set(retired.flatMap((id) => [fault("goneAgent", id), fault("unreadEngine", id)]))
-  return { ...rest, problems: problems.filter((problem) => !problem.faults.some((one) => expected.has(one))) }
+  return checkAgents(view, {
+    self: (yield* Membership).self,
+    readings: reports.map(({ reading }) => reading),
+    noLeader: yield* missingLeader(view.gone),
+    retired: yield* (yield* Status).retiredMembers
+  })
 })
 
 /** Diagnoses after each piece of news, at the pace of `core/watchPace.ts`. The same view tells who leads each group. */
 const watchGroups = Effect.fnUntraced(function* (
-  report: (diagnosis: Diagnosis) => Effect.Effect<boolean>,
+  report: (checked: Checked) => Effect.Effect<boolean>,
   onView: (view: ClusterView) => Effect.Effect<void>
 ) {
   const health = yield* EngineHealth

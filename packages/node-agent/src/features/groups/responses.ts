@@ -4,30 +4,20 @@ import { Decision } from "@coterie/locality"
 import { Schema } from "effect"
 
 import { missing } from "../../api/responses.ts"
-import { DomainLoss } from "../../runtime/engines/responses.ts"
+import { DomainLoss, replicaFields } from "../../runtime/engines/responses.ts"
 import { LeaderChange } from "./history/LeaderChange.ts"
 
 /** One replica of a group. */
 export const StoreReplica = Schema.Struct({
-  id: Schema.String,
-  /** The engine's replication address; empty where it gives none. */
-  address: Schema.String,
-  role: Schema.Literals(["leader", "voter", "nonVoter"]),
-  /** Absent if unknown. */
-  answers: Schema.optional(Schema.Boolean),
+  ...replicaFields,
   /** Why it does not answer. */
   detail: Schema.optional(Schema.String),
   /** Living agents beside it. */
   agents: Schema.Array(Schema.String),
   /** Expected time of a write with this replica as leader. */
   writeMs: Schema.optional(Schema.Finite),
-  version: Schema.optional(Schema.String),
   /** True when its node drains. */
   draining: Schema.optional(Schema.Boolean),
-  /** The last log entry that it has applied, if the engine reports it. */
-  position: Schema.optional(Schema.Finite),
-  /** Log entries behind the leader. The agents' readings are up to about a second apart. */
-  lag: Schema.optional(Schema.Finite),
   /** With `reads.enabled`: it has every write that was acknowledged this long ago. Absent if unknown. */
   stalenessMs: Schema.optional(Schema.Finite)
 })

@@ -6,5 +6,6 @@ import { keyringCommand } from "./commands.ts"
 export const keyring = defineFeature({
   name: "keyring",
   commands: [keyringCommand],
+  rules: async () => [(await import("./core/rules.ts")).mixedKeys],
   layer: async (config) => (await import("./layer.ts")).keyringLayer(config)
 })

@@ -2,23 +2,17 @@
 import { type ClusterKeyring, Membership } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
-import { diagnosisOf } from "../../runtime/status/core/problemChanges.ts"
 import { Status } from "../../runtime/status/Status.ts"
-import { mixedKeys } from "./core/mixedKeys.ts"
+import { mixedKeys } from "./core/rules.ts"
 
 /** Registers the source of that problem. */
 export const reportKeys = Effect.fnUntraced(function* (keyring: ClusterKeyring) {
   const { members } = yield* Membership
-  const problems = Effect.map(keyring.list, mixedKeys)
+  const read = Effect.map(keyring.list, (rings) => ({ findings: mixedKeys.find(rings) }))
   // Every agent asks all others, so a large cluster looks less often: an agent answers at most one call a second.
   const rest = Effect.flatMap(members, ({ length }) => Effect.sleep(Duration.seconds(Math.max(60, length))))
-  yield* (yield* Status).reportProblems("keys", {
-    read: Effect.map(problems, (found) => ({ problems: found })),
-    watch: (report) =>
-      rest.pipe(
-        Effect.andThen(problems),
-        Effect.flatMap((found) => report(diagnosisOf(found))),
-        Effect.forever
-      )
+  yield* (yield* Status).reportFindings("keys", {
+    read,
+    watch: (report) => rest.pipe(Effect.andThen(read), Effect.flatMap(report), Effect.forever)
   })
 })

@@ -10,6 +10,7 @@ import { readsSections } from "./config.ts"
 export const reads = defineFeature({
   name: "reads",
   config: readsSections,
+  rules: async () => (await import("./core/rules.ts")).readsRules,
   layer: async (config): Promise<Layer.Layer<never, AgentFailed, Groups | Runtime>> =>
     config.reads.enabled
       ? (await import("./layer.ts")).readsLayer(config)

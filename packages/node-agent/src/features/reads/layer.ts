@@ -17,8 +17,10 @@ export const readsLayer = (config: ReadsConfig) =>
       const { engine, replicaAges } = yield* Groups
       const tracked = yield* trackGroups(engine, config.reads)
       yield* Ref.set(replicaAges, yield* shareAges(tracked))
-      yield* (yield* Status).reportProblems("reads", {
-        read: Effect.sync(() => readsFindings(tracked, Duration.toMillis(config.reads.interval)))
+      yield* (yield* Status).reportFindings("reads", {
+        read: Effect.sync(() => ({
+          findings: readsFindings(tracked, Duration.toMillis(config.reads.interval))
+        }))
       })
       yield* serveProbes(config.node.id, tracked)
     })

@@ -13,7 +13,6 @@ import { chooseReadings, type ChosenReading, lendersFor, type NamedReading } fro
 import { diagnose } from "./core/diagnose.ts"
 import { mergeReadings, unreachedMembers, withUncheckedMembers } from "./core/mergeReadings.ts"
 import type { EngineHealth, EngineReader, EngineReport, GroupsSource } from "./EngineHealth.ts"
-import { followMuted } from "./followMuted.ts"
 import { type OpenEngine, OpenEngines } from "./OpenEngines.ts"
 import { readerOf, shareReadings } from "./shareReadings.ts"
 import { reportEngineProblems } from "./watchEngines.ts"
@@ -36,7 +35,7 @@ export const makeEngineHealth = Effect.gen(function* () {
   const { all: engines } = yield* OpenEngines
   const readers = readersOf(engines)
   const shared = yield* shareReadings(readers)
-  const judge = makeJudge(readers, (yield* Status).retiredMembers, engines, yield* followMuted)
+  const judge = makeJudge(readers, engines, yield* Status)
   const news = Latch.makeUnsafe()
   let groups: GroupsSource = { fresh: Effect.succeed([]), known: Effect.succeed([]) }
   let last: { readonly atMillis: number; readonly reports: ReadonlyArray<EngineReport> } | undefined
@@ -144,20 +143,20 @@ const ifGone = (engine: OpenEngine | undefined) => (member: string) =>
 /** Remembers since when each finding has lasted, so that a state that should pass becomes a problem. */
 const makeJudge = (
   readers: ReadonlyMap<string, EngineReader>,
-  retired: Effect.Effect<ReadonlyArray<string>>,
   engines: ReadonlyArray<OpenEngine>,
-  muted: () => ReadonlyArray<string>
+  status: Status["Service"]
 ) => {
   let sinceMillis: ReadonlyMap<string, number> = new Map()
   return Effect.fnUntraced(function* (readings: ReadonlyArray<NamedReading>) {
-    const leaving = yield* retired
+    const retired = yield* status.retiredMembers
+    const mutedCodes = yield* status.mutedCodes
     const nowMillis = yield* monotonicMillis
     const since = (key: string) => sinceMillis.get(key) ?? nowMillis
     const reports = readings.map(({ label, name, reading }): EngineReport => {
       const diagnosis = diagnose(reading, {
         ageOf: (finding) => nowMillis - since(keyOf(name, finding)),
-        muted: muted(),
-        retired: leaving,
+        muted: mutedCodes,
+        retired,
         rearrange: readers.get(name)?.rearrange,
         ifGone: ifGone(engines.find((engine) => engine.name === name))
       })

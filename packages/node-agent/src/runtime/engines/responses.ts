@@ -13,3 +13,18 @@ export const DomainLoss = Schema.Struct({
   /** The groups that have no copy elsewhere. */
   loses: Names
 })
+
+/** What both `check` and `store` say about a replica of a group. */
+export const replicaFields = {
+  id: Schema.String,
+  /** The engine's replication address; empty where it gives none. */
+  address: Schema.String,
+  role: Schema.Literals(["leader", "voter", "nonVoter"]),
+  /** Absent if unknown. */
+  answers: Schema.optional(Schema.Boolean),
+  version: Schema.optional(Schema.String),
+  /** The last log entry that it has applied, if the engine reports it. */
+  position: Schema.optional(Schema.Finite),
+  /** Log entries behind the leader. The two readings are up to about a second apart. */
+  lag: Schema.optional(Schema.Finite)
+}

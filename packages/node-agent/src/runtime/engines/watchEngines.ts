@@ -1,15 +1,13 @@
 /** Puts the engines' findings into the status, and watches them for events, logs and a metric. */
 import type { Finding } from "@coterie/election"
-import { findingKey } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import { Duration, Effect, type Latch, Metric, Option } from "effect"
 
 import { CurrentConfig } from "../CurrentConfig.ts"
-import type { Diagnosis } from "../status/core/problemChanges.ts"
+import type { Checked } from "../status/core/problemChanges.ts"
 import { Status } from "../status/Status.ts"
 import { type CheckState, confirmMillis, restMillis } from "./core/checkPace.ts"
 import { leavesVerdictOpen } from "./core/diagnose.ts"
-import { sentenceOf, sentencesOf } from "./core/sentencesOf.ts"
 import { type EngineHealth, type EngineReport, findingsOf } from "./EngineHealth.ts"
 import { OpenEngines } from "./OpenEngines.ts"
 
@@ -30,25 +28,21 @@ export const reportEngineProblems = Effect.fnUntraced(function* (
 ) {
   const stateOf = yield* makeStateOf
   const countFindings = makeFindingsMetric()
-  const round = Effect.fnUntraced(function* (report: (diagnosis: Diagnosis) => Effect.Effect<boolean>) {
+  const round = Effect.fnUntraced(function* (report: (checked: Checked) => Effect.Effect<boolean>) {
     yield* news.close
     const reports = yield* health.latest
     const state = yield* stateOf(reports)
-    const isUnconfirmed = yield* report(diagnosisOf(reports))
+    const isUnconfirmed = yield* report({ findings: reports.flatMap(byEngine) })
     yield* countFindings(statusFindings(reports))
     if (isUnconfirmed) return yield* Effect.delay(health.fresh, confirmMillis(state))
     if (Option.isSome(yield* Effect.timeoutOption(news.await, restMillis(state)))) return reports
     return yield* state.isUnwell ? health.recheck : atRest
   })
-  yield* (yield* Status).reportProblems("engines", {
-    read: Effect.map(health.fresh, (reports) => {
-      const findings = statusFindings(reports)
-      const unchecked = reports.flatMap(({ reading }) => reading.unchecked)
-      const muted = reports.flatMap(({ diagnosis }) => diagnosis.muted)
-      return reports.length === 0
-        ? { problems: [] }
-        : { ...sentencesOf(findings, muted), findings, unchecked }
-    }),
+  yield* (yield* Status).reportFindings("engines", {
+    read: Effect.map(health.fresh, (reports) => ({
+      findings: [...statusFindings(reports), ...reports.flatMap(({ diagnosis }) => diagnosis.muted)],
+      unchecked: reports.flatMap(({ reading }) => reading.unchecked)
+    })),
     watch: (report) => Effect.forever(round(report))
   })
 })
@@ -81,15 +75,11 @@ const makeStateOf = Effect.gen(function* () {
     }))
 })
 
-/** A problem lasts as long as its finding, also when its sentence changes. */
-export const diagnosisOf = (reports: Reports): Diagnosis => {
-  const problems = reports.flatMap((report) =>
-    statusFindings([report])
-      .filter(({ level }) => level !== "note")
-      .map((finding) => ({ sentence: sentenceOf(finding), faults: [report.name + findingKey(finding)] }))
+/** Two engines may give their members the same names, so the engine is part of a problem's identity. */
+const byEngine = (report: EngineReport): ReadonlyArray<Finding> =>
+  statusFindings([report]).map((finding) =>
+    Object.assign({}, finding, { subject: `${report.name} ${finding.subject}` })
   )
-  return { problems, faults: new Set(problems.flatMap(({ faults }) => faults)) }
-}
 
 const findingCount = Metric.gauge("engine_findings", {
   description: "Findings about the engine, by code and level: outage, problem or note"

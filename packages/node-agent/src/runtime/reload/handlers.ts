@@ -5,6 +5,7 @@ import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { serve, serveNotThere } from "../../api/Routes.ts"
 import { CurrentConfig } from "../CurrentConfig.ts"
 import { EventLog } from "../events/EventLog.ts"
+import { reloadFailed } from "../status/core/rules.ts"
 import { Status } from "../status/Status.ts"
 import { ReloadGroup, ReloadRefused } from "./api.ts"
 import { describeChange } from "./describeChange.ts"
@@ -42,9 +43,6 @@ const unchanged = "the previous configuration stays in use"
 const summary = ({ problems: [first = "", ...others] }: ReloadFailed): string =>
   others.length === 0 ? first : `${first} (and ${others.length} more)`
 
-const problemOf = (node: string, failure: ReloadFailed): string =>
-  `the last reload of agent ${node} failed, and ${unchanged} until coterie reload succeeds: ${summary(failure)}`
-
 /** Serves `/v1/reload`, and shows a failed reload in the status. */
 export const serveReload = Effect.gen(function* () {
   const reloader = yield* Reloader
@@ -53,9 +51,9 @@ export const serveReload = Effect.gen(function* () {
   const { node } = yield* CurrentConfig
   const scope = yield* Effect.scope
   yield* Metric.update(lastReloadSuccessful, 1)
-  yield* (yield* Status).reportProblems("reload", {
+  yield* (yield* Status).reportFindings("reload", {
     read: Effect.map(reloader.lastFailure, (failure) => ({
-      problems: failure ? [problemOf(node.id, failure)] : []
+      findings: reloadFailed.find({ agent: node.id, error: failure && summary(failure) })
     }))
   })
   yield* serve(ReloadGroup, {

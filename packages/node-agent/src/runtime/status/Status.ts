@@ -1,39 +1,16 @@
 /** Where features report how they are doing. */
-import type { Finding, Unchecked } from "@coterie/election"
+import type { Finding } from "@coterie/election"
 import { Cause, Context, Duration, Effect, type Schema } from "effect"
 
-import type { Diagnosis } from "./core/problemChanges.ts"
+import { featureUnreadable } from "./core/rules.ts"
+import type { FindingSource } from "./FindingSource.ts"
+import { asFindingSource, type ProblemSource } from "./ProblemSource.ts"
 import type { StatusField } from "./StatusField.ts"
 
-/** What a feature reports for the status. */
-export interface Findings {
-  /** What is wrong and what to do, one sentence each; the worst first. */
-  readonly problems: ReadonlyArray<string>
-  /** What is worth knowing though nothing is wrong. */
-  readonly notes?: ReadonlyArray<string>
-  /** The same problems and notes as data, where they are about an engine. */
-  readonly findings?: ReadonlyArray<Finding>
-  /** What could not be checked. */
-  readonly unchecked?: ReadonlyArray<Unchecked>
-  /** When the facts were read, in RFC 3339, if that was earlier than now. */
-  readonly asOf?: string
-}
-
-/** A source of problems. They show in `coterie status`, and those that last also in events, logs and a metric. */
-export interface ProblemSource {
-  /** If it throws or takes more than 9 s, that is reported as its problem. */
-  readonly read: Effect.Effect<Findings>
-  /**
-   * Replaces the default watch, which calls `read` every three heartbeats. It runs forever and passes each diagnosis to `report`, which returns
-   * whether a new problem awaits its confirmation. Like any other loop, it fails liveness if it dies.
-   */
-  watch?(report: (diagnosis: Diagnosis) => Effect.Effect<boolean>): Effect.Effect<never>
-}
-
-/** The values of the fields, and a problem for each field that could not be read. */
+/** The values of the fields, and a finding for each field that could not be read. */
 interface Fields {
   readonly values: Readonly<Record<string, unknown>>
-  readonly problems: ReadonlyArray<string>
+  readonly findings: ReadonlyArray<Finding>
 }
 
 /** Features register here while the agent starts. A later registration replaces an earlier one of the same name. */
@@ -45,14 +22,19 @@ export class Status extends Context.Service<
       field: StatusField<S>,
       read: Effect.Effect<S["Type"] | undefined>
     ): Effect.Effect<void>
+    /** Registers a source of findings. List their rules in the feature's `rules`, so that `explain` knows the codes. */
+    reportFindings(name: string, source: FindingSource): Effect.Effect<void>
+    /** Registers a source of plain sentences. */
     reportProblems(name: string, source: ProblemSource): Effect.Effect<void>
     /** Adds fields to the daemon's log line `agent.started`. */
     logAtStart(fields: Readonly<Record<string, string>>): Effect.Effect<void>
     /** Names the members that have left for good, so that no source asks the operator to start them. */
     retireMembers(read: Effect.Effect<ReadonlyArray<string>>): Effect.Effect<void>
     readonly retiredMembers: Effect.Effect<ReadonlyArray<string>>
+    /** The codes of `diagnosis.ignore` that are in force. */
+    readonly mutedCodes: Effect.Effect<ReadonlyArray<string>>
     readonly fields: Effect.Effect<Fields>
-    readonly sources: Effect.Effect<ReadonlyArray<ProblemSource>>
+    readonly sources: Effect.Effect<ReadonlyArray<FindingSource>>
     readonly startFields: Effect.Effect<Readonly<Record<string, string>>>
   }
 >()("@coterie/node-agent/runtime/status/Status") {}
@@ -60,50 +42,42 @@ export class Status extends Context.Service<
 /** Longer than the built-in sources wait for a hung engine or agent, twice in a row; shorter than a command waits. */
 const readTimeout = Duration.seconds(9)
 
-/** Turns a defect or a hang into a problem, so that one feature cannot take the whole status with it. */
-const orProblem = <A>(subject: string, read: Effect.Effect<A>, asProblem: (sentence: string) => A) =>
-  read.pipe(
-    Effect.catchCause((cause) =>
-      Effect.succeed(asProblem(`${subject} cannot be read: ${String(Cause.squash(cause))}`))
-    ),
+/** Turns a defect or a hang into a finding, so that one feature cannot take the whole status with it. */
+const orFinding = <A>(part: string, read: Effect.Effect<A>) => {
+  const failed = (error: string) =>
+    Effect.succeed<Fields>({ values: {}, findings: featureUnreadable.find({ part, error }) })
+  return read.pipe(
+    Effect.catchCause((cause) => failed(String(Cause.squash(cause)))),
     Effect.timeoutOrElse({
       duration: readTimeout,
-      orElse: () =>
-        Effect.succeed(
-          asProblem(`${subject} cannot be read: no answer within ${Duration.format(readTimeout)}`)
-        )
+      orElse: () => failed(`no response within ${Duration.format(readTimeout)}`)
     })
   )
+}
 
-const readField = (name: string, read: Effect.Effect<unknown>) =>
-  orProblem<Fields>(
-    `the status field "${name}"`,
-    Effect.map(read, (value) => ({ values: { [name]: value }, problems: [] })),
-    (problem) => ({ values: {}, problems: [problem] })
-  )
-
-const guardSource = (name: string, source: ProblemSource): ProblemSource => ({
-  ...(source.watch && { watch: source.watch.bind(source) }),
-  read: orProblem(`the problems of "${name}"`, source.read, (problem) => ({ problems: [problem] }))
-})
-
-/** Nothing is registered yet. */
-export const makeStatus = (): Status["Service"] => {
+export const makeStatus = (mutedCodes: Effect.Effect<ReadonlyArray<string>>): Status["Service"] => {
   const fields = new Map<string, Effect.Effect<Fields>>()
-  const sources = new Map<string, ProblemSource>()
+  const sources = new Map<string, FindingSource>()
   const startFields = {}
   let retired: Effect.Effect<ReadonlyArray<string>> = Effect.succeed([])
+  const reportFindings = (name: string, { read, watch }: FindingSource) =>
+    Effect.sync(() => void sources.set(name, { read: orFinding(`the problems of "${name}"`, read), watch }))
   return {
-    show: ({ name }, read) => Effect.sync(() => void fields.set(name, readField(name, read))),
-    reportProblems: (name, source) => Effect.sync(() => void sources.set(name, guardSource(name, source))),
+    show: ({ name }, read) => {
+      const field = Effect.map(read, (value): Fields => ({ values: { [name]: value }, findings: [] }))
+      return Effect.sync(() => void fields.set(name, orFinding(`the status field "${name}"`, field)))
+    },
+    reportFindings,
+    reportProblems: (name, source) => reportFindings(name, asFindingSource(source)),
     logAtStart: (more) => Effect.sync(() => void Object.assign(startFields, more)),
     retireMembers: (read) => Effect.sync(() => void (retired = read)),
     retiredMembers: Effect.suspend(() => retired),
+    mutedCodes,
     fields: Effect.map(
       Effect.suspend(() => Effect.all([...fields.values()], { concurrency: "unbounded" })),
       (all) => ({
         values: Object.fromEntries(all.flatMap(({ values }) => Object.entries(values))),
-        problems: all.flatMap(({ problems }) => problems)
+        findings: all.flatMap(({ findings }) => findings)
       })
     ),
     sources: Effect.sync(() => [...sources.values()]),

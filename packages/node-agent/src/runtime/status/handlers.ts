@@ -1,4 +1,5 @@
 /** The agent at a glance, and what is wrong with its surroundings. */
+import { resolve } from "@coterie/election/rules"
 import { type Member, Membership, type MemberState } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
@@ -11,11 +12,13 @@ import { needsChange } from "../agents/core/ownList.ts"
 import { PeerNetwork } from "../cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../CurrentConfig.ts"
 import { AgentElection } from "../election/AgentElection.ts"
-import { leaderless } from "../election/core/leaderless.ts"
+import { noLeaderRule } from "../election/core/leaderless.ts"
 import { missingLeader } from "../election/missingLeader.ts"
 import { quorumNow } from "../election/quorumNow.ts"
-import { type LivenessCheck, livenessProblems } from "../health/core/liveness.ts"
+import type { LivenessCheck } from "../health/core/liveness.ts"
 import { isTaken, statusApi, statusSchema } from "./api.ts"
+import { agentDown, notListed, stalled } from "./core/rules.ts"
+import { sentencesOf } from "./core/sentencesOf.ts"
 import type { StatusReport } from "./responses.ts"
 import { Status } from "./Status.ts"
 import { featureLines, type StatusField } from "./StatusField.ts"
@@ -23,7 +26,7 @@ import { featureLines, type StatusField } from "./StatusField.ts"
 /** Serves the status with these fields of features. */
 export const serveStatus = Effect.fnUntraced(function* (fields: ReadonlyArray<StatusField>) {
   const services = yield* Effect.context<AgentElection | Membership | PeerNetwork | Status>()
-  yield* (yield* Status).reportProblems("agents", { read: Effect.provideContext(agentProblems, services) })
+  yield* (yield* Status).reportFindings("agents", { read: Effect.provideContext(agentProblems, services) })
   yield* serve(statusApi(statusSchema(fields)), {
     status: () =>
       Effect.map(reportWith(fields), (report) =>
@@ -33,9 +36,6 @@ export const serveStatus = Effect.fnUntraced(function* (fields: ReadonlyArray<St
       )
   })
 })
-
-const notAdded = (id: string): string =>
-  `agent ${id} is waiting for its place in the agents' list; if that lasts, set decommission.enabled on every agent, upgrade those of earlier releases, and check that ${id} is not decommissioned or running twice`
 
 /** A missing leader, dead members, and a wait to be added. */
 const agentProblems = Effect.gen(function* () {
@@ -47,13 +47,12 @@ const agentProblems = Effect.gen(function* () {
   const { agents, swim } = yield* PeerNetwork
   const { self } = agents.part
   const waits = needsChange(agents.part, agents.current(), swim === undefined) && !retired.includes(self)
+  const dead = gone.flatMap(({ id, state }) => (state === "dead" && !retired.includes(id) ? [id] : []))
   return {
-    problems: [
-      ...(waits ? [notAdded(self)] : []),
-      ...(noLeader === undefined ? [] : leaderless(noLeader, [])),
-      ...gone.flatMap(({ id, state }) =>
-        state === "dead" && !retired.includes(id) ? [`agent ${id} is dead: start it`] : []
-      )
+    findings: [
+      ...notListed.find(waits ? [self] : []),
+      ...noLeaderRule.find({ noLeader, running: [] }),
+      ...agentDown.find(dead)
     ]
   }
 })
@@ -62,27 +61,30 @@ const reportWith = Effect.fnUntraced(function* (declared: ReadonlyArray<StatusFi
   const config = yield* CurrentConfig
   const health = yield* Health
   const status = yield* Status
-  const [fields, findings] = yield* Effect.all(
+  const [fields, reports] = yield* Effect.all(
     [status.fields, Effect.forEach(yield* status.sources, ({ read }) => read, { concurrency: "unbounded" })],
     { concurrency: 2 }
   )
   const checks = yield* health.liveness
-  const problems = [...livenessProblems(checks), ...[...findings, fields].flatMap((found) => found.problems)]
-  const notes = findings.flatMap((found) => found.notes ?? [])
+  const { findings, muted } = resolve(
+    [...stalled.find(checks), ...[...reports, fields].flatMap((report) => report.findings)],
+    { muted: yield* status.mutedCodes }
+  )
+  const { notes, problems } = sentencesOf(findings, muted)
   return {
     schema: "status/v1",
     status: yield* overall(health, checks, problems),
     cluster: config.cluster,
     node: config.node.id,
     version,
-    asOf: findings.flatMap((found) => found.asOf ?? []).toSorted()[0] ?? (yield* asOf),
+    asOf: reports.flatMap((report) => report.asOf ?? []).toSorted()[0] ?? (yield* asOf),
     uptimeMs: Duration.toMillis(yield* health.uptime),
     problems,
-    notes: findings.some((found) => found.notes !== undefined) ? notes : undefined,
-    findings: isTaken(declared, "findings") ? undefined : findings.flatMap((found) => found.findings ?? []),
+    notes,
+    findings: isTaken(declared, "findings") ? undefined : findings,
     unchecked: isTaken(declared, "unchecked")
       ? undefined
-      : findings.flatMap((found) => found.unchecked ?? []),
+      : reports.flatMap(({ unchecked = [] }) => unchecked),
     membership: { mode: config.membership.mode, ...countStates(yield* (yield* Membership).members) },
     election: yield* electionReport,
     ...fields.values

@@ -18,7 +18,7 @@ export const StatusReport = Schema.Struct({
   problems: Schema.Array(Schema.String),
   /** What is worth knowing though nothing is wrong, one sentence each. */
   notes: Schema.optional(Schema.Array(Schema.String)),
-  /** The problems and notes that are about an engine, as data; the worst first. */
+  /** The same problems and notes as data, each with its code; the worst first. */
   findings: Schema.optional(Schema.Array(Finding)),
   /** What could not be checked about an engine, and what that needs. */
   unchecked: Schema.optional(Schema.Array(Unchecked)),

@@ -1,15 +1,11 @@
 /** Watches every source of problems, so that logs, events and metrics report what `coterie status` would. */
+import { findingKey, resolve } from "@coterie/election/rules"
 import { Duration, Effect, Metric, Schedule } from "effect"
 
 import { CurrentConfig } from "../CurrentConfig.ts"
 import { EventLog } from "../events/EventLog.ts"
-import {
-  diagnosisOf,
-  applyDiagnosis,
-  noProblems,
-  type ProblemChanges,
-  type Diagnosis
-} from "./core/problemChanges.ts"
+import { applyCheck, type Checked, noProblems, type ProblemChanges } from "./core/problemChanges.ts"
+import { sentenceOf } from "./core/sentencesOf.ts"
 import { Status } from "./Status.ts"
 
 const problemCount = Metric.gauge("troubles", {
@@ -18,14 +14,15 @@ const problemCount = Metric.gauge("troubles", {
 
 /** Watches until the scope closes. */
 export const watchProblems = Effect.gen(function* () {
-  const sources = yield* (yield* Status).sources
+  const status = yield* Status
+  const sources = yield* status.sources
   const events = yield* EventLog
   const interval = Duration.times((yield* CurrentConfig).membership.interval, 3)
   const counts = sources.map(() => 0)
   for (const [index, source] of sources.entries()) {
     let memory = noProblems
-    const report = Effect.fnUntraced(function* (diagnosis: Diagnosis) {
-      const [next, changes] = applyDiagnosis(memory, diagnosis)
+    const report = Effect.fnUntraced(function* (checked: Checked) {
+      const [next, changes] = applyCheck(memory, asShown(checked, yield* status.mutedCodes))
       memory = next
       counts[index] = changes.count
       yield* recordChanges(events, changes)
@@ -35,21 +32,37 @@ export const watchProblems = Effect.gen(function* () {
       )
       return changes.isUnconfirmed
     })
-    const poll = Effect.flatMap(source.read, ({ problems }) => report(diagnosisOf(problems)))
+    const poll = Effect.flatMap(source.read, report)
     yield* Effect.forkScoped(source.watch?.(report) ?? Effect.repeat(poll, Schedule.spaced(interval)))
   }
 })
+
+/** A problem that another one explains stays open, and one that is muted ends. */
+const asShown = ({ findings, isHidden }: Checked, muted: ReadonlyArray<string>): Checked => {
+  const holding = new Set(findings.filter(({ level }) => level !== "note").map(findingKey))
+  return {
+    findings: resolve(findings, { muted }).findings,
+    isHidden: (open) =>
+      !muted.includes(open.code) && (holding.has(findingKey(open)) || isHidden?.(open) === true)
+  }
+}
 
 const recordChanges = Effect.fnUntraced(function* (
   events: EventLog["Service"],
   { began, ended }: ProblemChanges
 ) {
-  for (const problem of began) {
-    yield* Effect.logWarning(problem, { event: "trouble.began" })
+  for (const finding of began) {
+    const problem = sentenceOf(finding)
+    yield* Effect.logWarning(problem, { event: "trouble.began", code: finding.code })
     yield* events.record({ _tag: "notice", notice: "TroubleBegan", reason: problem })
   }
-  for (const problem of ended) {
-    yield* Effect.logInfo("a problem is resolved", { event: "trouble.ended", trouble: problem })
+  for (const finding of ended) {
+    const problem = sentenceOf(finding)
+    yield* Effect.logInfo("a problem is resolved", {
+      event: "trouble.ended",
+      code: finding.code,
+      trouble: problem
+    })
     yield* events.record({ _tag: "notice", notice: "TroubleEnded", reason: `over: ${problem}` })
   }
 })

@@ -2,8 +2,6 @@
 import type { EngineMember } from "@coterie/election"
 import { plural, type Rule, rule } from "@coterie/election/rules"
 
-import { checkCodes } from "../../runtime/engines/core/sharedRules.ts"
-
 /** The members, and what the user expects of them. */
 export interface ExpectationFacts {
   readonly members: ReadonlyArray<EngineMember>
@@ -17,7 +15,7 @@ const isUnlocated = ({ address, silence }: EngineMember): boolean =>
   silence !== undefined && (address === undefined || silence.isOfPeerPort === true)
 
 const addressUnreachable = rule({
-  code: checkCodes.addressUnreachable,
+  code: "check.addressUnreachable",
   level: "problem",
   detect: ({ members, unanswered }: ExpectationFacts) =>
     unanswered.length <= members.filter(isUnlocated).length
@@ -37,7 +35,7 @@ const answering = (members: ReadonlyArray<EngineMember>): number =>
   members.filter(({ silence }) => silence === undefined).length
 
 const tooFewMembers = rule({
-  code: checkCodes.tooFewMembers,
+  code: "check.tooFewMembers",
   level: "problem",
   detect: ({ expected = 0, members }: ExpectationFacts) =>
     answering(members) < expected ? [{ members: [] }] : [],

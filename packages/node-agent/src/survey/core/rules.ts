@@ -1,8 +1,7 @@
 /** The notes that only `coterie check` gives: they are about the address and the login that it was given. */
 import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
-import type { GroupView } from "../../features/groups/core/groupView.ts"
-import { checkCodes } from "../../runtime/engines/core/sharedRules.ts"
+import type { GroupView } from "../../runtime/engines/groups/core/groupView.ts"
 
 /** What the nodes of an engine with groups have shown. */
 export interface CheckFacts {
@@ -20,7 +19,7 @@ const when = (holds: boolean) => (holds ? [{ members: [] }] : [])
 const addressOf = (url: string): string => url.replace(/^.*:\/\//, "")
 
 const noGroups = rule({
-  code: checkCodes.noGroups,
+  code: "check.noGroups",
   level: "note",
   detect: ({ views }: CheckFacts) => when(views.length === 0),
   summary: (_, { nodes }) =>
@@ -33,7 +32,7 @@ const noGroups = rule({
 })
 
 const oneVoter = rule({
-  code: checkCodes.oneVoter,
+  code: "check.oneVoter",
   level: "note",
   detect: ({ views }: CheckFacts) =>
     when(
@@ -51,7 +50,7 @@ const oneVoter = rule({
 })
 
 const peerPort = rule({
-  code: checkCodes.peerPort,
+  code: "check.peerPort",
   level: "note",
   detect: ({ nodes, url, views }: CheckFacts) =>
     when(

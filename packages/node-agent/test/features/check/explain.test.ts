@@ -7,7 +7,7 @@ import {
   summaryOf,
   wrapped
 } from "../../../src/features/check/explain/core/rulePage.ts"
-import { sharedRules } from "../../../src/runtime/engines/knownRules.ts"
+import { sharedRules } from "../../../src/runtime/status/knownRules.ts"
 
 const found = (text) => matchRules(sharedRules, text).map(({ code }) => code)
 

@@ -1,5 +1,5 @@
 /** `coterie explain`. */
-import { listed, type RuleInfo } from "@coterie/election/rules"
+import { listed } from "@coterie/election/rules"
 import { Effect, Schema } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
@@ -7,9 +7,7 @@ import { printReport } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"
 import type { Feature } from "../../../Feature.ts"
 import { engineKindsOf } from "../../../runtime/engines/Engines.ts"
-import { rulesOf, sharedRules } from "../../../runtime/engines/knownRules.ts"
-import { expectationRules } from "../../../survey/core/expectations.ts"
-import { checkRules } from "../../../survey/core/rules.ts"
+import { knownRules } from "../../../runtime/status/knownRules.ts"
 import { levelOf, matchRules, pageOf, similarCodes, summaryOf, wrapped } from "./core/rulePage.ts"
 
 const Explained = Schema.Struct({
@@ -27,12 +25,9 @@ const Explained = Schema.Struct({
   )
 })
 
-/** The shared rules, then those of each engine. Engines may share rules. */
-export const allRules = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>) {
-  const own = yield* Effect.forEach(Object.values(engineKindsOf(features)), rulesOf)
-  const all: ReadonlyArray<RuleInfo> = [...sharedRules, ...expectationRules, ...checkRules, ...own.flat()]
-  return all.filter((rule, index) => all.findIndex(({ code }) => code === rule.code) === index)
-})
+/** The rules of these features and of their engines. */
+export const allRules = (features: ReadonlyArray<Feature>) =>
+  knownRules(features, Object.values(engineKindsOf(features)))
 
 /** Prints the page of one rule, or lists several. Fails with exit code 2 if no code matches. */
 export const runExplain = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, wanted?: string) {

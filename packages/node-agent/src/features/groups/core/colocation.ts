@@ -3,8 +3,12 @@
  * that decides about it. One does, and all agents name the same one, since they compare the same facts.
  */
 import { hostOf } from "../../../core/hostOf.ts"
+import {
+  ownReplica,
+  replicaKey,
+  type ReplicaName
+} from "../../../runtime/engines/groups/core/replicaHealth.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
-import { ownReplica, replicaKey, type ReplicaName } from "./replicaHealth.ts"
 
 /** An agent that places leaders. */
 export type ColocatedReplica = Pick<AgentObservation, "agent" | "address">

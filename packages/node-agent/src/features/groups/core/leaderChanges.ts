@@ -1,9 +1,9 @@
 /** Who has begun to lead groups of the engine, and why. A change that no agent asked for is missed if it is undone between two readings. */
 import { fewOf } from "@coterie/election/rules"
 
+import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
 import type { HandOver, LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
-import type { GroupView } from "./groupView.ts"
 
 /** The last known leader of each group. */
 export type Leaders = ReadonlyMap<string, string>

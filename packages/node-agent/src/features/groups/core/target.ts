@@ -1,7 +1,7 @@
 /** Which replica an operator means who names a node, and whether it may lead. */
 import { listed } from "@coterie/election/rules"
 
-import type { GroupView, ReplicaView } from "./groupView.ts"
+import type { GroupView, ReplicaView } from "../../../runtime/engines/groups/core/groupView.ts"
 import { nodesOfReplica } from "./planNodes.ts"
 
 /** A member, as far as it matters here. */

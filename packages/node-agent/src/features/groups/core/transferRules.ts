@@ -1,7 +1,7 @@
+import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
 /** The rules of a transfer by hand: which agent carries it out, and how its outcome is reported. */
 import type { LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
-import type { ClusterView } from "./diagnosis.ts"
-import type { GroupView } from "./groupView.ts"
+import type { ClusterView } from "./clusterView.ts"
 
 /** Whether the name is that of a live agent that has not yet said which replica is its own, as just after a start. */
 export const isUnheard = (

@@ -1,7 +1,7 @@
+import { hasProblem } from "../../../runtime/engines/groups/core/replicaHealth.ts"
 /** How often an agent checks the engine in the background. A check may query each group and each agent, so large clusters check less often. */
 import type { AgentObservation } from "../observe/Observation.ts"
-import type { ClusterView } from "./diagnosis.ts"
-import { hasProblem } from "./replicaHealth.ts"
+import type { ClusterView } from "./clusterView.ts"
 
 const restMillisPerGroup = 20
 const restMillisPerAgent = 200

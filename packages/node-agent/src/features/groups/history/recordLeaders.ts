@@ -5,7 +5,7 @@ import { Effect, Stream } from "effect"
 import { isDraining } from "../../../runtime/cluster/memberLabels.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
-import type { ClusterView } from "../core/diagnosis.ts"
+import type { ClusterView } from "../core/clusterView.ts"
 import { causeOf, lastLeaders, leaderChanges, leaderNews, leadersOf } from "../core/leaderChanges.ts"
 import { Groups } from "../Groups.ts"
 

@@ -5,32 +5,8 @@
 import { Schema } from "effect"
 
 import { EngineProblem } from "../../../runtime/engines/EngineSession.ts"
+import { GroupObservation } from "../../../runtime/engines/groups/GroupObservation.ts"
 import { HandOver } from "../history/LeaderChange.ts"
-
-/** A replica as the engine names it; some engines give no address. */
-const Replica = Schema.Struct({ id: Schema.String, address: Schema.String })
-
-/** One group, as the engine node beside an agent shows it; with `trouble` as it did last, and empty if it never did. */
-export const GroupObservation = Schema.Struct({
-  group: Schema.String,
-  trouble: Schema.optionalKey(EngineProblem),
-  /** The replica beside the agent. */
-  self: Schema.optionalKey(Schema.String),
-  /** With `trouble`: the replica's process answers all the same, as that of NATS does without a quorum. */
-  awake: Schema.optionalKey(Schema.Boolean),
-  leader: Schema.optionalKey(Schema.String),
-  term: Schema.optionalKey(Schema.Finite),
-  electing: Schema.Boolean,
-  voters: Schema.Array(Replica),
-  nonVoters: Schema.Array(Replica),
-  /** Version of the replica beside the agent, and the last log entry that it has applied. */
-  version: Schema.optionalKey(Schema.String),
-  applied: Schema.optionalKey(Schema.Finite),
-  /** Expected ms of a write with each voter as leader; only the agent beside the leader knows it. */
-  costs: Schema.optionalKey(Schema.Record(Schema.String, Schema.Finite))
-})
-/** One group, as the engine node beside an agent shows it. */
-export type GroupObservation = typeof GroupObservation.Type
 
 /** An agent that should be a member and is not. */
 export const RejectedPeer = Schema.Struct({

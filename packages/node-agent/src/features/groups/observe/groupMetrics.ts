@@ -1,8 +1,8 @@
 /** What alerts on the engine need. */
 import { Effect, Metric } from "effect"
 
-import type { GroupView } from "../core/groupView.ts"
-import { countVoters } from "../core/quorum.ts"
+import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
+import { countVoters } from "../../../runtime/engines/groups/core/quorum.ts"
 import type { AgentObservation } from "./Observation.ts"
 
 const engineUp = Metric.gauge("store_engine_up", {
@@ -56,8 +56,8 @@ export const makeGroupMetrics = () => {
 
 /** A whole group of one or two voters has none to spare either, but it was built so. */
 const isAtRisk = (group: GroupView): boolean => {
-  const { alive, needed } = countVoters(group)
-  return alive === needed && alive < group.replicas.filter(({ role }) => role !== "nonVoter").length
+  const { alive, needed, voters } = countVoters(group)
+  return alive === needed && alive < voters
 }
 
 const isLedBeside = ({ replicas }: GroupView, agent: string): boolean =>

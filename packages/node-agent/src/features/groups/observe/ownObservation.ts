@@ -5,11 +5,12 @@ import { type Membership, monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Option, Result } from "effect"
 
 import type { EngineProblem } from "../../../runtime/engines/EngineSession.ts"
+import { ownReplica, replicaKey } from "../../../runtime/engines/groups/core/replicaHealth.ts"
+import { type GroupObservation, observeGroup } from "../../../runtime/engines/groups/GroupObservation.ts"
+import { readGroups } from "../../../runtime/engines/groups/readGroups.ts"
 import type { ColocatedReplica } from "../core/colocation.ts"
-import { ownReplica, replicaKey } from "../core/replicaHealth.ts"
 import type { LeaderPlacer } from "../LeaderPlacer.ts"
-import { readGroups } from "../readGroups.ts"
-import type { AgentObservation, GroupObservation } from "./Observation.ts"
+import type { AgentObservation } from "./Observation.ts"
 
 /** The engine that an agent observes. */
 export interface OwnObservationOptions {
@@ -92,23 +93,6 @@ export const colocatedSelf = ({ members, self }: Membership["Service"]): Effect.
     const address = all.find(({ id }) => id === self)?.address
     return { agent: self, ...(address === undefined ? {} : { address }) }
   })
-
-/** A reading of a group, as agents exchange it. */
-export const observeGroup = (
-  { applied, electing, group, leader, nonVoters, self, term, version, voters }: GroupStatus,
-  costs: GroupObservation["costs"]
-): GroupObservation => ({
-  group,
-  self,
-  electing,
-  voters,
-  nonVoters,
-  ...(leader === undefined ? {} : { leader }),
-  ...(term === undefined ? {} : { term }),
-  ...(version === undefined ? {} : { version }),
-  ...(applied === undefined ? {} : { applied }),
-  ...(costs === undefined ? {} : { costs })
-})
 
 /** A new leader's agent decides with its next pass only, but it has the round trips already. */
 const costsOf = (placer: LeaderPlacer | undefined, status: GroupStatus, decision: Decision | undefined) => {

@@ -2,10 +2,10 @@
 import { type CallFailed, type Member, type Membership, PeerCall, type PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Schema } from "effect"
 
+import { ownReplica } from "../../../runtime/engines/groups/core/replicaHealth.ts"
+import { listTimeout } from "../../../runtime/engines/groups/readGroups.ts"
 import { gather } from "../../../runtime/peers/gather.ts"
-import type { GoneAgent } from "../core/diagnosis.ts"
-import { ownReplica } from "../core/replicaHealth.ts"
-import { listTimeout } from "../readGroups.ts"
+import type { GoneAgent } from "../core/clusterView.ts"
 import { type AgentObservation, Observation } from "./Observation.ts"
 
 /** Time for a peer to read its engine, which may hang, and to answer. */

@@ -3,9 +3,14 @@ import type { ConsensusError, ConsensusGroups } from "@coterie/election"
 import { PeerCall, type PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
-import { unknownReplicas, viewGroups } from "../core/groupView.ts"
-import { type Healths, type ReplicaHealth, replicaKey } from "../core/replicaHealth.ts"
-import { engineTimeout, unreachableReplicas } from "../readGroups.ts"
+import { unknownReplicas, viewGroups } from "../../../runtime/engines/groups/core/groupView.ts"
+import {
+  failedWith,
+  type Healths,
+  type ReplicaHealth,
+  replicaKey
+} from "../../../runtime/engines/groups/core/replicaHealth.ts"
+import { engineTimeout, unreachableReplicas } from "../../../runtime/engines/groups/readGroups.ts"
 import type { AgentObservation } from "./Observation.ts"
 import { answerTimeout } from "./peerObservations.ts"
 
@@ -19,7 +24,13 @@ const probeCall = PeerCall.make({
   name: "store.probe",
   request: Asked,
   reply: Schema.Array(
-    Schema.NullOr(Schema.Struct({ answers: Schema.Boolean, detail: Schema.optionalKey(Schema.String) }))
+    Schema.NullOr(
+      Schema.Struct({
+        answers: Schema.Boolean,
+        detail: Schema.optionalKey(Schema.String),
+        isTimeout: Schema.optionalKey(Schema.Boolean)
+      })
+    )
   ),
   timeout: answerTimeout
 })
@@ -73,7 +84,7 @@ const probe = (engine: ConsensusGroups["Service"], group: string, replica: strin
     Effect.match({ onSuccess: (): ReplicaHealth => ({ answers: true }), onFailure: healthOf }),
     Effect.timeoutOrElse({
       duration: engineTimeout,
-      orElse: () => Effect.succeed({ answers: false, detail: "it did not answer in time" })
+      orElse: () => Effect.succeed(failedWith({ kind: "TimedOut", detail: "it did not answer in time" }))
     })
   )
 
@@ -81,6 +92,6 @@ const probe = (engine: ConsensusGroups["Service"], group: string, replica: strin
 const healthOf = ({ message, reason }: ConsensusError): ReplicaHealth | null => {
   if (reason._tag === "Unauthorized") return { answers: true }
   return reason._tag === "TimedOut" || reason._tag === "Unavailable"
-    ? { answers: false, detail: message }
+    ? failedWith({ kind: reason._tag, detail: message })
     : null
 }

@@ -8,9 +8,14 @@ import { Effect, Result } from "effect"
 import { EngineUnavailable, NotThere } from "../../../api/problems.ts"
 import { asOf } from "../../../api/responses.ts"
 import type { LeaderReport } from "../../../runtime/election/responses.ts"
+import {
+  engineTimeout,
+  type GroupReading,
+  readGroups,
+  silence
+} from "../../../runtime/engines/groups/readGroups.ts"
 import { Groups } from "../Groups.ts"
 import type { LeaderPlacer } from "../LeaderPlacer.ts"
-import { engineTimeout, type GroupReading, readGroups, silence } from "../readGroups.ts"
 import type { GroupReport, GroupsReport } from "../responses.ts"
 
 /**

@@ -1,9 +1,9 @@
 /** Merges several agents' reports. Each entry comes from the agent that decides about it. */
 import type { Decision } from "@coterie/locality"
 
-import type { GroupView } from "../core/groupView.ts"
-import { isQuorumLost } from "../core/quorum.ts"
-import { judgeGroups } from "../groupsReading.ts"
+import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
+import { isQuorumLost } from "../../../runtime/engines/groups/core/quorum.ts"
+import { judgeGroups } from "../../../runtime/engines/groups/groupsReading.ts"
 import type { GroupReport, GroupsReport } from "../responses.ts"
 import type { OthersAnswers } from "./peerAnswers.ts"
 
@@ -35,14 +35,17 @@ export const mergeGroups = (
 }
 
 /** Adds the diagnosis of all agents together: an engine node without a quorum only reports an election. */
-export const withDiagnosis = (report: GroupsReport, views: ReadonlyArray<GroupView>): GroupsReport => {
-  const problems = judgeGroups(views)
-  if (problems.length === 0) return report
+export const withDiagnosis = (
+  report: GroupsReport,
+  views: ReadonlyArray<GroupView>,
+  muted: ReadonlyArray<string>
+): GroupsReport => {
+  const problems = judgeGroups(views, muted)
   const lost = new Set(views.filter(isQuorumLost).map(({ group }) => group))
   const groups = report.groups.map((row) =>
     lost.has(row.group) ? Object.assign({}, row, { quorumLost: true }) : row
   )
-  return { ...report, groups, problems }
+  return { ...report, groups, ...(problems.length > 0 && { problems }) }
 }
 
 const isBetter = (one: GroupReport, other: GroupReport): boolean => {

@@ -5,10 +5,10 @@ import { DateTime, Effect, Ref } from "effect"
 
 import { NotThere } from "../../../api/problems.ts"
 import { EngineHealth, findingsOf } from "../../../runtime/engines/EngineHealth.ts"
+import type { GroupView, ReplicaView } from "../../../runtime/engines/groups/core/groupView.ts"
+import { countVoters } from "../../../runtime/engines/groups/core/quorum.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import type { GroupView, ReplicaView } from "../core/groupView.ts"
 import { nodesOfReplica } from "../core/planNodes.ts"
-import { countVoters } from "../core/quorum.ts"
 import { isBlank } from "../core/watchPace.ts"
 import { Groups } from "../Groups.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
@@ -80,7 +80,7 @@ const groupReport = (
 }
 
 const replicaReport = (
-  { costMillis, ...replica }: ReplicaView,
+  { costMillis, isTimeout: _isTimeout, ...replica }: ReplicaView,
   draining: boolean,
   ageMillis: number
 ): StoreReplica => ({

@@ -8,8 +8,9 @@ import { Caller } from "../../../api/Caller.ts"
 import { forwardTo, mayAskAgain } from "../../../api/forward.ts"
 import { jsonAnswer } from "../../../api/jsonAnswer.ts"
 import { EngineUnavailable, NotThere, TargetUnfit, TransferConflict } from "../../../api/problems.ts"
+import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
+import { engineTimeout, silence } from "../../../runtime/engines/groups/readGroups.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
-import type { GroupView } from "../core/groupView.ts"
 import { findTarget, type Neighbour } from "../core/target.ts"
 import {
   agentOfLeader,
@@ -20,7 +21,6 @@ import {
   type TransferResult
 } from "../core/transferRules.ts"
 import { Groups } from "../Groups.ts"
-import { engineTimeout, silence } from "../readGroups.ts"
 import type { GroupTransferReport } from "../responses.ts"
 import { noteHandOver } from "./noteTransfer.ts"
 import { pinLeader, mayPinLeader } from "./pinLeader.ts"

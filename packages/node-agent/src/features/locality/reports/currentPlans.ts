@@ -2,8 +2,8 @@
 import type { GroupPlanReport, LeaderLocality, PlanNode } from "@coterie/locality"
 import { Effect } from "effect"
 
-import type { GroupView } from "../../groups/core/groupView.ts"
-import { silentVoters } from "../../groups/core/quorum.ts"
+import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
+import { silentVoters } from "../../../runtime/engines/groups/core/quorum.ts"
 
 /** A name for all silent voters of a group. No node id has a space. */
 const silentName = "silent voters"

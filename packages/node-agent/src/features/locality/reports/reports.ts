@@ -7,12 +7,13 @@ import { AssumptionUnreadable, NotThere } from "../../../api/problems.ts"
 import { asOf } from "../../../api/responses.ts"
 import { colocatedMember } from "../../../core/colocatedMember.ts"
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
-import type { GroupView } from "../../groups/core/groupView.ts"
+import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
+import { explainLostQuorum, isQuorumLost } from "../../../runtime/engines/groups/core/quorum.ts"
+import { judgeGroups } from "../../../runtime/engines/groups/groupsReading.ts"
+import { engineTimeout } from "../../../runtime/engines/groups/readGroups.ts"
+import { Status } from "../../../runtime/status/Status.ts"
 import { planNodes } from "../../groups/core/planNodes.ts"
-import { explainLostQuorum, isQuorumLost } from "../../groups/core/quorum.ts"
 import { Groups } from "../../groups/Groups.ts"
-import { judgeGroups } from "../../groups/groupsReading.ts"
-import { engineTimeout } from "../../groups/readGroups.ts"
 import type { GroupsReport } from "../../groups/responses.ts"
 import type { DecisionsReport, ExplainGroupReport, LocalityPlanReport, RttReport } from "../responses.ts"
 import { currentPlans } from "./currentPlans.ts"
@@ -51,7 +52,7 @@ export const explainGroupReport = Effect.fnUntraced(function* (group: string) {
     ...(stopped === undefined
       ? { since, explanation }
       : { explanation: withoutQuorum(explanation, stopped) }),
-    problems: judgeGroups(seen)
+    problems: judgeGroups(seen, yield* (yield* Status).mutedCodes)
   } satisfies ExplainGroupReport
 })
 
@@ -115,7 +116,7 @@ export const localityPlanReport = Effect.fnUntraced(function* (
     assumptions,
     nodes,
     groups: plan,
-    problems: judgeGroups(seen)
+    problems: judgeGroups(seen, yield* (yield* Status).mutedCodes)
   } satisfies LocalityPlanReport
 })
 

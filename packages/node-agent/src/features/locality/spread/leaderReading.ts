@@ -1,7 +1,7 @@
 /** What the planner of leaders needs to know, taken from what all agents see of the engine. */
 import type { LeaderReading } from "@coterie/rebalancer"
 
-import type { ClusterView } from "../../groups/core/diagnosis.ts"
+import type { ClusterView } from "../../groups/core/clusterView.ts"
 
 /** The log position of each group's leader at the last reading. */
 export type LogEnds = ReadonlyMap<string, { readonly applied: number; readonly atMillis: number }>

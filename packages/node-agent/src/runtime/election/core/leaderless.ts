@@ -1,5 +1,5 @@
 /** When it is a problem that the agents have no leader, and what to do then. */
-import { listed } from "@coterie/election/rules"
+import { listed, rule } from "@coterie/election/rules"
 
 /** The agents' election may take this long: votes on loan expire, and then a bid needs a few heartbeats. */
 export const electionMillis = (times: {
@@ -24,22 +24,47 @@ const someOf = (names: ReadonlyArray<string>, count: number): string => {
   return count === 1 ? listed(names, "or") : `${count} of ${listed(names)}`
 }
 
-/** The problem and its remedy. `running` are gone voters whose process runs: they need no start, and have a sentence of their own. */
-export const leaderless = (
+const inquire = "run coterie why leader, which shows what each voter is waiting for"
+
+const explain = (
   { alive, electsByStore = false, missing, needed }: NoLeader,
   running: ReadonlyArray<{ readonly id: string }>
-): ReadonlyArray<string> => {
+) => {
   if (electsByStore && alive < needed)
-    return [
-      "the agents have no leader, as their lease store does not answer or refuses them: run coterie why leader, which shows the error"
-    ]
-  const inquire = "run coterie why leader, which shows what each voter is waiting for"
-  if (alive >= needed) return [`the agents have no leader, though enough of them answer: ${inquire}`]
+    return {
+      why: "as their lease store does not answer or refuses them",
+      remedy: "run coterie why leader, which shows the error"
+    }
+  if (alive >= needed) return { why: "though enough of them answer", remedy: inquire }
   const stopped = missing.filter((voter) => running.every(({ id }) => id !== voter))
   const count = needed - alive - (missing.length - stopped.length)
-  if (count <= 0) return []
-  const remedy = stopped.length === 0 ? inquire : `start ${someOf(stopped, count)}`
-  return [
-    `the agents have no leader, as ${alive} of them ${alive === 1 ? "answers" : "answer"} and ${needed} are needed: ${remedy}`
-  ]
+  if (count <= 0) return undefined
+  return {
+    why: `as ${alive} of them ${alive === 1 ? "answers" : "answer"} and ${needed} are needed`,
+    remedy: stopped.length === 0 ? inquire : `start ${someOf(stopped, count)}`
+  }
 }
+
+interface ElectionFacts {
+  readonly noLeader: NoLeader | undefined
+  /** Gone voters whose process is running. They need no start, and have a finding of their own. */
+  readonly running: ReadonlyArray<{ readonly id: string }>
+}
+
+export const noLeaderRule = rule({
+  code: "agent.noLeader",
+  level: "problem",
+  detect: ({ noLeader, running }: ElectionFacts) => {
+    const found = noLeader && explain(noLeader, running)
+    return found === undefined ? [] : [{ members: [], ...found }]
+  },
+  summary: ({ why }) => `the agents have no leader, ${why}`,
+  remedy: ({ remedy }) => remedy,
+  page: {
+    meaning:
+      "The agents have no leader, so they neither balance nor accept drains, pins and decommissions. The engine keeps serving.",
+    seen: "Fewer than a majority of the voters respond, the lease store fails, or an election takes longer than a lease and three heartbeats.",
+    remedy:
+      "Start the missing agents, or fix the lease store. `coterie why leader` shows what each voter is waiting for."
+  }
+})

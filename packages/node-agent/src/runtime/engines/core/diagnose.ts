@@ -28,10 +28,13 @@ export interface EngineDiagnosis {
 /** What a diagnosis may know beside the reading. */
 export interface DiagnoseOptions extends ResolveOptions, RemedyOptions {}
 
+/** The codes that may be muted. Where nothing was read, only `engine.unreadable` keeps the verdict from being ok. */
+export const mutable = (codes: ReadonlyArray<string>): ReadonlyArray<string> =>
+  codes.filter((code) => code !== unreadableRule.code)
+
 /** Judges a reading. */
 export const diagnose = (reading: EngineReading, options: DiagnoseOptions = {}): EngineDiagnosis => {
-  // Where nothing was read, nothing else could keep the verdict from being ok.
-  const accepted = options.muted?.filter((code) => code !== unreadableRule.code)
+  const accepted = mutable(options.muted ?? [])
   const facts = sharedFacts(reading, options, accepted)
   const { findings, muted } = resolve(
     [...applyRules(firstRules, facts), ...reading.findings, ...applyRules(lastRules, facts)],

@@ -13,12 +13,3 @@ export const firstRules: ReadonlyArray<Rule<SharedFacts>> = [...groupRules, ...c
 
 /** About the members and their places. Their findings come last. */
 export const lastRules: ReadonlyArray<Rule<SharedFacts>> = [silent, outOfReach, ...layoutRules]
-
-/** The codes of the rules that only `check` applies. An agent knows them too, because `check -c` reads its `diagnosis.ignore`. */
-export const checkCodes = {
-  addressUnreachable: "check.addressUnreachable",
-  tooFewMembers: "check.tooFewMembers",
-  noGroups: "check.noGroups",
-  oneVoter: "check.oneVoter",
-  peerPort: "check.peerPort"
-}

@@ -5,7 +5,7 @@
  */
 
 /** Lag of the event loop from which the process counts as stuck. */
-const lagMillisMax = 5_000
+export const lagMillisMax = 5_000
 
 /** What one loop was seen to do. */
 export interface LoopObservation {
@@ -60,18 +60,3 @@ export const judgeLiveness = (
     ok: nowMillis - Math.max(0, lagMillis) - movedAtMillis <= silenceMillisMax
   }))
 ]
-
-/** A sentence for each check that fails. */
-export const livenessProblems = (checks: ReadonlyArray<LivenessCheck>): ReadonlyArray<string> =>
-  checks.flatMap(({ name, ok }) => {
-    if (ok) return []
-    if (name === "event-loop")
-      return [
-        `this agent did not run for ${lagMillisMax / 1000} s or more: it was paused, blocked, or short of processor time`
-      ]
-    return name === "loops"
-      ? ["a loop of this agent died: restart the agent; its log has the cause under loop.died"]
-      : [
-          `the ${name.replace("loop.", "")} loop of this agent makes no progress: restart the agent if that lasts`
-        ]
-  })

@@ -1,78 +1,57 @@
-/** When a problem begins and when it is over. A worse problem may replace its sentence in `status`; that does not end it. */
+/** When a problem begins and ends. Its identity is the key of its finding, so a change of its sentence is no event. */
+import type { Finding } from "@coterie/election"
+import { findingKey } from "@coterie/election/rules"
 
-/** A problem: its sentence, and the faults that it reports. */
-export interface Problem {
-  readonly sentence: string
-  /** Keys made by `fault`. Without any, the problem is over when `status` drops its sentence. */
-  readonly faults: ReadonlyArray<string>
+/** The result of one check. */
+export interface Checked {
+  readonly findings: ReadonlyArray<Finding>
+  /** Whether a problem that is no longer among `findings` still holds, and is only hidden by another one. It then stays open. */
+  readonly isHidden?: ((open: Finding) => boolean) | undefined
 }
-
-/** What is wrong at one moment. */
-export interface Diagnosis {
-  /** The worst first; empty when all is well. */
-  readonly problems: ReadonlyArray<Problem>
-  /** Every fault that lasts, also those that no sentence reports. */
-  readonly faults: ReadonlySet<string>
-  /** Another source reports a problem, which may have replaced a sentence of this one. */
-  readonly hasOtherProblems?: boolean
-}
-
-/** The key of a fault. `subject` is an agent. */
-export const fault = (kind: "goneAgent" | "unreadEngine" | "noAgentLeader", subject = ""): string =>
-  `${kind} ${subject}`
 
 /** What is remembered between two checks. */
 export interface ProblemMemory {
-  /** Sentences of the last check. */
+  /** The keys of the last check's problems. */
   readonly seen: ReadonlySet<string>
-  /** Problems that began and are not over, oldest first. */
-  readonly open: ReadonlyArray<Problem>
+  /** The problems that have begun and not ended, as they were when they began. */
+  readonly open: ReadonlyArray<Finding>
 }
 
-/** The memory before the first check. */
 export const noProblems: ProblemMemory = { seen: new Set(), open: [] }
 
 /** What one check changes. */
 export interface ProblemChanges {
-  readonly began: ReadonlyArray<string>
-  readonly ended: ReadonlyArray<string>
-  /** Lasting problems that `status` names. At least 1 while a new sentence replaces an open one. */
+  readonly began: ReadonlyArray<Finding>
+  readonly ended: ReadonlyArray<Finding>
+  /** The confirmed problems that `status` shows. At least 1 while an unconfirmed problem hides an open one. */
   readonly count: number
   /** A problem awaits its second check. */
   readonly isUnconfirmed: boolean
 }
 
-/** Replaced problems that stay open at most: an engine's error text may differ each time. */
-const replacedMax = 100
+/** Limits the hidden problems that stay open, because a custom feature may word its problem differently each time. */
+const hiddenMax = 100
 
-/** Applies one check. A problem begins when two consecutive checks find it, so that a transfer raises no alarm. */
-export const applyDiagnosis = (
+/** A problem begins when two consecutive checks find it, so that a leader transfer raises no alarm. Notes are ignored. */
+export const applyCheck = (
   { open, seen }: ProblemMemory,
-  { faults, hasOtherProblems = false, problems }: Diagnosis
+  { findings, isHidden = () => false }: Checked
 ): readonly [ProblemMemory, ProblemChanges] => {
-  const now = new Set(problems.map(({ sentence }) => sentence))
-  const told = new Set(open.map(({ sentence }) => sentence))
-  const unreported = problems.filter(({ sentence }) => !told.has(sentence))
-  const began = unreported.filter(({ sentence }) => seen.has(sentence))
-  const named = [...open.filter(({ sentence }) => now.has(sentence)), ...began]
-  const dropped = open.filter(({ sentence }) => !now.has(sentence))
-  // When `status` says ok, events must agree, even if the state of some replica is unknown.
-  const replaced = dropped
-    .filter((trouble) => (now.size > 0 || hasOtherProblems) && trouble.faults.some((key) => faults.has(key)))
-    .slice(-replacedMax)
+  const problems = findings.filter(({ level }) => level !== "note")
+  const now = new Set(problems.map(findingKey))
+  const known = new Set(open.map(findingKey))
+  const fresh = problems.filter((finding) => !known.has(findingKey(finding)))
+  const began = fresh.filter((finding) => seen.has(findingKey(finding)))
+  const shown = [...open.filter((finding) => now.has(findingKey(finding))), ...began]
+  const dropped = open.filter((finding) => !now.has(findingKey(finding)))
+  const hidden = dropped.filter(isHidden).slice(-hiddenMax)
   return [
-    { seen: now, open: [...replaced, ...named] },
+    { seen: now, open: [...hidden, ...shown] },
     {
-      began: began.map(({ sentence }) => sentence),
-      ended: dropped.filter((trouble) => !replaced.includes(trouble)).map(({ sentence }) => sentence),
-      count: Math.max(named.length, Math.min(1, now.size, replaced.length)),
-      isUnconfirmed: unreported.length > began.length
+      began,
+      ended: dropped.filter((finding) => !hidden.includes(finding)),
+      count: Math.max(shown.length, Math.min(1, now.size, hidden.length)),
+      isUnconfirmed: fresh.length > began.length
     }
   ]
 }
-
-/** A diagnosis of plain sentences: each problem lasts as long as its sentence. */
-export const diagnosisOf = (sentences: ReadonlyArray<string>): Diagnosis => ({
-  problems: sentences.map((sentence) => ({ sentence, faults: [] })),
-  faults: new Set()
-})

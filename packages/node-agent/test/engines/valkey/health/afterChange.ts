@@ -2,7 +2,7 @@
 import { clusterReading } from "@coterie/rebalancer/engine/valkey"
 
 import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
-import { sentenceOf } from "../../../../src/runtime/engines/core/sentencesOf.ts"
+import { sentenceOf } from "../../../../src/runtime/status/core/sentencesOf.ts"
 import { type Recorded, recorded } from "./recorded.ts"
 
 /** Changes a recorded cluster. */

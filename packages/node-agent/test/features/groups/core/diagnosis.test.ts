@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { judge, type ClusterView } from "../../../../src/features/groups/core/diagnosis.ts"
-import { groupsReading } from "../../../../src/features/groups/groupsReading.ts"
+import { judge, type ClusterView } from "../../../../src/features/groups/core/clusterView.ts"
+import { groupsReading } from "../../../../src/runtime/engines/groups/groupsReading.ts"
 import type { NoLeader } from "../../../../src/runtime/election/core/leaderless.ts"
 import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
-import { sentencesOf } from "../../../../src/runtime/engines/core/sentencesOf.ts"
+import { sentencesOf } from "../../../../src/runtime/status/core/sentencesOf.ts"
 import { blind, gone, replica, observation, situation } from "./observations.ts"
 
 const all = [observation("n1"), observation("n2"), observation("n3")]

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import type { GroupView } from "../../../../src/features/groups/core/groupView.ts"
+import type { GroupView } from "../../../../src/runtime/engines/groups/core/groupView.ts"
 import {
   causeOf,
   leaderChanges,

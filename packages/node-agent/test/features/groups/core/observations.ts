@@ -1,7 +1,7 @@
 /** What agents beside a store of three replicas see. */
-import type { GoneAgent, ClusterView } from "../../../../src/features/groups/core/diagnosis.ts"
-import { viewGroups } from "../../../../src/features/groups/core/groupView.ts"
-import { healthsIn, type Healths, replicaKey } from "../../../../src/features/groups/core/replicaHealth.ts"
+import type { GoneAgent, ClusterView } from "../../../../src/features/groups/core/clusterView.ts"
+import { viewGroups } from "../../../../src/runtime/engines/groups/core/groupView.ts"
+import { healthsIn, type Healths, replicaKey } from "../../../../src/runtime/engines/groups/core/replicaHealth.ts"
 import type {
   AgentObservation,
   GroupObservation

@@ -2,7 +2,7 @@ import { type EngineMember, type EngineReading, SilenceCause } from "@coterie/el
 import { assert, describe, it } from "@effect/vitest"
 
 import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
-import { sentenceOf } from "../../../../src/runtime/engines/core/sentencesOf.ts"
+import { sentenceOf } from "../../../../src/runtime/status/core/sentencesOf.ts"
 import { groupOf, membersOn, readingOf } from "../../../support/engineReadings.ts"
 
 const three = membersOn("a", "b", "c")

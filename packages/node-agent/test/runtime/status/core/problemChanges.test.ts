@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { judge, type ClusterView } from "../../../../src/features/groups/core/diagnosis.ts"
-import { groupsReading } from "../../../../src/features/groups/groupsReading.ts"
+import { judge, type ClusterView } from "../../../../src/features/groups/core/clusterView.ts"
+import { groupsReading } from "../../../../src/runtime/engines/groups/groupsReading.ts"
 import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
 import { diagnosisOf } from "../../../../src/runtime/engines/watchEngines.ts"
 import { applyDiagnosis, noProblems } from "../../../../src/runtime/status/core/problemChanges.ts"

@@ -4,7 +4,7 @@ import { assert, describe, it } from "vitest"
 
 import { rearrange } from "../../../../../src/engines/valkey/health/core/rearrange.ts"
 import { diagnose } from "../../../../../src/runtime/engines/core/diagnose.ts"
-import { sentencesOf } from "../../../../../src/runtime/engines/core/sentencesOf.ts"
+import { sentencesOf } from "../../../../../src/runtime/status/core/sentencesOf.ts"
 
 /** For each shard the addresses of its servers, the primary first. An address is its server's id too. */
 type Layout = ReadonlyArray<ReadonlyArray<string>>

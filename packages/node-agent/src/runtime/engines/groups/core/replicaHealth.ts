@@ -1,5 +1,12 @@
 /** Which replicas answer, according to the agents beside them, or otherwise to a probe. */
-import type { AgentObservation, GroupObservation } from "../observe/Observation.ts"
+import type { EngineProblem } from "../../EngineSession.ts"
+import type { GroupObservation } from "../GroupObservation.ts"
+
+/** What one node shows of the groups, and why it does not list them. */
+interface NodeObservation {
+  readonly groups: ReadonlyArray<GroupObservation>
+  readonly trouble?: EngineProblem
+}
 
 /** A replica as the engine names it. */
 export interface ReplicaName {
@@ -11,7 +18,15 @@ export interface ReplicaName {
 export interface ReplicaHealth {
   readonly answers: boolean
   readonly detail?: string
+  readonly isTimeout?: boolean
 }
+
+/** The health of a replica whose request has failed. */
+export const failedWith = ({ detail, kind }: EngineProblem): ReplicaHealth => ({
+  answers: false,
+  detail,
+  isTimeout: kind === "TimedOut"
+})
 
 /** By `replicaKey`; a replica that is not in it may answer or not. */
 export type Healths = ReadonlyMap<string, ReplicaHealth>
@@ -28,21 +43,21 @@ export const ownReplica = ({
   [...voters, ...nonVoters].find(({ id }) => id === self)
 
 /** Whether the agent failed to read its engine, or one of its groups. */
-export const hasProblem = ({ groups, trouble }: AgentObservation): boolean =>
+export const hasProblem = ({ groups, trouble }: NodeObservation): boolean =>
   trouble !== undefined || groups.some((group) => group.trouble !== undefined)
 
 /**
  * What the agents say about the replicas beside them. One that shows any of its groups answers; one that refuses the login may answer
  * others.
  */
-export const healthsIn = (sights: ReadonlyArray<AgentObservation>): Healths => {
+export const healthsIn = (observations: ReadonlyArray<NodeObservation>): Healths => {
   const healths = new Map<string, ReplicaHealth>()
-  for (const observation of sights.flatMap(({ groups }) => groups)) {
+  for (const observation of observations.flatMap(({ groups }) => groups)) {
     const replica = ownReplica(observation)
     if (replica === undefined || observation.trouble?.kind === "Unauthorized") continue
     const key = replicaKey(replica)
     if (observation.trouble === undefined || observation.awake === true) healths.set(key, { answers: true })
-    else if (!healths.has(key)) healths.set(key, { answers: false, detail: observation.trouble.detail })
+    else if (!healths.has(key)) healths.set(key, failedWith(observation.trouble))
   }
   return healths
 }

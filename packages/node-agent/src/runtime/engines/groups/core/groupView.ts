@@ -1,5 +1,7 @@
-/** The store combined from all agents' observations: the same at every node, since each compares the same observations. */
-import type { AgentObservation, GroupObservation } from "../observe/Observation.ts"
+/** The engine's groups, combined from what each node observes. Every agent gets the same result from the same observations. */
+import type { ReplicaGroup } from "@coterie/election"
+
+import type { GroupObservation } from "../GroupObservation.ts"
 import { type Healths, ownReplica, replicaKey, type ReplicaName } from "./replicaHealth.ts"
 
 /** One replica of a group. */
@@ -9,6 +11,8 @@ export interface ReplicaView extends ReplicaName {
   readonly answers: boolean | undefined
   /** Why it does not answer. */
   readonly detail?: string | undefined
+  /** Its silence is a timeout. */
+  readonly isTimeout?: boolean | undefined
   /** Living agents beside it, sorted. */
   readonly agents: ReadonlyArray<string>
   /** Expected ms of a write with this replica as leader. */
@@ -31,6 +35,19 @@ export interface GroupView {
   readonly strangers: ReadonlyArray<{ readonly agent: string; readonly replica: string }>
 }
 
+/** The group as a part of the engine's reading. A replica that responds counts as current. */
+export const replicaGroupOf = ({ group, leader, replicas }: GroupView): ReplicaGroup => ({
+  kind: "group",
+  name: group,
+  rule: "quorum",
+  leader,
+  copies: replicas.map(({ answers, id, role }) => ({
+    member: id,
+    canLead: role !== "nonVoter",
+    state: answers === undefined ? "unknown" : answers ? "current" : "down"
+  }))
+})
+
 interface Reading {
   readonly agent: string
   readonly observation: GroupObservation
@@ -38,11 +55,11 @@ interface Reading {
 
 /** Every group that an agent sees, by name. */
 export const viewGroups = (
-  sights: ReadonlyArray<AgentObservation>,
+  observations: ReadonlyArray<{ readonly agent: string; readonly groups: ReadonlyArray<GroupObservation> }>,
   healths: Healths
 ): ReadonlyArray<GroupView> => {
   const readings = new Map<string, Array<Reading>>()
-  for (const { agent, groups } of sights)
+  for (const { agent, groups } of observations)
     for (const observation of groups) {
       const known = readings.get(observation.group)
       if (known === undefined) readings.set(observation.group, [{ agent, observation }])
@@ -83,6 +100,7 @@ const viewGroup = (group: string, readings: ReadonlyArray<Reading>, healths: Hea
       role,
       answers: health?.answers,
       detail: health?.detail,
+      isTimeout: health?.isTimeout,
       agents: there.map(({ agent }) => agent).toSorted(),
       costMillis: costs?.[id],
       version,

@@ -4,19 +4,20 @@ import { Effect } from "effect"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { enginesOf } from "../../config/sections/backendSchema.ts"
 import { CurrentConfig } from "../CurrentConfig.ts"
+import { mutable } from "../engines/core/diagnose.ts"
+import { Engines } from "../engines/Engines.ts"
 import { onReload } from "../reload/Reloader.ts"
-import { Engines } from "./Engines.ts"
-import { unknownCodes } from "./knownRules.ts"
+import { unknownCodes, type WithRules } from "./knownRules.ts"
 
-/** Gives the function that tells the codes. An unknown code only warns: it may be of another release, which shares the configuration. */
-export const followMuted = Effect.gen(function* () {
+/** Returns how to read the codes. An unknown code only warns: it may be of another release, which shares the configuration. */
+export const followMuted = Effect.fnUntraced(function* (features: ReadonlyArray<WithRules>) {
   const table = yield* Engines
   let muted: ReadonlyArray<string> = []
   const adopt = Effect.fnUntraced(function* (config: RuntimeConfig) {
-    muted = config.diagnosis.ignore
+    muted = mutable(config.diagnosis.ignore)
     const own = enginesOf(config).flatMap(({ engine }) => table[engine.kind] ?? [])
     // An agent without an engine reports on those beside the others.
-    const codes = yield* unknownCodes(own.length > 0 ? own : Object.values(table), muted)
+    const codes = yield* unknownCodes(features, own.length > 0 ? own : Object.values(table), muted)
     if (codes.length > 0)
       yield* Effect.logWarning("diagnosis.ignore has unknown codes; coterie explain lists all").pipe(
         Effect.annotateLogs({ codes })
@@ -24,5 +25,5 @@ export const followMuted = Effect.gen(function* () {
   })
   yield* adopt(yield* CurrentConfig)
   yield* onReload((next) => Effect.succeed(adopt(next)))
-  return (): ReadonlyArray<string> => muted
+  return Effect.sync(() => muted)
 })

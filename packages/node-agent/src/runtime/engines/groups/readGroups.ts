@@ -2,7 +2,7 @@
 import type { ConsensusError, ConsensusGroups, GroupStatus } from "@coterie/election"
 import { Duration, Effect, type Result } from "effect"
 
-import type { EngineProblem } from "../../runtime/engines/EngineSession.ts"
+import type { EngineProblem } from "../EngineSession.ts"
 
 /** How long the local engine node may take to report one group. */
 export const engineTimeout = Duration.seconds(2)

@@ -1,0 +1,116 @@
+/** Turns the agents' observations into facts, and applies the rules about agents to them. It is pure. */
+import { type EngineReading, silenceOf } from "@coterie/election"
+import { applyRules } from "@coterie/election/rules"
+
+import { colocatedMember } from "../../core/colocatedMember.ts"
+import { type NoLeader, noLeaderRule } from "../../runtime/election/core/leaderless.ts"
+import { hasProblem } from "../../runtime/engines/groups/core/replicaHealth.ts"
+import type { Checked } from "../../runtime/status/core/problemChanges.ts"
+import { agentDown } from "../../runtime/status/core/rules.ts"
+import { agentRules, cannotRead, isRunning, type UnreadEngine } from "./core/agentRules.ts"
+import type { ClusterView } from "./core/clusterView.ts"
+import { doubledIn } from "./core/colocation.ts"
+import type { AgentObservation } from "./observe/Observation.ts"
+
+/** What is known besides the observations. */
+export interface Surroundings {
+  readonly self: string
+  readonly readings: ReadonlyArray<EngineReading>
+  readonly noLeader?: NoLeader | undefined
+  /** Nobody should be told to start these agents, or the engines beside them. */
+  readonly retired?: ReadonlyArray<string>
+}
+
+/** An agent's problem is hidden while the engine's reading shows the cause: the node beside it is down, or has no quorum. */
+export const checkAgents = (
+  { gone: allGone, groups, sights }: ClusterView,
+  { noLeader, readings, retired = [], self }: Surroundings
+): Checked => {
+  const isWanted = (id: string | undefined) => id === undefined || !retired.includes(id)
+  const replicas = new Map(groups.flatMap((group) => group.replicas).map((replica) => [replica.id, replica]))
+  const agentBeside = colocatedMember([
+    ...allGone,
+    ...sights.map(({ address, agent }) => ({ id: agent, address }))
+  ])
+  const replicasOf = (agent: string, known: ReadonlyArray<string | undefined>) =>
+    [...replicas.values()].filter(
+      (replica) => known.includes(replica.id) || agentBeside(replica)?.id === agent
+    )
+  const silent = new Set(
+    readings
+      .flatMap(({ members }) => members)
+      .flatMap(({ isOutOfReach, name, silence }) =>
+        silence === undefined || isOutOfReach === true ? [] : [name]
+      )
+  )
+  const isFailing = silent.size > 0 || readings.some(hasFailingGroup)
+
+  const rejected = sights.flatMap(({ outsiders = [] }) => outsiders).filter(({ id }) => isWanted(id))
+  const gone = allGone
+    .filter(({ id }) => isWanted(id))
+    .map((agent) => {
+      const own = replicasOf(agent.id, agent.replicas)
+      const unwatched = own.filter(({ agents, answers }) => agents.length === 0 && answers !== false)
+      const isHostDown = own.some(({ answers }) => answers === false)
+      return Object.assign({ unwatched: unwatched.map(({ id }) => id), isHostDown }, agent)
+    })
+  const dead = gone.filter(
+    (agent) =>
+      agent.state === "dead" && !isRunning(agent) && agent.unwatched.length === 0 && !agent.isHostDown
+  )
+  const unread = sights
+    .filter(({ agent }) => isWanted(agent))
+    .flatMap((observation) => {
+      const own = replicasOf(
+        observation.agent,
+        observation.groups.map((group) => group.self)
+      )
+      return unreadBy(observation, { isFailing, isSilent: own.some(({ id }) => silent.has(id)) })
+    })
+  const strangers = groups.flatMap((group) => group.strangers)
+  const findings = [
+    ...noLeaderRule.find({ noLeader, running: allGone.filter(isRunning) }),
+    ...applyRules(agentRules, { self, rejected, gone, unread, strangers, doubled: doubledIn(sights) }),
+    ...agentDown.find(dead.map(({ id }) => id))
+  ]
+
+  const absent = new Set([...gone, ...rejected].map(({ id }) => id))
+  const blind = new Set<string | undefined>(sights.filter(hasProblem).map(({ agent }) => agent))
+  return {
+    findings,
+    // When the status is ok, no problem may stay open.
+    isHidden: ({ code, subject }) =>
+      (isFailing || findings.length > 0) &&
+      (code === noLeaderRule.code
+        ? noLeader !== undefined
+        : absent.has(subject) || (code === cannotRead.code && blind.has(subject)))
+  }
+}
+
+const hasFailingGroup = ({ groups }: EngineReading): boolean =>
+  groups.some(
+    ({ copies, leader, rule }) =>
+      (leader === undefined && rule !== "vote") ||
+      copies.some(({ state }) => state === "down" || state === "cutOff")
+  )
+
+/** Wrong credentials and certificates are reported even if the node looks silent, because it may well be running. */
+const unreadBy = (
+  { agent, groups, trouble }: AgentObservation,
+  engine: { readonly isFailing: boolean; readonly isSilent: boolean }
+): ReadonlyArray<UnreadEngine> => {
+  const problems = [trouble, ...groups.map((group) => group.trouble)].filter((one) => one !== undefined)
+  const denial = problems.find(({ kind }) => kind === "Unauthorized")
+  if (denial !== undefined) return [{ agent, cause: "credentials", detail: denial.detail }]
+  const distrust = problems.find(
+    ({ detail, kind }) => kind === "Unavailable" && silenceOf(detail).cause === "certificate"
+  )
+  if (distrust !== undefined) return [{ agent, cause: "certificate", detail: distrust.detail }]
+  // A node may respond and yet show none of its groups, as NATS does without a quorum.
+  if (engine.isSilent || (engine.isFailing && groups.some(({ awake }) => awake === true))) return []
+  const isBlind = groups.every((group) => group.trouble !== undefined)
+  const found =
+    trouble ??
+    groups.find((group) => group.trouble !== undefined && (group.awake !== true || isBlind))?.trouble
+  return found === undefined ? [] : [{ agent, cause: "other", detail: found.detail }]
+}

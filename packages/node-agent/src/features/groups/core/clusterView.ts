@@ -1,0 +1,26 @@
+/** What all agents observe together. It is the cheap, quick source of an engine's reading, and of the facts about the agents. */
+import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
+import type { AgentObservation } from "../observe/Observation.ts"
+
+/** An agent that takes part no longer. */
+export interface GoneAgent {
+  readonly id: string
+  readonly state: "dead" | "left"
+  readonly address: string | undefined
+  /** Replicas that it sat beside, as far as this node has heard. */
+  readonly replicas: ReadonlyArray<string>
+  /** What answers at its address, if it is not the agent, such as "N1 lives there, not n1". */
+  readonly instead?: string | undefined
+  /** The agent is running but rejects this node's messages. */
+  readonly refuses?: boolean | undefined
+  /** Why it refuses, unless the two have no key in common. */
+  readonly refusal?: string | undefined
+}
+
+/** The groups and the agents beside them. */
+export interface ClusterView {
+  /** What each live agent sees. */
+  readonly sights: ReadonlyArray<AgentObservation>
+  readonly groups: ReadonlyArray<GroupView>
+  readonly gone: ReadonlyArray<GoneAgent>
+}

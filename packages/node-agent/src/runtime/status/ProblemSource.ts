@@ -1,0 +1,64 @@
+/** The simple way for a custom feature to report problems: as plain sentences. */
+import type { Finding, Unchecked } from "@coterie/election"
+import { Effect } from "effect"
+
+import { featureProblem } from "./core/rules.ts"
+import { bySentence } from "./core/sentencesOf.ts"
+import type { FindingSource } from "./FindingSource.ts"
+
+/** What a feature reports for the status. A sentence without a finding gets the code `feature.problem`. */
+export interface Findings {
+  /** What is wrong and what to do, one sentence each; the worst first. */
+  readonly problems: ReadonlyArray<string>
+  /** What is worth knowing though nothing is wrong. */
+  readonly notes?: ReadonlyArray<string>
+  /** The same problems and notes with their codes. */
+  readonly findings?: ReadonlyArray<Finding>
+  /** What could not be checked. */
+  readonly unchecked?: ReadonlyArray<Unchecked>
+  /** When the facts were read, in RFC 3339, if that was earlier than now. */
+  readonly asOf?: string
+}
+
+/** One check of a `watch`. A problem is identified by the first of its `faults`, and stays open while that lasts and any problem is shown. */
+interface Diagnosis {
+  readonly problems: ReadonlyArray<{ readonly sentence: string; readonly faults: ReadonlyArray<string> }>
+  readonly faults: ReadonlySet<string>
+  /** Another source shows a problem. */
+  readonly hasOtherProblems?: boolean
+}
+
+/** A source of problems. They show in `coterie status`, and those that last also in events, logs and a metric. */
+export interface ProblemSource {
+  /** If it throws or takes more than 9 s, that is reported as its problem. */
+  readonly read: Effect.Effect<Findings>
+  /**
+   * Replaces the default watch, which calls `read` every three heartbeats. It runs forever and passes each diagnosis to `report`, which returns
+   * whether a new problem awaits its confirmation. Like any other loop, it fails liveness if it dies.
+   */
+  watch?(report: (diagnosis: Diagnosis) => Effect.Effect<boolean>): Effect.Effect<never>
+}
+
+/** The given findings, and one more for each sentence that none of them stands for. */
+export const findingsIn = ({ findings = [], notes = [], problems }: Findings): ReadonlyArray<Finding> => {
+  const coded = bySentence(findings)
+  const plain = (level: "note" | "problem", all: ReadonlyArray<string>) =>
+    featureProblem.find({ level, sentences: all.filter((sentence) => !coded.has(sentence)) })
+  return [...findings, ...plain("problem", problems), ...plain("note", notes)]
+}
+
+export const asFindingSource = (source: ProblemSource): FindingSource => {
+  const watch = source.watch?.bind(source)
+  const checkOf = ({ faults, hasOtherProblems = false, problems }: Diagnosis) => ({
+    findings: problems.flatMap(({ faults: [fault], sentence }) =>
+      findingsIn({ problems: [sentence] }).map((finding) =>
+        Object.assign(finding, { subject: fault ?? sentence })
+      )
+    ),
+    isHidden: ({ subject = "" }: Finding) => (problems.length > 0 || hasOtherProblems) && faults.has(subject)
+  })
+  return {
+    read: Effect.map(source.read, (found) => ({ ...found, findings: findingsIn(found) })),
+    watch: watch && ((report) => watch((diagnosis) => report(checkOf(diagnosis))))
+  }
+}

@@ -1,0 +1,117 @@
+/** The problems that every agent can have, whatever its features. */
+import { rule, type RuleInfo } from "@coterie/election/rules"
+
+import { noLeaderRule } from "../../election/core/leaderless.ts"
+import { lagMillisMax, type LivenessCheck } from "../../health/core/liveness.ts"
+
+/** A case that concerns an agent or a feature, and no member of an engine. */
+export const about = (subject: string) => ({ members: [], subject })
+
+export const agentDown = rule({
+  code: "agent.down",
+  level: "problem",
+  detect: (dead: ReadonlyArray<string>) => dead.map(about),
+  summary: ({ subject }) => `agent ${subject} is dead`,
+  remedy: "start it",
+  page: {
+    meaning: "An agent has stopped without leaving the cluster.",
+    seen: "Membership has declared it dead. While the engine node beside it is down too, only that node is reported.",
+    remedy: "Start the agent. If its node is gone for good, run `coterie decommission NODE --dead`."
+  }
+})
+
+export const notListed = rule({
+  code: "agent.notListed",
+  level: "problem",
+  detect: (waiting: ReadonlyArray<string>) => waiting.map(about),
+  summary: ({ subject }) => `agent ${subject} is waiting for its place in the agents' list`,
+  remedy: ({ subject }) =>
+    `if that lasts, set decommission.enabled on every agent, upgrade those of earlier releases, and check that ${subject} is not decommissioned or running twice`,
+  page: {
+    meaning: "A new agent has asked to join, and the agents' leader has not added it yet.",
+    seen: "The agents' list lacks this agent, or has another address or vote for it.",
+    remedy:
+      "Set `decommission.enabled` on every agent. Check that the new agent is not decommissioned, and does not run twice."
+  }
+})
+
+const stalls: Readonly<Record<string, { readonly summary: string; readonly remedy?: string }>> = {
+  "event-loop": {
+    summary: `this agent did not run for ${lagMillisMax / 1000} s or more: it was paused, blocked, or short of processor time`
+  },
+  loops: {
+    summary: "a loop of this agent died",
+    remedy: "restart the agent; its log has the cause under loop.died"
+  }
+}
+
+export const stalled = rule({
+  code: "agent.stalled",
+  level: "problem",
+  detect: (checks: ReadonlyArray<LivenessCheck>) =>
+    checks.flatMap(({ name, ok }) => (ok ? [] : [about(name)])),
+  summary: ({ subject }) =>
+    stalls[subject]?.summary ?? `the ${subject.replace("loop.", "")} loop of this agent makes no progress`,
+  remedy: ({ subject }) => (subject in stalls ? stalls[subject]?.remedy : "restart the agent if that lasts"),
+  page: {
+    meaning:
+      "This agent's process, or one of its loops, is not running. Its status is `failed` and its liveness probe fails, even if you mute this finding.",
+    seen: "The event loop lags, or a loop has died or has missed three intervals.",
+    remedy: "Give the process enough processor time. If a loop has died, restart the agent and read its log."
+  }
+})
+
+export const reloadFailed = rule({
+  code: "agent.reloadFailed",
+  level: "problem",
+  detect: ({ agent, error }: { readonly agent: string; readonly error: string | undefined }) =>
+    error === undefined ? [] : [about(agent)],
+  summary: ({ subject }, { error }) =>
+    `the last reload of agent ${subject} failed, and the previous configuration stays in use until coterie reload succeeds: ${error}`,
+  page: {
+    meaning: "The agent runs with an older configuration than its file holds.",
+    seen: "The last `coterie reload` or SIGHUP failed. The finding quotes the error.",
+    remedy: "Correct the configuration, and run `coterie reload`."
+  }
+})
+
+export const featureUnreadable = rule({
+  code: "feature.unreadable",
+  level: "problem",
+  detect: ({ part }: { readonly part: string; readonly error: string }) => [about(part)],
+  summary: (_, { error, part }) => `${part} cannot be read: ${error}`,
+  page: {
+    meaning: "A part of the status is missing, so the agent may have problems that it does not show.",
+    seen: "A feature has thrown an error, or has not responded within 9 s.",
+    remedy: "If the error names no cause that you can fix, report it to the feature's author."
+  }
+})
+
+export const featureProblem = rule({
+  code: "feature.problem",
+  level: "problem",
+  detect: ({
+    level,
+    sentences
+  }: {
+    readonly level: "note" | "problem"
+    readonly sentences: ReadonlyArray<string>
+  }) => sentences.map((subject) => ({ members: [], subject, level })),
+  summary: ({ subject }) => subject,
+  page: {
+    meaning: "A feature reports a problem or a note that has no code of its own.",
+    seen: "A custom feature, or an agent of an earlier release, has given it as a plain sentence.",
+    remedy: "Do what the sentence says."
+  }
+})
+
+/** In the order of the manual. */
+export const runtimeRules: ReadonlyArray<RuleInfo> = [
+  noLeaderRule,
+  agentDown,
+  notListed,
+  stalled,
+  reloadFailed,
+  featureUnreadable,
+  featureProblem
+]
