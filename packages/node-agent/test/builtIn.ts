@@ -1,3 +1,4 @@
+import { resolve } from "@coterie/election/rules"
 /** The shapes and sentences of an agent with all built-in features. */
 import { Context, Effect, Schema } from "effect"
 
@@ -5,6 +6,7 @@ import { BuiltInEvent, BuiltInStatus } from "../src/compat/AgentApi.ts"
 import { localityEvents } from "../src/features/locality/events.ts"
 import { type AnyEvent, EventGap } from "../src/runtime/events/AgentEvent.ts"
 import { describeEvent } from "../src/runtime/events/describeEvent.ts"
+import { sentencesOf } from "../src/runtime/status/core/sentencesOf.ts"
 import { Status } from "../src/runtime/status/Status.ts"
 
 /** `/v1/status` */
@@ -29,5 +31,5 @@ export const eventLine = (event: AnyEvent | EventGap) => describeEvent([locality
 /** The problems that the agent's status names. */
 export const findTroubles = Effect.fnUntraced(function* (agent: Context.Context<Status>) {
   const findings = yield* Effect.forEach(yield* Context.get(agent, Status).sources, ({ read }) => read)
-  return findings.flatMap(({ problems }) => problems)
+  return sentencesOf(resolve(findings.flatMap((found) => found.findings)).findings).problems
 })

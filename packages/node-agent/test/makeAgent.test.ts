@@ -217,9 +217,9 @@ describe("a feature", () => {
           works: 7,
           problems: [
             'the problems of "throws" cannot be read: Error: boom',
-            'the problems of "hangs" cannot be read: no answer within 9s',
+            'the problems of "hangs" cannot be read: no response within 9s',
             'the status field "throws" cannot be read: Error: boom',
-            'the status field "hangs" cannot be read: no answer within 9s'
+            'the status field "hangs" cannot be read: no response within 9s'
           ]
         })
         isBroken = false

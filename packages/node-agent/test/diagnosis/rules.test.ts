@@ -8,7 +8,7 @@ import { builtInFeatures } from "../../src/features/builtIn.ts"
 import { levelOf, pageOf } from "../../src/features/check/explain/core/rulePage.ts"
 import { allRules } from "../../src/features/check/explain/runExplain.ts"
 import { diagnose } from "../../src/runtime/engines/core/diagnose.ts"
-import { rulesOf, sharedRules } from "../../src/runtime/status/knownRules.ts"
+import { sharedRules } from "../../src/runtime/status/knownRules.ts"
 import { etcdSuite } from "./engines/etcd.ts"
 import { sharedCases } from "./sharedCases.ts"
 import { answerOf, casesOf, judge } from "./Suite.ts"
@@ -16,6 +16,9 @@ import { suites } from "./suites.ts"
 
 const rules = await Effect.runPromise(allRules(builtInFeatures))
 const codes = rules.map(({ code }) => code)
+/** Their tests are beside those of their features. */
+const ofAgents = (code) =>
+  /^(agent|feature|discovery|reads|decommission|slots|primaries|shards|rebalancer)\./.test(code)
 const judged = await Promise.all([
   ...suites.flatMap((suite) => casesOf(suite).map(({ recording }) => judge(suite, recording))),
   ...sharedCases.map(({ recording }) => judge(etcdSuite, recording))
@@ -36,17 +39,17 @@ const consequences = Map.groupBy(
 
 it("gives each code one rule, with a whole page", async () => {
   for (const { kind } of suites) {
-    const own = [...sharedRules, ...(await Effect.runPromise(rulesOf(kind)))].map(({ code }) => code)
+    const own = [...sharedRules, ...(await Effect.runPromise(kind.diagnosis)).rules].map(({ code }) => code)
     assert.deepStrictEqual(own, [...new Set(own)])
   }
   const unfinished = rules.filter((rule) => pageOf(rule).some(([, text]) => !/[.`]$/.test(text.trim())))
   assert.deepStrictEqual(unfinished, [])
 })
 
-it("has a case in which each rule fires", () => {
+it("has a recording in which each rule about an engine fires", () => {
   const fired = judged.flatMap(({ diagnosis, reading }) => reading.findings.concat(diagnosis.findings))
   assert.deepStrictEqual(
-    codes.filter((code) => !fired.some((finding) => finding.code === code)),
+    codes.filter((code) => !ofAgents(code) && !fired.some((finding) => finding.code === code)),
     []
   )
 })
@@ -83,15 +86,19 @@ const reference = (): string =>
     "# Findings",
     "<!-- The rest of this page is generated: npm run docs -->",
     "`coterie explain CODE` prints the same text. Each heading is a code, and its first line has the usual level; the page says where a finding may have another. [Diagnosis](../how-it-works/diagnosis.md) explains the levels.",
-    ...[...Map.groupBy(rules, ({ code }) => titles[code.split(".")[0]] ?? "Every engine")].flatMap(
-      ([title, same]) =>
-        [`## ${title}`].concat(
-          same.flatMap((rule) =>
-            [`### ${rule.code}`, `Level: ${levelOf(rule)}.`].concat(
-              pageOf(rule).map(([heading, text]) => `**${heading}.** ${text}`)
-            )
+    ...[
+      ...Map.groupBy(
+        rules,
+        ({ code }) => titles[code.split(".")[0]] ?? (ofAgents(code) ? "Agents" : "Every engine")
+      )
+    ].flatMap(([title, same]) =>
+      [`## ${title}`].concat(
+        same.flatMap((rule) =>
+          [`### ${rule.code}`, `Level: ${levelOf(rule)}.`].concat(
+            pageOf(rule).map(([heading, text]) => `**${heading}.** ${text}`)
           )
         )
+      )
     )
   ].join("\n\n")
 

@@ -52,7 +52,7 @@ describe("three agents", () => {
     )
     const status = await eventually(
       () => run(["status", "--fail-on", "degraded", "--endpoint", staying.url]),
-      ({ stdout }) => stdout.includes(`! agent ${leader} is dead: start it`)
+      ({ stdout }) => stdout.includes(`! agent ${leader} is dead [agent.down]`)
     )
     assert.strictEqual(status.code, 4)
     assert.strictEqual(await staying.status("/health/ready"), 200, "a dead peer makes nobody else unready")

@@ -107,14 +107,14 @@ const faults: Readonly<Record<string, Fault>> = {
       await fleet.start(nodes[2].id, { backend: backend(nodes[2].url.replace(/\d+$/, String(port))) })
     },
     says: ({ nodes: [, , { id }] }) =>
-      new RegExp(`^agent ${id} cannot read its engine: start it, or correct backend.url there \\(.+\\)$`),
+      new RegExp(`^agent ${id} cannot read its engine \\(.+\\); start it, or correct backend.url there$`),
     end: startAgain
   },
   "two agents have the same url": {
     isOfAgents: true,
     begin: ({ backend, fleet, nodes }) => fleet.start(nodes[2].id, { backend: backend(nodes[0].url) }),
     says: ({ nodes: [{ id: first }, , { id }] }) =>
-      `${first} and ${id} both watch ${first}, and only ${first} decides: set backend.url of ${id} to the engine node beside it`,
+      `${first} and ${id} both watch ${first}, and only ${first} decides; set backend.url of ${id} to the engine node beside it`,
     end: startAgain
   },
   "an agent has a wrong key": {

@@ -1,26 +1,23 @@
 /** The agent that leads carries the operations out. Whichever agent leads next goes on from the stored intent. */
-import { type Election, type Finding, LeaderLease } from "@coterie/election"
-import { applyRules } from "@coterie/election/rules"
+import { type Election, LeaderLease } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Latch, Option, Semaphore, Stream } from "effect"
 
 import type { AgentList } from "../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import type { PartReport } from "../../runtime/engines/MemberRemover.ts"
-import { sentencesOf } from "../../runtime/status/core/sentencesOf.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { advance, record } from "./advance.ts"
 import { agentsFacts, followUpsOf } from "./agentsFacts.ts"
 import { listNews, stepInList } from "./changeList.ts"
 import { blankProgress } from "./checkOperation.ts"
-import { awaitsStart, blocked } from "./core/rules.ts"
 import { track, type Tracking, untracked } from "./core/tracking.ts"
 import { joinOf } from "./newAgent.ts"
-import { changesMembers, commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
-import { type OperationStatus, shareOperationStatus } from "./operationStatus.ts"
+import { changesMembers, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
+import { shareOperationStatus, statusOf } from "./operationStatus.ts"
 import type { OperationStore } from "./OperationStore.ts"
 import type { Progress } from "./responses.ts"
-import { renewDrains, watchDecommissioned } from "./returnedNodes.ts"
+import { renewDrains, type Returned, watchDecommissioned } from "./returnedNodes.ts"
 
 /** Time between two checks for decommissioned nodes that are back. */
 const watchMillis = 10_000
@@ -44,7 +41,7 @@ export const makeCoordinator = Effect.fnUntraced(function* (
   const lock = yield* Semaphore.make(1)
   const ordered = Latch.makeUnsafe()
   let latest: Latest | undefined
-  let returned: ReadonlyArray<Finding> = []
+  let returned: Returned = []
   let stored: ReadonlyArray<Operation> = []
   yield* Effect.forkScoped(
     Stream.runForEach(
@@ -169,22 +166,3 @@ const afterCancel = (operation: Operation, { peers }: AgentList): ReadonlyArray<
     ? ["check coterie engine: data that has moved, and members that were removed, are not brought back"]
     : [])
 ]
-
-const statusOf = (
-  all: ReadonlyArray<Operation>,
-  latest: Latest | undefined,
-  returned: ReadonlyArray<Finding>
-): OperationStatus => {
-  const decommissioned = all.filter(hasLeft).map(({ node }) => node)
-  const operation = all.find(isUnderWay)
-  if (operation === undefined) return { decommissioned, findings: returned, ...sentencesOf(returned) }
-  const { report, tracking } =
-    latest?.node === operation.node ? latest : { report: undefined, tracking: untracked }
-  const findings = applyRules([blocked, awaitsStart], {
-    node: operation.node,
-    command: commandOf(operation),
-    blockers: tracking.blockers,
-    newcomer: report?.start?.name
-  })
-  return { leaving: operation.node, decommissioned, findings, ...sentencesOf(findings) }
-}

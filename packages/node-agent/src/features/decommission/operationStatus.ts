@@ -1,5 +1,6 @@
 /** What the agent that leads tells all others about the operations, and what a node does when it has been decommissioned. */
 import { Finding } from "@coterie/election"
+import { applyRules } from "@coterie/election/rules"
 import { Membership, VersionedDocument } from "@coterie/membership"
 import { Effect, Schema, Stream } from "effect"
 
@@ -7,10 +8,14 @@ import { AgentFailed } from "../../AgentFailed.ts"
 import { Health } from "../../Health.ts"
 import { voterIds } from "../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import type { PartReport } from "../../runtime/engines/MemberRemover.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
+import { sentencesOf } from "../../runtime/status/core/sentencesOf.ts"
 import { findingsIn } from "../../runtime/status/ProblemSource.ts"
 import { Status } from "../../runtime/status/Status.ts"
-import { stillVoter } from "./core/rules.ts"
+import { awaitsStart, blocked, stillVoter } from "./core/rules.ts"
+import type { Tracking } from "./core/tracking.ts"
+import { commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
 import { decommissionStatus } from "./status.ts"
 
 const OperationStatus = Schema.Struct({
@@ -23,7 +28,7 @@ const OperationStatus = Schema.Struct({
   notes: Schema.Array(Schema.String)
 })
 /** What every node knows of the operations. */
-export type OperationStatus = typeof OperationStatus.Type
+type OperationStatus = typeof OperationStatus.Type
 
 const empty: OperationStatus = { decommissioned: [], problems: [], notes: [] }
 
@@ -76,6 +81,27 @@ export const shareOperationStatus = Effect.gen(function* () {
     })
   })
 })
+
+/** What the leader publishes. `latest` is the last turn that it took. */
+export const statusOf = (
+  all: ReadonlyArray<Operation>,
+  latest:
+    | { readonly node: string; readonly tracking: Tracking; readonly report: PartReport | undefined }
+    | undefined,
+  returned: ReadonlyArray<Finding>
+): OperationStatus => {
+  const decommissioned = all.filter(hasLeft).map(({ node }) => node)
+  const operation = all.find(isUnderWay)
+  if (operation === undefined) return { decommissioned, findings: returned, ...sentencesOf(returned) }
+  const turn = latest?.node === operation.node ? latest : undefined
+  const findings = applyRules([blocked, awaitsStart], {
+    node: operation.node,
+    command: commandOf(operation),
+    blockers: turn?.tracking.blockers ?? [],
+    newcomer: turn?.report?.start?.name
+  })
+  return { leaving: operation.node, decommissioned, findings, ...sentencesOf(findings) }
+}
 
 /**
  * Only a process that saw itself leave stops: one that is started again afterwards stays up and not ready, or its supervisor would restart it for

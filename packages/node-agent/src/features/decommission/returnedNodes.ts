@@ -13,6 +13,9 @@ import { hasLeft, intentsOf, type Operation } from "./Operation.ts"
 import { orderDrain } from "./parts/drainPart.ts"
 import { stepInEngine } from "./parts/enginePart.ts"
 
+/** One finding for each decommissioned node that is a member again. */
+export type Returned = ReadonlyArray<Finding>
+
 /** Reads each group once, and returns a problem for each decommissioned node that is a member again. Also keeps their drains up to date. */
 export const watchDecommissioned = Effect.fnUntraced(function* (all: ReadonlyArray<Operation>) {
   const left = all.filter(hasLeft)

@@ -80,8 +80,8 @@ describe("an agent beside an engine that", () => {
         assert.match(
           problems[0],
           name === "refuses the credentials"
-            ? /^the engine rejects the credentials of agent n1: correct backend.username/
-            : /^agent n1 cannot read its engine: start it, or correct backend.url there \(/
+            ? /^the engine rejects the credentials of agent n1; correct backend.username/
+            : /^agent n1 cannot read its engine \(.+\); start it, or correct backend.url there$/
         )
         yield* eventually(
           get("/v1/decisions"),

@@ -7,6 +7,7 @@ import { Groups } from "../../../src/features/groups/Groups.ts"
 import { groupProblems } from "../../../src/features/groups/problems.ts"
 import { AgentElection } from "../../../src/runtime/election/AgentElection.ts"
 import { timeLeaderless } from "../../../src/runtime/election/missingLeader.ts"
+import { sentencesOf } from "../../../src/runtime/status/core/sentencesOf.ts"
 import { statusReport } from "../../../src/runtime/status/handlers.ts"
 import { findTroubles } from "../../builtIn.ts"
 import { runCommand, startFleet } from "../../cli/localityFleet.ts"
@@ -78,12 +79,12 @@ describe("agents that have a majority and no leader", () => {
         Effect.provideService(Groups, Context.getUnsafe(services, Groups)),
         Effect.provideContext(services)
       )
-      const problems = Effect.map(source.read, ({ problems }) => problems)
+      const problems = Effect.map(source.read, ({ findings }) => sentencesOf(findings).problems)
       yield* moment
       assert.deepStrictEqual(yield* problems, [])
       yield* fleet.looks(1)
       assert.deepStrictEqual(yield* problems, [
-        "the agents have no leader, though enough of them answer: run coterie why leader, which shows what each voter is waiting for"
+        "the agents have no leader, though enough of them answer; run coterie why leader, which shows what each voter is waiting for"
       ])
       assert.deepStrictEqual(yield* findTroubles(services), [])
     })

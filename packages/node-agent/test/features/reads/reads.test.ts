@@ -12,6 +12,7 @@ import { reads } from "../../../src/features/reads/feature.ts"
 import { readsFindings } from "../../../src/features/reads/problems.ts"
 import { trackGroups } from "../../../src/features/reads/trackGroups.ts"
 import { makeAgent } from "../../../src/makeAgent.ts"
+import { sentencesOf } from "../../../src/runtime/status/core/sentencesOf.ts"
 import { withAgent } from "../../api/withAgent.ts"
 import { eventually } from "../../swimFleet.ts"
 
@@ -128,10 +129,10 @@ describe("the status", () => {
     () =>
       Effect.gen(function* () {
         const tracked = yield* track(() => ["orders", "users", "other"], ["orders", "users", "typo"])
-        assert.lengthOf(readsFindings(tracked, 500).problems, 1)
+        assert.lengthOf(sentencesOf(readsFindings(tracked, 500)).problems, 1)
         yield* TestClock.adjust("12 seconds")
         assert.deepStrictEqual([...tracked.groups.keys()], ["orders", "users"])
-        assert.deepStrictEqual(readsFindings(tracked, 500).problems, [
+        assert.deepStrictEqual(sentencesOf(readsFindings(tracked, 500)).problems, [
           "the local replica of users is not confirmed to be current: the engine refused the credentials: no query",
           "reads.groups names typo, which the engine does not have; coterie groups lists the groups"
         ])
@@ -142,7 +143,10 @@ describe("the status", () => {
     Effect.gen(function* () {
       const names = Array.from({ length: 65 }, (_, index) => `g${index}`)
       const tracked = yield* track(() => names)
-      assert.match(readsFindings(tracked, 500).notes?.[0] ?? "", /64 groups at most, so not of g64/)
+      assert.match(
+        sentencesOf(readsFindings(tracked, 500)).notes?.[0] ?? "",
+        /64 groups at most, so not of g64/
+      )
       names.shift()
       yield* TestClock.adjust("5 seconds")
       assert.deepStrictEqual([...tracked.groups.keys()], names)

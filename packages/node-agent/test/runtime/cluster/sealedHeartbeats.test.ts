@@ -86,7 +86,7 @@ describe("agents on heartbeats with keys", () => {
       yield* eventually(statesOf(n1), (states) => states === "alive dead")
       yield* eventually(findTroubles(n1.services), ([trouble = ""]) =>
         trouble.startsWith(
-          "agent n2 is running but rejects this agent's messages: give both agents a common key"
+          "agent n2 is running but rejects this agent's messages; give both agents a common key"
         )
       )
       const goodbye = { _tag: "Goodbye", protocol: 1, cluster: "test", from: "n2", instance: "0".repeat(16) }
@@ -108,7 +108,7 @@ describe("agents on heartbeats with keys", () => {
   it.effect.each([
     {
       listsItself: (peer: object) => ({ ...peer, id: "N2" }),
-      says: "agent n1 is running but rejects this agent (N2 is not among the configured members of n1): correct node.id or cluster here, or membership.peers there; if this node was replaced or decommissioned, stop its agent"
+      says: "agent n1 is running but rejects this agent (N2 is not among the configured members of n1); correct node.id or cluster here, or membership.peers there; if this node was replaced or decommissioned, stop its agent"
     },
     {
       listsItself: ({ address }: { readonly address: string }) => ({

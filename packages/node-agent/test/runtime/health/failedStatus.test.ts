@@ -3,7 +3,7 @@ import { Cause, Context, Effect, References } from "effect"
 
 import { ApiServer } from "../../../src/api/ApiServer.ts"
 import { Health } from "../../../src/Health.ts"
-import { livenessProblems } from "../../../src/runtime/health/core/liveness.ts"
+import { stalled } from "../../../src/runtime/status/core/rules.ts"
 import { makeSwimFleet } from "../../swimFleet.ts"
 
 it.live("a status of failed says why", () =>
@@ -30,5 +30,11 @@ it("each check that fails has a sentence of its own", () => {
     name,
     ok: name.endsWith("beat")
   }))
-  assert.match(livenessProblems(checks).join("\n"), /^this agent did not run for 5 s.*\nthe swim loop .*$/)
+  assert.match(
+    stalled
+      .find(checks)
+      .map(({ summary }) => summary)
+      .join("\n"),
+    /^this agent did not run for 5 s.*\nthe swim loop .*$/
+  )
 })

@@ -1,5 +1,5 @@
-import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
 /** The rules of a transfer by hand: which agent carries it out, and how its outcome is reported. */
+import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
 import type { LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
 import type { ClusterView } from "./clusterView.ts"
 

@@ -1,5 +1,5 @@
-import { hasProblem } from "../../../runtime/engines/groups/core/replicaHealth.ts"
 /** How often an agent checks the engine in the background. A check may query each group and each agent, so large clusters check less often. */
+import { hasProblem } from "../../../runtime/engines/groups/core/replicaHealth.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 import type { ClusterView } from "./clusterView.ts"
 

@@ -2,7 +2,7 @@
 import type { Finding } from "@coterie/election"
 
 import { rowsOf, type ShardRow } from "../../../engines/valkey/health/core/clusterTable.ts"
-import type { Diagnosis } from "../../../runtime/status/core/problemChanges.ts"
+import type { Diagnosis } from "../../../runtime/status/ProblemSource.ts"
 
 /** Why slots cannot move, and which primaries cannot take any. */
 export interface SlotSentences {

@@ -1,9 +1,11 @@
+import { resolve } from "@coterie/election/rules"
 import { assert, describe, it } from "@effect/vitest"
 
-import { judge, type ClusterView } from "../../../../src/features/groups/core/clusterView.ts"
-import { groupsReading } from "../../../../src/runtime/engines/groups/groupsReading.ts"
+import { checkAgents } from "../../../../src/features/groups/checkAgents.ts"
+import type { ClusterView } from "../../../../src/features/groups/core/clusterView.ts"
 import type { NoLeader } from "../../../../src/runtime/election/core/leaderless.ts"
 import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
+import { groupsReading } from "../../../../src/runtime/engines/groups/groupsReading.ts"
 import { sentencesOf } from "../../../../src/runtime/status/core/sentencesOf.ts"
 import { blind, gone, replica, observation, situation } from "./observations.ts"
 
@@ -92,7 +94,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
   [
     "an agent without an engine node is dead",
     situation(all, { away: [gone("x", { replicas: [] })] }),
-    ["agent x is dead: start it"]
+    ["agent x is dead; start it"]
   ],
   [
     "another node lives at an agent's address",
@@ -101,7 +103,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
       away: [gone("n3", { instead: "N3 lives there, not n3" })]
     }),
     [
-      "agent n3 is not at its address (N3 lives there, not n3): correct node.id there, or membership.peers here"
+      "agent n3 is not at its address (N3 lives there, not n3); correct node.id there, or membership.peers here"
     ]
   ],
   [
@@ -109,7 +111,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
     situation([observation("n1"), observation("n2"), blind("n3", "Unavailable", unseen)], {
       asked: { n3: true }
     }),
-    ["agent n3 cannot read its engine: start it, or correct backend.url there (connection refused)"]
+    ["agent n3 cannot read its engine (connection refused); start it, or correct backend.url there"]
   ],
   [
     "an engine node has rejoined at an address that its agent does not know",
@@ -121,7 +123,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
       ),
       blind("n3")
     ]),
-    ["agent n3 cannot read its engine: start it, or correct backend.url there (connection refused)"]
+    ["agent n3 cannot read its engine (connection refused); start it, or correct backend.url there"]
   ],
   [
     "an engine node is down from the start",
@@ -133,7 +135,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
   [
     "a login is refused",
     situation([observation("n1"), observation("n2"), blind("n3", "Unauthorized")], { asked: { n3: true } }),
-    ["the engine rejects the credentials of agent n3: correct backend.username and backend.password there"]
+    ["the engine rejects the credentials of agent n3; correct backend.username and backend.password there"]
   ],
   [
     "a url names another store",
@@ -148,7 +150,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
       }
     ),
     [
-      "agent n3 watches x1, which belongs to a different engine cluster than the other agents' replicas: correct backend.url there, or name its groups differently"
+      "agent n3 watches x1, which belongs to a different engine cluster than the other agents' replicas; correct backend.url there, or name its groups differently"
     ]
   ],
   [
@@ -157,17 +159,15 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
       asked: { n2: true, n3: true }
     }),
     [
-      "n1, n2 and n3 all watch n1, and only n1 decides: set backend.url of n2 and n3 to the engine nodes beside them, a different one for each"
+      "n1, n2 and n3 all watch n1, and only n1 decides; set backend.url of n2 and n3 to the engine nodes beside them, a different one for each"
     ]
   ]
 ]
 
 const sentences = (found: ClusterView, noLeader?: NoLeader) => {
-  const { findings } = diagnose(groupsReading(found.groups))
-  return [
-    ...sentencesOf(findings).problems,
-    ...judge(found, findings, noLeader).problems.map(({ sentence }) => sentence)
-  ]
+  const reading = groupsReading(found.groups)
+  const { findings } = checkAgents(found, { self: "n1", readings: [reading], noLeader })
+  return sentencesOf(resolve([...diagnose(reading).findings, ...findings]).findings).problems
 }
 
 describe("the verdict on a store", () => {
@@ -181,9 +181,19 @@ describe("the verdict on a store", () => {
       sentences(situation([], { away }), { alive: 1, needed: 2, missing: ["n2", "n3"] }),
       ["n2", "n3"].map(
         (id) =>
-          `agent ${id} is running but rejects this agent's messages: give both agents a common key (membership.keys_file)`
+          `agent ${id} is running but rejects this agent's messages; give both agents a common key (membership.keys_file)`
       )
     )
+  })
+
+  it("names only the wrong id of an agent that the others reject for it, until that is muted", () => {
+    const outsiders = [{ id: "N1", instead: "n1", detail: "agent n1 is running at the address of N1" }]
+    const view = situation([{ ...observation("n1"), outsiders }], { away: [gone("n2", { refuses: true })] })
+    const noLeader = { alive: 1, needed: 3, missing: ["n2", "n3"] }
+    const { findings } = checkAgents(view, { self: "n1", readings: [], noLeader })
+    const codes = (muted) => resolve(findings, { muted }).findings.map(({ code }) => code)
+    assert.deepStrictEqual(codes([]), ["agent.rejected"])
+    assert.deepStrictEqual(codes(["agent.rejected"]), ["agent.noLeader", "agent.rejectsUs"])
   })
 
   it("rests on a view that has each replica's position", () => {
@@ -200,7 +210,7 @@ describe("the verdict on a store", () => {
   it("when the agents have no majority", () => {
     const lost = { alive: 1, needed: 2, missing: ["n2", "n3"] }
     assert.deepStrictEqual(sentences(situation([]), lost), [
-      "the agents have no leader, as 1 of them answers and 2 are needed: start n2 or n3"
+      "the agents have no leader, as 1 of them answers and 2 are needed; start n2 or n3"
     ])
   })
 })

@@ -1,11 +1,13 @@
 /** What agents beside a store of three replicas see. */
 import type { GoneAgent, ClusterView } from "../../../../src/features/groups/core/clusterView.ts"
+import type { AgentObservation } from "../../../../src/features/groups/observe/Observation.ts"
 import { viewGroups } from "../../../../src/runtime/engines/groups/core/groupView.ts"
-import { healthsIn, type Healths, replicaKey } from "../../../../src/runtime/engines/groups/core/replicaHealth.ts"
-import type {
-  AgentObservation,
-  GroupObservation
-} from "../../../../src/features/groups/observe/Observation.ts"
+import {
+  healthsIn,
+  type Healths,
+  replicaKey
+} from "../../../../src/runtime/engines/groups/core/replicaHealth.ts"
+import type { GroupObservation } from "../../../../src/runtime/engines/groups/GroupObservation.ts"
 
 export const replica = (id: string) => ({ id, address: `${id}.example:4002` })
 

@@ -16,7 +16,7 @@ describe("two agents beside the leader", () => {
         const { out } = yield* run(["status"], node)
         assert.include(
           out,
-          "! far and n1 both watch far, and only far decides: set backend.url of n1 to the engine node beside it",
+          "! far and n1 both watch far, and only far decides [agent.sharedReplica]\n  set backend.url of n1 to the engine node beside it",
           node
         )
       }

@@ -1,12 +1,22 @@
 import { assert, it } from "@effect/vitest"
 
 import { slotDiagnosis, type SlotSentences } from "../../../../src/features/slots/core/slotDiagnosis.ts"
-import { applyDiagnosis, noProblems } from "../../../../src/runtime/status/core/problemChanges.ts"
+import { applyCheck, noProblems } from "../../../../src/runtime/status/core/problemChanges.ts"
+
+const checked = (sentences: SlotSentences) => ({
+  findings: slotDiagnosis(sentences).problems.map(({ faults, sentence }) => ({
+    code: "slots",
+    level: "problem" as const,
+    members: [],
+    subject: faults[0] ?? sentence,
+    summary: sentence
+  }))
+})
 
 const endedBy = (first: SlotSentences, next: SlotSentences) => {
   let memory = noProblems
-  for (let round = 0; round < 2; round++) [memory] = applyDiagnosis(memory, slotDiagnosis(first))
-  return applyDiagnosis(memory, slotDiagnosis(next))[1].ended.length > 0
+  for (let round = 0; round < 2; round++) [memory] = applyCheck(memory, checked(first))
+  return applyCheck(memory, checked(next))[1].ended.length > 0
 }
 
 const blocked = (blockedMoves?: string) => ({ blockedMoves, waits: [] })

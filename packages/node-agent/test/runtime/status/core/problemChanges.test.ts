@@ -1,10 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { judge, type ClusterView } from "../../../../src/features/groups/core/clusterView.ts"
-import { groupsReading } from "../../../../src/runtime/engines/groups/groupsReading.ts"
+import { checkAgents } from "../../../../src/features/groups/checkAgents.ts"
+import type { ClusterView } from "../../../../src/features/groups/core/clusterView.ts"
 import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
-import { diagnosisOf } from "../../../../src/runtime/engines/watchEngines.ts"
-import { applyDiagnosis, noProblems } from "../../../../src/runtime/status/core/problemChanges.ts"
+import { groupsReading } from "../../../../src/runtime/engines/groups/groupsReading.ts"
+import { applyCheck, noProblems } from "../../../../src/runtime/status/core/problemChanges.ts"
+import { sentenceOf } from "../../../../src/runtime/status/core/sentencesOf.ts"
 import { blind, gone, observation, situation } from "../../../features/groups/core/observations.ts"
 
 /** The events, and the metric after each look, when each situation lasts for two looks. */
@@ -14,12 +15,11 @@ const watch = (...situations: ReadonlyArray<ClusterView>) => {
   const counts: Array<number> = []
   for (const found of situations.flatMap((one) => [one, one])) {
     const reading = groupsReading(found.groups)
-    const diagnosis = diagnose(reading)
-    const sources = [diagnosisOf([{ name: "", reading, diagnosis }]), judge(found, diagnosis.findings)]
+    const sources = [diagnose(reading), checkAgents(found, { self: "n1", readings: [reading] })]
     const each = sources.map((source, index) => {
-      const [next, { began, count, ended }] = applyDiagnosis(memories[index] ?? noProblems, source)
+      const [next, { began, count, ended }] = applyCheck(memories[index] ?? noProblems, source)
       memories[index] = next
-      told.push(...began, ...ended.map((sentence) => `over: ${sentence}`))
+      told.push(...began.map(sentenceOf), ...ended.map((finding) => `over: ${sentenceOf(finding)}`))
       return count
     })
     counts.push(each.reduce((sum, count) => sum + count))
@@ -39,11 +39,9 @@ describe("a problem is resolved", () => {
   it("when its replica answers, not when a second loss replaces its sentence", () => {
     const twoDown = situation([observation("n1"), blind("n2"), blind("n3")])
     const stopped = "group default has no quorum: n2 and n3 are down"
-    const [n2, n3] = ["n2", "n3"].map(
-      (id) => `${id} does not answer: it refuses connections; start ${id} (if it exits, read its log)`
-    )
+    const n2 = "n2 does not answer: it refuses connections; start n2 (if it exits, read its log)"
     assert.deepStrictEqual(watch(oneDown, twoDown, oneDown, well), {
-      told: [silent, stopped, n2, n3, `over: ${stopped}`, `over: ${n2}`, `over: ${n3}`, `over: ${silent}`],
+      told: [silent, stopped, n2, `over: ${stopped}`, `over: ${n2}`, `over: ${silent}`],
       counts: [0, 1, 1, 3, 1, 1, 0, 0]
     })
   })

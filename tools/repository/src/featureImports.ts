@@ -1,0 +1,34 @@
+/** The rules for imports between the directories of the agent. */
+import { importCircles, importsOf } from "./importCircles.ts"
+
+const root = "packages/node-agent/src/"
+
+/** The directories below the features. */
+const lower = /^(api|cli|config|contact|core|runtime|survey|tables)\//
+
+const featureOf = (path: string): string | undefined => /^features\/(\w+)\//.exec(path)?.[1]
+
+/** One sentence for each broken rule. `modules` are the texts of the repository's files, by path. */
+export const featureImportFaults = (modules: ReadonlyMap<string, string>): ReadonlyArray<string> => {
+  const imports = [...modules]
+    .filter(([path]) => path.startsWith(root))
+    .flatMap(([path, text]) =>
+      importsOf(path, text).map((target) => ({
+        from: path.slice(root.length),
+        to: target.slice(root.length)
+      }))
+    )
+  const byFeature = Map.groupBy(imports, ({ from }) => featureOf(from))
+  const features = new Map(
+    [...byFeature].flatMap(([feature, own]) => {
+      const others = own.flatMap(({ to }) => featureOf(to) ?? []).filter((other) => other !== feature)
+      return feature === undefined ? [] : [[feature, others] as const]
+    })
+  )
+  return [
+    ...importCircles(features).map((circle) => `features import each other: ${circle}`),
+    ...imports
+      .filter(({ from, to }) => lower.test(from) && to.startsWith("features/"))
+      .map(({ from, to }) => `${from} lies below the features, and must not import ${to}`)
+  ]
+}
