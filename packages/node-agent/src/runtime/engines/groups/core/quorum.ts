@@ -1,7 +1,7 @@
 /** How many of a group's voters respond, counted as the diagnosis counts them. */
-import { listed } from "@coterie/election/rules"
+import { listed, quorumSize } from "@coterie/election/rules"
 
-import { majorityOf, takesPart, votersOf } from "../../core/survival.ts"
+import { takesPart, votersOf } from "../../core/survival.ts"
 import { type GroupView, replicaGroupOf } from "./groupView.ts"
 
 /** Ids of the voters that don't count towards the quorum. */
@@ -13,7 +13,7 @@ export const silentVoters = (view: GroupView): ReadonlyArray<string> => {
 /** How many voters respond, and how many the group needs. */
 export const countVoters = (view: GroupView) => {
   const voters = votersOf(replicaGroupOf(view)).length
-  return { voters, alive: voters - silentVoters(view).length, needed: majorityOf(voters) }
+  return { voters, alive: voters - silentVoters(view).length, needed: quorumSize(voters) }
 }
 
 /** False for a group that no agent has ever seen. */
