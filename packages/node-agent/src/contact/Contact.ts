@@ -1,4 +1,5 @@
 /** An engine that was found at an address. */
+import { silenceOf } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
@@ -60,7 +61,7 @@ export const explainProblem = (contact: Contact, problem: EngineProblem): CliFai
   const own = kind.address.explain?.(problem, address)
   if (own !== undefined) return refused(own)
   if (problem.kind === "Unauthorized") return refused(`${engine} ${loginAdvice(contact)}`)
-  if (/certificate/i.test(problem.detail))
+  if (silenceOf(problem.detail).cause === "certificate")
     return refused(`TLS to ${engine} failed (${problem.detail}); check --tls-ca, --tls-cert and --tls-key`)
   return problem.kind === "ProtocolViolation"
     ? refused(

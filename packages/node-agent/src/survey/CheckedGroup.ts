@@ -23,5 +23,4 @@ export const CheckedGroup = Schema.Struct({
   replicas: Schema.Array(Replica),
   gain: Gain
 })
-/** A group of the report. */
 export type CheckedGroup = typeof CheckedGroup.Type

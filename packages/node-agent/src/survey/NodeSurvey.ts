@@ -1,4 +1,4 @@
-/** What one node of an engine with groups has told. */
+/** The response of one node of an engine with groups. */
 import { Schema } from "effect"
 
 import { EngineProblem } from "../runtime/engines/EngineSession.ts"
@@ -18,5 +18,4 @@ export const NodeSurvey = Schema.Struct({
   /** Round trips that the engine measured itself. */
   links: Schema.Array(Schema.Struct({ from: Schema.String, to: Schema.String, millis: Schema.Finite }))
 })
-/** One node of the engine. */
 export type NodeSurvey = typeof NodeSurvey.Type

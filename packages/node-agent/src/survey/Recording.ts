@@ -1,4 +1,4 @@
-/** What `coterie check` was told, as `--save` writes it. Later releases read it, so they may only add optional fields. */
+/** The members' responses, as `coterie check --save` writes them. Later releases read this format, so they may only add optional fields. */
 import { EngineReading } from "@coterie/election"
 import { Schema } from "effect"
 
@@ -19,7 +19,7 @@ const Look = Schema.Struct({
   /** The replicas that the engine cannot reach, with its reasons. It is asked only where there is no reading. */
   unreachable: Schema.optional(Schema.Array(Schema.Tuple([Schema.String, Schema.String])))
 })
-/** One round of questions to all members. */
+/** One poll of all members. */
 export type Look = typeof Look.Type
 
 /** The name and version of the format. */
@@ -32,7 +32,7 @@ export const Recording = Schema.Struct({
   coterie: Schema.String,
   /** Its `backend.kind`. */
   engine: Schema.String,
-  /** The member that was asked first, without a login. */
+  /** The member that was asked first, without credentials. */
   url: Schema.String,
   /** When the first look began, in ISO 8601. */
   time: Schema.String,
@@ -55,5 +55,4 @@ export const Recording = Schema.Struct({
     })
   )
 })
-/** One run of `coterie check`. */
 export type Recording = typeof Recording.Type

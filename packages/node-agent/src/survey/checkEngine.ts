@@ -1,4 +1,4 @@
-/** A fresh reading of an engine, judged. */
+/** Reads an engine without an agent, and diagnoses it. */
 import type { EngineReading } from "@coterie/election"
 import { DateTime, Effect } from "effect"
 
@@ -9,7 +9,6 @@ import { judgeLooks } from "./judgeLooks.ts"
 import { type Recording, recordingFormat } from "./Recording.ts"
 import { takeLooks } from "./takeLooks.ts"
 
-/** How to check. */
 export interface CheckOptions {
   /** The codes that the operator accepts. */
   readonly muted?: ReadonlyArray<string> | undefined

@@ -1,4 +1,4 @@
-/** From looks to a diagnosis, and whether to look again. It is pure, so a recording is judged as the live cluster was. */
+/** Diagnoses one or two polls, and decides whether a second one is needed. It is pure, so a recording gets the same verdict as the live cluster. */
 import type { EngineReading, Finding } from "@coterie/election"
 import { applyRules, findingKey } from "@coterie/election/rules"
 
@@ -16,17 +16,16 @@ interface Seen {
   readonly unmeasured: ReadonlyArray<string>
 }
 
-/** What the looks have shown. */
 export interface Judgement extends Seen {
   readonly diagnosis: EngineDiagnosis
 }
 
-/** Where the looks come from, and how to judge them. */
+/** Where the polls come from, and how to judge them. */
 export type JudgeOptions = Source &
   Omit<DiagnoseOptions, "ageOf" | "ifGone"> &
   Pick<Recording, "expected" | "unanswered">
 
-/** Judges the last look. A note that was pending at the first look and is still there has lasted. */
+/** Judges the last poll. A note that was pending in the first poll and is still there has lasted. */
 export const judgeLooks = (looks: readonly [Look, ...Array<Look>], options: JudgeOptions): Judgement => {
   const [firstLook, ...later] = looks
   const first = judgeLook(firstLook, options)
@@ -43,7 +42,7 @@ export const judgeLooks = (looks: readonly [Look, ...Array<Look>], options: Judg
   )
 }
 
-/** Judges one look as it stands, with nothing taken to have lasted. */
+/** Judges one poll alone, in which nothing has lasted yet. */
 export const judgeLook = (look: Look, options: JudgeOptions): Judgement =>
   judge(see(look, options), options, () => false)
 
@@ -63,7 +62,7 @@ const passingCodes = new Set(["group.noLeader", "group.twoLeaders", "group.unkno
 /** An answer may also be late only because this machine is busy. */
 const mayPass = ({ cause, code }: Finding): boolean => passingCodes.has(code) || cause === "timedOut"
 
-/** A state that an agent allows only this long usually passes before the second look. */
+/** A state that an agent tolerates only this long usually passes before the second poll. */
 const briefMillis = 30_000
 
 /** An agent gives a member time to start and to catch up. One `check` cannot wait that long, and must not say ok meanwhile. */

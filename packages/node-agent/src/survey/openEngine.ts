@@ -83,7 +83,7 @@ const toItsEnd = (handOver: HandOver): HandOver => ({
     )
 })
 
-/** The member's URL. It has TLS if the given address has, so the login never travels in plain text. */
+/** The member's URL. It has TLS if the given address has, so the credentials never travel in plain text. */
 export const urlOfMember = (
   { isSecure, kind }: Contact,
   { members }: EngineReading,

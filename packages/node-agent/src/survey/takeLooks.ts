@@ -12,7 +12,7 @@ import { surveyNodes } from "./surveyGroups.ts"
 /** Longer than most elections. */
 const secondLookDelay = Duration.seconds(2)
 
-/** Looks twice if the first look finds only what may pass by itself, and there is time. Fails with one sentence if nothing can be read. */
+/** Polls twice if the first poll finds only what may pass by itself, and there is time. Fails with one sentence if nothing can be read. */
 export const takeLooks = Effect.fnUntraced(function* (
   contact: Contact,
   session: EngineSession,

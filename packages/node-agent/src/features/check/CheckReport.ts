@@ -7,7 +7,7 @@ import { CheckedGroup } from "../../survey/CheckedGroup.ts"
 
 const Sentences = Schema.Array(Schema.String)
 
-/** An engine as one look from this machine shows it. An engine may add fields of its own. */
+/** The result of one check from this machine. An engine may add fields of its own. */
 export const CheckReport = Schema.StructWithRest(
   Schema.Struct({
     schema: Schema.Literal("check/v1"),
@@ -45,5 +45,4 @@ export const CheckReport = Schema.StructWithRest(
   }),
   [Schema.Record(Schema.String, Schema.Unknown)]
 )
-/** The result of one check of an engine from this machine. */
 export type CheckReport = typeof CheckReport.Type

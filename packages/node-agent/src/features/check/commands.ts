@@ -6,7 +6,6 @@ import { directFlags } from "../../cli/options.ts"
 import type { Feature } from "../../Feature.ts"
 import { checkFlags, findingCodes } from "./flags.ts"
 
-/** `coterie check` */
 export const checkCommand = (features: ReadonlyArray<Feature>) =>
   Command.make("check", checkFlags, (flags) =>
     Effect.flatMap(
@@ -33,7 +32,6 @@ const code = Argument.String("code").pipe(
   Argument.optional
 )
 
-/** `coterie explain` */
 export const explainCommand = (features: ReadonlyArray<Feature>) =>
   Command.make("explain", { code }, ({ code }) =>
     Effect.flatMap(

@@ -1,4 +1,4 @@
-/** The report of `coterie check` as lines for people. */
+/** Formats the report of `coterie check` for the terminal. */
 import type { EngineReading } from "@coterie/election"
 import { listed, plural } from "@coterie/election/rules"
 

@@ -11,7 +11,6 @@ export const findingCodes: Values["Service"] = async (features) => {
   return (await Effect.runPromise(allRules(features))).map(({ code }) => code)
 }
 
-/** The flags of `coterie check`. */
 export const checkFlags = {
   without: Flag.String("without").pipe(
     Flag.withMetavar("NODE"),
@@ -53,5 +52,4 @@ export const checkFlags = {
   ...addressFlags
 }
 
-/** What `coterie check` is given. */
 export type CheckFlags = Command.Command.Config.Infer<typeof checkFlags>

@@ -1,4 +1,3 @@
-/** `coterie check`. */
 import { fewOf, listed, plural } from "@coterie/election/rules"
 import { Console, Effect, Option, References, Result } from "effect"
 

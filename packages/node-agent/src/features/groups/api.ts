@@ -53,7 +53,7 @@ export const GroupsApi = HttpApiGroup.make("state").add(
   )
 )
 
-/** Who is to lead a group, and whether the agents keep it there. */
+/** The next leader of a group, and whether to pin it. */
 const GroupTarget = Schema.Struct({
   ...Target.fields,
   stay: Schema.optionalKey(Schema.Boolean),

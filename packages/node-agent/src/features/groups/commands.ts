@@ -36,7 +36,6 @@ export const engineCommands = (kinds: Engines["Service"]) => [
   Command.unlisted(listReplicas("store", kinds))
 ]
 
-/** `coterie groups` */
 export const groupsCommand = Command.make("groups", { watch }, ({ watch }) =>
   showing(watch, queries, ({ showGroups }) => showGroups)
 ).pipe(
@@ -47,7 +46,6 @@ export const groupsCommand = Command.make("groups", { watch }, ({ watch }) =>
   })
 )
 
-/** `coterie history` */
 export const historyCommand = Command.make(
   "history",
   {
@@ -130,7 +128,6 @@ const group = Argument.String("group").pipe(
   Argument.withDescription("A group of the engine, as coterie groups shows it")
 )
 
-/** `coterie pin group` */
 export const pinGroupCommand = Command.make(
   "group",
   { group, node: memberArgument, acceptsUnchecked: acceptUnchecked },
@@ -148,7 +145,6 @@ export const pinGroupCommand = Command.make(
   })
 )
 
-/** `coterie unpin group` */
 export const unpinGroupCommand = Command.make("group", { group }, ({ group }) =>
   asking(
     () => import("./cli/transferGroup.ts"),

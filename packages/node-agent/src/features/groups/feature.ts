@@ -1,4 +1,4 @@
-/** The consensus groups of an engine: who leads each, who led before, what is wrong with them, and transfers by hand. */
+/** An engine's consensus groups: their leaders, the history of those leaders, and manual transfers. */
 import type { ConsensusGroups } from "@coterie/election"
 import type { Layer } from "effect"
 

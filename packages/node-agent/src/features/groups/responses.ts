@@ -1,4 +1,4 @@
-/** What the API answers about the whole engine; see `responses.ts` for the conventions. */
+/** The API's responses about the engine; `api/responses.ts` has the conventions. */
 import { EngineMember, Finding } from "@coterie/election"
 import { Decision } from "@coterie/locality"
 import { Schema } from "effect"
@@ -21,7 +21,6 @@ export const StoreReplica = Schema.Struct({
   /** With `reads.enabled`: it has every write that was acknowledged this long ago. Absent if unknown. */
   stalenessMs: Schema.optional(Schema.Finite)
 })
-/** One replica of a group. */
 export type StoreReplica = typeof StoreReplica.Type
 
 /** The store combined from all agents' observations, the same at every node. */
@@ -59,7 +58,6 @@ export const StoreReport = Schema.Struct({
   /** As in `status`. */
   findings: Schema.optional(Schema.Array(Finding))
 })
-/** The store combined from all agents' observations. */
 export type StoreReport = typeof StoreReport.Type
 
 /** Who led before, and why that changed, as all agents together know it. */
@@ -70,7 +68,6 @@ export const HistoryReport = Schema.Struct({
   /** Oldest first. */
   changes: Schema.Array(Schema.Struct({ at: Schema.String, ...LeaderChange.fields }))
 })
-/** Who led before, and why that changed. */
 export type HistoryReport = typeof HistoryReport.Type
 
 /** Who leads a group of the engine after a transfer was asked for. */
@@ -90,7 +87,6 @@ export const GroupTransferReport = Schema.Struct({
   /** What else the operator should know. */
   note: Schema.optional(Schema.String)
 })
-/** Who leads a group of the engine after a transfer was asked for. */
 export type GroupTransferReport = typeof GroupTransferReport.Type
 
 /** A failover: `to` takes the group over from its primary. */
@@ -104,7 +100,6 @@ export const StepDownReport = Schema.Struct({
   /** What a dry run could not check, with the right that it takes; one sentence each. */
   unchecked: Schema.optional(Schema.Array(Schema.String))
 })
-/** The groups that a member has handed to replicas. */
 export type StepDownReport = typeof StepDownReport.Type
 
 /** Where primaries sit, and why. */
@@ -129,7 +124,6 @@ export const PrimariesReport = Schema.Struct({
     })
   )
 })
-/** Where primaries sit, and why. */
 export type PrimariesReport = typeof PrimariesReport.Type
 
 /** A replica of a group. */
@@ -159,7 +153,6 @@ export const GroupReport = Schema.Struct({
   /** Why the group could not be read; nothing else is known then. */
   error: Schema.optional(Schema.String)
 })
-/** One group of the engine. */
 export type GroupReport = typeof GroupReport.Type
 
 /** Every group of the engine. */
@@ -176,5 +169,4 @@ export const GroupsReport = Schema.Struct({
   problems: Schema.optional(Schema.Array(Schema.String)),
   missing
 })
-/** Every group of the engine. */
 export type GroupsReport = typeof GroupsReport.Type

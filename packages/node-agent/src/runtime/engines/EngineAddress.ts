@@ -4,7 +4,7 @@ import type { Duration, Effect, Schema } from "effect"
 import type { Login, tlsKeys } from "../../config/sections/engineKeys.ts"
 import type { EngineProblem } from "./EngineSession.ts"
 
-/** The login and TLS of the command line, named as the keys of `backend`. It holds only keys that the engine has. Paths are absolute. */
+/** The credentials and TLS settings of the command line, named like the keys of `backend`. It holds only keys that the engine has. Paths are absolute. */
 export type Access = Login & Schema.Struct.Type<typeof tlsKeys> & { readonly system?: Login }
 
 /** A server of this kind. */
@@ -60,20 +60,20 @@ export interface EngineAddress<Values = object> {
    */
   recognize?(greeting: string, isSecure: boolean): Recognized | undefined
   /**
-   * For a kind whose servers greet like those of another `kind`. `test` gets the login, and says whether the server is of this kind instead;
+   * For a kind whose servers greet like those of another `kind`. `test` gets the credentials, and says whether the server is of this kind instead;
    * undefined if it cannot tell.
    */
   readonly variantOf?: {
     readonly kind: string
     test(engine: Values, timeout: Duration.Duration): Effect.Effect<boolean | undefined>
   }
-  /** Tries a server that no kind has recognized. `engine` holds no login. */
+  /** Tries a server that no kind has recognized. `engine` holds no credentials. */
   probe?(engine: Values, timeout: Duration.Duration): Effect.Effect<boolean>
-  /** One sentence about a port that no kind has recognized, if it is another port of this engine. `engine` holds no login. */
+  /** One sentence about a port that no kind has recognized, if it is another port of this engine. `engine` holds no credentials. */
   explainOtherPort?(engine: Values, timeout: Duration.Duration): Effect.Effect<string | undefined>
-  /** The URL of one member, if the address is a proxy that spreads its connections over several. `engine` holds no login. */
+  /** The URL of one member, if the address is a proxy that spreads its connections over several. `engine` holds no credentials. */
   memberBehindProxy?(engine: Values, timeout: Duration.Duration): Effect.Effect<string | undefined>
-  /** One sentence about a server that accepts connections and does not answer, if it is of this kind. `engine` holds no login. */
+  /** One sentence about a server that accepts connections and does not answer, if it is of this kind. `engine` holds no credentials. */
   explainSilence?(engine: Values, timeout: Duration.Duration): Effect.Effect<string | undefined>
   /** The values that `check` opens and `init` writes. Secrets are not written; the files that hold them are. `given` are the URLs of all addresses on the command line. */
   configFor(url: string, access: Access, given?: ReadonlyArray<string>): Values

@@ -1,4 +1,4 @@
-/** How each engine is doing: one reading and one diagnosis, for `status`, `store`, the page, SQL and `ok-to-stop`. */
+/** The health of each engine: one reading and one diagnosis, for `status`, `engine`, the web UI, SQL and `ok-to-stop`. */
 import type { EngineReading, Finding } from "@coterie/election"
 import { Context, type Effect } from "effect"
 
@@ -7,7 +7,7 @@ import type { EngineDiagnosis } from "./core/diagnose.ts"
 import type { Rearrange } from "./core/sharedFacts.ts"
 import type { EngineProblem } from "./EngineSession.ts"
 
-/** One engine. */
+/** The reading and the diagnosis of one engine. */
 export interface EngineReport {
   /** Its `name` in `backends`, or else its kind. Empty for groups that only other agents have. */
   readonly name: string

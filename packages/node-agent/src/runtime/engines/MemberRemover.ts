@@ -14,12 +14,10 @@ export const Consent = Schema.Struct({
   /** The operation goes on although a fact that it depends on cannot be read. */
   acceptsUnchecked: Schema.optional(Schema.Boolean)
 })
-/** What the operator allows. */
 export type Consent = typeof Consent.Type
 
 /** Something that forbids the next change, and what to do about it. */
 export const Blocker = Schema.Struct({ problem: Schema.String, remedy: Schema.String })
-/** Something that forbids the next change. */
 export type Blocker = typeof Blocker.Type
 
 /** The command that the operator must run on the new node. */
@@ -27,7 +25,6 @@ export const Start = Schema.Struct({ name: Schema.String, command: Lines, notes:
 
 /** `check` changes nothing, `act` takes the next step, `undo` the next step of a cancel. */
 export const Mode = Schema.Literals(["check", "act", "undo"])
-/** What a part is asked to do. */
 export type Mode = typeof Mode.Type
 
 /** What a part found in one fresh reading, and what it did. */

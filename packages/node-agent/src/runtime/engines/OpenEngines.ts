@@ -1,4 +1,4 @@
-/** The engines that `backend` or `backends` name. Each is opened once, and anew when a reload changes its login. */
+/** The engines that `backend` or `backends` name. Each is opened once, and again when a reload changes its credentials. */
 import { combineGroups, ConsensusGroups, GroupMembers } from "@coterie/election"
 import { Context, Effect, Layer, Scope } from "effect"
 
@@ -21,7 +21,7 @@ export interface OpenEngine {
   readonly kind: string
   /** Begins the ids of its groups; empty unless several engines have groups. */
   readonly prefix: string
-  /** The session with the newest login. */
+  /** The session with the newest credentials. */
   readonly session: () => EngineSession
   /** These two change members, so they are opened at their first use. */
   readonly members: Effect.Effect<GroupMembers["Service"] | undefined, AgentFailed>

@@ -1,4 +1,4 @@
-/** Logins and TLS files of an engine, as its driver takes them. */
+/** The credentials and TLS files of an engine, as its driver takes them. */
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Effect, Redacted, type Schema } from "effect"
 

@@ -1,4 +1,4 @@
-/** An engine's members as lines for people. */
+/** Formats an engine's members for the terminal. */
 import type { EngineMember, ReplicaCopy, ReplicaGroup, SilenceCause } from "@coterie/election"
 
 import type { Paint } from "../../cli/print/output.ts"

@@ -1,4 +1,4 @@
-/** Replaces an engine's driver when a reload changes its login or TLS. */
+/** Replaces an engine's driver when a reload changes its credentials or TLS settings. */
 import { Effect, Exit, Scope } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"

@@ -98,7 +98,7 @@ const readersOf = (engines: ReadonlyArray<OpenEngine>) =>
     ])
   )
 
-/** Each agent keeps to one lender, so that its readings never go back in time, and agents spread over the lenders. */
+/** Each agent always asks the same peer, so its readings never go back in time. Different agents choose different peers. */
 const borrow = (lenders: ReadonlyArray<string>, { ask, living, self }: Peers) => {
   const [lender] = [...new Set(lenders)]
     .filter((agent) => living.has(agent))
@@ -106,7 +106,7 @@ const borrow = (lenders: ReadonlyArray<string>, { ask, living, self }: Peers) =>
   return lender === undefined ? Effect.succeed([]) : Effect.orElseSucceed(ask(lender), () => [])
 }
 
-/** Takes each member that is silent from here from the agent beside it. */
+/** For each member that is unreachable from here, uses the reading of the agent beside it. */
 const complete = Effect.fnUntraced(function* (chosen: ChosenReading, { ask, living, members }: Peers) {
   const { isOfGroups, label, name, reading, seen } = chosen
   const observed = new Map(seen?.reading.members.map((member) => [member.name, member]))

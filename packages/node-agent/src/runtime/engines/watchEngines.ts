@@ -21,7 +21,6 @@ interface Background {
   readonly news: Latch.Latch
 }
 
-/** Registers the source of problems. */
 export const reportEngineProblems = Effect.fnUntraced(function* (
   health: EngineHealth["Service"],
   { atRest, news }: Background

@@ -1,4 +1,3 @@
-/** The route of the status. */
 import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiGroup, OpenApi } from "effect/http-api"
 

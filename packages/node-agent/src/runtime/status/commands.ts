@@ -1,4 +1,3 @@
-/** The command that shows the status. */
 import { Command, Flag } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
@@ -7,7 +6,6 @@ import { showing, verbose, watch } from "../../cli/runCommand.ts"
 import type { Feature } from "../../Feature.ts"
 import { statusFieldsOf } from "./StatusField.ts"
 
-/** `coterie status` */
 export const statusCommand = (features: ReadonlyArray<Feature>) =>
   Command.make(
     "status",

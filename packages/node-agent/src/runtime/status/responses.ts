@@ -43,5 +43,4 @@ export const StatusReport = Schema.Struct({
     })
   )
 })
-/** The agent at a glance. */
 export type StatusReport = typeof StatusReport.Type

@@ -1,4 +1,3 @@
-/** `coterie status`. */
 import { Effect, Option } from "effect"
 
 import { ask, orCheck } from "../../cli/client/askAgent.ts"

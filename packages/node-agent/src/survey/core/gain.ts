@@ -1,9 +1,9 @@
 /**
- * What a better leader would save, from one look.
+ * Estimates from one poll what a better leader would save.
  *
  * A link that the engine has not measured is known only within bounds. If this machine is `a` from one node and `b` from another, the round trip
- * between them lies between `|a - b|` and `a + b`. That is enough to prove that a far leader is far, or that all nodes are near.
- * The bounds assume that no detour through this machine is faster than the direct route.
+ * between them lies between `|a - b|` and `a + b`. That is enough to prove that a far leader is far, or that all nodes are near. The bounds assume
+ * that no detour through this machine is faster than the direct route.
  */
 import { neededGain } from "@coterie/locality/core/neededGain"
 import { kthSmallest, remoteAcks } from "@coterie/locality/core/quorumCost"

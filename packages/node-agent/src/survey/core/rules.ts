@@ -1,4 +1,4 @@
-/** The notes that only `coterie check` gives: they are about the address and the login that it was given. */
+/** The notes that only `coterie check` gives: they are about the address and the credentials that it was given. */
 import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
 import type { GroupView } from "../../runtime/engines/groups/core/groupView.ts"

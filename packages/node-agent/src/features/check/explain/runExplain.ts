@@ -1,4 +1,3 @@
-/** `coterie explain`. */
 import { listed } from "@coterie/election/rules"
 import { Effect, Schema } from "effect"
 

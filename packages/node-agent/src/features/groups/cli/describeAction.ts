@@ -1,4 +1,4 @@
-/** What was done about a group's leadership and why, in words. */
+/** Describes a placement decision. */
 import type { HandOverOutcome, LocalityAction, StayReason } from "@coterie/locality"
 import { Match } from "effect"
 
@@ -53,7 +53,7 @@ const describeReason = Match.typeTags<StayReason, string>()({
   engineError: ({ detail, operation }) => `${operation} failed, ${detail}`
 })
 
-/** A transfer that serves another end than speed saves nothing. */
+/** A transfer for a drain or a pin saves no time. */
 const saving = (gainMillis: number): string => (gainMillis > 0 ? `, saving ${proseMillis(gainMillis)}` : "")
 
 const describeLinks = (

@@ -1,4 +1,4 @@
-/** Groups as lines for people. */
+/** Formats the groups for the terminal. */
 import { problemLines } from "../../../cli/print/describeProblems.ts"
 import type { Paint } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"

@@ -1,4 +1,3 @@
-/** `coterie groups`. */
 import { Effect } from "effect"
 
 import { ask, orCheck } from "../../../cli/client/askAgent.ts"
@@ -8,7 +7,6 @@ import { GroupsApi } from "../api.ts"
 import { GroupsReport } from "../responses.ts"
 import { describeGroups } from "./describeGroups.ts"
 
-/** `coterie groups`. */
 export const showGroups = Effect.gen(function* () {
   const groups = yield* ask(GroupsApi, (agent) => agent.state.groups()).pipe(orCheck)
   yield* printReport(GroupsReport, groups, (paint) => describeGroups(groups, paint))

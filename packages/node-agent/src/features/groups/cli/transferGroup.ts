@@ -84,7 +84,6 @@ export const describeGroupTransfer = ({
   ...(note === undefined || outcome === "unknown" ? [] : [note])
 ]
 
-/** Keeps the leader of a group nowhere. */
 export const unpinGroup = Effect.fnUntraced(function* (group: string) {
   const report = yield* askOverrides(GroupPinsApi, (agent) =>
     agent.steering.unpinGroup({ params: { group } })

@@ -1,4 +1,4 @@
-/** Changes of leaders as several agents saw them, as one list. */
+/** Merges the leader changes that several agents have recorded. */
 import type { LeaderChange } from "../history/LeaderChange.ts"
 
 /** A change, and when it was first seen, in monotonic ms of this node. */
@@ -6,13 +6,12 @@ export interface DatedChange extends LeaderChange {
   readonly atMillis: number
 }
 
-/** Changes that are kept. */
 const changesMax = 1000
 
 /** Agents see the same change at most this long after each other. */
 const sameMillis = 120_000
 
-/** Both lists in one, oldest first. What two agents saw is there once, from when the first saw it, with its cause where one of them knows it. */
+/** Merges both lists, oldest first. A change that two agents saw appears once, with the earlier time and with its cause if either knows it. */
 export const mergeChanges = (
   known: ReadonlyArray<DatedChange>,
   told: ReadonlyArray<DatedChange>

@@ -2,7 +2,7 @@
 import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 
-/** An agent that takes part no longer. */
+/** An agent that is dead or has left. */
 export interface GoneAgent {
   readonly id: string
   readonly state: "dead" | "left"

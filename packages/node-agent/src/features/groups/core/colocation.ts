@@ -1,7 +1,4 @@
-/**
- * Which replica each agent sits beside. After a copied `backend.url` several sit beside the same one, and each would take itself for the agent
- * that decides about it. One does, and all agents name the same one, since they compare the same facts.
- */
+/** Maps agents to the replicas beside them. If `backend.url` was copied, several agents watch one replica. Only one of them may transfer its groups, and all agents choose the same one. */
 import { hostOf } from "../../../core/hostOf.ts"
 import {
   ownReplica,
@@ -25,9 +22,8 @@ export interface Doubled {
   readonly idle: ReadonlyArray<string>
 }
 
-/** Who sits where. */
-export const colocationsIn = (sights: ReadonlyArray<AgentObservation>): Colocations =>
-  new Map([...colocatedReplicas(sights)].map(([key, { colocated }]) => [key, colocated]))
+export const colocationsIn = (observations: ReadonlyArray<AgentObservation>): Colocations =>
+  new Map([...colocatedReplicas(observations)].map(([key, { colocated }]) => [key, colocated]))
 
 /** The agent that decides about the replica, among those beside it: the one of its name, else one on its host, else the smallest id. */
 export const decidingAgent = (
@@ -45,8 +41,8 @@ export const decidingAgent = (
 }
 
 /** Every replica that several agents sit beside. */
-export const doubledIn = (sights: ReadonlyArray<AgentObservation>): ReadonlyArray<Doubled> =>
-  [...colocatedReplicas(sights).values()]
+export const doubledIn = (observations: ReadonlyArray<AgentObservation>): ReadonlyArray<Doubled> =>
+  [...colocatedReplicas(observations).values()]
     .flatMap(({ replica, colocated: [first, ...others] }): ReadonlyArray<Doubled> => {
       if (first === undefined || others.length === 0) return []
       const decides = decidingAgent(replica, [first, ...others])
@@ -55,12 +51,12 @@ export const doubledIn = (sights: ReadonlyArray<AgentObservation>): ReadonlyArra
     })
     .toSorted((a, b) => (a.replica < b.replica ? -1 : 1))
 
-const colocatedReplicas = (sights: ReadonlyArray<AgentObservation>) => {
+const colocatedReplicas = (observations: ReadonlyArray<AgentObservation>) => {
   const found = new Map<
     string,
     { readonly replica: ReplicaName; readonly colocated: Array<ColocatedReplica> }
   >()
-  for (const { address, agent, groups, placesLeaders } of sights) {
+  for (const { address, agent, groups, placesLeaders } of observations) {
     if (!placesLeaders) continue
     // One agent may see many groups of one replica.
     const own = new Map(

@@ -1,4 +1,4 @@
-/** Who has begun to lead groups of the engine, and why. A change that no agent asked for is missed if it is undone between two readings. */
+/** Detects leader changes, and finds the transfer that caused each. A change that no agent requested is missed if it is undone between two observations. */
 import { fewOf } from "@coterie/election/rules"
 
 import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
@@ -14,7 +14,7 @@ export const leadersOf = (groups: ReadonlyArray<GroupView>, before: Leaders = ne
     groups.flatMap(({ group, leader = before.get(group) }) => (leader === undefined ? [] : [[group, leader]]))
   )
 
-/** The last known leader of each group that these changes tell of, oldest first. */
+/** The last leader of each group in this history, which has the oldest change first. */
 export const lastLeaders = (changes: ReadonlyArray<LeaderChange>): Leaders =>
   new Map(changes.flatMap(({ group, to }) => (group === undefined ? [] : [[group, to]])))
 
@@ -28,7 +28,7 @@ export const transfersIn = ({
 }: Pick<AgentObservation, "groups" | "handOvers">): ReadonlyArray<AgentTransfer> =>
   handOvers.map((asked) => ({ ...asked, from: groups.find(({ group }) => group === asked.group)?.self }))
 
-/** Every group that another replica leads than before, with the cause where one of these transfers was it. */
+/** The groups whose leader has changed, each with its cause if one of these transfers explains it. */
 export const leaderChanges = (
   before: Leaders,
   groups: ReadonlyArray<GroupView>,

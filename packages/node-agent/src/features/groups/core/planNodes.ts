@@ -1,4 +1,4 @@
-/** Which replicas are beside which agent, as far as names and addresses tell: so that `n3 down` and `zone b +80ms` mean replicas. */
+/** Matches replicas to agents by name and address, so that `n3 down` and `zone b +80ms` can refer to replicas. */
 import { colocatedMember, type Located } from "../../../core/colocatedMember.ts"
 
 /** A node as assumptions name it. */

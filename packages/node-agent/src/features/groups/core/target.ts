@@ -1,23 +1,21 @@
-/** Which replica an operator means who names a node, and whether it may lead. */
+/** Resolves the target of a transfer to a replica, and checks that it may lead. */
 import { listed } from "@coterie/election/rules"
 
 import type { GroupView, ReplicaView } from "../../../runtime/engines/groups/core/groupView.ts"
 import { nodesOfReplica } from "./planNodes.ts"
 
-/** A member, as far as it matters here. */
 export interface Neighbour {
   readonly id: string
   readonly address: string | undefined
   readonly isDraining: boolean
 }
 
-/** The replica that is meant. */
 export interface Fit {
   readonly _tag: "Fit"
   readonly replica: string
 }
 
-/** Nothing that may lead is meant; `reason` is a word for scripts. */
+/** The target cannot lead. `reason` is a code for scripts. */
 export interface Unfit {
   readonly _tag: "Unfit"
   readonly reason: "unknownMember" | "notEligible" | "notAlive" | "draining"

@@ -1,4 +1,4 @@
-/** The rules of a transfer by hand: which agent carries it out, and how its outcome is reported. */
+/** The rules of a manual transfer: which agent carries it out, and how its outcome is reported. */
 import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
 import type { LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
 import type { ClusterView } from "./clusterView.ts"
@@ -13,7 +13,6 @@ export const isUnheard = (
   !groups.some(({ replicas }) => replicas.some(({ id }) => id === name)) &&
   sights.every(({ agent }) => agent !== name)
 
-/** How this agent goes about a transfer. */
 export interface TransferRoute {
   /** The replica beside this agent. */
   readonly from: string | undefined

@@ -1,4 +1,5 @@
 /** How often an agent checks the engine in the background. A check may query each group and each agent, so large clusters check less often. */
+import { confirmMillis } from "../../../runtime/engines/core/checkPace.ts"
 import { hasProblem } from "../../../runtime/engines/groups/core/replicaHealth.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 import type { ClusterView } from "./clusterView.ts"
@@ -22,10 +23,6 @@ export interface ClusterSize {
 /** Longest time between two readings of the engine node beside this agent. */
 export const readingRestMillis = ({ groups, heartbeatMillis }: Omit<ClusterSize, "agents">): number =>
   Math.max(3 * heartbeatMillis, groups * restMillisPerGroup)
-
-/** A problem counts when it lasts this long: a transfer is shorter. */
-const confirmMillis = ({ groups, heartbeatMillis }: ClusterSize): number =>
-  Math.max(2 * heartbeatMillis, groups * restMillisPerGroup)
 
 /** The pause after a check. An update ends it once `leastMillis` have passed. */
 export interface Rest {
@@ -57,8 +54,12 @@ const usualRestMillis = (size: ClusterSize): number =>
  * How long the observations of the other agents hold without news. They hold only if each of the `asked` agents answered and promised a hint.
  * `random` is in [0, 1) and keeps the agents from asking again all at once.
  */
-export const keptMillis = (sights: ReadonlyArray<AgentObservation>, asked: number, random: number): number =>
-  sights.length === asked && sights.every(({ hints }) => hints === true)
+export const keptMillis = (
+  observations: ReadonlyArray<AgentObservation>,
+  asked: number,
+  random: number
+): number =>
+  observations.length === asked && observations.every(({ hints }) => hints === true)
     ? Math.min(keptMillisMax, (asked + 1) * keptMillisPerAgent) * (1 - random / 2)
     : 0
 

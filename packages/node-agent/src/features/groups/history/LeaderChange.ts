@@ -12,7 +12,6 @@ export const LeaderCause = Schema.Struct({
   who: Schema.optionalKey(Schema.String),
   reason: Schema.optionalKey(Schema.String)
 })
-/** Why leadership moved. */
 export type LeaderCause = typeof LeaderCause.Type
 
 /** A transfer that an agent has asked for. */
@@ -27,10 +26,9 @@ export const HandOver = Schema.Struct({
   fromTerm: Schema.optionalKey(Schema.Finite),
   cause: LeaderCause
 })
-/** A transfer that an agent has asked for. */
 export type HandOver = typeof HandOver.Type
 
-/** Another leader than before. */
+/** A change of leader. */
 export const LeaderChange = Schema.Struct({
   /** A group of the engine; absent for the agents' own leader. */
   group: Schema.optionalKey(Schema.String),
@@ -41,5 +39,4 @@ export const LeaderChange = Schema.Struct({
   /** Absent if no transfer was requested: the leader was lost, or resigned. */
   cause: Schema.optionalKey(LeaderCause)
 })
-/** Another leader than before. */
 export type LeaderChange = typeof LeaderChange.Type

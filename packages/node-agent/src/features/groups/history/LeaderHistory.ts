@@ -1,4 +1,4 @@
-/** Who led, since when and why, as all agents together know it. Each keeps it on disk, so that it survives a stop of all. */
+/** The history of leaders, merged from all agents. Each agent keeps it on disk, so it survives a stop of the whole cluster. */
 import { type Membership, monotonicMillis, PeerCall, type PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 

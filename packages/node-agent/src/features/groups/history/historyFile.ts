@@ -18,7 +18,7 @@ const Content = Schema.fromJsonString(
 const decode = Schema.decodeUnknownEffect(Content)
 const encode = Schema.encodeEffect(Content)
 
-/** After a change the disk is left to the election for this long: its voters wait for it. */
+/** Delays the write after a change, so that it does not compete with the election's own writes. */
 const patience = Duration.seconds(1)
 
 /** Where the history survives a stop of all agents. */
@@ -29,7 +29,7 @@ export interface HistoryFile {
   save(changes: ReadonlyArray<DatedChange>): Effect.Effect<void>
 }
 
-/** Opens the file, which need not be there, and writes into it until the scope closes. One that cannot be read is logged, and replaced by the next change. */
+/** Opens the file if it exists, and writes to it until the scope closes. An unreadable file is logged, and replaced at the next change. */
 export const openHistoryFile = Effect.fnUntraced(function* (path: string) {
   const content = yield* Effect.promise(() => readFile(path, "utf8").catch(nothingWhereMissing)).pipe(
     Effect.flatMap(decode),

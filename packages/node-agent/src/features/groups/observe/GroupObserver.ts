@@ -63,7 +63,7 @@ export interface GroupObserverOptions extends OwnObservationOptions {
   readonly heartbeat: Duration.Duration
 }
 
-/** Answers stay good for this long, however many ask. */
+/** How long a view is cached. */
 const maxAge = Duration.seconds(1)
 
 /** Answers the peers until the scope closes. */

@@ -16,7 +16,6 @@ export const RejectedPeer = Schema.Struct({
   /** Why it is not a member, and what to do. */
   detail: Schema.String
 })
-/** An agent that should be a member and is not. */
 export type RejectedPeer = typeof RejectedPeer.Type
 
 /** What one agent sees of the engine. */

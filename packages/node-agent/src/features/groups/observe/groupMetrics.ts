@@ -1,4 +1,4 @@
-/** What alerts on the engine need. */
+/** The metrics of the engine's groups. */
 import { Effect, Metric } from "effect"
 
 import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
@@ -29,7 +29,7 @@ const leaderChanges = Metric.counter("store_leader_changes_total", {
   incremental: true
 })
 
-/** Makes what updates the metrics from each view. It reports nothing where the agent manages no engine. */
+/** Returns a function that updates the metrics from a view. It reports nothing if the agent manages no engine. */
 export const makeGroupMetrics = () => {
   let lastLeaders = new Map<string, string | undefined>()
   return Effect.fnUntraced(function* (own: AgentObservation | undefined, groups: ReadonlyArray<GroupView>) {
@@ -54,7 +54,7 @@ export const makeGroupMetrics = () => {
   })
 }
 
-/** A whole group of one or two voters has none to spare either, but it was built so. */
+/** A complete group of one or two voters cannot lose one either, but that is by design. */
 const isAtRisk = (group: GroupView): boolean => {
   const { alive, needed, voters } = countVoters(group)
   return alive === needed && alive < voters

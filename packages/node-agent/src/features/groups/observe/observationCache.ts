@@ -1,4 +1,4 @@
-/** The observations of the other agents, kept until there is news: a hint of theirs, a change of members, or a change that this agent sees itself. */
+/** Caches the other agents' observations until one of them signals a change, the members change, or this agent sees a change itself. */
 import { type Membership, monotonicMillis, type PeerCalls } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { type Duration, Effect, Latch, Random, Stream } from "effect"
@@ -17,20 +17,20 @@ export const makeObservationCache = Effect.fnUntraced(function* (
 ) {
   const places = new Map<string, ReadonlyArray<string>>()
   const refusals = new Map<string, string>()
-  let kept: { readonly sights: Observations; readonly untilMillis: number } | undefined
+  let kept: { readonly observations: Observations; readonly untilMillis: number } | undefined
   let newsCount = 0
   const unread = Latch.makeUnsafe()
 
   const ask = Effect.gen(function* () {
     const newsBefore = newsCount
-    const { asked, refusing, sights } = yield* requestObservations(calls, membership)
+    const { asked, refusing, observations } = yield* requestObservations(calls, membership)
     refusals.clear()
     for (const { id, refusal } of refusing) refusals.set(id, refusal)
-    for (const observation of sights) places.set(observation.agent, replicasBeside(observation))
-    const untilMillis = (yield* monotonicMillis) + keptMillis(sights, asked, yield* Random.next)
+    for (const observation of observations) places.set(observation.agent, replicasBeside(observation))
+    const untilMillis = (yield* monotonicMillis) + keptMillis(observations, asked, yield* Random.next)
     // A hint may overtake the answer that it outdates.
-    kept = newsCount === newsBefore ? { sights, untilMillis } : undefined
-    return sights
+    kept = newsCount === newsBefore ? { observations, untilMillis } : undefined
+    return observations
   })
   const { forget: forgetFresh, get: fresh } = yield* makeSteadyCache(ask, maxAge)
   const noteNews = Effect.suspend(() => {
@@ -39,19 +39,19 @@ export const makeObservationCache = Effect.fnUntraced(function* (
     return Effect.andThen(forgetFresh, unread.open)
   })
 
-  const withKept = (use: (sights: Observations) => Effect.Effect<Observations>) =>
+  const withKept = (use: (observations: Observations) => Effect.Effect<Observations>) =>
     Effect.flatMap(monotonicMillis, (nowMillis) =>
-      kept !== undefined && nowMillis < kept.untilMillis ? use(kept.sights) : fresh
+      kept !== undefined && nowMillis < kept.untilMillis ? use(kept.observations) : fresh
     )
   const askUnlessBlank = Effect.fnUntraced(function* (known: Observations) {
     const blank = known.filter(isBlank)
-    const { asked, sights } = yield* requestObservations(
+    const { asked, observations } = yield* requestObservations(
       calls,
       membership,
       new Set(blank.map(({ agent }) => agent))
     )
-    if (sights.length < asked) yield* noteNews
-    return [...sights, ...blank]
+    if (observations.length < asked) yield* noteNews
+    return [...observations, ...blank]
   })
 
   yield* hintCall.serve(calls, () => noteNews)

@@ -10,7 +10,7 @@ import { type AgentObservation, Observation } from "./Observation.ts"
 
 /** Time for a peer to read its engine, which may hang, and to answer. */
 export const answerTimeout = Duration.sum(listTimeout, Duration.seconds(1))
-/** Time for one that others doubt already. */
+/** Timeout for an agent that is already suspected. */
 const doubtfulTimeout = Duration.seconds(1)
 const doubtInterval = Duration.millis(250)
 /** Timeout for a call to the address of an agent that is gone. */
@@ -29,7 +29,7 @@ export const observationCall = PeerCall.make({
 /** An agent says that what it observes has changed. */
 export const hintCall = PeerCall.make({ name: "store.changed" })
 
-/** The observations of all live members but this one and `except`. A member that does not answer this question is left out. */
+/** The observations of all live members but this one and `except`. A member that does not respond is left out. */
 export const requestObservations = Effect.fnUntraced(function* (
   calls: PeerCalls["Service"],
   membership: Membership["Service"],
@@ -48,8 +48,9 @@ export const requestObservations = Effect.fnUntraced(function* (
   )
   return {
     asked: states.size,
-    sights: answers.map(({ agent, askedAtMillis, value: { ageMs, ...observation } }): AgentObservation =>
-      Object.assign(observation, { agent, seenAtMillis: askedAtMillis - ageMs })
+    observations: answers.map(
+      ({ agent, askedAtMillis, value: { ageMs, ...observation } }): AgentObservation =>
+        Object.assign(observation, { agent, seenAtMillis: askedAtMillis - ageMs })
     ),
     /** Members that refuse this agent for its name. They count as alive all the same, because their own heartbeats arrive. */
     refusing: silent.flatMap(({ agent, error }) => {
@@ -109,12 +110,12 @@ const isTaken = (members: ReadonlyArray<Member>, address: string | undefined): b
 /** Suspected members that used to send observations and have stopped. They are treated as dead long before membership confirms it. */
 export const silentAgents = (
   members: ReadonlyArray<Member>,
-  sights: ReadonlyArray<AgentObservation>,
+  observations: ReadonlyArray<AgentObservation>,
   places: ReadonlyMap<string, ReadonlyArray<string>>
 ): ReadonlyArray<GoneAgent> =>
   members.flatMap(({ address, id, state }) => {
     const replicas = places.get(id)
-    return state !== "suspect" || replicas === undefined || sights.some(({ agent }) => agent === id)
+    return state !== "suspect" || replicas === undefined || observations.some(({ agent }) => agent === id)
       ? []
       : [{ id, address, state: "dead", replicas }]
   })

@@ -1,4 +1,4 @@
-/** Finds out whether replicas answer that no live agent sits beside: an engine node tries to reach them. */
+/** Probes the replicas that have no live agent, through another engine node. */
 import type { ConsensusError, ConsensusGroups } from "@coterie/election"
 import { PeerCall, type PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
@@ -14,7 +14,6 @@ import { engineTimeout, unreachableReplicas } from "../../../runtime/engines/gro
 import type { AgentObservation } from "./Observation.ts"
 import { answerTimeout } from "./peerObservations.ts"
 
-/** Replicas that are asked at a time. */
 const askedAtOnce = 16
 
 /** Replicas, each by a group that it belongs to. */
@@ -37,21 +36,23 @@ const probeCall = PeerCall.make({
 
 type Engine = ConsensusGroups["Service"] | undefined
 
-/** Has the engine node beside this agent reach replicas for others, until the scope closes. */
+/** Serves the other agents' probes until the scope closes. */
 export const answerProbes = (calls: PeerCalls["Service"], engine: Engine) =>
   probeCall.serve(calls, (asked) => reachAll(engine, asked))
 
-/** Probes each replica that no agent reports on, through this agent's engine node (the first in `sights`) or another working one. */
+/** Probes each replica that no agent reports on, through this agent's engine node (the first in `observations`) or another working one. */
 export const askUnknown = Effect.fnUntraced(function* (
   { calls, groups: engine }: { readonly calls: PeerCalls["Service"]; readonly groups: Engine },
-  sights: ReadonlyArray<AgentObservation>,
+  observations: ReadonlyArray<AgentObservation>,
   told: Healths
 ) {
-  const unknown = unknownReplicas(viewGroups(sights, told))
-  const helper = sights.find(({ groups }) => groups.length > 0 && groups.every(({ trouble }) => !trouble))
+  const unknown = unknownReplicas(viewGroups(observations, told))
+  const helper = observations.find(
+    ({ groups }) => groups.length > 0 && groups.every(({ trouble }) => !trouble)
+  )
   if (unknown.length === 0 || helper === undefined) return []
   const asked = unknown.map(({ group, replica }) => ({ group, replica: replica.id }))
-  const found = yield* helper === sights[0]
+  const found = yield* helper === observations[0]
     ? reachAll(engine, asked)
     : Effect.orElseSucceed(probeCall.call(calls, helper.agent, asked), () => [])
   return unknown.flatMap(({ replica }, index) => {
@@ -88,7 +89,7 @@ const probe = (engine: ConsensusGroups["Service"], group: string, replica: strin
     })
   )
 
-/** Who refuses a login is there; other failures are those of the question. */
+/** A replica that rejects the credentials is running. Other failures say nothing about the replica. */
 const healthOf = ({ message, reason }: ConsensusError): ReplicaHealth | null => {
   if (reason._tag === "Unauthorized") return { answers: true }
   return reason._tag === "TimedOut" || reason._tag === "Unavailable"

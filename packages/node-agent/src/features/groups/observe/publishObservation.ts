@@ -1,4 +1,4 @@
-/** This agent's observation as the others get it: they ask for it, and get a hint when it has changed. */
+/** Publishes this agent's observation. The other agents request it, and get a hint when it changes. */
 import { monotonicMillis, type PeerCalls } from "@coterie/membership"
 import { makeChangeHints } from "@coterie/membership/changeHints"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"

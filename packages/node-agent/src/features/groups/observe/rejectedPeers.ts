@@ -1,4 +1,4 @@
-/** Agents that should be members and are not, as this one sees it: they are not let in, or have another name than the others expect. */
+/** Finds the agents that are refused as members, or run under another id than the others expect. */
 import type { Member, Membership, Swim } from "@coterie/membership"
 import { Effect } from "effect"
 
@@ -21,7 +21,7 @@ const refusalMaxAgeMillis = 90_000
 /** Number of recent events that are searched for refusals. */
 const eventsScanned = 1000
 
-/** Each with what to do about it. When this node itself is not let in it knows of no other. */
+/** Each comes with its remedy. If this agent is refused itself, it knows of no other. */
 export const findRejectedPeers = Effect.fnUntraced(function* ({
   config,
   events,

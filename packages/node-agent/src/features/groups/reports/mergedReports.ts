@@ -1,7 +1,7 @@
 /** Merges several agents' reports. Each entry comes from the agent that decides about it. */
 import type { Decision } from "@coterie/locality"
 
-import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
+import { type GroupView, outranks } from "../../../runtime/engines/groups/core/groupView.ts"
 import { isQuorumLost } from "../../../runtime/engines/groups/core/quorum.ts"
 import { judgeGroups } from "../../../runtime/engines/groups/groupsReading.ts"
 import type { GroupReport, GroupsReport } from "../responses.ts"
@@ -16,7 +16,7 @@ export const mergeGroups = (
   for (const { groups, node } of [own, ...answers])
     for (const row of groups) {
       const known = rows.get(row.group)
-      if (known === undefined || isBetter(row, known)) rows.set(row.group, { ...row, node })
+      if (known === undefined || outranks(rank(row), rank(known))) rows.set(row.group, { ...row, node })
     }
   const beside = new Map(own.groups.map(({ group, self }) => [group, self]))
   const { error, ...head } = own
@@ -48,13 +48,7 @@ export const withDiagnosis = (
   return { ...report, groups, ...(problems.length > 0 && { problems }) }
 }
 
-const isBetter = (one: GroupReport, other: GroupReport): boolean => {
-  const [a, b] = [rank(one), rank(other)]
-  const differs = a.findIndex((value, index) => value !== b[index])
-  return differs >= 0 && (a[differs] ?? 0) > (b[differs] ?? 0)
-}
-
-/** The leader's own word comes before what others hear of it, and among agents beside one node that of the agent that decides. */
+/** Prefers the leader's own report, and among the agents beside one node that of the deciding agent. */
 const rank = ({ decision, error, leader, self, term = 0 }: GroupReport): ReadonlyArray<number> => [
   error === undefined ? 1 : 0,
   leader === undefined ? 0 : 1,
@@ -63,6 +57,6 @@ const rank = ({ decision, error, leader, self, term = 0 }: GroupReport): Readonl
   decision === undefined || leavesItToOthers(decision) ? 0 : 1
 ]
 
-/** The agent says only that another one decides: where that one is heard too, it says nothing. */
+/** Whether the decision only says that another agent decides. It is dropped if that agent reports too. */
 export const leavesItToOthers = ({ action }: Pick<Decision, "action">): boolean =>
   action._tag === "Stay" && action.reason._tag === "notLeader" && action.reason.leader !== undefined

@@ -1,4 +1,4 @@
-/** What all agents beside the engine know together, so that an answer is the same from every node. */
+/** Collects the reports of all agents beside the engine, so that every node gives the same response. */
 import { listed } from "@coterie/election/rules"
 import { Effect, type Schema } from "effect"
 

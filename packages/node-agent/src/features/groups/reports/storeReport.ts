@@ -35,7 +35,7 @@ export const storeReport = Effect.gen(function* () {
   const draining = yield* (yield* Overrides).drainingNodes
   const nodesOf = nodesOfReplica(yield* members)
   const drains = (replica: ReplicaView) => nodesOf(replica).some((node) => draining.has(node))
-  const agents = sights.filter((sight) => sight.groups.length > 0).map(({ agent }) => agent)
+  const agents = sights.filter((one) => one.groups.length > 0).map(({ agent }) => agent)
   const ages = yield* (yield* Ref.get(replicaAges))?.(agents) ?? Effect.undefined
   const ageOf = (group: string, replica: ReplicaView) =>
     Math.min(...replica.agents.map((agent) => ages?.get(agent)?.get(group) ?? Infinity))
@@ -108,9 +108,9 @@ export const historyReport = Effect.fnUntraced(function* ({
 })
 
 /** When the oldest observation in the answer began. */
-export const asOfObservations = Effect.fnUntraced(function* (sights: ReadonlyArray<AgentObservation>) {
+export const asOfObservations = Effect.fnUntraced(function* (observations: ReadonlyArray<AgentObservation>) {
   const nowMillis = yield* monotonicMillis
-  const telling = sights.filter((observation, index) => index === 0 || !isBlank(observation))
+  const telling = observations.filter((observation, index) => index === 0 || !isBlank(observation))
   return yield* wallTime(Math.min(nowMillis, ...telling.map(({ seenAtMillis }) => seenAtMillis)))
 })
 

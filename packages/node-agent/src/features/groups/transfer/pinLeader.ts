@@ -1,4 +1,4 @@
-/** Has the agents keep a group's leader where an operator put it, or no longer. */
+/** Pins or unpins a group's leader. */
 import { Effect } from "effect"
 
 import { MutationRefused } from "../../../api/problems.ts"
@@ -6,7 +6,7 @@ import { pinOf } from "../../drain/core/pins.ts"
 import { decide } from "../../drain/decide.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 
-/** Fails with `MutationRefused` where a leader cannot be kept. */
+/** Fails with `MutationRefused` if the agents cannot store a pin. */
 export const mayPinLeader = Overrides.use(({ required }) =>
   Effect.mapError(
     required,
@@ -14,7 +14,7 @@ export const mayPinLeader = Overrides.use(({ required }) =>
   )
 )
 
-/** Keeps the group with this replica; without one, wherever it is best. */
+/** Pins the group to this replica; without a replica, unpins it. */
 export const pinLeader = Effect.fnUntraced(function* (group: string, replica: string | undefined) {
   const pin = pinOf(group)
   if (replica !== undefined) return void (yield* decide({ _tag: "pin", ...pin, node: replica }))

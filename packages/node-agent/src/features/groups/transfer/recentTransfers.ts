@@ -27,7 +27,6 @@ export const endingOf = (exit: Exit.Exit<TransferOutcome, unknown>, fromTerm: nu
   return outcome._tag === "Unknown" || outcome.term === undefined ? { fromTerm } : { term: outcome.term }
 }
 
-/** None yet. */
 export const makeRecentTransfers = () => {
   let kept: ReadonlyArray<{ readonly handOver: HandOver; readonly atMillis: number }> = []
   const end = (noted: HandOver, ending: Ending) => {

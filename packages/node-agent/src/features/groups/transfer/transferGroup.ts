@@ -27,7 +27,7 @@ import { pinLeader, mayPinLeader } from "./pinLeader.ts"
 import { endingOf } from "./recentTransfers.ts"
 import { whoDrains } from "./whoDrains.ts"
 
-/** Who is to lead which group; `to` is a replica, or the node whose agent is beside it. */
+/** A requested transfer. `to` is a replica, or the node whose agent is beside it. */
 interface Wanted {
   readonly group: string
   readonly to: string
@@ -41,10 +41,10 @@ interface Move extends Wanted {
   readonly fromTerm: number | undefined
 }
 
-/** Agents hear within this time who leads after a transfer, so that another one can follow at once. */
+/** Agents learn the new leader within this time, so a second transfer can follow at once. */
 const hearing = Schedule.upTo(Schedule.spaced("500 millis"), { duration: "5 seconds" })
 
-/** Answers with who leads after it. */
+/** Responds with the resulting leader. */
 export const transferGroup = (wanted: Wanted) =>
   Effect.andThen(
     Effect.repeat(isTargetUnheard(wanted.to), { schedule: hearing, while: (unheard) => unheard }),
@@ -132,7 +132,6 @@ const noSuchGroup = (groups: ReadonlyArray<GroupView>) =>
         : `no such group; known: ${groups.map(({ group }) => group).join(", ")}`
   })
 
-/** The replica that is meant. */
 const targetIn = Effect.fnUntraced(function* (view: GroupView, to: string) {
   const drains = (members: ReadonlyArray<Neighbour>) => {
     const found = findTarget(view, to, members)
@@ -144,7 +143,7 @@ const targetIn = Effect.fnUntraced(function* (view: GroupView, to: string) {
   return yield* new TargetUnfit({ detail, reason })
 })
 
-/** Has the agent beside the leader do it. */
+/** Forwards the request to the agent beside the leader. */
 const handOn = Effect.fnUntraced(function* (view: GroupView, leader: string | undefined) {
   const { group } = view
   if (leader === undefined)

@@ -53,9 +53,9 @@ export const leaderReading = (
   }
 }
 
-const logEnds = (sights: ClusterView["sights"]): LogEnds =>
+const logEnds = (observations: ClusterView["sights"]): LogEnds =>
   new Map(
-    sights.flatMap(({ groups, seenAtMillis }) =>
+    observations.flatMap(({ groups, seenAtMillis }) =>
       groups.flatMap(({ applied, group, leader, self, trouble }) =>
         applied === undefined || self !== leader || trouble !== undefined
           ? []

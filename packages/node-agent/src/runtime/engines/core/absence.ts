@@ -1,4 +1,4 @@
-/** Why copies take no part, in words that claim no more than was seen. */
+/** Describes why replicas are absent, and claims no more than was seen. */
 import type { EngineMember, EngineReading, ReplicaCopy } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 

@@ -12,7 +12,7 @@ export interface KnownAgent {
   readonly metadata: Readonly<Record<string, string>>
 }
 
-/** All that operators and agents may call the member. */
+/** The member's name, address and aliases. */
 export const namesOf = ({ address, aliases = [], name }: EngineMember): ReadonlyArray<string> =>
   address === undefined ? [name, ...aliases] : [name, address, ...aliases]
 

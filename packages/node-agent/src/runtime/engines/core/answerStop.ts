@@ -1,4 +1,4 @@
-/** From the nodes, hosts and zones that an operator names to the answer whether they may stop. */
+/** Resolves the nodes, hosts and zones that an operator names, and decides whether they may stop. */
 import type { EngineMember, EngineReading, Unchecked } from "@coterie/election"
 import { fewOf, listed } from "@coterie/election/rules"
 

@@ -1,4 +1,4 @@
-/** Which reading stands for each engine: this agent's own, else another agent's, else the one that is made of the groups. */
+/** Chooses the reading of each engine: this agent's own, else another agent's, else the quick one from the observed groups. */
 import type { EngineReading } from "@coterie/election"
 
 import { unreadable } from "./rules/reading.ts"
@@ -61,7 +61,6 @@ export const lendersFor = (
       reading.members.flatMap(({ name, silence }) => (silence === undefined ? (agents.get(name) ?? []) : []))
     )
 
-/** What there is to choose from. */
 export interface Readings {
   /** This agent's id. */
   readonly self: string

@@ -1,4 +1,4 @@
-/** The one diagnosis of an engine: `check`, `status`, `store`, the page and SQL all show it. It names no engine. */
+/** The one diagnosis of an engine: `check`, `status`, `engine`, the web UI and SQL all show it. It names no engine. */
 import type { EngineReading, Finding } from "@coterie/election"
 import { applyRules, resolve, type ResolveOptions } from "@coterie/election/rules"
 
@@ -32,7 +32,6 @@ export interface DiagnoseOptions extends ResolveOptions, RemedyOptions {}
 export const mutable = (codes: ReadonlyArray<string>): ReadonlyArray<string> =>
   codes.filter((code) => code !== unreadableRule.code)
 
-/** Judges a reading. */
 export const diagnose = (reading: EngineReading, options: DiagnoseOptions = {}): EngineDiagnosis => {
   const accepted = mutable(options.muted ?? [])
   const facts = sharedFacts(reading, options, accepted)

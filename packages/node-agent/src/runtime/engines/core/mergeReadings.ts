@@ -3,6 +3,7 @@ import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@co
 import { fewOf, findingKey } from "@coterie/election/rules"
 
 import { advertisedHost, joinHosts } from "./hosts.ts"
+import { titleOf } from "./leadership.ts"
 
 /** The members whose silence may be due to the way from here. One that loads, or is of another cluster, has answered. */
 export const unreachedMembers = ({ members }: EngineReading): ReadonlyArray<EngineMember> =>
@@ -13,8 +14,6 @@ export const unreachedMembers = ({ members }: EngineReading): ReadonlyArray<Engi
       !["loading", "otherCluster"].includes(silence.cause)
   )
 
-const keyOf = ({ kind, name }: ReplicaGroup): string => `${kind} ${name}`
-
 /** `theirs` holds, by member, the reading of the agent beside it. A member that answers there is taken from there, with its copies and findings. */
 export const mergeReadings = (
   own: EngineReading,
@@ -23,7 +22,7 @@ export const mergeReadings = (
   const sources = new Map(
     [...theirs].flatMap(([name, reading]) => {
       const member = reading.members.find((one) => one.name === name && one.silence === undefined)
-      const groups = new Map(reading.groups.map((group) => [keyOf(group), group]))
+      const groups = new Map(reading.groups.map((group) => [titleOf(group), group]))
       const { findings, unchecked } = reading
       return member === undefined ? [] : [[name, { member, groups, findings, unchecked }] as const]
     })
@@ -47,8 +46,8 @@ export const mergeReadings = (
     members: joinHosts(
       own.members.map((member) => withOwnAddresses(sources.get(member.name)?.member, member))
     ),
-    groups: firstOfEach([...own.groups, ...elsewhere], keyOf).map((group) =>
-      mergeGroup(group, (member) => sources.get(member)?.groups.get(keyOf(group)))
+    groups: firstOfEach([...own.groups, ...elsewhere], titleOf).map((group) =>
+      mergeGroup(group, (member) => sources.get(member)?.groups.get(titleOf(group)))
     ),
     findings,
     unchecked: firstOfEach([...own.unchecked, ...marked], (fact) => JSON.stringify(fact))

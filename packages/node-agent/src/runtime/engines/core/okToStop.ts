@@ -25,7 +25,6 @@ import {
 import { groupNames, lossOf, survives } from "./survival.ts"
 import { stopOf, unreadFacts } from "./unreadFacts.ts"
 
-/** The answer. */
 export interface StopVerdict {
   readonly isOk: boolean
   /** Why not, one sentence each; empty when the answer is yes. */

@@ -7,7 +7,7 @@ import { EngineProblem } from "../EngineSession.ts"
 /** A replica as the engine names it; some engines give no address. */
 const Replica = Schema.Struct({ id: Schema.String, address: Schema.String })
 
-/** One group, as the engine node beside an agent shows it; with `trouble` as it did last, and empty if it never did. */
+/** With `trouble`, the other fields are from the last successful read, and empty if there was none. */
 export const GroupObservation = Schema.Struct({
   group: Schema.String,
   trouble: Schema.optionalKey(EngineProblem),
@@ -26,7 +26,6 @@ export const GroupObservation = Schema.Struct({
   /** Expected ms of a write with each voter as leader; only the agent beside the leader knows it. */
   costs: Schema.optionalKey(Schema.Record(Schema.String, Schema.Finite))
 })
-/** One group, as the engine node beside an agent shows it. */
 export type GroupObservation = typeof GroupObservation.Type
 
 export const observeGroup = (

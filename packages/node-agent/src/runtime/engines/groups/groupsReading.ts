@@ -1,4 +1,4 @@
-/** The reading of an engine that has only groups to tell by. It knows who answers and who leads; a replica that answers counts as current. */
+/** The quick reading of an engine, made from its observed groups. It shows who responds and who leads, and is the only reading of an engine without `inspect`. */
 import {
   type EngineMember,
   type EngineReading,

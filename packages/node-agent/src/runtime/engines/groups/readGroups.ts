@@ -69,7 +69,7 @@ export const unreachableReplicas = (
         Effect.map((entries) => new Map(entries))
       )
 
-/** That a hung engine said nothing about the group. */
+/** The error for a group that a hung engine did not report. */
 export const silence = (group: string): string =>
   `the engine did not report group ${group} within ${Duration.format(engineTimeout)}`
 

@@ -1,4 +1,4 @@
-/** Copies that do not keep up with a group that works. A member gets one finding for all its groups. */
+/** Replicas that do not keep up with a working group. A member gets one finding for all its groups. */
 import type { ReplicaCopy, ReplicaGroup } from "@coterie/election"
 import { rule } from "@coterie/election/rules"
 
@@ -92,5 +92,4 @@ const behind = rule({
   }
 })
 
-/** The rules about single copies. */
 export const copyRules = [twoLeaders, cutOff, behind]

@@ -120,5 +120,4 @@ const unknown = rule({
   }
 })
 
-/** The rules about whole groups. */
 export const groupRules = [noCopy, noQuorum, noLeader, unknown]

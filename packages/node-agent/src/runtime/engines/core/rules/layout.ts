@@ -70,7 +70,6 @@ const singlePointOfFailure = (kind: FailureDomain["kind"]) =>
     }
   })
 
-/** The rules about hosts and zones. */
 export const layoutRules = [badLayout, singlePointOfFailure].flatMap((ruleFor) => [
   ruleFor("host"),
   ruleFor("zone")

@@ -1,4 +1,4 @@
-/** Members that give no usable answer: one finding for each, with the remedy that fits its cause. */
+/** Members that do not respond properly: one finding for each, with the remedy that fits its cause. */
 import type { EngineMember, Finding, MemberSilence, ReplicaGroup, SilenceCause } from "@coterie/election"
 import { rule } from "@coterie/election/rules"
 

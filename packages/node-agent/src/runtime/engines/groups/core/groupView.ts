@@ -58,13 +58,12 @@ export const viewGroups = (
   observations: ReadonlyArray<{ readonly agent: string; readonly groups: ReadonlyArray<GroupObservation> }>,
   healths: Healths
 ): ReadonlyArray<GroupView> => {
-  const readings = new Map<string, Array<Reading>>()
-  for (const { agent, groups } of observations)
-    for (const observation of groups) {
-      const known = readings.get(observation.group)
-      if (known === undefined) readings.set(observation.group, [{ agent, observation }])
-      else known.push({ agent, observation })
-    }
+  const readings = Map.groupBy(
+    observations.flatMap(({ agent, groups }) =>
+      groups.map((observation): Reading => ({ agent, observation }))
+    ),
+    ({ observation }) => observation.group
+  )
   return [...readings]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([group, found]) => viewGroup(group, found, healths))
@@ -125,7 +124,7 @@ const viewGroup = (group: string, readings: ReadonlyArray<Reading>, healths: Hea
   }
 }
 
-/** The readings by store: two that name a common replica are of one engine. The store of most agents comes first. */
+/** Groups the readings by cluster: two that name a common replica belong together. The cluster with most agents comes first. */
 const clustersIn = (readings: ReadonlyArray<Reading>): ReadonlyArray<ReadonlyArray<Reading>> => {
   const clusters: Array<{ readonly replicas: Set<string>; readonly readings: Array<Reading> }> = []
   for (const reading of readings.toSorted((a, b) => (a.agent < b.agent ? -1 : 1))) {
@@ -144,15 +143,12 @@ const clustersIn = (readings: ReadonlyArray<Reading>): ReadonlyArray<ReadonlyArr
     .map(({ readings: found }) => found)
 }
 
-/**
- * The reading to believe: one that is fresh, then one that names a leader, as a node that is cut off names none in ever higher terms; then the
- * highest term, and the leader's own word.
- */
+/** Prefers a fresh reading, then one that names a leader, then the highest term, then the leader's own. A partitioned node names no leader, in ever higher terms. */
 const bestOf = (readings: ReadonlyArray<Reading>): GroupObservation | undefined => {
   const best = readings
     .map(({ observation }) => observation)
     .reduce<GroupObservation | undefined>(
-      (best, next) => (best === undefined || isBetter(next, best) ? next : best),
+      (best, next) => (best === undefined || outranks(rank(next), rank(best)) ? next : best),
       undefined
     )
   // An old observation still gives the replicas, but not the current leader.
@@ -161,10 +157,10 @@ const bestOf = (readings: ReadonlyArray<Reading>): GroupObservation | undefined 
   return remembered
 }
 
-const isBetter = (one: GroupObservation, other: GroupObservation): boolean => {
-  const [a, b] = [rank(one), rank(other)]
-  const differs = a.findIndex((value, index) => value !== b[index])
-  return differs >= 0 && (a[differs] ?? 0) > (b[differs] ?? 0)
+/** Compares two lists of scores, the most important score first. */
+export const outranks = (one: ReadonlyArray<number>, other: ReadonlyArray<number>): boolean => {
+  const differs = one.findIndex((value, index) => value !== other[index])
+  return differs >= 0 && (one[differs] ?? 0) > (other[differs] ?? 0)
 }
 
 const rank = ({ leader, self, term = 0, trouble }: GroupObservation): ReadonlyArray<number> => [

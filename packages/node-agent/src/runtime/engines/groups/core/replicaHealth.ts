@@ -34,7 +34,7 @@ export type Healths = ReadonlyMap<string, ReplicaHealth>
 /** Groups on the same nodes share their replicas; another engine may use the same ids, at other addresses. */
 export const replicaKey = ({ address, id }: ReplicaName): string => JSON.stringify([id, address])
 
-/** The replica beside the agent that sees a group so. */
+/** The replica that made this observation. */
 export const ownReplica = ({
   nonVoters,
   self,
@@ -46,10 +46,7 @@ export const ownReplica = ({
 export const hasProblem = ({ groups, trouble }: NodeObservation): boolean =>
   trouble !== undefined || groups.some((group) => group.trouble !== undefined)
 
-/**
- * What the agents say about the replicas beside them. One that shows any of its groups answers; one that refuses the login may answer
- * others.
- */
+/** The health of the replicas beside the agents. A replica that shows any group is up. One that rejects the credentials may be up for others. */
 export const healthsIn = (observations: ReadonlyArray<NodeObservation>): Healths => {
   const healths = new Map<string, ReplicaHealth>()
   for (const observation of observations.flatMap(({ groups }) => groups)) {
