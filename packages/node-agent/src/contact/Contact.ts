@@ -78,5 +78,5 @@ const loginAdvice = ({ access, kind: { address } }: Contact): string => {
   const hint = address.loginHint === undefined ? "" : `; ${address.loginHint}`
   return (access.password ?? access.token ?? access.credentials_file ?? access.system) === undefined
     ? `requires credentials; give --username and --password-file${hint}`
-    : `refuses the credentials; check the user name and the password${rights}${hint}`
+    : `rejects the credentials; check the user name and the password${rights}${hint}`
 }

@@ -214,7 +214,7 @@ it.skipIf(lacks("valkey"))(
           expect(await check(["--from", file])).toMatchObject({ code: live.code, stdout: live.stdout })
           expect(await check([address], { REDISCLI_AUTH: "wrong" })).toMatchObject({
             code: 5,
-            stderr: expect.stringMatching(/refuses the credentials.*\n.*from REDISCLI_AUTH/)
+            stderr: expect.stringMatching(/rejects the credentials.*\n.*from REDISCLI_AUTH/)
           })
         })
       })

@@ -157,7 +157,7 @@ it.skipIf(lacks("rqlite"))(
           await expectSentence(
             [`admin:s3cr3t@${address}`, "--tls-ca", authority],
             5,
-            "refuses the credentials"
+            "rejects the credentials"
           )
           expect((await check(args, isWhole)).stdout).not.toContain("s3cr3t")
           const { agents, folder } = await initAndStart(args)
@@ -255,7 +255,7 @@ it.skipIf(lacks("nats"))("NATS, also without a quorum", long, (context) =>
       const { nodes, systemUser } = yield* startNatsCluster()
       const args = [addressOf(nodes[0])]
       yield* Effect.promise(async () => {
-        await expectSentence([`nats://nobody:s3cr3t@${args[0]}`], 5, "refuses the credentials")
+        await expectSentence([`nats://nobody:s3cr3t@${args[0]}`], 5, "rejects the credentials")
         await expectSentence(
           [`127.0.0.1:${nodes[0].ports["cluster"]}`],
           5,
@@ -340,7 +340,7 @@ it.skipIf(lacks("valkey"))(
             ...Array.from({ length: 2000 }, (_, index) => [`{${tag}}${index}`, "1"]).flat()
           )
         const { agents, folder } = yield* Effect.promise(async () => {
-          await expectSentence([`valkey://:no-s3cr3t@${address}`], 5, "refuses the credentials")
+          await expectSentence([`valkey://:no-s3cr3t@${address}`], 5, "rejects the credentials")
           const { plan, unmeasured } = await check(
             [`reader:s3cr3t@${address}`],
             (report) => report.plan !== undefined

@@ -25,7 +25,7 @@ const engines: Readonly<Record<string, readonly [RequestListener | undefined, Re
     /unexpected response|larger|unavailable/i
   ],
   "never answers": [() => undefined, /did not report group default within/],
-  "refuses the credentials": [(_, response) => response.writeHead(401).end(), /credentials/]
+  "rejects the credentials": [(_, response) => response.writeHead(401).end(), /credentials/]
 }
 
 const portOf = Effect.fnUntraced(function* (answer: RequestListener | undefined) {
@@ -79,7 +79,7 @@ describe("an agent beside an engine that", () => {
         assert.strictEqual(status, "degraded")
         assert.match(
           problems[0],
-          name === "refuses the credentials"
+          name === "rejects the credentials"
             ? /^the engine rejects the credentials of agent n1; correct backend.username/
             : /^agent n1 cannot read its engine \(.+\); start it, or correct backend.url there$/
         )

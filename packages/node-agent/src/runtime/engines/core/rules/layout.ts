@@ -33,10 +33,12 @@ const cures = (facts: SharedFacts) =>
       return Object.assign(
         found,
         earlier === undefined
-          ? (advice ?? { remedy: `move a replica to a member in another ${kind}` })
+          ? (advice ?? { remedy: `move a replica to a member ${inAnother[kind]}` })
           : { remedy: `the commands for ${kind} ${name} fix this too` }
       )
     })
+
+const inAnother = { host: "on another host", zone: "in another zone" }
 
 const places = {
   host: "A host is the host in a member's address. A name and its address count as one host, and two addresses of one machine as two.",
@@ -53,7 +55,7 @@ const badLayout = (kind: FailureDomain["kind"]) =>
     page: {
       meaning: `The loss of one ${kind} would stop a group, although the same members could be arranged to survive it.`,
       seen: `From the locations of the group's members, as if all of them were up. ${places[kind]}`,
-      remedy: `Move a replica to a member in another ${kind}. For Valkey and Redis, the finding has the commands: failovers, and swaps of replicas. A swap causes a full sync in both shards, one after the other, and meanwhile each has one replica fewer.`
+      remedy: `Move a replica to a member ${inAnother[kind]}. For Valkey and Redis, the finding has the commands: failovers, and swaps of replicas. A swap causes a full sync in both shards, one after the other, and meanwhile each has one replica fewer.`
     }
   })
 
@@ -66,7 +68,7 @@ const singlePointOfFailure = (kind: FailureDomain["kind"]) =>
     page: {
       meaning: `The loss of one ${kind} would stop a group, and no arrangement of these members prevents that.`,
       seen: `As for \`${kind}.badLayout\`.`,
-      remedy: `Add a member in another ${kind}, or give the group more replicas.`
+      remedy: `Add a member ${inAnother[kind]}, or give the group more replicas.`
     }
   })
 
