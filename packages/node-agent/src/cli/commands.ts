@@ -4,7 +4,7 @@ import { Argument, Command, Flag } from "effect/cli"
 
 import type { ConfigSources } from "../config/loadConfig.ts"
 import type { Feature } from "../Feature.ts"
-import { CliFailure, exitCode } from "./exit.ts"
+import { type CliFailure, usageError } from "./exit.ts"
 import { withHelp } from "./help/withHelp.ts"
 import { environment } from "./process/environment.ts"
 import { keepDebuggerClosed } from "./process/keepDebuggerClosed.ts"
@@ -29,7 +29,7 @@ const sourcesOf = ({
   file
 }: Command.Command.Config.Infer<typeof fileFlags>): Effect.Effect<ConfigSources, CliFailure> =>
   Option.isSome(config) && Option.isSome(file)
-    ? Effect.fail(new CliFailure({ code: exitCode.usage, detail: "give either FILE or -c FILE" }))
+    ? Effect.fail(usageError("give either FILE or -c FILE"))
     : Effect.succeed({ file: Option.getOrUndefined(Option.orElse(config, () => file)), environment })
 
 const loadAgent = () => {

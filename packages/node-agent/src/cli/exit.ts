@@ -51,6 +51,12 @@ export class CliFailure extends Schema.TaggedError<CliFailure>()("CliFailure", {
   }
 }
 
+/** The command line is wrong. */
+export const usageError = (detail: string): CliFailure => new CliFailure({ code: exitCode.usage, detail })
+
+/** The command was refused, and has changed nothing. */
+export const refusedError = (detail: string): CliFailure => new CliFailure({ code: exitCode.refused, detail })
+
 /** The failure of a command that may have changed something already: `refused` would promise that it has not. */
 export const afterChange = (failure: CliFailure): CliFailure =>
   failure.code === exitCode.refused

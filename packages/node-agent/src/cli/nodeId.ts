@@ -2,7 +2,7 @@
 import { NodeId } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
-import { CliFailure, exitCode } from "./exit.ts"
+import { type CliFailure, usageError } from "./exit.ts"
 
 const isNodeId = Schema.is(NodeId)
 
@@ -10,7 +10,4 @@ const isNodeId = Schema.is(NodeId)
 export const nodeId = (id: string): Effect.Effect<NodeId, CliFailure> =>
   isNodeId(id)
     ? Effect.succeed(id)
-    : new CliFailure({
-        code: exitCode.usage,
-        detail: "NODE is not a valid id: use 1 to 128 printable ASCII characters without spaces"
-      })
+    : usageError("NODE is not a valid id: use 1 to 128 printable ASCII characters without spaces")

@@ -3,6 +3,7 @@ import { Config } from "effect"
 import { Flag, GlobalFlag } from "effect/cli"
 
 import { AgentUrl, durationBetween } from "../config/configValues.ts"
+import { onOff } from "./onOff.ts"
 
 const endpointDefault = "127.0.0.1:7480"
 /** Longer than an agent takes whose engine hangs. */
@@ -23,11 +24,7 @@ export const Endpoint = GlobalFlag.Setting("endpoint")({
 
 /** JSON instead of tables. */
 export const Json = GlobalFlag.Setting("json")({
-  flag: Flag.Boolean("json").pipe(
-    Flag.withDescription("Print the result or the error as JSON"),
-    Flag.withDefault(false),
-    Flag.withoutNegation
-  )
+  flag: onOff("json", "Print the result or the error as JSON")
 })
 
 /** Maximum time to wait for a response. */
@@ -44,11 +41,7 @@ export const Timeout = GlobalFlag.Setting("timeout")({
 
 /** No colours, whatever the terminal can do. */
 export const NoColor = GlobalFlag.Setting("no-color")({
-  flag: Flag.Boolean("no-color").pipe(
-    Flag.withDescription("Print without colours (env NO_COLOR)"),
-    Flag.withDefault(false),
-    Flag.withoutNegation
-  )
+  flag: onOff("no-color", "Print without colours (env NO_COLOR)")
 })
 
 /** Why a change is made. */

@@ -4,6 +4,7 @@ import { Flag } from "effect/cli"
 import type { HttpClient } from "effect/http"
 
 import { durationBetween } from "../config/configValues.ts"
+import { onOff } from "./onOff.ts"
 
 /** Runs a command that asks a running agent, out of a module that is loaded for it. */
 export const asking = <Module, A, E, R>(
@@ -28,18 +29,13 @@ export const watch = Flag.String("watch").pipe(
 )
 
 /** Waives the refusal of a step that depends on an unread fact. */
-export const acceptUnchecked = Flag.Boolean("accept-unchecked").pipe(
-  Flag.withDescription("Go ahead even if Coterie could not read a fact on which the step depends"),
-  Flag.withDefault(false),
-  Flag.withoutNegation
+export const acceptUnchecked = onOff(
+  "accept-unchecked",
+  "Go ahead even if Coterie could not read a fact on which the step depends"
 )
 
 /** Has a command print the limits of the diagnosis too. */
-export const verbose = Flag.Boolean("verbose").pipe(
-  Flag.withDescription("Also print the details, and list what Coterie never checks"),
-  Flag.withDefault(false),
-  Flag.withoutNegation
-)
+export const verbose = onOff("verbose", "Also print the details, and list what Coterie never checks")
 
 /** Shows something once, or again and again. */
 export const showing = <Module, A, E, R>(

@@ -5,7 +5,7 @@ import { Effect, Option } from "effect"
 import { type Command, Flag } from "effect/cli"
 
 import { decodeText } from "../config/files/decodeText.ts"
-import { CliFailure, exitCode } from "./exit.ts"
+import { type CliFailure, usageError } from "./exit.ts"
 import { environment } from "./process/environment.ts"
 
 /** `--store` and `--store-file` */
@@ -24,8 +24,6 @@ export const storeFlags = {
   )
 }
 
-const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
-
 /** The store's URL, from the flags or the environment. */
 export const storeOf = ({
   store,
@@ -34,17 +32,17 @@ export const storeOf = ({
   if (Option.isNone(storeFile)) {
     const url = Option.getOrElse(store, () => environment["COTERIE_STORE"] ?? "")
     return url === ""
-      ? usage("name a store with --store, --store-file or COTERIE_STORE, such as redis://10.0.0.1:6379")
+      ? usageError("name a store with --store, --store-file or COTERIE_STORE, such as redis://10.0.0.1:6379")
       : Effect.succeed(url)
   }
-  if (Option.isSome(store)) return usage("--store cannot be combined with --store-file")
+  if (Option.isSome(store)) return usageError("--store cannot be combined with --store-file")
   return Effect.try({
     try: () => readFileSync(storeFile.value),
-    catch: (cause) => usage(`cannot read --store-file: ${String(cause)}`)
+    catch: (cause) => usageError(`cannot read --store-file: ${String(cause)}`)
   }).pipe(
     Effect.flatMap((bytes) =>
       Effect.mapError(Effect.fromResult(decodeText(bytes)), (detail) =>
-        usage(`--store-file: ${storeFile.value} ${detail}`)
+        usageError(`--store-file: ${storeFile.value} ${detail}`)
       )
     ),
     Effect.map((text) => text.trim())

@@ -5,7 +5,7 @@ import { Effect, FileSystem, Option, Result, Schema } from "effect"
 
 import { holderName, newToken, parseTokens, type TokenHolder, tokenLine } from "../config/files/apiTokens.ts"
 import { readBounded } from "../config/files/readBounded.ts"
-import { CliFailure, exitCode } from "./exit.ts"
+import { usageError } from "./exit.ts"
 import { note, printReport } from "./print/output.ts"
 
 const NewToken = Schema.Struct({
@@ -20,7 +20,9 @@ const fileBytesMax = 1024 * 1024
 /** Prints a new token, the only time that anybody sees it, and adds its hash to the file. */
 export const createToken = Effect.fnUntraced(function* (holder: TokenHolder, file: Option.Option<string>) {
   if (!holderName.test(holder.name))
-    return yield* refuse(`"${holder.name}" is not a valid name: use 1 to 64 ASCII letters, digits and _.@-`)
+    return yield* usageError(
+      `"${holder.name}" is not a valid name: use 1 to 64 ASCII letters, digits and _.@-`
+    )
   const token = newToken()
   const line = tokenLine(token, holder)
   if (Option.isSome(file)) yield* addLine(file.value, line, holder.name)
@@ -32,24 +34,22 @@ export const createToken = Effect.fnUntraced(function* (holder: TokenHolder, fil
   )
 })
 
-const refuse = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
-
 const addLine = Effect.fnUntraced(function* (file: string, line: string, name: string) {
   const files = yield* FileSystem.FileSystem
   const isThere = yield* Effect.orElseSucceed(files.exists(file), () => true)
   const text = isThere
-    ? yield* Effect.mapError(readBounded(file, fileBytesMax), (detail) => refuse(`${file} ${detail}`))
+    ? yield* Effect.mapError(readBounded(file, fileBytesMax), (detail) => usageError(`${file} ${detail}`))
     : ""
   const known = parseTokens(text)
-  if (Result.isFailure(known)) return yield* refuse(`${file} ${known.failure}`)
+  if (Result.isFailure(known)) return yield* usageError(`${file} ${known.failure}`)
   if ([...known.success.values()].some((holder) => holder.name === name))
-    return yield* refuse(
+    return yield* usageError(
       `${file} already has a token for ${name}; remove its line first, or choose another name`
     )
   const gap = text === "" || text.endsWith("\n") ? "" : "\n"
   yield* Effect.tryPromise({
     try: () => appendFile(file, `${gap}${line}\n`, { mode: 0o600 }),
     catch: (cause) =>
-      refuse(`${file} cannot be written: ${cause instanceof Error ? cause.message : String(cause)}`)
+      usageError(`${file} cannot be written: ${cause instanceof Error ? cause.message : String(cause)}`)
   })
 })

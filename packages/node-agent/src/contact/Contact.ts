@@ -3,7 +3,7 @@ import { silenceOf } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
-import { CliFailure, exitCode } from "../cli/exit.ts"
+import { CliFailure, exitCode, refusedError } from "../cli/exit.ts"
 import type { Access } from "../runtime/engines/EngineAddress.ts"
 import type { EngineProblem } from "../runtime/engines/EngineSession.ts"
 import { type FindableKind, usualPorts } from "./core/target.ts"
@@ -52,19 +52,19 @@ export const inTime = <A>(
     })
   })
 
-const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })
-
 /** One sentence about a named node that does not tell its state. */
 export const explainProblem = (contact: Contact, problem: EngineProblem): CliFailure => {
   const { address, kind } = contact
   const engine = `${kind.title} at ${address}`
   const own = kind.address.explain?.(problem, address)
-  if (own !== undefined) return refused(own)
-  if (problem.kind === "Unauthorized") return refused(`${engine} ${loginAdvice(contact)}`)
+  if (own !== undefined) return refusedError(own)
+  if (problem.kind === "Unauthorized") return refusedError(`${engine} ${loginAdvice(contact)}`)
   if (silenceOf(problem.detail).cause === "certificate")
-    return refused(`TLS to ${engine} failed (${problem.detail}); check --tls-ca, --tls-cert and --tls-key`)
+    return refusedError(
+      `TLS to ${engine} failed (${problem.detail}); check --tls-ca, --tls-cert and --tls-key`
+    )
   return problem.kind === "ProtocolViolation"
-    ? refused(
+    ? refusedError(
         `${engine} sends a response that Coterie cannot read (${problem.detail}); check that this is its port for clients: ${usualPorts([kind])}`
       )
     : new CliFailure({

@@ -1,7 +1,7 @@
 /** Chooses the login. One that the command line did not give is sent only to a server that demands one. */
 import { Effect, Redacted, Struct } from "effect"
 
-import { CliFailure, exitCode } from "../cli/exit.ts"
+import { type CliFailure, usageError } from "../cli/exit.ts"
 import type { Access } from "../runtime/engines/EngineAddress.ts"
 import { type EngineProblem, engineProblemOf, type EngineSession } from "../runtime/engines/EngineSession.ts"
 import { type Contact, inTime } from "./Contact.ts"
@@ -93,10 +93,9 @@ const completeLogin = (
     (kind.check?.(kind.address.configFor(url, withoutFiles(login))) ?? []).length === 0
     ? Effect.succeed(login)
     : Effect.fail(
-        new CliFailure({
-          code: exitCode.usage,
-          detail: `the credentials from ${source} are not one user with a password; give --username and --password-file`
-        })
+        usageError(
+          `the credentials from ${source} are not one user with a password; give --username and --password-file`
+        )
       )
 }
 

@@ -3,7 +3,7 @@ import { createSecureContext } from "node:tls"
 
 import { Duration, Effect, Redacted, Struct } from "effect"
 
-import { CliFailure, exitCode } from "../cli/exit.ts"
+import { CliFailure, exitCode, refusedError, usageError } from "../cli/exit.ts"
 import { readTls } from "../runtime/engines/credentials.ts"
 import type { Access } from "../runtime/engines/EngineAddress.ts"
 import type { Contact } from "./Contact.ts"
@@ -73,7 +73,7 @@ const refuseOtherPort = (
 ): Effect.Effect<void, CliFailure> =>
   Effect.flatMap(
     kind.address.explainOtherPort?.(engineAt(port, kind, isSecure), port.timeout) ?? Effect.undefined,
-    (detail) => (detail === undefined ? Effect.void : Effect.fail(refused(detail)))
+    (detail) => (detail === undefined ? Effect.void : Effect.fail(refusedError(detail)))
   )
 
 /** A port for peers tells nothing about itself, so the evidence is a server at the port for clients that goes with it. */
@@ -88,22 +88,20 @@ const refusePeerPort = Effect.fnUntraced(function* ({ access, target, timeout }:
     () => undefined
   )
   if (found?.kind !== undefined)
-    return yield* refused(
+    return yield* refusedError(
       `${target.address} is probably the ${peerPort.name} port of ${kind.title}; try ${address}`
     )
   return undefined
 })
 
-const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })
-const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
-
 const tlsOptions = Effect.fnUntraced(function* ({ tls }: Access) {
   if (tls === undefined) return {}
-  const { key, ...rest } = yield* Effect.mapError(readTls(tls, "backend"), ({ detail }) => usage(detail))
+  const { key, ...rest } = yield* Effect.mapError(readTls(tls, "backend"), ({ detail }) => usageError(detail))
   const options = { ...rest, ...(key && { key: Redacted.value(key) }) }
   const secureContext = yield* Effect.try({
     try: () => createSecureContext(options),
-    catch: () => usage("--tls-cert and --tls-key must be a certificate and its own key, without a passphrase")
+    catch: () =>
+      usageError("--tls-cert and --tls-key must be a certificate and its own key, without a passphrase")
   })
   return { secureContext, rejectUnauthorized: tls.verify }
 })

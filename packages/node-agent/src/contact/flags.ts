@@ -2,6 +2,8 @@
 import { Option } from "effect"
 import { Argument, type Command, Flag } from "effect/cli"
 
+import { onOff } from "../cli/onOff.ts"
+
 /** An optional flag that takes a string. */
 export const textFlag = (name: string, metavar: string, description: string) =>
   Flag.String(name).pipe(Flag.withMetavar(metavar), Flag.withDescription(description), Flag.optional)
@@ -79,11 +81,7 @@ export type AddressFlags = Command.Command.Config.Infer<typeof addressFlags>
 /** The flags by which a command asks the engine instead of an agent. Its arguments name nodes, and an address can name a node too. */
 export const engineFlags = {
   addresses: engine("Connect to this member of the engine instead of an agent; may be repeated"),
-  noAgent: Flag.Boolean("no-agent").pipe(
-    Flag.withDescription("Like --engine, with the address from -c FILE, ETCDCTL_ENDPOINTS or NATS_URL"),
-    Flag.withDefault(false),
-    Flag.withoutNegation
-  ),
+  noAgent: onOff("no-agent", "Like --engine, with the address from -c FILE, ETCDCTL_ENDPOINTS or NATS_URL"),
   config,
   ...loginFlags
 }

@@ -4,7 +4,7 @@ import { connect as connectSecurely, type ConnectionOptions } from "node:tls"
 
 import { Deferred, Duration, Effect, Latch } from "effect"
 
-import { CliFailure, exitCode } from "../cli/exit.ts"
+import { CliFailure, exitCode, refusedError } from "../cli/exit.ts"
 import { isEnough, proxyIn, question, recognize, type Server } from "./core/greeting.ts"
 import { anyOf, type FindableKind, isSocket, type Target, usualPorts } from "./core/target.ts"
 
@@ -97,7 +97,7 @@ export const identify = Effect.fnUntraced(function* (
     const first = yield* listen(target, call)
     if (!first.isConnected) return yield* explainNoConnection(target, kinds, first.error)
     const distrust = isSecure ? explainTls(target, first.error) : undefined
-    if (distrust !== undefined) return yield* refused(distrust)
+    if (distrust !== undefined) return yield* refusedError(distrust)
     // A reverse proxy needs the host's name.
     const needsHost =
       first.answer.startsWith("HTTP/") && recognize(kinds, first.answer, isSecure) === undefined
@@ -120,7 +120,6 @@ export const identify = Effect.fnUntraced(function* (
 
 const unreachable = (problem: string, advice: string) =>
   new CliFailure({ code: exitCode.unreachable, detail: `${problem}; ${advice}`, problem })
-const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })
 
 const explainNoConnection = (
   { address, host }: Target,
@@ -175,10 +174,12 @@ const explainUnknownServer = (
   attempts: ReadonlyArray<Heard>
 ): CliFailure => {
   if (attempts.some(({ answer }) => answer.includes("/openapi.json lists them")))
-    return refused(`${address} is a Coterie agent, not an engine; use coterie status --endpoint ${address}`)
+    return refusedError(
+      `${address} is a Coterie agent, not an engine; use coterie status --endpoint ${address}`
+    )
   const [proxy] = attempts.flatMap(({ answer }) => proxyIn(answer) ?? [])
   if (proxy !== undefined)
-    return refused(
+    return refusedError(
       `${address} is the proxy ${proxy}, and no engine answers through it; give the address of a member; ${usualPorts(kinds)}`
     )
   if (attempts.some(isStalled))
@@ -191,5 +192,5 @@ const explainUnknownServer = (
         `${address} accepts connections but does not answer`,
         "its process hangs, is out of file descriptors, is busy for longer than --timeout, or waits for a quorum, as etcd does after a start; read its log, and try another member; if none answers, check their peer ports and peer certificates"
       )
-    : refused(`${address} is not a client port of ${anyOf(kinds)}; ${usualPorts(kinds)}`)
+    : refusedError(`${address} is not a client port of ${anyOf(kinds)}; ${usualPorts(kinds)}`)
 }

@@ -2,7 +2,7 @@
 import { listed } from "@coterie/election/rules"
 import { Effect, Result, Struct } from "effect"
 
-import { CliFailure, exitCode } from "../cli/exit.ts"
+import { CliFailure, exitCode, refusedError } from "../cli/exit.ts"
 import type { Access } from "../runtime/engines/EngineAddress.ts"
 import { chooseLogin } from "./chooseLogin.ts"
 import type { Contact } from "./Contact.ts"
@@ -49,8 +49,7 @@ const contactAt = Effect.fnUntraced(function* (
     ({ code, detail, problem }) => new CliFailure({ code, detail: detail + endpoints.unfindable, problem })
   )
   const wrong = whyUnfit(target, server, given)
-  if (wrong !== undefined)
-    return yield* new CliFailure({ code: exitCode.refused, detail: `${target.address} ${wrong}` })
+  if (wrong !== undefined) return yield* refusedError(`${target.address} ${wrong}`)
   const contactAs = (kind: FindableKind) =>
     withLogin(endpoints, target, { ...server, kind }, { given, limits })
   for (const kind of endpoints.kinds) {

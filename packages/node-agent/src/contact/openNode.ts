@@ -2,7 +2,7 @@
 import { ConsensusGroups } from "@coterie/election"
 import { Context, Effect, Layer } from "effect"
 
-import { CliFailure, exitCode } from "../cli/exit.ts"
+import { usageError } from "../cli/exit.ts"
 import { withDefaults } from "../runtime/engines/openSession.ts"
 import type { Contact } from "./Contact.ts"
 
@@ -17,7 +17,7 @@ export const openNode = Effect.fnUntraced(
     const built = yield* Effect.provideContext(Layer.build(driver), yield* loneCluster)
     return withDefaults({ groups: Context.get(built, ConsensusGroups) })
   },
-  Effect.mapError(({ message }) => new CliFailure({ code: exitCode.usage, detail: message }))
+  Effect.mapError(({ message }) => usageError(message))
 )
 
 /** A driver may ask for the agents' cluster, and a command has none. */

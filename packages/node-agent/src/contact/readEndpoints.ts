@@ -4,7 +4,7 @@ import { resolve } from "node:path"
 import { listed } from "@coterie/election/rules"
 import { Effect, Option, Redacted } from "effect"
 
-import { CliFailure, exitCode } from "../cli/exit.ts"
+import { usageError } from "../cli/exit.ts"
 import { CaFile } from "../cli/options.ts"
 import { note } from "../cli/print/output.ts"
 import { builtInEngines } from "../engines/builtIn.ts"
@@ -41,8 +41,6 @@ export const allKinds = (features: ReadonlyArray<Feature>): Readonly<Record<stri
   ...engineKindsOf(features)
 })
 
-const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
-
 /** Each address may be a list with commas. Also gives the configuration, if `config` names one. */
 export const readEndpoints = Effect.fnUntraced(function* (
   features: ReadonlyArray<Feature>,
@@ -61,11 +59,11 @@ export const readEndpoints = Effect.fnUntraced(function* (
     (text) => {
       const target = parseTarget(text, kinds)
       return typeof target === "string"
-        ? Effect.fail(usage(`${source === undefined ? "" : `${source}: `}${target}${unfindable(all)}`))
+        ? Effect.fail(usageError(`${source === undefined ? "" : `${source}: `}${target}${unfindable(all)}`))
         : Effect.succeed(isSocket(target) ? { ...target, address: resolve(target.address) } : target)
     }
   )
-  if (first === undefined) return yield* usage(noAddress)
+  if (first === undefined) return yield* usageError(noAddress)
   // Not an error, and not the engine's CA either: a wrapper may pass the flag to every command.
   if (Option.isSome(yield* CaFile) && Option.isNone(flags.tlsCa))
     yield* note("coterie: --ca-file applies only to agents; name the engine's CA with --tls-ca")
@@ -100,11 +98,11 @@ const onlyWithAddresses = (defaults: ReadonlyArray<Defaults>, file: string | und
   if (found.length === 1) return Effect.succeed(found[0])
   if (file !== undefined)
     return Effect.fail(
-      usage(`${file} has ${found.length === 0 ? "no" : "more than one"} engine with a url; ${noAddress}`)
+      usageError(`${file} has ${found.length === 0 ? "no" : "more than one"} engine with a url; ${noAddress}`)
     )
   const names = found.flatMap(({ addresses }) => addresses?.source ?? [])
   return Effect.fail(
-    usage(found.length === 0 ? `${noAddress}, or -c FILE` : `${listed(names)} are set; ${noAddress}`)
+    usageError(found.length === 0 ? `${noAddress}, or -c FILE` : `${listed(names)} are set; ${noAddress}`)
   )
 }
 

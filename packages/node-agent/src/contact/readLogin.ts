@@ -3,7 +3,7 @@ import { resolve } from "node:path"
 
 import { Effect, Option, Redacted } from "effect"
 
-import { CliFailure, exitCode } from "../cli/exit.ts"
+import { type CliFailure, usageError } from "../cli/exit.ts"
 import { readArmoured } from "../config/files/readArmoured.ts"
 import { readSecret } from "../config/files/readSecret.ts"
 import type { Login } from "../config/sections/engineKeys.ts"
@@ -11,12 +11,12 @@ import type { Access } from "../runtime/engines/EngineAddress.ts"
 import { type FindableKind, type Target, urlOf } from "./core/target.ts"
 import type { LoginFlags } from "./flags.ts"
 
-const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
-
 /** The absolute path, once the file is known to hold PEM. */
 const pemFile = Effect.fnUntraced(function* (flag: string, file: Option.Option<string>) {
   if (Option.isNone(file)) return undefined
-  yield* Effect.mapError(readArmoured(file.value), (detail) => usage(`--${flag}: ${file.value} ${detail}`))
+  yield* Effect.mapError(readArmoured(file.value), (detail) =>
+    usageError(`--${flag}: ${file.value} ${detail}`)
+  )
   return resolve(file.value)
 })
 
@@ -31,11 +31,11 @@ const readOne = Effect.fnUntraced(function* (
     file === undefined
       ? inUrl?.password
       : yield* Effect.mapError(readSecret(file), (detail) =>
-          usage(`--${prefix}password-file: ${file} ${detail}`)
+          usageError(`--${prefix}password-file: ${file} ${detail}`)
         )
   const credentials = yield* pemFile(`${prefix}credentials-file`, flags.credentialsFile)
   if (credentials !== undefined && (username ?? password) !== undefined)
-    return yield* usage(`--${prefix}credentials-file cannot be combined with a user or a password`)
+    return yield* usageError(`--${prefix}credentials-file cannot be combined with a user or a password`)
   const login: Login = {
     ...(username !== undefined && { username }),
     ...(password !== undefined && { password: Redacted.make(password) }),
@@ -53,14 +53,14 @@ export const readAccess = Effect.fnUntraced(function* (target: Target, flags: Lo
     credentialsFile: flags.systemCredentialsFile
   })
   if ((system.username === undefined) !== (system.password === undefined))
-    return yield* usage(
+    return yield* usageError(
       "--system-username and --system-password-file go together; a Sentinel with requirepass has the user default"
     )
   const ca = yield* pemFile("tls-ca", flags.tlsCa)
   const cert = yield* pemFile("tls-cert", flags.tlsCert)
   const key = yield* pemFile("tls-key", flags.tlsKey)
   if ((cert === undefined) !== (key === undefined))
-    return yield* usage("--tls-cert and --tls-key go together")
+    return yield* usageError("--tls-cert and --tls-key go together")
   const files = {
     ...(ca !== undefined && { ca }),
     ...(cert !== undefined && key !== undefined && { cert, key })
@@ -82,7 +82,7 @@ export const accessFor = (
   const { password, password_file, username, ...rest } = access
   const unfit = flagsByKey.find(([key]) => key in access && !(key in kind.keys))
   if (unfit !== undefined)
-    return Effect.fail(usage(`${target.address} is ${kind.title}, which takes no ${unfit[1]}`))
+    return Effect.fail(usageError(`${target.address} is ${kind.title}, which takes no ${unfit[1]}`))
   if ((username === undefined) === (password === undefined)) return Effect.succeed(access)
   const takesToken = "token" in kind.keys
   if (takesToken && password !== undefined)
@@ -95,9 +95,9 @@ export const accessFor = (
   if (takesToken && username !== undefined && username === target.username)
     return Effect.succeed({ ...rest, token: Redacted.make(username) })
   if (password === undefined)
-    return Effect.fail(usage("the user needs a password; give it with --password-file"))
+    return Effect.fail(usageError("the user needs a password; give it with --password-file"))
   return needsUser(kind, password)
-    ? Effect.fail(usage("the password needs a user; give it with --username"))
+    ? Effect.fail(usageError("the password needs a user; give it with --username"))
     : Effect.succeed(access)
 }
 

@@ -1,6 +1,8 @@
 /** The flags of `coterie dev`. */
 import { type Command, Flag } from "effect/cli"
 
+import { onOff } from "../cli/onOff.ts"
+
 /** The flags as the command declares them. */
 export const devFlags = {
   latency: Flag.String("latency").pipe(
@@ -14,17 +16,10 @@ export const devFlags = {
     Flag.withDescription("How the agents find each other (default swim)"),
     Flag.withDefault("swim")
   ),
-  advise: Flag.Boolean("advise").pipe(
-    Flag.withDescription("The agents only advise, so that you can move the leader yourself"),
-    Flag.withDefault(false),
-    Flag.withoutNegation
-  ),
-  once: Flag.Boolean("once").pipe(
-    Flag.withDescription(
-      "Stop when the leader is well placed and print before and after; exit code 1 on timeout"
-    ),
-    Flag.withDefault(false),
-    Flag.withoutNegation
+  advise: onOff("advise", "The agents only advise, so that you can move the leader yourself"),
+  once: onOff(
+    "once",
+    "Stop when the leader is well placed and print before and after; exit code 1 on timeout"
   ),
   deadlineSeconds: Flag.Int("deadline-seconds").pipe(
     Flag.withDescription("How long --once may take, 1 to 3600 (default 45)"),

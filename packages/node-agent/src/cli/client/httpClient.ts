@@ -9,12 +9,11 @@ import { HttpClient, HttpClientRequest } from "effect/http"
 import { reasonHeader, userHeader } from "../../api/guard/callerHeaders.ts"
 import { readArmoured } from "../../config/files/readArmoured.ts"
 import { readSecret } from "../../config/files/readSecret.ts"
-import { CliFailure, exitCode } from "../exit.ts"
+import { usageError } from "../exit.ts"
 import { CaFile, Endpoint, Reason, TokenFile } from "../options.ts"
 import { environment } from "../process/environment.ts"
 
-const unusable = (file: string) => (detail: string) =>
-  new CliFailure({ code: exitCode.usage, detail: `${file} ${detail}` })
+const unusable = (file: string) => (detail: string) => usageError(`${file} ${detail}`)
 
 /** Connections that close after each answer. They leave TLS unloaded, which saves a tenth of a command's time. */
 const plainConnections = NodeHttpClient.layerNodeHttpNoAgent.pipe(

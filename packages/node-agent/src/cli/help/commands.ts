@@ -4,7 +4,7 @@ import { Argument, Command, type Completions, Flag, GlobalFlag } from "effect/cl
 
 import type { Feature } from "../../Feature.ts"
 import { version } from "../../version.ts"
-import { CliFailure, exitCode } from "../exit.ts"
+import { usageError } from "../exit.ts"
 import { printReport } from "../print/output.ts"
 import { Values, withHelp } from "./withHelp.ts"
 
@@ -28,10 +28,7 @@ const showHelp = Effect.fnUntraced(function* (root: Command.Command.Any, names: 
     const next = subcommandsOf(command).find((child) => child.name === name || child.alias === name)
     const parent = path.join(" ")
     if (next === undefined)
-      return yield* new CliFailure({
-        code: exitCode.usage,
-        detail: `${parent} has no command ${JSON.stringify(name)}; see ${parent} --help`
-      })
+      return yield* usageError(`${parent} has no command ${JSON.stringify(name)}; see ${parent} --help`)
     path.push(next.name)
     command = next
   }

@@ -1,7 +1,7 @@
 /** The file of `--save` and `--from`. */
 import { Effect, FileSystem, Predicate, Schema } from "effect"
 
-import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { usageError } from "../../cli/exit.ts"
 import { readBounded } from "../../config/files/readBounded.ts"
 import type { EngineKind } from "../../runtime/engines/EngineKind.ts"
 import { Recording, recordingFormat } from "../../survey/Recording.ts"
@@ -26,7 +26,7 @@ export const saveRecording = Effect.fnUntraced(function* (
       const reason =
         writeFailure[error.reason._tag] ??
         (error.cause instanceof Error ? error.cause.message : error.reason._tag)
-      return new CliFailure({ code: exitCode.usage, detail: `--save: ${file} cannot be written: ${reason}` })
+      return usageError(`--save: ${file} cannot be written: ${reason}`)
     }
   )
 })

@@ -2,7 +2,7 @@
 import type { EngineReading } from "@coterie/election"
 import { Effect } from "effect"
 
-import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { type CliFailure, usageError } from "../../cli/exit.ts"
 import { answerStop, selectionOf } from "../../runtime/engines/core/answerStop.ts"
 import { leavesVerdictOpen } from "../../runtime/engines/core/diagnose.ts"
 import { placeOf } from "../../runtime/engines/core/survival.ts"
@@ -24,7 +24,7 @@ export const reportOf = Effect.fnUntraced(function* (
       ? undefined
       : answerStop([{ name: title, reading }], { ...selectionOf(reading, without), acceptsUnchecked })
   if (okToStop !== undefined && "mistake" in okToStop)
-    return yield* new CliFailure({ code: exitCode.usage, detail: `--without: ${okToStop.mistake}` })
+    return yield* usageError(`--without: ${okToStop.mistake}`)
   const openReason = verdict === "ok" ? whyOpen(judgement) : undefined
   return {
     // Every report has had this field; an engine with shards fills it.

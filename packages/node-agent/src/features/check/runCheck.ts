@@ -1,7 +1,7 @@
 import { fewOf, listed, plural } from "@coterie/election/rules"
 import { Console, Effect, Option, References, Result } from "effect"
 
-import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { CliFailure, exitCode, usageError } from "../../cli/exit.ts"
 import { Json } from "../../cli/options.ts"
 import { nagiosFailure, printPluginResult } from "../../cli/print/monitoringFormats.ts"
 import { note, plain, printReport } from "../../cli/print/output.ts"
@@ -17,8 +17,6 @@ import { type Checked, checkFile, checkLive } from "./gatherCheck.ts"
 import { nagiosReport, prometheusLines } from "./monitoring.ts"
 import { saveRecording } from "./recordingFile.ts"
 import { reportOf } from "./reportOf.ts"
-
-const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
 
 /** Prints the report once, or with `--watch` again and again. */
 export const runCheck = Effect.fnUntraced(
@@ -43,11 +41,11 @@ export const runCheck = Effect.fnUntraced(
 /** Checks the flags, and gives the check itself, which may run many times. */
 const prepare = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, flags: CheckFlags) {
   const conflict = conflictOf(flags, yield* Json)
-  if (conflict !== undefined) return yield* usage(conflict)
+  if (conflict !== undefined) return yield* usageError(conflict)
   const kinds = allKinds(features)
   const unknown = yield* unknownCodes(features, Object.values(kinds), flags.ignore)
   if (unknown.length > 0)
-    return yield* usage(
+    return yield* usageError(
       `--ignore: no finding has the code ${listed(unknown, "or")}; coterie explain lists all`
     )
   const expected = Option.getOrUndefined(flags.expect)

@@ -83,7 +83,7 @@ export const storedIntents = (
 export const changesMembers = (operation: Operation): boolean =>
   operation.groups.length > 0 || intentsOf(operation).length > 0
 
-export const isUnderWay = ({ state }: Pick<Operation, "state">): boolean =>
+export const isUnderWay = ({ state }: { readonly state: Operation["state"] | "planned" }): boolean =>
   state === "running" || state === "cancelling"
 
 /** Whether the node has left. One that was replaced under its own name has not. */

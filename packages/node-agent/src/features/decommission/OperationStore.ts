@@ -1,9 +1,9 @@
 /** The stored operations, as the agent that leads reads and changes them. */
-import type { DecisionRefused, Decisions, DecisionsUnavailable } from "@coterie/rebalancer"
 import { Effect, Schema } from "effect"
 
-import { leaderUnavailable, type LeaderUnavailable, MutationRefused } from "../../api/problems.ts"
+import { MutationRefused } from "../../api/problems.ts"
 import { AgentList } from "../../runtime/agents/AgentList.ts"
+import type { Intents, StoreFailure } from "../drain/intents.ts"
 import { isUnderWay, Operation } from "./Operation.ts"
 
 /** The part of a stored rolling restart that can block an operation. The feature `restart` writes it. */
@@ -32,9 +32,7 @@ export interface OperationStore {
 
 type StoredList = typeof AgentList.Type | undefined
 
-type StoreFailure = LeaderUnavailable | MutationRefused
-
-const Stored = Schema.toCodecJson(Schema.Array(Operation))
+const Stored = Schema.toCodecJson(Schema.NullOr(Schema.Array(Operation)))
 
 const ListJson = Schema.toCodecJson(AgentList)
 const listIn = (intent: Schema.Json): StoredList =>
@@ -44,38 +42,22 @@ const listIn = (intent: Schema.Json): StoredList =>
 const finishedMax = 16
 
 /** Keeps the operations in the operators' overrides. */
-export const makeOperationStore = (
-  changeIntent: NonNullable<Decisions["Service"]["changeIntent"]>
-): OperationStore => {
-  const change = (next: (intent: Schema.Json) => Schema.Json) =>
-    Effect.mapError(changeIntent("decommission", next), problemOf)
-  const read = Effect.flatMap(
-    change((intent) => intent),
-    (intent) =>
-      Effect.mapError(
-        Schema.decodeEffect(Stored)(intent ?? []),
-        ({ message }) =>
-          new MutationRefused({ detail: `the stored operations are of a later release: ${message}` })
-      )
+export const makeOperationStore = (intents: Intents): OperationStore => {
+  const read = Effect.map(
+    intents.read("decommission", Stored, "the stored operations are"),
+    (all) => all ?? []
   )
   return {
     read,
-    restart: changeIntent("restart", (intent) => intent).pipe(
-      Effect.mapError(problemOf),
-      Effect.flatMap((intent) =>
-        Effect.mapError(
-          Schema.decodeEffect(StoredRestart)(intent),
-          ({ message }) =>
-            new MutationRefused({ detail: `the stored restart is of a later release: ${message}` })
-        )
-      )
-    ),
+    restart: intents.read("restart", StoredRestart, "the stored restart is"),
     changeList: (next) =>
-      changeIntent("agents", (intent) => {
-        const before = listIn(intent)
-        const after = next(before)
-        return after === before || after === undefined ? intent : Schema.encodeSync(ListJson)(after)
-      }).pipe(Effect.mapBoth({ onSuccess: listIn, onFailure: problemOf })),
+      intents
+        .change("agents", (intent) => {
+          const before = listIn(intent)
+          const after = next(before)
+          return after === before || after === undefined ? intent : Schema.encodeSync(ListJson)(after)
+        })
+        .pipe(Effect.map(listIn)),
     write: Effect.fnUntraced(function* (node, operation) {
       const others = (yield* read).filter((other) => other.node !== node)
       const kept = others.filter((other, index) => isUnderWay(other) || index >= others.length - finishedMax)
@@ -83,10 +65,7 @@ export const makeOperationStore = (
         Schema.encodeEffect(Stored)(operation === undefined ? kept : [...kept, operation]),
         ({ message }) => new MutationRefused({ detail: `the operation cannot be stored: ${message}` })
       )
-      yield* change(() => stored)
+      yield* intents.change("decommission", () => stored)
     })
   }
 }
-
-const problemOf = (error: DecisionRefused | DecisionsUnavailable): StoreFailure =>
-  error._tag === "DecisionRefused" ? new MutationRefused({ detail: error.detail }) : leaderUnavailable(error)

@@ -3,6 +3,7 @@ import { Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
+import { onOff } from "../../cli/onOff.ts"
 import { changeFlags } from "../../cli/options.ts"
 import { acceptUnchecked, asking } from "../../cli/runCommand.ts"
 
@@ -12,9 +13,6 @@ const node = (name: string) =>
   Argument.String(name).pipe(
     Argument.withDescription("Id of an agent, name of an engine's member, or address of a Valkey server")
   )
-
-const onOff = (name: string, description: string) =>
-  Flag.Boolean(name).pipe(Flag.withDescription(description), Flag.withDefault(false), Flag.withoutNegation)
 
 const port = (name: string, purpose: string) =>
   Flag.Int(name).pipe(

@@ -4,10 +4,9 @@ import { Effect, Layer } from "effect"
 import { AgentFailed } from "../../AgentFailed.ts"
 import { serveNotThere } from "../../api/Routes.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
-import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
-import { Overrides } from "../drain/Overrides.ts"
+import { openIntents } from "../drain/intents.ts"
 import { DecommissionGroup } from "./api.ts"
 import { type decommissionSections, switchedOff } from "./config.ts"
 import { makeGroupDelegates } from "./groupDelegates.ts"
@@ -38,19 +37,13 @@ export const decommissionLayer = (config: Config) =>
 
 /** Returns what prepares the start. Fails with a sentence where the agents keep no overrides, as an operation could not be stored. */
 const serve = Effect.fnUntraced(function* (isEnabled: () => boolean) {
-  const decisions = yield* (yield* Overrides).required
-  const { election } = yield* AgentElection
-  const changeIntent = decisions.changeIntent?.bind(decisions)
-  if (election === undefined || changeIntent === undefined)
-    return yield* Effect.fail("the agents keep no overrides")
+  const { election, intents } = yield* openIntents
   const { all } = yield* OpenEngines
   const removing = all.filter(({ session }) => session().removal !== undefined)
   const drivers = { groups: yield* makeGroupDelegates(isEnabled), removing }
-  const { ask, start } = yield* makeLeaderRequests(
-    makeOperationStore(changeIntent),
-    election,
-    isEnabled
-  ).pipe(Effect.provideService(MemberDrivers, drivers))
+  const { ask, start } = yield* makeLeaderRequests(makeOperationStore(intents), election, isEnabled).pipe(
+    Effect.provideService(MemberDrivers, drivers)
+  )
   yield* serveDecommissions(ask)
   // A driver that cannot be opened stops the start or the reload, not the first operation.
   const open = Effect.forEach(all, ({ members, remover, session }) =>

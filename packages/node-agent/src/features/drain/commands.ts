@@ -2,6 +2,7 @@
 import { Argument, Command, Flag } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
+import { onOff } from "../../cli/onOff.ts"
 import { readFlags, changeFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
@@ -16,17 +17,10 @@ export const drainCommand = Command.make(
   "drain",
   {
     node: Argument.optional(node),
-    dryRun: Flag.Boolean("dry-run").pipe(
-      Flag.withDescription("Only show what would move off the node"),
-      Flag.withDefault(false),
-      Flag.withoutNegation
-    ),
-    wait: Flag.Boolean("wait").pipe(
-      Flag.withDescription(
-        "Return when the node is empty; exit code 6, with the cause, if the remaining work cannot move"
-      ),
-      Flag.withDefault(false),
-      Flag.withoutNegation
+    dryRun: onOff("dry-run", "Only show what would move off the node"),
+    wait: onOff(
+      "wait",
+      "Return when the node is empty; exit code 6, with the cause, if the remaining work cannot move"
     )
   },
   (wanted) => asking(steering, ({ drainNode }) => drainNode(wanted))

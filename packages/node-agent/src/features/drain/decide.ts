@@ -10,6 +10,7 @@ import { leaderUnavailable, MutationRefused, NotThere } from "../../api/problems
 import { asOf } from "../../api/responses.ts"
 import { nameOfPin, type Pin } from "./core/pins.ts"
 import { describeDecision } from "./describeOverride.ts"
+import { storeFailure } from "./intents.ts"
 import { Overrides } from "./Overrides.ts"
 import type { OverridesReport } from "./responses.ts"
 
@@ -19,12 +20,7 @@ type Wanted = Decision extends infer D ? (D extends Decision ? Omit<D, "by" | "r
 /** What is decided then; it is confirmed. */
 export const decide = Effect.fnUntraced(function* (wanted: Wanted) {
   const decisions = yield* changeableDecisions
-  return yield* decisions.decide({ ...wanted, ...(yield* askedBy) }).pipe(
-    Effect.catchTags({
-      DecisionRefused: ({ detail }) => Effect.fail(new MutationRefused({ detail })),
-      DecisionsUnavailable: (error) => Effect.fail(leaderUnavailable(error))
-    })
-  )
+  return yield* Effect.mapError(decisions.decide({ ...wanted, ...(yield* askedBy) }), storeFailure)
 })
 
 /** Who asks and why, as a decision records it. */

@@ -3,7 +3,7 @@ import { fewOf } from "@coterie/election/rules"
 import { isLoopback, isWildcard } from "@coterie/membership/hostPort"
 import { Duration, Effect } from "effect"
 
-import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { CliFailure, exitCode, refusedError } from "../../cli/exit.ts"
 import { type Contact, explainProblem, inTime } from "../../contact/Contact.ts"
 import { urlOf } from "../../contact/core/target.ts"
 import { hostOf } from "../../core/hostOf.ts"
@@ -31,10 +31,9 @@ export const findMembers = Effect.fnUntraced(function* (contact: Contact, sessio
     })
   const local = members.filter(({ host }) => isLocal(host))
   if (local.length > 0 && local.length < members.length)
-    return yield* new CliFailure({
-      code: exitCode.refused,
-      detail: `${fewOf(local.map(({ name }) => name))} has only an address that other machines cannot reach, so no file was written; have the engine advertise another one`
-    })
+    return yield* refusedError(
+      `${fewOf(local.map(({ name }) => name))} has only an address that other machines cannot reach, so no file was written; have the engine advertise another one`
+    )
   return { members, notes }
 })
 

@@ -1,5 +1,6 @@
 import { Argument, type Command, Flag } from "effect/cli"
 
+import { onOff } from "../../cli/onOff.ts"
 import { identifier } from "../../config/configValues.ts"
 import { addressFlags } from "../../contact/flags.ts"
 
@@ -13,10 +14,9 @@ const folder = Flag.String("folder").pipe(
 /** The flags of `coterie init`. */
 export const initFlags = {
   folder,
-  allowsReplace: Flag.Boolean("allow-replace").pipe(
-    Flag.withDescription("Let the agents change the engine's members, as replace and decommission do"),
-    Flag.withDefault(false),
-    Flag.withoutNegation
+  allowsReplace: onOff(
+    "allow-replace",
+    "Let the agents change the engine's members, as replace and decommission do"
   ),
   cluster: Flag.String("cluster").pipe(
     Flag.withMetavar("NAME"),

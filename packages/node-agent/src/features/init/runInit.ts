@@ -4,7 +4,7 @@ import { join } from "node:path"
 import { listed, plural, shellLine } from "@coterie/election/rules"
 import { Effect, Option, Redacted, References, Schema } from "effect"
 
-import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { usageError } from "../../cli/exit.ts"
 import { noteLines } from "../../cli/print/describeProblems.ts"
 import { note, type Paint, printReport } from "../../cli/print/output.ts"
 import { tableLines } from "../../cli/print/table.ts"
@@ -50,8 +50,7 @@ const needsTcp = "agents reach an engine over TCP; give HOST:PORT in place of th
 export const runInit = Effect.fnUntraced(
   function* (features: ReadonlyArray<Feature>, flags: InitFlags) {
     const { endpoints } = yield* readEndpoints(features, flags)
-    if (endpoints.targets.some(isSocket))
-      return yield* new CliFailure({ code: exitCode.usage, detail: needsTcp })
+    if (endpoints.targets.some(isSocket)) return yield* usageError(needsTcp)
     const contact = yield* atAnyMember(endpoints, Effect.succeed)
     for (const remark of contact.remarks) yield* note(`coterie: ${remark}`)
     const { kind } = contact

@@ -5,7 +5,7 @@ import { shellLine } from "@coterie/election/rules"
 import { Effect, Predicate, Schema } from "effect"
 import { Document } from "yaml"
 
-import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { usageError } from "../../cli/exit.ts"
 import { printReport } from "../../cli/print/output.ts"
 import { configSchema } from "../../config/configSchema.ts"
 import { configFromCode } from "../../config/loadConfig.ts"
@@ -20,8 +20,7 @@ const JoinReport = Schema.Struct({
   file: Schema.String
 })
 
-const usage = (detail: string) =>
-  new CliFailure({ code: exitCode.usage, detail: `${detail}; no file was written` })
+const usage = (detail: string) => usageError(`${detail}; no file was written`)
 
 /** Splits at the first equals sign. */
 const split = (text: string) => {

@@ -5,7 +5,7 @@ import { dirname } from "node:path"
 import { fewOf } from "@coterie/election/rules"
 import { Effect } from "effect"
 
-import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { CliFailure, exitCode, refusedError } from "../../cli/exit.ts"
 
 /** A file that must not exist yet. */
 export interface NewFile {
@@ -21,10 +21,9 @@ export const writeAll = Effect.fnUntraced(function* (files: ReadonlyArray<NewFil
     Effect.isSuccess(Effect.tryPromise(() => lstat(path)))
   )
   if (existing.length > 0)
-    return yield* new CliFailure({
-      code: exitCode.refused,
-      detail: `${fewOf(existing.map(({ path }) => path))} already ${existing.length === 1 ? "exists" : "exist"}, so no file was written; choose another --folder`
-    })
+    return yield* refusedError(
+      `${fewOf(existing.map(({ path }) => path))} already ${existing.length === 1 ? "exists" : "exist"}, so no file was written; choose another --folder`
+    )
   yield* Effect.tryPromise({
     try: () => createAll(files),
     catch: (cause) =>

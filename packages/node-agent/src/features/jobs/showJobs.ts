@@ -4,7 +4,7 @@ import { checkLeadOptions } from "@coterie/election/lead/electionAt"
 import { OptionInvalid } from "@coterie/membership/options"
 import { Clock, Console, Duration, Effect, Option, References, Result, Schema } from "effect"
 
-import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { CliFailure, exitCode, usageError } from "../../cli/exit.ts"
 import { Json, Timeout } from "../../cli/options.ts"
 import { nagiosFailure, printPluginResult } from "../../cli/print/monitoringFormats.ts"
 import { note, printReport } from "../../cli/print/output.ts"
@@ -44,10 +44,7 @@ const isMistake = ({ code }: CliFailure, { store, storeFile }: JobsFlags, isJson
 const readJobs = Effect.fnUntraced(
   function* (flags: JobsFlags) {
     if (Option.isSome(flags.format) && (yield* Json))
-      return yield* new CliFailure({
-        code: exitCode.usage,
-        detail: "--format cannot be combined with --json"
-      })
+      return yield* usageError("--format cannot be combined with --json")
     const [store, timeout] = [yield* storeOf(flags), yield* Timeout]
     for (const name of flags.names) yield* checkLeadOptions({ store, name })
     const statuses = yield* Effect.forEach(flags.names, (name) => readJobStatus(name, timeout), {
@@ -60,9 +57,7 @@ const readJobs = Effect.fnUntraced(
     return statuses.map((status) => judge(status, flags.maxAge, nowMillis))
   },
   Effect.catchDefect((defect) =>
-    Schema.is(OptionInvalid)(defect)
-      ? new CliFailure({ code: exitCode.usage, detail: defect.detail })
-      : Effect.die(defect)
+    Schema.is(OptionInvalid)(defect) ? usageError(defect.detail) : Effect.die(defect)
   ),
   // The standard output is for the report.
   Effect.provideService(References.MinimumLogLevel, "None")

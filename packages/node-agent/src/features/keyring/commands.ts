@@ -1,8 +1,9 @@
 /** Commands for the members' keys. */
 import { Effect, Schema } from "effect"
-import { Argument, Command, Flag } from "effect/cli"
+import { Argument, Command } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
+import { onOff } from "../../cli/onOff.ts"
 import { readFlags, changeFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 
@@ -15,12 +16,9 @@ const keyId = Argument.String("key-id").pipe(
   Argument.withDescription("Id of a key, as coterie keyring list shows it"),
   Argument.withSchema(KeyId)
 )
-const force = Flag.Boolean("force").pipe(
-  Flag.withDescription(
-    "Change the keys although members are dead; a member that returns without the right key is cut off"
-  ),
-  Flag.withDefault(false),
-  Flag.withoutNegation
+const force = onOff(
+  "force",
+  "Change the keys although members are dead; a member that returns without the right key is cut off"
 )
 
 /** `coterie keyring` */

@@ -1,6 +1,7 @@
 /** The flags of `coterie lead`. */
 import { Argument, type Command, Flag } from "effect/cli"
 
+import { onOff } from "../../cli/onOff.ts"
 import { storeFlags } from "../../cli/storeFlags.ts"
 import { durationBetween, HostPort } from "../../config/configValues.ts"
 
@@ -29,11 +30,7 @@ export const leadFlags = {
     "DURATION",
     "For cron jobs: the shortest time between two runs. Only one machine runs the command each time. Needs --name"
   ).pipe(Flag.withSchema(durationBetween("1s", "366d")), Flag.optional),
-  skipIfHeld: Flag.Boolean("skip-if-held").pipe(
-    Flag.withDescription("Exit with 0 if another process holds the lease"),
-    Flag.withDefault(false),
-    Flag.withoutNegation
-  ),
+  skipIfHeld: onOff("skip-if-held", "Exit with 0 if another process holds the lease"),
   listen: text(
     "listen",
     "HOST:PORT",

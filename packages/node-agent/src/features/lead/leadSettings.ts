@@ -5,26 +5,24 @@ import { delimiter, join } from "node:path"
 import { isKubernetes, kubernetesLease } from "@coterie/election/lead/openStore"
 import { Duration, Effect, Option } from "effect"
 
-import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { CliFailure, exitCode, usageError } from "../../cli/exit.ts"
 import { environment } from "../../cli/process/environment.ts"
 import { storeOf } from "../../cli/storeFlags.ts"
 import type { LeadFlags } from "./flags.ts"
 import { watchdogProblem } from "./spawnWatchdog.ts"
 
-const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
-
 export const leadSettings = Effect.fnUntraced(function* (flags: LeadFlags) {
   const [program] = flags.command
   // `-- $UNSET` must not become a sidecar, which would hold the lease and run nothing.
   if (program === undefined && process.argv.at(-1) === "--")
-    return yield* usage("no command follows --; name one, or omit -- to serve only /leader")
+    return yield* usageError("no command follows --; name one, or omit -- to serve only /leader")
   if (program === undefined && flags.skipIfHeld)
-    return yield* usage("--skip-if-held needs a command after --")
+    return yield* usageError("--skip-if-held needs a command after --")
   if (program === undefined && Option.isSome(flags.period))
-    return yield* usage("--period needs a command after --")
+    return yield* usageError("--period needs a command after --")
   // Two jobs with the default name would take each other's runs for their own.
   if (Option.isSome(flags.period) && Option.isNone(flags.name))
-    return yield* usage("--period needs --name, a name that no other job uses in this store")
+    return yield* usageError("--period needs --name, a name that no other job uses in this store")
   const store = yield* storeOf(flags)
   if (program !== undefined) yield* checkCommand(program)
   const lease = Option.getOrElse(flags.lease, () =>
@@ -40,7 +38,7 @@ export const leadSettings = Effect.fnUntraced(function* (flags: LeadFlags) {
 
 const checkCommand = (program: string): Effect.Effect<void, CliFailure> => {
   if (process.platform === "win32")
-    return usage("a command needs process groups, which Windows lacks; ask /leader instead")
+    return usageError("a command needs process groups, which Windows lacks; ask /leader instead")
   const detail = watchdogProblem()
   return detail === undefined ? findProgram(program) : new CliFailure({ code: exitCode.internal, detail })
 }

@@ -6,7 +6,7 @@ import { makeTickLease, type TickLease } from "@coterie/election/runTick"
 import { OptionInvalid } from "@coterie/membership/options"
 import { Console, Deferred, Effect, flow, identity, Layer, Option, References, Schema, Stream } from "effect"
 
-import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { CliFailure, exitCode, usageError } from "../../cli/exit.ts"
 import { Timeout } from "../../cli/options.ts"
 import { plainLogger } from "../../cli/print/plainLogger.ts"
 import { type StopReason, StopSignal } from "../../cli/StopSignal.ts"
@@ -60,9 +60,7 @@ export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
     Effect.scoped,
     Effect.provide(Layer.provideMerge(electionAt(settings, wrap), plainLogger)),
     Effect.catchDefect((defect) => (isWrongOption(defect) ? Effect.fail(defect) : Effect.die(defect))),
-    Effect.mapError((error) =>
-      isWrongOption(error) ? new CliFailure({ code: exitCode.usage, detail: error.message }) : error
-    ),
+    Effect.mapError((error) => (isWrongOption(error) ? usageError(error.message) : error)),
     Effect.provideService(References.MinimumLogLevel, "Warn")
   )
   return yield* Effect.sync(() => process.exit(code))

@@ -4,7 +4,7 @@ import { makeTick } from "@coterie/election/jobRecord"
 import { type Ending, runTick, signed, type TickLease } from "@coterie/election/runTick"
 import { type Duration, Effect, Option } from "effect"
 
-import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { CliFailure, exitCode, usageError } from "../../cli/exit.ts"
 
 export interface CommandEnd {
   /** Undefined if the command was stopped because the lease was not renewed. */
@@ -25,8 +25,7 @@ export const scheduledRun = Effect.fnUntraced(function* (
   lease: TickLease
 ) {
   const store = yield* Effect.serviceOption(LeaseStore)
-  if (Option.isNone(store))
-    return yield* new CliFailure({ code: exitCode.usage, detail: "--period needs a store" })
+  if (Option.isNone(store)) return yield* usageError("--period needs a store")
   yield* Effect.addFinalizer(() => lease.release)
   const made = signed(yield* makeTick(name, period), (yield* Election).self)
   // On a busy machine, loading this program and opening the store take seconds.

@@ -2,6 +2,7 @@
 import { Argument, Command, Flag } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
+import { onOff } from "../../cli/onOff.ts"
 import { readFlags } from "../../cli/options.ts"
 import { asking, limitFlag } from "../../cli/runCommand.ts"
 const localityQueries = () => import("./cli/queries.ts")
@@ -15,12 +16,9 @@ export const rttCommand = Command.make(
   {
     from: place("from"),
     to: place("to"),
-    matrix: Flag.Boolean("matrix").pipe(
-      Flag.withDescription(
-        "Print a table of replicas, or of zones beyond 30 replicas; ~ marks an estimate, and ! an old or contradicted value"
-      ),
-      Flag.withDefault(false),
-      Flag.withoutNegation
+    matrix: onOff(
+      "matrix",
+      "Print a table of replicas, or of zones beyond 30 replicas; ~ marks an estimate, and ! an old or contradicted value"
     )
   },
   (selection) => asking(localityQueries, ({ showRtt }) => showRtt(selection))
@@ -70,12 +68,7 @@ export const decisionsCommand = Command.make(
   "decisions",
   {
     limit: limitFlag("decisions"),
-    follow: Flag.Boolean("follow").pipe(
-      Flag.withAlias("f"),
-      Flag.withDescription("Keep printing decisions as they are made"),
-      Flag.withDefault(false),
-      Flag.withoutNegation
-    )
+    follow: onOff("follow", "Keep printing decisions as they are made").pipe(Flag.withAlias("f"))
   },
   (flags) =>
     asking(

@@ -1,7 +1,8 @@
 /** Commands that show the members and what happened to them. */
-import { Argument, Command, Flag } from "effect/cli"
+import { Argument, Command } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
+import { onOff } from "../../cli/onOff.ts"
 import { readFlags, changeFlags } from "../../cli/options.ts"
 import { asking, showing, watch } from "../../cli/runCommand.ts"
 
@@ -9,11 +10,7 @@ import { asking, showing, watch } from "../../cli/runCommand.ts"
 export const membersCommand = Command.make(
   "members",
   {
-    wide: Flag.Boolean("wide").pipe(
-      Flag.withDescription("Also show versions, round trips, and suspicions with their reasons"),
-      Flag.withDefault(false),
-      Flag.withoutNegation
-    ),
+    wide: onOff("wide", "Also show versions, round trips, and suspicions with their reasons"),
     watch
   },
   ({ watch, wide }) =>

@@ -1,7 +1,7 @@
 /** `coterie ok-to-stop --engine`. */
 import { Effect, References } from "effect"
 
-import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { usageError } from "../../cli/exit.ts"
 import type { EngineFlags } from "../../contact/flags.ts"
 import type { Feature } from "../../Feature.ts"
 import type { Selection } from "../../runtime/engines/core/answerStop.ts"
@@ -14,7 +14,7 @@ export const askEngine = Effect.fnUntraced(
   function* (features: ReadonlyArray<Feature>, flags: EngineFlags, selection: Selection) {
     const { contact, reading } = yield* openEngine(features, flags)
     const found = yield* answerFor([{ name: contact.kind.title, reading }], selection)
-    if ("mistake" in found) return yield* new CliFailure({ code: exitCode.usage, detail: found.mistake })
+    if ("mistake" in found) return yield* usageError(found.mistake)
     const report: OkToStopReport = { schema: "ok-to-stop/v1", ...found }
     return report
   },

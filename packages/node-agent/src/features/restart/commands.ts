@@ -2,14 +2,12 @@
 import { Argument, Command, Flag } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
+import { onOff } from "../../cli/onOff.ts"
 import { changeFlags } from "../../cli/options.ts"
 import { acceptUnchecked, asking } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
 import { engineFlags } from "../../contact/flags.ts"
 import type { Feature } from "../../Feature.ts"
-
-const onOff = (name: string, description: string) =>
-  Flag.Boolean(name).pipe(Flag.withDescription(description), Flag.withDefault(false), Flag.withoutNegation)
 
 /** `coterie restart` */
 export const restartCommand = (features: ReadonlyArray<Feature>) =>

@@ -4,14 +4,14 @@
  */
 import { askLeader } from "@coterie/election"
 import { monotonicMillis, PeerCall, PeerCalls } from "@coterie/membership"
-import type { DecisionRefused, Decisions, DecisionsUnavailable } from "@coterie/rebalancer"
+import type { Decisions } from "@coterie/rebalancer"
 import { Effect, Latch, Option, Result, Schedule, Schema, Semaphore } from "effect"
 
 import { leaderUnavailable, LeaderUnavailable, MutationRefused } from "../../api/problems.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { commandOf, isUnderWay } from "../decommission/Operation.ts"
 import { makeOperationStore } from "../decommission/OperationStore.ts"
-import { Overrides } from "../drain/Overrides.ts"
+import { type Intents, openIntents, storeFailure } from "../drain/intents.ts"
 import { RestartRefused } from "./api.ts"
 import { drainsOf, progressFor } from "./core/progress.ts"
 import { Claim, Renewal, StoredTurn, type Turn, Unfinished } from "./responses.ts"
@@ -42,65 +42,49 @@ const turnMillis = 20_000
 
 /** Answers whenever this agent leads, until the scope closes. Returns how to ask the agent that leads. */
 export const openTurns = Effect.gen(function* () {
-  const agents = yield* AgentElection
-  const { election } = agents
-  const kept = yield* Effect.result((yield* Overrides).required)
-  const decisions = Result.getOrUndefined(kept)
-  const changeIntent = decisions?.changeIntent?.bind(decisions)
-  if (election === undefined || decisions === undefined || changeIntent === undefined) {
-    const detail = Result.isFailure(kept) ? kept.failure : "the agents keep no overrides"
-    return (): Answer => Effect.fail(new MutationRefused({ detail }))
-  }
-  const { loop, here } = yield* makeKeeper(makeStore(decisions, changeIntent))
+  const opened = yield* Effect.result(openIntents)
+  if (Result.isFailure(opened))
+    return (): Answer => Effect.fail(new MutationRefused({ detail: opened.failure }))
+  const { decisions, election, intents } = opened.success
+  const { loop, here } = yield* makeKeeper(makeStore(decisions, intents))
   const calls = yield* PeerCalls
   yield* turnCall.serve(calls, here)
-  yield* agents.whileLeading(loop)
+  yield* (yield* AgentElection).whileLeading(loop)
   const isTransient = Schema.is(LeaderUnavailable)
   const ask = askLeader(turnCall, { election, calls, here, patience: "2 seconds", isTransient })
   return (request: TurnRequest): Answer =>
     Effect.catchTag(ask(request), "NoLeader", (error) => Effect.fail(leaderUnavailable(error)))
 })
 
-const problemOf = (error: DecisionRefused | DecisionsUnavailable | Schema.SchemaError) =>
-  error._tag === "DecisionsUnavailable"
-    ? leaderUnavailable(error)
-    : new MutationRefused({ detail: error.message })
-
 const ownDrains = (turn: Turn | null): ReadonlyArray<string> =>
   [turn?.drained ?? [], turn?.alsoDrained ?? []].flat()
 
-const makeStore = (
-  decisions: Decisions["Service"],
-  changeIntent: NonNullable<Decisions["Service"]["changeIntent"]>
-) => ({
-  operations: makeOperationStore(changeIntent).read,
-  read: changeIntent("restart", (intent) => intent).pipe(
-    Effect.mapError(problemOf),
-    Effect.flatMap((intent) =>
-      Effect.mapError(
-        Schema.decodeEffect(StoredTurn)(intent),
-        ({ message }) =>
-          new MutationRefused({ detail: `the stored restart is of a later release: ${message}` })
-      )
-    )
-  ),
+const makeStore = (decisions: Decisions["Service"], intents: Intents) => ({
+  operations: makeOperationStore(intents).read,
+  read: intents.read("restart", StoredTurn, "the stored restart is"),
   /** A drain is recorded before it begins and until it has ended, so a crash in between leaves none behind. */
   write: Effect.fnUntraced(function* (before: Turn | null, turn: Turn | null) {
     const wanted = turn?.isRunning === true ? drainsOf(turn.progress) : []
     const own = ownDrains(before)
     const asked = { by: (turn ?? before)?.by ?? "", reason: "coterie restart" }
-    for (const node of own)
-      if (!wanted.includes(node)) yield* decisions.decide({ _tag: "undrain", node, ...asked })
+    const decide = (_tag: "drain" | "undrain", node: string) =>
+      Effect.mapError(decisions.decide({ _tag, node, ...asked }), storeFailure)
+    for (const node of own) if (!wanted.includes(node)) yield* decide("undrain", node)
     // An operator's own drain must outlast the restart.
-    const earlier = wanted.every((node) => own.includes(node)) ? [] : (yield* decisions.read).drained
+    const earlier = wanted.every((node) => own.includes(node))
+      ? []
+      : (yield* Effect.mapError(decisions.read, storeFailure)).drained
     const drains = wanted.filter((node) => own.includes(node) || !earlier.includes(node))
     const [drained, alsoDrained] = [drains[0], drains.length > 1 ? drains.slice(1) : undefined]
-    const next = yield* Schema.encodeEffect(StoredTurn)(turn && { ...turn, drained, alsoDrained })
-    yield* changeIntent("restart", (intent) =>
+    const next = yield* Effect.mapError(
+      Schema.encodeEffect(StoredTurn)(turn && { ...turn, drained, alsoDrained }),
+      storeFailure
+    )
+    yield* intents.change("restart", (intent) =>
       JSON.stringify(intent) === JSON.stringify(next) ? intent : next
     )
-    for (const node of drains) yield* decisions.decide({ _tag: "drain", node, ...asked })
-  }, Effect.mapError(problemOf))
+    for (const node of drains) yield* decide("drain", node)
+  })
 })
 
 type Store = ReturnType<typeof makeStore>

@@ -2,6 +2,7 @@
 import { Argument, Command, Flag } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
+import { onOff } from "../../cli/onOff.ts"
 import { readFlags, changeFlags } from "../../cli/options.ts"
 import { asking, showing, watch } from "../../cli/runCommand.ts"
 import { memberArgument } from "../drain/commands.ts"
@@ -16,11 +17,7 @@ export const shardsCommand = Command.make(
       Argument.withDescription("List each shard of this name; without it, the processes of every name"),
       Argument.optional
     ),
-    hot: Flag.Boolean("hot").pipe(
-      Flag.withDescription("The 20 shards with the largest loads"),
-      Flag.withDefault(false),
-      Flag.withoutNegation
-    ),
+    hot: onOff("hot", "The 20 shards with the largest loads"),
     watch
   },
   ({ hot, name, watch }) => showing(watch, shardsModule, ({ showShards }) => showShards(name, hot))
@@ -38,11 +35,7 @@ export const shardsCommand = Command.make(
 /** Names one shard. */
 const oneShard = {
   key: Argument.String("key").pipe(Argument.withDescription("A key such as room-17")),
-  isNumber: Flag.Boolean("number").pipe(
-    Flag.withDescription("KEY is the number of a shard"),
-    Flag.withDefault(false),
-    Flag.withoutNegation
-  ),
+  isNumber: onOff("number", "KEY is the number of a shard"),
   space: Flag.String("of").pipe(
     Flag.withMetavar("NAME"),
     Flag.withDescription("Name of the shards; needed when processes run several kinds"),

@@ -2,6 +2,7 @@
 import { Argument, Command, Flag } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
+import { onOff } from "../../cli/onOff.ts"
 import { changeFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 import { durationBetween, HostPort } from "../../config/configValues.ts"
@@ -27,11 +28,7 @@ export const sqlCommand = (features: ReadonlyArray<Feature>) =>
         Flag.withDescription("Run these statements as one transaction"),
         Flag.optional
       ),
-      csv: Flag.Boolean("csv").pipe(
-        Flag.withDescription("Print rows as CSV"),
-        Flag.withDefault(false),
-        Flag.withoutNegation
-      ),
+      csv: onOff("csv", "Print rows as CSV"),
       listen: Flag.String("listen").pipe(
         Flag.withMetavar("HOST:PORT"),
         Flag.withOptionalValue(listenDefault),

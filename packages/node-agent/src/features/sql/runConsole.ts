@@ -4,7 +4,7 @@ import { buffer } from "node:stream/consumers"
 
 import { type Duration, Effect, Option } from "effect"
 
-import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { usageError } from "../../cli/exit.ts"
 import { Json } from "../../cli/options.ts"
 import { decodeText } from "../../config/files/decodeText.ts"
 import type { Feature } from "../../Feature.ts"
@@ -25,16 +25,16 @@ export interface Wanted {
   readonly deadline: Duration.Duration
 }
 
-const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
-
 /** Runs the console with the tables of these features. */
 export const runConsole = Effect.fnUntraced(
   function* (features: ReadonlyArray<Feature>, wanted: Wanted) {
     const { command, csv, deadline, file } = wanted
     const json = yield* Json
-    if (csv && json) return yield* usage("choose either --csv or --json")
+    if (csv && json) return yield* usageError("choose either --csv or --json")
     if ([file, command, wanted.listen].filter((given) => given._tag === "Some").length > 1)
-      return yield* usage("choose one of FILE, -c and --listen; an address is given as --listen=HOST:PORT")
+      return yield* usageError(
+        "choose one of FILE, -c and --listen; an address is given as --listen=HOST:PORT"
+      )
     const address = Option.getOrUndefined(wanted.listen)
     if (address !== undefined) yield* checkAddress(address)
     const queries = address === undefined ? yield* readQueries(wanted) : undefined
@@ -61,11 +61,11 @@ const readQueries = Effect.fnUntraced(function* ({ command, file }: Wanted) {
   const bytes = yield* Effect.tryPromise({
     try: () => (path === "-" ? buffer(process.stdin) : readFile(path)),
     catch: (cause) =>
-      usage(
+      usageError(
         `cannot read the file (${cause instanceof Error ? cause.message : String(cause)}); to run SQL, use -c`
       )
   })
   return queriesOf(
-    yield* Effect.mapError(Effect.fromResult(decodeText(bytes)), (detail) => usage(`${path} ${detail}`))
+    yield* Effect.mapError(Effect.fromResult(decodeText(bytes)), (detail) => usageError(`${path} ${detail}`))
   )
 })

@@ -2,8 +2,9 @@
 import { Effect, Option } from "effect"
 import { Command, Flag } from "effect/cli"
 
-import { CliFailure, exitCode } from "../../cli/exit.ts"
+import { usageError } from "../../cli/exit.ts"
 import { withHelp } from "../../cli/help/withHelp.ts"
+import { onOff } from "../../cli/onOff.ts"
 import { readFlags, changeFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 
@@ -14,12 +15,9 @@ export const leaderFlags = {
     Flag.withDescription("Transfer leadership to this node; for a group, to the replica beside it"),
     Flag.optional
   ),
-  wait: Flag.Boolean("wait").pipe(
-    Flag.withDescription(
-      "With --transfer: wait up to --timeout for the new leader; exit code 7 if another node leads, 6 if no node does"
-    ),
-    Flag.withDefault(false),
-    Flag.withoutNegation
+  wait: onOff(
+    "wait",
+    "With --transfer: wait up to --timeout for the new leader; exit code 7 if another node leads, 6 if no node does"
   )
 }
 
@@ -35,7 +33,7 @@ export const runLeader = (
       ({ moveLeader }) => moveLeader(transfer.value, wait, hasEngineFlag)
     )
   return wait
-    ? Effect.fail(new CliFailure({ code: exitCode.usage, detail: "--wait requires --transfer NODE" }))
+    ? Effect.fail(usageError("--wait requires --transfer NODE"))
     : asking(
         () => import("./showLeader.ts"),
         ({ showLeader }) => showLeader(group, hasEngineFlag)

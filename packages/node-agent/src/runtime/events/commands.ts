@@ -2,6 +2,7 @@
 import { Command, Flag } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
+import { onOff } from "../../cli/onOff.ts"
 import { readFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
@@ -12,12 +13,7 @@ export const eventsCommand = (features: ReadonlyArray<Feature>) =>
   Command.make(
     "events",
     {
-      follow: Flag.Boolean("follow").pipe(
-        Flag.withAlias("f"),
-        Flag.withDescription("Keep printing events as they happen"),
-        Flag.withDefault(false),
-        Flag.withoutNegation
-      ),
+      follow: onOff("follow", "Keep printing events as they happen").pipe(Flag.withAlias("f")),
       since: Flag.String("since").pipe(
         Flag.withMetavar("DURATION"),
         Flag.withDescription("Events of the last 10m or 2h, instead of the last 100"),

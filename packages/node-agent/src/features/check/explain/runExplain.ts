@@ -1,7 +1,7 @@
 import { listed } from "@coterie/election/rules"
 import { Effect, Schema } from "effect"
 
-import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { usageError } from "../../../cli/exit.ts"
 import { printReport } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"
 import type { Feature } from "../../../Feature.ts"
@@ -40,7 +40,7 @@ export const runExplain = Effect.fnUntraced(function* (features: ReadonlyArray<F
         ? `did you mean ${listed(meant, "or")}?`
         : `coterie explain lists all, which begin with ${listed([...prefixes], "or")}`
     const detail = `no finding has the code ${wanted}; ${advice}`
-    return yield* new CliFailure({ code: exitCode.usage, detail })
+    return yield* usageError(detail)
   }
   const rules = found.map(({ code, lasts, level, page }) => ({ code, level, lastsMillis: lasts, ...page }))
   const [only] = found.length === 1 ? found : []

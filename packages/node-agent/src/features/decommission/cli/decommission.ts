@@ -2,11 +2,12 @@
 import { Duration, Effect, Schedule, Schema } from "effect"
 
 import { type Agent, ask as askAgent } from "../../../cli/client/askAgent.ts"
-import { afterChange, CliFailure, exitCode } from "../../../cli/exit.ts"
+import { afterChange, CliFailure, exitCode, refusedError, usageError } from "../../../cli/exit.ts"
 import { nodeId } from "../../../cli/nodeId.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { makeProgressLine } from "../../../cli/print/progressLine.ts"
 import { DecommissionGroup } from "../api.ts"
+import { isUnderWay } from "../Operation.ts"
 import {
   DecommissionReport,
   type DecommissionRequest,
@@ -37,18 +38,16 @@ const ask = <A, E extends { readonly _tag: string; readonly message: string }>(
     DecommissionGroup,
     (agent) =>
       Effect.mapError(question(agent.decommission), (error) =>
-        error._tag === "NotThere" ? new CliFailure({ code: exitCode.refused, detail: error.message }) : error
+        error._tag === "NotThere" ? refusedError(error.message) : error
       ),
     checking
   )
-
-const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
 
 const goesOn = "\nthe operation goes on: the same command shows it again, and --cancel stops it"
 
 /** Checks, begins or cancels an operation, and watches it to its end. */
 export const operate = Effect.fnUntraced(function* (node: string, { cancel, detach, ...payload }: Wanted) {
-  if (cancel && payload.dryRun === true) return yield* usage("--cancel has no --dry-run")
+  if (cancel && payload.dryRun === true) return yield* usageError("--cancel has no --dry-run")
   const params = { id: yield* nodeId(node) }
   const first = yield* ask((routes) =>
     cancel ? routes.cancel({ params }) : routes.decommission({ params, payload })
@@ -73,15 +72,15 @@ export const replace = Effect.fnUntraced(function* (
   wanted: Wanted
 ) {
   if (wanted.cancel) return yield* operate(old, wanted)
-  if (given.name === undefined) return yield* usage("--with NEW names the node that takes its place")
+  if (given.name === undefined) return yield* usageError("--with NEW names the node that takes its place")
   const replacement = yield* Effect.mapError(Schema.decodeUnknownEffect(Replacement)(given), ({ message }) =>
-    usage(`invalid new node: ${message.replaceAll(/\s+/g, " ")}`)
+    usageError(`invalid new node: ${message.replaceAll(/\s+/g, " ")}`)
   )
   return yield* operate(old, { ...wanted, replacement })
 })
 
 export const listOperations = Effect.fnUntraced(function* (wanted: Wanted) {
-  if (Object.values(wanted).includes(true)) return yield* usage("these flags need a NODE")
+  if (Object.values(wanted).includes(true)) return yield* usageError("these flags need a NODE")
   const report = yield* ask((routes) => routes.decommissions())
   yield* printReport(DecommissionsReport, report, () =>
     report.operations.length === 0
@@ -139,5 +138,3 @@ const watch = Effect.fnUntraced(function* (first: DecommissionReport) {
 })
 
 const outdated = "the members have changed, so the earlier start command is out of date"
-
-const isUnderWay = ({ state }: DecommissionReport): boolean => state === "running" || state === "cancelling"

@@ -3,7 +3,7 @@ import { Duration, Effect, Option } from "effect"
 import type { HttpApiGroup } from "effect/http-api"
 
 import { type Agent, ask as askAgent, noteIfUnknown } from "../../../cli/client/askAgent.ts"
-import { afterChange, CliFailure, exitCode } from "../../../cli/exit.ts"
+import { afterChange, CliFailure, exitCode, refusedError } from "../../../cli/exit.ts"
 import { nodeId } from "../../../cli/nodeId.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { OverridesApi } from "../api.ts"
@@ -28,7 +28,7 @@ export const askOverrides = <
     routes,
     (agent) =>
       Effect.mapError(question(agent), (error) =>
-        error._tag === "NotThere" ? new CliFailure({ code: exitCode.refused, detail: error.message }) : error
+        error._tag === "NotThere" ? refusedError(error.message) : error
       ),
     deciding
   )
@@ -75,7 +75,7 @@ const showDryRun = Effect.fnUntraced(function* (id: string, report: NodeDrainRep
   ]
   yield* printReport(NodeDrainReport, report, () => (refusal === undefined ? lines : []))
   if (refusal === undefined) return
-  return yield* new CliFailure({ code: exitCode.refused, detail: `${id} cannot be drained: ${refusal}` })
+  return yield* refusedError(`${id} cannot be drained: ${refusal}`)
 })
 
 /** Lets a node have work again. */

@@ -2,7 +2,7 @@
 import { Effect, Option, Redacted, Schema, Stdio, Stream } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
-import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { CliFailure, exitCode, usageError } from "../../../cli/exit.ts"
 import { printReport } from "../../../cli/print/output.ts"
 import { readBounded } from "../../../config/files/readBounded.ts"
 import { isSwimKey, newSwimKey, noSwimKey } from "../../../config/sections/swimKey.ts"
@@ -66,16 +66,14 @@ const readKey = Effect.fnUntraced(function* (file: string) {
   const where = file === "-" ? "the standard input" : file
   const text = yield* file === "-"
     ? firstLine
-    : Effect.mapError(readBounded(file, keyFileBytesMax), (detail) => unreadable(`${where} ${detail}`))
+    : Effect.mapError(readBounded(file, keyFileBytesMax), (detail) => usageError(`${where} ${detail}`))
   const key = Redacted.make(text.trim())
-  return isSwimKey(key) ? key : yield* unreadable(`${where} ${noSwimKey}`)
+  return isSwimKey(key) ? key : yield* usageError(`${where} ${noSwimKey}`)
 })
 
 const firstLine = Effect.flatMap(Stdio.Stdio, ({ stdin }) =>
   stdin.pipe(Stream.decodeText, Stream.splitLines, Stream.runHead)
 ).pipe(
   Effect.map(Option.getOrElse(() => "")),
-  Effect.mapError(({ message }) => unreadable(message))
+  Effect.mapError(({ message }) => usageError(message))
 )
-
-const unreadable = (detail: string) => new CliFailure({ code: exitCode.usage, detail })

@@ -2,7 +2,7 @@
 import { Effect, Option } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
-import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { CliFailure, exitCode, usageError } from "../../../cli/exit.ts"
 import { note, noteMissing, printReport } from "../../../cli/print/output.ts"
 import { whyPrimary } from "../../groups/cli/whyPrimary.ts"
 import { LocalityGroup } from "../api.ts"
@@ -34,7 +34,7 @@ export const showRtt = Effect.fnUntraced(function* ({ from, matrix, to }: RttSel
   const report = yield* ask(LocalityGroup, (agent) => agent.locality.rtt())
   if (Option.isSome(from)) {
     if (Option.isNone(to) || matrix) {
-      return yield* new CliFailure({ code: exitCode.usage, detail: "expected two places, or --matrix" })
+      return yield* usageError("expected two places, or --matrix")
     }
     const [one, other] = yield* Effect.forEach([from.value, to.value], (name) => findPlace(report, name))
     const links = report.links.filter(

@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
-import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { refusedError } from "../../../cli/exit.ts"
 import { nodeId } from "../../../cli/nodeId.ts"
 import { printReport } from "../../../cli/print/output.ts"
 import { MembersGroup } from "../api.ts"
@@ -14,11 +14,7 @@ export const forceLeave = Effect.fnUntraced(function* (node: string) {
   const report = yield* ask(MembersGroup, (agent) =>
     agent.members
       .forceLeave({ params: { id } })
-      .pipe(
-        Effect.catchTag("NotThere", ({ message }) =>
-          Effect.fail(new CliFailure({ code: exitCode.refused, detail: message }))
-        )
-      )
+      .pipe(Effect.catchTag("NotThere", ({ message }) => Effect.fail(refusedError(message))))
   )
   yield* printReport(ForceLeaveReport, report, () => [describeForceLeave(report)])
 })

@@ -3,6 +3,7 @@ import { Duration, Effect } from "effect"
 
 import { type Agent, ask } from "../../../cli/client/askAgent.ts"
 import { DecommissionGroup } from "../../decommission/api.ts"
+import { isUnderWay } from "../../decommission/Operation.ts"
 import { OkToStopApi } from "../../okToStop/api.ts"
 import { RestartApi } from "../api.ts"
 
@@ -17,9 +18,7 @@ export const askRestart = <A, E extends { readonly _tag: string; readonly messag
 
 /** The node that is being decommissioned or replaced, if there is one. Agents without that feature have none. */
 export const askLeavingNode = ask(DecommissionGroup, (agent) => agent.decommission.decommissions()).pipe(
-  Effect.map(
-    ({ operations }) => operations.find(({ state }) => state === "running" || state === "cancelling")?.member
-  ),
+  Effect.map(({ operations }) => operations.find(isUnderWay)?.member),
   Effect.orElseSucceed(() => undefined)
 )
 

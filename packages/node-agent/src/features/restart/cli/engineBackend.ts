@@ -3,7 +3,7 @@ import type { EngineReading } from "@coterie/election"
 import { shellLine } from "@coterie/election/rules"
 import { Effect, Option, String as Text, Struct } from "effect"
 
-import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { CliFailure, exitCode, refusedError } from "../../../cli/exit.ts"
 import type { Contact } from "../../../contact/Contact.ts"
 import type { EngineFlags } from "../../../contact/flags.ts"
 import type { Feature } from "../../../Feature.ts"
@@ -27,8 +27,7 @@ export const openEngineBackend = Effect.fnUntraced(function* (
   const engine = yield* openEngine(features, flags)
   const { contact, handOver } = engine
   const moving = yield* engine.obstacle
-  if (moving !== undefined)
-    return yield* new CliFailure({ code: exitCode.refused, detail: `no node may restart now: ${moving}` })
+  if (moving !== undefined) return yield* refusedError(`no node may restart now: ${moving}`)
   const chooser = handOver && (handOver.choosesSuccessor === true ? "engine" : "we")
   const viewOf = (reading: EngineReading, obstacle?: string): View => ({
     reading,

@@ -5,7 +5,7 @@ import { fewOf, listed } from "@coterie/election/rules"
 import { type Duration, Effect, Option, References, Schema, Stdio } from "effect"
 
 import { orEngine } from "../../../cli/client/askAgent.ts"
-import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { CliFailure, exitCode, refusedError, usageError } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { type EngineFlags, wantsEngine } from "../../../contact/flags.ts"
@@ -40,21 +40,18 @@ const Restarted = Schema.Struct({
   nodes: Schema.Array(Schema.String)
 })
 
-const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
-const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })
-
 /** Restarts the nodes, shows the plan, or cancels. */
 export const restart = Effect.fnUntraced(
   function* (features: ReadonlyArray<Feature>, wanted: Wanted) {
     const { cancel, dryRun, engine } = wanted
     if (cancel && wantsEngine(engine))
-      return yield* usage("without agents nothing is stored, so there is nothing to cancel")
-    if (cancel) return yield* dryRun ? usage("--cancel has no --dry-run") : forget
+      return yield* usageError("without agents nothing is stored, so there is nothing to cancel")
+    if (cancel) return yield* dryRun ? usageError("--cancel has no --dry-run") : forget
     // The parser drops the `--`.
     const args = yield* (yield* Stdio.Stdio).args
     const template = args.includes("--") ? args.slice(args.indexOf("--") + 1) : []
     if (template.length === 0 || template[0] === "")
-      return yield* usage(
+      return yield* usageError(
         "the command is missing; for example: coterie restart -- ssh {host} systemctl restart etcd"
       )
     if (!wantsEngine(engine)) return yield* withAgents(wanted, template)
@@ -81,12 +78,12 @@ const withAgents = Effect.fnUntraced(function* (wanted: Wanted, template: Readon
   const expected = progressFor(names, unfinished)
   const isTaken = unfinished?.silentMs !== undefined
   if (wanted.dryRun) {
-    if (typeof expected === "string") return yield* refused(expected)
+    if (typeof expected === "string") return yield* refusedError(expected)
     yield* showPlan(runFrom(backend, expected))
     const leaving = yield* askLeavingNode
     if (leaving !== undefined)
-      return yield* refused(`${leaving} is being decommissioned or replaced; wait for that`)
-    return yield* isTaken ? refused(`${unfinished.by} is restarting nodes`) : Effect.void
+      return yield* refusedError(`${leaving} is being decommissioned or replaced; wait for that`)
+    return yield* isTaken ? refusedError(`${unfinished.by} is restarting nodes`) : Effect.void
   }
   // The claim replaces an unfinished restart of other nodes, so a refusal must come before it.
   if (typeof expected !== "string") yield* checkPlan(runFrom(backend, expected))
@@ -108,10 +105,10 @@ const prepare = Effect.fnUntraced(function* (wanted: Wanted, template: ReadonlyA
       detail: "no engine can be read; coterie status says why"
     })
   const nodes = selectNodes(view.nodes, words.slice(0, -template.length))
-  if (typeof nodes === "string") return yield* usage(nodes)
+  if (typeof nodes === "string") return yield* usageError(nodes)
   const by = Option.getOrElse(wanted.by, () => scopeOf(template))
   const commands = commandsFor(template, nodes, by)
-  if (typeof commands === "string") return yield* usage(commands)
+  if (typeof commands === "string") return yield* usageError(commands)
   const hash = createHash("sha256")
     .update(JSON.stringify([by, template]))
     .digest("hex")

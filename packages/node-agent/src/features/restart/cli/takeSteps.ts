@@ -3,7 +3,7 @@ import { fewOf, listed, shellLine } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Cause, Duration, Effect, Exit, Result } from "effect"
 
-import { afterChange, CliFailure, exitCode } from "../../../cli/exit.ts"
+import { afterChange, CliFailure, exitCode, refusedError } from "../../../cli/exit.ts"
 import { note } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
@@ -154,8 +154,7 @@ const handOver = Effect.fnUntraced(function* <R>(run: Run<R>, move: Move) {
   if (failure.kind === "unknown" && run.view.chooserOf(move.group) === "engine")
     return yield* new CliFailure({ code: exitCode.underWay, detail: printable(failure.detail) })
   if (failure.kind !== "refused") return failure.detail
-  if (move.group.rule === "promotion")
-    return yield* new CliFailure({ code: exitCode.refused, detail: failure.detail })
+  if (move.group.rule === "promotion") return yield* refusedError(failure.detail)
   run.order = { ...run.order, unmovable: [...run.order.unmovable, title] }
   return yield* Effect.as(
     note(

@@ -5,7 +5,7 @@ import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
 import { Effect, Option } from "effect"
 
 import { type Agent, ask, ifNothingAnswers } from "../../../cli/client/askAgent.ts"
-import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { CliFailure, exitCode, usageError } from "../../../cli/exit.ts"
 import { note, type Paint, printReport } from "../../../cli/print/output.ts"
 import { printable, tableLines } from "../../../cli/print/table.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
@@ -96,8 +96,7 @@ export interface WantedShard {
 
 /** Finds the shard and what is known of it. */
 export const findShard = Effect.fnUntraced(function* ({ isNumber, key, space }: WantedShard) {
-  if (isNumber && !/^\d{1,7}$/.test(key))
-    return yield* new CliFailure({ code: exitCode.usage, detail: `${key} is not a shard number` })
+  if (isNumber && !/^\d{1,7}$/.test(key)) return yield* usageError(`${key} is not a shard number`)
   const query = {
     ...(isNumber ? { shard: Number(key) } : { key }),
     ...(Option.isSome(space) ? { space: space.value } : {})

@@ -1,7 +1,7 @@
 /** Runs `-c`, a file or the standard input, up to the first error. */
 import { Effect } from "effect"
 
-import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { usageError } from "../../../cli/exit.ts"
 import { cutScript, describeQuery, type Piece } from "../core/script.ts"
 import type { Client } from "./Client.ts"
 import { failureOf, type Format, printOutcome } from "./printOutcome.ts"
@@ -21,10 +21,7 @@ export const runQueries = Effect.fnUntraced(function* (
 ) {
   for (const piece of pieces) yield* runQuery(client, piece, format)
   if (client.isInTransaction())
-    return yield* new CliFailure({
-      code: exitCode.usage,
-      detail: "the transaction was rolled back, because it has no COMMIT"
-    })
+    return yield* usageError("the transaction was rolled back, because it has no COMMIT")
 })
 
 /** The statements of a file, each by itself as in psql. The last one needs no semicolon. */

@@ -5,7 +5,7 @@ import { createServer, isIPv4, type Server, type Socket } from "node:net"
 import { formatHostPort } from "@coterie/membership/hostPort"
 import { Effect, Exit, Fiber, FiberSet, Schema, Scope } from "effect"
 
-import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { CliFailure, exitCode, usageError } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { environment } from "../../../cli/process/environment.ts"
 import { StopSignal } from "../../../cli/StopSignal.ts"
@@ -28,10 +28,9 @@ const Listening = Schema.Struct({ schema: Schema.Literal("sql-listen/v1"), url: 
 export const checkAddress = ({ host }: Address): Effect.Effect<void, CliFailure> =>
   host === "localhost" || host === "::1" || (isIPv4(host) && host.startsWith("127."))
     ? Effect.void
-    : new CliFailure({
-        code: exitCode.usage,
-        detail: `--listen takes a loopback address such as 127.0.0.1, not ${host}, because the console has no TLS; from another machine, use an SSH tunnel`
-      })
+    : usageError(
+        `--listen takes a loopback address such as 127.0.0.1, not ${host}, because the console has no TLS; from another machine, use an SSH tunnel`
+      )
 
 /** Prints the URL for clients, and serves them until SIGINT or SIGTERM. */
 export const listen = Effect.fnUntraced(function* (
