@@ -25,6 +25,7 @@ const watchLeader = Effect.flatMap(Election, ({ changes }) =>
 
 const cluster = electionAmong({
   cluster: "bench",
+  lease: undefined,
   peers: Object.fromEntries(Object.entries(ports).map(([id, port]) => [id, `http://127.0.0.1:${port}`])),
   self,
   stateFile
