@@ -68,7 +68,7 @@ export class NotDecided extends Schema.TaggedError<NotDecided>()("NotDecided", {
     const { detail, group, known, remainingMillis } = this
     const start = `no decision about group ${group} yet`
     if (remainingMillis === undefined)
-      return `${start}; there are decisions about: ${known.join(", ") || "none"}`
+      return `group ${group} is unknown, or has no decision yet; there are decisions about: ${known.join(", ") || "none"}`
     const seconds = Math.max(1, Math.ceil(remainingMillis / 1000))
     return detail === undefined
       ? `${start}; the first evaluation of the engine's groups starts within ${seconds} s`

@@ -91,7 +91,7 @@ const givenAddresses = (
     : Effect.as(note("coterie: ignoring --endpoint, which is for agents; --engine names the engine"), given)
 }
 
-const noAddress = "give the address of a member, such as 10.0.0.1:2379"
+const noAddress = "give the address of a member, as in --engine 10.0.0.1:2379"
 
 const onlyWithAddresses = (defaults: ReadonlyArray<Defaults>, file: string | undefined) => {
   const found = defaults.filter(({ addresses }) => addresses !== undefined)

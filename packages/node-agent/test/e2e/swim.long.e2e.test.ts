@@ -100,7 +100,7 @@ describe("agents on SWIM", () => {
     const ready = (id: string) => agent(id).status("/health/ready")
     const stranger = await coterie(agent("n4"), "drain", "n9")
     assert.deepStrictEqual([stranger.code, stranger.stdout], [5, ""])
-    assert.include(stranger.stderr, "n9 is not a member; there are n1, n2, n3 and n4")
+    assert.include(stranger.stderr, "n9 is not a member; the members are n1, n2, n3 and n4")
     const dry = (await report(agent("n1"), "drain", "n2", "--dry-run")) as NodeDrainReport
     assert.deepInclude(dry, { node: "n2", decided: false, draining: false })
 

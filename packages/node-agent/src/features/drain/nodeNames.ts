@@ -17,7 +17,7 @@ export const findNode = Effect.fnUntraced(function* (id: string, { drained }: De
   const others = (yield* (yield* Workloads).sources).flatMap(({ otherNodes }) => otherNodes ?? [])
   for (const nodes of others) if (yield* nodes.has(id)) return undefined
   const known = [
-    `there are ${listed(members.map((other) => other.id).toSorted())}`,
+    `the members are ${listed(members.map((other) => other.id).toSorted())}`,
     ...others.map(({ hint }) => hint)
   ]
   return yield* new NotThere({ detail: `${id} is not a member; ${known.join(", and ")}` })

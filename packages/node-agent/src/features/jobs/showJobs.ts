@@ -23,6 +23,7 @@ export const showJobs = Effect.fnUntraced(function* (given: JobsFlags) {
       Result.match(read, { onSuccess: (jobs) => nagiosJobs(jobs, nowMillis), onFailure: nagiosFailure })
     )
   if (format === "prometheus") {
+    yield* checkNames(flags)
     if (Result.isFailure(read) && isMistake(read.failure, flags, yield* Json)) return yield* read.failure
     // It succeeds whatever was read, so that `jobs ... > new && mv new old` does not keep the metrics of a healthy past.
     yield* Console.log(prometheusJobs(flags.names, Result.getOrUndefined(read)).join("\n"))
@@ -41,6 +42,15 @@ export const showJobs = Effect.fnUntraced(function* (given: JobsFlags) {
 const isMistake = ({ code }: CliFailure, { store, storeFile }: JobsFlags, isJson: boolean): boolean =>
   code === exitCode.usage && (isJson || Option.isNone(storeFile) || Option.isSome(store))
 
+const asUsage = <A, E, R>(self: Effect.Effect<A, E, R>): Effect.Effect<A, CliFailure | E, R> =>
+  Effect.catchDefect(self, (defect) =>
+    Schema.is(OptionInvalid)(defect) ? Effect.fail(usageError(defect.detail)) : Effect.die(defect)
+  )
+
+/** The library checks a name only together with a store, which it does not open for that. */
+const checkNames = ({ names }: JobsFlags) =>
+  asUsage(Effect.forEach(names, (name) => checkLeadOptions({ store: "sqlite:any", name })))
+
 const readJobs = Effect.fnUntraced(
   function* (flags: JobsFlags) {
     if (Option.isSome(flags.format) && (yield* Json))
@@ -56,9 +66,7 @@ const readJobs = Effect.fnUntraced(
     const nowMillis = yield* Clock.currentTimeMillis
     return statuses.map((status) => judge(status, flags.maxAge, nowMillis))
   },
-  Effect.catchDefect((defect) =>
-    Schema.is(OptionInvalid)(defect) ? usageError(defect.detail) : Effect.die(defect)
-  ),
+  asUsage,
   // The standard output is for the report.
   Effect.provideService(References.MinimumLogLevel, "None")
 )

@@ -69,7 +69,7 @@ describe("steering the cluster", () => {
       Effect.gen(function* () {
         const stranger = yield* send("/v1/members/n9/drain", json("POST"))
         assert.strictEqual(stranger.status, 404)
-        assert.include(JSON.stringify(stranger.body), "n9 is not a member; there are n1")
+        assert.include(JSON.stringify(stranger.body), "n9 is not a member; the members are n1")
         for (const forMs of [0, -1, 1.5, "2h", 9e12])
           assert.strictEqual((yield* send("/v1/pause", json("POST", { forMs }))).status, 400, String(forMs))
         assert.deepInclude((yield* send("/v1/steering")).body, { drained: [], record: [] })

@@ -154,7 +154,8 @@ it("with --format prometheus, fails for a wrong command line, but not for a miss
   for (const words of [
     [store, "backup#jobs"],
     [store, "backup", "--json"],
-    ["--store=ftp://x", "backup"]
+    ["--store=ftp://x", "backup"],
+    [`--store-file=${folder}/gone`, "backup#jobs"]
   ])
     expect(await jobs(...words, "--format=prometheus")).toMatchObject({ code: 2, out: "" })
   expect(await jobs(`--store-file=${folder}/gone`, "backup", "--format=prometheus")).toMatchObject({

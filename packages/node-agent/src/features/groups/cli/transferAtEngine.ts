@@ -38,7 +38,7 @@ export const showLeaderAtEngine = Effect.fnUntraced(
       leader,
       isLeader: leader === self
     } as const
-    yield* printReport(LeaderReport, report, () => describeLeader(report))
+    yield* printReport(LeaderReport, report, () => describeLeader({ ...report, isLeader: false }))
     if (leader === undefined)
       return yield* new CliFailure({
         code: exitCode.unreachable,
