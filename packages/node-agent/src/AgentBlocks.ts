@@ -8,10 +8,10 @@ import { Context, type Effect } from "effect"
 import type { AgentConfig } from "./AgentConfig.ts"
 import type { Routes } from "./api/Routes.ts"
 import type { BuiltInEvent } from "./compat/AgentApi.ts"
+import type { SlotBalance } from "./compat/SlotBalance.ts"
 import type { Workloads } from "./features/drain/Workloads.ts"
 import type { LeaderHistory } from "./features/groups/history/LeaderHistory.ts"
 import type { GroupObserver } from "./features/groups/observe/GroupObserver.ts"
-import type { SlotBalance } from "./features/slots/SlotBalance.ts"
 import type { Events } from "./runtime/events/EventLog.ts"
 
 /** The running services of one node. A service that is off is undefined. */

@@ -70,8 +70,9 @@ describe("repository", () => {
   })
 
   it("names a kind of engine only in that engine's folder of the agent", () => {
-    // `slots` balances one engine, and a stored operation has a field that is named after it.
-    const exempt = /\/src\/(engines\/\w+\/|features\/slots\/|features\/decommission\/Operation\.ts)/
+    // A `feature.ts` lists its engines, `compat` has the typed client, and a stored operation has a field that is named after one.
+    const exempt =
+      /\/src\/(engines\/\w+\/|compat\/|features\/\w+\/feature\.ts|features\/decommission\/Operation\.ts)/
     const kinds = sources.flatMap(
       (path) => /^packages\/node-agent\/src\/engines\/(\w+)\/engine\.ts$/.exec(path)?.[1] ?? []
     )

@@ -8,6 +8,7 @@ import type { AgentConfig } from "../AgentConfig.ts"
 import type { AgentFailed } from "../AgentFailed.ts"
 import { ApiServer } from "../api/ApiServer.ts"
 import { Routes } from "../api/Routes.ts"
+import { Slots } from "../engines/valkey/slots/Slots.ts"
 import { builtInFeatures } from "../features/builtIn.ts"
 import { Overrides } from "../features/drain/Overrides.ts"
 import { Workloads } from "../features/drain/Workloads.ts"
@@ -16,7 +17,6 @@ import { Groups } from "../features/groups/Groups.ts"
 import { Keyring } from "../features/keyring/Keyring.ts"
 import type { LocalityParts } from "../features/locality/config.ts"
 import type { RebalancerParts } from "../features/rebalancer/feature.ts"
-import { Slots } from "../features/slots/Slots.ts"
 import { Health } from "../Health.ts"
 import { makeAgent } from "../makeAgent.ts"
 import { PeerNetwork } from "../runtime/cluster/PeerNetwork.ts"
@@ -24,6 +24,7 @@ import type { GivenTransports } from "../runtime/cluster/startCluster.ts"
 import { CurrentConfig } from "../runtime/CurrentConfig.ts"
 import { AgentElection } from "../runtime/election/AgentElection.ts"
 import { EventLog } from "../runtime/events/EventLog.ts"
+import { slotBalanceOf } from "./SlotBalance.ts"
 
 /** Parts that replace what the configuration would choose: a program that embeds the agent may give its own engine, network or probe. */
 export interface AgentParts extends GivenTransports, GroupsParts, LocalityParts, RebalancerParts {
@@ -58,6 +59,7 @@ const ifRunning = <Id, Service>(key: Context.Key<Id, Service>) =>
 const blocksOf = Effect.fnUntraced(function* (config: AgentConfig) {
   const { clusterLeader, election, leaderlessMillis } = yield* AgentElection
   const { engine, history, observer } = yield* Groups
+  const slots = yield* ifRunning(Slots)
   return {
     config: { ...config, membership: (yield* CurrentConfig).membership },
     membership: yield* Membership,
@@ -73,7 +75,7 @@ const blocksOf = Effect.fnUntraced(function* (config: AgentConfig) {
     history,
     locality: yield* ifRunning(LeaderLocality),
     rebalancer: yield* ifRunning(Rebalancer),
-    balance: yield* ifRunning(Slots),
+    balance: slots && slotBalanceOf(slots),
     drains: { note: (yield* Workloads).eta },
     shards: yield* ifRunning(ShardDirectory),
     routes: yield* Routes,

@@ -4,8 +4,8 @@ import { Effect, FileSystem, Redacted } from "effect"
 
 import { AgentConfig, loadConfig } from "../../src/AgentConfig.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
-import { valkeyOptions } from "../../src/features/slots/balance/valkeyOptions.ts"
-import { valkeyEngine } from "../../src/features/slots/config.ts"
+import { valkeyEngine } from "../../src/engines/valkey/config.ts"
+import { valkeyOptions } from "../../src/engines/valkey/slots/balance/valkeyOptions.ts"
 import { load, problemsOf } from "./problems.ts"
 
 const etcd = "name: meta, kind: etcd, url: http://127.0.0.1:2379"

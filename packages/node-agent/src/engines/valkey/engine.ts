@@ -4,6 +4,7 @@ import { Effect } from "effect"
 import { loginProblems } from "../../config/checks/backendProblems.ts"
 import { loginKeyNames } from "../../config/sections/engineKeys.ts"
 import { defineEngine } from "../../runtime/engines/EngineKind.ts"
+import type { PrimariesOffer } from "../../runtime/engines/EnginePrimaries.ts"
 import { valkeyKeys } from "./config.ts"
 import { explain, recognize } from "./core/recognize.ts"
 import type { MeasureSlots } from "./MeasureSlots.ts"
@@ -23,8 +24,14 @@ export const valkeyAddress = {
   explain
 }
 
-/** `backend.kind: valkey`. Without `measureSlots`, `check` shows the servers and no plan. */
-export const valkeyKind = (measureSlots?: MeasureSlots) =>
+/** The parts that the feature `slots` adds. */
+interface SlotParts {
+  readonly measureSlots: MeasureSlots
+  readonly openPrimaries: PrimariesOffer["open"]
+}
+
+/** `backend.kind: valkey`. Without `parts`, `check` shows the servers and no plan. */
+export const valkeyKind = (parts?: SlotParts) =>
   defineEngine({
     keys: valkeyKeys,
     title: "Valkey or Redis",
@@ -50,7 +57,8 @@ export const valkeyKind = (measureSlots?: MeasureSlots) =>
     open: (engine, key, options) =>
       Effect.flatMap(
         Effect.promise(() => import("./sessionLayer.ts")),
-        ({ open }) => open(engine, key, options, measureSlots)
+        ({ open }) => open(engine, key, options, parts?.measureSlots)
       ),
+    ...(parts && { primaries: { noun: "shard", open: parts.openPrimaries } }),
     storeField: async () => (await import("./report/storeField.ts")).valkeyStoreField
   })

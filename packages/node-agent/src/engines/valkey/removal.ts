@@ -16,11 +16,11 @@ import {
   type LeavingNode,
   type MemberRemover,
   type Mode,
-  type PartReport
+  type PartReport,
+  ServersIntent
 } from "../../runtime/engines/MemberRemover.ts"
 import type { ValkeyConfig } from "./config.ts"
 import { valkeyConnection } from "./connection.ts"
-import { ValkeyIntent } from "./RemovalIntent.ts"
 
 const unreadableRemedy = "coterie engine shows the servers"
 
@@ -33,7 +33,7 @@ export const openRemoval = Effect.fnUntraced(function* (engine: ValkeyConfig, ke
   return {
     resolve: (node) => resolve(valkey, node),
     step: (intent, consent, mode) =>
-      Effect.flatMap(Effect.orDie(Schema.decodeUnknownEffect(ValkeyIntent)(intent)), (servers) =>
+      Effect.flatMap(Effect.orDie(Schema.decodeUnknownEffect(ServersIntent)(intent)), (servers) =>
         step(valkey, servers, consent, mode)
       )
   } satisfies MemberRemover
@@ -84,13 +84,13 @@ const resolve = Effect.fnUntraced(function* (valkey: ValkeyMembers, node: Leavin
       addresses: servers.flatMap((id) => all.find((one) => one.id === id)?.address ?? [])
     }),
     seeds: staying.slice(0, 3).map(({ address }) => address)
-  } satisfies ValkeyIntent
+  } satisfies ServersIntent
 })
 
 /** A cancel has nothing to undo here, but a server that was reset must still be forgotten. */
 const step = Effect.fnUntraced(function* (
   valkey: ValkeyMembers,
-  intent: ValkeyIntent,
+  intent: ServersIntent,
   consent: Consent,
   mode: Mode
 ): Effect.fn.Return<PartReport> {

@@ -2,8 +2,7 @@
 import { shellLine } from "@coterie/election/rules"
 import { Schema } from "effect"
 
-import { ValkeyIntent } from "../../engines/valkey/RemovalIntent.ts"
-import { Consent } from "../../runtime/engines/MemberRemover.ts"
+import { Consent, ServersIntent } from "../../runtime/engines/MemberRemover.ts"
 import { Replacement } from "./responses.ts"
 
 const Strings = Schema.Array(Schema.String)
@@ -46,7 +45,7 @@ export const Operation = Schema.Struct({
   drain: Schema.optionalKey(Schema.Struct({ wasDrained: Schema.Boolean })),
   groups: Schema.Array(GroupIntent),
   /** Earlier releases stored this one intent, so it keeps its place. The drain reads it too, to know whether slots must move. */
-  valkey: Schema.optionalKey(ValkeyIntent),
+  valkey: Schema.optionalKey(ServersIntent),
   /** The intents of all other engines. */
   engines: Schema.optionalKey(Schema.Array(EngineIntent)),
   /** Present if the list of agents follows by itself; else the operator edits it. `successor` is the agent of the replacement. */
@@ -77,7 +76,7 @@ export const storedIntents = (
   const engines = found
     .filter(({ kind }) => kind !== ownField)
     .map(({ engine, intent }) => ({ engine, intent }))
-  return { ...(Schema.is(ValkeyIntent)(own) && { [ownField]: own }), ...(engines.length > 0 && { engines }) }
+  return { ...(Schema.is(ServersIntent)(own) && { [ownField]: own }), ...(engines.length > 0 && { engines }) }
 }
 
 export const changesMembers = (operation: Operation): boolean =>

@@ -28,6 +28,7 @@ export const rebalancer = defineFeature({
   reloadable: ["rebalancer.interval", "rebalancer.mode"],
   commands: [rebalanceCommand],
   status: [rebalancerStatus],
+  rules: async () => (await import("./core/rules.ts")).shardRules,
   layer: async (
     config,
     parts: RebalancerParts

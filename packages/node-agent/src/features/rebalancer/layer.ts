@@ -1,20 +1,20 @@
 /** Starts the feature `rebalancer` over the ports that earlier features provide. */
 import { MigrationDispatcher, Placement, Planner } from "@coterie/rebalancer"
-import { Context, Duration, Effect, Layer, Option } from "effect"
+import { Context, Effect, Layer, Option } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import type { Runtime } from "../../Feature.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import type { Overrides } from "../drain/Overrides.ts"
 import type { Workloads } from "../drain/Workloads.ts"
-import { makeShardBalance } from "./balance/makeShardBalance.ts"
 import type { RebalancerConfig } from "./config.ts"
 import { electionGate } from "./electionGate.ts"
 import { serveBalance } from "./handlers.ts"
 import { type CompatPorts, compatPortsOfFeatures, nodedbCompatLayer } from "./nodedbCompatLayer.ts"
-import { ShardBalance } from "./ShardBalance.ts"
-import { registerShardWorkloads } from "./shardWorkloads.ts"
-import { rebalancerStatus } from "./status.ts"
+import { makeShardBalance } from "./shards/makeShardBalance.ts"
+import { ShardBalance } from "./shards/ShardBalance.ts"
+import { shardBalancer } from "./shards/shardBalancer.ts"
+import { registerShardWorkloads } from "./shards/shardWorkloads.ts"
 
 type Started = Layer.Layer<never, AgentFailed, Overrides | Runtime | Workloads>
 
@@ -60,24 +60,13 @@ const givenPorts = Layer.unwrap(
 )
 
 const placementLayer = (settings: RebalancerConfig["rebalancer"]) =>
-  Layer.effectDiscard(Effect.all([reportBalance, registerShardWorkloads, serveBalance])).pipe(
-    Layer.provideMerge(Layer.effect(ShardBalance, makeShardBalance(settings)))
-  )
-
-const reportBalance = Effect.gen(function* () {
-  const status = yield* Status
-  const { progress, settings } = yield* ShardBalance
-  yield* status.logAtStart({ rebalancer: (yield* settings).mode })
-  yield* status.show(
-    rebalancerStatus,
-    Effect.zipWith(settings, progress, ({ interval, mode }, ofLeader) => ({
-      intervalMs: Duration.toMillis(interval),
-      mode,
-      wanted: ofLeader?.wanted,
-      unit: "shard" as const
-    }))
-  )
-  yield* status.reportProblems("rebalancer", {
-    read: Effect.map(progress, (ofLeader) => ({ problems: ofLeader?.problems ?? [] }))
-  })
-})
+  Layer.effectDiscard(
+    Effect.gen(function* () {
+      const balance = yield* ShardBalance
+      yield* (yield* Status).reportFindings("rebalancer", {
+        read: Effect.map(balance.progress, (ofLeader) => ({ findings: ofLeader?.findings ?? [] }))
+      })
+      yield* registerShardWorkloads
+      yield* serveBalance(shardBalancer(balance))
+    })
+  ).pipe(Layer.provideMerge(Layer.effect(ShardBalance, makeShardBalance(settings))))

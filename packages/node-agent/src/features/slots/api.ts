@@ -7,8 +7,6 @@ import { describe, Index } from "../../api/parameters.ts"
 import { BalanceRefused, EngineUnavailable } from "../../api/problems.ts"
 import { overrideRefusals } from "../drain/api.ts"
 import { OverridesReport } from "../drain/responses.ts"
-import { storeApi } from "../groups/api.ts"
-import { ValkeyStoreReport } from "./responses.ts"
 
 const slot = { slot: Index }
 const slotPinPath = "/v1/slots/:slot/pin"
@@ -29,6 +27,3 @@ export const SlotPinsApi = HttpApiGroup.make("steering").add(
     error: overrideRefusals
   }).annotateMerge(describe("Let a slot move again."))
 )
-
-/** `/v1/store` with the Valkey Cluster, for typed clients. */
-export const ValkeyStoreApi = storeApi(ValkeyStoreReport)

@@ -1,43 +1,61 @@
-/** Balances the slots of a Valkey or Redis Cluster. */
-import { Effect, type Layer } from "effect"
+/** Balances the slots of a Valkey or Redis Cluster. What only that engine needs is in its own directory, and loads only with it. */
+import { Effect, Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
 import { sentinel } from "../../engines/sentinel/engine.ts"
+import { oneValkey, valkeyEngine } from "../../engines/valkey/config.ts"
 import { valkeyKind } from "../../engines/valkey/engine.ts"
+import { valkeyStatus } from "../../engines/valkey/slots/status.ts"
 import { defineFeature, type Runtime } from "../../Feature.ts"
 import type { Overrides } from "../drain/Overrides.ts"
 import type { Workloads } from "../drain/Workloads.ts"
 import type { Groups } from "../groups/Groups.ts"
+import { primariesKeys } from "../primaries/config.ts"
+import { primaries } from "../primaries/feature.ts"
 import { rebalanceCommand } from "../rebalancer/commands.ts"
 import { rebalancerStatus } from "../rebalancer/status.ts"
 import { pinSlotCommand, unpinSlotCommand, whyNodeCommand, whySlotCommand } from "./commands.ts"
-import { oneValkey, slotsReloadable, slotsSections, valkeyEngine } from "./config.ts"
-import { valkeyStatus } from "./status.ts"
+import { slotsKeys } from "./config.ts"
 
-const valkey = valkeyKind((cluster) =>
-  Effect.flatMap(
-    Effect.promise(() => import("./measureSlots.ts")),
-    ({ measureSlots }) => measureSlots(cluster)
-  )
-)
+const valkey = valkeyKind({
+  measureSlots: (cluster) =>
+    Effect.flatMap(
+      Effect.promise(() => import("../../engines/valkey/slots/measureSlots.ts")),
+      ({ measureSlots }) => measureSlots(cluster)
+    ),
+  openPrimaries: (host) =>
+    Effect.flatMap(
+      Effect.promise(() => import("../../engines/valkey/primaries/clusterPrimaries.ts")),
+      ({ clusterPrimaries }) => clusterPrimaries(host)
+    )
+})
 
-/** The engines `valkey` and `sentinel`, and `coterie rebalance`, `why shard`, `why node` and `pin slot`. Needs `drain` and `groups`. Shares the key `rebalancer.interval` and its line of the status with `rebalancer`. */
+type Started = Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Workloads>
+
+/**
+ * The engine `valkey`, and `coterie rebalance`, `why shard`, `why node` and `pin slot`. Includes the feature `primaries`, with the engine
+ * `sentinel`. Needs `drain` and `groups`. Shares the key `rebalancer.interval` and its line of the status with `rebalancer`.
+ */
 export const slots = defineFeature({
   name: "slots",
-  config: slotsSections,
-  reloadable: slotsReloadable,
+  config: { rebalancer: slotsKeys, primaries: primariesKeys },
+  reloadable: [...Object.keys(slotsKeys).map((key) => `rebalancer.${key}`), ...(primaries.reloadable ?? [])],
   check: oneValkey,
   engines: { valkey, sentinel },
   commands: [rebalanceCommand],
   subcommands: { why: [whySlotCommand, whyNodeCommand], pin: [pinSlotCommand], unpin: [unpinSlotCommand] },
   status: [valkeyStatus, rebalancerStatus],
-  tables: async () => (await import("./tables.ts")).slotsTables,
-  layer: async (
-    config
-  ): Promise<Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Workloads>> => {
+  tables: async () => (await import("../../engines/valkey/slots/tables.ts")).slotsTables,
+  rules: async () => [
+    ...(await import("../../engines/valkey/slots/core/rules.ts")).slotRules,
+    ...(await import("../primaries/core/rules.ts")).primariesRules
+  ],
+  layer: async (config): Promise<Started> => {
     const engine = valkeyEngine(config)
-    return engine === undefined
-      ? (await import("./offLayer.ts")).offLayer(config)
-      : (await import("./layer.ts")).slotsLayer(engine, config)
+    const own: Started =
+      engine === undefined
+        ? (await import("./offLayer.ts")).offLayer
+        : (await import("../../engines/valkey/slots/layer.ts")).slotsLayer(engine, config)
+    return Layer.provideMerge((await import("../primaries/layer.ts")).primariesLayer(config), own)
   }
 })

@@ -5,41 +5,32 @@ import { Effect, Layer, Option } from "effect"
 import { NotThere } from "../../api/problems.ts"
 import { serve, serveNotThere } from "../../api/Routes.ts"
 import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
-import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { pinOfSlot } from "../drain/core/pins.ts"
 import { unpin } from "../drain/decide.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { BalanceGroup } from "../rebalancer/api.ts"
-import { ShardBalance } from "../rebalancer/ShardBalance.ts"
+import { ShardBalance } from "../rebalancer/shards/ShardBalance.ts"
 import { SlotPinsApi } from "./api.ts"
-import type { SlotsConfig } from "./config.ts"
 import { unknownSlots } from "./core/unknownSlots.ts"
 
 const detail = "this agent balances no slots; set backend.kind: valkey"
 
-/** Answers the routes with 404, and points to the agents that do have a Cluster. It still places the primaries of an engine that chooses their successors. */
-export const offLayer = (config: SlotsConfig) =>
-  Layer.effectDiscard(
-    Effect.gen(function* () {
-      const { members, self } = yield* Membership
-      if (Option.isNone(yield* Effect.serviceOption(ShardBalance))) yield* serveNotThere(BalanceGroup, detail)
-      yield* serve(SlotPinsApi, {
-        pinSlot: () => Effect.fail(new NotThere({ detail })),
-        unpinSlot: ({ params: { slot } }) => unpin(pinOfSlot(slot))
-      })
-      for (const engine of (yield* OpenEngines).all) {
-        const { handOver } = engine.session()
-        if (handOver?.choosesSuccessor !== true || engine.session().groups !== undefined) continue
-        const { startPreferred } = yield* Effect.promise(() => import("./preferred/startPreferred.ts"))
-        return yield* startPreferred(engine, handOver, config)
-      }
-      // A node with a Valkey server must not be taken for empty.
-      const on = Effect.fnUntraced(function* (node: string) {
-        const hasServer = (yield* members).some(
-          ({ id, metadata }) => id === node && (metadata[serverLabel] ?? noServer) !== noServer
-        )
-        return hasServer ? unknownSlots(`${self} has no Valkey backend; ask ${node}'s agent`) : []
-      })
-      yield* (yield* Workloads).register({ kind: "slots", isCounted: true, on })
+/** Answers the routes with 404, and points to the agents that do have a Cluster. */
+export const offLayer = Layer.effectDiscard(
+  Effect.gen(function* () {
+    const { members, self } = yield* Membership
+    if (Option.isNone(yield* Effect.serviceOption(ShardBalance))) yield* serveNotThere(BalanceGroup, detail)
+    yield* serve(SlotPinsApi, {
+      pinSlot: () => Effect.fail(new NotThere({ detail })),
+      unpinSlot: ({ params: { slot } }) => unpin(pinOfSlot(slot))
     })
-  )
+    // A node with a Valkey server must not be taken for empty.
+    const on = Effect.fnUntraced(function* (node: string) {
+      const hasServer = (yield* members).some(
+        ({ id, metadata }) => id === node && (metadata[serverLabel] ?? noServer) !== noServer
+      )
+      return hasServer ? unknownSlots(`${self} has no Valkey backend; ask ${node}'s agent`) : []
+    })
+    yield* (yield* Workloads).register({ kind: "slots", isCounted: true, on })
+  })
+)

@@ -8,6 +8,7 @@ import type { Paint } from "../../cli/print/output.ts"
 import type { ClusterServices } from "../cluster/startCluster.ts"
 import type { Rearrange } from "./core/sharedFacts.ts"
 import type { EngineAddress } from "./EngineAddress.ts"
+import type { PrimariesOffer } from "./EnginePrimaries.ts"
 import type { EngineSession } from "./EngineSession.ts"
 
 /** Why a session is opened. */
@@ -58,6 +59,8 @@ export interface EngineKind<Keys extends Schema.Struct.Fields = Schema.Struct.Fi
   groups?(engine: Values, key: string): Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices>
   /** A layer of `GroupMembers`, which changes the members of its groups. It is built only with `decommission.enabled`. */
   members?(engine: Values, key: string): Layer.Layer<GroupMembers, AgentFailed, ClusterServices>
+  /** For built-in engines: offers the primaries for placement. Default: with `choosesSuccessor` in `handOver`, they are placed by `rank`. */
+  readonly primaries?: PrimariesOffer
   /** Whether each of its groups serves every key, so that `SHOW ROUTING` lists them. */
   readonly isUnsharded?: boolean
   /** Whether the engine hides its replicas' addresses, so that `locality.probe: tcp` cannot work. */

@@ -60,6 +60,17 @@ export const blocked = (problem: string, remedy: string): PartReport => ({
   blockers: [{ problem, remedy }]
 })
 
+/** The intent of an engine whose shards own slots. `decommission` reads it too, to know whether the drain must move slots. */
+export const ServersIntent = Schema.Struct({
+  servers: Lines,
+  isWholeShard: Schema.Boolean,
+  /** For a whole shard: the operator must stop these servers when the cluster no longer lists them. */
+  addresses: Schema.optionalKey(Lines),
+  /** Addresses of some servers that stay. */
+  seeds: Lines
+})
+export type ServersIntent = typeof ServersIntent.Type
+
 /** The node that is to leave. */
 export interface LeavingNode {
   /** As the operator gave it: the id of an agent, or the name of a member. */

@@ -21,7 +21,7 @@ export interface Findings {
 }
 
 /** One check of a `watch`. A problem is identified by the first of its `faults`, and stays open while that lasts and any problem is shown. */
-export interface Diagnosis {
+interface Diagnosis {
   readonly problems: ReadonlyArray<{ readonly sentence: string; readonly faults: ReadonlyArray<string> }>
   readonly faults: ReadonlySet<string>
   /** Another source shows a problem. */

@@ -187,6 +187,7 @@ describe("the rebalancer over a user's placement", () => {
       const waited = String((yield* agent.run("drain", "a", "--wait")).exit)
       assert.include(waited, "no node can take shard 0 of a")
       assert.notInclude(waited, "rebalance apply")
+      yield* eventually(agent.status, (status) => status.includes("shards.stranded"))
       const { out } = yield* agent.run("rebalance")
       assert.match(out, /no shard can move[^]*no node can take shard 0 of a/)
       assert.notInclude(out, "%")
@@ -213,10 +214,12 @@ describe("the rebalancer over a user's placement", () => {
       store.fault = "read"
       const agent = yield* startLeader([drain, mine, rebalancer], { mode: "act" })
       yield* eventually(agent.status, (out) => /cannot read the placement: .*the catalog is down/.test(out))
+      assert.include(yield* agent.status, "shards.cannotPlan")
       store.fault = "move"
       yield* eventually(agent.status, (out) =>
         /shard \d did not move from a to .*: the disk is full/.test(out)
       )
+      assert.include(yield* agent.status, "shards.moveFailed")
       store.fault = undefined
       yield* eventually(agent.status, (out) => out.includes("no shard should move") && !out.includes("disk"))
     })

@@ -1,77 +1,106 @@
-/** Carries out a plan that an operator has seen, wave by wave. */
-import { countMoves, type MigrationDispatcher, type PlannedMove, type ShardMove } from "@coterie/rebalancer"
+/** Carries out a plan that an operator has seen, wave by wave, and counts what has arrived. */
+import { monotonicMillis } from "@coterie/membership"
+import { countMoves, type DispatchFailed, type PlannedMove, reportPendingMoves } from "@coterie/rebalancer"
 import { Effect, FiberHandle } from "effect"
 
-import type { PlanRun } from "../ShardBalance.ts"
-import { describeFailures } from "./watchedMoves.ts"
+import { BalanceRefused } from "../../../api/problems.ts"
+import { etaMillis, notePace, type Pace } from "../../../core/pace.ts"
 
-/** As many as a sweep has under way. */
-const concurrency = 256
+/** How far a plan has been carried out. The fields count slots or shards. */
+export interface PlanRun {
+  /** `stopped`: an operator stopped the run, and the moves that had not begun were dropped. */
+  readonly state: "running" | "done" | "stopped"
+  readonly slots: number
+  readonly moved: number
+  /** Time left at the pace so far; undefined until something has moved, and after the end. */
+  readonly etaMillis?: number | undefined
+  /** What the moves are waiting for. */
+  readonly waitingFor: string | undefined
+  /** Why moves failed, each reason once. */
+  readonly failures: ReadonlyArray<string>
+}
 
-/** One run at a time; it ends with the scope. */
-export const makePlanRuns = Effect.gen(function* () {
+type Moves = ReadonlyArray<PlannedMove>
+type Failures = ReadonlyArray<DispatchFailed>
+/** Carries out one wave, and returns the moves that failed. */
+type Dispatch = (moves: Moves) => Effect.Effect<Failures>
+
+export type PlanRuns = Effect.Success<ReturnType<typeof makePlanRuns>>
+
+/** One run at a time; it ends with the scope. `describe` words the failures that have the same cause. */
+export const makePlanRuns = Effect.fnUntraced(function* (
+  describe: (alike: Failures) => ReadonlyArray<string>
+) {
   const fiber = yield* FiberHandle.make()
-  let run: PlanRun = { state: "none", slots: 0, moved: 0, failures: [] }
+  let run: PlanRun | undefined
+  let pace: Pace | undefined
   const end = (state: "done" | "stopped") =>
-    Effect.sync(() => (run = run.state === "running" ? { ...run, state } : run))
+    Effect.sync(() => (run = run?.state === "running" ? { ...run, state, waitingFor: undefined } : run))
 
-  const work = Effect.fnUntraced(function* (
-    waves: ReadonlyArray<ReadonlyArray<PlannedMove>>,
-    dispatcher: MigrationDispatcher["Service"]
-  ) {
+  const work = Effect.fnUntraced(function* (waves: ReadonlyArray<Moves>, dispatch: Dispatch) {
     for (const moves of waves) {
       // A later wave needs the room that the earlier ones make.
-      if (run.state !== "running" || run.failures.length > 0) break
-      const failures = yield* dispatchWave(moves, dispatcher)
-      const outcomes = new Map(
-        failures.map(
-          ({ isWithdrawn, move }) => [move.shard, isWithdrawn === true ? "withdrawn" : "failed"] as const
-        )
+      if (run?.state !== "running" || run.failures.length > 0) break
+      const before = run.moved
+      const failed = yield* dispatch(moves)
+      yield* countOutcomes(moves, failed)
+      const failures = [...Map.groupBy(failed, ({ detail }) => detail).values()].flatMap((alike) =>
+        describe(alike)
       )
-      const byOutcome = Map.groupBy(moves, ({ shard }) => outcomes.get(shard) ?? ("completed" as const))
-      yield* Effect.forEach(byOutcome, ([outcome, those]) => countMoves(outcome, those))
-      run = {
-        ...run,
-        moved: run.moved + moves.length - failures.length,
-        failures: [...Map.groupBy(failures, ({ detail }) => detail).values()].flatMap((alike) =>
-          describeFailures(alike)
-        )
-      }
+      run = { ...run, moved: before + moves.length - failed.length, failures }
     }
     yield* end("done")
   })
 
   return {
-    run: Effect.sync(() => run),
-    start: Effect.fnUntraced(function* (
-      moves: ReadonlyArray<ShardMove>,
-      dispatcher: MigrationDispatcher["Service"]
-    ) {
-      const waves = wavesOf(moves)
-      const started: PlanRun = { state: "running", slots: waves.flat().length, moved: 0, failures: [] }
+    /** The run in progress or the last one; undefined before the first. */
+    current: Effect.map(monotonicMillis, (now) =>
+      run?.state === "running" && pace !== undefined ? { ...run, etaMillis: etaMillis(pace, now) } : run
+    ),
+    start: Effect.fnUntraced(function* (waves: ReadonlyArray<Moves>, dispatch: Dispatch) {
+      if (run?.state === "running")
+        return yield* new BalanceRefused({
+          detail: `a run is in progress, and ${run.moved} of its ${run.slots} moves are done; stop that run first`
+        })
+      const started: PlanRun = {
+        state: "running",
+        slots: waves.flat().length,
+        moved: 0,
+        waitingFor: undefined,
+        failures: []
+      }
       run = started
-      yield* FiberHandle.run(fiber, work(waves, dispatcher))
+      pace = undefined
+      yield* FiberHandle.run(fiber, work(waves, dispatch))
       return started
     }),
+    /** Takes progress within a wave, from an engine that reports it. */
+    noteProgress: Effect.fnUntraced(function* (news: {
+      readonly arrived?: number
+      readonly waitingFor?: string | undefined
+    }) {
+      const now = yield* monotonicMillis
+      if (run?.state !== "running") return
+      const { arrived = 0, ...state } = news
+      run = { ...run, ...state, moved: Math.min(run.slots, run.moved + arrived) }
+      pace = notePace(pace, run.slots - run.moved, now)
+      yield* reportPendingMoves(run.slots - run.moved)
+    }),
+    /** Starts no further wave. */
     stop: end("stopped"),
-    /** Stops the run, and interrupts the moves under way. */
-    interrupt: Effect.andThen(end("stopped"), FiberHandle.clear(fiber))
+    /** Also interrupts the wave in progress. */
+    interrupt: Effect.andThen(FiberHandle.clear(fiber), end("stopped"))
   }
 })
 
-/** A shard without an owner has no source to move from. */
-const wavesOf = (moves: ReadonlyArray<ShardMove>): ReadonlyArray<ReadonlyArray<PlannedMove>> =>
-  [...Map.groupBy(moves, (move) => ("wave" in move ? Number(move.wave) : 0))]
-    .toSorted(([a], [b]) => a - b)
-    .map(([, wave]) =>
-      wave.flatMap(({ from, kind, shard, to }) =>
-        from === undefined ? [] : [{ shard, source: from, target: to, group: shard, kind }]
-      )
+const countOutcomes = (moves: Moves, failures: Failures) => {
+  const outcomes = new Map(
+    failures.map(
+      ({ isWithdrawn, move }) => [move.shard, isWithdrawn === true ? "withdrawn" : "failed"] as const
     )
-
-const dispatchWave = (moves: ReadonlyArray<PlannedMove>, dispatcher: MigrationDispatcher["Service"]) =>
-  dispatcher.dispatchAll?.(moves) ??
-  Effect.map(
-    Effect.forEach(moves, (move) => Effect.result(dispatcher.dispatch(move)), { concurrency }),
-    (results) => results.flatMap((result) => (result._tag === "Failure" ? [result.failure] : []))
   )
+  return Effect.forEach(
+    Map.groupBy(moves, ({ shard }) => outcomes.get(shard) ?? ("completed" as const)),
+    ([outcome, those]) => countMoves(outcome, those)
+  )
+}

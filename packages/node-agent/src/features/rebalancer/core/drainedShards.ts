@@ -19,7 +19,7 @@ export const copiesOn = ({ nodes, shards }: ClusterSnapshot, node: string): numb
 }
 
 /** A shard that should move and has nowhere to go. */
-interface Stranded {
+export interface Stranded {
   readonly shard: number
   readonly node: string | undefined
 }

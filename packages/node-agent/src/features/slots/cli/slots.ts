@@ -11,7 +11,7 @@ import { OverridesReport } from "../../drain/responses.ts"
 import { whyPlaced } from "../../rebalancer/cli/rebalance.ts"
 import { SlotPinsApi } from "../api.ts"
 import { keySlot, slotCount } from "../core/keySlot.ts"
-import { pinMovesNote } from "../core/slotPins.ts"
+import { pinMovesNote } from "../core/pinMovesNote.ts"
 
 /** A slot as the command line names it: by its number, or by a key. */
 export interface WantedSlot {

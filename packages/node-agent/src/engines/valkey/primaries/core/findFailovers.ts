@@ -1,14 +1,8 @@
 /** The failovers between two readings, whoever caused them. */
+import type { SeenFailover } from "../../../../runtime/engines/EnginePrimaries.ts"
 import type { ShardRoles } from "./shardRoles.ts"
 
-/** A shard as it is now, and its primary before. */
-export interface SeenFailover {
-  readonly shard: ShardRoles
-  readonly from: string
-  readonly fromEpoch: number
-}
-
-/** A primary counts only if it was a replica before, and so not one that got its slots by a move. */
+/** A new primary counts only if it was a replica before. A primary that got its slots by a migration does not. */
 export const findFailovers = (
   before: ReadonlyArray<ShardRoles>,
   now: ReadonlyArray<ShardRoles>
@@ -20,8 +14,20 @@ export const findFailovers = (
   return now.flatMap((shard) => {
     const former = formerShards.get(shard.primary.id)
     // A server that returns claims its old slots for a moment, in its old epoch.
-    return former === undefined || primaries.has(former.primary.id) || shard.epoch <= former.epoch
-      ? []
-      : [{ shard, from: former.primary.name, fromEpoch: former.epoch }]
+    if (former === undefined || primaries.has(former.primary.id) || shard.epoch <= former.epoch) return []
+    const to = shard.primary.name
+    // Slots may have moved since another agent saw the failover, which changes the shard's name and its epoch.
+    const isSameAs: SeenFailover["isSameAs"] = ({ term = shard.epoch, ...other }) =>
+      other.to === to && former.epoch < term && term <= shard.epoch
+    return [
+      {
+        group: shard.name,
+        from: former.primary.name,
+        to,
+        term: shard.epoch,
+        fromTerm: former.epoch,
+        isSameAs
+      }
+    ]
   })
 }

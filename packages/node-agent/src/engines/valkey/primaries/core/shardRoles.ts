@@ -83,7 +83,7 @@ export const shardRoles = (
 }
 
 /** Whether operators mean this server by the name: its address, its node id, or the id of its agent. */
-export const isNamed = ({ aliases = [], name }: Role, wanted: string): boolean =>
+const isNamed = ({ aliases = [], name }: Role, wanted: string): boolean =>
   name === wanted || aliases.includes(wanted)
 
 /** The shard that has a server of this name, or else this slot. Of a list of ranges only the first slot counts, because slots move. */

@@ -1,7 +1,6 @@
 import * as fc from "fast-check"
 import { assert, describe, it } from "vitest"
 
-import { placementFindings } from "../../../../../src/engines/valkey/primaries/core/explainPrimaries.ts"
 import {
   judgeFailovers,
   placePrimaries
@@ -57,13 +56,11 @@ describe("the placement of primaries", () => {
   it("makes room first, so that no step fills another host", () =>
     assert.deepStrictEqual(steps(shardsOf(["yX", "yz", "zx"])), ["2 to x", "1 to z"]))
 
-  it("says that a failover which only makes room mends nothing yet", () => {
-    const wanted = placePrimaries(shardsOf(["yX", "yz", "zx"]), undefined)
-    assert.include(
-      placementFindings(wanted, "advise", undefined).notes[0],
-      "x:21 and then z:11 should become primaries"
-    )
-  })
+  it("gives the steps of one plan the same reason, so that the status names them together", () =>
+    assert.lengthOf(
+      new Set(placePrimaries(shardsOf(["yX", "yz", "zx"]), undefined).map(({ reason }) => reason)),
+      1
+    ))
 
   it("waits for a replica that has just started, and takes no detour meanwhile", () => {
     const shards = shardsOf(["yx", "yz", "zx"])

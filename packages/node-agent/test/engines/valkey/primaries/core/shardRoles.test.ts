@@ -97,9 +97,11 @@ describe("a shard", () => {
       replicas: [replica]
     } = before[0]
     const after = before.with(0, { ...before[0], epoch: 99, primary: replica, replicas: [primary] })
-    assert.deepStrictEqual(findFailovers(before, after), [
-      { shard: after[0], from: "a:6379", fromEpoch: before[0].epoch }
-    ])
+    const [seen, ...more] = findFailovers(before, after)
+    assert.deepInclude(seen, { from: "a:6379", to: replica.name, term: 99, fromTerm: before[0].epoch })
+    assert.isEmpty(more)
+    assert.isTrue(seen.isSameAs({ to: replica.name, term: 98 }), "slots may have moved since")
+    assert.isFalse(seen.isSameAs({ to: replica.name, term: before[0].epoch }))
     assert.isEmpty(findFailovers(after, before))
   })
 })

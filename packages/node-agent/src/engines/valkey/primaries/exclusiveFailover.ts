@@ -1,0 +1,58 @@
+/** Keeps a failover from running while any agent moves slots or another primary. */
+import { Membership, PeerCall } from "@coterie/membership"
+import type { ValkeyFailover } from "@coterie/rebalancer/engine/valkey"
+import { Effect, Schema } from "effect"
+
+import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
+import { NotPromoted } from "../../../runtime/engines/EnginePrimaries.ts"
+import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
+import type { Role } from "./core/shardRoles.ts"
+
+/** Whether an agent is moving slots or failing a shard over. An operator can ask any agent for that, not only the leader. */
+const movingCall = PeerCall.make({ name: "slots.moving", reply: Schema.Boolean })
+
+/** Answers the other agents until the scope closes. */
+export const makeExclusiveFailover = Effect.fnUntraced(function* (engine: ValkeyFailover["Service"]) {
+  const [{ members, self }, { calls }] = [yield* Membership, yield* PeerNetwork]
+  /** Set before the others are asked: of two agents that begin at the same moment, at least one learns of the other. */
+  let isFailingOver = false
+  yield* movingCall.serve(calls, () => Effect.map(engine.isMoving, (isMoving) => isMoving || isFailingOver))
+
+  const othersMoves = Effect.gen(function* () {
+    const others = livingAgents(yield* members).filter((id) => id !== self)
+    const { answers } = yield* gather(others, (agent) => movingCall.call(calls, agent))
+    const mover = answers.find(({ value }) => value)?.agent
+    return mover === undefined ? undefined : `the agent ${mover} is moving slots or a primary`
+  })
+  const obstacle = Effect.filterOrElse(
+    engine.obstacle,
+    (own) => own !== undefined,
+    () => othersMoves
+  )
+
+  return {
+    /** Says why no failover may start now. */
+    obstacle,
+    /** Checks all replicas, because any of them may be the best by the time of the failover. Returns what could not be checked. */
+    check: Effect.fnUntraced(function* (replicas: ReadonlyArray<Role>) {
+      const { blockers, unchecked } = yield* engine.checkRights(replicas.map(({ address }) => address))
+      const [blocker] = blockers
+      if (blocker !== undefined)
+        return yield* new NotPromoted({ kind: "denied", detail: `${blocker.problem}; ${blocker.remedy}` })
+      const detail = yield* obstacle
+      return detail === undefined ? unchecked : yield* new NotPromoted({ kind: "blocked", detail })
+    }),
+    promote: Effect.fnUntraced(
+      function* (replica: Role, primary: Role) {
+        isFailingOver = true
+        const detail = yield* othersMoves
+        if (detail !== undefined) return yield* new NotPromoted({ kind: "blocked", detail })
+        yield* Effect.mapError(
+          engine.promote(replica, primary),
+          (failure) => new NotPromoted({ kind: failure.kind, detail: failure.detail })
+        )
+      },
+      Effect.ensuring(Effect.sync(() => void (isFailingOver = false)))
+    )
+  }
+})

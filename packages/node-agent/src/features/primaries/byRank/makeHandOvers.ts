@@ -1,0 +1,54 @@
+/** Fails over through the `handOver` of an engine's session, and shares the handovers that failed with the other agents. */
+import type { ReplicaGroup } from "@coterie/election"
+import { Membership } from "@coterie/membership"
+import { Effect } from "effect"
+
+import { failedLabel, hasFailure, withFailure } from "../../../runtime/engines/core/failedHandOvers.ts"
+import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
+import { NotPromoted, type PrimariesHost } from "../../../runtime/engines/EnginePrimaries.ts"
+import type { HandOverFailed, Move } from "../../../runtime/engines/HandOver.ts"
+import { noteFailedHandOver } from "../../../runtime/engines/noteFailedHandOver.ts"
+import { type LeaderWatch, primariesIn } from "./watchLeaders.ts"
+
+const notPromoted = ({ detail, kind }: HandOverFailed) =>
+  new NotPromoted({ kind: kind === "refused" ? "denied" : kind, detail })
+
+export const makeHandOvers = Effect.fnUntraced(function* (
+  session: PrimariesHost["session"],
+  watch: LeaderWatch
+) {
+  const membership = yield* Membership
+  /** A local copy of the label, because the agent's tags may leave no room for it. */
+  let failed: string | undefined
+
+  const run = Effect.fnUntraced(function* (move: Move) {
+    const { acceptsUnchecked, group, reading, to } = move
+    const unread = acceptsUnchecked === true ? [] : unreadFacts(reading, handoverOf(group, to))
+    if (unread.length > 0) return yield* new NotPromoted({ kind: "denied", detail: unread.join("; ") })
+    const warnings: Array<string> = []
+    const warn = (sentence: string) =>
+      Effect.map(Effect.logWarning(sentence), () => void warnings.push(sentence))
+    const handOver = session().handOver?.run({ ...move, warn }) ?? Effect.die("the session has no handOver")
+    const leader = yield* Effect.tapError(Effect.mapError(handOver, notPromoted), ({ detail, kind }) => {
+      if (kind !== "unknown") return Effect.void
+      failed = withFailure(failed, group)
+      return noteFailedHandOver(membership, group, detail)
+    })
+    yield* watch.refresh
+    const term = primariesIn(watch.latest()).find(({ name }) => name === group.name)?.term
+    return { leader, term, note: warnings.length === 0 ? undefined : warnings.join("; ") }
+  })
+
+  return {
+    run,
+    check: (move: Move) =>
+      Effect.mapError(session().handOver?.check?.(move) ?? Effect.succeed([]), notPromoted),
+    /** Whether any agent has paused the group's current primary for a handover that failed. */
+    hasFailed: (group: ReplicaGroup) =>
+      Effect.map(membership.members, (members) =>
+        [failed, ...members.map(({ metadata }) => metadata[failedLabel])].some((label) =>
+          hasFailure(label, group)
+        )
+      )
+  }
+})

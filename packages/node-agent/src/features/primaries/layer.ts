@@ -1,0 +1,26 @@
+import { Effect, Layer, Ref } from "effect"
+
+import { Engines } from "../../runtime/engines/Engines.ts"
+import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
+import { Groups } from "../groups/Groups.ts"
+import type { PrimariesConfig } from "./config.ts"
+
+/** Starts placement for the first engine that has primaries. An agent without such an engine loads no further code. */
+export const primariesLayer = (config: PrimariesConfig) =>
+  Layer.effectDiscard(
+    Effect.gen(function* () {
+      // An agent may list `primaries` beside `slots`, which includes it.
+      if ((yield* Ref.get((yield* Groups).primaries)) !== undefined) return
+      const kinds = yield* Engines
+      const engine = (yield* OpenEngines).all.find(({ kind, session }) => {
+        const { groups, handOver } = session()
+        return (
+          kinds[kind]?.primaries !== undefined ||
+          (handOver?.choosesSuccessor === true && groups === undefined)
+        )
+      })
+      if (engine === undefined) return
+      const { startPrimaries } = yield* Effect.promise(() => import("./startPrimaries.ts"))
+      yield* startPrimaries(engine, kinds[engine.kind]?.primaries, config)
+    })
+  )

@@ -1,0 +1,143 @@
+/** Builds `ShardBalance`: the loop of the agents' leader, plans for operators, and the runs that they start. */
+import { Finding } from "@coterie/election"
+import { applyRules } from "@coterie/election/rules"
+import { monotonicMillis, PeerCall } from "@coterie/membership"
+import { type Decided, type ElectionGate, type Plan, PlacementUnavailable } from "@coterie/rebalancer"
+import { Effect, Schema, SubscriptionRef } from "effect"
+
+import { BalanceRefused } from "../../../api/problems.ts"
+import { AgentElection } from "../../../runtime/election/AgentElection.ts"
+import { shareFromLeader } from "../../../runtime/election/shareFromLeader.ts"
+import { onReload } from "../../../runtime/reload/Reloader.ts"
+import { sentencesOf } from "../../../runtime/status/core/sentencesOf.ts"
+import { Overrides } from "../../drain/Overrides.ts"
+import { balanceLoop } from "../balance/balanceLoop.ts"
+import { makePlanRuns } from "../balance/planRuns.ts"
+import type { RebalancerConfig } from "../config.ts"
+import { plannedMoves, wavesOf } from "../core/planMoves.ts"
+import { describeFailures, findingOfSentence, shardRules } from "../core/rules.ts"
+import { moveShards, type ShardParts } from "./moveShards.ts"
+import type { BalanceProgress, ShardBalance } from "./ShardBalance.ts"
+import { dispatchWave, watchedMoves } from "./watchedMoves.ts"
+import { watchedPlanning } from "./watchedPlanning.ts"
+
+/** An older plan is not carried out: the placement may have changed since. */
+const planAgeMaxMillis = 30_000
+
+const progressCall = PeerCall.make({
+  name: "rebalancer.progress",
+  reply: Schema.Struct({
+    mode: Schema.Literals(["advise", "act"]),
+    wanted: Schema.optional(Schema.Natural),
+    /** Agents of earlier releases know only these sentences. */
+    problems: Schema.Array(Schema.String),
+    findings: Schema.optional(Schema.Array(Finding))
+  })
+})
+
+/** Starts the balance; it stops with the scope. */
+export const makeShardBalance = Effect.fnUntraced(function* (first: RebalancerConfig["rebalancer"]) {
+  const settings = yield* SubscriptionRef.make(first)
+  const moves = yield* watchedMoves
+  const planning = yield* watchedPlanning(moves.notePlan)
+  const findings = () => applyRules(shardRules, { ...planning.facts(), failedMoves: moves.failed() })
+  const parts = { settings, planning, moves, findings }
+  const byHand = yield* makeManualBalance(parts)
+  const services = yield* Effect.context<AgentElection | ElectionGate | Overrides>()
+  yield* (yield* AgentElection).whileLeading(
+    balanceLoop(settings, {
+      advise: Effect.flatMap(planning.placement.read, planning.planner.plan),
+      act: (interval, reloaded) => moveShards(parts, interval, reloaded)
+    }).pipe(Effect.ensuring(byHand.runs.interrupt), Effect.provideContext(services))
+  )
+  yield* onReload(({ rebalancer }: RebalancerConfig, changed) =>
+    Effect.succeed(
+      changed.some((key) => key.startsWith("rebalancer."))
+        ? SubscriptionRef.set(settings, rebalancer)
+        : Effect.void
+    )
+  )
+  return {
+    settings: SubscriptionRef.get(settings),
+    read: planning.read,
+    progress: yield* shareProgress(parts),
+    ...byHand
+  } satisfies ShardBalance["Service"]
+})
+
+/** The other agents ask the leader, so that `status` and `drain --wait` say the same everywhere. */
+const shareProgress = Effect.fnUntraced(function* ({ findings, planning, settings }: ShardParts) {
+  const ofLeader = yield* shareFromLeader(progressCall, () =>
+    Effect.map(SubscriptionRef.get(settings), ({ mode }) => ({
+      mode,
+      wanted: planning.last()?.plan.moves.length,
+      problems: sentencesOf(findings()).problems,
+      findings: findings()
+    }))
+  )
+  return Effect.map(
+    Effect.suspend(ofLeader),
+    (reply): BalanceProgress | undefined =>
+      reply && { ...reply, findings: reply.findings ?? reply.problems.map(findingOfSentence) }
+  )
+})
+
+interface ShownPlan {
+  readonly id: string
+  readonly plan: Plan
+  /** The drains and the pause that it was made under. */
+  readonly decided: Decided
+  readonly atMillis: number
+}
+
+const makeManualBalance = Effect.fnUntraced(function* ({ moves, planning, settings }: ShardParts) {
+  const overrides = yield* Overrides
+  const { election } = yield* AgentElection
+  const runs = yield* makePlanRuns(describeFailures)
+  let shown: ShownPlan | undefined
+  let plans = 0
+
+  const pause = Effect.zipWith(SubscriptionRef.get(settings), overrides.current, ({ mode }, { paused }) =>
+    mode === "act" && paused !== null
+      ? "automatic moves are paused; coterie resume ends the pause"
+      : undefined
+  )
+  const refusal = Effect.fnUntraced(function* (planned: Decided) {
+    if ((yield* SubscriptionRef.get(settings)).mode === "act")
+      return (yield* pause) ?? "rebalancer.mode is act, so the agents move the shards themselves"
+    if (!(yield* election?.isLeader ?? Effect.succeed(true))) return "this agent no longer leads; try again"
+    const { drained, paused } = yield* overrides.current
+    const isNewPause = paused !== null && planned.paused === null
+    return isNewPause || drained.join("\n") !== planned.drained.join("\n")
+      ? "operators changed a drain or paused the moves after this plan was made; plan again"
+      : undefined
+  })
+  const plan = Effect.gen(function* () {
+    const decided = yield* overrides.current
+    const snapshot = yield* planning.placement.read
+    const made = yield* Effect.mapError(
+      planning.planner.plan(snapshot),
+      ({ message }) => new PlacementUnavailable({ detail: message })
+    )
+    const id = "id" in made ? String(made.id) : String(++plans)
+    // A reading taken while shards move is out of date once they have arrived.
+    shown = moves.idle.isOpen() ? { id, plan: made, decided, atMillis: yield* monotonicMillis } : undefined
+    return { id, snapshot, plan: made }
+  })
+  const apply = Effect.fnUntraced(function* (id: string) {
+    const nowMillis = yield* monotonicMillis
+    const wanted = shown
+    if (!moves.idle.isOpen() || (yield* runs.current)?.state === "running")
+      return yield* new BalanceRefused({
+        detail: "shards are moving already; try again when they have arrived"
+      })
+    if (wanted?.id !== id || nowMillis - wanted.atMillis > planAgeMaxMillis)
+      return yield* new BalanceRefused({ detail: "that plan is out of date; review the new plan" })
+    shown = undefined
+    const detail = yield* refusal(wanted.decided)
+    if (detail !== undefined) return yield* new BalanceRefused({ detail })
+    const waves = wavesOf(wanted.plan.moves).map((wave) => plannedMoves(wave))
+    return yield* runs.start(waves, dispatchWave(moves.dispatcher(refusal(wanted.decided))))
+  })
+  return { plan, pause, apply, runs }
+})

@@ -1,0 +1,82 @@
+/** The user's dispatcher, with the moves under way counted and the failed ones remembered. */
+import { DispatchFailed, MigrationDispatcher, type Plan, type PlannedMove } from "@coterie/rebalancer"
+import { Effect, Latch } from "effect"
+
+/** Wraps the port of the context. A throw of the user's code becomes `DispatchFailed`. */
+export const watchedMoves = Effect.gen(function* () {
+  const given = yield* MigrationDispatcher
+  const idle = yield* Latch.make(true)
+  const failed = new Map<number, DispatchFailed>()
+  let batches = 0
+
+  /** Returns the moves that failed. */
+  const track = (
+    moves: ReadonlyArray<PlannedMove>,
+    work: () => Effect.Effect<ReadonlyArray<DispatchFailed>>
+  ) =>
+    Effect.acquireUseRelease(
+      Effect.sync(() => {
+        batches += 1
+        idle.closeUnsafe()
+      }),
+      () =>
+        Effect.suspend(work).pipe(
+          Effect.catchDefect((defect) =>
+            Effect.succeed(moves.map((move) => new DispatchFailed({ move, detail: String(defect) })))
+          ),
+          Effect.map((failures) => {
+            for (const { shard } of moves) failed.delete(shard)
+            for (const one of failures) if (one.isWithdrawn !== true) failed.set(one.move.shard, one)
+            return failures
+          })
+        ),
+      () => Effect.suspend(() => (--batches === 0 ? idle.open : Effect.void))
+    )
+
+  return {
+    /** A dispatcher that asks `refusal` right before each start, and withdraws the moves if it gives a reason. */
+    dispatcher: (refusal: Effect.Effect<string | undefined>): MigrationDispatcher["Service"] => {
+      const start: typeof track = (moves, work) =>
+        track(moves, () =>
+          Effect.flatMap(refusal, (detail) =>
+            detail === undefined
+              ? work()
+              : Effect.succeed(moves.map((move) => new DispatchFailed({ move, detail, isWithdrawn: true })))
+          )
+        )
+      const dispatchAll = given.dispatchAll?.bind(given)
+      return {
+        dispatch: (move) =>
+          Effect.flatMap(
+            start([move], () =>
+              Effect.match(given.dispatch(move), { onSuccess: () => [], onFailure: (failure) => [failure] })
+            ),
+            ([failure]) => failure ?? Effect.void
+          ),
+        ...(dispatchAll && { dispatchAll: (moves) => start(moves, () => dispatchAll(moves)) })
+      }
+    },
+    /** Open while no move is under way. */
+    idle,
+    /** Forgets the failures of shards that the plan no longer moves. */
+    notePlan: ({ moves }: Plan): void => {
+      const planned = new Set(moves.map(({ shard }) => shard))
+      for (const shard of failed.keys()) if (!planned.has(shard)) failed.delete(shard)
+    },
+    failed: () => [...failed.values()]
+  }
+})
+
+export type Moves = Effect.Success<typeof watchedMoves>
+
+/** As many moves as a sweep has under way. */
+const concurrency = 256
+
+/** Carries out one wave, and returns the moves that failed. */
+export const dispatchWave =
+  (dispatcher: MigrationDispatcher["Service"]) => (moves: ReadonlyArray<PlannedMove>) =>
+    dispatcher.dispatchAll?.(moves) ??
+    Effect.map(
+      Effect.forEach(moves, (move) => Effect.result(dispatcher.dispatch(move)), { concurrency }),
+      (results) => results.flatMap((result) => (result._tag === "Failure" ? [result.failure] : []))
+    )

@@ -1,0 +1,70 @@
+/** The user's placement and the planner, with operators' drains applied and the outcome of the last attempt remembered. */
+import {
+  type ClusterSnapshot,
+  type DecidedPlan,
+  Placement,
+  PlacementUnavailable,
+  type Plan,
+  Planner
+} from "@coterie/rebalancer"
+import { Duration, Effect } from "effect"
+
+import { Overrides } from "../../drain/Overrides.ts"
+import { withDrains } from "../core/drainedShards.ts"
+import type { ShardFacts } from "../core/rules.ts"
+
+/** Shorter than a sweep and a command wait, so that they get this failure and not their own timeout. */
+const readTimeout = Duration.seconds(8)
+
+/** Wraps the ports of the context. A throw or a hang of the user's `read` becomes `PlacementUnavailable`. */
+export const watchedPlanning = Effect.fnUntraced(function* (onPlan: (plan: Plan) => void) {
+  const placement = yield* Placement
+  const planner = yield* Planner
+  const overrides = yield* Overrides
+  let last: DecidedPlan | undefined
+  let failure: ShardFacts["failure"]
+  const fail = (problem: typeof failure) =>
+    Effect.sync(() => {
+      last = undefined
+      failure = problem
+    })
+
+  const read = Effect.suspend(() => placement.read).pipe(
+    Effect.catchDefect((defect) => unavailable(String(defect))),
+    Effect.timeoutOrElse({
+      duration: readTimeout,
+      orElse: () => unavailable(`no answer within ${Duration.format(readTimeout)}`)
+    }),
+    Effect.zipWith(overrides.current, (snapshot, { drained }) => withDrains(snapshot, drained))
+  )
+  return {
+    /** Reads without taking note, for reports. */
+    read,
+    placement: {
+      read: Effect.tapError(read, ({ detail }) => fail({ step: "read the placement", detail }))
+    },
+    planner: {
+      plan: (snapshot: ClusterSnapshot) =>
+        planner.plan(snapshot).pipe(
+          Effect.tapError(({ message }) => fail({ step: "plan", detail: message })),
+          Effect.tap((plan) =>
+            Effect.sync(() => {
+              last = { snapshot, plan }
+              failure = undefined
+              onPlan(plan)
+            })
+          )
+        )
+    },
+    /** Undefined before the first plan, and after a failure. */
+    last: () => last,
+    facts: () => ({
+      failure,
+      stranded: last !== undefined && "stranded" in last.plan ? last.plan.stranded : []
+    })
+  }
+})
+
+export type Planning = Effect.Success<ReturnType<typeof watchedPlanning>>
+
+const unavailable = (detail: string) => Effect.fail(new PlacementUnavailable({ detail }))
