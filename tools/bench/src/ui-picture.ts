@@ -25,15 +25,15 @@ const takePicture = Effect.gen(function* () {
   )
   yield* Effect.promise(async () => {
     const page = await browser.newPage({
-      viewport: { width: 1200, height: 790 },
+      viewport: { width: 1200, height: 760 },
       deviceScaleFactor: 1.5,
       colorScheme: "dark"
     })
     await page.goto(await pageUrlIn(dev.stdout))
     dev.stdout.resume()
     await page.getByRole("button", { name: "Make leader: echo" }).waitFor({ timeout: 120_000 })
-    // The chart needs some seconds of writes after the handover.
-    await page.waitForTimeout(12_000)
+    // The chart is 20 s wide.
+    await page.waitForTimeout(17_000)
     await page.getByText("The cluster is healthy").waitFor()
     await page.screenshot({ path })
   })

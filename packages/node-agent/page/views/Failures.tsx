@@ -36,7 +36,7 @@ const effectOf = ({ loses, stops }: DomainLoss) => {
   const lost = new Set(loses)
   const halted = stops.filter((group) => !lost.has(group))
   const effects = [
-    loses.length > 0 && `every copy of ${fewOf(loses)} is lost`,
+    loses.length > 0 && `every replica of ${fewOf(loses)} is lost`,
     halted.length > 0 && `${fewOf(halted)} ${halted.length === 1 ? "stops" : "stop"}`
   ]
   return <State tone={loses.length > 0 ? "bad" : "warn"}>{effects.filter(Boolean).join("; ")}</State>

@@ -1,11 +1,13 @@
 /** The command that asks the demo for its status from another terminal. */
 import { basename } from "node:path"
 
+import { shellLine } from "@coterie/election/rules"
+
 import { embeddedFolder } from "../../cli/process/nodeCommand.ts"
 
 /** A line for a shell. The demo's own port passes the request on to a node that is well. */
 export const statusCommand = (origin: string): string =>
-  [...program().map(quoted), "status", "--endpoint", origin].join(" ")
+  shellLine([...program(), "status", "--endpoint", origin])
 
 /** After `npm run dev` or `npx coterie dev`, the other terminal has no `coterie` on its path. */
 const program = (): ReadonlyArray<string> => {
@@ -17,6 +19,3 @@ const program = (): ReadonlyArray<string> => {
     ? ["coterie"]
     : [execPath, ...execArgv.filter((flag) => flag.startsWith("--conditions=")), script]
 }
-
-const quoted = (word: string): string =>
-  /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`
