@@ -27,7 +27,7 @@ const keptMax = 3
 /** A plan has every move that is worth making. The engine itself sees to it that no node has too much to do at a time. */
 export const slotPlanning = { maxMoves: 16_384, movesPerNode: 16_384 }
 
-interface SlotPlan {
+export interface SlotPlan {
   readonly snapshot: ClusterSnapshot
   readonly plan: ExplainedPlan
   readonly assumed: Assumptions
