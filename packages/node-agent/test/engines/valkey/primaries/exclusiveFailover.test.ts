@@ -8,6 +8,8 @@ import { PeerNetwork } from "../../../../src/runtime/cluster/PeerNetwork.ts"
 
 const members = ["n1", "n2"].map((id) => ({ id, state: "alive", metadata: { [versionLabel]: "1" } }))
 
+const ask = ({ promote }) => promote({ name: "a2" }, { name: "a1" })
+
 it.effect("two agents that are asked at the same moment don't both start a failover", () =>
   Effect.gen(function* () {
     const handlers = new Map<string, Parameters<PeerCalls["Service"]["answer"]>[1]>()
@@ -34,7 +36,6 @@ it.effect("two agents that are asked at the same moment don't both start a failo
       )
     }
     const agents = [yield* agent("n1"), yield* agent("n2")]
-    const ask = ({ promote }) => promote({ name: "a2" }, { name: "a1" })
     yield* Effect.forEach(agents, (one) => Effect.ignore(ask(one)), { concurrency: 2 })
     assert.isAtMost(promotions, 1)
 

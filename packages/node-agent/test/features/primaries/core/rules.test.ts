@@ -24,9 +24,10 @@ it("says that a failover which only makes room fixes nothing yet", () => {
 it("reports failovers with different reasons apart", () =>
   assert.lengthOf(findingsWith({ wanted: [step("x"), step("z", "z has a better priority")] }), 2))
 
+const levels = (isPreference) =>
+  findingsWith({ failure: "no permission", isPreference }).map(({ code, level }) => `${code} ${level}`)
+
 it("a failed failover is a problem, unless placement is only a preference", () => {
-  const levels = (isPreference) =>
-    findingsWith({ failure: "no permission", isPreference }).map(({ code, level }) => `${code} ${level}`)
   assert.deepStrictEqual(levels(false), ["primaries.failoverFailed problem"])
   assert.deepStrictEqual(levels(true), ["primaries.failoverFailed note"])
 })

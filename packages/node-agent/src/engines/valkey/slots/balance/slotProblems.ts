@@ -59,14 +59,12 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
     found.unmetOrder = undefined
     return mover.forgetFailures
   })
-  const retryHere = Effect.andThen(forget, PubSub.publish(retried, undefined))
+  const retryHere = Effect.asVoid(Effect.andThen(forget, PubSub.publish(retried, undefined)))
   const ownLargeKeys = mover.largeKeySlots ?? Effect.succeed([])
   const leadersMode = yield* shareFromLeader(modeCall, () => mode)
   const leadersLargeKeys = yield* shareFromLeader(largeKeysCall, () => ownLargeKeys)
-  const leadersProblem = yield* shareFromLeader(problemCall, () =>
-    Effect.map(own, (problem) => problem ?? null)
-  )
-  const retryAtLeader = yield* shareFromLeader(retryCall, () => Effect.asVoid(retryHere))
+  const leadersProblem = yield* shareFromLeader(problemCall, () => Effect.map(own, (one) => one ?? null))
+  const retryAtLeader = yield* shareFromLeader(retryCall, () => retryHere)
   yield* overrides.changes.pipe(
     Stream.changesWith((one, other) => one.version === other.version),
     Stream.runForEach(() => forget),
