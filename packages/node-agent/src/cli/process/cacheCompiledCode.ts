@@ -1,4 +1,4 @@
-import { lstatSync, mkdirSync } from "node:fs"
+import { existsSync, lstatSync, mkdirSync } from "node:fs"
 import { enableCompileCache, getCompileCacheDir } from "node:module"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -14,7 +14,8 @@ export const cacheCompiledCode = (): void => {
   const user = process.geteuid?.()
   const directory = join(tmpdir(), `coterie-compile-cache-${user ?? "user"}`)
   try {
-    mkdirSync(directory, { recursive: true, mode: 0o700 })
+    // Not `recursive`: Node then retries forever where a directory exists but takes no entries, as in `/proc`.
+    if (!existsSync(directory)) mkdirSync(directory, { mode: 0o700 })
     const { mode, uid } = lstatSync(directory)
     // Windows has no user ids, and a temporary directory for each user.
     if (user === undefined || (uid === user && (mode & 0o077) === 0)) enableCompileCache(directory)
