@@ -1,8 +1,9 @@
 import { Option } from "effect"
-import { Argument, Command, Flag } from "effect/cli"
+import { Argument, Command } from "effect/cli"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { withHelp } from "../../cli/help/withHelp.ts"
+import { onOff } from "../../cli/onOff.ts"
 import { readFlags, changeFlags } from "../../cli/options.ts"
 import { acceptUnchecked, asking, limitFlag, showing, watch } from "../../cli/runCommand.ts"
 import { engineFlags, wantsEngine } from "../../contact/flags.ts"
@@ -79,11 +80,7 @@ export const groupLeaderCommand = (features: ReadonlyArray<Feature>) =>
         Argument.optional
       ),
       transfer: leaderFlags.transfer,
-      stay: Flag.Boolean("stay").pipe(
-        Flag.withDescription("With GROUP --transfer: pin the leader there until the next manual transfer"),
-        Flag.withDefault(false),
-        Flag.withoutNegation
-      ),
+      stay: onOff("stay", "With GROUP --transfer: pin the leader there until the next manual transfer"),
       wait: leaderFlags.wait,
       acceptsUnchecked: acceptUnchecked,
       engine: engineFlags

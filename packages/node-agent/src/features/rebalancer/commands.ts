@@ -2,15 +2,15 @@
 import { Command, Flag } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
+import { onOff } from "../../cli/onOff.ts"
 import { readFlags, changeFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 
 const rebalanceModule = () => import("./cli/rebalance.ts")
 
-const allowsNoReplica = Flag.Boolean("allow-no-replica").pipe(
-  Flag.withDescription("Also give slots to primaries that are waiting for a replica"),
-  Flag.withDefault(false),
-  Flag.withoutNegation
+const allowsNoReplica = onOff(
+  "allow-no-replica",
+  "Also give slots to primaries that are waiting for a replica"
 )
 
 /** `coterie rebalance` */
@@ -22,11 +22,7 @@ export const rebalanceCommand = Command.make(
       Flag.withDescription('Such as "add 2 nodes", "drain NODE" or "lose NODE"; may be repeated'),
       Flag.atLeast(0)
     ),
-    commands: Flag.Boolean("commands").pipe(
-      Flag.withDescription("Print only the commands for moving the slots manually"),
-      Flag.withDefault(false),
-      Flag.withoutNegation
-    ),
+    commands: onOff("commands", "Print only the commands for moving the slots manually"),
     allowsNoReplica
   },
   ({ commands, ...wanted }) => asking(rebalanceModule, ({ showBalance }) => showBalance(wanted, commands))

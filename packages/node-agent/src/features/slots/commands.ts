@@ -1,7 +1,8 @@
 /** Commands about the slots of a Valkey Cluster. */
-import { Argument, Command, Flag } from "effect/cli"
+import { Argument, Command } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
+import { onOff } from "../../cli/onOff.ts"
 import { readFlags, changeFlags } from "../../cli/options.ts"
 import { asking } from "../../cli/runCommand.ts"
 
@@ -10,11 +11,7 @@ const oneSlot = {
   slot: Argument.String("slot").pipe(
     Argument.withDescription("A slot of the Valkey Cluster, 0 to 16383, or a key such as {user:17}:cart")
   ),
-  isKey: Flag.Boolean("key").pipe(
-    Flag.withDescription("Treat SLOT as a key even if it is a number"),
-    Flag.withDefault(false),
-    Flag.withoutNegation
-  )
+  isKey: onOff("key", "Treat SLOT as a key even if it is a number")
 }
 
 const server = Argument.String("node").pipe(
