@@ -14,7 +14,8 @@ const byTask: CommandsByTask = {
   "Balance slots and shards": ["rebalance", "shards", "shard"],
   "Hold things in place": ["pin", "unpin", "pause", "resume"],
   "Take nodes out": ["drain", "undrain", "replace", "decommission", "recommission"],
-  "About this program": ["help", "version", "completion"]
+  "About this program": ["help", "version", "completion"],
+  "Other names": ["store"]
 }
 
 /** Its command line: the built-in features, and the demo. */

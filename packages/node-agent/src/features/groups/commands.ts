@@ -25,8 +25,8 @@ const listReplicas = (name: string, kinds: Engines["Service"]) =>
       description: "List the engine's replicas with their role, state and lag, or their slots and memory",
       uses: readFlags,
       examples: {
-        "coterie engine": "List the members of the engine",
-        "coterie engine --watch": "Watch a replica catch up"
+        [`coterie ${name}`]: "List the members of the engine",
+        [`coterie ${name} --watch`]: "Watch a replica catch up"
       }
     })
   )
@@ -34,7 +34,7 @@ const listReplicas = (name: string, kinds: Engines["Service"]) =>
 /** `coterie engine`, and the same under its earlier name. */
 export const engineCommands = (kinds: Engines["Service"]) => [
   listReplicas("engine", kinds),
-  Command.unlisted(listReplicas("store", kinds))
+  listReplicas("store", kinds).pipe(Command.withDescription("The same as engine"))
 ]
 
 export const groupsCommand = Command.make("groups", { watch }, ({ watch }) =>

@@ -47,16 +47,17 @@ export const findingsIn = ({ findings = [], notes = [], problems }: Findings): R
   return [...findings, ...plain("problem", problems), ...plain("note", notes)]
 }
 
+const checkOf = ({ faults, hasOtherProblems = false, problems }: Diagnosis) => ({
+  findings: problems.flatMap(({ faults: [fault], sentence }) =>
+    findingsIn({ problems: [sentence] }).map((finding) =>
+      Object.assign(finding, { subject: fault ?? sentence })
+    )
+  ),
+  isHidden: ({ subject = "" }: Finding) => (problems.length > 0 || hasOtherProblems) && faults.has(subject)
+})
+
 export const asFindingSource = (source: ProblemSource): FindingSource => {
   const watch = source.watch?.bind(source)
-  const checkOf = ({ faults, hasOtherProblems = false, problems }: Diagnosis) => ({
-    findings: problems.flatMap(({ faults: [fault], sentence }) =>
-      findingsIn({ problems: [sentence] }).map((finding) =>
-        Object.assign(finding, { subject: fault ?? sentence })
-      )
-    ),
-    isHidden: ({ subject = "" }: Finding) => (problems.length > 0 || hasOtherProblems) && faults.has(subject)
-  })
   return {
     read: Effect.map(source.read, (found) => ({ ...found, findings: findingsIn(found) })),
     watch: watch && ((report) => watch((diagnosis) => report(checkOf(diagnosis))))
