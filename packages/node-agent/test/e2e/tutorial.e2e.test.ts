@@ -63,11 +63,13 @@ const hasEtcdctl = requireEngine("etcdctl", "the tutorial").available
 
 for (const { available, name, program: etcd = "" } of requireVersions("etcd", "the tutorial"))
   describe.skipIf(!available || !hasEtcdctl)(`the tutorial on ${name}`, () => {
-    it("works as typed, and leaves no member and no file behind", async () => {
+    it("works as typed, also with a step repeated, and leaves no member and no file behind", async () => {
       const host = `127.${randomInt(100, 200)}.${randomInt(256)}.${randomInt(1, 255)}`
-      const steps = page
-        .replaceAll("127.0.0.1", host)
-        .matchAll(/^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?/gms)
+      const steps = [
+        ...page.replaceAll("127.0.0.1", host).matchAll(/^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?/gms)
+      ]
+      // Readers paste a step twice. Starting the members again must not lose track of those that run.
+      steps.unshift(...steps.slice(0, 2))
       const { home, type } = openTerminal(etcd)
       for (const [, commands = "", shown] of steps) {
         if (shown === undefined) {
@@ -81,7 +83,7 @@ for (const { available, name, program: etcd = "" } of requireVersions("etcd", "t
         )
         assert.deepStrictEqual(missing(shown, output), [], output)
       }
-      assert.deepStrictEqual(globSync(join(home, "tmp.*")), [])
+      assert.deepStrictEqual(globSync(join(home, "coterie-tutorial")), [])
       const answers = (port: number) => fetch(`http://${host}:${port}/version`).then(Boolean, () => false)
       await eventually(
         () => Promise.all([23_791, 23_792, 23_793].map(answers)),
