@@ -86,7 +86,7 @@ on(
     assert.match(
       stdout,
       new RegExp(
-        `^n4 has replaced ${old}\n[^]*start an agent beside n4; that of ${old} then ends by itself[^]*coterie join n4 `
+        `^n4 has replaced ${old}\n[^]*start an agent beside n4, unless you already have; that of ${old} then ends by itself[^]*coterie join n4 `
       )
     )
     assert.match(

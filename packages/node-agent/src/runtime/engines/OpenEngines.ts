@@ -23,6 +23,8 @@ export interface OpenEngine {
   readonly prefix: string
   /** The session with the newest credentials. */
   readonly session: () => EngineSession
+  /** Whether `members` gives a driver. Reading this opens nothing. */
+  readonly canChangeMembers: boolean
   /** These two change members, so they are opened at their first use. */
   readonly members: Effect.Effect<GroupMembers["Service"] | undefined, AgentFailed>
   readonly remover: Effect.Effect<MemberRemover | undefined, AgentFailed>
@@ -68,6 +70,7 @@ const openEngine = Effect.fnUntraced(function* (
     name: engine.name ?? engine.kind,
     kind: engine.kind,
     session: () => current().session,
+    canChangeMembers: kind.members !== undefined,
     members: Effect.suspend(() => current().members),
     remover: Effect.suspend(() => current().remover)
   }

@@ -132,13 +132,13 @@ const complete = Effect.fnUntraced(function* (chosen: ChosenReading, { ask, livi
 
 const keyOf = (engine: string, finding: Finding) => engine + findingKey(finding)
 
-/** `replace` adds no member to an engine that takes members out by itself. */
-const ifGone = (engine: OpenEngine | undefined) => (member: string) =>
-  shellLine(
-    engine?.session().removal === undefined
-      ? ["coterie", "replace", member, "--with", "NEW", "--host", "HOST", "--dead"]
-      : ["coterie", "decommission", member, "--dead"]
-  )
+/** `replace` adds no member to an engine that takes members out by itself. An engine whose members are fixed has no such command. */
+const ifGone = (engine: OpenEngine | undefined) => (member: string) => {
+  if (engine?.session().removal !== undefined) return shellLine(["coterie", "decommission", member, "--dead"])
+  return engine?.canChangeMembers === true
+    ? shellLine(["coterie", "replace", member, "--with", "NEW", "--host", "HOST", "--dead"])
+    : undefined
+}
 
 /** Remembers since when each finding has lasted, so that a state that should pass becomes a problem. */
 const makeJudge = (

@@ -97,7 +97,8 @@ const joining = ({
     return waits
       ? [`stop the agent of ${node}, unless it ends by itself: it does once ${replacement} votes`]
       : []
-  const start = `start an agent beside ${replacement}${waits ? `; that of ${node} then ends by itself` : ""}`
+  // An agent that has just been started is not a member yet, so it looks like one that never was.
+  const start = `start an agent beside ${replacement}, unless you already have${waits ? `; that of ${node} then ends by itself` : ""}`
   return [
     byItself.join === undefined
       ? `${start}. It needs membership.join: true`

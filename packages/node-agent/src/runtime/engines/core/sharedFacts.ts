@@ -14,7 +14,7 @@ export type Rearrange = (
 export interface RemedyOptions {
   readonly rearrange?: Rearrange | undefined
   /** What to do about a member that is gone for good, where the engine names no command. */
-  readonly ifGone?: ((member: string) => string) | undefined
+  readonly ifGone?: ((member: string) => string | undefined) | undefined
   /** The nodes that are being decommissioned, or have been, by the names that operators gave. */
   readonly retired?: ReadonlyArray<string> | undefined
 }
