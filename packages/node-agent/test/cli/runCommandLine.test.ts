@@ -8,6 +8,7 @@ import { callProgram } from "./callProgram.ts"
 
 it.each([
   ["membrs --wide", 'coterie has no command "membrs"; did you mean members?'],
+  ["help restrat", 'coterie has no command "restrat"; did you mean restart?'],
   ["check --password x", "coterie check has no flag --password; did you mean --password-file?"],
   ["status --jsno", "coterie status has no flag --jsno"],
   ["status --timeuot 1s", "coterie status has no flag --timeuot; did you mean --timeout?"],
@@ -40,6 +41,12 @@ it.each([
     message: err.replaceAll(/^coterie: /gm, "")
   })
   expect(out).not.toContain("s3cret")
+})
+
+it("explain lists the codes within 100 columns", async () => {
+  const { out } = await callProgram("explain")
+  expect(out).toMatch(/^group\.noQuorum +outage +Fewer than.*\n {30,}\S/m)
+  expect(out.split("\n").filter(({ length }) => length > 100)).toEqual([])
 })
 
 it("prints no error as JSON after a report, or for a --json of the user's own command", async () => {

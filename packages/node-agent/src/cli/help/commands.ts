@@ -2,6 +2,7 @@
 import { Console, Effect, Option, Schema } from "effect"
 import { Argument, Command, type Completions, Flag, GlobalFlag } from "effect/cli"
 
+import { nearestWord } from "../../core/nearestWord.ts"
 import type { Feature } from "../../Feature.ts"
 import { version } from "../../version.ts"
 import { usageError } from "../exit.ts"
@@ -21,14 +22,20 @@ export const printHelp = (root: Command.Command.Any, path: ReadonlyArray<string>
 const subcommandsOf = ({ subcommands }: Command.Command.Any) =>
   subcommands.flatMap(({ commands }) => commands)
 
+const listedNames = (command: Command.Command.Any) =>
+  subcommandsOf(command).flatMap(({ name, unlisted }) => (unlisted ? [] : name))
+
 const showHelp = Effect.fnUntraced(function* (root: Command.Command.Any, names: ReadonlyArray<string>) {
   const path = [root.name]
   let command = root
   for (const name of names) {
     const next = subcommandsOf(command).find((child) => child.name === name || child.alias === name)
     const parent = path.join(" ")
-    if (next === undefined)
-      return yield* usageError(`${parent} has no command ${JSON.stringify(name)}; see ${parent} --help`)
+    if (next === undefined) {
+      const meant = nearestWord(name, listedNames(command))
+      const advice = meant === undefined ? `see ${parent} --help` : `did you mean ${meant}?`
+      return yield* usageError(`${parent} has no command ${JSON.stringify(name)}; ${advice}`)
+    }
     path.push(next.name)
     command = next
   }
@@ -42,9 +49,7 @@ export const helpCommand = (root: Root) =>
     {
       names: Argument.String("command").pipe(
         Argument.withDescription("A command and its subcommand; without it, list all commands"),
-        Argument.annotate(Values, async () =>
-          subcommandsOf(root()).flatMap(({ name, unlisted }) => (unlisted ? [] : name))
-        ),
+        Argument.annotate(Values, async () => listedNames(root())),
         Argument.atLeast(0)
       )
     },

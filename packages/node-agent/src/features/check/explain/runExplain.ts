@@ -1,9 +1,9 @@
-import { listed } from "@coterie/election/rules"
+import { listed, type RuleInfo } from "@coterie/election/rules"
 import { Effect, Schema } from "effect"
 
 import { usageError } from "../../../cli/exit.ts"
+import { wrap } from "../../../cli/help/core/layout.ts"
 import { printReport } from "../../../cli/print/output.ts"
-import { tableLines } from "../../../cli/print/table.ts"
 import type { Feature } from "../../../Feature.ts"
 import { engineKindsOf } from "../../../runtime/engines/Engines.ts"
 import { knownRules } from "../../../runtime/status/knownRules.ts"
@@ -28,6 +28,16 @@ const Explained = Schema.Struct({
 export const allRules = (features: ReadonlyArray<Feature>) =>
   knownRules(features, Object.values(engineKindsOf(features)))
 
+/** A table in which a long summary continues in its own column. */
+const listLines = (rules: ReadonlyArray<RuleInfo>, strong: (text: string) => string): ReadonlyArray<string> => {
+  const width = Math.max(...rules.map(({ code }) => code.length))
+  const cells = (code: string, level: string) => `${code.padEnd(width)}  ${level.padEnd("problem".length)}  `
+  return [
+    strong(`${cells("CODE", "LEVEL")}SUMMARY`),
+    ...rules.flatMap((rule) => wrap(summaryOf(rule), cells(rule.code, rule.level), cells("", "")))
+  ]
+}
+
 /** Prints the page of one rule, or lists several. Fails with exit code 2 if no code matches. */
 export const runExplain = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, wanted?: string) {
   const all = yield* allRules(features)
@@ -46,10 +56,7 @@ export const runExplain = Effect.fnUntraced(function* (features: ReadonlyArray<F
   const [only] = found.length === 1 ? found : []
   return yield* printReport(Explained, { schema: "explain/v1", rules }, ({ strong }) =>
     only === undefined
-      ? tableLines(
-          ["CODE", "LEVEL", "SUMMARY"].map(strong),
-          found.map((rule) => [rule.code, rule.level, summaryOf(rule)])
-        )
+      ? listLines(found, strong)
       : [
           `${strong(only.code)}: ${levelOf(only)}`,
           ...pageOf(only).flatMap(([title, text]) => ["", strong(title)].concat(wrapped(text)))
