@@ -15,7 +15,7 @@ export const agentDown = rule({
   remedy: "start it",
   page: {
     meaning: "An agent has stopped without leaving the cluster.",
-    seen: "Membership has declared it dead. While the engine node beside it is down too, only that node is reported.",
+    seen: "Membership has declared it dead. If the engine node beside it still runs, the finding is `agent.missing` instead. If that node is down too, only the node is reported.",
     remedy: "Start the agent. If its node is gone for good, run `coterie decommission NODE --dead`."
   }
 })
