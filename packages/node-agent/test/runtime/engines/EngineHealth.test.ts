@@ -115,10 +115,7 @@ describe("agents that each reach only the engine node beside them", () => {
       yield* world.kill("m3")
       // This engine's members are fixed, so the remedy does not offer `replace`.
       for (const { problems } of yield* statuses)
-        assert.match(
-          problems.join("\n"),
-          /^m3 does not answer.*; start m3 \(if it exits, read its log\)$/
-        )
+        assert.match(problems.join("\n"), /^m3 does not answer.*; start m3 \(if it exits, read its log\)$/)
       yield* Context.get(agents[0], Status).retireMembers(Effect.succeed(["a3"]))
       assert.match(
         (yield* statuses)[0].problems.join("\n"),
