@@ -4,6 +4,7 @@ import { applyRules } from "@coterie/election/rules"
 
 import { colocatedMember } from "../../core/colocatedMember.ts"
 import { type NoLeader, noLeaderRule } from "../../runtime/election/core/leaderless.ts"
+import { silent as memberSilent } from "../../runtime/engines/core/rules/silence.ts"
 import { hasProblem } from "../../runtime/engines/groups/core/replicaHealth.ts"
 import type { Checked } from "../../runtime/status/core/problemChanges.ts"
 import { agentDown } from "../../runtime/status/core/rules.ts"
@@ -19,12 +20,14 @@ export interface Surroundings {
   readonly noLeader?: NoLeader | undefined
   /** Nobody should be told to start these agents, or the engines beside them. */
   readonly retired?: ReadonlyArray<string>
+  /** The muted codes. A muted finding hides nothing. */
+  readonly muted?: ReadonlyArray<string>
 }
 
 /** An agent's problem is hidden while the engine's reading shows the cause: the node beside it is down, or has no quorum. */
 export const checkAgents = (
   { gone: allGone, groups, sights }: ClusterView,
-  { noLeader, readings, retired = [], self }: Surroundings
+  { muted = [], noLeader, readings, retired = [], self }: Surroundings
 ): Checked => {
   const isWanted = (id: string | undefined) => id === undefined || !retired.includes(id)
   const replicas = new Map(groups.flatMap((group) => group.replicas).map((replica) => [replica.id, replica]))
@@ -43,6 +46,7 @@ export const checkAgents = (
         silence === undefined || isOutOfReach === true ? [] : [name]
       )
   )
+  const showsSilence = !muted.includes(memberSilent.code)
   const isFailing = silent.size > 0 || readings.some(hasFailingGroup)
 
   const rejected = sights.flatMap(({ outsiders = [] }) => outsiders).filter(({ id }) => isWanted(id))
@@ -51,7 +55,7 @@ export const checkAgents = (
     .map((agent) => {
       const own = replicasOf(agent.id, agent.replicas)
       const unwatched = own.filter(({ agents, answers }) => agents.length === 0 && answers !== false)
-      const isHostDown = own.some(({ answers }) => answers === false)
+      const isHostDown = showsSilence && own.some(({ answers }) => answers === false)
       return Object.assign({ unwatched: unwatched.map(({ id }) => id), isHostDown }, agent)
     })
   const dead = gone.filter(
@@ -65,7 +69,7 @@ export const checkAgents = (
         observation.agent,
         observation.groups.map((group) => group.self)
       )
-      return unreadBy(observation, { isFailing, isSilent: own.some(({ id }) => silent.has(id)) })
+      return unreadBy(observation, { isFailing, isSilent: showsSilence && own.some(({ id }) => silent.has(id)) })
     })
   const strangers = groups.flatMap((group) => group.strangers)
   const findings = [

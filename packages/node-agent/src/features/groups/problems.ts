@@ -62,11 +62,13 @@ const hasFailed = ({ error, groups }: GroupsReport): boolean =>
   error !== undefined || groups.some((group) => group.error !== undefined)
 
 const diagnoseAgents = Effect.fnUntraced(function* (view: ClusterView, reports: ReadonlyArray<EngineReport>) {
+  const status = yield* Status
   return checkAgents(view, {
     self: (yield* Membership).self,
     readings: reports.map(({ reading }) => reading),
     noLeader: yield* missingLeader(view.gone),
-    retired: yield* (yield* Status).retiredMembers
+    retired: yield* status.retiredMembers,
+    muted: yield* status.mutedCodes
   })
 })
 

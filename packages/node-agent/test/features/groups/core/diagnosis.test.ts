@@ -196,6 +196,19 @@ describe("the verdict on a store", () => {
     assert.deepStrictEqual(codes(["agent.rejected"]), ["agent.noLeader", "agent.rejectsUs"])
   })
 
+  it("reports the agents beside a silent node once that silence is muted", () => {
+    const views = [
+      situation([observation("n1"), observation("n2"), blind("n3")]),
+      situation([observation("n1"), observation("n2")], { away: [gone("n3")], asked: { n3: false } })
+    ]
+    const codes = (muted) =>
+      views
+        .flatMap((view) => checkAgents(view, { self: "n1", readings: [groupsReading(view.groups)], muted }).findings)
+        .map(({ code }) => code)
+    assert.isEmpty(codes([]))
+    assert.deepStrictEqual(codes(["member.silent"]), ["agent.cannotRead", "agent.down"])
+  })
+
   it("rests on a view that has each replica's position", () => {
     const { groups } = situation([
       observation("n1", "n1", { applied: 9 }),
