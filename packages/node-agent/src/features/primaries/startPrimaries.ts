@@ -3,7 +3,6 @@ import { Finding } from "@coterie/election"
 import { Membership, PeerCall } from "@coterie/membership"
 import { Effect, Ref, Schema } from "effect"
 
-import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { shareFromLeader } from "../../runtime/election/shareFromLeader.ts"
 import type { EnginePrimaries, PrimariesHost, PrimariesOffer } from "../../runtime/engines/EnginePrimaries.ts"
 import type { OpenEngine } from "../../runtime/engines/OpenEngines.ts"
@@ -32,7 +31,7 @@ const explainCall = PeerCall.make({
   timeout: "5 seconds",
   replyBytesMax
 })
-/** Agents of earlier releases send this call instead when their engine chooses the successor. */
+/** Takes its place where the engine chooses the successor, because agents of earlier releases know only this call there. */
 const explainAllCall = PeerCall.make({ name: "primaries.preferred", reply: Explanation, replyBytesMax })
 /** Agents of earlier releases know only the sentences. */
 const findingsCall = PeerCall.make({
@@ -117,9 +116,12 @@ const makeExplain = Effect.fnUntraced(function* (
     } satisfies PrimariesReport
   })
   const orNull = (group?: string) => Effect.orElseSucceed(here(group), () => null)
-  yield* explainAllCall.serve((yield* PeerNetwork).calls, () => orNull())
-  const ofLeader = yield* shareFromLeader(explainCall, ({ group }) => orNull(group))
+  const oneOfLeader = yield* shareFromLeader(explainCall, ({ group }) => orNull(group))
+  const allOfLeader = yield* shareFromLeader(explainAllCall, () => orNull())
   return Effect.fnUntraced(function* (group: string | undefined) {
-    return (yield* ofLeader({ group })) ?? (yield* here(group))
+    if (engine.choosesSuccessor !== true) return (yield* oneOfLeader({ group })) ?? (yield* here(group))
+    const report = yield* allOfLeader()
+    const groups = report?.groups.filter((one) => one.group === (group ?? one.group)) ?? []
+    return report && groups.length > 0 ? { ...report, groups } : yield* here(group)
   })
 })

@@ -5,9 +5,11 @@ import { Effect, Layer, Option } from "effect"
 import { NotThere } from "../../api/problems.ts"
 import { serve, serveNotThere } from "../../api/Routes.ts"
 import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
+import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { pinOfSlot } from "../drain/core/pins.ts"
 import { unpin } from "../drain/decide.ts"
 import { Workloads } from "../drain/Workloads.ts"
+import { promotesByRank } from "../primaries/layer.ts"
 import { BalanceGroup } from "../rebalancer/api.ts"
 import { ShardBalance } from "../rebalancer/shards/ShardBalance.ts"
 import { SlotPinsApi } from "./api.ts"
@@ -24,6 +26,8 @@ export const offLayer = Layer.effectDiscard(
       pinSlot: () => Effect.fail(new NotThere({ detail })),
       unpinSlot: ({ params: { slot } }) => unpin(pinOfSlot(slot))
     })
+    // Under Sentinel, agents label their servers too, and those have no slots.
+    if ((yield* OpenEngines).all.some(promotesByRank)) return
     // A node with a Valkey server must not be taken for empty.
     const on = Effect.fnUntraced(function* (node: string) {
       const hasServer = (yield* members).some(

@@ -5,6 +5,7 @@ import { Context, Effect, Exit, Fiber, Latch, Layer, Metric, Ref, References, Sc
 
 import { defineEngine, defineFeature, makeAgent, Status } from "../../../src/compose.ts"
 import { drain } from "../../../src/features/drain/feature.ts"
+import { Workloads } from "../../../src/features/drain/Workloads.ts"
 import { groups } from "../../../src/features/groups/feature.ts"
 import { Groups } from "../../../src/features/groups/Groups.ts"
 import { primaries } from "../../../src/features/primaries/feature.ts"
@@ -15,7 +16,7 @@ import { temporaryFolder } from "../../temporaryFolder.ts"
 
 /** Server a is the primary, and b has the better rank. */
 const start = Effect.fnUntraced(
-  function* (features, mode) {
+  function* (features, mode, name = "main") {
     const engine = {
       leader: "a",
       term: 1,
@@ -33,7 +34,7 @@ const start = Effect.fnUntraced(
       Effect.sync(() => ({
         members: copies.map(({ member }) => ({ name: member })),
         groups: [
-          { kind: "group", name: "main", rule: "promotion", leader: engine.leader, term: engine.term, copies }
+          { kind: "group", name, rule: "promotion", leader: engine.leader, term: engine.term, copies }
         ],
         findings: [],
         unchecked: []
@@ -47,7 +48,7 @@ const start = Effect.fnUntraced(
     })
     const ranked = defineEngine({
       keys: {},
-      open: () => Effect.succeed({ inspect, handOver: { choosesSuccessor: true, run } })
+      open: () => Effect.succeed({ inspect, nodes: Effect.succeed({ self: "a" }), handOver: { choosesSuccessor: true, run } })
     })
     const agent = makeAgent([
       drain,
@@ -71,7 +72,8 @@ const start = Effect.fnUntraced(
         all.flatMap((one) => one.findings).filter(({ code }) => code.startsWith("primaries."))
       )
     )
-    return { engine, history, findings, ...(yield* Ref.get(port)) }
+    const workloadsOn = (node) => Context.get(services, Workloads).on(node, { drained: [node], pins: [] })
+    return { engine, workloadsOn, history, findings, ...(yield* Ref.get(port)) }
   },
   Effect.provideService(References.MinimumLogLevel, "None"),
   Effect.provideServiceEffect(
@@ -122,6 +124,25 @@ describe("the placement of primaries by rank", () => {
           term: 2
         })
       }).pipe(withVirtualTime)
+  )
+
+  it.effect("a drain waits for the node's primary, and not for slots, which this engine does not have", () =>
+    Effect.gen(function* () {
+      const { workloadsOn } = yield* start([slots], "advise")
+      yield* Effect.sleep("5 seconds")
+      assert.deepStrictEqual((yield* workloadsOn("n1")).map(({ kind }) => kind), ["primary"])
+    }).pipe(withVirtualTime)
+  )
+
+  it.effect("quotes a group's name in the commands that it prints", () =>
+    Effect.gen(function* () {
+      for (const mode of ["advise", "act"]) {
+        const { findings, workloadsOn } = yield* start([primaries], mode, "a;b")
+        const [{ command, remedy }] = yield* eventually(findings, ({ length }) => length > 0)
+        assert.include(command ?? remedy, " 'a;b' ")
+        assert.include((yield* workloadsOn("a"))[0].stays, " 'a;b' ")
+      }
+    }).pipe(withVirtualTime)
   )
 
   it.effect("does not repeat a handover that paused writes and failed", () =>

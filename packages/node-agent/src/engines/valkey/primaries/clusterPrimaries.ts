@@ -1,4 +1,5 @@
 /** Offers the primaries of a Valkey or Redis Cluster for placement. */
+import { shellLine } from "@coterie/election/rules"
 import { Effect, Option } from "effect"
 
 import { NotThere } from "../../../api/problems.ts"
@@ -58,7 +59,7 @@ const readingOf = (parts: Parts, shards: ReadonlyArray<ShardRoles>): PrimariesRe
     to: name,
     reason,
     // The command names the shard by its primary, because slots move.
-    command: `coterie leader ${shard.primary.name} --transfer ${name}`,
+    command: shellLine(["coterie", "leader", shard.primary.name, "--transfer", name]),
     veto: index === 0 ? undefined : "another failover comes first",
     obstacle: passedOver === undefined ? failover.obstacle : Effect.succeed(`${name} ${passedOver}`)
   })

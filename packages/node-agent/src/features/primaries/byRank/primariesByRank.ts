@@ -1,6 +1,6 @@
 /** The primaries of an engine that chooses their successors by rank, as Sentinel does. The engine needs only `inspect` and `handOver`. */
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
-import { fewOf } from "@coterie/election/rules"
+import { fewOf, shellLine, shellWord } from "@coterie/election/rules"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Schedule } from "effect"
 
@@ -33,7 +33,7 @@ export const primariesByRank = Effect.fnUntraced(function* (engine: OpenEngine, 
     const preference = preferenceIn(group)
     if (preference === undefined) return []
     const { reason, to } = preference
-    const command = `coterie leader ${group.name} --transfer ${to}`
+    const command = shellLine(["coterie", "leader", group.name, "--transfer", to])
     const veto = (yield* handOvers.hasFailed(group))
       ? `a handover paused writes and failed, so the agents don't try again; fix the cause, and run ${command}`
       : undefined
@@ -96,7 +96,7 @@ const registerPrimaries = (latest: () => PrimariesReading) =>
             .map(({ name }) => ({
               kind: "primary",
               name,
-              stays: `move it with coterie leader ${name} --transfer NODE`
+              stays: `move it with coterie leader ${shellWord(name)} --transfer NODE`
             }))
         )
     })

@@ -1,6 +1,6 @@
 /** The findings about the placement of primaries. */
 import type { Finding } from "@coterie/election"
-import { rule } from "@coterie/election/rules"
+import { rule, shellWord } from "@coterie/election/rules"
 
 import type { WantedFailover } from "../../../runtime/engines/EnginePrimaries.ts"
 
@@ -37,7 +37,7 @@ const misplaced = rule({
   summary: ({ advice }) => advice,
   remedy: ({ steps: [first] }, { mode }) =>
     mode === "act"
-      ? (first?.veto ?? `coterie why group ${first?.group.name} says when`)
+      ? (first?.veto ?? `coterie why group ${shellWord(first?.group.name ?? "")} says when`)
       : "primaries.mode is advise, so set it to act, or run",
   command: ({ steps }, { mode }) =>
     mode === "act" ? undefined : steps.map(({ command }) => command).join(" && ")
