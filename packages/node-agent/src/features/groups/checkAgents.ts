@@ -39,13 +39,7 @@ export const checkAgents = (
     [...replicas.values()].filter(
       (replica) => known.includes(replica.id) || agentBeside(replica)?.id === agent
     )
-  const silent = new Set(
-    readings
-      .flatMap(({ members }) => members)
-      .flatMap(({ isOutOfReach, name, silence }) =>
-        silence === undefined || isOutOfReach === true ? [] : [name]
-      )
-  )
+  const silent = silentIn(readings)
   const showsSilence = !muted.includes(memberSilent.code)
   const isFailing = silent.size > 0 || readings.some(hasFailingGroup)
 
@@ -69,7 +63,10 @@ export const checkAgents = (
         observation.agent,
         observation.groups.map((group) => group.self)
       )
-      return unreadBy(observation, { isFailing, isSilent: showsSilence && own.some(({ id }) => silent.has(id)) })
+      return unreadBy(observation, {
+        isFailing,
+        isSilent: showsSilence && own.some(({ id }) => silent.has(id))
+      })
     })
   const strangers = groups.flatMap((group) => group.strangers)
   const findings = [
@@ -90,6 +87,14 @@ export const checkAgents = (
         : absent.has(subject) || (code === cannotRead.code && blind.has(subject)))
   }
 }
+
+const silentIn = (readings: ReadonlyArray<EngineReading>): ReadonlySet<string> =>
+  new Set(
+    readings
+      .flatMap(({ members }) => members)
+      .filter(({ isOutOfReach, silence }) => silence !== undefined && isOutOfReach !== true)
+      .map(({ name }) => name)
+  )
 
 const hasFailingGroup = ({ groups }: EngineReading): boolean =>
   groups.some(

@@ -16,7 +16,9 @@ export const primariesLayer = (config: PrimariesConfig) =>
       // An agent may list `primaries` beside `slots`, which includes it.
       if ((yield* Ref.get((yield* Groups).primaries)) !== undefined) return
       const kinds = yield* Engines
-      const engine = (yield* OpenEngines).all.find((one) => kinds[one.kind]?.primaries !== undefined || promotesByRank(one))
+      const engine = (yield* OpenEngines).all.find(
+        (one) => kinds[one.kind]?.primaries !== undefined || promotesByRank(one)
+      )
       if (engine === undefined) return
       const { startPrimaries } = yield* Effect.promise(() => import("./startPrimaries.ts"))
       yield* startPrimaries(engine, kinds[engine.kind]?.primaries, config)

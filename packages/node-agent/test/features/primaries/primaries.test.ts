@@ -48,7 +48,12 @@ const start = Effect.fnUntraced(
     })
     const ranked = defineEngine({
       keys: {},
-      open: () => Effect.succeed({ inspect, nodes: Effect.succeed({ self: "a" }), handOver: { choosesSuccessor: true, run } })
+      open: () =>
+        Effect.succeed({
+          inspect,
+          nodes: Effect.succeed({ self: "a" }),
+          handOver: { choosesSuccessor: true, run }
+        })
     })
     const agent = makeAgent([
       drain,
@@ -130,7 +135,10 @@ describe("the placement of primaries by rank", () => {
     Effect.gen(function* () {
       const { workloadsOn } = yield* start([slots], "advise")
       yield* Effect.sleep("5 seconds")
-      assert.deepStrictEqual((yield* workloadsOn("n1")).map(({ kind }) => kind), ["primary"])
+      assert.deepStrictEqual(
+        (yield* workloadsOn("n1")).map(({ kind }) => kind),
+        ["primary"]
+      )
     }).pipe(withVirtualTime)
   )
 

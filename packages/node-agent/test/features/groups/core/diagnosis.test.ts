@@ -203,7 +203,9 @@ describe("the verdict on a store", () => {
     ]
     const codes = (muted) =>
       views
-        .flatMap((view) => checkAgents(view, { self: "n1", readings: [groupsReading(view.groups)], muted }).findings)
+        .flatMap(
+          (view) => checkAgents(view, { self: "n1", readings: [groupsReading(view.groups)], muted }).findings
+        )
         .map(({ code }) => code)
     assert.isEmpty(codes([]))
     assert.deepStrictEqual(codes(["member.silent"]), ["agent.cannotRead", "agent.down"])
