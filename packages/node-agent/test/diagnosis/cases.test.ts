@@ -7,7 +7,7 @@ import { Effect } from "effect"
 import { assert, describe, expect, it } from "vitest"
 
 import { answerStop } from "../../src/runtime/engines/core/answerStop.ts"
-import { rulesOf, sharedRules } from "../../src/runtime/status/knownRules.ts"
+import { sharedRules } from "../../src/runtime/status/knownRules.ts"
 import { answerOf, casesOf, edited, findingLines, judge, type Judged, whoMayStop } from "./Suite.ts"
 import { suites } from "./suites.ts"
 
@@ -33,7 +33,7 @@ for (const suite of suites)
     it("has a case for every rule, and a rule for every finding", async () => {
       const judged = await Promise.all(cases.map(({ recording }) => judge(suite, recording)))
       const fired = judged.flatMap(({ reading }) => reading.findings.map(({ code }) => code))
-      const declared = (await Effect.runPromise(rulesOf(suite.kind))).map(({ code }) => code)
+      const declared = (await Effect.runPromise(suite.kind.diagnosis)).rules.map(({ code }) => code)
       const borrowed = declared.filter((code) => suite.borrows?.test(code) === true)
       const covered = [...fired.filter((code) => !/^(check|engine)\./.test(code)), ...borrowed]
       assert.sameMembers([...new Set(covered)], declared)
