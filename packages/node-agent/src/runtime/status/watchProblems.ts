@@ -22,10 +22,11 @@ export const watchProblems = Effect.gen(function* () {
   for (const [index, source] of sources.entries()) {
     let memory = noProblems
     const report = Effect.fnUntraced(function* (checked: Checked) {
-      const [next, changes] = applyCheck(memory, asShown(checked, yield* status.mutedCodes))
+      const muted = yield* status.mutedCodes
+      const [next, changes] = applyCheck(memory, asShown(checked, muted))
       memory = next
       counts[index] = changes.count
-      yield* recordChanges(events, changes)
+      yield* recordChanges(events, changes, muted)
       yield* Metric.update(
         problemCount,
         counts.reduce((sum, count) => sum + count, 0)
@@ -49,7 +50,8 @@ const asShown = ({ findings, isHidden }: Checked, muted: ReadonlyArray<string>):
 
 const recordChanges = Effect.fnUntraced(function* (
   events: EventLog["Service"],
-  { began, ended }: ProblemChanges
+  { began, ended }: ProblemChanges,
+  muted: ReadonlyArray<string>
 ) {
   for (const finding of began) {
     const problem = sentenceOf(finding)
@@ -58,11 +60,16 @@ const recordChanges = Effect.fnUntraced(function* (
   }
   for (const finding of ended) {
     const problem = sentenceOf(finding)
-    yield* Effect.logInfo("a problem is resolved", {
+    const isMuted = muted.includes(finding.code)
+    yield* Effect.logInfo(`a problem is ${isMuted ? "muted" : "resolved"}`, {
       event: "trouble.ended",
       code: finding.code,
       trouble: problem
     })
-    yield* events.record({ _tag: "notice", notice: "TroubleEnded", reason: `over: ${problem}` })
+    yield* events.record({
+      _tag: "notice",
+      notice: "TroubleEnded",
+      reason: `${isMuted ? "muted" : "over"}: ${problem}`
+    })
   }
 })

@@ -144,7 +144,7 @@ describe("the status", () => {
       const names = Array.from({ length: 65 }, (_, index) => `g${index}`)
       const tracked = yield* track(() => names)
       assert.match(
-        sentencesOf(readsFindings(tracked, 500)).notes?.[0] ?? "",
+        sentencesOf(readsFindings(tracked, 500)).notes[0] ?? "",
         /64 groups at most, so not of g64/
       )
       names.shift()

@@ -65,13 +65,14 @@ it.effect("muted problems leave the status ok, are counted, and cause no event",
   }).pipe(withVirtualTime)
 )
 
+const diagnosisOf = (sentence) => ({
+  problems: sentence === undefined ? [] : [{ sentence, faults: ["backup"] }],
+  faults: new Set(sentence === undefined ? [] : ["backup"])
+})
+
 it.effect("a custom watch keeps a problem open while its fault lasts, whatever its sentence", () =>
   Effect.gen(function* () {
     const sentences = ["backup 1 failed", "backup 1 failed", "backup 2 failed", "backup 2 failed", undefined]
-    const diagnosisOf = (sentence) => ({
-      problems: sentence === undefined ? [] : [{ sentence, faults: ["backup"] }],
-      faults: new Set(sentence === undefined ? [] : ["backup"])
-    })
     const watch = (report) => Effect.andThen(Effect.forEach(sentences.map(diagnosisOf), report), Effect.never)
     const { events } = yield* startAlone({ ...failing, watch })
     assert.deepStrictEqual(yield* eventually(events, (all) => all.length >= 2), [
