@@ -3,7 +3,7 @@ import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Fiber, Latch, Layer, Metric, Ref, References, Scope } from "effect"
 
-import { defineEngine, defineFeature, makeAgent, Status } from "../../../src/compose.ts"
+import { defineEngine, defineFeature, type Feature, makeAgent, Status } from "../../../src/compose.ts"
 import { drain } from "../../../src/features/drain/feature.ts"
 import { Workloads } from "../../../src/features/drain/Workloads.ts"
 import { groups } from "../../../src/features/groups/feature.ts"
@@ -16,7 +16,7 @@ import { temporaryFolder } from "../../temporaryFolder.ts"
 
 /** Server a is the primary, and b has the better rank. */
 const start = Effect.fnUntraced(
-  function* (features, mode, name = "main") {
+  function* (features: ReadonlyArray<Feature>, mode: string, name = "main") {
     const engine = {
       leader: "a",
       term: 1,
@@ -39,7 +39,7 @@ const start = Effect.fnUntraced(
         findings: [],
         unchecked: []
       }))
-    const run = Effect.fnUntraced(function* ({ to }) {
+    const run = Effect.fnUntraced(function* ({ to }: { to: string }) {
       engine.attempts += 1
       yield* engine.mayFinish.await
       if (engine.failure !== undefined) return yield* new HandOverFailed(engine.failure)

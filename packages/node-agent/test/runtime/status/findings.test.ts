@@ -2,14 +2,21 @@ import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Layer, References } from "effect"
 
-import { ApiServer, defineFeature, EventLog, makeAgent, Status } from "../../../src/compose.ts"
+import {
+  ApiServer,
+  defineFeature,
+  EventLog,
+  makeAgent,
+  type ProblemSource,
+  Status
+} from "../../../src/compose.ts"
 import { builtInFeatures } from "../../../src/features/builtIn.ts"
 import { allRules } from "../../../src/features/check/explain/runExplain.ts"
 import { eventually } from "../../swimFleet.ts"
 
 /** Its peer never starts, so the two voters have no majority. */
 const startAlone = Effect.fnUntraced(
-  function* (source, ignore = []) {
+  function* (source: ProblemSource, ignore = []) {
     const layer = () => Layer.effectDiscard(Status.use((status) => status.reportProblems("backups", source)))
     const agent = makeAgent([defineFeature({ name: "backups", layer })])
     const config = yield* agent.configFrom({

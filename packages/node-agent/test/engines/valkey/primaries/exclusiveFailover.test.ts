@@ -8,7 +8,7 @@ import { PeerNetwork } from "../../../../src/runtime/cluster/PeerNetwork.ts"
 
 const members = ["n1", "n2"].map((id) => ({ id, state: "alive", metadata: { [versionLabel]: "1" } }))
 
-const ask = ({ promote }) => promote({ name: "a2" }, { name: "a1" })
+const ask = ({ promote }): Effect.Effect<unknown, Error> => promote({ name: "a2" }, { name: "a1" })
 
 it.effect("two agents that are asked at the same moment don't both start a failover", () =>
   Effect.gen(function* () {
