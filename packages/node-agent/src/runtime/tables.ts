@@ -67,7 +67,7 @@ const problems = defineTable({
 
 const findings = defineTable({
   name: "findings",
-  comment: "What is wrong with the engine, or worth knowing; the worst first",
+  comment: "What is wrong with the engine or the agents, or worth knowing; the worst first",
   fields: Finding.fields,
   columns: {
     level: "outage, problem or note",

@@ -62,6 +62,9 @@ export type Operation = typeof Operation.Type
 /** The field of `Operation` that is named after its kind of engine. */
 const ownField = "valkey" satisfies keyof Operation
 
+/** The servers of a sharded engine that are to leave. */
+export const serversOf = (operation: Pick<Operation, typeof ownField>) => operation[ownField]
+
 /** The intents of the engines' removers, in the order in which they run. */
 export const intentsOf = (operation: Pick<Operation, "engines" | "valkey">): ReadonlyArray<EngineIntent> => [
   ...(operation[ownField] === undefined ? [] : [{ engine: ownField, intent: operation[ownField] }]),

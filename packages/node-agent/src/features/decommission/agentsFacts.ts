@@ -9,7 +9,7 @@ import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import { agentEdits, type AgentsFacts } from "./core/agentsOutlook.ts"
 import { joinOf } from "./newAgent.ts"
-import { changesMembers, hasLeft, intentsOf, type Operation } from "./Operation.ts"
+import { changesMembers, hasLeft, intentsOf, type Operation, serversOf } from "./Operation.ts"
 
 /** The agents' voters; empty where the election has none. */
 export const listedVoters = PeerNetwork.useSync(({ agents }) => voterIds(agents.current().list))
@@ -61,15 +61,16 @@ const storeAddresses = ({ election }: RuntimeConfig): ReadonlyArray<string> => {
 
 /** What the operator must do once the operation is done. */
 export const followUpsOf = (operation: Operation, facts: AgentsFacts): ReadonlyArray<string> => {
-  const { groups, node, replacement, valkey } = operation
+  const { groups, node, replacement } = operation
+  const servers = serversOf(operation)
   const members = [...new Set(groups.map(({ old }) => old.name))]
   const what =
-    valkey?.isWholeShard === true
-      ? listed(valkey.addresses ?? [`the servers of the shard of ${node}`])
+    servers?.isWholeShard === true
+      ? listed(servers.addresses ?? [`the servers of the shard of ${node}`])
       : intentsOf(operation).length === 0
         ? `the old member ${listed(members)}`
         : `the engine on ${node}`
-  const isSeveral = valkey?.isWholeShard === true && valkey.addresses?.length !== 1
+  const isSeveral = servers?.isWholeShard === true && servers.addresses?.length !== 1
   const stop =
     replacement?.name === node
       ? `never start ${what} on its old data again`

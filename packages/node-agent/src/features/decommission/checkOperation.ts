@@ -7,7 +7,7 @@ import { listSteps } from "./changeList.ts"
 import { agentBlockers } from "./core/agentsOutlook.ts"
 import { dependentAgents } from "./core/dependentAgents.ts"
 import type { Survey } from "./groupDelegates.ts"
-import { hasLeft, type Operation } from "./Operation.ts"
+import { hasLeft, type Operation, serversOf } from "./Operation.ts"
 import { partsOf } from "./parts/partsOf.ts"
 import type { Progress } from "./responses.ts"
 
@@ -54,7 +54,7 @@ export const checkOperation = Effect.fnUntraced(function* (
       remedy: `run coterie recommission ${other.node} first`
     })),
     ...agentBlockers(facts),
-    ...dependentAgents(staying, operation.valkey?.servers ?? []),
+    ...dependentAgents(staying, serversOf(operation)?.servers ?? []),
     ...reports.flatMap((report) => report.blockers)
   ]
   const plan: Progress = {

@@ -9,7 +9,7 @@ import { blankProgress, checkOperation } from "./checkOperation.ts"
 import { describeBlockers } from "./cli/describeProgress.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
 import { planAgents } from "./newAgent.ts"
-import { changesMembers, commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
+import { changesMembers, commandOf, hasLeft, isUnderWay, type Operation, serversOf } from "./Operation.ts"
 import type { OperationStore, UnfinishedRestart } from "./OperationStore.ts"
 import { resolveNode } from "./resolveNode.ts"
 import type { DecommissionRequest, Progress } from "./responses.ts"
@@ -106,12 +106,13 @@ const repeat = Effect.fnUntraced(function* (
 })
 
 /** What a repeat leaves out stays as it was. */
-const isSame = ({ node, replacement, valkey }: Operation, request: DecommissionRequest & Order): boolean =>
-  node === request.node &&
-  replacement?.name === request.replacement?.name &&
-  (request.wholeShard !== true || valkey?.isWholeShard === true) &&
+const isSame = (operation: Operation, request: DecommissionRequest & Order): boolean =>
+  operation.node === request.node &&
+  operation.replacement?.name === request.replacement?.name &&
+  (request.wholeShard !== true || serversOf(operation)?.isWholeShard === true) &&
   (["host", "peerPort", "clientPort"] as const).every(
-    (key) => request.replacement?.[key] === undefined || request.replacement[key] === replacement?.[key]
+    (key) =>
+      request.replacement?.[key] === undefined || request.replacement[key] === operation.replacement?.[key]
   )
 
 /** Turns the operation round. No step of the original is sent after this returns. */

@@ -10,7 +10,7 @@ import type { Blocker } from "../../runtime/engines/MemberRemover.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import type { Survey } from "./groupDelegates.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
-import { type EngineIntent, type GroupIntent, storedIntents } from "./Operation.ts"
+import { type EngineIntent, type GroupIntent, serversOf, storedIntents } from "./Operation.ts"
 import { backendRemedy, removerOf } from "./parts/enginePart.ts"
 import { resolveGroups, type Wanted } from "./resolveGroups.ts"
 import type { Replacement } from "./responses.ts"
@@ -34,7 +34,7 @@ export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted, survey: 
     })
   }
   const answers = survey.has(node) || isOtherProcess(agent)
-  const drain = earlier?.drain ?? (yield* drainOf(node, agent ?? engines.valkey))
+  const drain = earlier?.drain ?? (yield* drainOf(node, agent ?? serversOf(engines)))
   const blockers = [...unresolved, ...misfits(wanted, { groups, intents, hasNothing, answers, unresolved })]
   return {
     parts: { groups, ...engines, ...(drain && { drain }) },

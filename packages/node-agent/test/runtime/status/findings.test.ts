@@ -80,7 +80,8 @@ const diagnosisOf = (sentence) => ({
 it.effect("a custom watch keeps a problem open while its fault lasts, whatever its sentence", () =>
   Effect.gen(function* () {
     const sentences = ["backup 1 failed", "backup 1 failed", "backup 2 failed", "backup 2 failed", undefined]
-    const watch = (report) => Effect.andThen(Effect.forEach(sentences.map(diagnosisOf), report), Effect.never)
+    const watch: ProblemSource["watch"] = (report) =>
+      Effect.andThen(Effect.forEach(sentences.map(diagnosisOf), report), Effect.never)
     const { events } = yield* startAlone({ ...failing, watch })
     assert.deepStrictEqual(yield* eventually(events, (all) => all.length >= 2), [
       "backup 1 failed",

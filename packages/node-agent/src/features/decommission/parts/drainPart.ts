@@ -10,15 +10,15 @@ import { Overrides } from "../../drain/Overrides.ts"
 import type { Workload } from "../../drain/responses.ts"
 import { Workloads } from "../../drain/Workloads.ts"
 import { shardBlockers, spacesWithCopies } from "../core/shardRoom.ts"
-import { commandOf, type Operation } from "../Operation.ts"
+import { commandOf, type Operation, serversOf } from "../Operation.ts"
 
 /** Takes the next step of the drain. */
 export const stepInDrain = Effect.fnUntraced(function* (operation: Operation, mode: Mode) {
   if (mode === "undo" || operation.drain === undefined) return { ...pending, isDone: true }
-  const { node, valkey } = operation
+  const { node } = operation
   const workloads = yield* Workloads
   const decided = yield* (yield* Overrides).latest()
-  const movesSlots = valkey?.isWholeShard === true
+  const movesSlots = serversOf(operation)?.isWholeShard === true
   const shards = yield* shardsOutlook(operation, decided)
   // The other parts hand over what an engine's member leads, also where its agent is dead or only advises.
   const drainable = (yield* workloads.on(node, asDrained(decided, operation))).filter(
@@ -89,7 +89,10 @@ export const orderDrain = Effect.fnUntraced(function* (operation: Operation) {
 })
 
 /** A drain empties the shards of these servers; none where the shard is to stay. */
-const drainedServers = ({ valkey }: Operation) => valkey && (valkey.isWholeShard ? valkey.servers : [])
+const drainedServers = (operation: Operation) => {
+  const leaving = serversOf(operation)
+  return leaving && (leaving.isWholeShard ? leaving.servers : [])
+}
 
 /** The overrides as they are once the operation has drained the node. */
 const asDrained = (decided: Decided, operation: Operation): Decided => {
@@ -100,18 +103,19 @@ const asDrained = (decided: Decided, operation: Operation): Decided => {
 /** An earlier drain may empty a shard that is to stay, or spare one that is to go. */
 const coversTheRightServers = (
   { drainedServers = [] }: Decided,
-  { node, valkey }: Operation,
+  operation: Operation,
   hasSlots: boolean
 ): boolean => {
-  const covered = drainedServers.find((entry) => entry.node === node)?.servers
-  if (valkey === undefined) return true
-  return valkey.isWholeShard ? !hasSlots || (covered?.length ?? 0) > 0 : covered?.length === 0
+  const covered = drainedServers.find((entry) => entry.node === operation.node)?.servers
+  const leaving = serversOf(operation)
+  if (leaving === undefined) return true
+  return leaving.isWholeShard ? !hasSlots || (covered?.length ?? 0) > 0 : covered?.length === 0
 }
 
 /** The kinds of work that the operation moves. */
-const sourcesOf = Effect.fnUntraced(function* ({ valkey }: Operation) {
+const sourcesOf = Effect.fnUntraced(function* (operation: Operation) {
   return (yield* (yield* Workloads).sources).filter(
-    ({ kind }) => kind !== "slots" || valkey?.isWholeShard === true
+    ({ kind }) => kind !== "slots" || serversOf(operation)?.isWholeShard === true
   )
 })
 
