@@ -83,7 +83,7 @@ describe("agents on SWIM", () => {
     await report(n1, "keyring", "use", installed.keyId)
     await report(n1, "keyring", "remove", old)
     const list = await coterie(n1, "keyring", "list")
-    assert.include(list.stdout, `${installed.keyId}  4 of 4    4 of 4   -`)
+    assert.include(list.stdout, `${installed.keyId}  4 of 4      4 of 4   -`)
     assert.notInclude(list.stdout, old)
 
     n3.child.kill("SIGTERM")

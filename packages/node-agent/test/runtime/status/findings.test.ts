@@ -83,9 +83,11 @@ it.effect("a custom watch keeps a problem open while its fault lasts, whatever i
     const watch: ProblemSource["watch"] = (report) =>
       Effect.andThen(Effect.forEach(sentences.map(diagnosisOf), report), Effect.never)
     const { events } = yield* startAlone({ ...failing, watch })
-    assert.deepStrictEqual(yield* eventually(events, (all) => all.length >= 2), [
+    assert.deepStrictEqual(yield* eventually(events, (all) => all.length >= 4), [
       "backup 1 failed",
-      "over: backup 1 failed"
+      "backup 2 failed",
+      "over: backup 1 failed",
+      "over: backup 2 failed"
     ])
   }).pipe(withVirtualTime)
 )

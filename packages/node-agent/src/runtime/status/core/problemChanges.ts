@@ -1,6 +1,11 @@
-/** When a problem begins and ends. Its identity is the key of its finding, so a change of its sentence is no event. */
+/**
+ * When a problem begins and ends. It lasts as long as the key of its finding. If its sentence changes meanwhile, as when one more loss would now
+ * stop a group, the new sentence is announced too, and all of them end together.
+ */
 import type { Finding } from "@coterie/election"
 import { findingKey } from "@coterie/election/rules"
+
+import { sentenceOf } from "./sentencesOf.ts"
 
 /** The result of one check. */
 export interface Checked {
@@ -11,13 +16,13 @@ export interface Checked {
 
 /** What is remembered between two checks. */
 export interface ProblemMemory {
-  /** The keys of the last check's problems. */
-  readonly seen: ReadonlySet<string>
-  /** The problems that have begun and not ended, as they were when they began. */
+  /** The problems of the last check. */
+  readonly seen: ReadonlyArray<Finding>
+  /** The problems that were announced and have not ended, oldest first. */
   readonly open: ReadonlyArray<Finding>
 }
 
-export const noProblems: ProblemMemory = { seen: new Set(), open: [] }
+export const noProblems: ProblemMemory = { seen: [], open: [] }
 
 /** What one check changes. */
 export interface ProblemChanges {
@@ -29,8 +34,14 @@ export interface ProblemChanges {
   readonly isUnconfirmed: boolean
 }
 
-/** Limits the hidden problems that stay open, because a custom feature may word its problem differently each time. */
+/** Limits the announcements that stay open without being shown, because an engine's error text may differ each time. */
 const hiddenMax = 100
+
+const keysOf = (findings: ReadonlyArray<Finding>) => new Set(findings.map(findingKey))
+
+const textOf = (finding: Finding): string => findingKey(finding) + sentenceOf(finding)
+
+const textsOf = (findings: ReadonlyArray<Finding>) => new Set(findings.map(textOf))
 
 /** A problem begins when two consecutive checks find it, so that a leader transfer raises no alarm. Notes are ignored. */
 export const applyCheck = (
@@ -38,19 +49,22 @@ export const applyCheck = (
   { findings, isHidden = () => false }: Checked
 ): readonly [ProblemMemory, ProblemChanges] => {
   const problems = findings.filter(({ level }) => level !== "note")
-  const now = new Set(problems.map(findingKey))
-  const known = new Set(open.map(findingKey))
-  const fresh = problems.filter((finding) => !known.has(findingKey(finding)))
-  const began = fresh.filter((finding) => seen.has(findingKey(finding)))
-  const shown = [...open.filter((finding) => now.has(findingKey(finding))), ...began]
-  const dropped = open.filter((finding) => !now.has(findingKey(finding)))
-  const hidden = dropped.filter(isHidden).slice(-hiddenMax)
+  const [lasting, known, seenKeys] = [keysOf(problems), keysOf(open), keysOf(seen)]
+  const [shown, announced, seenTexts] = [textsOf(problems), textsOf(open), textsOf(seen)]
+  const fresh = problems.filter((one) => !announced.has(textOf(one)))
+  const began = fresh.filter((one) =>
+    known.has(findingKey(one)) ? seenTexts.has(textOf(one)) : seenKeys.has(findingKey(one))
+  )
+  const current = [...open.filter((one) => shown.has(textOf(one))), ...began]
+  const replaced = open.filter((one) => !current.includes(one))
+  const hidden = replaced.filter((one) => lasting.has(findingKey(one)) || isHidden(one)).slice(-hiddenMax)
+  const confirmed = problems.filter((one) => known.has(findingKey(one)) || began.includes(one))
   return [
-    { seen: now, open: [...hidden, ...shown] },
+    { seen: problems, open: [...hidden, ...current] },
     {
       began,
-      ended: dropped.filter((finding) => !hidden.includes(finding)),
-      count: Math.max(shown.length, Math.min(1, now.size, hidden.length)),
+      ended: replaced.filter((one) => !hidden.includes(one)),
+      count: Math.max(confirmed.length, Math.min(1, problems.length, hidden.length)),
       isUnconfirmed: fresh.length > began.length
     }
   ]

@@ -39,9 +39,11 @@ describe("a problem is resolved", () => {
   it("when its replica answers, not when a second loss replaces its sentence", () => {
     const twoDown = situation([observation("n1"), blind("n2"), blind("n3")])
     const stopped = "group default has no quorum: n2 and n3 are down"
-    const n2 = "n2 does not answer: it refuses connections; start n2 (if it exits, read its log)"
+    const [n2, n3] = ["n2", "n3"].map(
+      (id) => `${id} does not answer: it refuses connections; start ${id} (if it exits, read its log)`
+    )
     assert.deepStrictEqual(watch(oneDown, twoDown, oneDown, well), {
-      told: [silent, stopped, n2, `over: ${stopped}`, `over: ${n2}`, `over: ${silent}`],
+      told: [silent, stopped, n2, n3, `over: ${stopped}`, `over: ${n2}`, `over: ${n3}`, `over: ${silent}`],
       counts: [0, 1, 1, 3, 1, 1, 0, 0]
     })
   })
@@ -61,4 +63,22 @@ describe("a problem is resolved", () => {
       `over: ${silent}`
     ])
   })
+})
+
+it("a problem begins once although its sentence differs at every check", () => {
+  let memory = noProblems
+  const changes = [1, 2, 3, 4].map((port) => {
+    const summary = `cannot connect from port ${port}`
+    const [next, { began, count }] = applyCheck(memory, {
+      findings: [{ code: "a.b", level: "problem", members: [], summary }]
+    })
+    memory = next
+    return [began.length, count]
+  })
+  assert.deepStrictEqual(changes, [
+    [0, 0],
+    [1, 1],
+    [0, 1],
+    [0, 1]
+  ])
 })
