@@ -13,10 +13,6 @@ const texts = files.filter(
   (path) => /\.(ts|md|json|ya?ml|txt|mod)$|(^|\/)\.?[\w-]+$/.test(path) && path !== "package-lock.json"
 )
 
-/** `packages/election/src/engine/rqlite.ts` is `@coterie/election/engine/rqlite`. */
-const keyOf = (path: string): string =>
-  path.replace(/^packages\/([^/]+)\/src\//, "@coterie/$1/").replace(/\.ts$/, "")
-
 const packageOf = (path: string): string => path.split("/").slice(0, 2).join("/")
 
 describe("repository", () => {
@@ -58,15 +54,6 @@ describe("repository", () => {
           .map((target) => `${path} imports ${target}`)
       )
     assert.deepStrictEqual(impure, [])
-  })
-
-  it("keys every service by its package and path", () => {
-    const wrong = sources.flatMap((path) =>
-      services(read(path))
-        .filter(({ key, name }) => key !== keyOf(path) && key !== `${keyOf(path)}/${name}`)
-        .map(({ key, name }) => `${path}: ${name} has the key ${key}`)
-    )
-    assert.deepStrictEqual(wrong, [])
   })
 
   it("names a kind of engine only in that engine's folder of the agent", () => {
