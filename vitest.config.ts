@@ -37,7 +37,7 @@ const busy = hasEngines
       "packages/membership/test/SwimMembership*.e2e.test.ts",
       "packages/node-agent/test/{dev,ui}/**/*.e2e.test.ts",
       "packages/node-agent/test/e2e/{balance,commands,firstContact,killedCommits,kubernetes,sql,valkeyCluster}*.e2e.test.ts",
-      "packages/rebalancer/test/{calls,examples,standbys}/*.e2e.test.ts",
+      "packages/rebalancer/test/{examples,shards/calls,shards/standbys}/*.e2e.test.ts",
       "tools/{bench,repository,trials,wan}/test/**/*.{e2e,integration}.test.ts"
     ]
   : []

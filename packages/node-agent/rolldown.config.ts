@@ -22,7 +22,7 @@ export const output = {
   chunkFileNames: "program/[name]-[hash].js",
   // To parse a file takes over ten times its size in memory, which the process often cannot give back. Cores import only cores, so they can
   // have files of their own without a cycle.
-  codeSplitting: { groups: [{ name: "core", test: /packages.[a-z]+.src.core/, entriesAware: true }] },
+  codeSplitting: { groups: [{ name: "core", test: /packages.[a-z]+.src.+\bcore\b/, entriesAware: true }] },
   // V8 keeps the source of a file, at two bytes a character if one of them is not ASCII.
   charset: "ascii",
   // Names are kept: a stack trace of an operator must be readable. Mangling them would save no time.

@@ -6,8 +6,8 @@
 import type { NodeId } from "@coterie/membership"
 import { Context, type Duration, type Effect, Schema, type Scope, type Stream } from "effect"
 
-import type { LeaderLease, LeadershipLost } from "./LeaderLease.ts"
-import type { LeadershipExplanation } from "./LeadershipExplanation.ts"
+import type { LeaderLease, LeadershipLost } from "./leadership/LeaderLease.ts"
+import type { LeadershipExplanation } from "./leadership/LeadershipExplanation.ts"
 
 /** What one node believes about leadership at one moment. */
 export interface Leadership {

@@ -14,7 +14,7 @@ import {
   UnknownGroup,
   Unsupported
 } from "./ConsensusGroups.ts"
-import type { MemberChange, MembersReading, Newcomer } from "./members/core/MembersReading.ts"
+import type { MemberChange, MembersReading, Newcomer } from "./engines/members/core/MembersReading.ts"
 
 /** A group's members cannot be read. `Unavailable` also stands for a group without a leader that a majority confirms. */
 export class MembersUnreadable extends Schema.TaggedError<MembersUnreadable>()("MembersUnreadable", {

@@ -36,8 +36,8 @@ export {
   type SentFailure,
   type StepDownWish,
   type TransferWish
-} from "./engine/transferLeadership.ts"
-export { silenceOf } from "./engine/core/silenceOf.ts"
+} from "./engines/transferLeadership.ts"
+export { silenceOf } from "./engines/core/silenceOf.ts"
 export {
   EngineMember,
   EngineReading,
@@ -48,7 +48,7 @@ export {
   SilenceCause,
   Unchecked
 } from "./EngineReading.ts"
-export { FilePromiseStore } from "./FilePromiseStore.ts"
+export { FilePromiseStore } from "./strategies/leasedQuorum/FilePromiseStore.ts"
 export { openStore } from "./lead/openStore.ts"
 export { askLeader, NoLeader } from "./leadership/askLeader.ts"
 export { campaign } from "./leadership/campaign.ts"
@@ -59,26 +59,26 @@ export {
   LeaderHandOver,
   makeClusterLeader
 } from "./leadership/clusterLeader.ts"
-export { combineGroups } from "./engine/combineGroups.ts"
-export { answerFollowers } from "./follower/answerFollowers.ts"
-export { FollowedElection, type FollowOptions } from "./FollowedElection.ts"
+export { combineGroups } from "./engines/combineGroups.ts"
+export { answerFollowers } from "./strategies/followed/answerFollowers.ts"
+export { FollowedElection, type FollowOptions } from "./strategies/followed/FollowedElection.ts"
 export { FencedOut, fenced, type FencedResource, memoryFence } from "./fence/fenced.ts"
-export { HeartbeatLeaseTransport } from "./HeartbeatLeaseTransport.ts"
-export { LeaderNote, type OpenNote } from "./LeaderNote.ts"
+export { HeartbeatLeaseTransport } from "./strategies/leasedQuorum/HeartbeatLeaseTransport.ts"
+export { LeaderNote, type OpenNote } from "./note/LeaderNote.ts"
 export { NoteFileFailed } from "./note/noteFile.ts"
-export { StoreNote } from "./StoreNote.ts"
-export { VotersNote } from "./VotersNote.ts"
-export { LeasedQuorumElection } from "./LeasedQuorumElection.ts"
-export { LeasedQuorumOptions } from "./LeasedQuorumOptions.ts"
-export { type Lease } from "./core/leaseContenderState.ts"
+export { StoreNote } from "./note/StoreNote.ts"
+export { VotersNote } from "./note/VotersNote.ts"
+export { LeasedQuorumElection } from "./strategies/leasedQuorum/LeasedQuorumElection.ts"
+export { LeasedQuorumOptions } from "./strategies/leasedQuorum/LeasedQuorumOptions.ts"
+export { type Lease } from "./strategies/lease/core/leaseContenderState.ts"
 export {
   LeadershipExplanation,
   LeadershipRule,
   MemberStanding,
   StandingReason
-} from "./LeadershipExplanation.ts"
-export { LeaseElection } from "./LeaseElection.ts"
-export { LeaseElectionOptions } from "./LeaseElectionOptions.ts"
+} from "./leadership/LeadershipExplanation.ts"
+export { LeaseElection } from "./strategies/lease/LeaseElection.ts"
+export { LeaseElectionOptions } from "./strategies/lease/LeaseElectionOptions.ts"
 export {
   type Holder,
   type LeaseNote,
@@ -87,28 +87,33 @@ export {
   LeaseStoreError,
   type NoteChange,
   type TakeOver
-} from "./LeaseStore.ts"
-export { type LeaseHandlers, LeaseTransport } from "./LeaseTransport.ts"
-export { PromiseStore, PromiseStoreFailed } from "./PromiseStore.ts"
+} from "./stores/LeaseStore.ts"
+export { type LeaseHandlers, LeaseTransport } from "./strategies/leasedQuorum/LeaseTransport.ts"
+export { PromiseStore, PromiseStoreFailed } from "./strategies/leasedQuorum/PromiseStore.ts"
 export {
   mayServeRead,
   type ReadDemand,
   replicaAgeMillis,
   type ReplicaProgress
-} from "./reads/core/readGate.ts"
-export { type ReadLevel, stalenessMillisOf } from "./reads/core/readLevel.ts"
-export { layerSuspendClock, leaseNowMillis, leaseTimeReader, SuspendClock } from "./SuspendClock.ts"
-export { SqlitePromiseStore } from "./SqlitePromiseStore.ts"
-export { ChangingVoters, type ListedVoters } from "./ChangingVoters.ts"
+} from "./engines/reads/core/readGate.ts"
+export { type ReadLevel, stalenessMillisOf } from "./engines/reads/core/readLevel.ts"
+export {
+  layerSuspendClock,
+  leaseNowMillis,
+  leaseTimeReader,
+  SuspendClock
+} from "./leadership/SuspendClock.ts"
+export { SqlitePromiseStore } from "./strategies/leasedQuorum/SqlitePromiseStore.ts"
+export { ChangingVoters, type ListedVoters } from "./strategies/leasedQuorum/ChangingVoters.ts"
 export { Election, type Leadership, NotLeading, type Quorum, TransferRefused } from "./Election.ts"
-export { LeaderLease, LeadershipLost } from "./LeaderLease.ts"
+export { LeaderLease, LeadershipLost } from "./leadership/LeaderLease.ts"
 export {
   InMemoryGroups,
   type InMemoryGroupsOptions,
   type ScriptedTransfer,
   type TransferRecord
-} from "./InMemoryGroups.ts"
-export { QuorumElection, QuorumElectionOptions } from "./QuorumElection.ts"
+} from "./engines/InMemoryGroups.ts"
+export { QuorumElection, QuorumElectionOptions } from "./strategies/quorum/QuorumElection.ts"
 export { type LeaderWork, type LeaderWorkOptions, makeLeaderWork } from "./leadership/whileLeader.ts"
 export {
   type ChangeOutcome,
@@ -117,14 +122,14 @@ export {
   type MembersView,
   type StartCommand
 } from "./GroupMembers.ts"
-export { checkRemoval, type RemovalCheck } from "./members/core/checkRemoval.ts"
-export { findNewcomer, type MemberRemoval } from "./members/core/MemberRemoval.ts"
+export { checkRemoval, type RemovalCheck } from "./engines/members/core/checkRemoval.ts"
+export { findNewcomer, type MemberRemoval } from "./engines/members/core/MemberRemoval.ts"
 export {
   type GroupMember,
   type MemberChange,
   type MembersReading,
   type Newcomer,
   type ReplicaSet
-} from "./members/core/MembersReading.ts"
-export { nextRemovalStep, type RemovalStep } from "./members/core/nextRemovalStep.ts"
-export { type Blocker } from "./members/core/removalBlockers.ts"
+} from "./engines/members/core/MembersReading.ts"
+export { nextRemovalStep, type RemovalStep } from "./engines/members/core/nextRemovalStep.ts"
+export { type Blocker } from "./engines/members/core/removalBlockers.ts"

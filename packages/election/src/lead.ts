@@ -15,7 +15,7 @@ import { checkLogger, layerLogger } from "./lead/programLogger.ts"
 import type { Leading } from "./lead/promiseWork.ts"
 import { untilProcessStops } from "./lead/untilProcessStops.ts"
 import { type LeaderHandle, makeHandle } from "./leadership/leaderHandle.ts"
-import type { LeaseStore } from "./LeaseStore.ts"
+import type { LeaseStore } from "./stores/LeaseStore.ts"
 
 export { type JobOptions } from "./jobs/scheduledJobs.ts"
 export { type LeadOptions } from "./lead/electionAt.ts"

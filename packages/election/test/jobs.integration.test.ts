@@ -14,7 +14,7 @@ import { Duration, Effect } from "effect"
 
 import { openJobs } from "../src/jobs.ts"
 import { readJobStatus, storeToRead } from "../src/jobs/jobStatus.ts"
-import { LeaseStore, type LeaseStoreError } from "../src/LeaseStore.ts"
+import { LeaseStore, type LeaseStoreError } from "../src/stores/LeaseStore.ts"
 
 const startRedis = startRedisSetup({ engine: "redis", topology: "single" })
 

@@ -2,9 +2,9 @@
 import { duration, withDefault, wrongOption } from "@coterie/membership/options"
 import { Duration, Schema } from "effect"
 
-import type { adjustableOptions } from "./core/adjustableOptions.ts"
-import { usualGainLimits } from "./core/neededGain.ts"
-import { LocalityMode } from "./PlacementDecision.ts"
+import type { adjustableOptions } from "./placement/core/adjustableOptions.ts"
+import { usualGainLimits } from "./placement/core/policy/neededGain.ts"
+import { LocalityMode } from "./placement/PlacementDecision.ts"
 
 const count = (value: number, maximum: number) =>
   withDefault(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum })), value)

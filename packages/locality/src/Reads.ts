@@ -14,8 +14,8 @@ import { openEngine, type ReadTarget } from "./reads/openEngine.ts"
 import { makeReadCache, type ReadCache } from "./reads/readCache.ts"
 import { ReadFailed } from "./reads/ReadFailed.ts"
 import { ageMillisAt } from "./reads/readRoute.ts"
+import { checkReadsOptions, type ReadsOptionsInput } from "./reads/ReadsOptions.ts"
 import { trackReplica } from "./reads/trackReplica.ts"
-import { checkReadsOptions, type ReadsOptionsInput } from "./ReadsOptions.ts"
 
 /** The result of a read, where it came from, and how old it may be. */
 export interface ReadResult<A> {

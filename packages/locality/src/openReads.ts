@@ -7,7 +7,7 @@ import { makeReads, type ReadResult } from "./Reads.ts"
 import { type CacheLimits, checkCache, type ReadOptions } from "./reads/checkRead.ts"
 import type { ReadTarget } from "./reads/openEngine.ts"
 import { ReadFailed } from "./reads/ReadFailed.ts"
-import type { ReadsOptionsInput } from "./ReadsOptions.ts"
+import type { ReadsOptionsInput } from "./reads/ReadsOptions.ts"
 
 /** Which replica to read from, and how to reach it. `Reads.layer` takes the same options, except `logger`. */
 type OpenReadsOptions = ReadsOptionsInput & LoggerOption

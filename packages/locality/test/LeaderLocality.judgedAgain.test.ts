@@ -2,8 +2,8 @@ import { InMemoryGroups } from "@coterie/election"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Layer } from "effect"
 
-import { placeOf } from "../src/core/engineReading.ts"
 import { type HeardReport, LeaderLocality } from "../src/index.ts"
+import { placeOf } from "../src/placement/core/engineReading.ts"
 import { agent, evaluate, reasonOf } from "./support/agent.ts"
 
 interface Stage {

@@ -3,7 +3,6 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Schema, type Scope } from "effect"
 import { TestClock } from "effect/testing"
 
-import type { LinkEstimate } from "../src/core/linkRounds.ts"
 import {
   PlacementDecision,
   type HeardReport,
@@ -12,6 +11,7 @@ import {
   type RowReport,
   unguarded
 } from "../src/index.ts"
+import type { LinkEstimate } from "../src/latency/core/linkRounds.ts"
 import { agent, evaluateOne, metric, outcomeOf, reasonOf } from "./support/agent.ts"
 import { type Fleet, fiveNodes, startFleet } from "./support/fleet.ts"
 import { eager } from "./support/quorumViews.ts"

@@ -2,25 +2,29 @@
  * Membership from regular request/response heartbeats between a fixed list of peers.
  *
  * Use it for known nodes, and for networks that drop UDP. Voters send heartbeats to each other, as do all members of a short list. The
- * rules are in `core/heartbeat.ts` and `core/heartbeatRing.ts`; the files in `heartbeat/` add time, a transport and subscribers.
+ * rules are in `heartbeat/core/heartbeat.ts` and `heartbeat/core/heartbeatRing.ts`; the files in `heartbeat/` add time, a transport and subscribers.
  */
 import { Context, Duration, Effect, FiberSet, Layer } from "effect"
 
+import { PeerCalls } from "./calls/PeerCalls.ts"
 import { withStreams } from "./calls/peerStreams.ts"
 import { makeCall, makeGoodbyes, makeJoin } from "./heartbeat/heartbeatContact.ts"
 import { makeExchange } from "./heartbeat/heartbeatExchange.ts"
 import { makeInbound } from "./heartbeat/heartbeatInbound.ts"
 import { heartbeatLoop } from "./heartbeat/heartbeatMetrics.ts"
 import { makeHeartbeatNode } from "./heartbeat/heartbeatNode.ts"
+import {
+  HeartbeatOptions,
+  type HeartbeatOptionsInput,
+  HeartbeatOptionsInvalid
+} from "./heartbeat/HeartbeatOptions.ts"
 import { makeRound } from "./heartbeat/heartbeatRound.ts"
+import { Heartbeats } from "./heartbeat/Heartbeats.ts"
+import { HeartbeatTransport } from "./heartbeat/HeartbeatTransport.ts"
 import { makePiggybacks } from "./heartbeat/piggybacks.ts"
 import { makeSentPayloads } from "./heartbeat/sentPayloads.ts"
-import { HeartbeatOptions, type HeartbeatOptionsInput, HeartbeatOptionsInvalid } from "./HeartbeatOptions.ts"
-import { Heartbeats } from "./Heartbeats.ts"
-import { HeartbeatTransport } from "./HeartbeatTransport.ts"
 import { makeSetMetadata } from "./members/setMetadata.ts"
 import { Membership } from "./Membership.ts"
-import { PeerCalls } from "./PeerCalls.ts"
 import { checked } from "./platform/options.ts"
 
 const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {

@@ -5,7 +5,7 @@
  */
 import { Context, type Effect, Schema, type Stream } from "effect"
 
-import { labelsMax } from "./core/clusterLimits.ts"
+import { labelsMax } from "./members/core/clusterLimits.ts"
 
 /** Unique name of a node, compared byte-wise; 1 to 128 printable ASCII characters. */
 export const NodeId = Schema.String.check(

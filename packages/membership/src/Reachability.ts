@@ -21,10 +21,10 @@ import {
 } from "effect"
 import { CircuitBreaker } from "effect/persistence"
 
-import { makeLoopMetrics } from "./LoopMetrics.ts"
+import { PeerCall } from "./calls/PeerCall.ts"
+import { CallFailed, PeerCalls } from "./calls/PeerCalls.ts"
 import { Membership, type NodeId } from "./Membership.ts"
-import { PeerCall } from "./PeerCall.ts"
-import { CallFailed, PeerCalls } from "./PeerCalls.ts"
+import { makeLoopMetrics } from "./platform/LoopMetrics.ts"
 import { checkOptions, duration, timeProblem, withDefault } from "./platform/options.ts"
 
 /** What the latest calls to a peer have shown. */

@@ -1,30 +1,30 @@
 /**
  * Membership by SWIM with Lifeguard: random probes, refutable suspicion, and gossip.
  *
- * Each node sends about two packets a second, whatever the size of the cluster. The rules are in `core/swim` and the encoding is in
- * `core/swimWire`; the files in `swim/` add keys, time and a transport.
+ * Each node sends about two packets a second, whatever the size of the cluster. The rules are in `swim/core` and the encoding is in
+ * `swim/core/wire`; the other files in `swim/` add keys, time and a transport.
  */
 import { Clock, Context, Effect, FiberSet, Layer } from "effect"
 
-import { capability } from "./core/swim/memberRecord.ts"
+import { PeerCalls } from "./calls/PeerCalls.ts"
 import { makeKeyring, withoutKeys } from "./keyring/Keyring.ts"
 import { makeSetMetadata } from "./members/setMetadata.ts"
 import { Membership } from "./Membership.ts"
-import { PeerCalls } from "./PeerCalls.ts"
 import { checked } from "./platform/options.ts"
-import { Swim } from "./Swim.ts"
+import { capability } from "./swim/core/memberRecord.ts"
 import { type GenerationFileFailed, nextGeneration, saveGeneration } from "./swim/generationFile.ts"
 import { makeLargeLabels } from "./swim/largeLabels.ts"
 import { makeRoundTrips } from "./swim/roundTrips.ts"
 import { drawInstance, type FrameKeys, makeFrameTrust } from "./swim/seal/frameTrust.ts"
+import { Swim } from "./swim/Swim.ts"
 import { makePassages } from "./swim/swimJoin.ts"
 import { makeSwimMembers } from "./swim/swimMembers.ts"
 import { runLoop } from "./swim/swimMetrics.ts"
 import { makeSwimPublisher } from "./swim/swimNews.ts"
 import { makeSwimNode, type SwimNode } from "./swim/swimNode.ts"
 import { makeSwimOperations } from "./swim/swimOperations.ts"
-import { settingsOf, SwimOptions, type SwimOptionsInput, SwimOptionsInvalid } from "./SwimOptions.ts"
-import { SwimTransport } from "./SwimTransport.ts"
+import { settingsOf, SwimOptions, type SwimOptionsInput, SwimOptionsInvalid } from "./swim/SwimOptions.ts"
+import { SwimTransport } from "./swim/SwimTransport.ts"
 
 const build = Effect.fnUntraced(function* (input: SwimOptionsInput) {
   const options = yield* checked(SwimOptions, SwimOptionsInvalid, input)

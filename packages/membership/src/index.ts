@@ -1,5 +1,5 @@
 export { changeKind } from "./members/changeKind.ts"
-export { type ClusterKeyring, makeClusterKeyring, type MemberRing } from "./ClusterKeyring.ts"
+export { type ClusterKeyring, makeClusterKeyring, type MemberRing } from "./keyring/ClusterKeyring.ts"
 export { type KeptKeyring, KeyringFileFailed, openKeyring, type RingKeys } from "./keyring/keyringFile.ts"
 export {
   HeldKey,
@@ -20,14 +20,18 @@ export {
   type Refusal,
   type RefusalReason
 } from "./heartbeat/HeartbeatMessage.ts"
-export { HeartbeatOptions, HeartbeatOptionsInvalid, type HeartbeatOptionsInput } from "./HeartbeatOptions.ts"
-export { type HeartbeatPiggyback, type HeartbeatRider, Heartbeats } from "./Heartbeats.ts"
+export {
+  HeartbeatOptions,
+  HeartbeatOptionsInvalid,
+  type HeartbeatOptionsInput
+} from "./heartbeat/HeartbeatOptions.ts"
+export { type HeartbeatPiggyback, type HeartbeatRider, Heartbeats } from "./heartbeat/Heartbeats.ts"
 export {
   type HeartbeatHandler,
   HeartbeatTransport,
   type SendOptions,
   TransportError
-} from "./HeartbeatTransport.ts"
+} from "./heartbeat/HeartbeatTransport.ts"
 export {
   JoinFailed,
   type Member,
@@ -41,8 +45,8 @@ export {
 } from "./Membership.ts"
 export { OptionInvalid } from "./platform/options.ts"
 export { monotonicMillis, monotonicMillisOf } from "./platform/monotonicMillis.ts"
-export { PeerCall } from "./PeerCall.ts"
-export { CallFailed, PeerCalls, type PeerStreams, type Question } from "./PeerCalls.ts"
+export { PeerCall } from "./calls/PeerCall.ts"
+export { CallFailed, PeerCalls, type PeerStreams, type Question } from "./calls/PeerCalls.ts"
 export type { StreamPort, StreamTicket } from "./transport/StreamPort.ts"
 export {
   type FailureMeaning,
@@ -58,9 +62,9 @@ export {
   type ControlledMembership
 } from "./StaticMembership.ts"
 export { DocumentInvalid, DocumentTooLarge } from "./document/documentCodec.ts"
-export { VersionedDocument, type VersionedDocumentOptions } from "./VersionedDocument.ts"
+export { VersionedDocument, type VersionedDocumentOptions } from "./document/VersionedDocument.ts"
 export { type Divergence, type Versioned, VersionNotNewer } from "./document/documentCopy.ts"
-export { type LoopMetrics, makeLoopMetrics } from "./LoopMetrics.ts"
+export { type LoopMetrics, makeLoopMetrics } from "./platform/LoopMetrics.ts"
 export {
   AddressInvalid,
   BroadcastRefused,
@@ -73,23 +77,23 @@ export {
   type SwimHealth,
   type SwimNotice,
   type UserMessage
-} from "./Swim.ts"
+} from "./swim/Swim.ts"
 export {
   SwimHeartbeats,
   SwimHeartbeatsInvalid,
   SwimHeartbeatsOptions,
   type SwimHeartbeatsOptionsInput
-} from "./SwimHeartbeats.ts"
+} from "./heartbeat/SwimHeartbeats.ts"
 export { SwimMembership } from "./SwimMembership.ts"
-export type { SwimOptions as SwimSettings } from "./core/swim/options.ts"
-export { SwimOptions, type SwimOptionsInput, SwimOptionsInvalid } from "./SwimOptions.ts"
+export type { SwimOptions as SwimSettings } from "./swim/core/options.ts"
+export { SwimOptions, type SwimOptionsInput, SwimOptionsInvalid } from "./swim/SwimOptions.ts"
 export {
   SeedUnresolved,
   type SwimStream,
   type SwimStreamHandler,
   SwimTransport,
   type SwimTransportHandler
-} from "./SwimTransport.ts"
+} from "./swim/SwimTransport.ts"
 export { GenerationFileFailed } from "./swim/generationFile.ts"
 export {
   KeyInvalid,

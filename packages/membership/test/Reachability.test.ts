@@ -2,8 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Context, Effect, Fiber, Layer, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
+import { CallFailed, PeerCalls } from "../src/calls/PeerCalls.ts"
 import { Membership } from "../src/Membership.ts"
-import { CallFailed, PeerCalls } from "../src/PeerCalls.ts"
 import { Reachability } from "../src/Reachability.ts"
 import { StaticMembership } from "../src/StaticMembership.ts"
 

@@ -1,7 +1,7 @@
 /** The page on the `ops` port of `runShards`: the shards alone, read-only. */
 import { render } from "preact"
 
-import type { ShardsReport } from "../src/api/ShardsApi.ts"
+import type { ShardsReport } from "../src/shards/api/ShardsApi.ts"
 import { useReading } from "./data/reading.ts"
 import { Card, Empty } from "./parts/Card.tsx"
 import { Frame, Guarded } from "./parts/Frame.tsx"

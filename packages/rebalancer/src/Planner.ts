@@ -2,15 +2,15 @@
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Context, Effect, Layer, Schema } from "effect"
 
-import type { LoadPlanOptions } from "./core/nodedbCompat/loadPlan.ts"
-import { planSnapshot } from "./core/nodedbCompat/planSnapshot.ts"
-import { emptyFirst } from "./core/planner/emptyFirst.ts"
-import type { Plan } from "./core/planner/plan.ts"
-import type { PlannerSettings } from "./core/planner/settings.ts"
-import { type ClusterSnapshot, findSnapshotFault } from "./core/planner/snapshot.ts"
-import { makeSteadyPlanner } from "./core/planner/steadyPlanner.ts"
+import type { LoadPlanOptions } from "./compat/nodedb/core/loadPlan.ts"
+import { planSnapshot } from "./compat/nodedb/core/planSnapshot.ts"
+import { emptyFirst } from "./planner/core/emptyFirst.ts"
+import type { Plan } from "./planner/core/plan.ts"
+import type { PlannerSettings } from "./planner/core/settings.ts"
+import { type ClusterSnapshot, findSnapshotFault } from "./planner/core/snapshot.ts"
+import { makeSteadyPlanner } from "./planner/core/steadyPlanner.ts"
+import { PlannerOptions, type PlannerOptionsInput } from "./planner/PlannerOptions.ts"
 import { makePlannerThread } from "./planner/PlannerThread.ts"
-import { PlannerOptions, type PlannerOptionsInput } from "./PlannerOptions.ts"
 
 /** The snapshot contradicts itself; the message says where and what would be right. */
 export class SnapshotInvalid extends Schema.TaggedError<SnapshotInvalid>()("SnapshotInvalid", {

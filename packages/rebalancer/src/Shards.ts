@@ -8,13 +8,13 @@ import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import { Context, Effect, Layer, type Schema } from "effect"
 
-import type { ShardRead, ShardReadFailed, ShardReadOptions } from "./ShardRead.ts"
 import { makeClusterShards } from "./shards/clusterShards.ts"
+import type { WorkNeeds } from "./shards/host/shardWork.ts"
 import { type LocalShardsOptions, makeLocalShards } from "./shards/localShards.ts"
-import type { WorkNeeds } from "./shards/shardWork.ts"
-import type { ShardsOptionsInput, StatefulShardsOptions } from "./ShardsOptions.ts"
-import type { ShardsService } from "./ShardsService.ts"
-import type { CodeNeeds, ShardCode } from "./standbys/hostWork.ts"
+import type { ShardsOptionsInput, StatefulShardsOptions } from "./shards/ShardsOptions.ts"
+import type { ShardsService } from "./shards/ShardsService.ts"
+import type { CodeNeeds, ShardCode } from "./shards/standbys/hostWork.ts"
+import type { ShardRead, ShardReadFailed, ShardReadOptions } from "./shards/standbys/ShardRead.ts"
 
 /** The shards of one name, as this process sees them. */
 export class Shards extends Context.Service<Shards, ShardsService>()("@coterie/rebalancer/Shards") {

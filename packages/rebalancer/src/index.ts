@@ -5,12 +5,12 @@ export type {
   LeaderPlan,
   LeaderReading,
   LeaderSettings
-} from "./core/leaders/groups.ts"
-export { makeLeaderPlanner } from "./core/leaders/leaderPlanner.ts"
-export { type Liveness, shouldKick } from "./core/liveness.ts"
-export { compareIds } from "./core/order.ts"
-export { diffPlans, type PlanDifference } from "./core/planner/diffPlans.ts"
-export { emptyFirst } from "./core/planner/emptyFirst.ts"
+} from "./planner/core/leaders/groups.ts"
+export { makeLeaderPlanner } from "./planner/core/leaders/leaderPlanner.ts"
+export { type Liveness, shouldKick } from "./sweep/core/liveness.ts"
+export { compareIds } from "./compat/nodedb/core/order.ts"
+export { diffPlans, type PlanDifference } from "./planner/core/diffPlans.ts"
+export { emptyFirst } from "./planner/core/emptyFirst.ts"
 export {
   type Alternative,
   type DecidedPlan,
@@ -18,7 +18,7 @@ export {
   explainShard,
   type NodeExplanation,
   type ShardExplanation
-} from "./core/planner/explain.ts"
+} from "./planner/core/explain.ts"
 export type {
   DimensionBalance,
   ExplainedPlan,
@@ -29,11 +29,11 @@ export type {
   PlannedShardMove,
   ShardMove,
   StayReason
-} from "./core/planner/plan.ts"
-export { planShards } from "./core/planner/planShards.ts"
-export { sayHotNode, sayMove } from "./core/planner/sentences.ts"
-export type { PlannerSettings } from "./core/planner/settings.ts"
-export { makeSteadyPlanner } from "./core/planner/steadyPlanner.ts"
+} from "./planner/core/plan.ts"
+export { planShards } from "./planner/core/planShards.ts"
+export { sayHotNode, sayMove } from "./planner/core/sentences.ts"
+export type { PlannerSettings } from "./planner/core/settings.ts"
+export { makeSteadyPlanner } from "./planner/core/steadyPlanner.ts"
 export {
   type ClusterSnapshot,
   findSnapshotFault,
@@ -46,24 +46,29 @@ export {
   type SnapshotNode,
   type SnapshotShard,
   type Tenant
-} from "./core/planner/snapshot.ts"
-export { type LoadChange, makeWarmPlanner, type WarmPlanner } from "./core/planner/warmPlanner.ts"
-export { type ClusterEdit, whatIf } from "./core/planner/whatIf.ts"
-export { countRequest, openRateWindow, type RateWindow, requestsPerSecond } from "./core/rateWindow.ts"
-export { shardOfKey } from "./core/shardOfKey.ts"
-export { type ElectingGroup, ElectionGate } from "./ElectionGate.ts"
-export { layerKickOnMembershipChange } from "./KickOnMembershipChange.ts"
-export { DispatchFailed, MigrationDispatcher, PlannedMove } from "./MigrationDispatcher.ts"
-export { Placement, PlacementUnavailable } from "./Placement.ts"
+} from "./planner/core/snapshot.ts"
+export { type LoadChange, makeWarmPlanner, type WarmPlanner } from "./planner/core/warmPlanner.ts"
+export { type ClusterEdit, whatIf } from "./planner/core/whatIf.ts"
+export {
+  countRequest,
+  openRateWindow,
+  type RateWindow,
+  requestsPerSecond
+} from "./compat/nodedb/core/rateWindow.ts"
+export { shardOfKey } from "./shards/core/shardOfKey.ts"
+export { type ElectingGroup, ElectionGate } from "./sweep/ElectionGate.ts"
+export { layerKickOnMembershipChange } from "./sweep/KickOnMembershipChange.ts"
+export { DispatchFailed, MigrationDispatcher, PlannedMove } from "./sweep/MigrationDispatcher.ts"
+export { Placement, PlacementUnavailable } from "./sweep/Placement.ts"
 export { Planner, SnapshotInvalid } from "./Planner.ts"
-export { PlannerOptions, type PlannerOptionsInput } from "./PlannerOptions.ts"
+export { PlannerOptions, type PlannerOptionsInput } from "./planner/PlannerOptions.ts"
 export { Rebalancer } from "./Rebalancer.ts"
 export { countMoves, reportPendingMoves, reportPlan, reportPlanning } from "./sweep/rebalancerMetrics.ts"
-export { RebalancerOptions, type RebalancerOptionsInput } from "./RebalancerOptions.ts"
+export { RebalancerOptions, type RebalancerOptionsInput } from "./sweep/RebalancerOptions.ts"
 export { readReplay, writeReplay } from "./planner/Replay.ts"
-export { ShardCallFailed, type ShardCallFailure } from "./ShardCallFailed.ts"
-export { ShardCalls } from "./ShardCalls.ts"
-export { ShardDirectory } from "./ShardDirectory.ts"
+export { ShardCallFailed, type ShardCallFailure } from "./shards/calls/ShardCallFailed.ts"
+export { ShardCalls } from "./shards/calls/ShardCalls.ts"
+export { ShardDirectory } from "./shards/ShardDirectory.ts"
 export {
   DirectoryUnavailable,
   ExplainedShard,
@@ -76,15 +81,20 @@ export {
   ShardsUnknown,
   ShardWanted
 } from "./shards/shardReports.ts"
-export { ShardLease, ShardLost, type ShardQuestion } from "./ShardLease.ts"
-export type { ShardStreamOptions, ShardSubscription } from "./ShardQuestion.ts"
-export { type ShardRead, ShardReadFailed, type ShardReadOptions } from "./ShardRead.ts"
+export { ShardLease, ShardLost, type ShardQuestion } from "./shards/ShardLease.ts"
+export type { ShardStreamOptions, ShardSubscription } from "./shards/calls/ShardQuestion.ts"
+export { type ShardRead, ShardReadFailed, type ShardReadOptions } from "./shards/standbys/ShardRead.ts"
 export { Shards } from "./Shards.ts"
-export type { ShardAccount, ShardCallOptions, ShardOwner } from "./ShardsService.ts"
-export { ShardsOptions, type ShardsOptionsInput, type StatefulShardsOptions } from "./ShardsOptions.ts"
-export { CatchUpFailed, type OwnedState, type ShardState, type StateQuestion } from "./ShardState.ts"
-export { ShardStreams } from "./ShardStreams.ts"
-export { ShardsStopped } from "./ShardsStopped.ts"
+export type { ShardAccount, ShardCallOptions, ShardOwner } from "./shards/ShardsService.ts"
+export { ShardsOptions, type ShardsOptionsInput, type StatefulShardsOptions } from "./shards/ShardsOptions.ts"
+export {
+  CatchUpFailed,
+  type OwnedState,
+  type ShardState,
+  type StateQuestion
+} from "./shards/standbys/ShardState.ts"
+export { ShardStreams } from "./shards/streams/ShardStreams.ts"
+export { ShardsStopped } from "./shards/ShardsStopped.ts"
 export { explainSkip, SkipReason, SweepAction, SweepDecision, SweepTrigger } from "./sweep/SweepDecision.ts"
 export {
   Decided,
@@ -94,8 +104,8 @@ export {
   Decisions,
   Decisions as Overrides,
   DecisionsUnavailable
-} from "./Decisions.ts"
-export { LeaderDecisions, LeaderDecisions as LeaderOverrides } from "./LeaderDecisions.ts"
+} from "./overrides/Decisions.ts"
+export { LeaderDecisions, LeaderDecisions as LeaderOverrides } from "./overrides/LeaderDecisions.ts"
 
 export {
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
@@ -110,7 +120,7 @@ export {
   StoreUnavailable,
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   updateControlState
-} from "./ControlStore.ts"
+} from "./compat/nodedb/ControlStore.ts"
 export {
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   type ClusterLifecycle,
@@ -120,7 +130,7 @@ export {
   clusterLifecycleLabels,
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   describeClusterLifecycle
-} from "./core/clusterLifecycle.ts"
+} from "./compat/nodedb/core/clusterLifecycle.ts"
 export {
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   applyMove,
@@ -128,19 +138,19 @@ export {
   type ControlState,
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   type MoveOutcome
-} from "./core/controlState.ts"
+} from "./compat/nodedb/core/controlState.ts"
 export {
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   type CountPlan,
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   countPlan
-} from "./core/nodedbCompat/countPlan.ts"
+} from "./compat/nodedb/core/countPlan.ts"
 export {
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   type LoadWeights,
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   normalizedScore
-} from "./core/nodedbCompat/load.ts"
+} from "./compat/nodedb/core/load.ts"
 export {
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   type LoadPlan,
@@ -152,7 +162,7 @@ export {
   type LoadView,
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   type NoPlanReason
-} from "./core/nodedbCompat/loadPlan.ts"
+} from "./compat/nodedb/core/loadPlan.ts"
 export {
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   addGroupLearner,
@@ -182,11 +192,11 @@ export {
   type UniformLayout,
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   uniformRouting
-} from "./core/routing.ts"
+} from "./compat/nodedb/core/routing.ts"
 export {
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   shardOfCollection
-} from "./core/shardOfCollection.ts"
+} from "./compat/nodedb/core/shardOfCollection.ts"
 export {
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   activeTopology,
@@ -224,7 +234,7 @@ export {
   setNodeState,
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   type Topology
-} from "./core/topology.ts"
+} from "./compat/nodedb/core/topology.ts"
 export {
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   LoadMetrics,
@@ -234,13 +244,13 @@ export {
   LoadRecord,
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   LoadSnapshot
-} from "./LoadMetrics.ts"
+} from "./compat/nodedb/LoadMetrics.ts"
 export {
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   NoActiveNodes,
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   planByCount
-} from "./nodedbCompat/planByCount.ts"
+} from "./compat/nodedb/planByCount.ts"
 export {
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   type MappedShard,
@@ -248,10 +258,10 @@ export {
   Routing,
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   ShardNotMapped
-} from "./Routing.ts"
+} from "./compat/nodedb/Routing.ts"
 export {
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   carryHints,
   /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
   forgetLeader
-} from "./core/liveness.ts"
+} from "./sweep/core/liveness.ts"

@@ -10,23 +10,23 @@ export {
   RevisionConflict,
   StoreUnavailable,
   updateControlState
-} from "./ControlStore.ts"
+} from "./compat/nodedb/ControlStore.ts"
 export {
   type ClusterLifecycle,
   clusterLifecycleLabel,
   clusterLifecycleLabels,
   describeClusterLifecycle
-} from "./core/clusterLifecycle.ts"
-export { applyMove, type ControlState, type MoveOutcome } from "./core/controlState.ts"
-export { type CountPlan, countPlan } from "./core/nodedbCompat/countPlan.ts"
-export { type LoadWeights, normalizedScore } from "./core/nodedbCompat/load.ts"
+} from "./compat/nodedb/core/clusterLifecycle.ts"
+export { applyMove, type ControlState, type MoveOutcome } from "./compat/nodedb/core/controlState.ts"
+export { type CountPlan, countPlan } from "./compat/nodedb/core/countPlan.ts"
+export { type LoadWeights, normalizedScore } from "./compat/nodedb/core/load.ts"
 export {
   type LoadPlan,
   loadPlan,
   type LoadPlanOptions,
   type LoadView,
   type NoPlanReason
-} from "./core/nodedbCompat/loadPlan.ts"
+} from "./compat/nodedb/core/loadPlan.ts"
 export {
   addGroupLearner,
   type Group,
@@ -42,8 +42,8 @@ export {
   type ShardLocation,
   type UniformLayout,
   uniformRouting
-} from "./core/routing.ts"
-export { shardOfCollection } from "./core/shardOfCollection.ts"
+} from "./compat/nodedb/core/routing.ts"
+export { shardOfCollection } from "./compat/nodedb/core/shardOfCollection.ts"
 export {
   activeTopology,
   currentWireVersion,
@@ -63,8 +63,8 @@ export {
   removeNode,
   setNodeState,
   type Topology
-} from "./core/topology.ts"
-export { LoadMetrics, LoadMetricsUnavailable, LoadRecord, LoadSnapshot } from "./LoadMetrics.ts"
-export { NoActiveNodes, planByCount } from "./nodedbCompat/planByCount.ts"
-export { type MappedShard, Routing, ShardNotMapped } from "./Routing.ts"
-export { carryHints, forgetLeader } from "./core/liveness.ts"
+} from "./compat/nodedb/core/topology.ts"
+export { LoadMetrics, LoadMetricsUnavailable, LoadRecord, LoadSnapshot } from "./compat/nodedb/LoadMetrics.ts"
+export { NoActiveNodes, planByCount } from "./compat/nodedb/planByCount.ts"
+export { type MappedShard, Routing, ShardNotMapped } from "./compat/nodedb/Routing.ts"
+export { carryHints, forgetLeader } from "./sweep/core/liveness.ts"

@@ -8,15 +8,15 @@ import { NodeId } from "@coterie/membership"
 import { OptionInvalid, type OptionsInput, timeProblem, withDefault } from "@coterie/membership/options"
 import { type Array as Arr, Effect, Predicate, Schema } from "effect"
 
-import { checkProgramOptions, type ProgramOptions } from "./calls/programOptions.ts"
-import type { ShardTypes } from "./calls/QuestionTypes.ts"
-import { ShardsOptions, shardSetOptions } from "./ShardsOptions.ts"
-import { type Owned, asyncAdapter } from "./standbys/asyncAdapter.ts"
-import type { StateOptions } from "./standbys/promiseState.ts"
-import { makeMemoryCluster } from "./testShards/memoryCluster.ts"
-import { type RunEffect, startTestHost, type TestHost } from "./testShards/testHost.ts"
+import { checkProgramOptions, type ProgramOptions } from "./shards/calls/programOptions.ts"
+import type { ShardTypes } from "./shards/calls/QuestionTypes.ts"
+import { makeMemoryCluster } from "./shards/memory/memoryCluster.ts"
+import { type RunEffect, startTestHost, type TestHost } from "./shards/memory/testHost.ts"
+import { ShardsOptions, shardSetOptions } from "./shards/ShardsOptions.ts"
+import { type Owned, asyncAdapter } from "./shards/standbys/asyncAdapter.ts"
+import type { StateOptions } from "./shards/standbys/promiseState.ts"
 
-export type { TestHost } from "./testShards/testHost.ts"
+export type { TestHost } from "./shards/memory/testHost.ts"
 
 const Options = Schema.Struct({
   /** As in `runShards`. Default `test`. */

@@ -12,10 +12,11 @@ import { entryPoints } from "./publicExports.ts"
 import { root } from "./Sources.ts"
 
 /** Folders of cores that are loaded as a whole. Each of their files has a public path, and would otherwise get a chunk of its own. */
-const groups = ["planner", "shards", "swimWire"].map((name) => ({
-  name,
-  test: new RegExp(`src.core.${name}\\b`)
-}))
+const groups = [
+  { name: "planner", test: /src.planner.core.(?!leaders)/ },
+  { name: "shards", test: /src.shards.((host|coordinator).)?core.(?!shardOfKey)/ },
+  { name: "swimWire", test: /src.swim.core.wire\b/ }
+]
 
 /** The planner's thread looks for its worker beside its own file. */
 const chunkFileNames = ({ moduleIds }: PreRenderedChunk): string =>

@@ -4,7 +4,7 @@ import { importCircles, importsOf } from "./importCircles.ts"
 const root = "packages/node-agent/src/"
 
 /** The directories below the features. */
-const lower = /^(api|cli|config|contact|core|runtime|survey|tables)\//
+const lower = /^(api|cli|config|core|direct|engines|runtime|tables)\//
 
 const featureOf = (path: string): string | undefined => /^features\/(\w+)\//.exec(path)?.[1]
 

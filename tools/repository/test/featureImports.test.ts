@@ -21,6 +21,6 @@ it("finds features that import each other through different files", () =>
   ]))
 
 it("finds a feature that is imported from below", () =>
-  expect(faultsOf({ "survey/one.ts": "../features/a/two.ts" })).toEqual([
-    "survey/one.ts lies below the features, and must not import features/a/two.ts"
+  expect(faultsOf({ "direct/one.ts": "../features/a/two.ts" })).toEqual([
+    "direct/one.ts lies below the features, and must not import features/a/two.ts"
   ]))

@@ -8,8 +8,8 @@ import { checkOptions, duration, timeProblem } from "@coterie/membership/options
 import { Effect, Schema, Semaphore } from "effect"
 import { escapeIdentifier, type Pool, type PoolClient } from "pg"
 
-import { leaseTable, type SqlStatement } from "../store/leaseSql.ts"
-import { isCreatedMeanwhile, stateOf } from "../store/postgresStates.ts"
+import { leaseTable, type SqlStatement } from "../stores/leaseSql.ts"
+import { isCreatedMeanwhile, stateOf } from "../stores/postgres/postgresStates.ts"
 import type { FencedResource } from "./fenced.ts"
 import { attempt, makeTransact, resource } from "./postgresTransaction.ts"
 import { createFence, createFenceTable, ElectionName, type FenceFailed, makeSqlFence } from "./sqlFence.ts"

@@ -2,7 +2,7 @@
 import { Duration, Effect } from "effect"
 import type { Pool, PoolClient } from "pg"
 
-import { stateOf, states } from "../store/postgresStates.ts"
+import { stateOf, states } from "../stores/postgres/postgresStates.ts"
 import { FenceFailed, transactionEnded } from "./sqlFence.ts"
 
 /** Names the database in errors. */

@@ -7,7 +7,7 @@
 import { withDefault } from "@coterie/membership/options"
 import { Context, Effect, Schema } from "effect"
 
-import type { SqlStatement } from "../store/leaseSql.ts"
+import type { SqlStatement } from "../stores/leaseSql.ts"
 import type { FencedResource } from "./fenced.ts"
 
 /** A fenced write failed in the database. Nothing was written, unless the connection broke at the very end. */

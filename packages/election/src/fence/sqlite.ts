@@ -9,8 +9,8 @@ import type { DatabaseSync } from "node:sqlite"
 import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
 import { Effect, Predicate, Schema, type Scope, Semaphore } from "effect"
 
-import { createLeaseTable, leaseTable } from "../store/leaseSql.ts"
-import { attempt, numbered, openDatabase } from "../store/sqliteFile.ts"
+import { createLeaseTable, leaseTable } from "../stores/leaseSql.ts"
+import { attempt, numbered, openDatabase } from "../stores/sqlite/sqliteFile.ts"
 import type { FencedResource } from "./fenced.ts"
 import {
   createFence,

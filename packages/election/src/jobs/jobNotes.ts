@@ -2,7 +2,7 @@
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect, Schema } from "effect"
 
-import { type Holder, LeaseStore, type LeaseStoreError } from "../LeaseStore.ts"
+import { type Holder, LeaseStore, type LeaseStoreError } from "../stores/LeaseStore.ts"
 import type { Runs } from "./core/runs.ts"
 import type { Tick } from "./core/ticks.ts"
 

@@ -2,10 +2,10 @@
 import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, References } from "effect"
 
 import type { Leading } from "../lead/promiseWork.ts"
-import { LeaderLease } from "../LeaderLease.ts"
+import { LeaderLease } from "../leadership/LeaderLease.ts"
 import { untilKnown } from "../leadership/untilKnown.ts"
-import { LeaseElection } from "../LeaseElection.ts"
-import { LeaseStore } from "../LeaseStore.ts"
+import { LeaseStore } from "../stores/LeaseStore.ts"
+import { LeaseElection } from "../strategies/lease/LeaseElection.ts"
 import { type Ending, signed } from "./core/runs.ts"
 import type { Tick } from "./core/ticks.ts"
 import { makeTick } from "./jobRecord.ts"

@@ -6,11 +6,11 @@
 import { monotonicMillis } from "@coterie/membership"
 import { DateTime, Duration, Effect, Layer, Result, Schema } from "effect"
 
-import { type Lease, nodeOf } from "../core/leaseContenderState.ts"
-import { silenceOf } from "../engine/core/silenceOf.ts"
+import { silenceOf } from "../engines/core/silenceOf.ts"
 import { openStore } from "../lead/openStore.ts"
-import { LeaseStore, type LeaseStoreError } from "../LeaseStore.ts"
-import { isUnused, ReadOnly } from "../store/readOnly.ts"
+import { LeaseStore, type LeaseStoreError } from "../stores/LeaseStore.ts"
+import { isUnused, ReadOnly } from "../stores/readOnly.ts"
+import { type Lease, nodeOf } from "../strategies/lease/core/leaseContenderState.ts"
 import { signerOf } from "./core/runs.ts"
 import { readRuns, readTicks } from "./jobNotes.ts"
 

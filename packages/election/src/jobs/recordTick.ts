@@ -2,7 +2,7 @@
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Clock, Duration, Effect, Schedule } from "effect"
 
-import type { LeaseStore, LeaseStoreError } from "../LeaseStore.ts"
+import type { LeaseStore, LeaseStoreError } from "../stores/LeaseStore.ts"
 import { type Ending, hasRun, type Run, shortError, withRun } from "./core/runs.ts"
 import { isBefore, judgeTick, type Tick } from "./core/ticks.ts"
 import { readRuns, readTicks } from "./jobNotes.ts"

@@ -4,7 +4,7 @@ import { type Duration, Effect, Fiber, Latch, Predicate, Schema } from "effect"
 
 import { Election } from "../Election.ts"
 import type { Leading } from "../lead/promiseWork.ts"
-import { LeaderLease } from "../LeaderLease.ts"
+import { LeaderLease } from "../leadership/LeaderLease.ts"
 import { retryDelay } from "../leadership/untilKnown.ts"
 import { isBefore, type Tick } from "./core/ticks.ts"
 import { type HandleWatch, makeHandleWatch } from "./handleWarnings.ts"

@@ -7,7 +7,7 @@
 import { Deferred, type Duration, Effect, Schedule, Semaphore } from "effect"
 
 import { retryDelay } from "../leadership/untilKnown.ts"
-import type { Holder, LeaseStore } from "../LeaseStore.ts"
+import type { Holder, LeaseStore } from "../stores/LeaseStore.ts"
 
 type Store = LeaseStore["Service"]
 

@@ -3,9 +3,9 @@ import { HeartbeatMembership, type NodeId } from "@coterie/membership"
 import { HttpTransport } from "@coterie/membership/transport/http"
 import { Duration, Layer } from "effect"
 
-import { FilePromiseStore } from "../FilePromiseStore.ts"
-import { HeartbeatLeaseTransport } from "../HeartbeatLeaseTransport.ts"
-import { LeasedQuorumElection } from "../LeasedQuorumElection.ts"
+import { FilePromiseStore } from "../strategies/leasedQuorum/FilePromiseStore.ts"
+import { HeartbeatLeaseTransport } from "../strategies/leasedQuorum/HeartbeatLeaseTransport.ts"
+import { LeasedQuorumElection } from "../strategies/leasedQuorum/LeasedQuorumElection.ts"
 
 /** Beats in the time of a lease. */
 const beatsPerLease = 4

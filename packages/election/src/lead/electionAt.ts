@@ -12,9 +12,9 @@ import {
 import { Effect, Layer, Schema } from "effect"
 
 import type { Election } from "../Election.ts"
-import { LeaseElection } from "../LeaseElection.ts"
-import { LeaseStore } from "../LeaseStore.ts"
-import { layerSuspendClock } from "../SuspendClock.ts"
+import { layerSuspendClock } from "../leadership/SuspendClock.ts"
+import { LeaseStore } from "../stores/LeaseStore.ts"
+import { LeaseElection } from "../strategies/lease/LeaseElection.ts"
 import { placeOptions, placeProblem, warnOfStateFile } from "./meetingPlace.ts"
 import { isKubernetes, kubernetesLease, openStore } from "./openStore.ts"
 import type { LoggerOption } from "./programLogger.ts"

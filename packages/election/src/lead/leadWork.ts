@@ -2,8 +2,8 @@
 import { Data, type Duration, Effect, Fiber, Schema, Stream } from "effect"
 
 import { Election } from "../Election.ts"
-import { LeaderLease, LeadershipLost } from "../LeaderLease.ts"
-import type { LeaseStore } from "../LeaseStore.ts"
+import { LeaderLease, LeadershipLost } from "../leadership/LeaderLease.ts"
+import type { LeaseStore } from "../stores/LeaseStore.ts"
 import { type Leading, promiseWork } from "./promiseWork.ts"
 
 /** What the work threw. */

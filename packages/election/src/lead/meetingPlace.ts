@@ -3,7 +3,7 @@ import { NodeId } from "@coterie/membership"
 import { Time, wrongOption } from "@coterie/membership/options"
 import { Duration, Effect, Predicate, Schema } from "effect"
 
-import { isPgPool } from "../store/postgresPool.ts"
+import { isPgPool } from "../stores/postgres/postgresPool.ts"
 import { type Store, storeName } from "./openStore.ts"
 
 /** The port cannot be left out: this process listens on it. */

@@ -2,9 +2,9 @@
 import { OptionInvalid } from "@coterie/membership/options"
 import { Duration, Effect, type Layer, Redacted } from "effect"
 
-import type { LeaseStore, LeaseStoreError } from "../LeaseStore.ts"
-import { readHttpStoreUrl } from "../store/httpStoreUrl.ts"
-import type { PgPool } from "../store/postgresPool.ts"
+import { readHttpStoreUrl } from "../stores/httpStoreUrl.ts"
+import type { LeaseStore, LeaseStoreError } from "../stores/LeaseStore.ts"
+import type { PgPool } from "../stores/postgres/postgresPool.ts"
 
 /** The type of the option `store`: a URL, or the application's `pg` pool, with or without a schema. Exported for Coterie's own packages. */
 export type Store = string | PgPool | { readonly pool: PgPool; readonly schema?: string | undefined }
@@ -27,31 +27,32 @@ export const openStore = (
 ): Effect.Effect<Layer.Layer<LeaseStore, LeaseStoreError>> =>
   Effect.promise(async () => {
     if (typeof store !== "string")
-      return (await import("../store/postgresStore.ts")).layerOfPool(
+      return (await import("../stores/postgres/postgresStore.ts")).layerOfPool(
         "pool" in store ? store : { pool: store }
       )
     const [, kind, place = ""] = storeName.exec(store) ?? []
     if (kind === "sqlite")
-      return (await import("../store/sqlite.ts")).layerSqlite({
+      return (await import("../stores/sqlite/sqlite.ts")).layerSqlite({
         path: place,
         // Before the election gives a call up, so that the error names the lock.
         timeout: Math.min(2000, Math.max(1000, Math.round(Duration.toMillis(lease) / 4)))
       })
     if (kind === "rqlite")
-      return (await import("../store/rqlite.ts")).layerRqlite(readHttpStoreUrl(kind, place))
-    if (kind === "etcd") return (await import("../store/etcd.ts")).layerEtcd(readHttpStoreUrl(kind, place))
+      return (await import("../stores/rqlite/rqlite.ts")).layerRqlite(readHttpStoreUrl(kind, place))
+    if (kind === "etcd")
+      return (await import("../stores/etcd/etcd.ts")).layerEtcd(readHttpStoreUrl(kind, place))
     if (kind === "kubernetes")
-      return (await import("../store/kubernetes.ts")).layerKubernetes({
+      return (await import("../stores/kubernetes/kubernetes.ts")).layerKubernetes({
         ...accessIn(place),
         timeout: Math.max(5000, Math.round(Duration.toMillis(lease) / 3))
       })
     if (/^(redis|valkey)/.test(store))
-      return (await import("../store/redis.ts")).layerRedis({
+      return (await import("../stores/redis/redis.ts")).layerRedis({
         url: Redacted.make(store),
         // Before the election gives a call up, so that a silent server is left in time for another try.
         timeout: Math.min(2000, Duration.toMillis(lease) / 4)
       })
-    return (await import("../store/postgres.ts")).layerPostgres({ url: Redacted.make(store) })
+    return (await import("../stores/postgres/postgres.ts")).layerPostgres({ url: Redacted.make(store) })
   })
 
 const accessOptions = ["namespace", "tokenFile", "caFile"]

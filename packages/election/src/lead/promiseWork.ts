@@ -1,7 +1,7 @@
 /** An async function as an effect that ends only when the function has. */
 import { Effect, Schema } from "effect"
 
-import { LeadershipLost } from "../LeaderLease.ts"
+import { LeadershipLost } from "../leadership/LeaderLease.ts"
 
 /** One leadership of this process. */
 export interface Leading {

@@ -2,7 +2,7 @@
 import { Cause, Effect, Metric, Schedule, Schema } from "effect"
 
 import { Election } from "../Election.ts"
-import { LeadershipLost } from "../LeaderLease.ts"
+import { LeadershipLost } from "./LeaderLease.ts"
 
 const failures = Metric.counter("election_leader_work_failures_total", {
   description: "Times that campaign gave up leadership because the work failed",

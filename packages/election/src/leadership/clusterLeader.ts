@@ -7,8 +7,8 @@ import { NodeId, PeerCall, type PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Option, Schema } from "effect"
 
 import { type Election, NotLeading, TransferRefused } from "../Election.ts"
-import { LeadershipExplanation } from "../LeadershipExplanation.ts"
 import { askLeader, NoLeader } from "./askLeader.ts"
+import { LeadershipExplanation } from "./LeadershipExplanation.ts"
 
 /** A leader was asked to hand leadership over. */
 export const LeaderHandOver = Schema.Struct({

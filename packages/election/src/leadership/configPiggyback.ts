@@ -8,7 +8,7 @@ import {
   hearConfig,
   type HeardConfigs,
   isOtherVersion
-} from "../core/otherConfigs.ts"
+} from "./core/otherConfigs.ts"
 
 /** An `electionConfig` as it is sent. */
 export const ElectionConfig = Schema.String.check(Schema.isPattern(/^[0-9a-f]{16}[ -~]{1,48}$/))

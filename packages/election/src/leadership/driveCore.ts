@@ -6,7 +6,7 @@
 import { makeAlarm } from "@coterie/membership/alarm"
 import { Clock, Effect, Latch, Semaphore } from "effect"
 
-import { leaseTimeReader } from "../SuspendClock.ts"
+import { leaseTimeReader } from "./SuspendClock.ts"
 
 /** Reads the lease clock. It uses the `Clock` of the layer that made it, not that of the caller. */
 export const leaseClock: Effect.Effect<Effect.Effect<number>> = Effect.map(leaseTimeReader, Effect.sync)

@@ -3,7 +3,7 @@ import { monotonicMillisOf } from "@coterie/membership"
 import { makeAlarm, nextBeat } from "@coterie/membership/alarm"
 import { Clock, Duration, Effect } from "effect"
 
-import { leaseTimeReader } from "../SuspendClock.ts"
+import { leaseTimeReader } from "./SuspendClock.ts"
 
 export interface Polled {
   readonly poll: Effect.Effect<void>

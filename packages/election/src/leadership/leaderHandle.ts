@@ -6,7 +6,7 @@ import { type Duration, Effect, Exit, Stream } from "effect"
 import { Election } from "../Election.ts"
 import type { JobOptions } from "../jobs/scheduledJobs.ts"
 import type { Leading } from "../lead/promiseWork.ts"
-import { LeaderLease } from "../LeaderLease.ts"
+import { LeaderLease } from "./LeaderLease.ts"
 
 /** Who leads, as one process knows it. */
 export interface LeaderState {

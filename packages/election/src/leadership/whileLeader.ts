@@ -8,9 +8,9 @@
 import type { NodeId } from "@coterie/membership"
 import { Duration, Effect, Option, type Scope, Stream, SubscriptionRef } from "effect"
 
-import type { ListedVoters } from "../ChangingVoters.ts"
 import type { Leadership } from "../Election.ts"
-import { LeaderLease, LeadershipLost } from "../LeaderLease.ts"
+import type { ListedVoters } from "../strategies/leasedQuorum/ChangingVoters.ts"
+import { LeaderLease, LeadershipLost } from "./LeaderLease.ts"
 import { retryDelay, untilKnown } from "./untilKnown.ts"
 
 /** Runs the leader's work of one node. */

@@ -10,7 +10,7 @@ import {
   neverAsked,
   type NoteAnswer,
   type NoteQuestion
-} from "../core/noteVoter.ts"
+} from "./core/noteVoter.ts"
 
 /** The file with the leader's note could not be read or written; without it this node keeps no note. */
 export class NoteFileFailed extends Schema.TaggedError<NoteFileFailed>()("NoteFileFailed", {

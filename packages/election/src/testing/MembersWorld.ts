@@ -1,8 +1,8 @@
 /** The port that the contract of `GroupMembers` drives: one group on an engine whose nodes can be hung and added. */
 import { Context, type Effect } from "effect"
 
+import type { Newcomer } from "../engines/members/core/MembersReading.ts"
 import type { GroupMembers, StartCommand } from "../GroupMembers.ts"
-import type { Newcomer } from "../members/core/MembersReading.ts"
 
 /** A group of three healthy voters, before and after each case. Members are given by name. */
 export class MembersWorld extends Context.Service<

@@ -8,8 +8,8 @@ import { broken, type ContractBroken, expect, notApplicable } from "@coterie/mem
 import { Duration, Effect, Exit, Fiber, Schema, Stream } from "effect"
 
 import type { Leadership } from "../Election.ts"
-import { LeaderLease, type LeadershipLost } from "../LeaderLease.ts"
-import { LeadershipExplanation } from "../LeadershipExplanation.ts"
+import { LeaderLease, type LeadershipLost } from "../leadership/LeaderLease.ts"
+import { LeadershipExplanation } from "../leadership/LeadershipExplanation.ts"
 import { resigning } from "./electionResigning.ts"
 import {
   agreement,

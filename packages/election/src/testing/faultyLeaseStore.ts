@@ -2,7 +2,7 @@
 import { type Duration, Effect } from "effect"
 
 import { Unavailable } from "../ConsensusGroups.ts"
-import { type LeaseNotes, type LeaseStore, LeaseStoreError } from "../LeaseStore.ts"
+import { type LeaseNotes, type LeaseStore, LeaseStoreError } from "../stores/LeaseStore.ts"
 
 /** What happens to calls: they are refused immediately, die immediately, hang without taking effect, hang after taking effect, or are delayed. */
 export type LeaseStoreFault =

@@ -2,9 +2,9 @@
 import { broken, type ContractCase, expect } from "@coterie/membership/testing"
 import { Effect, Result, Schedule } from "effect"
 
+import { findNewcomer, isHealthyVoter } from "../engines/members/core/MemberRemoval.ts"
+import type { GroupMember, MemberChange, MembersReading } from "../engines/members/core/MembersReading.ts"
 import type { MembersView } from "../GroupMembers.ts"
-import { findNewcomer, isHealthyVoter } from "../members/core/MemberRemoval.ts"
-import type { GroupMember, MemberChange, MembersReading } from "../members/core/MembersReading.ts"
 import { MembersWorld } from "./MembersWorld.ts"
 
 /** The contract of `GroupMembers`. */

@@ -2,7 +2,7 @@
 import { broken, type ContractCase, expect } from "@coterie/membership/testing"
 import { Context, Deferred, Effect, Fiber, Option, type Scope, Stream } from "effect"
 
-import type { OpenNote } from "../LeaderNote.ts"
+import type { OpenNote } from "../note/LeaderNote.ts"
 
 /** Leaders of one election, one after the other, and the note that they hand on. */
 export class LeaderNoteWorld extends Context.Service<

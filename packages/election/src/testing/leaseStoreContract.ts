@@ -4,7 +4,7 @@
 import { broken, type ContractCase, expect, notApplicable } from "@coterie/membership/testing"
 import { Effect, Random } from "effect"
 
-import { type LeaseNotes, LeaseStore } from "../LeaseStore.ts"
+import { type LeaseNotes, LeaseStore } from "../stores/LeaseStore.ts"
 
 const ttlMillis = 30_000
 

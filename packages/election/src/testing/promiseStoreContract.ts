@@ -2,7 +2,7 @@
 import { type ContractCase, expect } from "@coterie/membership/testing"
 import { Effect } from "effect"
 
-import { PromiseStore } from "../PromiseStore.ts"
+import { PromiseStore } from "../strategies/leasedQuorum/PromiseStore.ts"
 
 const expectPromised = Effect.fnUntraced(function* (expected: number) {
   const store = yield* PromiseStore

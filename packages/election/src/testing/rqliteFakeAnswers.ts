@@ -1,7 +1,7 @@
 /** How a node of the fake answers, silent failures included: as rqlite 8.43.4 and 10.2.7 did, field by field, and other versions as read. */
 import { Effect } from "effect"
 
-import { timesNodes } from "../core/rqliteAnswers.ts"
+import { timesNodes } from "../engines/rqlite/core/rqliteAnswers.ts"
 import {
   electFake,
   type FakeCluster,

@@ -5,7 +5,7 @@ import { Deferred, Effect, Exit, Fiber } from "effect"
 
 import { sqliteFence } from "../../src/fence/sqlite.ts"
 import { FencedOut, fenced, LeaseStore } from "../../src/index.ts"
-import { layerSqlite } from "../../src/store/sqlite.ts"
+import { layerSqlite } from "../../src/stores/sqlite/sqlite.ts"
 import { temporaryFolder } from "../support/temporaryFolder.ts"
 
 /** Two processes' view of one file with an account. */

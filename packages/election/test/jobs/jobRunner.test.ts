@@ -6,7 +6,7 @@ import { TestClock } from "effect/testing"
 import { Unavailable } from "../../src/ConsensusGroups.ts"
 import { makeJobRunner } from "../../src/jobs/jobRunner.ts"
 import { readJobStatus } from "../../src/jobs/jobStatus.ts"
-import { LeaseStore, LeaseStoreError } from "../../src/LeaseStore.ts"
+import { LeaseStore, LeaseStoreError } from "../../src/stores/LeaseStore.ts"
 
 const [lease, handOver, minute] = [Duration.seconds(10), Duration.seconds(10), Duration.minutes(1)]
 const down = Effect.fail(

@@ -1,7 +1,7 @@
 import { Context, Duration, Effect, Layer } from "effect"
 
 import { ConsensusGroups } from "../../src/ConsensusGroups.ts"
-import { type EngineHooks, type EtcdOptions, layerEtcd } from "../../src/engine/etcd.ts"
+import { type EngineHooks, type EtcdOptions, layerEtcd } from "../../src/engines/etcd/etcd.ts"
 
 /** Options as a caller writes them. */
 export type Options = (typeof EtcdOptions)["~type.make.in"]

@@ -1,7 +1,7 @@
 import { Effect, Layer } from "effect"
 
 import type { ConsensusGroups } from "../../src/ConsensusGroups.ts"
-import { InMemoryGroups, type InMemoryGroupsOptions } from "../../src/InMemoryGroups.ts"
+import { InMemoryGroups, type InMemoryGroupsOptions } from "../../src/engines/InMemoryGroups.ts"
 import { GroupsWorld, type RqliteFakeOptions, startRqliteFake } from "../../src/testing/index.ts"
 import { present } from "./present.ts"
 import { driverAt } from "./rqliteDrivers.ts"

@@ -4,9 +4,9 @@ import { assert } from "@effect/vitest"
 import { Duration, Effect, Schedule } from "effect"
 
 import type { ConsensusGroups } from "../../src/ConsensusGroups.ts"
-import { resolve } from "../../src/diagnosis/core/resolve.ts"
-import type { ListedMember, NodeState, PeerPort } from "../../src/engine/raft/RaftSurvey.ts"
 import type { EngineReading, SilenceCause } from "../../src/EngineReading.ts"
+import { resolve } from "../../src/engines/diagnosis/core/resolve.ts"
+import type { ListedMember, NodeState, PeerPort } from "../../src/engines/raft/RaftSurvey.ts"
 import { present } from "./present.ts"
 
 /** The reading without the findings that others explain. */

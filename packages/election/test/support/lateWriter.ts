@@ -11,8 +11,8 @@ import { Pool } from "pg"
 import { postgresFence } from "../../src/fence/postgres.ts"
 import { sqliteFence } from "../../src/fence/sqlite.ts"
 import { Election, fenced, LeaderLease, LeaseElection } from "../../src/index.ts"
-import { layerPostgres } from "../../src/store/postgres.ts"
-import { layerSqlite } from "../../src/store/sqlite.ts"
+import { layerPostgres } from "../../src/stores/postgres/postgres.ts"
+import { layerSqlite } from "../../src/stores/sqlite/sqlite.ts"
 
 const [, , kind, where = "", self = "", pause] = argv
 

@@ -14,9 +14,9 @@ import { Effect, type Layer, Redacted, type Scope } from "effect"
 import { Client } from "pg"
 
 import type { LeaseStore } from "../../src/index.ts"
-import { layerEtcd, leaseCompare } from "../../src/store/etcd.ts"
-import { layerPostgres, leaseLock } from "../../src/store/postgres.ts"
-import { layerRqlite, leaseGuard } from "../../src/store/rqlite.ts"
+import { layerEtcd, leaseCompare } from "../../src/stores/etcd/etcd.ts"
+import { layerPostgres, leaseLock } from "../../src/stores/postgres/postgres.ts"
+import { layerRqlite, leaseGuard } from "../../src/stores/rqlite/rqlite.ts"
 import { freeze } from "./freeze.ts"
 
 /** A running engine. */

@@ -1,9 +1,9 @@
 import type { ChangingEngine } from "@coterie/tools-engines"
 import { Context, Duration, Effect, Layer, Redacted } from "effect"
 
-import { layerEtcdMembers } from "../../src/engine/etcd/members.ts"
-import { layerNatsMembers } from "../../src/engine/nats/members.ts"
-import { layerRqliteMembers } from "../../src/engine/rqlite/members.ts"
+import { layerEtcdMembers } from "../../src/engines/etcd/members.ts"
+import { layerNatsMembers } from "../../src/engines/nats/members.ts"
+import { layerRqliteMembers } from "../../src/engines/rqlite/members.ts"
 import { GroupMembers } from "../../src/GroupMembers.ts"
 
 /** Shorter than the defaults, as hung members are waited for often. */

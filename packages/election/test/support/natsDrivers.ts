@@ -1,7 +1,7 @@
 import { Context, Duration, Effect, Layer } from "effect"
 
 import { ConsensusGroups } from "../../src/ConsensusGroups.ts"
-import { layerNats, type NatsHooks, type NatsOptions } from "../../src/engine/nats.ts"
+import { layerNats, type NatsHooks, type NatsOptions } from "../../src/engines/nats/nats.ts"
 
 /** Options as a caller writes them. */
 export type Options = (typeof NatsOptions)["~type.make.in"]

@@ -7,7 +7,7 @@ import { readFileSync } from "node:fs"
 import type { NatsConnection } from "@nats-io/transport-node"
 import { Effect } from "effect"
 
-import { encodeRequest, type NatsRequest } from "../../src/core/natsGroups.ts"
+import { encodeRequest, type NatsRequest } from "../../src/engines/nats/core/natsGroups.ts"
 import type { NatsFake } from "./natsFake.ts"
 
 /** Answers by subject and payload. */

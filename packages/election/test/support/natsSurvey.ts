@@ -3,17 +3,17 @@ import { readFileSync } from "node:fs"
 
 import type { Types } from "effect"
 
-import { resolve } from "../../src/diagnosis/core/resolve.ts"
-import { judge } from "../../src/engine/nats/diagnosis.ts"
-import type { ServerInfo } from "../../src/engine/nats/greeting.ts"
-import type { NatsLook, NatsSurvey } from "../../src/engine/nats/NatsSurvey.ts"
+import { resolve } from "../../src/engines/diagnosis/core/resolve.ts"
+import { judge } from "../../src/engines/nats/diagnosis.ts"
+import type { ServerInfo } from "../../src/engines/nats/greeting.ts"
+import type { NatsLook, NatsSurvey } from "../../src/engines/nats/NatsSurvey.ts"
 import type {
   AccountReport,
   HealthReport,
   JetStreamReport,
   ServerReport,
   Stream
-} from "../../src/engine/nats/reports.ts"
+} from "../../src/engines/nats/reports.ts"
 import { present } from "./present.ts"
 
 export type Answers = Types.DeepMutable<{

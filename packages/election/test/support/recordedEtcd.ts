@@ -1,12 +1,12 @@
 /** Three healthy etcd members made from recorded answers, for tests that change what a fault would change. */
 import { Effect } from "effect"
 
-import { readEtcdMetrics } from "../../src/engine/etcd/core/etcdMetrics.ts"
-import { listedOf, stateOf } from "../../src/engine/etcd/core/EtcdState.ts"
-import { judgeEtcd } from "../../src/engine/etcd/core/judgeEtcd.ts"
-import type { EtcdState, EtcdSurvey } from "../../src/engine/etcd/EtcdSurvey.ts"
-import { decodeMembers, decodeStatus } from "../../src/engine/etcd/replies.ts"
-import type { PeerPort } from "../../src/engine/raft/RaftSurvey.ts"
+import { readEtcdMetrics } from "../../src/engines/etcd/core/etcdMetrics.ts"
+import { listedOf, stateOf } from "../../src/engines/etcd/core/EtcdState.ts"
+import { judgeEtcd } from "../../src/engines/etcd/core/judgeEtcd.ts"
+import type { EtcdState, EtcdSurvey } from "../../src/engines/etcd/EtcdSurvey.ts"
+import { decodeMembers, decodeStatus } from "../../src/engines/etcd/replies.ts"
+import type { PeerPort } from "../../src/engines/raft/RaftSurvey.ts"
 import { type Changes, recorded, resolved, surveyOf } from "./inspections.ts"
 import { present } from "./present.ts"
 

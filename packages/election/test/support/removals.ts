@@ -9,9 +9,9 @@ import {
 import { assert, describe, layer } from "@effect/vitest"
 import { Context, Data, Effect, Layer, Schedule, Scope } from "effect"
 
+import { isHealthyVoter, type MemberRemoval } from "../../src/engines/members/core/MemberRemoval.ts"
+import { nextRemovalStep, type RemovalStep } from "../../src/engines/members/core/nextRemovalStep.ts"
 import type { GroupMembers, MembersView } from "../../src/GroupMembers.ts"
-import { isHealthyVoter, type MemberRemoval } from "../../src/members/core/MemberRemoval.ts"
-import { nextRemovalStep, type RemovalStep } from "../../src/members/core/nextRemovalStep.ts"
 import { freeze } from "./freeze.ts"
 import { groupOf, membersAt } from "./membersDrivers.ts"
 import { present } from "./present.ts"

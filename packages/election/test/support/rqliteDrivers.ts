@@ -1,7 +1,7 @@
 import { Context, Duration, Effect, Layer } from "effect"
 
 import { ConsensusGroups } from "../../src/ConsensusGroups.ts"
-import { layerRqlite, type EngineHooks, type RqliteOptions } from "../../src/engine/rqlite.ts"
+import { layerRqlite, type EngineHooks, type RqliteOptions } from "../../src/engines/rqlite/rqlite.ts"
 
 /** Options as a caller writes them. */
 export type Options = (typeof RqliteOptions)["~type.make.in"]

@@ -3,9 +3,9 @@ import { writeSync } from "node:fs"
 
 import { Effect } from "effect"
 
-import { FilePromiseStore } from "../../src/FilePromiseStore.ts"
-import { PromiseStore } from "../../src/PromiseStore.ts"
-import { SqlitePromiseStore } from "../../src/SqlitePromiseStore.ts"
+import { FilePromiseStore } from "../../src/strategies/leasedQuorum/FilePromiseStore.ts"
+import { PromiseStore } from "../../src/strategies/leasedQuorum/PromiseStore.ts"
+import { SqlitePromiseStore } from "../../src/strategies/leasedQuorum/SqlitePromiseStore.ts"
 
 const [kind, path = ""] = process.argv.slice(2)
 

@@ -8,7 +8,7 @@ import { DatabaseSync } from "node:sqlite"
 import { Duration, Effect, Layer, References, Schedule } from "effect"
 
 import { Election, LeaderLease, LeaseElection } from "../../src/index.ts"
-import { layerSqlite, leaseGuard } from "../../src/store/sqlite.ts"
+import { layerSqlite, leaseGuard } from "../../src/stores/sqlite/sqlite.ts"
 
 const [, , path = "", self = ""] = argv
 

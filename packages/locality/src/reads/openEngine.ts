@@ -2,8 +2,8 @@
 import { type ConsensusError, ConsensusGroups, type ReadableState } from "@coterie/election"
 import { Context, Effect, Layer, Redacted, type Scope } from "effect"
 
-import { type ReadsOptions, storeParts } from "../ReadsOptions.ts"
 import type { ServedBy } from "./gatedRead.ts"
+import { type ReadsOptions, storeParts } from "./ReadsOptions.ts"
 
 /** Where and how to read, in the engine's own terms. */
 export interface ReadTarget {

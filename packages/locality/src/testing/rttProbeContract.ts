@@ -2,7 +2,7 @@
 import { broken, type ContractCase, expect } from "@coterie/membership/testing"
 import { Duration, Effect, Fiber } from "effect"
 
-import { type ProbeTarget, RttProbe } from "../RttProbe.ts"
+import { type ProbeTarget, RttProbe } from "../latency/probes/RttProbe.ts"
 
 /** Replicas as the layer under test sees them. */
 export interface RttProbeWorld {

@@ -1,10 +1,10 @@
 import { readFileSync } from "node:fs"
 
-import type { MatrixPolicyLimits } from "../../src/core/matrixPolicy.ts"
-import { quorumLatency } from "../../src/core/quorumLatency.ts"
-import type { QuorumReason, QuorumVerdict } from "../../src/core/QuorumVerdict.ts"
-import { measuredDistance, type QuorumView } from "../../src/core/QuorumView.ts"
-import { type GuardState, unguarded } from "../../src/core/transferGuards.ts"
+import type { MatrixPolicyLimits } from "../../src/placement/core/policy/matrixPolicy.ts"
+import { quorumLatency } from "../../src/placement/core/policy/quorumLatency.ts"
+import type { QuorumReason, QuorumVerdict } from "../../src/placement/core/policy/QuorumVerdict.ts"
+import { measuredDistance, type QuorumView } from "../../src/placement/core/policy/QuorumView.ts"
+import { type GuardState, unguarded } from "../../src/placement/core/transfer/transferGuards.ts"
 
 /** The defaults of the options, as numbers. */
 export const patient: MatrixPolicyLimits = {

@@ -2,7 +2,7 @@
 import { Effect, type Schema } from "effect"
 
 import type { NodeId } from "../Membership.ts"
-import type { PeerCalls } from "../PeerCalls.ts"
+import type { PeerCalls } from "./PeerCalls.ts"
 
 /** Answers one call. */
 export type CallHandler = (from: NodeId, payload: Schema.Json) => Effect.Effect<Schema.Json>

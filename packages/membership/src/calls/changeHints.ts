@@ -2,8 +2,8 @@
 import { Effect, Schedule, type Scope } from "effect"
 
 import type { NodeId } from "../Membership.ts"
-import { PeerCall } from "../PeerCall.ts"
-import type { PeerCalls } from "../PeerCalls.ts"
+import { PeerCall } from "./PeerCall.ts"
+import type { PeerCalls } from "./PeerCalls.ts"
 
 /** The members that wait for a hint. */
 export interface ChangeHints {

@@ -8,9 +8,9 @@ import { createECDH, createHash, randomUUID } from "node:crypto"
 
 import { Effect, Schema } from "effect"
 
-import { PeerCall } from "../PeerCall.ts"
-import { CallFailed, type PeerCalls, type PeerStreams } from "../PeerCalls.ts"
 import type { StreamPort } from "../transport/StreamPort.ts"
+import { PeerCall } from "./PeerCall.ts"
+import { CallFailed, type PeerCalls, type PeerStreams } from "./PeerCalls.ts"
 
 /** For the call that agrees on the key, and again for the connection. */
 const timeout = "2 seconds"

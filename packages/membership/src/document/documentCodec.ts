@@ -3,7 +3,7 @@ import { createHash } from "node:crypto"
 
 import { Effect, Schema } from "effect"
 
-import { canonicalJson } from "../core/canonicalJson.ts"
+import { canonicalJson } from "../platform/core/canonicalJson.ts"
 
 /** The document as JSON exceeds its bound. */
 export class DocumentTooLarge extends Schema.TaggedError<DocumentTooLarge>()("DocumentTooLarge", {

@@ -4,9 +4,9 @@
  */
 import { Effect, FiberMap, type Schema, type Scope, Semaphore } from "effect"
 
-import { makeLoopMetrics } from "../LoopMetrics.ts"
+import type { CallFailed } from "../calls/PeerCalls.ts"
 import type { NodeId } from "../Membership.ts"
-import type { CallFailed } from "../PeerCalls.ts"
+import { makeLoopMetrics } from "../platform/LoopMetrics.ts"
 import type { DocumentInvalid, DocumentTooLarge } from "./documentCodec.ts"
 import type { VersionNotNewer } from "./documentCopy.ts"
 

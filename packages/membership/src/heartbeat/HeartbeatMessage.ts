@@ -6,7 +6,7 @@
  */
 import { Schema } from "effect"
 
-import { heartbeatPeersMax } from "../core/clusterLimits.ts"
+import { heartbeatPeersMax } from "../members/core/clusterLimits.ts"
 import { Metadata, NodeId } from "../Membership.ts"
 
 /** Version of this format; nodes of different versions refuse each other with a reason. */

@@ -1,8 +1,8 @@
 /** What a node sends besides its rounds: the first contact of a join, goodbyes, and calls. */
 import { Effect } from "effect"
 
+import { CallFailed, type PeerCalls } from "../calls/PeerCalls.ts"
 import { JoinFailed, type Membership } from "../Membership.ts"
-import { CallFailed, type PeerCalls } from "../PeerCalls.ts"
 import { type Exchange, wrongSender, type ExchangeFailure } from "./heartbeatExchange.ts"
 import type { HeartbeatNode } from "./heartbeatNode.ts"
 

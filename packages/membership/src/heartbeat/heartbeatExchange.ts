@@ -1,10 +1,10 @@
 /** One request and its reply: applies the deadline, and checks that the reply comes from the expected member. */
 import { Duration, Effect } from "effect"
 
-import { type HeartbeatTransport, type SendOptions, TransportError } from "../HeartbeatTransport.ts"
 import type { NodeId } from "../Membership.ts"
 import { type HeartbeatReply, type HeartbeatRequest, protocolVersion } from "./HeartbeatMessage.ts"
 import type { HeartbeatNode } from "./heartbeatNode.ts"
+import { type HeartbeatTransport, type SendOptions, TransportError } from "./HeartbeatTransport.ts"
 import type { Payloads, Piggybacks } from "./piggybacks.ts"
 
 type BeatReply = Extract<HeartbeatReply, { _tag: "Beat" }>

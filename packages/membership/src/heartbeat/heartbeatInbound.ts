@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 
 import { makeCallAnswers, nobodyAnswers } from "../calls/callAnswers.ts"
-import type { PeerCalls } from "../PeerCalls.ts"
+import type { PeerCalls } from "../calls/PeerCalls.ts"
 import type { HeartbeatReply, HeartbeatRequest, Refusal } from "./HeartbeatMessage.ts"
 import { protocolVersion } from "./HeartbeatMessage.ts"
 import { countRefused } from "./heartbeatMetrics.ts"

@@ -1,9 +1,9 @@
 /** What the heartbeat engine counts besides its loop. */
 import { type Context, Effect, Metric } from "effect"
 
-import { makeLoopMetrics } from "../LoopMetrics.ts"
 import { MemberState } from "../Membership.ts"
 import type { Member } from "../Membership.ts"
+import { makeLoopMetrics } from "../platform/LoopMetrics.ts"
 import type { Refusal } from "./HeartbeatMessage.ts"
 
 /** The four metrics of the beating loop; a beat without a usable answer counts as an error of its kind. */

@@ -1,15 +1,15 @@
 /** One node's own state: its view of the peers, what it says about itself, and who listens to changes. */
 import { Clock, Duration, Effect, Random, type Stream } from "effect"
 
-import * as Core from "../core/heartbeat.ts"
-import { reportOf } from "../core/heartbeatRing.ts"
-import type { HeartbeatOptions } from "../HeartbeatOptions.ts"
 import { type ChangeFeed, makeChangeFeed } from "../members/changeFeed.ts"
 import { changeKind } from "../members/changeKind.ts"
 import type { Member, MembershipChange, Metadata, NodeId } from "../Membership.ts"
 import { monotonicMillis, monotonicMillisOf } from "../platform/monotonicMillis.ts"
+import * as Core from "./core/heartbeat.ts"
+import { reportOf } from "./core/heartbeatRing.ts"
 import { type Beat, protocolVersion } from "./HeartbeatMessage.ts"
 import { countStall } from "./heartbeatMetrics.ts"
+import type { HeartbeatOptions } from "./HeartbeatOptions.ts"
 
 /** What every message says about its sender. */
 export type Envelope = Pick<Beat, "protocol" | "cluster" | "from" | "instance" | "advertise">

@@ -1,9 +1,9 @@
 /** One round of beats. The order of its steps matters to elections: beats go out, piggybacks tick, and only then replies count. */
 import { Effect, FiberSet, Latch } from "effect"
 
-import type { HeartbeatEffect } from "../core/heartbeat.ts"
 import type { NodeId } from "../Membership.ts"
 import { makeBeatFailures } from "./beatFailures.ts"
+import type { HeartbeatEffect } from "./core/heartbeat.ts"
 import { hasNews } from "./core/skippedBeats.ts"
 import type { Exchange, ExchangeFailure } from "./heartbeatExchange.ts"
 import { recordMembers } from "./heartbeatMetrics.ts"

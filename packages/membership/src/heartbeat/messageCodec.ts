@@ -1,7 +1,7 @@
 /** Requests and replies as bounded JSON text. */
 import { Effect, Schema } from "effect"
 
-import { isDeeperThan } from "../core/jsonDepth.ts"
+import { isDeeperThan } from "./core/jsonDepth.ts"
 import {
   HeartbeatReply,
   HeartbeatRequest,

@@ -1,11 +1,11 @@
 /** The piggybacks of one node, called in the order of registration. One that dies is counted and skipped. */
 import { Effect, type Schema, type Scope } from "effect"
 
-import type { HeartbeatPiggyback } from "../Heartbeats.ts"
 import type { NodeId } from "../Membership.ts"
 import { logSeldom } from "../platform/logSeldom.ts"
 import { isPayloadName } from "./HeartbeatMessage.ts"
 import { countRiderFailure, countUnclaimed } from "./heartbeatMetrics.ts"
+import type { HeartbeatPiggyback } from "./Heartbeats.ts"
 
 /** Payloads of one beat by piggyback. */
 export type Payloads = Readonly<Record<string, Schema.Json>>

@@ -1,12 +1,12 @@
 /** One round of beats over SWIM, and the replies to other nodes' beats. */
 import { Duration, Effect, FiberMap, Latch, Random, Schema, type Scope } from "effect"
 
-import { beatChance, metPerRound } from "../core/beatChance.ts"
+import { PeerCall } from "../calls/PeerCall.ts"
+import type { PeerCalls } from "../calls/PeerCalls.ts"
 import type { NodeId } from "../Membership.ts"
-import { PeerCall } from "../PeerCall.ts"
-import type { PeerCalls } from "../PeerCalls.ts"
-import type { Swim } from "../Swim.ts"
+import type { Swim } from "../swim/Swim.ts"
 import { makeBeatFailures } from "./beatFailures.ts"
+import { beatChance, metPerRound } from "./core/beatChance.ts"
 import { swimBeat } from "./core/skippedBeats.ts"
 import { RiderPayloads } from "./HeartbeatMessage.ts"
 import { countRefused } from "./heartbeatMetrics.ts"

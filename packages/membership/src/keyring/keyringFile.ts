@@ -4,8 +4,8 @@ import { readFile } from "node:fs/promises"
 
 import { Effect, Redacted, Schema } from "effect"
 
-import { type NamedKey, ringAtStart } from "../core/keptRing.ts"
 import { replaceFile } from "../platform/replaceFile.ts"
+import { type NamedKey, ringAtStart } from "./core/keptRing.ts"
 import { swimKeysMax } from "./Keyring.ts"
 
 /** The ring on disk cannot be used; nothing was started. */

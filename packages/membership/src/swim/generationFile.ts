@@ -3,8 +3,8 @@ import { readFileSync } from "node:fs"
 
 import { Effect, Schema } from "effect"
 
-import { generationMax } from "../core/swim/memberKey.ts"
 import { replaceFileSync } from "../platform/replaceFile.ts"
+import { generationMax } from "./core/memberKey.ts"
 
 /** The generation cannot be kept; nothing was started. */
 export class GenerationFileFailed extends Schema.TaggedError<GenerationFileFailed>()("GenerationFileFailed", {

@@ -1,10 +1,10 @@
 /** Streams that this node opens: push/pulls, and pings beside the helpers. */
 import { Effect, Result } from "effect"
 
-import { instanceHash } from "../core/swim/messages.ts"
-import type { SwimEffect } from "../core/swim/swimState.ts"
-import { memberViews } from "../core/swim/view.ts"
-import type { StreamMessage } from "../core/swimWire/streamCodec.ts"
+import { instanceHash } from "./core/messages.ts"
+import type { SwimEffect } from "./core/swimState.ts"
+import { memberViews } from "./core/view.ts"
+import type { StreamMessage } from "./core/wire/streamCodec.ts"
 import { ask, type Talk } from "./outboundTalk.ts"
 import { lingerMillis, type StreamNet } from "./streamNet.ts"
 

@@ -1,8 +1,8 @@
 /** One stream that this node opens: says something, and hears what comes back, within a time. */
 import type { Fiber } from "effect"
 
-import type { SyncEntry } from "../core/swim/messages.ts"
-import { pushParts, type StreamMessage } from "../core/swimWire/streamCodec.ts"
+import type { SyncEntry } from "./core/messages.ts"
+import { pushParts, type StreamMessage } from "./core/wire/streamCodec.ts"
 import { openStream } from "./seal/streamSeal.ts"
 import type { StreamNet } from "./streamNet.ts"
 import { writeInPieces } from "./syncPieces.ts"

@@ -1,9 +1,9 @@
 /** Round trips to members as the probes of the protocol see them, the last few of each. */
 import { Duration } from "effect"
 
-import type { MemberChanged, SwimNews } from "../core/swim/changes.ts"
-import { isPresent } from "../core/swim/memberKey.ts"
-import type { RoundTrip } from "../Swim.ts"
+import type { MemberChanged, SwimNews } from "./core/changes.ts"
+import { isPresent } from "./core/memberKey.ts"
+import type { RoundTrip } from "./Swim.ts"
 
 /** Measurements of one member that are kept: the least of them is the least disturbed. */
 const keptMax = 3

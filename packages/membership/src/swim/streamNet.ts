@@ -1,13 +1,13 @@
 /** What both directions of streams need of their node. */
 import type { Effect, Fiber } from "effect"
 
-import type { SwimEvent, SwimState } from "../core/swim/swimState.ts"
-import type { CallMessage } from "../core/swimWire/callCodec.ts"
-import type { Sender } from "../core/swimWire/frameHeader.ts"
 import type { Alarm } from "../platform/alarm.ts"
-import type { PeerRefused } from "../Swim.ts"
-import type { SwimTransport } from "../SwimTransport.ts"
+import type { SwimEvent, SwimState } from "./core/swimState.ts"
+import type { CallMessage } from "./core/wire/callCodec.ts"
+import type { Sender } from "./core/wire/frameHeader.ts"
 import type { FrameTrust, Refused } from "./seal/frameTrust.ts"
+import type { PeerRefused } from "./Swim.ts"
+import type { SwimTransport } from "./SwimTransport.ts"
 
 /** Why a stream was closed by this node, besides refusals of frames; `unproven`: its opener did not prove itself within 2 s. */
 export type StreamFault = "too_many" | "too_long" | "unproven" | "unexpected"

@@ -5,10 +5,10 @@
  */
 import { type Clock, Effect, type Fiber } from "effect"
 
-import { nextDeadlineMillis, step } from "../core/swim/swim.ts"
-import type { SwimEffect, SwimEvent, SwimState } from "../core/swim/swimState.ts"
 import { makeAlarm } from "../platform/alarm.ts"
 import { monotonicMillisOf } from "../platform/monotonicMillis.ts"
+import { nextDeadlineMillis, step } from "./core/swim.ts"
+import type { SwimEffect, SwimEvent, SwimState } from "./core/swimState.ts"
 import { type StallWatcher, watchStalls } from "./stallWatch.ts"
 
 /** Probes can be 45 s apart. The loop ticks meanwhile, so that an agent can tell rest from a hang. */

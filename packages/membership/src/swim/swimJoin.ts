@@ -1,10 +1,10 @@
 /** Joins: which seeds were asked, who answered, and when all have. */
 import { Duration, Effect, Schedule, Semaphore } from "effect"
 
-import { seedsMax } from "../core/clusterLimits.ts"
-import type { JoinFailure, SwimNews } from "../core/swim/changes.ts"
-import type { SwimState } from "../core/swim/swimState.ts"
+import { seedsMax } from "../members/core/clusterLimits.ts"
 import { JoinFailed } from "../Membership.ts"
+import type { JoinFailure, SwimNews } from "./core/changes.ts"
+import type { SwimState } from "./core/swimState.ts"
 import type { SwimDriver } from "./swimDriver.ts"
 
 /** How one node joins and leaves. */

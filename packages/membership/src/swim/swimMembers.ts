@@ -1,11 +1,11 @@
-/** The members as the port shows them, from the core's views and news. */
-import type { MemberChanged } from "../core/swim/changes.ts"
-import { explainChange } from "../core/swim/explain.ts"
-import type { MemberRecord } from "../core/swim/memberRecord.ts"
-import type { SwimState } from "../core/swim/swimState.ts"
-import { type MemberView, memberViews } from "../core/swim/view.ts"
 import { changeKind } from "../members/changeKind.ts"
 import type { Member, MembershipChange, Metadata } from "../Membership.ts"
+/** The members as the port shows them, from the core's views and news. */
+import type { MemberChanged } from "./core/changes.ts"
+import { explainChange } from "./core/explain.ts"
+import type { MemberRecord } from "./core/memberRecord.ts"
+import type { SwimState } from "./core/swimState.ts"
+import { type MemberView, memberViews } from "./core/view.ts"
 
 export interface SwimMembers {
   readonly list: () => ReadonlyArray<Member>

@@ -1,12 +1,12 @@
 /** What a SWIM node counts besides its loop. */
 import { type Context, Effect, Metric, type Scope, Struct } from "effect"
 
-import type { SwimState } from "../core/swim/swimState.ts"
-import type { CallRefusal } from "../core/swimWire/callCodec.ts"
-import type { RefusalReason } from "../core/swimWire/refusal.ts"
 import { setMemberCounts } from "../heartbeat/heartbeatMetrics.ts"
-import { makeLoopMetrics } from "../LoopMetrics.ts"
+import { makeLoopMetrics } from "../platform/LoopMetrics.ts"
 import type { CallFailure } from "./calls/outboundCalls.ts"
+import type { SwimState } from "./core/swimState.ts"
+import type { CallRefusal } from "./core/wire/callCodec.ts"
+import type { RefusalReason } from "./core/wire/refusal.ts"
 import type { FrameTrust } from "./seal/frameTrust.ts"
 import type { StreamFault } from "./streamNet.ts"
 

@@ -1,11 +1,11 @@
 /** What the core tells, sorted to those whom it concerns: subscribers, logs, and the call that caused it. */
 import { Clock, Effect, type Stream } from "effect"
 
-import type { MemberChanged, SwimNews } from "../core/swim/changes.ts"
 import { makeChangeFeed } from "../members/changeFeed.ts"
 import type { MembershipChange } from "../Membership.ts"
-import type { PeerRefused, SwimNotice, UserMessage } from "../Swim.ts"
+import type { MemberChanged, SwimNews } from "./core/changes.ts"
 import { makeNoticeLimit } from "./noticeLimit.ts"
+import type { PeerRefused, SwimNotice, UserMessage } from "./Swim.ts"
 import type { RunFork } from "./swimDriver.ts"
 import type { SwimMembers } from "./swimMembers.ts"
 

@@ -1,13 +1,13 @@
 /** The `Swim` service over a running node. */
 import { Effect } from "effect"
 
-import { explainDoubt, explainFact } from "../core/swim/explain.ts"
-import { pickAlive } from "../core/swim/memberTable.ts"
-import { memberView } from "../core/swim/view.ts"
-import { wireLimits } from "../core/swimWire/limits.ts"
 import type { Keyring } from "../keyring/Keyring.ts"
-import { AddressInvalid, BroadcastRefused, NotDead, Swim } from "../Swim.ts"
+import { explainDoubt, explainFact } from "./core/explain.ts"
+import { pickAlive } from "./core/memberTable.ts"
+import { memberView } from "./core/view.ts"
+import { wireLimits } from "./core/wire/limits.ts"
 import type { RoundTrips } from "./roundTrips.ts"
+import { AddressInvalid, BroadcastRefused, NotDead, Swim } from "./Swim.ts"
 import type { Passages } from "./swimJoin.ts"
 import type { SwimPublisher } from "./swimNews.ts"
 import type { SwimNode } from "./swimNode.ts"

@@ -1,12 +1,12 @@
 /** Many entries of a push/pull in pieces, so that neither the event loop nor the memory of a node has to bear them at once. */
 import { Effect, type Fiber } from "effect"
 
-import type { SyncEntry } from "../core/swim/messages.ts"
-import { wireLimits } from "../core/swimWire/limits.ts"
-import type { SyncAnswerPart, SyncPushPart } from "../core/swimWire/streamCodec.ts"
-import type { SwimStream } from "../SwimTransport.ts"
+import type { SyncEntry } from "./core/messages.ts"
+import { wireLimits } from "./core/wire/limits.ts"
+import type { SyncAnswerPart, SyncPushPart } from "./core/wire/streamCodec.ts"
 import type { StreamEnd } from "./seal/streamSeal.ts"
 import type { StreamNet } from "./streamNet.ts"
+import type { SwimStream } from "./SwimTransport.ts"
 
 /** What is told, and on which stream. */
 export interface ManyEntries {

@@ -7,8 +7,8 @@
 import { type Duration, Effect, Layer, type Scope } from "effect"
 
 import { messageBytesMax } from "../heartbeat/HeartbeatMessage.ts"
+import { HeartbeatTransport, TransportError } from "../heartbeat/HeartbeatTransport.ts"
 import { decodeReply, encodeReply, encodeRequest } from "../heartbeat/messageCodec.ts"
-import { HeartbeatTransport, TransportError } from "../HeartbeatTransport.ts"
 import { type Inbox, makeInbox } from "../transport/inbox.ts"
 
 /** A network of addresses; any string is one. */

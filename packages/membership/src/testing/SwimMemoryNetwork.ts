@@ -10,7 +10,7 @@ import {
   type SwimStreamHandler,
   SwimTransport,
   type SwimTransportHandler
-} from "../SwimTransport.ts"
+} from "../swim/SwimTransport.ts"
 import { makeServing } from "../transport/serving.ts"
 
 /** A network of addresses. */

@@ -1,7 +1,7 @@
 /** A real transport between whose node and some addresses nothing passes, for tests of partitions without permissions over the network. */
 import { Context, Effect, Layer } from "effect"
 
-import { SwimTransport } from "../SwimTransport.ts"
+import { SwimTransport } from "../swim/SwimTransport.ts"
 
 /** The controls that cut links. */
 export interface TransportFaults {

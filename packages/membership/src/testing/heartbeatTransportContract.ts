@@ -9,7 +9,7 @@ import {
   messageBytesMax,
   protocolVersion
 } from "../heartbeat/HeartbeatMessage.ts"
-import type { HeartbeatHandler, HeartbeatTransport } from "../HeartbeatTransport.ts"
+import type { HeartbeatHandler, HeartbeatTransport } from "../heartbeat/HeartbeatTransport.ts"
 import type { ContractCase } from "./ContractCase.ts"
 
 /** One end of a transport and the address under which the others reach it. */

@@ -3,7 +3,7 @@ import { strict as assert } from "node:assert"
 
 import { Context, Effect, Exit, Queue } from "effect"
 
-import type { HeartbeatPiggyback, Heartbeats } from "../Heartbeats.ts"
+import type { HeartbeatPiggyback, Heartbeats } from "../heartbeat/Heartbeats.ts"
 import type { ContractCase } from "./ContractCase.ts"
 
 /** Two members without piggybacks. */

@@ -3,8 +3,8 @@ import { strict as assert } from "node:assert"
 
 import { Context, Duration, Effect, Exit, type Schema } from "effect"
 
+import type { PeerCalls } from "../calls/PeerCalls.ts"
 import type { NodeId } from "../Membership.ts"
-import type { PeerCalls } from "../PeerCalls.ts"
 import type { ContractCase } from "./ContractCase.ts"
 
 /** Two members. */

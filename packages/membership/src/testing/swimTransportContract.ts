@@ -3,7 +3,7 @@ import { strict as assert } from "node:assert"
 
 import { Context, Deferred, Effect, Exit, Queue, Scope } from "effect"
 
-import type { SwimStream, SwimTransport, SwimTransportHandler } from "../SwimTransport.ts"
+import type { SwimStream, SwimTransport, SwimTransportHandler } from "../swim/SwimTransport.ts"
 import type { ContractCase } from "./ContractCase.ts"
 
 /** Where endpoints of the transport under test come from. */

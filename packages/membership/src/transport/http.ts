@@ -7,7 +7,7 @@
 import { Context, Effect, Layer } from "effect"
 
 import { messageBytesMax } from "../heartbeat/HeartbeatMessage.ts"
-import { HeartbeatTransport } from "../HeartbeatTransport.ts"
+import { HeartbeatTransport } from "../heartbeat/HeartbeatTransport.ts"
 import { defaultPath, type HttpClientOptions, makeHttpSend } from "./httpClient.ts"
 import { handleThrough, HttpInbox } from "./HttpInbox.ts"
 import { HttpListener, type HttpListenerOptions, listen, type ListenFailed } from "./HttpListener.ts"

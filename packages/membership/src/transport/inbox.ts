@@ -3,8 +3,8 @@ import { Effect } from "effect"
 
 import { type HeartbeatReply, messageBytesMax, type Refusal } from "../heartbeat/HeartbeatMessage.ts"
 import { countRefused } from "../heartbeat/heartbeatMetrics.ts"
+import type { HeartbeatHandler } from "../heartbeat/HeartbeatTransport.ts"
 import { decodeRequest, refusal } from "../heartbeat/messageCodec.ts"
-import type { HeartbeatHandler } from "../HeartbeatTransport.ts"
 import { makeServing, type Serving } from "./serving.ts"
 
 /** The receiving end of one transport. */

@@ -1,7 +1,7 @@
 /** A text as a stream of SWIM seals it, written as a JSON string: every message in plain text is a JSON object. */
 import { Result } from "effect"
 
-import { callPartsOf } from "../core/swimWire/streamCodec.ts"
+import { callPartsOf } from "../swim/core/wire/streamCodec.ts"
 import type { StreamEnd } from "../swim/seal/streamSeal.ts"
 
 /** The maximum size in bytes of a text of this size once it is encrypted. */

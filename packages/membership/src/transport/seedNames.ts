@@ -4,7 +4,7 @@ import { lookup, resolveSrv } from "node:dns/promises"
 import { Deferred, Effect, Random } from "effect"
 
 import { formatHostPort, type HostPort, parseHostPort } from "../platform/hostPort.ts"
-import { SeedUnresolved } from "../SwimTransport.ts"
+import { SeedUnresolved } from "../swim/SwimTransport.ts"
 import { parseIpAddress } from "./ipAddress.ts"
 
 /** A target of a service record: a host and a port, and how soon to choose it (RFC 2782). */

@@ -5,12 +5,17 @@
  */
 import { Clock, Effect, type Scope } from "effect"
 
-import { peekLabelHash } from "../core/swimWire/frameHeader.ts"
+import type { HeartbeatHandler, HeartbeatTransport } from "../heartbeat/HeartbeatTransport.ts"
 import { refusal } from "../heartbeat/messageCodec.ts"
-import type { HeartbeatHandler, HeartbeatTransport } from "../HeartbeatTransport.ts"
 import { makeAlarm } from "../platform/alarm.ts"
+import { peekLabelHash } from "../swim/core/wire/frameHeader.ts"
 import { hashLabel } from "../swim/seal/frameTrust.ts"
-import type { SwimStream, SwimStreamHandler, SwimTransport, SwimTransportHandler } from "../SwimTransport.ts"
+import type {
+  SwimStream,
+  SwimStreamHandler,
+  SwimTransport,
+  SwimTransportHandler
+} from "../swim/SwimTransport.ts"
 
 /** How long a stream may take to name its cluster, in ms. */
 const unnamedMillis = 2000

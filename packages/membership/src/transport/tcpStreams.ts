@@ -4,7 +4,7 @@ import { connect as connectTcp, createServer, isIPv6, type Server, type Socket a
 import { type Clock, Effect, type Scope } from "effect"
 
 import { makeAlarm } from "../platform/alarm.ts"
-import type { SwimStream, SwimStreamHandler, SwimTransportHandler } from "../SwimTransport.ts"
+import type { SwimStream, SwimStreamHandler, SwimTransportHandler } from "../swim/SwimTransport.ts"
 import { parseIpAddress } from "./ipAddress.ts"
 import type { Serving } from "./serving.ts"
 import { codeOf, explainCode } from "./socketErrors.ts"

@@ -10,7 +10,7 @@ import { isIP, isIPv6, type Socket as TcpSocket } from "node:net"
 import { Clock, Effect, Layer, Metric, Schema } from "effect"
 
 import { formatHostPort, isWildcard } from "../platform/hostPort.ts"
-import { SwimTransport, type SwimTransportHandler } from "../SwimTransport.ts"
+import { SwimTransport, type SwimTransportHandler } from "../swim/SwimTransport.ts"
 import { parseIpAddress } from "./ipAddress.ts"
 import { resolveSeed } from "./seedNames.ts"
 import { makeServing } from "./serving.ts"

@@ -3,8 +3,8 @@ import { createHash, randomBytes } from "node:crypto"
 
 import { Effect, Redacted } from "effect"
 
-import type { PacketBody } from "../../src/core/swimWire/packetCodec.ts"
 import { makeKeyring, type SealingKeyring } from "../../src/keyring/Keyring.ts"
+import type { PacketBody } from "../../src/swim/core/wire/packetCodec.ts"
 import { drawInstance, makeFrameTrust, type SealingOptions } from "../../src/swim/seal/frameTrust.ts"
 import { makePacketSeal } from "../../src/swim/seal/packetSeal.ts"
 

@@ -1,12 +1,12 @@
 /** A node as its streams see it, without a cluster around it. */
 import { Clock, Effect, FiberSet } from "effect"
 
-import { swimProfiles } from "../../src/core/swim/options.ts"
-import { startSwim } from "../../src/core/swim/startSwim.ts"
 import { makeAlarm } from "../../src/platform/alarm.ts"
+import { swimProfiles } from "../../src/swim/core/options.ts"
+import { startSwim } from "../../src/swim/core/startSwim.ts"
 import type { StreamNet } from "../../src/swim/streamNet.ts"
 import { makeSwimMemoryNetwork } from "../../src/testing/index.ts"
-import { recordOf, sizes } from "../core/swim/swimWorld.ts"
+import { recordOf, sizes } from "../swim/core/swimWorld.ts"
 import { sealing } from "./sealing.ts"
 
 /** The node `a`, which does nothing about what its streams tell. */

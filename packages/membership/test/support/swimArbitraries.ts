@@ -1,18 +1,18 @@
 /** Everything that SWIM can put on the wire, as arbitraries within the bounds of the core. */
 import * as fc from "fast-check"
 
-import { generationMax } from "../../src/core/swim/memberKey.ts"
-import type { Accusation, Departure, MemberRecord } from "../../src/core/swim/memberRecord.ts"
+import { generationMax } from "../../src/swim/core/memberKey.ts"
+import type { Accusation, Departure, MemberRecord } from "../../src/swim/core/memberRecord.ts"
 import {
   bucketsMax,
   type GossipItem,
   type PacketMessage,
   type SyncEntry,
   type UserEvent
-} from "../../src/core/swim/messages.ts"
-import { type CallMessage, callRefusals } from "../../src/core/swimWire/callCodec.ts"
-import type { PacketBody } from "../../src/core/swimWire/packetCodec.ts"
-import type { StreamMessage } from "../../src/core/swimWire/streamCodec.ts"
+} from "../../src/swim/core/messages.ts"
+import { type CallMessage, callRefusals } from "../../src/swim/core/wire/callCodec.ts"
+import type { PacketBody } from "../../src/swim/core/wire/packetCodec.ts"
+import type { StreamMessage } from "../../src/swim/core/wire/streamCodec.ts"
 
 const characters = (from: number, to: number) => fc.integer({ min: from, max: to }).map(String.fromCharCode)
 

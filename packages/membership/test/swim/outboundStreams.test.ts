@@ -2,11 +2,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import type { SwimEvent } from "../../src/core/swim/swimState.ts"
+import type { SwimEvent } from "../../src/swim/core/swimState.ts"
 import { makeOutboundStreams } from "../../src/swim/outboundStreams.ts"
-import type { SwimStreamHandler } from "../../src/SwimTransport.ts"
-import { recordOf } from "../core/swim/swimWorld.ts"
+import type { SwimStreamHandler } from "../../src/swim/SwimTransport.ts"
 import { streamNet } from "../support/streamNet.ts"
+import { recordOf } from "./core/swimWorld.ts"
 
 const request = {
   _tag: "SyncRequest",

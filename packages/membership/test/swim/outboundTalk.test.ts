@@ -3,13 +3,13 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
 
-import type { StreamMessage } from "../../src/core/swimWire/streamCodec.ts"
+import type { StreamMessage } from "../../src/swim/core/wire/streamCodec.ts"
 import { ask } from "../../src/swim/outboundTalk.ts"
 import { drawInstance } from "../../src/swim/seal/frameTrust.ts"
 import { answerStream } from "../../src/swim/seal/streamSeal.ts"
-import { recordOf } from "../core/swim/swimWorld.ts"
 import { sealing } from "../support/sealing.ts"
 import { entriesOf, makeFarEnd, streamNet } from "../support/streamNet.ts"
+import { recordOf } from "./core/swimWorld.ts"
 
 /** A stream to `b`, which has heard the first message. */
 const talking = Effect.gen(function* () {

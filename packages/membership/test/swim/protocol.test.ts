@@ -3,22 +3,22 @@ import { readFileSync } from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Redacted } from "effect"
 
-import type { Accusation, Departure, MemberRecord } from "../../src/core/swim/memberRecord.ts"
+import { makeKeyring } from "../../src/keyring/Keyring.ts"
+import type { Accusation, Departure, MemberRecord } from "../../src/swim/core/memberRecord.ts"
 import {
   bucketsMax,
   type GossipItem,
   type PacketMessage,
   type UserEvent
-} from "../../src/core/swim/messages.ts"
-import { type CallMessage, callRefusals } from "../../src/core/swimWire/callCodec.ts"
-import { identityOffset } from "../../src/core/swimWire/frameHeader.ts"
-import { wireLimits } from "../../src/core/swimWire/limits.ts"
-import { decodePacketBody, type PacketBody, writePacketBody } from "../../src/core/swimWire/packetCodec.ts"
-import { encodeRefusal, refusalReasons } from "../../src/core/swimWire/refusal.ts"
-import { replayWindowSize } from "../../src/core/swimWire/replayWindow.ts"
-import { encodeStreamMessage, type StreamMessage } from "../../src/core/swimWire/streamCodec.ts"
-import { written } from "../../src/core/swimWire/wireWriter.ts"
-import { makeKeyring } from "../../src/keyring/Keyring.ts"
+} from "../../src/swim/core/messages.ts"
+import { type CallMessage, callRefusals } from "../../src/swim/core/wire/callCodec.ts"
+import { identityOffset } from "../../src/swim/core/wire/frameHeader.ts"
+import { wireLimits } from "../../src/swim/core/wire/limits.ts"
+import { decodePacketBody, type PacketBody, writePacketBody } from "../../src/swim/core/wire/packetCodec.ts"
+import { encodeRefusal, refusalReasons } from "../../src/swim/core/wire/refusal.ts"
+import { replayWindowSize } from "../../src/swim/core/wire/replayWindow.ts"
+import { encodeStreamMessage, type StreamMessage } from "../../src/swim/core/wire/streamCodec.ts"
+import { written } from "../../src/swim/core/wire/wireWriter.ts"
 import { type FrameKeys, makeFrameTrust } from "../../src/swim/seal/frameTrust.ts"
 import { makePacketSeal } from "../../src/swim/seal/packetSeal.ts"
 import { deriveSubkey } from "../../src/swim/seal/seal.ts"

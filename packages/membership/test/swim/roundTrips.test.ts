@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration } from "effect"
 
-import type { MemberChanged } from "../../src/core/swim/changes.ts"
+import type { MemberChanged } from "../../src/swim/core/changes.ts"
 import { makeRoundTrips } from "../../src/swim/roundTrips.ts"
-import { recordOf } from "../core/swim/swimWorld.ts"
+import { recordOf } from "./core/swimWorld.ts"
 
 const changed = (more: Partial<MemberChanged>): MemberChanged => ({
   _tag: "MemberChanged",

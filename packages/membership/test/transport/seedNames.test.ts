@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Random } from "effect"
 import { TestClock } from "effect/testing"
 
-import { packetSizes } from "../../src/core/swimWire/packetCodec.ts"
+import { packetSizes } from "../../src/swim/core/wire/packetCodec.ts"
 import { parseIpAddress } from "../../src/transport/ipAddress.ts"
 import { type NameService, resolveSeed, type ServiceTarget } from "../../src/transport/seedNames.ts"
 import { sealing } from "../support/sealing.ts"

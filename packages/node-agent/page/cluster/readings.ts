@@ -1,14 +1,14 @@
 /** The answers that several views read, typed by the API's contract. */
 import type { ShardsReport } from "@coterie/rebalancer/api/ShardsApi"
 
-import type { ValkeyStoreReport } from "../../src/engines/valkey/slots/api.ts"
-import type { valkeyStatus } from "../../src/engines/valkey/slots/status.ts"
 import type { decommissionStatus } from "../../src/features/decommission/status.ts"
 import type { OverridesReport } from "../../src/features/drain/responses.ts"
 import type { overridesStatus } from "../../src/features/drain/status.ts"
 import type { backendStatus } from "../../src/features/groups/status.ts"
 import type { localityStatus } from "../../src/features/locality/status.ts"
 import type { MembersReport } from "../../src/features/members/responses.ts"
+import type { ValkeyStoreReport } from "../../src/features/slots/engineApi.ts"
+import type { valkeyStatus } from "../../src/features/slots/status.ts"
 import type { StatusReport } from "../../src/runtime/status/responses.ts"
 import { type Reading, useReading } from "../kit.ts"
 

@@ -2,11 +2,11 @@
 import type { ClusterSnapshot, ExplainedPlan } from "@coterie/rebalancer"
 import { Data, Effect } from "effect"
 
-import type { Assumptions } from "../engines/valkey/slots/core/assumptions.ts"
-import { largeKeyNotes } from "../engines/valkey/slots/core/rules.ts"
-import { waitSentences } from "../engines/valkey/slots/core/waits.ts"
-import type { Slots } from "../engines/valkey/slots/Slots.ts"
 import type { UnreadableEdit } from "../features/rebalancer/core/clusterEdit.ts"
+import type { Assumptions } from "../features/slots/core/assumptions.ts"
+import { largeKeyNotes } from "../features/slots/core/rules.ts"
+import { waitSentences } from "../features/slots/core/waits.ts"
+import type { Slots } from "../features/slots/Slots.ts"
 
 /** A plan for the slots, with the snapshot behind it. Nodes go by the addresses of their primaries. */
 export interface SlotPlan {

@@ -5,7 +5,7 @@ import { Effect, FileSystem, Redacted } from "effect"
 import { AgentConfig, loadConfig } from "../../src/AgentConfig.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
 import { valkeyEngine } from "../../src/engines/valkey/config.ts"
-import { valkeyOptions } from "../../src/engines/valkey/slots/balance/valkeyOptions.ts"
+import { valkeyOptions } from "../../src/features/slots/balance/valkeyOptions.ts"
 import { load, problemsOf } from "./problems.ts"
 
 const etcd = "name: meta, kind: etcd, url: http://127.0.0.1:2379"

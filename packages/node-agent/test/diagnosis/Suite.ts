@@ -4,10 +4,10 @@ import { join } from "node:path"
 
 import { Effect, Schema } from "effect"
 
+import { Recording } from "../../src/direct/survey/Recording.ts"
 import { judgeRecording } from "../../src/features/check/judgeRecording.ts"
 import { okToStop } from "../../src/runtime/engines/core/okToStop.ts"
 import type { EngineKind } from "../../src/runtime/engines/EngineKind.ts"
-import { Recording } from "../../src/survey/Recording.ts"
 
 /** Changes the engine's `answers` of one look in place. They are plain JSON. */
 export type Edit = (answers) => unknown

@@ -14,7 +14,7 @@ import { assert } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { newSwimKey } from "../../src/config/sections/swimKey.ts"
-import { ValkeyStoreReport } from "../../src/engines/valkey/slots/api.ts"
+import { ValkeyStoreReport } from "../../src/features/slots/engineApi.ts"
 import { StatusReport } from "../builtIn.ts"
 import { agreedLeader } from "./AgentCluster.ts"
 import {

@@ -1,8 +1,8 @@
 import type { EngineReading } from "@coterie/election"
 import { Effect } from "effect"
 
+import { judgeLooks } from "../../src/direct/survey/judgeLooks.ts"
 import { reportOf } from "../../src/features/check/reportOf.ts"
-import { judgeLooks } from "../../src/survey/judgeLooks.ts"
 
 /** The report and the view that `check` makes of one reading. `groups` stand for what it measured. */
 export const checked = (

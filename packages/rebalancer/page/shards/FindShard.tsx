@@ -1,7 +1,7 @@
 /** Looks a shard up by its number or by a key, and says why it is where it is. */
 import { useEffect, useState } from "preact/hooks"
 
-import type { ShardReport } from "../../src/api/ShardsApi.ts"
+import type { ShardReport } from "../../src/shards/api/ShardsApi.ts"
 import { useReading } from "../data/reading.ts"
 import { millis, sentence } from "../parts/format.ts"
 import { Note } from "../parts/marks.tsx"

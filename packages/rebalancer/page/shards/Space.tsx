@@ -1,8 +1,8 @@
 /** The shards of one name: which process runs which, how loaded it is, its copies, and what moved. */
 import { useState } from "preact/hooks"
 
-import type { ShardListReport } from "../../src/api/ShardsApi.ts"
-import { foundInPlace } from "../../src/shards/core/foundInPlace.ts"
+import type { ShardListReport } from "../../src/shards/api/ShardsApi.ts"
+import { foundInPlace } from "../../src/shards/coordinator/core/foundInPlace.ts"
 import type { ShardPlace, ShardSpace } from "../../src/shards/shardReports.ts"
 import { type Reading, useReading } from "../data/reading.ts"
 import { Card } from "../parts/Card.tsx"

@@ -3,14 +3,14 @@ import { type Election, LeaderNote, type OpenNote } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Schema, Stream } from "effect"
 
-import { decide } from "../core/decided.ts"
+import { decide } from "./core/decided.ts"
 import {
   applyBatch,
   type Decided,
   Decision,
   type DecisionRefused,
   DecisionsUnavailable
-} from "../Decisions.ts"
+} from "./Decisions.ts"
 import {
   addBatchId,
   type PauseLeft,

@@ -1,8 +1,8 @@
 /** Operators' overrides as the JSON text of the leader's note. Keys that this release does not know are preserved. */
 import { Clock, Effect, Option, Schema } from "effect"
 
-import { nothingDecided } from "../core/decided.ts"
-import { Decided, DecisionRefused, DecisionsUnavailable } from "../Decisions.ts"
+import { nothingDecided } from "./core/decided.ts"
+import { Decided, DecisionRefused, DecisionsUnavailable } from "./Decisions.ts"
 
 const Document = Schema.fromJsonString(Schema.Record(Schema.String, Schema.Json))
 const decodeDocument = Schema.decodeUnknownEffect(Document)

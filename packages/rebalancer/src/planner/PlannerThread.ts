@@ -4,9 +4,9 @@ import { Worker } from "node:worker_threads"
 
 import { Effect, Schema, Semaphore } from "effect"
 
-import type { ExplainedPlan } from "../core/planner/plan.ts"
-import type { PlannerSettings } from "../core/planner/settings.ts"
-import type { ClusterSnapshot } from "../core/planner/snapshot.ts"
+import type { ExplainedPlan } from "./core/plan.ts"
+import type { PlannerSettings } from "./core/settings.ts"
+import type { ClusterSnapshot } from "./core/snapshot.ts"
 
 /** The thread could not be started, or broke down; the next plan starts another. */
 export class PlannerThreadFailed extends Schema.TaggedError<PlannerThreadFailed>()("PlannerThreadFailed", {

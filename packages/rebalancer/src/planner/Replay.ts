@@ -1,8 +1,8 @@
 /** Replay files: a snapshot as text, so that a plan can be made again elsewhere, by a colleague or by a test. */
 import { Effect, Schema } from "effect"
 
-import { type ClusterSnapshot, findSnapshotFault } from "../core/planner/snapshot.ts"
 import { SnapshotInvalid } from "../Planner.ts"
+import { type ClusterSnapshot, findSnapshotFault } from "./core/snapshot.ts"
 
 /** JSON has only finite numbers, so an unreadable load and an absent limit are written as `null`. */
 const Numbers = Schema.Array(Schema.NullOr(Schema.Finite))

@@ -3,8 +3,8 @@ import { askLeader, Election } from "@coterie/election"
 import { PeerCalls } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
-import type { ShardCoordinator } from "./coordinateShards.ts"
-import { describeShards } from "./describeShards.ts"
+import type { ShardCoordinator } from "./coordinator/coordinateShards.ts"
+import { describeShards } from "./coordinator/describeShards.ts"
 import { describeCall, type DirectoryAnswer, type DirectoryQuestion } from "./directoryMessages.ts"
 import { DirectoryUnavailable, type ShardsUnknown } from "./shardReports.ts"
 

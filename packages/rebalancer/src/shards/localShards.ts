@@ -2,16 +2,16 @@
 import { checkOptions } from "@coterie/membership/options"
 import { Duration, Effect, Schema, Struct, SubscriptionRef } from "effect"
 
-import { makeCallQueue } from "../calls/callQueue.ts"
-import { shardOfKey } from "../core/shardOfKey.ts"
-import { shardSetOptions } from "../ShardsOptions.ts"
-import type { ShardsService } from "../ShardsService.ts"
-import { deliverReads, hostWork, type ShardCode, soleHost } from "../standbys/hostWork.ts"
-import { effectRead, makeReader } from "../standbys/readCopies.ts"
-import { effectSubscribe } from "../streams/subscribe.ts"
-import { effectCall, makeCaller } from "./callOwner.ts"
-import { handOverTime } from "./leaveShards.ts"
-import type { RunShard } from "./shardWork.ts"
+import { effectCall, makeCaller } from "./calls/callOwner.ts"
+import { makeCallQueue } from "./calls/callQueue.ts"
+import { shardOfKey } from "./core/shardOfKey.ts"
+import { handOverTime } from "./host/leaveShards.ts"
+import type { RunShard } from "./host/shardWork.ts"
+import { shardSetOptions } from "./ShardsOptions.ts"
+import type { ShardsService } from "./ShardsService.ts"
+import { deliverReads, hostWork, type ShardCode, soleHost } from "./standbys/hostWork.ts"
+import { effectRead, makeReader } from "./standbys/readCopies.ts"
+import { effectSubscribe } from "./streams/subscribe.ts"
 
 const LocalOptions = Schema.Struct(shardSetOptions)
 

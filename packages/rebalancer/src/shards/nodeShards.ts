@@ -6,10 +6,10 @@ import { type CallFailed, Membership, type NodeId, OptionInvalid, PeerCalls } fr
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect, RcRef, Scope } from "effect"
 
-import type { ShardTiming } from "../core/shards/coordinatorState.ts"
-import type { Answer, Ask, Renewal } from "../core/shards/messages.ts"
 import { answerQuestions } from "./answerQuestions.ts"
-import { coordinateShards } from "./coordinateShards.ts"
+import { coordinateShards } from "./coordinator/coordinateShards.ts"
+import type { ShardTiming } from "./coordinator/core/coordinatorState.ts"
+import type { Answer, Ask, Renewal } from "./core/messages.ts"
 import type { DirectoryAnswer, DirectoryQuestion } from "./directoryMessages.ts"
 import { askCall, countDropped, renewCall } from "./shardMessages.ts"
 import type { DirectoryUnavailable, ShardsUnknown } from "./shardReports.ts"

@@ -2,7 +2,7 @@
 import { NodeId, PeerCall } from "@coterie/membership"
 import { type Effect, Metric, Schema } from "effect"
 
-import { shardSetOptions } from "../ShardsOptions.ts"
+import { shardSetOptions } from "./ShardsOptions.ts"
 
 const count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
 const positive = Schema.Int.check(Schema.isGreaterThan(0))

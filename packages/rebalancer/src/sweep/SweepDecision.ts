@@ -2,7 +2,7 @@
 import { NodeId } from "@coterie/membership"
 import { Schema } from "effect"
 
-import { PlannedMove } from "../MigrationDispatcher.ts"
+import { PlannedMove } from "./MigrationDispatcher.ts"
 
 /** Why a sweep moved nothing; each `detail` is at most 300 characters. */
 export const SkipReason = Schema.TaggedUnion({

@@ -2,14 +2,14 @@
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect } from "effect"
 
-import { type ClusterSnapshot, mustBeEmptied } from "../core/planner/snapshot.ts"
-import type { ElectionGate } from "../ElectionGate.ts"
-import type { PlannedMove } from "../MigrationDispatcher.ts"
-import { Placement, PlacementUnavailable } from "../Placement.ts"
 import type { Planner } from "../Planner.ts"
-import type { RebalancerOptions } from "../RebalancerOptions.ts"
+import { type ClusterSnapshot, mustBeEmptied } from "../planner/core/snapshot.ts"
 import { findBusyNode, withinLimits } from "./core/sweepLimits.ts"
+import type { ElectionGate } from "./ElectionGate.ts"
+import type { PlannedMove } from "./MigrationDispatcher.ts"
+import { Placement, PlacementUnavailable } from "./Placement.ts"
 import { loopMetrics, reportPlan } from "./rebalancerMetrics.ts"
+import type { RebalancerOptions } from "./RebalancerOptions.ts"
 import {
   checkGate,
   runPlanner,

@@ -2,8 +2,8 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Cause, Effect, FiberSet, type Scope } from "effect"
 
-import { noteMoves, type RecentMoves } from "../core/recentMoves.ts"
-import { type DispatchFailed, MigrationDispatcher, type PlannedMove } from "../MigrationDispatcher.ts"
+import { noteMoves, type RecentMoves } from "./core/recentMoves.ts"
+import { type DispatchFailed, MigrationDispatcher, type PlannedMove } from "./MigrationDispatcher.ts"
 import { countMoves, countRepeatedMoves, loopMetrics, reportPendingMoves } from "./rebalancerMetrics.ts"
 
 /** The moves in progress. */

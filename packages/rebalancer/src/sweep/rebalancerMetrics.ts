@@ -2,9 +2,9 @@
 import { type LoopMetrics, makeLoopMetrics } from "@coterie/membership"
 import { Duration, Effect, Metric } from "effect"
 
-import type { DecidedPlan } from "../core/planner/explain.ts"
-import { mustBeEmptied } from "../core/planner/snapshot.ts"
-import type { PlannedMove } from "../MigrationDispatcher.ts"
+import type { DecidedPlan } from "../planner/core/explain.ts"
+import { mustBeEmptied } from "../planner/core/snapshot.ts"
+import type { PlannedMove } from "./MigrationDispatcher.ts"
 import type { SkipReason } from "./SweepDecision.ts"
 
 /** Errors that the loop counts; a sweep held back by a busy node counts as one. */

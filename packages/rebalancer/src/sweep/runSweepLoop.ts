@@ -2,7 +2,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Deferred, Duration, Effect, type Latch } from "effect"
 
-import { type LoopEvent, nextDeadlineMillis, nextLoopEvent } from "../core/loopSchedule.ts"
+import { type LoopEvent, nextDeadlineMillis, nextLoopEvent } from "./core/loopSchedule.ts"
 import { loopMetrics } from "./rebalancerMetrics.ts"
 
 export interface SweepLoop {

@@ -2,14 +2,14 @@
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect } from "effect"
 
-import type { LoadPlan } from "../core/nodedbCompat/loadPlan.ts"
-import { emptyFirst } from "../core/planner/emptyFirst.ts"
-import type { DecidedPlan } from "../core/planner/explain.ts"
-import type { ClusterSnapshot } from "../core/planner/snapshot.ts"
-import { ElectionGate } from "../ElectionGate.ts"
+import type { LoadPlan } from "../compat/nodedb/core/loadPlan.ts"
 import { Planner } from "../Planner.ts"
-import type { RebalancerOptions } from "../RebalancerOptions.ts"
+import { emptyFirst } from "../planner/core/emptyFirst.ts"
+import type { DecidedPlan } from "../planner/core/explain.ts"
+import type { ClusterSnapshot } from "../planner/core/snapshot.ts"
+import { ElectionGate } from "./ElectionGate.ts"
 import { loopMetrics, type RebalancerErrorKind, reportPlanning } from "./rebalancerMetrics.ts"
+import type { RebalancerOptions } from "./RebalancerOptions.ts"
 import type { SkipReason, SweepAction } from "./SweepDecision.ts"
 
 /** What a sweep decided, with its plan if it got as far as planning. */

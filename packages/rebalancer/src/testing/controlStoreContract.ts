@@ -2,9 +2,9 @@
 import { type ContractCase, expect } from "@coterie/membership/testing"
 import { Effect, Fiber, Option, Stream } from "effect"
 
-import { ControlStore, updateControlState } from "../ControlStore.ts"
-import type { ControlState } from "../core/controlState.ts"
-import { joinAsLearner } from "../core/topology.ts"
+import { ControlStore, updateControlState } from "../compat/nodedb/ControlStore.ts"
+import type { ControlState } from "../compat/nodedb/core/controlState.ts"
+import { joinAsLearner } from "../compat/nodedb/core/topology.ts"
 
 const withNode = (state: ControlState, id: string): ControlState => ({
   ...state,

@@ -8,7 +8,7 @@ import {
 } from "@coterie/membership/testing"
 import { Clock, Effect, Fiber, Stream } from "effect"
 
-import { type Decided, type Decision, Decisions } from "../Decisions.ts"
+import { type Decided, type Decision, Decisions } from "../overrides/Decisions.ts"
 
 const decide = (decision: Decision) =>
   Effect.flatMap(Decisions, (decisions) => decisions.decide(decision)).pipe(

@@ -2,10 +2,10 @@
 import { type ContractCase, expect } from "@coterie/membership/testing"
 import { Cause, Effect, Exit } from "effect"
 
-import type { ControlState } from "../core/controlState.ts"
-import { uniformRouting } from "../core/routing.ts"
-import { activeTopology } from "../core/topology.ts"
-import { MigrationDispatcher, type PlannedMove } from "../MigrationDispatcher.ts"
+import type { ControlState } from "../compat/nodedb/core/controlState.ts"
+import { uniformRouting } from "../compat/nodedb/core/routing.ts"
+import { activeTopology } from "../compat/nodedb/core/topology.ts"
+import { MigrationDispatcher, type PlannedMove } from "../sweep/MigrationDispatcher.ts"
 
 const nodes = ["1", "2", "3"]
 

@@ -2,8 +2,8 @@
 import { type ContractCase, expect } from "@coterie/membership/testing"
 import { Effect } from "effect"
 
-import { makeSnapshot, type NodeCondition } from "../core/planner/snapshot.ts"
 import { Planner } from "../Planner.ts"
+import { makeSnapshot, type NodeCondition } from "../planner/core/snapshot.ts"
 
 /** Twelve shards on a, b and c, four each; `c` is in the given condition, and `d` is active and empty. */
 const clusterWith = (condition: NodeCondition) =>

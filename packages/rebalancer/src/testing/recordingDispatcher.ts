@@ -1,7 +1,7 @@
 /** A dispatcher that remembers. */
 import { Layer, Ref } from "effect"
 
-import { MigrationDispatcher, type PlannedMove } from "../MigrationDispatcher.ts"
+import { MigrationDispatcher, type PlannedMove } from "../sweep/MigrationDispatcher.ts"
 
 /** Accepts every move at once and appends it to the list. */
 export const layerRecordingDispatcher = (

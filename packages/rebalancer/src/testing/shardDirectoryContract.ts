@@ -2,8 +2,8 @@
 import { type ContractCase, expect } from "@coterie/membership/testing"
 import { Effect } from "effect"
 
-import { shardOfKey } from "../core/shardOfKey.ts"
-import { ShardDirectory } from "../ShardDirectory.ts"
+import { shardOfKey } from "../shards/core/shardOfKey.ts"
+import { ShardDirectory } from "../shards/ShardDirectory.ts"
 
 /** The contract of `ShardDirectory`. */
 export const shardDirectoryContract: ReadonlyArray<ContractCase<ShardDirectory>> = [

@@ -2,9 +2,9 @@
 import { broken, type ContractCase, expect } from "@coterie/membership/testing"
 import { Context, Deferred, Duration, Effect, Exit, Fiber, Option, Scope, Stream } from "effect"
 
-import { shardOfKey } from "../core/shardOfKey.ts"
-import { ShardLease } from "../ShardLease.ts"
 import type { Shards } from "../Shards.ts"
+import { shardOfKey } from "../shards/core/shardOfKey.ts"
+import { ShardLease } from "../shards/ShardLease.ts"
 
 /** Where the contract starts a process that runs 8 shards. Nobody else runs any there. */
 export class ShardsWorld extends Context.Service<

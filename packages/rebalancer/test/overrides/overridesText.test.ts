@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { decide, type Decided, nothingDecided } from "../../src/core/decided.ts"
+import { decide, type Decided, nothingDecided } from "../../src/overrides/core/decided.ts"
 import { readOverrides, readIntent, writeOverrides, writeIntent } from "../../src/overrides/overridesText.ts"
 
 const pinOf = (shard: number) => ({ _tag: "pin", space: "rooms", shard, node: "n1" }) as const

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 
-import { planShards } from "../../src/core/planner/planShards.ts"
+import { planShards } from "../../src/planner/core/planShards.ts"
 import { makePlannerThread } from "../../src/planner/PlannerThread.ts"
 import { clusterOf, times } from "../support/plans.ts"
 

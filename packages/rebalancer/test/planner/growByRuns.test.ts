@@ -1,11 +1,11 @@
 import * as fc from "fast-check"
 import { assert, describe, it } from "vitest"
 
-import type { ExplainedPlan } from "../../src/core/planner/plan.ts"
-import { planShards } from "../../src/core/planner/planShards.ts"
-import { randomBelow } from "../../src/core/planner/search.ts"
-import type { ClusterSnapshot } from "../../src/core/planner/snapshot.ts"
-import { makeSteadyPlanner } from "../../src/core/planner/steadyPlanner.ts"
+import type { ExplainedPlan } from "../../src/planner/core/plan.ts"
+import { planShards } from "../../src/planner/core/planShards.ts"
+import { randomBelow } from "../../src/planner/core/search.ts"
+import type { ClusterSnapshot } from "../../src/planner/core/snapshot.ts"
+import { makeSteadyPlanner } from "../../src/planner/core/steadyPlanner.ts"
 
 const count = 4096
 const whole = { maxMoves: count, movesPerNode: count }

@@ -2,15 +2,15 @@
  * A cluster that lives on while the planner plans: loads change, nodes come and go, readings tremble and arrive late, moves take time and may
  * fail. The planner sees readings only; what is asserted is the truth.
  */
-import type { ExplainedPlan, ShardMove } from "../../src/core/planner/plan.ts"
-import type { PlannerSettings } from "../../src/core/planner/settings.ts"
+import type { ExplainedPlan, ShardMove } from "../../src/planner/core/plan.ts"
+import type { PlannerSettings } from "../../src/planner/core/settings.ts"
 import {
   type ClusterSnapshot,
   makeSnapshot,
   type Pin,
   type SnapshotNode
-} from "../../src/core/planner/snapshot.ts"
-import { makeSteadyPlanner } from "../../src/core/planner/steadyPlanner.ts"
+} from "../../src/planner/core/snapshot.ts"
+import { makeSteadyPlanner } from "../../src/planner/core/steadyPlanner.ts"
 import { seededNoise, seededRandom } from "../support/seededNoise.ts"
 
 /** A shard as it is. */

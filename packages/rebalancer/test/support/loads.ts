@@ -1,5 +1,5 @@
 /** Load records for tests. */
-import type { LoadRecord, LoadWeights } from "../../src/core/nodedbCompat/load.ts"
+import type { LoadRecord, LoadWeights } from "../../src/compat/nodedb/core/load.ts"
 
 export const mebibyte = 1_048_576
 

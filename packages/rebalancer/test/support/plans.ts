@@ -1,8 +1,8 @@
 /** Small clusters for the planner, and what a plan makes of them. */
-import type { ExplainedPlan } from "../../src/core/planner/plan.ts"
-import { planShards } from "../../src/core/planner/planShards.ts"
-import type { PlannerSettings } from "../../src/core/planner/settings.ts"
-import { type ClusterSnapshot, makeSnapshot, type SnapshotInput } from "../../src/core/planner/snapshot.ts"
+import type { ExplainedPlan } from "../../src/planner/core/plan.ts"
+import { planShards } from "../../src/planner/core/planShards.ts"
+import type { PlannerSettings } from "../../src/planner/core/settings.ts"
+import { type ClusterSnapshot, makeSnapshot, type SnapshotInput } from "../../src/planner/core/snapshot.ts"
 
 /** Shards of these loads by node, in one dimension: `{ a: [900, 10], b: [100] }`. */
 export const clusterOf = (

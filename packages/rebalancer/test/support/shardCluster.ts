@@ -1,12 +1,12 @@
 /** Hosts and their coordinator without a network: every message is answered at once, and as JSON, as on the wire. */
-import type { Plan } from "../../src/core/planner/plan.ts"
-import { planShards } from "../../src/core/planner/planShards.ts"
-import type { ClusterSnapshot } from "../../src/core/planner/snapshot.ts"
-import { startCoordinator, stepCoordinator } from "../../src/core/shards/coordinator.ts"
-import type { CoordinatorEvent, ShardDecisions } from "../../src/core/shards/coordinatorState.ts"
-import { hostDeadlineMillis, startHost, stepHost } from "../../src/core/shards/host.ts"
-import type { HostEffect, HostEvent, HostOptions } from "../../src/core/shards/hostState.ts"
-import type { Answer, SpaceSettings } from "../../src/core/shards/messages.ts"
+import type { Plan } from "../../src/planner/core/plan.ts"
+import { planShards } from "../../src/planner/core/planShards.ts"
+import type { ClusterSnapshot } from "../../src/planner/core/snapshot.ts"
+import { startCoordinator, stepCoordinator } from "../../src/shards/coordinator/core/coordinator.ts"
+import type { CoordinatorEvent, ShardDecisions } from "../../src/shards/coordinator/core/coordinatorState.ts"
+import type { Answer, SpaceSettings } from "../../src/shards/core/messages.ts"
+import { hostDeadlineMillis, startHost, stepHost } from "../../src/shards/host/core/host.ts"
+import type { HostEffect, HostEvent, HostOptions } from "../../src/shards/host/core/hostState.ts"
 
 const timing = { intervalMillis: 1000, leaseMillis: 7500, waitMillis: 7500 }
 

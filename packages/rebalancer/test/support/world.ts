@@ -1,8 +1,8 @@
 /** A small cluster for tests: everything that a rebalancer asks is a cell that the test may change. */
 import { Context, Effect, Layer, Metric, Ref } from "effect"
 
-import { setGroupMembers, setLeader, uniformRouting } from "../../src/core/routing.ts"
-import { activeTopology } from "../../src/core/topology.ts"
+import { setGroupMembers, setLeader, uniformRouting } from "../../src/compat/nodedb/core/routing.ts"
+import { activeTopology } from "../../src/compat/nodedb/core/topology.ts"
 import {
   ControlStore,
   ElectionGate,

@@ -8,8 +8,8 @@ import { CommandError } from "@coterie/tools-trials/harness/CommandError"
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect, Schedule } from "effect"
 
-import type { BenchmarkReport } from "../BenchmarkReport.ts"
-import { median } from "../median.ts"
+import type { BenchmarkReport } from "../harness/BenchmarkReport.ts"
+import { median } from "../harness/median.ts"
 import { scenarios, type Subject } from "./scenarios.ts"
 
 interface Run {

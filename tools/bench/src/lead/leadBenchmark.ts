@@ -9,7 +9,7 @@ import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { startWan, type Wan } from "@coterie/tools-wan"
 import { Effect } from "effect"
 
-import { median } from "../median.ts"
+import { median } from "../harness/median.ts"
 
 const nodeAgent = join(import.meta.dirname, "../../../../packages/node-agent")
 const bundle = join(nodeAgent, ".cache/lead")

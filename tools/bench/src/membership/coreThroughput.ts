@@ -12,7 +12,7 @@ import {
 } from "@coterie/membership/core/swimWire/packetCodec"
 import { written } from "@coterie/membership/core/swimWire/wireWriter"
 
-import { type BenchmarkRow, time } from "../stopwatch.ts"
+import { type BenchmarkRow, time } from "../harness/stopwatch.ts"
 import { nodeThroughput } from "./nodeThroughput.ts"
 
 /** Times each step alone, then whole nodes. */

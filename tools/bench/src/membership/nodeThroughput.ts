@@ -4,7 +4,7 @@ import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { Context, Effect, Layer, Logger, Redacted } from "effect"
 import { TestClock } from "effect/testing"
 
-import type { BenchmarkRow } from "../stopwatch.ts"
+import type { BenchmarkRow } from "../harness/stopwatch.ts"
 
 const nodes = 32
 const virtualSeconds = 300

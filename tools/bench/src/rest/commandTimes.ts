@@ -5,7 +5,7 @@ import { promisify } from "node:util"
 
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 
-import { median } from "../median.ts"
+import { median } from "../harness/median.ts"
 
 /** Times of one command in ms. */
 export interface CommandRow {

@@ -6,7 +6,7 @@ import { freePorts } from "@coterie/tools-engines"
 import { percentile } from "@coterie/tools-trials/harness/latencies"
 import { Effect } from "effect"
 
-import { forkProgram } from "../forkProgram.ts"
+import { forkProgram } from "../harness/forkProgram.ts"
 import type { HttpSettings } from "./httpProcess.ts"
 import { now, rooms } from "./StreamSystem.ts"
 

@@ -20,7 +20,9 @@ const modelStore = fileURLToPath(new URL("entries/modelStore.ts", import.meta.ur
 const models: Plugin = {
   name: "models",
   resolveId: {
-    filter: { id: /\/store\/(rqlite|etcd|kubernetes|postgres|redis|sqlite)(\.ts)?$|\/builtPage\.ts$/ },
+    filter: {
+      id: /\/(store|stores\/\w+)\/(rqlite|etcd|kubernetes|postgres|redis|sqlite)(\.ts)?$|\/builtPage\.ts$/
+    },
     handler: (id) => (/rqlite(\.ts)?$/.test(id) ? modelStore : { id, external: true })
   }
 }

@@ -1,5 +1,5 @@
 /** The outcomes of one job's latest runs. */
-import { holderName, nodeOf } from "../../core/leaseContenderState.ts"
+import { holderName, nodeOf } from "../../strategies/lease/core/leaseContenderState.ts"
 import { isBefore, type Tick } from "./ticks.ts"
 
 /** How a run ended. */

@@ -2,8 +2,8 @@
 import { Effect } from "effect"
 
 import { makeCallAnswers } from "../../calls/callAnswers.ts"
-import { wireLimits } from "../../core/swimWire/limits.ts"
-import { PeerCalls } from "../../PeerCalls.ts"
+import { PeerCalls } from "../../calls/PeerCalls.ts"
+import { wireLimits } from "../core/wire/limits.ts"
 import type { PacketSeal } from "../seal/packetSeal.ts"
 import type { CallInlet, StreamNet } from "../streamNet.ts"
 import type { SwimMetrics } from "../swimMetrics.ts"

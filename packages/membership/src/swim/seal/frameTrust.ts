@@ -1,6 +1,7 @@
 /** The checks that packets and streams pass before their body is read, cheapest first. */
 import { createHash, randomBytes } from "node:crypto"
 
+import { keyOf, type SealingKeyring, type SwimKey } from "../../keyring/Keyring.ts"
 import {
   decodeHeader,
   type FrameHeader,
@@ -9,10 +10,9 @@ import {
   headerBytes,
   type Sender,
   writeHeader
-} from "../../core/swimWire/frameHeader.ts"
-import type { RefusalReason } from "../../core/swimWire/refusal.ts"
-import type { Malformed } from "../../core/swimWire/wireReader.ts"
-import { keyOf, type SealingKeyring, type SwimKey } from "../../keyring/Keyring.ts"
+} from "../core/wire/frameHeader.ts"
+import type { RefusalReason } from "../core/wire/refusal.ts"
+import type { Malformed } from "../core/wire/wireReader.ts"
 import { makeSenderTable, type SenderLimits, type SenderTable } from "./senderTable.ts"
 
 /** A frame that was dropped. */

@@ -1,15 +1,10 @@
 /** Seals the core's messages into datagrams, and opens datagrams into messages of a known sender. */
 import type { KeyObject } from "node:crypto"
 
-import {
-  type FrameHeader,
-  headerBytes,
-  identityOffset,
-  type Sender
-} from "../../core/swimWire/frameHeader.ts"
-import { wireLimits } from "../../core/swimWire/limits.ts"
-import { decodePacketBody, type PacketBody, writePacketBody } from "../../core/swimWire/packetCodec.ts"
 import type { SwimKey } from "../../keyring/Keyring.ts"
+import { type FrameHeader, headerBytes, identityOffset, type Sender } from "../core/wire/frameHeader.ts"
+import { wireLimits } from "../core/wire/limits.ts"
+import { decodePacketBody, type PacketBody, writePacketBody } from "../core/wire/packetCodec.ts"
 import {
   type FramePrefix,
   type FrameTrust,

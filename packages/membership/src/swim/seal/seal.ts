@@ -8,7 +8,7 @@ import {
   timingSafeEqual
 } from "node:crypto"
 
-import type { FrameMode } from "../../core/swimWire/frameHeader.ts"
+import type { FrameMode } from "../core/wire/frameHeader.ts"
 
 /** How one body is sealed. No two bodies share a subkey and a nonce. */
 export interface Seal {

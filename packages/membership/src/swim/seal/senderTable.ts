@@ -6,7 +6,7 @@
  */
 import type { KeyObject } from "node:crypto"
 
-import { lookAt, makeReplayWindow, markSeen, type ReplayWindow } from "../../core/swimWire/replayWindow.ts"
+import { lookAt, makeReplayWindow, markSeen, type ReplayWindow } from "../core/wire/replayWindow.ts"
 
 /** A process by one key. */
 export interface KnownSender {

@@ -6,14 +6,10 @@
  */
 import type { KeyObject } from "node:crypto"
 
-import { headerBytes, headerBytesMin, type Sender } from "../../core/swimWire/frameHeader.ts"
-import { wireLimits } from "../../core/swimWire/limits.ts"
-import { decodeRefusal } from "../../core/swimWire/refusal.ts"
-import {
-  decodeStreamMessage,
-  encodeStreamMessage,
-  type StreamMessage
-} from "../../core/swimWire/streamCodec.ts"
+import { headerBytes, headerBytesMin, type Sender } from "../core/wire/frameHeader.ts"
+import { wireLimits } from "../core/wire/limits.ts"
+import { decodeRefusal } from "../core/wire/refusal.ts"
+import { decodeStreamMessage, encodeStreamMessage, type StreamMessage } from "../core/wire/streamCodec.ts"
 import {
   type FramePrefix,
   type FrameTrust,

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
 
-import { encodeRefusal } from "../../../src/core/swimWire/refusal.ts"
-import type { StreamMessage } from "../../../src/core/swimWire/streamCodec.ts"
+import { encodeRefusal } from "../../../src/swim/core/wire/refusal.ts"
+import type { StreamMessage } from "../../../src/swim/core/wire/streamCodec.ts"
 import type { FrameKeys } from "../../../src/swim/seal/frameTrust.ts"
 import { answerStream, openStream, type StreamEnd } from "../../../src/swim/seal/streamSeal.ts"
 import { ringOf, sealing } from "../../support/sealing.ts"

@@ -2,8 +2,8 @@
 import { EngineMember, Finding, Unchecked } from "@coterie/election"
 import { Schema } from "effect"
 
+import { CheckedGroup } from "../../direct/survey/CheckedGroup.ts"
 import { DomainLoss } from "../../runtime/engines/responses.ts"
-import { CheckedGroup } from "../../survey/CheckedGroup.ts"
 
 const Sentences = Schema.Array(Schema.String)
 

@@ -5,13 +5,13 @@ import { plural } from "@coterie/election/rules"
 import type { Paint } from "../../cli/print/output.ts"
 import { tableLines } from "../../cli/print/table.ts"
 import { shortMillis } from "../../core/shortDuration.ts"
+import type { CheckedGroup } from "../../direct/survey/CheckedGroup.ts"
 import {
   describeMembers,
   groupCounts,
   type MemberColumns,
   stateOf
 } from "../../runtime/engines/describeMembers.ts"
-import type { CheckedGroup } from "../../survey/CheckedGroup.ts"
 
 /** NATS may have thousands, and one server that is down affects them all. */
 const groupsShown = 5

@@ -5,8 +5,8 @@ import { checkCommand, explainCommand } from "./commands.ts"
 export const check = defineFeature({
   name: "check",
   rules: async () => [
-    ...(await import("../../survey/core/expectations.ts")).expectationRules,
-    ...(await import("../../survey/core/rules.ts")).checkRules
+    ...(await import("../../direct/survey/core/expectations.ts")).expectationRules,
+    ...(await import("../../direct/survey/core/rules.ts")).checkRules
   ],
   commandsFor: (features) => [checkCommand(features), explainCommand(features)]
 })

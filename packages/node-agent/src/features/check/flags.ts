@@ -3,7 +3,7 @@ import { type Command, Flag } from "effect/cli"
 
 import { Values } from "../../cli/help/withHelp.ts"
 import { acceptUnchecked, verbose, watch } from "../../cli/runCommand.ts"
-import { addressFlags, textFlag } from "../../contact/flags.ts"
+import { addressFlags, textFlag } from "../../direct/contact/flags.ts"
 
 /** The codes of all findings, for the completions. */
 export const findingCodes: Values["Service"] = async (features) => {

@@ -1,9 +1,9 @@
 /** `coterie check --from`: the judgement of a recording, with no network. */
 import { Effect } from "effect"
 
+import { type Judgement, judgeLooks, type JudgeOptions } from "../../direct/survey/judgeLooks.ts"
+import type { Look, Recording } from "../../direct/survey/Recording.ts"
 import type { EngineKind } from "../../runtime/engines/EngineKind.ts"
-import { type Judgement, judgeLooks, type JudgeOptions } from "../../survey/judgeLooks.ts"
-import type { Look, Recording } from "../../survey/Recording.ts"
 import { damaged } from "./recordingFile.ts"
 
 /** Judges the recorded answers by this release's rules. Fails with a clause that follows the name of the file. */

@@ -3,8 +3,8 @@ import { Effect, FileSystem, Predicate, Schema } from "effect"
 
 import { usageError } from "../../cli/exit.ts"
 import { readBounded } from "../../config/files/readBounded.ts"
+import { Recording, recordingFormat } from "../../direct/survey/Recording.ts"
 import type { EngineKind } from "../../runtime/engines/EngineKind.ts"
-import { Recording, recordingFormat } from "../../survey/Recording.ts"
 
 /** Far more than thousands of streams need. */
 const bytesMax = 256 * 1024 * 1024

@@ -3,11 +3,11 @@ import type { EngineReading } from "@coterie/election"
 import { Effect } from "effect"
 
 import { type CliFailure, usageError } from "../../cli/exit.ts"
+import type { Judgement } from "../../direct/survey/judgeLooks.ts"
 import { answerStop, selectionOf } from "../../runtime/engines/core/answerStop.ts"
 import { leavesVerdictOpen } from "../../runtime/engines/core/diagnose.ts"
 import { placeOf } from "../../runtime/engines/core/survival.ts"
 import { sentencesOf } from "../../runtime/status/core/sentencesOf.ts"
-import type { Judgement } from "../../survey/judgeLooks.ts"
 import type { CheckReport } from "./CheckReport.ts"
 import type { Checked } from "./gatherCheck.ts"
 

@@ -7,7 +7,7 @@ import { nagiosFailure, printPluginResult } from "../../cli/print/monitoringForm
 import { note, plain, printReport } from "../../cli/print/output.ts"
 import { printAgain } from "../../cli/print/printAgain.ts"
 import { printable } from "../../cli/print/table.ts"
-import { allKinds, readEndpoints } from "../../contact/readEndpoints.ts"
+import { allKinds, readEndpoints } from "../../direct/contact/readEndpoints.ts"
 import type { Feature } from "../../Feature.ts"
 import { unknownCodes } from "../../runtime/status/knownRules.ts"
 import { CheckReport } from "./CheckReport.ts"

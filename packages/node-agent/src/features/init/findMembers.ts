@@ -4,12 +4,12 @@ import { isLoopback, isWildcard } from "@coterie/membership/hostPort"
 import { Duration, Effect } from "effect"
 
 import { CliFailure, exitCode, refusedError } from "../../cli/exit.ts"
-import { type Contact, explainProblem, inTime } from "../../contact/Contact.ts"
-import { urlOf } from "../../contact/core/target.ts"
 import { hostOf } from "../../core/hostOf.ts"
+import { type Contact, explainProblem, inTime } from "../../direct/contact/Contact.ts"
+import { urlOf } from "../../direct/contact/core/target.ts"
+import type { NodeSurvey } from "../../direct/survey/NodeSurvey.ts"
+import { surveyNodes } from "../../direct/survey/surveyGroups.ts"
 import type { EngineNodes, EngineProblem, EngineSession } from "../../runtime/engines/EngineSession.ts"
-import type { NodeSurvey } from "../../survey/NodeSurvey.ts"
-import { surveyNodes } from "../../survey/surveyGroups.ts"
 import type { Member } from "./core/agentPlaces.ts"
 
 /** The host without the brackets of an IPv6 address. */

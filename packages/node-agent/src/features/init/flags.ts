@@ -2,7 +2,7 @@ import { Argument, type Command, Flag } from "effect/cli"
 
 import { onOff } from "../../cli/onOff.ts"
 import { identifier } from "../../config/configValues.ts"
-import { addressFlags } from "../../contact/flags.ts"
+import { addressFlags } from "../../direct/contact/flags.ts"
 
 const folder = Flag.String("folder").pipe(
   Flag.withAlias("directory"),

@@ -2,10 +2,10 @@
 import { Effect, References } from "effect"
 
 import { usageError } from "../../cli/exit.ts"
-import type { EngineFlags } from "../../contact/flags.ts"
+import type { EngineFlags } from "../../direct/contact/flags.ts"
+import { openEngine } from "../../direct/survey/openEngine.ts"
 import type { Feature } from "../../Feature.ts"
 import type { Selection } from "../../runtime/engines/core/answerStop.ts"
-import { openEngine } from "../../survey/openEngine.ts"
 import { answerFor } from "./answerFor.ts"
 import type { OkToStopReport } from "./api.ts"
 

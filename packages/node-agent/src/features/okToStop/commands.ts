@@ -5,7 +5,7 @@ import { withHelp } from "../../cli/help/withHelp.ts"
 import { readFlags } from "../../cli/options.ts"
 import { acceptUnchecked, asking, verbose } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
-import { engineFlags } from "../../contact/flags.ts"
+import { engineFlags } from "../../direct/contact/flags.ts"
 import type { Feature } from "../../Feature.ts"
 
 const place = (kind: "host" | "zone") =>

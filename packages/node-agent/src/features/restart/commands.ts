@@ -6,7 +6,7 @@ import { onOff } from "../../cli/onOff.ts"
 import { changeFlags } from "../../cli/options.ts"
 import { acceptUnchecked, asking } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
-import { engineFlags } from "../../contact/flags.ts"
+import { engineFlags } from "../../direct/contact/flags.ts"
 import type { Feature } from "../../Feature.ts"
 
 /** `coterie restart` */

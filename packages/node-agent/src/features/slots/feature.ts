@@ -5,7 +5,6 @@ import type { AgentFailed } from "../../AgentFailed.ts"
 import { sentinel } from "../../engines/sentinel/engine.ts"
 import { oneValkey, valkeyEngine } from "../../engines/valkey/config.ts"
 import { valkeyKind } from "../../engines/valkey/engine.ts"
-import { valkeyStatus } from "../../engines/valkey/slots/status.ts"
 import { defineFeature, type Runtime } from "../../Feature.ts"
 import type { Overrides } from "../drain/Overrides.ts"
 import type { Workloads } from "../drain/Workloads.ts"
@@ -16,16 +15,17 @@ import { rebalanceCommand } from "../rebalancer/commands.ts"
 import { rebalancerStatus } from "../rebalancer/status.ts"
 import { pinSlotCommand, unpinSlotCommand, whyNodeCommand, whySlotCommand } from "./commands.ts"
 import { slotsKeys } from "./config.ts"
+import { valkeyStatus } from "./status.ts"
 
 const valkey = valkeyKind({
   measureSlots: (cluster) =>
     Effect.flatMap(
-      Effect.promise(() => import("../../engines/valkey/slots/measureSlots.ts")),
+      Effect.promise(() => import("./measureSlots.ts")),
       ({ measureSlots }) => measureSlots(cluster)
     ),
   openPrimaries: (host) =>
     Effect.flatMap(
-      Effect.promise(() => import("../../engines/valkey/primaries/clusterPrimaries.ts")),
+      Effect.promise(() => import("./primaries/clusterPrimaries.ts")),
       ({ clusterPrimaries }) => clusterPrimaries(host)
     )
 })
@@ -45,9 +45,9 @@ export const slots = defineFeature({
   commands: [rebalanceCommand],
   subcommands: { why: [whySlotCommand, whyNodeCommand], pin: [pinSlotCommand], unpin: [unpinSlotCommand] },
   status: [valkeyStatus, rebalancerStatus],
-  tables: async () => (await import("../../engines/valkey/slots/tables.ts")).slotsTables,
+  tables: async () => (await import("./tables.ts")).slotsTables,
   rules: async () => [
-    ...(await import("../../engines/valkey/slots/core/rules.ts")).slotRules,
+    ...(await import("./core/rules.ts")).slotRules,
     ...(await import("../primaries/core/rules.ts")).primariesRules
   ],
   layer: async (config): Promise<Started> => {
@@ -55,7 +55,7 @@ export const slots = defineFeature({
     const own: Started =
       engine === undefined
         ? (await import("./offLayer.ts")).offLayer
-        : (await import("../../engines/valkey/slots/layer.ts")).slotsLayer(engine, config)
+        : (await import("./layer.ts")).slotsLayer(engine, config)
     return Layer.provideMerge((await import("../primaries/layer.ts")).primariesLayer(config), own)
   }
 })

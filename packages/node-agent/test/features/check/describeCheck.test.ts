@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 
 import { plain } from "../../../src/cli/print/output.ts"
 import { defineEngine } from "../../../src/compose.ts"
-import { unfindable } from "../../../src/contact/core/target.ts"
+import { unfindable } from "../../../src/direct/contact/core/target.ts"
 import { builtInEngines } from "../../../src/engines/builtIn.ts"
 import { describeCheck } from "../../../src/features/check/describeCheck.ts"
 import { answerStop, selectionOf } from "../../../src/runtime/engines/core/answerStop.ts"

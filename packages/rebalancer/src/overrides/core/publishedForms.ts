@@ -2,7 +2,7 @@
  * The two forms in which the leader publishes the overrides. Nodes of early releases encode a document again to check its digest, so they refuse
  * one with a key that they don't know. The basic form has no such key; the full form travels in a second document.
  */
-import type { Decided, Decision } from "../../core/decided.ts"
+import type { Decided, Decision } from "./decided.ts"
 
 /** The overrides without the servers of drains. The record keeps its length, because readers count its entries by the version. */
 export const basicForm = ({ drained, paused, pins, record, version }: Decided): Decided => ({

@@ -4,9 +4,9 @@
  * A single shard's rate is mostly noise, and a search that trusts it also moves shards between the old nodes. So this phase goes by what is exact:
  * the amounts, or else the number of shards. A run then carries about the same part of its node's rates.
  */
-import { fullness, type Layout, place } from "../../core/planner/layout.ts"
-import { mayHold } from "../../core/planner/rules.ts"
-import type { PlannerSettings } from "../../core/planner/settings.ts"
+import { fullness, type Layout, place } from "./layout.ts"
+import { mayHold } from "./rules.ts"
+import type { PlannerSettings } from "./settings.ts"
 
 /** Single shards are moved in place of a run if the run is this many times longer: each of them adds two ranges. */
 const singlesFrom = 20

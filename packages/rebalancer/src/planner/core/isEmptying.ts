@@ -1,5 +1,5 @@
 /** Recognizes a plan that drains a node. */
-import type { Layout } from "../../core/planner/layout.ts"
+import type { Layout } from "./layout.ts"
 
 /** Whether a shard has left a node that must be emptied. */
 export const isEmptying = ({ closing, home, start }: Layout): boolean =>

@@ -1,7 +1,7 @@
+import { makeLayout } from "../../planner/core/layout.ts"
+import type { ClusterSnapshot } from "../../planner/core/snapshot.ts"
 /** What limits the moves of a sweep over a placement: a busy node, and the maximum number of moves. */
-import type { PlannedMove } from "../../core/plannedMove.ts"
-import { makeLayout } from "../../core/planner/layout.ts"
-import type { ClusterSnapshot } from "../../core/planner/snapshot.ts"
+import type { PlannedMove } from "./plannedMove.ts"
 
 /**
  * The first node whose load in the dimension `cpu` is above this part of its capacity, which is 1 unless it has one. A node that is dead or removed

@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
 
-import { decide, nothingDecided } from "../../../src/core/decided.ts"
+import { decide, nothingDecided } from "../../../src/overrides/core/decided.ts"
 import { basicForm, newerForm } from "../../../src/overrides/core/publishedForms.ts"
 
 it("a drain keeps its servers while a leader of an earlier release publishes only the basic form", () => {

@@ -6,7 +6,8 @@ import { Effect, References } from "effect"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
-import type { EngineFlags } from "../../../contact/flags.ts"
+import type { EngineFlags } from "../../../direct/contact/flags.ts"
+import { openEngine } from "../../../direct/survey/openEngine.ts"
 import type { Feature } from "../../../Feature.ts"
 import { describeLeader } from "../../../runtime/election/describeLeadership.ts"
 import { LeaderReport } from "../../../runtime/election/responses.ts"
@@ -19,7 +20,6 @@ import {
   whyUnfit
 } from "../../../runtime/engines/core/leadership.ts"
 import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
-import { openEngine } from "../../../survey/openEngine.ts"
 import { reportTransfer } from "./transferGroup.ts"
 
 const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })

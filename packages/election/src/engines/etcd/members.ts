@@ -1,0 +1,255 @@
+/**
+ * `GroupMembers` over etcd, through the JSON gateway or gRPC. A member's id is hexadecimal, as `etcdctl member list` prints it.
+ *
+ * Asks for status, the list of members, a member's command line, a hash and a transfer, and adds, promotes and removes members. With authentication on, the user needs the role `root`.
+ */
+import { checkOptions } from "@coterie/membership/options"
+import { type Duration, Effect, Layer } from "effect"
+
+import {
+  type ProtocolViolation,
+  Unauthorized,
+  Unavailable,
+  UnknownGroup,
+  Unsupported
+} from "../../ConsensusGroups.ts"
+import { type ChangeOutcome, GroupMembers } from "../../GroupMembers.ts"
+import { isDowngrade } from "../core/isDowngrade.ts"
+import { type EngineHooks, makeEngineHttp, type Silence } from "../EngineHttp.ts"
+import type { MemberChange } from "../members/core/MembersReading.ts"
+import {
+  accepted,
+  membersOver,
+  noLeader,
+  type Observation,
+  type ObservedMember,
+  type Unreadable,
+  unsupported,
+  untilCaughtUp
+} from "../members/MembersDriver.ts"
+import { hashCall } from "./askData.ts"
+import type { EtcdMember } from "./core/EtcdState.ts"
+import { etcdMemberCalls } from "./core/memberCalls.ts"
+import { startCommand } from "./core/startCommand.ts"
+import { type EtcdClient, type EtcdRefused, makeEtcdClient } from "./EtcdClient.ts"
+import { EtcdOptions } from "./EtcdOptions.ts"
+import { type Caller, readCommandLine } from "./peerPort.ts"
+import { decimalOf, decodeMembers, decodeStatus } from "./replies.ts"
+import { withGrpc } from "./withGrpc.ts"
+
+/** The members of etcd clusters, with the options of `layerEtcd`; an invalid option is a defect (`OptionInvalid`). */
+export const layerEtcdMembers = (
+  input: (typeof EtcdOptions)["~type.make.in"],
+  hooks: EngineHooks = {}
+): Layer.Layer<GroupMembers> =>
+  Layer.effect(
+    GroupMembers,
+    Effect.gen(function* () {
+      const options = yield* checkOptions("members/etcd", EtcdOptions, input)
+      const { responseBytesMax } = options
+      const http = withGrpc(
+        yield* makeEngineHttp({ ...hooks, engine: "etcd", responseBytesMax }),
+        new Map([...etcdMemberCalls, ...hashCall])
+      )
+      const clusters = new Map(
+        options.groups.map(({ auth = options.auth, name, tls = options.tls, url }): [string, Cluster] => {
+          const { origin } = new URL(url)
+          const client = makeEtcdClient<string>(http, { origin, auth, tls })
+          return [name, { options, local: origin, client, caller: { http, tls } }]
+        })
+      )
+      const known = [...clusters.keys()]
+      return membersOver({
+        engine: "etcd",
+        list: Effect.succeed(known),
+        observe: (group) => {
+          const cluster = clusters.get(group)
+          return cluster === undefined ? Effect.fail(new UnknownGroup({ known })) : observe(cluster)
+        }
+      })
+    })
+  )
+
+interface Cluster {
+  readonly options: EtcdOptions
+  readonly client: EtcdClient<string>
+  readonly caller: Caller
+  /** Origin of the local member. */
+  readonly local: string
+}
+
+const observe = Effect.fnUntraced(function* (cluster: Cluster) {
+  const { local, options } = cluster
+  const { id: self, leader } = yield* readStatus(cluster, local, options.statusTimeout)
+  if (leader === undefined) return yield* noLeader()
+  const originOf = (member: EtcdMember | undefined) =>
+    member?.id === self ? local : member?.origins.find((origin) => !isDowngrade(local, origin))
+  const origin = originOf((yield* readList(cluster, local, false)).find(({ id }) => id === leader))
+  if (origin === undefined)
+    return yield* new Unavailable({ detail: `the leader ${leader} advertises no usable client URL` })
+  const { committed } = yield* readStatus(cluster, origin, options.statusTimeout)
+  // 3.4 ignores `linearizable`, so its list is only as new as what the leader has applied.
+  const led = yield* probe(cluster, origin, leader, committed)
+  if (led?.leader !== leader || led.applied < committed) return yield* noLeader()
+  const listed = yield* readList(cluster, origin, true)
+  const answers = yield* Effect.forEach(
+    listed,
+    Effect.fnUntraced(function* (member) {
+      const { clientUrls, id, isLearner, name, peerUrls } = member
+      const at = originOf(member)
+      const status = at === undefined ? undefined : yield* probe(cluster, at, id, committed)
+      const observed: ObservedMember = {
+        id,
+        name,
+        peerAddress: addressOf(peerUrls[0]),
+        clientAddress: addressOf(clientUrls[0]),
+        isVoter: !isLearner,
+        // One that is cut off from the leader still answers us.
+        answers: status?.leader !== undefined,
+        isCaughtUp: status?.leader === leader && status.applied >= committed,
+        entriesBehind: status && Math.max(0, committed - status.applied)
+      }
+      return { member, at, observed, agrees: status?.leader === leader }
+    }),
+    { concurrency: 16 }
+  )
+  // The first that answers, so that the command stays the same when the leader changes.
+  const first = answers.find(({ observed }) => observed.answers)
+  const model =
+    first?.at !== undefined && listed.some(({ clientUrls }) => clientUrls.length === 0)
+      ? yield* readModel(cluster, first.member, first.at)
+      : undefined
+  return {
+    reading: {
+      self,
+      leader,
+      joinsAs: "learner",
+      ...((yield* lacksRoot(cluster, origin)) && { missingPermission: "the role root" })
+    },
+    members: answers.map(({ observed }) => observed),
+    confirmedBy: answers.filter(({ agrees }) => agrees).map(({ observed }) => observed.id),
+    send: (change) => send(cluster, origin, requestFor(change, listed)),
+    startCommand: ({ clientAddress, name, peerAddress }) => {
+      const peerUrl = urlOf(listed, "peerUrls", peerAddress)
+      return startCommand(
+        listed,
+        { name, peerUrl, clientUrl: urlOf(listed, "clientUrls", clientAddress) },
+        model
+      )
+    }
+  } satisfies Observation
+})
+
+/** Hashing takes the same role as changing members. For a future revision it fails at once, after the role was checked. */
+const lacksRoot = ({ client, options }: Cluster, origin: string): Effect.Effect<boolean> => {
+  const body = { revision: String(Number.MAX_SAFE_INTEGER) }
+  return Effect.match(
+    client.ask(origin, { path: "/v3/maintenance/hashkv", body, timeout: options.statusTimeout }),
+    {
+      onSuccess: () => false,
+      onFailure: (error) => error._tag === "EtcdRefused" && error.failure._tag === "Unauthorized"
+    }
+  )
+}
+
+/** Only needed while a member waits to be started. */
+const readModel = ({ caller, options }: Cluster, member: EtcdMember, origin: string) =>
+  readCommandLine(caller, origin, options.statusTimeout).pipe(
+    Effect.map((cmdline) => ({ ...member, cmdline })),
+    Effect.orElseSucceed(() => undefined)
+  )
+
+/** As it was written: `URL` would drop a default port. */
+const addressOf = (url = ""): string => url.replace(/^\w+:\/\//, "").replace(/\/$/, "")
+
+/** The URL of an address, with the scheme that the members use. */
+const urlOf = (listed: ReadonlyArray<EtcdMember>, kind: "clientUrls" | "peerUrls", address: string): string =>
+  `${listed.some((member) => member[kind][0]?.startsWith("https:") === true) ? "https" : "http"}://${address}`
+
+/** Undefined when the member is silent, or another one answers at its address. */
+const probe = (cluster: Cluster, origin: string, id: string, committed: number) =>
+  untilCaughtUp(
+    readStatus(cluster, origin, cluster.options.probeTimeout),
+    ({ applied }) => applied >= committed
+  ).pipe(
+    Effect.map((status) => (status.id === id ? status : undefined)),
+    Effect.orElseSucceed(() => undefined)
+  )
+
+const readStatus = (cluster: Cluster, origin: string, timeout: Duration.Duration) =>
+  read(cluster, origin, { path: "/v3/maintenance/status", body: {}, timeout }, decodeStatus)
+
+const readList = (cluster: Cluster, origin: string, linearizable: boolean) => {
+  const request = {
+    path: "/v3/cluster/member/list",
+    body: { linearizable },
+    timeout: cluster.options.statusTimeout
+  }
+  return Effect.map(read(cluster, origin, request, decodeMembers), ({ members }) => members)
+}
+
+type Request = Parameters<EtcdClient<string>["ask"]>[1]
+
+const read = <A>(
+  { client }: Cluster,
+  origin: string,
+  request: Request,
+  decode: (body: string) => Effect.Effect<A, ProtocolViolation>
+) => client.ask(origin, request).pipe(Effect.mapError(unreadable), Effect.flatMap(decode))
+
+const unreadable = (error: EtcdRefused | Silence): Unreadable => {
+  if (error._tag !== "EtcdRefused") return error
+  const { _tag, detail } = error.failure
+  if (_tag === "Unauthorized" || _tag === "TokenRefused") return new Unauthorized({ detail })
+  return _tag === "Unsupported" ? new Unsupported({ detail }) : new Unavailable({ detail })
+}
+
+const requestFor = (
+  change: MemberChange,
+  listed: ReadonlyArray<EtcdMember>
+): Omit<Request, "timeout"> | string => {
+  const decimal = (member: string) => decimalOf(listed.find(({ id }) => id === member))
+  switch (change._tag) {
+    case "Admit": {
+      const peerURLs = [urlOf(listed, "peerUrls", change.newcomer.peerAddress)]
+      return { path: "/v3/cluster/member/add", body: { peerURLs, isLearner: true } }
+    }
+    case "Promote":
+      return { path: "/v3/cluster/member/promote", body: { ID: decimal(change.member) } }
+    case "Remove":
+      return { path: "/v3/cluster/member/remove", body: { ID: decimal(change.member) } }
+    case "TransferLeadership":
+      return { path: "/v3/maintenance/transfer-leadership", body: { targetID: decimal(change.member) } }
+    case "Move":
+    case "CancelMove":
+      return change._tag
+  }
+}
+
+const send = (
+  { client, options }: Cluster,
+  leader: string,
+  request: ReturnType<typeof requestFor>
+): Effect.Effect<ChangeOutcome> =>
+  typeof request === "string"
+    ? unsupported("etcd", request)
+    : Effect.match(client.ask(leader, { ...request, timeout: options.transferTimeout }), {
+        onSuccess: () => accepted,
+        onFailure: outcomeOf
+      })
+
+/** By message, as the codes differ between versions. The first that matches counts: the second message begins like the first. */
+const outcomes: ReadonlyArray<readonly [RegExp, ChangeOutcome["_tag"]]> = [
+  [/in sync with leader|unhealthy cluster|not enough started members|not leader/, "NotYet"],
+  [/can only promote a learner|member not found|ID already exist|URLs already exist/i, "Accepted"],
+  [/too many learner|URLs are invalid/, "Refused"]
+]
+
+const outcomeOf = (error: EtcdRefused | Silence): ChangeOutcome => {
+  const reason = unreadable(error)
+  if (reason._tag === "Unauthorized")
+    return { _tag: "Refused", detail: `${reason.detail}; the user needs the role root` }
+  const detail = "detail" in reason ? reason.detail : reason.message
+  const tag = outcomes.find(([pattern]) => pattern.test(detail))?.[1] ?? "Unknown"
+  return tag === "Accepted" ? accepted : { _tag: tag, detail }
+}

@@ -1,0 +1,87 @@
+/** What the drivers of `GroupMembers` share: errors, the time that members have been silent, and the wait for a member to catch up. */
+import { monotonicMillis } from "@coterie/membership"
+import { Effect, Schedule } from "effect"
+
+import { Unavailable } from "../../ConsensusGroups.ts"
+import {
+  type ChangeOutcome,
+  type GroupMembers,
+  MembersUnreadable,
+  type MembersView
+} from "../../GroupMembers.ts"
+import { quorumSize } from "../../leadership/core/quorumSize.ts"
+import type { GroupMember, MembersReading } from "./core/MembersReading.ts"
+
+/** Why a reading failed. */
+export type Unreadable = MembersUnreadable["reason"]
+
+/** A member as one reading alone shows it. */
+export type ObservedMember = Omit<GroupMember, "silentMillis">
+
+/** One reading of a driver. */
+export interface Observation extends Omit<MembersView, "reading"> {
+  readonly reading: Omit<MembersReading, "group" | "members">
+  readonly members: ReadonlyArray<ObservedMember>
+  /** Ids of the members that named the same leader. */
+  readonly confirmedBy: ReadonlyArray<string>
+}
+
+/** What is left to a driver. */
+export interface MembersDriver {
+  readonly engine: string
+  readonly list: Effect.Effect<ReadonlyArray<string>, Unreadable>
+  readonly observe: (group: string) => Effect.Effect<Observation, Unreadable>
+}
+
+/** Readings further apart than this say nothing about the time between them. */
+const gapMillisMax = 30_000
+
+/** The port over a driver. */
+export const membersOver = ({ engine, list, observe }: MembersDriver): GroupMembers["Service"] => {
+  const silences = new Map<
+    string,
+    { readonly atMillis: number; readonly since: ReadonlyMap<string, number> }
+  >()
+  const read = Effect.fnUntraced(function* (group: string) {
+    const { confirmedBy, members, reading, ...actions } = yield* observe(group)
+    const voters = members.filter(({ isVoter }) => isVoter)
+    const confirming = voters.filter(({ id }) => confirmedBy.includes(id)).length
+    if (confirming < quorumSize(voters.length))
+      return yield* new Unavailable({
+        detail: `only ${confirming} of ${voters.length} voters confirm the leader`
+      })
+    const atMillis = yield* monotonicMillis
+    const last = silences.get(group)
+    const known = last !== undefined && atMillis - last.atMillis <= gapMillisMax ? last.since : undefined
+    const since = new Map(
+      members.filter(({ answers }) => !answers).map(({ id }) => [id, known?.get(id) ?? atMillis])
+    )
+    silences.set(group, { atMillis, since })
+    const withSilence = (member: ObservedMember) => ({
+      ...member,
+      silentMillis: Math.floor(atMillis - (since.get(member.id) ?? atMillis))
+    })
+    const timed = members.toSorted((one, other) => (one.name < other.name ? -1 : 1)).map(withSilence)
+    return { ...actions, reading: { ...reading, group, members: timed } }
+  })
+  return {
+    engine,
+    list: Effect.mapError(list, (reason) => new MembersUnreadable({ group: "*", reason })),
+    read: Effect.fn("GroupMembers.read")((group: string) =>
+      Effect.mapError(read(group), (reason) => new MembersUnreadable({ group, reason }))
+    )
+  }
+}
+
+/** Asks again for a moment while a member is behind: a healthy follower learns of a commit only with the leader's next message. */
+export const untilCaughtUp = <A, E>(ask: Effect.Effect<A, E>, isCaughtUp: (answer: A) => boolean) =>
+  Effect.repeat(ask, { until: isCaughtUp, schedule: Schedule.spaced("100 millis"), times: 3 })
+
+export const accepted: ChangeOutcome = { _tag: "Accepted" }
+
+/** The outcome of a change that this engine doesn't have. */
+export const unsupported = (engine: string, change: string): Effect.Effect<ChangeOutcome> =>
+  Effect.succeed({ _tag: "Refused", detail: `${engine} has no change of the kind ${change}` })
+
+/** The failure while the local node knows no leader. */
+export const noLeader = (): Unavailable => new Unavailable({ detail: "the local node knows no leader" })

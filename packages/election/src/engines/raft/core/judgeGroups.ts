@@ -1,0 +1,40 @@
+import type { EngineReading } from "../../../EngineReading.ts"
+/** Turns the surveys of a driver's clusters into a reading. */
+import { applyRules } from "../../diagnosis/core/rule.ts"
+import { mergeReadings } from "./mergeReadings.ts"
+import { unreadable } from "./rules/unreadable.ts"
+
+/** The survey of one cluster, or why there is none. */
+export interface GroupSurvey<Survey> {
+  readonly group: string
+  readonly survey?: Survey
+  readonly failure?: string
+}
+
+export interface RaftJudge<Survey> {
+  /** The prefix of its codes. */
+  readonly name: string
+  readonly judge: (group: string, survey: Survey) => EngineReading
+}
+
+/** One reading of all clusters. */
+export const judgeGroups = <Survey>(
+  { judge, name }: RaftJudge<Survey>,
+  groups: ReadonlyArray<GroupSurvey<Survey>>
+): EngineReading => {
+  const readings = new Map(
+    groups.map(({ failure = "no answer", group, survey }) => [
+      group,
+      survey === undefined ? unread(name, failure) : judge(group, survey)
+    ])
+  )
+  const [only] = readings.values()
+  return only !== undefined && readings.size === 1 ? only : mergeReadings(readings)
+}
+
+const unread = (engine: string, why: string): EngineReading => ({
+  members: [],
+  groups: [],
+  unchecked: [],
+  findings: applyRules([unreadable(engine)], why)
+})

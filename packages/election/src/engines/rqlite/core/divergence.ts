@@ -1,0 +1,85 @@
+import type { Unchecked } from "../../../EngineReading.ts"
+/** Signs that a node's database differs from the others'. rqlite carries on when SQLite fails to apply an entry, and never compares its nodes. */
+import { listed } from "../../diagnosis/core/names.ts"
+import { differingCopies, readBytesMax } from "../../raft/core/copyComparison.ts"
+import { namesOf } from "../../raft/core/wording.ts"
+import { currentOf, type RqliteFacts, type RqliteRunning, type RqliteView } from "./RqliteFacts.ts"
+
+/** Looks that it takes to see errors rise twice. */
+const looksMin = 4
+
+/** Whether more answers are needed to tell a difference from answers that were given at different times. */
+export const mayDiverge = (view: RqliteView): boolean => {
+  const current = currentOf(view)
+  const looks = Math.min(...current.map(({ last }) => last.looks.count))
+  const errors = new Set(current.flatMap(({ last }) => last.counters?.statementErrors ?? []))
+  return (errors.size > 1 && looks < looksMin) || (looks < 2 && oddSizes(current).length > 0)
+}
+
+/** Each node runs ANALYZE by itself, which adds a few pages. */
+const pagesTolerated = 8
+
+const pagesOf = ({ last }: RqliteRunning): number => last.health?.database?.usedPages ?? 0
+
+/** The smaller side, if nodes at one position of the log use different numbers of pages. Each node runs VACUUM at its own time. */
+export const oddSizes = (members: ReadonlyArray<RqliteRunning>): ReadonlyArray<RqliteRunning> => {
+  const compared = members.filter((member) => pagesOf(member) > 0 && member.last.health?.vacuums === false)
+  if (new Set(compared.map(({ last }) => last.log?.applied)).size > 1) return []
+  const sizes = compared.map(pagesOf).toSorted((a, b) => a - b)
+  const median = sizes[Math.floor(sizes.length / 2)] ?? 0
+  return compared.filter((member) => Math.abs(pagesOf(member) - median) > pagesTolerated + median / 100)
+}
+
+const pageBytes = 4096
+
+/** Whether its database is small enough to be read. */
+export const isSmall = (member: RqliteRunning): boolean =>
+  member.last.health !== undefined && pagesOf(member) * pageBytes <= readBytesMax
+
+const soundOf = ({ data = [] }: RqliteFacts) => data.filter(({ isDamaged }) => isDamaged === false)
+
+/** Versions of SQLite differ in how they print a real number. */
+const isComparable = (facts: RqliteFacts, part: "rows" | "values"): boolean =>
+  soundOf(facts).every((reading) => reading[part] !== undefined) &&
+  (part === "rows" || new Set(facts.running.map(({ last }) => last.version)).size === 1)
+
+/** The nodes whose counts of rows or digests of columns differ, with the first table or column that does. */
+export const differingData = (facts: RqliteFacts, part: "rows" | "values") => {
+  const sound = isComparable(facts, part) ? soundOf(facts).toSorted((a, b) => (a.name < b.name ? -1 : 1)) : []
+  const partOf = (name: string | undefined) => new Map(sound.find((reading) => reading.name === name)?.[part])
+  const digests = sound.map(({ name }) => ({ name, value: JSON.stringify([...partOf(name)]) }))
+  return differingCopies(facts, digests).map(({ members, others }) => {
+    const [few, many] = [partOf(members[0]), partOf(others[0])]
+    return {
+      members,
+      others,
+      key: [...many.keys(), ...few.keys()].find((key) => few.get(key) !== many.get(key))
+    }
+  })
+}
+
+/** What the reading of the data has left out. */
+export const uncompared = (facts: RqliteFacts): ReadonlyArray<Unchecked> => {
+  const unread = facts.running.filter(
+    ({ name }) => facts.data?.some((one) => one.name === name && one.isDamaged === undefined) === true
+  )
+  const what = `whether the SQLite file of ${listed(namesOf(unread))} is corrupt, or has other rows than the rest`
+  const files = unread.some(isSmall)
+    ? { what, needs: "a response in time; with authentication, also the permission query" }
+    : {
+        what,
+        needs: "at most 100 MB, or else PRAGMA quick_check and your own queries with level=none",
+        isLimit: true
+      }
+  const rows = isComparable(facts, "rows")
+    ? {
+        what: `whether rows have the same values on all nodes${isComparable(facts, "values") ? ", beyond a checksum of each table's first rows" : ""}`,
+        needs: "your own queries with level=none",
+        isLimit: true
+      }
+    : {
+        what: "whether the nodes' rows are equal",
+        needs: "a pause between two writes, and counts that end in time"
+      }
+  return [...(unread.length === 0 ? [] : [files]), ...(soundOf(facts).length > 1 ? [rows] : [])]
+}

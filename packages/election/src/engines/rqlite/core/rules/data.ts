@@ -1,0 +1,130 @@
+/** Damaged files, and databases that differ between nodes. */
+import { listed } from "../../../diagnosis/core/names.ts"
+import { type Detection, rule } from "../../../diagnosis/core/rule.ts"
+import { namesOf, reconciling, replacing } from "../../../raft/core/wording.ts"
+import type { RqliteState } from "../../RqliteSurvey.ts"
+import { differingData, oddSizes } from "../divergence.ts"
+import { currentOf, type RqliteFacts } from "../RqliteFacts.ts"
+import { differingSettings } from "../settings.ts"
+
+const reading =
+  "`check` reads databases of up to 100 MB, for at most 1.5 s, which needs the permission `query`."
+
+const corrupt = rule({
+  code: "rqlite.corrupt",
+  level: "problem",
+  impairs: "copy",
+  detect: ({ data = [] }: RqliteFacts) => {
+    const members = namesOf(data.filter(({ isDamaged }) => isDamaged === true)).toSorted()
+    return members.length === 0 ? [] : [{ members }]
+  },
+  summary: ({ members }) => `the SQLite file of ${listed(members)} is corrupt: it fails PRAGMA quick_check`,
+  remedy: ({ members }, facts) =>
+    `${members.includes(facts.leader?.name ?? "") ? "the leader serves default reads, so they may fail at every node until another leads; " : ""}check the disk; ${replacing(facts, members)}`,
+  page: {
+    meaning: "A node's SQLite file is damaged. If that node leads, default reads may fail at every node.",
+    seen: `Each node runs \`PRAGMA quick_check\`. ${reading}`,
+    remedy: "Check the node's disk, and replace the node. Keep a copy of its data."
+  }
+})
+
+const errorsOf = ({ counters }: RqliteState) => counters?.statementErrors
+
+/** A bad statement fails on every node. One that fails on a single node shows a fault of that node. */
+const failedWrites = (facts: RqliteFacts): ReadonlyArray<Detection> => {
+  const current = currentOf(facts).filter(
+    ({ last, millisBetween }) => millisBetween !== undefined && last.counters !== undefined
+  )
+  // A node that accepts what the others rightly refuse is the one at fault.
+  const odd = differingSettings(facts).flatMap((difference) =>
+    difference.harm === "diverges" ? difference.odd : []
+  )
+  return current
+    .filter(({ name }) => odd.length === 0 || odd.includes(name))
+    .flatMap(({ first, id, last, name }) => {
+      const isFailingNow =
+        last.looks.withNewErrors >= 2 &&
+        current.some((other) => errorsOf(other.first) === errorsOf(other.last))
+      const hasFailed = current.some(
+        ({ last: { counters } }) =>
+          counters?.ranWholeLog === true && counters.statementErrors < (errorsOf(first) ?? 0)
+      )
+      if (!isFailingNow && !hasFailed) return []
+      return { members: [name], level: isFailingNow && id === facts.leader?.id ? "outage" : "problem" }
+    })
+}
+
+const writesFailed = rule({
+  code: "rqlite.writesFailed",
+  level: "problem",
+  impairs: "copy",
+  explains: ["rqlite.diverged"],
+  detect: failedWrites,
+  summary: ({ members }) =>
+    `${listed(members)} has failed to apply writes that other nodes applied, so its data differs`,
+  remedy: ({ members }, facts) =>
+    `check its disk, and that nothing else writes to its SQLite file; ${replacing(facts, members)}`,
+  page: {
+    meaning:
+      "A node has failed to apply a write that the others applied, and has gone on without it. While that happens on the leader, it is an outage.",
+    seen: "Its `/debug/vars` count more failed statements than those of a node that has run the whole log, or its count rises while another's does not.",
+    remedy: "Check the node's disk, and that nothing else writes to its SQLite file. Then replace the node."
+  }
+})
+
+interface Divergence extends Detection {
+  readonly others: ReadonlyArray<string>
+  readonly sign: string
+  /** What to do first. */
+  readonly hint: string
+}
+
+const bySize = (facts: RqliteFacts): ReadonlyArray<Divergence> => {
+  // A status is not read atomically, so only nodes at rest can be compared.
+  const resting = currentOf(facts).filter(
+    ({ first, last, millisBetween }) =>
+      millisBetween !== undefined && first.log?.applied === last.log?.applied
+  )
+  const members = namesOf(oddSizes(resting))
+  const others = namesOf(resting).filter((name) => !members.includes(name))
+  const [sign, hint] = [
+    "the same log has led to databases of different sizes",
+    "compare them by queries with level=none; "
+  ]
+  return members.length === 0 ? [] : [{ members, others, sign, hint }]
+}
+
+const byRows = (facts: RqliteFacts): ReadonlyArray<Divergence> =>
+  differingData(facts, "rows").map(({ key, members, others }) => ({
+    members,
+    others,
+    sign: `the table ${key} has a different number of rows`,
+    hint: ""
+  }))
+
+const byValues = (facts: RqliteFacts): ReadonlyArray<Divergence> =>
+  differingData(facts, "values").map(({ key, members, others }) => ({
+    members,
+    others,
+    sign: `the column ${key} has different values`,
+    // A node that is replaced would soon differ again.
+    hint: "if a default, trigger or statement computes them from the time or at random, send fixed values instead; if not, "
+  }))
+
+const diverged = rule({
+  code: "rqlite.diverged",
+  level: "problem",
+  impairs: "copy",
+  detect: (facts: RqliteFacts) => [byRows, byValues, bySize].flatMap((find) => find(facts)).slice(0, 1),
+  summary: ({ members, others, sign }) =>
+    `the data of ${listed(members)} differs from that of ${listed(others)}: ${sign}`,
+  remedy: ({ hint, members }, facts) => hint + reconciling(facts, members),
+  page: {
+    meaning: "A node's data differs from that of the others. rqlite itself never compares its nodes.",
+    seen: `Coterie compares the sizes of the databases while they are at rest and have no automatic \`VACUUM\`. In a pause between two writes, each node also counts its rows and checksums the first ones. ${reading}`,
+    remedy:
+      "If a default, a trigger or a statement computes values from the time or at random, send fixed values instead. Back up both sides, and replace the node with the wrong data. If the minority has the right data, restore the whole cluster from it."
+  }
+})
+
+export const dataRules = [corrupt, writesFailed, diverged]

@@ -1,0 +1,53 @@
+/** Nodes that should be alike, and are not. */
+import { type Detection, rule } from "../../../diagnosis/core/rule.ts"
+import { notFollowing } from "../../../raft/core/rules/cases.ts"
+import { describeDifference, namesOf } from "../../../raft/core/wording.ts"
+import type { RqliteView } from "../RqliteFacts.ts"
+import { differingSettings, extensionsSetting, type Harm } from "../settings.ts"
+
+const effects: Readonly<Record<Harm, string>> = {
+  diverges: "a write can succeed on one node and fail on another",
+  admitsStrangers: "some nodes serve clients without authentication",
+  cutsLinks: "they cannot connect to each other"
+}
+
+/** As leaders, they would refuse statements that the leader accepts. */
+const lackingExtensions = ({ leader, running }: RqliteView): ReadonlyArray<string> => {
+  const needed = leader?.answers?.last.health?.database?.extensions ?? []
+  return namesOf(
+    running.filter(({ last }) =>
+      needed.some((one) => last.health?.database?.extensions.includes(one) === false)
+    )
+  )
+}
+
+export const settingsDiffer = rule({
+  code: "rqlite.settingsDiffer",
+  level: "problem",
+  detect: (view: RqliteView) =>
+    differingSettings(view).map((difference): Detection & { readonly difference: typeof difference } => {
+      const { harm, odd, setting } = difference
+      const lacking = setting === extensionsSetting ? lackingExtensions(view) : []
+      return {
+        members: lacking.length === 0 ? odd : lacking,
+        // Without a subject, it can explain findings about any group.
+        subject: harm === "cutsLinks" ? undefined : setting,
+        level: harm === undefined ? "note" : "problem",
+        impairs: lacking.length === 0 ? undefined : "copy",
+        explains: harm === "cutsLinks" ? ["rqlite.linkDown", ...notFollowing] : [],
+        difference
+      }
+    }),
+  summary: ({ difference }) =>
+    describeDifference(difference) +
+    (difference.harm === undefined ? "" : `, so ${effects[difference.harm]}`),
+  remedy: ({ level }) =>
+    `${level === "note" ? "unless a rolling change is under way, " : ""}start all nodes with the same flags and files`,
+  page: {
+    meaning:
+      "The nodes differ in a setting that they should share. It is a problem for `-fk`, `PRAGMA foreign_keys` and the extensions, because a write can then succeed on one node and fail on another; and for the use of `-auth` and `-node-cert`. It is a note for `-auto-backup`, `-cdc-config`, `-http-verify-client`, `-raft-election-timeout` and `-raft-reap-node-timeout`, which mostly matter once another node leads.",
+    seen: "Coterie compares each node's `/status`, and its command line in `/debug/vars`. It cannot compare the users in the files of `-auth`.",
+    remedy:
+      "Start all nodes with the same flags and files. A restart also undoes a client's `PRAGMA foreign_keys`."
+  }
+})

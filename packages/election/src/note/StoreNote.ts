@@ -1,0 +1,62 @@
+/** `LeaderNote` stored with the lease of a `LeaseElection`. It is as durable as that store. */
+import { OptionInvalid } from "@coterie/membership/options"
+import { Effect, Layer } from "effect"
+
+import { LeaderLease, type LeadershipLost } from "../leadership/LeaderLease.ts"
+import { retryDelay, untilKnown } from "../leadership/untilKnown.ts"
+import { LeaseStore, type LeaseStoreError } from "../stores/LeaseStore.ts"
+import { nodeOf } from "../strategies/lease/core/leaseContenderState.ts"
+import { LeaderNote, makeOpenNote } from "./LeaderNote.ts"
+
+/** The leader's note in the store of its lease. */
+export const StoreNote = {
+  /** `name` as in the options of `LeaseElection`, default `leader`. A store that keeps no notes is a defect (`OptionInvalid`). */
+  layer: ({ name = "leader" }: { readonly name?: string } = {}): Layer.Layer<LeaderNote, never, LeaseStore> =>
+    Layer.effect(LeaderNote, make(name))
+}
+
+/** The note's name in the store. */
+const note = "text"
+
+const make = Effect.fnUntraced(function* (name: string) {
+  const store = yield* LeaseStore
+  const { notes, system } = store
+  if (notes === undefined) {
+    const detail = `the store ${system} keeps no notes beside its leases`
+    return yield* Effect.die(new OptionInvalid({ of: "StoreNote", option: "LeaseStore", detail }))
+  }
+  const open = Effect.gen(function* () {
+    const { check, token } = yield* LeaderLease
+    /** A call that failed may have been done: whoever asks again finds out. */
+    const ask = <A>(call: Effect.Effect<A, LeaseStoreError>): Effect.Effect<A, LeadershipLost> =>
+      Effect.map(
+        untilKnown(
+          Effect.andThen(
+            check,
+            Effect.matchEager(call, { onFailure: () => undefined, onSuccess: (answer) => ({ answer }) })
+          )
+        ),
+        ({ answer }) => answer
+      )
+
+    const by = yield* untilKnown(
+      Effect.map(ask(store.read(name)), (lease) =>
+        lease?.holder === undefined || lease.epoch !== token
+          ? undefined
+          : { holder: lease.holder, epoch: lease.epoch }
+      )
+    )
+    const find = Effect.map(ask(notes.read(name, note)), (found) => found ?? { version: 0, text: "" })
+    let known = yield* find
+
+    const write = (text: string): Effect.Effect<void, LeadershipLost> =>
+      Effect.gen(function* () {
+        yield* ask(notes.write(name, note, { by, from: known.version, text }))
+        known = yield* find
+        // Refused: the lease is another's, which the next try finds out.
+        if (known.text !== text) yield* Effect.delay(write(text), retryDelay)
+      })
+    return yield* makeOpenNote(nodeOf(by.holder), known.text, write)
+  })
+  return LeaderNote.of({ open })
+})

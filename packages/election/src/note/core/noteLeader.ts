@@ -1,0 +1,64 @@
+import { quorumSize } from "../../leadership/core/quorumSize.ts"
+/**
+ * The leader's side of the note protocol. It finds the newest text among a majority, rewrites it under its own term, and only then relies
+ * on it.
+ *
+ * Without the rewrite, an unconfirmed text that reached only a few voters could reappear under a later leader. One request is open at a
+ * time, and the shell keeps sending it to every voter until the leader has moved on.
+ */
+import { isNewer, neverAsked, type NoteAnswer, type NoteQuestion, type WrittenNote } from "./noteVoter.ts"
+
+/** What a leader knows of its note. */
+export interface NoteLeader {
+  readonly term: number
+  readonly voters: ReadonlyArray<string>
+  /** Number of the last question of this term. */
+  readonly number: number
+  /** What to ask of the voters that have not answered; undefined when there is nothing to ask. */
+  readonly question: NoteQuestion | undefined
+  /** Voters that answered the question. */
+  readonly answered: ReadonlyArray<string>
+  /** The newest text that a voter told of. */
+  readonly newest: WrittenNote
+  /** The text that counts, as a majority has it on disk; undefined until that is known. Empty for none. */
+  readonly text: string | undefined
+}
+
+/** A leader that begins a term. */
+export const startNoteLeader = (term: number, voters: ReadonlyArray<string>): NoteLeader => ({
+  term,
+  voters: [...new Set(voters)],
+  number: 0,
+  question: { term, number: 0, text: "" },
+  answered: [],
+  newest: neverAsked,
+  text: undefined
+})
+
+/** Takes a voter's answer to a question; answers to earlier questions change nothing. */
+export const hearVoter = (
+  leader: NoteLeader,
+  from: string,
+  { answer, question }: { readonly question: NoteQuestion; readonly answer: NoteAnswer }
+): NoteLeader => {
+  const open = leader.question
+  const counts =
+    open?.term === question.term &&
+    open.number === question.number &&
+    answer._tag === (open.number === 0 ? "Keeps" : "Taken") &&
+    leader.voters.includes(from) &&
+    !leader.answered.includes(from)
+  if (!counts) return leader
+  const answered = [...leader.answered, from]
+  const newest = answer._tag === "Keeps" && isNewer(answer.note, leader.newest) ? answer.note : leader.newest
+  if (answered.length < quorumSize(leader.voters.length)) return { ...leader, answered, newest }
+  return open.number === 0
+    ? writeNote({ ...leader, newest }, newest.text)
+    : { ...leader, question: undefined, text: open.text }
+}
+
+/** Has a text written; only when nothing else is asked. The text before it counts until a majority has the new one. */
+export const writeNote = (leader: NoteLeader, text: string): NoteLeader => {
+  const number = leader.number + 1
+  return { ...leader, number, question: { term: leader.term, number, text }, answered: [] }
+}

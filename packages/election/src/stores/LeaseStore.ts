@@ -1,0 +1,154 @@
+/**
+ * The port for one lease per election. Every contender can reach the lease, and it changes only by compare-and-set.
+ *
+ * A store keeps no time, and never expires a lease. Contenders watch (epoch, seq) change, and measure expiry by their own clocks. So a
+ * store needs nothing more than a linearizable compare-and-set.
+ */
+import { Context, Effect, Layer, Ref, Schema } from "effect"
+
+import { ProtocolViolation, TimedOut, Unauthorized, Unavailable } from "../ConsensusGroups.ts"
+import type { Lease } from "../strategies/lease/core/leaseContenderState.ts"
+import { describeReason } from "./describeReason.ts"
+
+/** A call to a lease store failed. A failed change may still have been applied: read the lease to find out. */
+export class LeaseStoreError extends Schema.TaggedError<LeaseStoreError>()("LeaseStoreError", {
+  store: Schema.String,
+  operation: Schema.Literals(["open", "read", "takeOver", "renew", "release", "readNote", "writeNote"]),
+  reason: Schema.Union([Unavailable, TimedOut, Unauthorized, ProtocolViolation])
+}) {
+  override get message(): string {
+    const { operation, reason, store } = this
+    const call = operation.endsWith("Note")
+      ? operation.replace("Note", " of a record")
+      : `${operation} of a lease`
+    return `${call} in ${store}: ${describeReason(reason)}`
+  }
+}
+
+/** A claim on a lease that is free or has expired. */
+export interface TakeOver {
+  /** The lease as last read: it is taken only if (epoch, seq) are still the same. Undefined when there was none. */
+  readonly from: Lease | undefined
+  /** The new holder: 1 to 512 characters, without control characters. */
+  readonly holder: string
+  /** How long each renewal lets the holder lead, and so how long the others wait: 1 ms to 1 day. */
+  readonly ttlMillis: number
+  /** The new epoch is at least this, in stores that choose epochs freely; must be above `from.epoch`. */
+  readonly epochMin: number
+  /**
+   * For stores that wait for a forgotten holder's lease to expire. If the store noticed the loss before `untilMillis` (by
+   * `monotonicMillis`), that holder leads for at most this `ttlMillis`, whatever its lease says.
+   */
+  readonly cover?: { readonly untilMillis: number; readonly ttlMillis: number } | undefined
+}
+
+/** The holder of a lease, by the name that it used when it took the lease. */
+export interface Holder {
+  readonly holder: string
+  readonly epoch: number
+}
+
+/** A small text beside a lease, which only the holder of the lease changes. */
+export interface LeaseNote {
+  /** 1 for the first text; one more with every change. */
+  readonly version: number
+  readonly text: string
+}
+
+/** A change of a note. */
+export interface NoteChange {
+  /** The holder of the lease. Only the holder may change its notes. */
+  readonly by: Holder
+  /** The note's version as last read, or 0 if there was none. The note is changed only if it still has that version. */
+  readonly from: number
+  /** 1 to 32768 bytes in UTF-8. */
+  readonly text: string
+}
+
+/**
+ * Notes, addressed by the name of their lease and their own name (1 to 64 lower-case letters). They are as linearizable and as durable as
+ * the leases.
+ */
+export interface LeaseNotes {
+  /** The current note, or undefined if there is none. */
+  read(name: string, note: string): Effect.Effect<LeaseNote | undefined, LeaseStoreError>
+  /** Changes or creates the note. Returns false if the note or the lease is not in the expected state. */
+  write(name: string, note: string, change: NoteChange): Effect.Effect<boolean, LeaseStoreError>
+}
+
+/** Leases by name (1 to 256 characters). Every call is linearizable and atomic, and has a deadline. */
+export class LeaseStore extends Context.Service<
+  LeaseStore,
+  {
+    /** Which store, such as "rqlite". */
+    readonly system: string
+    /** The current lease. If it is not held, the result is undefined or has no holder. */
+    read(name: string): Effect.Effect<Lease | undefined, LeaseStoreError>
+    /** Takes the lease with an epoch above all earlier ones. Returns the epoch, or undefined if the lease is not in the expected state. */
+    takeOver(name: string, claim: TakeOver): Effect.Effect<number | undefined, LeaseStoreError>
+    /** How much longer `takeOver` refuses such a claim because a forgotten holder may lead, in ms. Makes no call. Default 0. */
+    waitMillis?(name: string, claim: Pick<TakeOver, "cover" | "ttlMillis">): Effect.Effect<number>
+    /** Changes `seq`. Returns false unless this holder still holds the lease in this epoch. */
+    renew(name: string, by: Holder): Effect.Effect<boolean, LeaseStoreError>
+    /** Frees the lease for the next contender. Returns false in the same cases as `renew`. */
+    release(name: string, by: Holder): Effect.Effect<boolean, LeaseStoreError>
+    /** Notes stored with the leases, if the store supports them. */
+    readonly notes?: LeaseNotes
+    /** Whether leases and notes are still there after all contenders were stopped. Default false. */
+    readonly survivesRestarts?: boolean
+    /** Whether `read` still finds a lease after its release, so that a missing lease was never taken or was lost. Default false. */
+    readonly keepsReleased?: boolean
+    /** Whether a failover may lose a confirmed change, so that a lease that looks unchanged may have had another holder. Default false. */
+    readonly mayLoseWrites?: boolean
+  }
+>()("@coterie/election/LeaseStore") {
+  /** Leases in this process, for tests and demos: contenders share the one layer. */
+  static readonly layerMemory: Layer.Layer<LeaseStore> = Layer.effect(
+    LeaseStore,
+    Effect.map(Ref.make<ReadonlyMap<string, Kept>>(new Map()), (kept) => {
+      const read = (name: string) => Effect.map(Ref.get(kept), (all) => all.get(name) ?? nothingKept)
+      const change = <A>(name: string, from: (now: Kept) => readonly [A, Partial<Kept>]) =>
+        Ref.modify(kept, (all) => {
+          const now = all.get(name) ?? nothingKept
+          const [answer, next] = from(now)
+          return [answer, new Map([...all, [name, { ...now, ...next }]])]
+        })
+      const changeOwn = (name: string, by: Holder, next: Partial<Lease>) =>
+        change(name, ({ lease }) =>
+          isHeld(lease, by) ? [true, { lease: { ...lease, seq: lease.seq + 1, ...next } }] : [false, {}]
+        )
+      return {
+        system: "memory",
+        read: (name) => Effect.map(read(name), ({ lease }) => lease),
+        takeOver: (name, { epochMin, from, holder, ttlMillis }) =>
+          change(name, ({ lease }) =>
+            lease?.epoch === from?.epoch && lease?.seq === from?.seq
+              ? [epochMin, { lease: { holder, epoch: epochMin, seq: 1, ttlMillis } }]
+              : [undefined, {}]
+          ),
+        renew: (name, by) => changeOwn(name, by, {}),
+        release: (name, by) => changeOwn(name, by, { holder: undefined }),
+        notes: {
+          read: (name, note) => Effect.map(read(name), ({ notes }) => notes.get(note)),
+          write: (name, note, { by, from, text }) =>
+            change(name, ({ lease, notes }) =>
+              isHeld(lease, by) && (notes.get(note)?.version ?? 0) === from
+                ? [true, { notes: new Map([...notes, [note, { version: from + 1, text }]]) }]
+                : [false, {}]
+            )
+        }
+      }
+    })
+  )
+}
+
+/** What the store in memory keeps under one name. */
+interface Kept {
+  readonly lease: Lease | undefined
+  readonly notes: ReadonlyMap<string, LeaseNote>
+}
+
+const isHeld = (lease: Lease | undefined, by: Holder): lease is Lease =>
+  lease?.holder === by.holder && lease.epoch === by.epoch
+
+const nothingKept: Kept = { lease: undefined, notes: new Map() }

@@ -1,0 +1,149 @@
+/** Where PostgreSQL keeps the table of leases, and what to do when this user may not use it. */
+import { Effect, Ref } from "effect"
+
+import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
+import { createLeaseTable, leaseTable, type SqlStatement } from "../leaseSql.ts"
+import type { LeaseStoreError } from "../LeaseStore.ts"
+import { noTable, ReadOnly } from "../readOnly.ts"
+import type { PostgresFailed, RunStatement } from "./postgresClient.ts"
+import { isCreatedMeanwhile, states } from "./postgresStates.ts"
+
+type Reason = LeaseStoreError["reason"]
+
+/** The schema of new tables, unless another is set. */
+const defaultSchema = "public"
+
+/** As in `pg`, which `leaseLock` cannot wait for. */
+const escapeIdentifier = (name: string): string => `"${name.replaceAll('"', '""')}"`
+
+/** The table's name in SQL. */
+export const tableIn = (schema: string): string => `${escapeIdentifier(schema)}.${leaseTable}`
+
+/** The table that was found or made, and whom it is used as. */
+interface Place {
+  readonly table: string
+  readonly role: string
+}
+
+export interface PostgresTable {
+  /** Its name in SQL; looks for it, and makes it when it was never there, until that has succeeded. */
+  readonly name: Effect.Effect<string, Reason>
+  /** Runs a statement that uses it. */
+  readonly run: (statement: SqlStatement) => Effect.Effect<Effect.Success<ReturnType<RunStatement>>, Reason>
+}
+
+/** The table in this schema; `undefined` leaves it where the search path finds one, else in `public`. */
+export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement, schema: string | undefined) {
+  const known = yield* Ref.make<Place | undefined>(undefined)
+  const isReadOnly = yield* ReadOnly
+  let wasThere = false
+  const find = Effect.gen(function* () {
+    const { isThere, role, schema: chosen } = yield* choose(run, schema, isReadOnly ? "SELECT" : "UPDATE")
+    const place = { role, table: tableIn(chosen) }
+    if (!isThere) {
+      if (wasThere) return yield* new ProtocolViolation({ detail: `${place.table} was there and is gone` })
+      if (isReadOnly) return yield* new ProtocolViolation({ detail: `${noTable}: ${place.table}` })
+      yield* create(run, place, chosen)
+    }
+    wasThere = true
+    yield* Ref.set(known, place)
+    return place
+  })
+  return {
+    name: Effect.flatMap(Ref.get(known), (place) =>
+      Effect.map(place === undefined ? find : Effect.succeed(place), ({ table }) => table)
+    ),
+    run: (statement) =>
+      run(statement).pipe(
+        // Somebody moved it: look again next time.
+        Effect.tapError(({ state }) => (state === states.noTable ? Ref.set(known, undefined) : Effect.void)),
+        Effect.catch((failure) =>
+          Effect.flatMap(Ref.get(known), (place) =>
+            Effect.fail(
+              reasonOf(failure, place && `GRANT SELECT, INSERT, UPDATE ON ${place.table} TO ${place.role}`)
+            )
+          )
+        )
+      )
+  } satisfies PostgresTable
+})
+
+/**
+ * The table that the search path finds, or else the one in `public`, is the one that processes without a `schema` use. So do earlier releases,
+ * which ignore `schema` in a URL. A second table would have a second leader. It counts only if this user has `privilege` on it.
+ */
+const choose = Effect.fnUntraced(function* (
+  run: RunStatement,
+  schema: string | undefined,
+  privilege: "SELECT" | "UPDATE"
+) {
+  const home = schema ?? defaultSchema
+  const { rows } = yield* Effect.mapError(run(lookUp(home, privilege)), (failure) => reasonOf(failure))
+  const [{ at_home: isAtHome, on_path: onPath, role } = {}] = rows
+  const isHome = typeof onPath !== "string" || (schema !== undefined && isAtHome === true)
+  const found = isHome ? home : onPath
+  if (found !== home) {
+    yield* Effect.logWarning(
+      "leases stay in the table of an earlier release, which is not in the configured schema; users with another search_path may elect a second leader"
+    ).pipe(
+      Effect.annotateLogs({
+        table: tableIn(found),
+        keep: `set schema to ${found}, as with ?schema=${found} in the URL`,
+        move: `when no older release runs: ALTER TABLE ${tableIn(found)} SET SCHEMA ${escapeIdentifier(home)}`
+      })
+    )
+  }
+  return {
+    schema: found,
+    isThere: isAtHome === true || found !== home,
+    role: escapeIdentifier(String(role))
+  }
+})
+
+const lookUp = (home: string, privilege: string): SqlStatement => ({
+  sql: `SELECT current_user AS role,
+    EXISTS(SELECT 1 FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
+      WHERE nspname = ?1 AND relname = '${leaseTable}') AS at_home,
+    (SELECT nspname FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
+      WHERE relname = '${leaseTable}' AND (pg_class.oid = to_regclass('${leaseTable}') OR nspname = '${defaultSchema}')
+        AND has_schema_privilege(pg_namespace.oid, 'USAGE') AND has_table_privilege(pg_class.oid, ?2)
+      ORDER BY nspname = '${defaultSchema}' LIMIT 1) AS on_path`,
+  parameters: [home, privilege]
+})
+
+const create = (run: RunStatement, { role, table }: Place, schema: string): Effect.Effect<void, Reason> =>
+  run(createLeaseTable(table)).pipe(
+    // Another contender made it in the same moment.
+    Effect.catchIf(
+      ({ state }) => isCreatedMeanwhile(state),
+      () => Effect.void
+    ),
+    Effect.mapError((failure) =>
+      failure.state === states.noSchema
+        ? new ProtocolViolation({
+            detail: `${failure.detail}; CREATE SCHEMA ${escapeIdentifier(schema)} AUTHORIZATION ${role} makes it`
+          })
+        : reasonOf(
+            failure,
+            `GRANT USAGE, CREATE ON SCHEMA ${escapeIdentifier(schema)} TO ${role} (or name one of this user's schemas, as with ?schema=NAME in the URL)`
+          )
+    ),
+    Effect.asVoid
+  )
+
+/** By classes and codes of SQLSTATE: who may connect, who may use the table, and statements that do not fit the table. */
+const reasonOf = ({ detail, state }: PostgresFailed, grant?: string): Reason => {
+  if (state === states.noRight) {
+    return new Unauthorized({
+      // A row security policy refuses with the same code, and no grant helps then.
+      detail:
+        grant === undefined || /row-level security/.test(detail)
+          ? detail
+          : `${detail}; its owner can run ${grant}`
+    })
+  }
+  if (state.startsWith("28")) return new Unauthorized({ detail })
+  return state.startsWith("42") || state.startsWith("22")
+    ? new ProtocolViolation({ detail })
+    : new Unavailable({ detail })
+}

@@ -1,0 +1,105 @@
+/** One connection to a Redis or Valkey server. Internal: the lease store and the drivers of `@coterie/rebalancer` share it. */
+import { isIP } from "node:net"
+import type { ConnectionOptions } from "node:tls"
+
+import { Effect } from "effect"
+import type { Redis } from "ioredis"
+
+import { describeRedisError } from "./describeRedisError.ts"
+
+export { EngineTls } from "../../engines/optionFields.ts"
+
+/** Where to connect, and how. */
+export interface RedisSettings {
+  readonly endpoint: { readonly host: string; readonly port: number } | { readonly path: string }
+  readonly username?: string | undefined
+  readonly password?: string | undefined
+  readonly db?: number
+  /** The IP version to which a host name is resolved: 4, 6, or 0 for both. Default 0. */
+  readonly family?: number
+  readonly tls?: ConnectionOptions | undefined
+  /** The timeout of each command, connecting included. */
+  readonly timeoutMillis: number
+  /** Error replies that close the connection. */
+  readonly closesOn?: RegExp
+}
+
+/** Why a command failed. */
+interface RedisFailure {
+  /** Whether the server replied with an error. Otherwise it may be down or unreachable. */
+  readonly isRefusal: boolean
+  /** The error's message, without the password. */
+  readonly detail: string
+}
+
+/** A connection that never reconnects or repeats a command: `WAIT` covers only the writes of its own connection. */
+export interface RedisConnection {
+  readonly client: Redis
+  /** Returns the reply in the shapes of RESP2. */
+  send(command: string, ...words: ReadonlyArray<string | number>): Effect.Effect<unknown, RedisFailure>
+  readonly close: () => void
+}
+
+/** Opens a connection with the class of `ioredis`, which the caller loads. `onClose` is called once, when the connection breaks or is closed. */
+export const connectToRedis = (
+  Client: typeof Redis,
+  { closesOn, endpoint, timeoutMillis, tls, ...settings }: RedisSettings,
+  onClose?: () => void
+): RedisConnection => {
+  const hostName = "host" in endpoint && isIP(endpoint.host) === 0 && { servername: endpoint.host }
+  const client = new Client({
+    ...defaults,
+    ...endpoint,
+    ...settings,
+    ...(tls && { tls: { ...hostName, ...tls } }),
+    commandTimeout: timeoutMillis,
+    connectTimeout: timeoutMillis
+  })
+  /** Why the connection broke. The commands that fail with it say only that it is closed. */
+  let problem: Error | undefined
+  let isClosed = false
+  const close = (): void => {
+    if (isClosed) return
+    isClosed = true
+    onClose?.()
+    client.disconnect()
+  }
+  client.on("error", (cause: Error) => {
+    problem ??= cause
+    close()
+  })
+  client.once("end", close)
+  return {
+    client,
+    close,
+    send: (command, ...words) =>
+      Effect.tryPromise({
+        // A frozen server never closes its connection. We close it inside the promise, which goes on if the caller gives up.
+        try: () =>
+          client.call(command, ...words).catch((cause: Error) => {
+            if (!isReply(cause) || closesOn?.test(cause.message) === true) close()
+            throw cause
+          }),
+        catch: (cause) => ({
+          isRefusal: isReply(cause),
+          detail: describeRedisError(problem ?? cause, settings.password)
+        })
+      })
+  }
+}
+
+const isReply = (cause: unknown): boolean => cause instanceof Error && cause.name === "ReplyError"
+
+const defaults = {
+  protocol: 2,
+  family: 0,
+  connectionName: "coterie",
+  // The connection of a daily job is idle for longer than firewalls remember it.
+  keepAlive: 30_000,
+  // Each denied CLIENT SETINFO is an entry in the ACL LOG, and Redis 7.0 cannot grant it.
+  disableClientInfo: true,
+  enableReadyCheck: false,
+  maxRetriesPerRequest: 0,
+  retryStrategy: null,
+  disconnectTimeout: 0
+} as const

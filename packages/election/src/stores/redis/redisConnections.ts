@@ -1,0 +1,67 @@
+/** The store's connections, one for each server. A connection that has closed is replaced at its next use. */
+import { OptionInvalid } from "@coterie/membership/options"
+import { Effect } from "effect"
+
+import { Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
+import { connectToRedis } from "./redisConnection.ts"
+import type { RedisLogin, RedisPlace } from "./redisUrl.ts"
+
+/** Sends a command over one connection. The detail of a failure is the address, `: ` and the server's own words. */
+export type Send = (
+  command: string,
+  ...words: ReadonlyArray<string | number>
+) => Effect.Effect<unknown, Unauthorized | Unavailable>
+
+/** The open connection to `host:port`, or a new one. */
+export type Connect = (address: string, login: RedisLogin) => Send
+
+/** Loaded on demand: a bundler would hoist a static import, and a program for another store would then need the package too. */
+const loadClient = Effect.promise(async () => {
+  // Inside `try`, esbuild leaves an import that it cannot resolve to run time.
+  try {
+    return (await import("ioredis")).Redis
+  } catch (cause) {
+    if (!(cause instanceof Error && "code" in cause && String(cause.code).endsWith("MODULE_NOT_FOUND")))
+      throw cause
+    const detail = "a store in Redis or Valkey needs the package ioredis; npm install ioredis installs it"
+    throw new OptionInvalid({ of: "store/redis", option: "store", detail })
+  }
+})
+
+/** Makes the connections; they close with the scope. Dies with `OptionInvalid` where `ioredis` is not installed. */
+export const makeConnect = Effect.fnUntraced(function* ({ family, tls }: RedisPlace, timeoutMillis: number) {
+  const Redis = yield* loadClient
+  const open = new Map<string, { readonly send: Send; readonly close: () => void }>()
+  yield* Effect.addFinalizer(() => Effect.sync(() => open.forEach(({ close }) => close())))
+
+  const connect: Connect = (address, login) => {
+    const known = open.get(address)
+    if (known !== undefined) return known.send
+    const host = address.slice(0, address.lastIndexOf(":"))
+    const endpoint = { host, port: Number(address.slice(host.length + 1)) }
+    const settings = { endpoint, ...login, family, tls, timeoutMillis, closesOn: mayBeReplaced }
+    const connection = connectToRedis(Redis, settings, () => open.delete(address))
+    const { client, close } = connection
+    const send: Send = (...words) =>
+      Effect.mapError(connection.send(...words), ({ detail }) => failure(address, detail))
+    // Every call has a timer. An idle connection must not keep a script alive.
+    client.once("connect", () => client.stream.unref())
+    open.set(address, { send, close })
+    return send
+  }
+  return connect
+})
+
+/** Whether the server does not offer a command to this user. Managed services each have their own words for that. */
+export const isRefusal = ({ detail }: Unauthorized | Unavailable): boolean =>
+  /^\S+ (NOPERM |ERR (?!WAIT cannot be used with replica|max number of clients))/.test(detail)
+
+/** Answers of a primary that was replaced. It keeps its connections, and only a new one follows a name or a proxy to its successor. */
+const mayBeReplaced = /^(READONLY|NOREPLICAS|MASTERDOWN|LOADING) /
+
+const failure = (address: string, said: string): Unauthorized | Unavailable => {
+  const detail = `${address}: ${said}`
+  return /^(NOAUTH|WRONGPASS|NOPERM)|ACL failure|can't run this command/.test(said)
+    ? new Unauthorized({ detail })
+    : new Unavailable({ detail })
+}

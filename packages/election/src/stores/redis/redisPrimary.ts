@@ -1,0 +1,123 @@
+/** Runs the lease's script at the primary, and confirms that its writes count. */
+import { logSeldom } from "@coterie/membership/logSeldom"
+import { Effect } from "effect"
+
+import { type ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
+import { witnessesOfNewServer } from "./core/redisLease.ts"
+import { type Connect, isRefusal, type Send } from "./redisConnections.ts"
+import { makeFindPrimary, type Primary } from "./redisDiscovery.ts"
+import { leaseScript, type Notes, readReply, type ScriptReply } from "./redisScript.ts"
+import type { RedisPlace } from "./redisUrl.ts"
+import { describeVote, makeWitnesses, redirection } from "./redisWitnesses.ts"
+
+type Failure = ProtocolViolation | Unauthorized | Unavailable
+
+interface Call {
+  readonly key: string
+  /** The script's arguments, from the operation on. */
+  readonly words: ReadonlyArray<string | number>
+  /** The notes that the caller remembers. */
+  readonly known: Notes
+}
+
+interface Answered {
+  readonly reply: ScriptReply
+  /** Succeeds once the script's write counts. */
+  readonly confirm: Effect.Effect<void, Failure>
+}
+
+/** A failed call is not repeated, because it may have been done. The next call looks for the primary again. */
+export const makeRedisPrimary = (place: RedisPlace, connect: Connect, timeoutMillis: number) => {
+  const waitMillis = Math.ceil(timeoutMillis / 4)
+  const voting = makeWitnesses(place, connect, timeoutMillis - waitMillis)
+  const find = makeFindPrimary(place, connect, voting)
+  /** By address, the server there that the witnesses have named. */
+  const namedServers = new Map<string, string>()
+  let primary: Primary | undefined
+  const forgetOnError = <A>(call: Effect.Effect<A, Failure>) =>
+    Effect.onError(call, () => Effect.sync(() => void (primary = undefined)))
+
+  const mustBeNamed = Effect.fnUntraced(function* (at: Primary, key: string, server: "known" | "new") {
+    if (at.witnesses === undefined) return
+    const all = yield* at.witnesses
+    const by = server === "new" ? witnessesOfNewServer(all, at.address) : all
+    const named = describeVote(yield* voting.askMajority(by, key))
+    if (named !== describeVote(at))
+      return yield* new Unavailable({ detail: `${at.address}: the primary is now ${named}` })
+  })
+
+  const runAt = Effect.fnUntraced(function* (at: Primary, { key, known, words }: Call, importer?: string) {
+    const address = importer ?? at.address
+    const send = connect(address, place.login)
+    const evaluate = (named = "") =>
+      // Sent together: `ASKING` holds for the connection's next command only.
+      Effect.all(
+        [
+          importer === undefined ? Effect.void : send("ASKING"),
+          send("EVAL", leaseScript, 1, key, at.configEpoch, named, ...words)
+        ],
+        { concurrency: 2 }
+      ).pipe(Effect.flatMap(([, reply]) => readReply(reply, known)))
+
+    let reply = yield* evaluate(namedServers.get(address))
+    if (!reply.isNamed) {
+      // The caller gets only the second reading, so its wait for an earlier leader starts after the majority.
+      yield* mustBeNamed(at, key, "new")
+      reply = yield* evaluate(reply.server)
+      if (!reply.isNamed) return yield* new Unavailable({ detail: `${address}: the server has just changed` })
+    }
+    namedServers.set(address, reply.server)
+    const replicated = reply.replicaCount === 0 ? Effect.void : awaitReplicas(send, at, reply, waitMillis)
+    const confirm = forgetOnError(Effect.andThen(replicated, mustBeNamed(at, key, "known")))
+    return { reply, confirm } satisfies Answered
+  })
+
+  /** Follows one `MOVED`, and one `ASK` while the key's slot is migrating. */
+  const run = Effect.fnUntraced(function* (
+    call: Call,
+    movedTo?: string
+  ): Effect.fn.Return<Answered, Failure> {
+    const at = (movedTo === undefined ? primary : undefined) ?? (yield* find(call.key, movedTo))
+    primary = at
+    return yield* runAt(at, call).pipe(
+      Effect.catch((failure) => {
+        const [importer, owner] = [redirection("ASK", failure), redirection("MOVED", failure)]
+        if (importer !== undefined) return runAt(at, call, importer)
+        return owner === undefined || movedTo !== undefined ? Effect.fail(failure) : run(call, owner)
+      })
+    )
+  })
+  return (call: Call): Effect.Effect<Answered, Failure> => forgetOnError(run(call))
+}
+
+/** With witnesses, `WAIT` only carries the notes over a failover. Without them, a replica's answer is the only sign that the server is still the primary. */
+const awaitReplicas = (
+  send: Send,
+  { address, witnesses }: Primary,
+  { replicaCount }: ScriptReply,
+  waitMillis: number
+): Effect.Effect<void, Failure> => {
+  const wait = Effect.suspend(() => send("WAIT", replicaCount, waitMillis))
+  if (witnesses !== undefined)
+    return Effect.catchIf(Effect.asVoid(wait), isRefusal, ({ detail }) =>
+      Effect.logWarning(notesAtRisk, { detail }).pipe(logSeldom(`WAIT: ${address}`))
+    )
+  return wait.pipe(
+    Effect.mapError((failure) => {
+      const detail = `${failure.detail}; ${needsWait}`
+      if (!isRefusal(failure)) return failure
+      return failure._tag === "Unauthorized" ? new Unauthorized({ detail }) : new Unavailable({ detail })
+    }),
+    Effect.filterOrFail(
+      (acknowledged) => Number(acknowledged) > 0,
+      () => new Unavailable({ detail: `${address}: no replica has acknowledged the write` })
+    ),
+    Effect.asVoid
+  )
+}
+
+const notesAtRisk =
+  "the server refuses WAIT, so a failover may lose the latest changes of what is kept beside the lease; allow +wait"
+
+const needsWait =
+  "a primary with replicas needs WAIT: allow +wait, name its Sentinels in the URL, or use another store"

@@ -1,0 +1,203 @@
+/** The election on a non-voting node, which asks the voters who leads and never leads itself. */
+import { Membership, monotonicMillis, type NodeId, type PeerCall, PeerCalls } from "@coterie/membership"
+import { Duration, Effect, Layer, Option, Schedule, Stream, SubscriptionRef } from "effect"
+
+import { Election, type Leadership, NotLeading, type Quorum } from "../../Election.ts"
+import { explainCall } from "../../leadership/clusterLeader.ts"
+import { quorumSize } from "../../leadership/core/quorumSize.ts"
+import type { LeadershipExplanation } from "../../leadership/LeadershipExplanation.ts"
+import { hintCall, leadershipCall, noVote } from "./answerFollowers.ts"
+import { bestAnswer, calmMillis, isSure, restMillis, type VoterAnswer } from "./core/following.ts"
+
+/** What is followed. */
+export interface FollowOptions {
+  readonly voters: ReadonlyArray<NodeId>
+  /** The time between two polls, and the timeout of each. It grows when many nodes poll, and while nothing changes. */
+  readonly interval: Duration.Duration
+  /** How long all voters may be unreachable before this node knows no leader. */
+  readonly deadAfter: Duration.Duration
+  /** Terms are fencing tokens, so a response with a smaller term is out of date. */
+  readonly termsFence: boolean
+}
+
+/** `Election` of a node without a vote. */
+export const FollowedElection = {
+  /** Follows the election until its scope closes. `whileLeader` never starts its work. */
+  layer: (options: FollowOptions): Layer.Layer<Election, never, Membership | PeerCalls> =>
+    Layer.effect(Election, make(options))
+}
+
+/** What a node without a vote was told last. */
+interface Told {
+  readonly leadership: Leadership
+  readonly quorum: Quorum
+}
+
+const make = Effect.fnUntraced(function* (options: FollowOptions) {
+  const membership = yield* Membership
+  const { self } = membership
+  const told = yield* SubscriptionRef.make<Told>({
+    leadership: { leader: undefined, term: 0 },
+    quorum: noQuorum(options)
+  })
+  const leadership = Effect.map(SubscriptionRef.get(told), (now) => now.leadership)
+  const askVoters = makeAskVoters(options, yield* PeerCalls)
+  yield* follow(options, { membership, told, askVoters })
+
+  const notLeading = Effect.flatMap(leadership, ({ leader }) =>
+    Effect.fail(new NotLeading({ node: self, leader }))
+  )
+  return Election.of({
+    self,
+    leadership,
+    isLeader: Effect.succeed(false),
+    termsFence: options.termsFence,
+    quorum: Effect.map(SubscriptionRef.get(told), ({ quorum }) => quorum),
+    changes: Stream.changesWith(
+      Stream.map(SubscriptionRef.changes(told), (now) => now.leadership),
+      (one, other) => one.leader === other.leader && one.term === other.term
+    ),
+    whileLeader: () => Effect.never,
+    resign: notLeading,
+    transfer: () => notLeading,
+    explain: Effect.gen(function* () {
+      const { leader } = yield* leadership
+      const [explained] = yield* askVoters(explainCall, { first: leader, isEnough: () => true })
+      return explained ?? unexplained(self, options, yield* leadership)
+    })
+  })
+})
+
+const noQuorum = ({ voters }: FollowOptions): Quorum => ({
+  alive: 0,
+  needed: quorumSize(voters.length),
+  present: false
+})
+
+interface Following {
+  readonly membership: Membership["Service"]
+  readonly told: SubscriptionRef.SubscriptionRef<Told>
+  readonly askVoters: ReturnType<typeof makeAskVoters>
+}
+
+/** Asks round after round, and forgets the leader when nobody has answered for long, also in the middle of a round, until the scope closes. */
+const follow = Effect.fnUntraced(function* (
+  options: FollowOptions,
+  { askVoters, membership: { members, self }, told }: Following
+) {
+  const { deadAfter, interval, termsFence } = options
+  const warnNoVoters = makeWarnNoVoters(self, options)
+  /** Start of the first round that nobody has answered; pauses in between are nobody's silence. */
+  let silentSinceMillis: number | undefined
+  const calm = yield* makeCalm
+
+  const look = Effect.gen(function* () {
+    const nowMillis = yield* monotonicMillis
+    if (calm.lasts(nowMillis)) return
+    const noteAnswer = calm.ask(nowMillis)
+    silentSinceMillis ??= nowMillis
+    const { leader, term } = (yield* SubscriptionRef.get(told)).leadership
+    const isCurrent = (said: VoterAnswer) => !termsFence || said.term >= term
+    const answers = yield* askVoters(leadershipCall, {
+      // The leader knows best, but routine questions are shared among all voters.
+      first: calm.isUnbroken() ? undefined : leader,
+      isEnough: (said) => said !== noVote && isCurrent(said) && isSure(said)
+    })
+    const known = answers.filter((said) => said !== noVote)
+    yield* warnNoVoters(answers.length - known.length)
+    const now = bestAnswer(known.filter(isCurrent), termsFence)
+    if (now === undefined) return
+    silentSinceMillis = undefined
+    noteAnswer(calmMillis(now, options.voters, yield* members))
+    const leadership = { leader: now.leader ?? undefined, term: Math.max(term, now.term) }
+    yield* SubscriptionRef.set(told, { quorum: now.quorum, leadership })
+  })
+  const pause = Effect.map(members, (all) => restMillis(Duration.toMillis(interval), all))
+  yield* Effect.forkScoped(Effect.forever(Effect.andThen(look, Effect.flatMap(pause, Effect.sleep))))
+
+  const forgetWhenSilent = Effect.gen(function* () {
+    const silentMillis = (yield* monotonicMillis) - (silentSinceMillis ?? Infinity)
+    if (silentMillis < Duration.toMillis(deadAfter)) return
+    yield* SubscriptionRef.update(told, ({ leadership: { term } }) => ({
+      quorum: noQuorum(options),
+      leadership: { leader: undefined, term }
+    }))
+  })
+  yield* Effect.forkScoped(Effect.repeat(forgetWhenSilent, Schedule.spaced(interval)))
+})
+
+/**
+ * Spares the voters questions while all of them live and the last answer promised a hint. The hint ends the calm. So does any change of
+ * membership, because a voter that is dead or cut off sends no hint.
+ */
+const makeCalm = Effect.gen(function* () {
+  let calm = { untilMillis: -Infinity }
+  const end = Effect.sync(() => void (calm = { untilMillis: -Infinity }))
+  yield* hintCall.serve(yield* PeerCalls, () => end)
+  yield* (yield* Membership).changes.pipe(
+    Stream.runForEach(() => end),
+    Effect.forkScoped({ startImmediately: true })
+  )
+  return {
+    lasts: (nowMillis: number): boolean => nowMillis < calm.untilMillis,
+    /** Whether nothing has happened since the last calm began. */
+    isUnbroken: (): boolean => calm.untilMillis > -Infinity,
+    /** Starts a question; pass the calm that its answer allows to the returned function. If a hint comes first, the answer starts no calm. */
+    ask: (nowMillis: number) => {
+      const asked = calm
+      return (millis: number | undefined): void => {
+        asked.untilMillis = millis === undefined ? -Infinity : nowMillis + millis
+      }
+    }
+  }
+})
+
+/** Says once that nobody votes, until somebody does again. */
+const makeWarnNoVoters = (self: NodeId, { voters }: FollowOptions) => {
+  let isWarned = false
+  return Effect.fnUntraced(function* (withoutVote: number) {
+    const nobodyVotes = withoutVote === voters.length
+    const isNews = nobodyVotes && !isWarned
+    isWarned = nobodyVotes
+    if (!isNews) return
+    yield* Effect.logWarning(
+      "there are no voters: each node of membership.peers says that it is not in its own list; with SWIM list all voters, also the node itself, the same on every node",
+      { event: "election.no_voters", node: self, voters }
+    )
+  })
+}
+
+/** Asks voter after voter, beginning with `first`, and returns what could be read up to the first answer that is enough. */
+const makeAskVoters = ({ interval, voters }: FollowOptions, calls: PeerCalls["Service"]) => {
+  let turn = 0
+  return Effect.fnUntraced(function* <A>(
+    { call }: PeerCall<void, A>,
+    { first, isEnough }: { readonly first: NodeId | undefined; readonly isEnough: (answer: A) => boolean }
+  ) {
+    turn = (turn + 1) % Math.max(1, voters.length)
+    const inTurn = [...voters.slice(turn), ...voters.slice(0, turn)]
+    const order = first === undefined ? inTurn : [first, ...inTurn.filter((id) => id !== first)]
+    const answers: Array<A> = []
+    for (const voter of order) {
+      const answer = yield* Effect.option(call(calls, voter, undefined, { timeout: interval }))
+      if (Option.isNone(answer)) continue
+      answers.push(answer.value)
+      if (isEnough(answer.value)) break
+    }
+    return answers
+  })
+}
+
+/** Nobody who knows answers. */
+const unexplained = (
+  self: NodeId,
+  { termsFence, voters }: FollowOptions,
+  { leader, term }: Leadership
+): LeadershipExplanation => ({
+  strategy: termsFence ? "leasedQuorum" : "quorum",
+  self,
+  ...(leader === undefined ? {} : { leader }),
+  term,
+  rule: "noQuorum",
+  members: voters.map((id) => ({ id, reason: "dead", detail: `did not answer ${self}, which has no vote` }))
+})

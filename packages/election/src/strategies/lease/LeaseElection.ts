@@ -1,0 +1,122 @@
+/**
+ * `Election` by a lease in a store that all nodes can reach. The holder of the lease leads. Without the store no node leads, unless
+ * `storeOutage` is set.
+ *
+ * It is safe under pauses, lost responses, clock jumps, and clock drift up to `drift`, and it is as available as the store. The term is the
+ * lease's epoch. It increases and belongs to only one leader, so it is a fencing token. The rules are in `core/leaseContender.ts`.
+ *
+ * Wall clocks play no part. Provide `layerSuspendClock` if machines may be suspended.
+ */
+import { checkOptions } from "@coterie/membership/options"
+import { Duration, Effect, Layer, Random, Scope } from "effect"
+
+import { Election, type Leadership } from "../../Election.ts"
+import { makeLeadershipNews } from "../../leadership/leadershipNews.ts"
+import { stepDownAtClose, mustLead, refuseTransfer, uninterrupted } from "../../leadership/resign.ts"
+import { makeLeaderWork } from "../../leadership/whileLeader.ts"
+import { LeaseStore } from "../../stores/LeaseStore.ts"
+import { explainLease } from "./core/leaseContenderReasons.ts"
+import {
+  type ContenderState,
+  holderName,
+  isLeader,
+  isSteppingDown,
+  leaseLeftMillis,
+  overlapLeftMillis
+} from "./core/leaseContenderState.ts"
+import { countLeader } from "./countLeader.ts"
+import { leaseElectionLoop } from "./leaseElectionMetrics.ts"
+import { makeLeaseElectionNode } from "./leaseElectionNode.ts"
+import {
+  failOverOf,
+  LeaseElectionOptions,
+  type LeaseElectionOptionsInput,
+  timingOf
+} from "./LeaseElectionOptions.ts"
+import { describeWait } from "./reportWait.ts"
+import { withEpochsAbove } from "./withEpochsAbove.ts"
+
+/** Elects the holder of a lease in a `LeaseStore`. The term is a fencing token. */
+export const LeaseElection = {
+  /**
+   * Campaigns until its scope closes. It then releases the lease if it holds it, so that the next leader need not wait for it to expire.
+   * That takes as long as running work takes to stop, and at most `ttl`. An invalid option is a defect (`OptionInvalid`).
+   */
+  layer: (options: LeaseElectionOptionsInput): Layer.Layer<Election, never, LeaseStore> =>
+    Layer.effect(Election, Effect.flatMap(checkOptions("LeaseElection", LeaseElectionOptions, options), make))
+}
+
+const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.Type) {
+  const { self, termsAbove = 0 } = options
+  const timing = timingOf(options)
+  const store = withEpochsAbove(yield* LeaseStore, termsAbove)
+  const holder = holderName(self, yield* randomRun)
+  // Outlives the handover at the end, which needs the node to go on renewing.
+  const scope = yield* Scope.fork(yield* Effect.scope)
+  const { announce, changes, until } = yield* makeLeadershipNews
+  const confirmed = yield* makeLeadershipNews
+  const announceAll = (leadership: Leadership) =>
+    Effect.andThen(announce(leadership), confirmed.announce(leadership))
+  const timeOf = (millis: (state: ContenderState, now: number) => number): Effect.Effect<Duration.Duration> =>
+    Effect.suspend(() => Effect.map(node.query(millis), Duration.millis))
+  const work = yield* makeLeaderWork(self, changes, {
+    remaining: (term) => timeOf(leaseLeftMillis(term)),
+    termIsFencingToken: true,
+    smallTerm: (term): Effect.Effect<number | undefined> =>
+      countLeader(store, options.name, { holder, epoch: term }, termsAbove),
+    smallTermAbove: (term, floor): Effect.Effect<number | undefined> =>
+      countLeader(store, options.name, { holder, epoch: term }, Math.max(floor, termsAbove)),
+    overlap: timeOf(overlapLeftMillis),
+    // Where writes may be lost, a lease that looks unchanged may have had another holder.
+    ...(store.mayLoseWrites !== true && { vacancy: timeOf(vacancyMillis) })
+  })
+  yield* leaseElectionLoop.register
+  const node = yield* makeLeaseElectionNode(
+    { self, holder, name: options.name, timing },
+    {
+      announce,
+      announceConfirmed: confirmed.announce,
+      // In a fiber of the node: work that resigns is itself interrupted, and must not take the release with it.
+      stopWork: (stopped) => Effect.asVoid(Effect.forkIn(work.afterWork(stopped), scope))
+    }
+  ).pipe(Effect.provideService(LeaseStore, store), Scope.provide(scope))
+
+  const view = { self, isLeader: node.query(isLeader), leadership: node.leadership }
+  const stepDown = mustLead(view).pipe(
+    Effect.andThen(node.apply({ _tag: "StepDown" })),
+    Effect.andThen(until(Effect.map(node.query(isSteppingDown), (is) => !is)))
+  )
+  yield* Effect.acquireRelease(leaseElectionLoop.running(true), () => leaseElectionLoop.running(false))
+  // A claim that is in progress may still win the lease, which would then be held by a process that is gone.
+  yield* stepDownAtClose(Effect.andThen(until(node.query(hasNoClaim)), stepDown), {
+    scope,
+    leadership: view.leadership,
+    announce: announceAll,
+    within: options.ttl
+  })
+
+  return Election.of({
+    ...view,
+    quorum: node.query(({ reachable }) => ({ alive: reachable ? 1 : 0, needed: 1, present: reachable })),
+    termsFence: true,
+    failOver: failOverOf(timing),
+    survivesRestarts: store.survivesRestarts ?? false,
+    changes,
+    confirmedChanges: confirmed.changes,
+    whileLeader: work.whileLeader,
+    resign: stepDown.pipe(uninterrupted(scope), Effect.withSpan("LeaseElection.resign")),
+    transfer: refuseTransfer(view, "a lease is taken by whoever asks for it first"),
+    explainWait: Effect.flatMap(node.wait, (wait) => (wait ? describeWait(wait) : Effect.undefined)),
+    explain: Effect.flatMap(node.leadership, ({ term }) =>
+      node.query((state, nowMillis) => explainLease(state, nowMillis, term))
+    )
+  })
+})
+
+const hasNoClaim = ({ pending }: ContenderState): boolean => pending?.call._tag !== "TakeOver"
+
+const vacancyMillis = ({ role }: ContenderState): number =>
+  role._tag === "Holding" ? (role.vacancyMillis ?? 0) : 0
+
+/** Names this run of the node; 53 random bits, so that no two runs of one node are taken for one. */
+const randomRun = Effect.map(Random.nextInt, (bits) => Math.abs(bits).toString(36))

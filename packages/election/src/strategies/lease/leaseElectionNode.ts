@@ -1,0 +1,229 @@
+/** One node of a lease election: drives the core, and makes the calls to the store that the core requests. */
+import { monotonicMillis, type NodeId } from "@coterie/membership"
+import { logSeldom } from "@coterie/membership/logSeldom"
+import { Duration, Effect, Random, type Scope } from "effect"
+
+import { ProtocolViolation, TimedOut } from "../../ConsensusGroups.ts"
+import type { Leadership } from "../../Election.ts"
+import { driveCore, leaseClock } from "../../leadership/driveCore.ts"
+import { makeElectionReporter } from "../../leadership/electionMetrics.ts"
+import { makeLeadershipReader } from "../../leadership/leadershipNews.ts"
+import { describeReason } from "../../stores/describeReason.ts"
+import { LeaseStore, LeaseStoreError, type TakeOver } from "../../stores/LeaseStore.ts"
+import { coverOf } from "./core/cover.ts"
+import { startContender, stepContender } from "./core/leaseContender.ts"
+import {
+  confirmedLeader,
+  type ContenderEffect,
+  type ContenderEvent,
+  type ContenderState,
+  type ContenderTiming,
+  dueAtMillis,
+  knownLeader,
+  type LeaseAnswer,
+  type LeaseCall
+} from "./core/leaseContenderState.ts"
+import { leaseWait } from "./core/leaseWait.ts"
+import { type FollowCall, makeFollowCall } from "./followCall.ts"
+import { leaseElectionLoop, makeStoreReporter, warnOfOldStore } from "./leaseElectionMetrics.ts"
+import { makeWaitLog, warnOfLostWrites } from "./reportWait.ts"
+
+/** An event without its time and random number, which the node adds. */
+type BareEvent = ContenderEvent extends infer Event
+  ? Event extends unknown
+    ? Omit<Event, "nowMillis" | "random">
+    : never
+  : never
+
+/** Who contends for which lease. */
+export interface LeaseContender {
+  readonly self: NodeId
+  /** The name of this incarnation of the node in the store. */
+  readonly holder: string
+  readonly name: string
+  readonly timing: ContenderTiming
+}
+
+/** What a node reports to. */
+export interface LeaseElectionOwner {
+  /** Takes the leadership after every event, changed or not. */
+  announce(leadership: Leadership): Effect.Effect<void>
+  /** The same for `Election.confirmedChanges`. */
+  announceConfirmed(leadership: Leadership): Effect.Effect<void>
+  /** Stops the leader's work, in a fiber of its own, and runs `stopped` after it. */
+  stopWork(stopped: Effect.Effect<void>): Effect.Effect<void>
+}
+
+/** A node that contends from now until its scope closes. */
+export const makeLeaseElectionNode = Effect.fnUntraced(function* (
+  { holder, name, self, timing }: LeaseContender,
+  owner: LeaseElectionOwner
+) {
+  const nowMillis = yield* leaseClock
+  const scope = yield* Effect.scope
+  const call = yield* makeCaller({ name, holder, timing })
+  const followCall = yield* makeFollowCall(name, timing)
+  const store = yield* LeaseStore
+  const { keepsReleased, mayLoseWrites, system } = store
+  let state = startContender({ node: self, holder, timing, keepsReleased, nowMillis: yield* nowMillis })
+  const reporter = makeElectionReporter(name)
+  yield* reporter.start
+  const leadershipOf = makeLeadershipReader()
+  const leadership = Effect.map(nowMillis, (millis) => leadershipOf(knownLeader(state, millis)))
+  const wait = Effect.gen(function* () {
+    const terms = yield* claimTerms(timing, coverOf(state).cover, nowMillis)
+    const storeMillis = yield* store.waitMillis?.(name, terms) ?? Effect.succeed(0)
+    return leaseWait(state, yield* nowMillis, storeMillis)
+  })
+  const logWait = makeWaitLog(name, timing)
+  if (timing.outageMillis !== undefined && mayLoseWrites === true) yield* warnOfLostWrites(system)
+
+  const driver = yield* driveCore<BareEvent, ContenderEffect>({
+    nowMillis,
+    step: (event, now) =>
+      Effect.map(Random.next, (random) => {
+        const [next, effects] = stepContender(state, { ...event, nowMillis: now, random })
+        state = next
+        return effects
+      }),
+    // Timers stop while the machine is suspended. Checking at every poll notices a lease that expired meanwhile.
+    deadlineMillis: (now) => {
+      const due = dueAtMillis(state, now)
+      return due === undefined ? Infinity : Math.min(now + timing.pollMillis, due)
+    },
+    tick: { _tag: "Tick" },
+    perform: (effect): Effect.Effect<unknown> =>
+      perform(effect, { apply, call, followCall, owner, reporter, scope, self, system }),
+    settled: Effect.gen(function* () {
+      yield* owner.announce(yield* leadership)
+      yield* owner.announceConfirmed(leadershipOf(confirmedLeader(state, yield* nowMillis)))
+      yield* reporter.set("quorum", state.reachable ? 1 : 0)
+      yield* logWait(yield* wait)
+    })
+  })
+  const apply = (event: BareEvent): Effect.Effect<void> => Effect.asVoid(driver.apply(event))
+
+  yield* followCall.serve((request) => driver.apply({ _tag: "Followed", request }))
+  yield* apply({ _tag: "Tick" })
+  return {
+    apply,
+    leadership,
+    wait,
+    /** Answers a question about the state of this moment. */
+    query: <A>(request: (state: ContenderState, nowMillis: number) => A): Effect.Effect<A> =>
+      Effect.map(nowMillis, (millis) => request(state, millis))
+  }
+})
+
+/** What a node acts with. */
+interface Dependencies {
+  readonly self: NodeId
+  readonly system: string
+  readonly scope: Scope.Scope
+  readonly owner: LeaseElectionOwner
+  readonly reporter: ReturnType<typeof makeElectionReporter>
+  readonly call: (call: LeaseCall) => Effect.Effect<LeaseAnswer>
+  readonly followCall: FollowCall
+  readonly apply: (event: BareEvent) => Effect.Effect<void>
+}
+
+const perform = (
+  effect: ContenderEffect,
+  { apply, call, followCall, owner, reporter, scope, self, system }: Dependencies
+): Effect.Effect<unknown> => {
+  switch (effect._tag) {
+    case "Ask":
+      return call(effect.call).pipe(
+        Effect.flatMap((answer) => apply({ _tag: "Answered", id: effect.id, answer })),
+        Effect.forkIn(scope)
+      )
+    case "Follow":
+      return followCall.ask(effect.request).pipe(
+        Effect.flatMap((reply) => (reply === null ? Effect.void : apply({ _tag: "Replied", reply }))),
+        Effect.forkIn(scope)
+      )
+    case "Reply":
+      // `followCall` sends it.
+      return Effect.void
+    case "StopLeading":
+      return owner.stopWork(apply({ _tag: "WorkStopped", epoch: effect.epoch }))
+    case "Lead":
+    case "Lost":
+      return reporter.own(self, effect)
+    case "WentBack":
+      return warnOfOldStore(system, effect)
+  }
+}
+
+/** The length of a claim, and its cover on the store's clock. That clock is read first, so a delay only shortens the cover. */
+const claimTerms = Effect.fnUntraced(function* (
+  timing: ContenderTiming,
+  cover: TakeOver["cover"],
+  nowMillis: Effect.Effect<number>
+) {
+  const ttlMillis = timing.outageMillis ?? timing.ttlMillis
+  if (cover === undefined) return { ttlMillis }
+  const untilMillis = (yield* monotonicMillis) + cover.untilMillis - (yield* nowMillis)
+  return { ttlMillis, cover: { ...cover, untilMillis } }
+})
+
+/** Calls the store for the core. A call times out after a third of the time to live, so that a failed renewal can be retried. */
+const makeCaller = Effect.fnUntraced(function* ({ holder, name, timing }: Omit<LeaseContender, "self">) {
+  const store = yield* LeaseStore
+  const timeoutMillis = timing.ttlMillis / 3
+  const nowMillis = yield* leaseClock
+  const reportStore = makeStoreReporter(name, timing.ttlMillis)
+
+  const request = (call: LeaseCall): Effect.Effect<LeaseAnswer, LeaseStoreError> => {
+    switch (call._tag) {
+      case "Read":
+        return Effect.map(store.read(name), (lease) => ({ _tag: "Found", lease }))
+      case "TakeOver":
+        return claimTerms(timing, call.cover, nowMillis).pipe(
+          Effect.flatMap((terms) =>
+            store.takeOver(name, { from: call.from, epochMin: call.epochMin, holder, ...terms })
+          ),
+          Effect.map((epoch) => (epoch === undefined ? { _tag: "Refused" } : { _tag: "Taken", epoch }))
+        )
+      case "Renew":
+        return Effect.map(store.renew(name, { holder, epoch: call.epoch }), doneOrRefused)
+      case "Release":
+        return Effect.map(store.release(name, { holder, epoch: call.epoch }), doneOrRefused)
+    }
+  }
+
+  const failed = (call: LeaseCall, reason: LeaseStoreError["reason"]) =>
+    Effect.fail(new LeaseStoreError({ store: store.system, operation: operations[call._tag], reason }))
+
+  return (call: LeaseCall): Effect.Effect<LeaseAnswer> =>
+    Effect.suspend(() => request(call)).pipe(
+      Effect.timeoutOrElse({
+        duration: Duration.millis(timeoutMillis),
+        orElse: () => failed(call, new TimedOut({ afterMillis: timeoutMillis }))
+      }),
+      // The core makes no further call until this one is answered, so a defect must become an answer too.
+      Effect.catchDefect((defect) =>
+        Effect.andThen(
+          Effect.logError("a call to the lease store died", { store: store.system, defect }).pipe(
+            logSeldom(`lease store died: ${name}`)
+          ),
+          failed(call, new ProtocolViolation({ detail: `it died: ${String(defect)}` }))
+        )
+      ),
+      leaseElectionLoop.iteration,
+      Effect.tap(reportStore.answered),
+      Effect.catchTag("LeaseStoreError", (error) =>
+        Effect.as(reportStore.failed(error), {
+          _tag: "Unknown",
+          detail: describeReason(error.reason).slice(0, detailLengthMax)
+        } as const)
+      )
+    )
+})
+
+/** Keeps explanations short enough to read. */
+const detailLengthMax = 600
+
+const operations = { Read: "read", TakeOver: "takeOver", Renew: "renew", Release: "release" } as const
+
+const doneOrRefused = (done: boolean): LeaseAnswer => ({ _tag: done ? "Done" : "Refused" })

@@ -1,0 +1,133 @@
+/**
+ * `Election` by leased votes. The live member with the smallest id leads while a majority grants it their votes, and two members never lead
+ * at once.
+ *
+ * It is safe under partitions, pauses, crashes, and clock drift up to `drift`. The term is the epoch. It increases and belongs to only one
+ * leader, so it is a fencing token. It also increases under the same leader after another node's failed bid; work then restarts with the
+ * new token. The rules are in `core/leasedQuorum.ts`.
+ *
+ * Wall clocks play no part. Provide `layerSuspendClock` if machines may be suspended. Change the members one at a time, by restarts or
+ * through `ChangingVoters`. A handover takes three round trips and two disk writes.
+ */
+import type { NodeId } from "@coterie/membership"
+import { checkOptions } from "@coterie/membership/options"
+import { Duration, Effect, Layer, Option, Scope, Stream } from "effect"
+
+import { Election, TransferRefused } from "../../Election.ts"
+import { quorumSize } from "../../leadership/core/quorumSize.ts"
+import { keepPolling } from "../../leadership/keepPolling.ts"
+import { makeLeadershipNews } from "../../leadership/leadershipNews.ts"
+import { stepDownAtClose, mustLead, uninterrupted } from "../../leadership/resign.ts"
+import { makeLeaderWork } from "../../leadership/whileLeader.ts"
+import { ChangingVoters, type ListedVoters } from "./ChangingVoters.ts"
+import { transferRefusal } from "./core/leasedQuorumHindrance.ts"
+import { explainLeasedQuorum } from "./core/leasedQuorumReasons.ts"
+import { continuedEpoch, isLeader, leaseLeftMillis, liveMembers } from "./core/leasedQuorumState.ts"
+import { makeLeasedQuorumNode } from "./leasedQuorumNode.ts"
+import {
+  failOverOf,
+  LeasedQuorumOptions,
+  type LeasedQuorumOptionsInput,
+  outlastsRound,
+  timingOf
+} from "./LeasedQuorumOptions.ts"
+import { type LeaseHandlers, LeaseTransport } from "./LeaseTransport.ts"
+import { PromiseStore, type PromiseStoreFailed } from "./PromiseStore.ts"
+
+/** Elects the live member with the smallest id that gets a majority of the votes. The term is a fencing token. */
+export const LeasedQuorumElection = {
+  /**
+   * Takes part in the election until its scope closes. A leader then hands over, which takes as long as running work takes to stop, and at
+   * most `lease`. Fails with `PromiseStoreFailed` if the stored promise cannot be read, because voting without it could elect two leaders.
+   * An invalid option is a defect (`OptionInvalid`).
+   */
+  layer: (
+    options: LeasedQuorumOptionsInput = {}
+  ): Layer.Layer<Election, PromiseStoreFailed, LeaseTransport | PromiseStore> =>
+    Layer.effect(
+      Election,
+      Effect.flatMap(checkOptions("LeasedQuorumElection", LeasedQuorumOptions, options), make)
+    )
+}
+
+type Node = Effect.Success<ReturnType<typeof makeLeasedQuorumNode>>
+
+const handlersOf = (node: Node): LeaseHandlers => ({
+  onRound: node.offer({ _tag: "Beat" }),
+  onMessage: (from, message) => node.offer({ _tag: "Received", from, message }),
+  get config() {
+    return node.config()
+  },
+  onConfig: (from, config) => node.offer({ _tag: "ConfigHeard", from, config })
+})
+
+/** Gives the node each later list of voters, until the scope closes. */
+const followVoters = Effect.fnUntraced(function* (node: Node) {
+  const voters = yield* Effect.serviceOption(ChangingVoters)
+  if (Option.isNone(voters)) return
+  yield* voters.value.changes.pipe(
+    Stream.filter((listed) => listed !== undefined),
+    Stream.runForEach(({ ids, version }) =>
+      node.apply({ _tag: "Relisted", members: ids, listVersion: version })
+    ),
+    Effect.forkScoped
+  )
+})
+
+const make = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Type) {
+  const transport = yield* LeaseTransport
+  yield* outlastsRound(options, transport)
+  const { self } = transport
+  // Outlives the handover at the end, which needs the node to go on renewing.
+  const scope = yield* Scope.fork(yield* Effect.scope)
+  const { announce, changes, until } = yield* makeLeadershipNews
+  const work = yield* makeLeaderWork(self, changes, {
+    remaining: (term): Effect.Effect<Duration.Duration> =>
+      Effect.map(node.query(leaseLeftMillis(term)), Duration.millis),
+    termIsFencingToken: true,
+    continues: (term): Effect.Effect<number | undefined> => node.query(continuedEpoch(term)),
+    smallTerm: Effect.succeed,
+    voters: (term): ListedVoters | undefined => node.votersOf(term)
+  })
+  const node = yield* makeLeasedQuorumNode(timingOf(options, transport), {
+    announce,
+    // In a fiber of the node: work that resigns is itself interrupted, and must not take the handover with it.
+    stopWork: (stopped) => Effect.asVoid(Effect.forkIn(work.afterWork(stopped), scope))
+  }).pipe(Scope.provide(scope))
+  yield* Effect.andThen(followVoters(node), transport.attach(handlersOf(node))).pipe(Scope.provide(scope))
+  yield* Effect.forkIn(keepPolling(node, options.poll), scope)
+
+  const view = { self, isLeader: node.query(isLeader), leadership: node.leadership }
+  const stepDown = (to: NodeId | undefined) =>
+    Effect.andThen(
+      node.apply({ _tag: "StepDown", to }),
+      until(node.query(({ role }) => role._tag !== "Holder"))
+    )
+  const resign = Effect.andThen(mustLead(view), stepDown(undefined))
+  yield* stepDownAtClose(resign, { scope, leadership: view.leadership, announce, within: options.lease })
+
+  return Election.of({
+    ...view,
+    quorum: node.query((state, nowMillis) => {
+      const alive = liveMembers(state, nowMillis).length
+      const needed = quorumSize(state.members.length)
+      return { alive, needed, present: alive >= needed }
+    }),
+    termsFence: true,
+    failOver: failOverOf(options, transport),
+    survivesRestarts: (yield* PromiseStore).survivesRestarts ?? false,
+    changes,
+    whileLeader: work.whileLeader,
+    resign: resign.pipe(uninterrupted(scope), Effect.withSpan("LeasedQuorumElection.resign")),
+    transfer: Effect.fn("LeasedQuorumElection.transfer")(function* (to) {
+      yield* mustLead(view)
+      const refusal = yield* node.query((state, nowMillis) => transferRefusal(state, to, nowMillis))
+      if (refusal !== undefined) return yield* new TransferRefused({ node: self, to, ...refusal })
+      yield* stepDown(to)
+    }, uninterrupted(scope)),
+    standAside: (aside) => node.apply({ _tag: "StandAside", aside }),
+    explain: Effect.flatMap(node.leadership, ({ term }) =>
+      node.query((state, nowMillis) => explainLeasedQuorum(state, nowMillis, term))
+    )
+  })
+})

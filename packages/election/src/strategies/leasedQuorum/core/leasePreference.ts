@@ -1,0 +1,73 @@
+import { quorumSize } from "../../../leadership/core/quorumSize.ts"
+/** The order of preference among leaders: the live member with the smallest id, willing members first. */
+import { votes } from "./incarnations.ts"
+import { activeGrant } from "./leaseAcceptor.ts"
+import { type LeasedQuorumState, liveMembers, runTimingOf } from "./leasedQuorumState.ts"
+
+/**
+ * Live and willing members with a smaller id, smallest first; before a member that stands back, all willing ones. Before this node, when it was
+ * the last to give leadership up, all live ones: those that stand back did so earlier.
+ */
+export const preferredTo = (
+  state: LeasedQuorumState,
+  id: string,
+  nowMillis: number
+): ReadonlyArray<string> => {
+  const last = lastHolder(state)
+  const ready = isWilling(state, id, nowMillis)
+  const comesLast = id === state.self && !ready && steppedDownLast(state)
+  return liveMembers(state, nowMillis).filter(
+    (member) =>
+      member !== id &&
+      member !== last &&
+      (comesLast || (isWilling(state, member, nowMillis) && (!ready || member < id)))
+  )
+}
+
+/** Whether nobody has led or bid since this node released its votes. */
+const steppedDownLast = ({ acceptor, highestEpoch, self }: LeasedQuorumState): boolean =>
+  acceptor.released.get(self)?.epoch === highestEpoch
+
+/** Who leads best after this node: the smallest other live member that sees a quorum, a willing one if there is any. */
+export const successor = (state: LeasedQuorumState, nowMillis: number): string | undefined => {
+  const able = liveMembers(state, nowMillis).filter((id) => state.peers.get(id)?.seesQuorum === true)
+  return able.find((id) => isWilling(state, id, nowMillis)) ?? able[0]
+}
+
+/** Live members whose votes count: not those of an id with which two processes vote. */
+const voters = (state: LeasedQuorumState, nowMillis: number): ReadonlyArray<string> =>
+  liveMembers(state, nowMillis).filter((id) => {
+    const process = state.contacts.get(id)?.process
+    return process === undefined || votes(process, nowMillis, runTimingOf(state.timing))
+  })
+
+/** Whether enough live members have, as far as this node knows, a vote to give it. */
+export const couldWin = (state: LeasedQuorumState, nowMillis: number): boolean => {
+  const free = voters(state, nowMillis).filter((id) => {
+    if (state.peers.get(id)?.withholds === true) return false
+    const grant = id === state.self ? activeGrant(state.acceptor, nowMillis) : state.peers.get(id)?.grant
+    return grant === undefined || grant.holder === state.self || nowMillis >= grant.expiresAtMillis
+  })
+  return free.length >= quorumSize(state.members.length)
+}
+
+/** Whether a bid could still win: enough members are left that are alive, did not refuse it, and did not just let their own lease run out. */
+export const mayStillWin = (
+  state: LeasedQuorumState,
+  refusedBy: ReadonlyArray<string>,
+  nowMillis: number
+): boolean => {
+  const last = lastHolder(state)
+  const left = voters(state, nowMillis).filter((id) => id !== last && !refusedBy.includes(id))
+  return left.length >= quorumSize(state.members.length)
+}
+
+/** Who leads or let its lease run out: once bids are due, it is gone or too slow, so nobody waits for it. */
+const lastHolder = ({ acceptor }: LeasedQuorumState): string | undefined =>
+  acceptor.grant?.established === true ? acceptor.grant.holder : undefined
+
+/** Whether a member does not stand aside, did not step down lately, and can save promises. */
+export const isWilling = (state: LeasedQuorumState, id: string, nowMillis: number): boolean =>
+  id === state.self
+    ? !state.cannotSave && !state.standsAside && nowMillis >= state.unwillingUntilMillis
+    : (state.peers.get(id)?.willing ?? true)

@@ -1,0 +1,370 @@
+import { hearConfig } from "../../../leadership/core/otherConfigs.ts"
+/**
+ * Leased quorum election: the live member with the smallest id leads while a majority grants it their votes. There are never two leaders.
+ *
+ * A quorum of acceptors grants its votes for one lease. The leader counts the lease from before it sent its request, so by its own clock it
+ * stops before any acceptor may vote for another node. The epoch increases with every leader, and is the fencing token.
+ */
+import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./incarnations.ts"
+import { acceptRelease, activeGrant, isOf, reportGrant, reservedFor, startAcceptor } from "./leaseAcceptor.ts"
+import { nothing, persisted, query, type Step, vote } from "./leaseBid.ts"
+import {
+  abandon,
+  countCandidateVote,
+  countRefusal,
+  pollCandidate,
+  pollFollower,
+  tryToBid
+} from "./leaseCandidate.ts"
+import {
+  configOf,
+  isYounger,
+  type LeasedQuorumEvent,
+  type LeasedQuorumState,
+  type LeasedQuorumTiming,
+  runTimingOf,
+  seesQuorum,
+  yieldsVote
+} from "./leasedQuorumState.ts"
+import { closeExpired, countHolderVote, pollHolder, renew, stopLeading, workStopped } from "./leaseHolder.ts"
+import {
+  epochIn,
+  type LeaseAnswer,
+  type LeaseMessage,
+  type LeaseRelease,
+  type LeaseRequest,
+  withholdsVote
+} from "./leaseMessages.ts"
+import { isWilling, preferredTo, successor } from "./leasePreference.ts"
+import { meetRival, noteProcess, toldRival } from "./leaseRival.ts"
+
+/** A node that just started, with the promise it had on disk (0 for none). */
+export const startLeasedQuorum = (options: {
+  readonly self: string
+  readonly members: ReadonlyArray<string>
+  readonly timing: LeasedQuorumTiming
+  readonly promised: number
+  readonly nowMillis: number
+  /** Name of this process, see `runName`; without one it cannot be told from another with its id. */
+  readonly run?: string
+  /** The version of `members`. Default 0, the configured list. */
+  readonly listVersion?: number
+}): LeasedQuorumState => {
+  const members = [...new Set([...options.members, options.self])].toSorted()
+  return {
+    self: options.self,
+    run: options.run ?? "",
+    startedMillis: options.nowMillis,
+    namedRival: undefined,
+    members,
+    listVersion: options.listVersion ?? 0,
+    config: configOf(members, options.timing, options.listVersion),
+    others: new Map(),
+    timing: options.timing,
+    contacts: new Map(),
+    acceptor: startAcceptor(options.promised, options.nowMillis, options.timing),
+    role: { _tag: "Follower" },
+    peers: new Map(),
+    highestEpoch: options.promised,
+    spentEpoch: 0,
+    openSinceMillis: undefined,
+    backOffUntilMillis: options.nowMillis,
+    lateBids: 0,
+    unwillingUntilMillis: options.nowMillis,
+    standsAside: false,
+    cannotSave: false
+  }
+}
+
+/** One event in, the next state and what to do out. Messages from nodes that are no members change nothing. */
+export const stepLeasedQuorum = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
+  const [current, lost] = closeExpired(state, event.nowMillis)
+  const [next, effects] = react(current, event)
+  return [next, lost.length === 0 ? effects : [...lost, ...effects]]
+}
+
+const react = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
+  switch (event._tag) {
+    case "Poll":
+      return poll(state, event.nowMillis, event.random)
+    case "Beat":
+      return state.role._tag === "Holder"
+        ? renew(state, state.role, event.nowMillis)
+        : query(state, event.nowMillis)
+    case "Received":
+      if (!isOtherMember(state, event.from)) return [state, nothing]
+      return epochIn(event.message) - state.highestEpoch > epochLeapMax
+        ? [state, [{ _tag: "Ignored", from: event.from, epoch: epochIn(event.message) }]]
+        : hear(state, event.from, event.message, event.nowMillis)
+    case "ConfigHeard":
+      return event.from === state.self ? [state, nothing] : configHeard(state, event)
+    case "Relisted":
+      return event.listVersion > state.listVersion ? relist(state, event) : [state, nothing]
+    case "StepDown":
+      return stepDown(state, event.to, event.nowMillis)
+    case "StandAside":
+      return [{ ...state, standsAside: event.aside }, nothing]
+    case "WorkStopped":
+      return workStopped(state, event.nowMillis, event.epoch)
+    case "SaveFailed":
+      return [
+        {
+          ...state,
+          cannotSave: true,
+          backOffUntilMillis: event.nowMillis + state.timing.heartbeatMillis
+        },
+        nothing
+      ]
+  }
+}
+
+/**
+ * No election gets this far ahead of a member: such an epoch comes from a damaged disk or an invention. Whoever took it over would soon have
+ * no higher one left to bid for.
+ */
+const epochLeapMax = 2 ** 32
+
+const isOtherMember = ({ members, self }: LeasedQuorumState, id: string): boolean =>
+  id !== self && members.includes(id)
+
+/**
+ * The vote that this node has lent stays lent, and its promise stands. No bid spans two lists. A holder leads on with the lease that it has, and
+ * bids for a new term at its next beat.
+ */
+const relist = (
+  state: LeasedQuorumState,
+  { listVersion, members, nowMillis }: Extract<LeasedQuorumEvent, { readonly _tag: "Relisted" }>
+): Step => {
+  const ofMembers = <A>(all: ReadonlyMap<string, A>) =>
+    new Map([...all].filter(([id]) => members.includes(id)))
+  const next: LeasedQuorumState = {
+    ...state,
+    members: members.toSorted(),
+    listVersion,
+    config: configOf(members, state.timing, listVersion),
+    others: new Map(),
+    contacts: ofMembers(state.contacts),
+    peers: ofMembers(state.peers)
+  }
+  const { role } = state
+  if (role._tag === "Follower") return [next, nothing]
+  if (role._tag === "Candidate") return abandon(next, role.bid, nowMillis, nowMillis)
+  const highestEpoch = Math.max(state.highestEpoch, role.epoch + 1)
+  return [{ ...next, highestEpoch, role: { ...role, votes: new Map(), rebid: undefined } }, nothing]
+}
+
+const stepDown = (state: LeasedQuorumState, to: string | undefined, nowMillis: number): Step => {
+  if (state.role._tag !== "Holder" || (to !== undefined && !isOtherMember(state, to))) return [state, nothing]
+  return to === undefined
+    ? stopLeading(state, state.role, { nowMillis, reason: "resigned", to: successor(state, nowMillis) })
+    : stopLeading(state, state.role, { nowMillis, reason: "transferred", to })
+}
+
+const poll = (state: LeasedQuorumState, nowMillis: number, random: number): Step => {
+  switch (state.role._tag) {
+    case "Follower":
+      return pollFollower(state, nowMillis)
+    case "Candidate":
+      return pollCandidate(state, state.role.bid, nowMillis, random)
+    case "Holder":
+      return pollHolder(state, state.role, nowMillis)
+  }
+}
+
+/** Notes which process of the member speaks, and takes its message in if that process counts. */
+const hear = (before: LeasedQuorumState, from: string, message: LeaseMessage, nowMillis: number): Step => {
+  const { run = "" } = message
+  const timing = runTimingOf(before.timing)
+  const known = before.contacts.get(from)
+  const [state, process] = noteProcess(before, from, message, nowMillis)
+  const grant = activeGrant(state.acceptor, nowMillis)
+  // Who leads already goes on: the vote lent to it is lent to nobody else. A new bid counts its sender's own vote, which may be lent twice.
+  const leadsOn =
+    message._tag === "Request" && message.kind === "renew" && grant !== undefined && isOf(grant, from, run)
+  const [next, effects] =
+    process.run === run && (leadsOn || votes(process, nowMillis, timing))
+      ? receive(state, from, message, nowMillis)
+      : receiveUncounted(state, from, message, nowMillis)
+  const pair = twoRuns(process, timing)
+  return pair === undefined || sameRuns(pair, twoRuns(known?.process, timing))
+    ? [next, effects]
+    : [next, [...effects, { _tag: "Doubled", id: from, elder: pair[0], younger: pair[1] }]]
+}
+
+const receive = (state: LeasedQuorumState, from: string, message: LeaseMessage, nowMillis: number): Step => {
+  switch (message._tag) {
+    case "Request":
+      return onRequest(state, from, message, { nowMillis, counts: true })
+    case "Answer":
+      return onAnswer(state, from, message, nowMillis)
+    case "Release":
+      return onRelease(state, from, message, nowMillis)
+  }
+}
+
+/** From a process that does not count, or not yet: it gets answers but no vote, and its own vote is none. */
+const receiveUncounted = (
+  state: LeasedQuorumState,
+  from: string,
+  message: LeaseMessage,
+  nowMillis: number
+): Step => {
+  switch (message._tag) {
+    case "Request":
+      return onRequest(state, from, message, { nowMillis, counts: false })
+    case "Answer":
+      // What the member's own process knows is worth knowing. Of the other one, only a warning that this node runs twice.
+      return state.contacts.get(from)?.process.run === message.run || message.rival !== undefined
+        ? onAnswer(state, from, { ...message, verdict: null, seesQuorum: false }, nowMillis)
+        : [state, nothing]
+    case "Release": {
+      const { grant } = state.acceptor
+      return grant !== undefined && isOf(grant, from, message.run ?? "")
+        ? onRelease(state, from, message, nowMillis)
+        : [state, nothing]
+    }
+  }
+}
+
+/** Notes who disagrees, and says so once until that changes. */
+const configHeard = (
+  state: LeasedQuorumState,
+  { config, from, nowMillis }: { readonly config: string; readonly from: string; readonly nowMillis: number }
+): Step => {
+  const heardConfigs = { own: state.config, voters: state.members, others: state.others }
+  const [others, news] = hearConfig(heardConfigs, from, config, nowMillis)
+  return [others === state.others ? state : { ...state, others }, news === undefined ? nothing : [news]]
+}
+
+const onRequest = (
+  before: LeasedQuorumState,
+  from: string,
+  message: LeaseRequest,
+  { counts, nowMillis }: { readonly counts: boolean; readonly nowMillis: number }
+): Step => {
+  const [state, news] = configHeard(before, { config: message.config, from, nowMillis })
+  let next = state
+  let verdict: LeaseAnswer["verdict"] = null
+  if (message.config !== state.config) verdict = "config"
+  else if (message.kind !== "query") {
+    if (!counts) verdict = "held"
+    // As after a restart: what this process would lend, another with its id may have lent already.
+    else if (isYounger(state, nowMillis)) verdict = "booting"
+    else if (message.kind === "bid" && message.epoch <= state.spentEpoch) verdict = "stale"
+    else if (message.kind === "bid" && isDeferred(state, from, nowMillis)) verdict = "deferred"
+    else [next, verdict] = vote(state, from, message, nowMillis)
+  }
+  const [answering, sent] = answerTo(next, from, message, { nowMillis, verdict })
+  return [answering, [...persisted(state, next), ...sent, ...news]]
+}
+
+/** Tells the asker the verdict, what this node knows, and whether another process has the asker's id. */
+const answerTo = (
+  state: LeasedQuorumState,
+  from: string,
+  request: LeaseRequest,
+  { nowMillis, verdict }: { readonly nowMillis: number; readonly verdict: LeaseAnswer["verdict"] }
+): Step => {
+  const { run = "" } = request
+  const process = state.contacts.get(from)?.process
+  const timing = runTimingOf(state.timing)
+  const rival = rivalOf(process, run, timing)
+  const rivalMillis = predecessorLeftMillis(process, run, nowMillis, timing)
+  const yields = yieldsVote(state, nowMillis)
+  const answer: LeaseAnswer = {
+    _tag: "Answer",
+    kind: request.kind,
+    epoch: request.epoch,
+    sentAtMillis: request.sentAtMillis,
+    verdict,
+    promised: Math.max(state.acceptor.promised, state.spentEpoch),
+    grant: reportGrant(state.acceptor, nowMillis),
+    seesQuorum: !yields && nowMillis >= state.acceptor.bootUntilMillis && seesQuorum(state, nowMillis),
+    willing: isWilling(state, state.self, nowMillis),
+    run: state.run,
+    ...(request.run === undefined ? {} : { asker: request.run }),
+    ...(rival === undefined ? {} : { rival }),
+    ...(rivalMillis === undefined ? {} : { rivalMillis }),
+    ...(yields ? { yields } : {})
+  }
+  return [state, [{ _tag: "Send", to: from, message: answer }]]
+}
+
+/** Just after leadership fell vacant, a preferred member is given the first move. */
+const isDeferred = (state: LeasedQuorumState, from: string, nowMillis: number): boolean =>
+  reservedFor(state.acceptor, nowMillis) !== from &&
+  state.openSinceMillis !== undefined &&
+  nowMillis - state.openSinceMillis < state.timing.deferMillis &&
+  preferredTo(state, from, nowMillis).length > 0
+
+const onAnswer = (state: LeasedQuorumState, from: string, answer: LeaseAnswer, nowMillis: number): Step => {
+  // An answer to another process with this node's id lends us nothing.
+  if (answer.asker !== undefined && answer.asker !== state.run) return [state, nothing]
+  const { leaseMillis } = state.timing
+  const grant =
+    answer.grant === null
+      ? undefined
+      : {
+          ...answer.grant,
+          expiresAtMillis: nowMillis + Math.min(answer.grant.remainingMillis, leaseMillis)
+        }
+  const updated: LeasedQuorumState = {
+    ...state,
+    highestEpoch: Math.max(state.highestEpoch, answer.promised),
+    peers: new Map(state.peers).set(from, {
+      answeredAtMillis: nowMillis,
+      grant,
+      seesQuorum: answer.seesQuorum,
+      willing: answer.willing,
+      withholds: withholdsVote(answer),
+      rival: toldRival(state, from, answer, nowMillis)
+    })
+  }
+  const [next, effects] = countVerdict(updated, from, answer, nowMillis)
+  if (answer.rival === undefined) return [next, effects]
+  const [yielding, news] = meetRival(next, answer.rival, nowMillis)
+  return [yielding, [...effects, ...news]]
+}
+
+const countVerdict = (
+  state: LeasedQuorumState,
+  from: string,
+  answer: LeaseAnswer,
+  nowMillis: number
+): Step => {
+  if (answer.verdict !== "granted") {
+    return [answer.kind === "bid" ? countRefusal(state, from, answer, nowMillis) : state, nothing]
+  }
+  switch (state.role._tag) {
+    case "Follower":
+      return [state, nothing]
+    case "Candidate":
+      return countCandidateVote(state, state.role.bid, { answer, from, nowMillis })
+    case "Holder":
+      return countHolderVote(state, state.role, { answer, from, nowMillis })
+  }
+}
+
+const onRelease = (
+  state: LeasedQuorumState,
+  from: string,
+  message: LeaseRelease,
+  nowMillis: number
+): Step => {
+  const acceptor = acceptRelease(state.acceptor, from, message, {
+    nowMillis,
+    reserveMillis: state.timing.reserveMillis
+  })
+  const peers = new Map(
+    [...state.peers].map(([id, peer]) =>
+      peer.grant?.holder === from && peer.grant.epoch <= message.epoch
+        ? [id, { ...peer, grant: undefined }]
+        : [id, peer]
+    )
+  )
+  const next = { ...state, acceptor, peers }
+  // Who is named leads because it was chosen, not because nobody else would: it no longer stands back.
+  return message.reserveFor === state.self
+    ? tryToBid({ ...next, unwillingUntilMillis: nowMillis }, nowMillis)
+    : [next, nothing]
+}

@@ -1,0 +1,144 @@
+/** One node of a leased quorum: drives the core, saves its promises and sends its messages. */
+import { Clock, Effect, Option, Random } from "effect"
+
+import type { Leadership } from "../../Election.ts"
+import { driveCore, leaseClock } from "../../leadership/driveCore.ts"
+import { makeLeadershipReader } from "../../leadership/leadershipNews.ts"
+import { ChangingVoters, type ListedVoters } from "./ChangingVoters.ts"
+import { runName } from "./core/incarnations.ts"
+import { startLeasedQuorum, stepLeasedQuorum } from "./core/leasedQuorum.ts"
+import {
+  knownLeader,
+  type LeasedQuorumEffect,
+  type LeasedQuorumEvent,
+  type LeasedQuorumState,
+  type LeasedQuorumTiming
+} from "./core/leasedQuorumState.ts"
+import { restsUntilMillis } from "./core/leaseRest.ts"
+import { countMissedEvent, countSaveFailure, reportLease, reportStart } from "./leaseMetrics.ts"
+import { LeaseTransport } from "./LeaseTransport.ts"
+import { PromiseStore, PromiseStoreFailed } from "./PromiseStore.ts"
+
+/** An event without its time and random number, which the node adds. */
+export type UndatedEvent = LeasedQuorumEvent extends infer Event
+  ? Event extends unknown
+    ? Omit<Event, "nowMillis" | "random">
+    : never
+  : never
+
+/** What a node reports to. */
+export interface LeasedQuorumOwner {
+  /** Takes the leadership after every event, changed or not. */
+  announce(leadership: Leadership): Effect.Effect<void>
+  /** Stops the leader's work, in a fiber of its own, and runs `stopped` after it. */
+  stopWork(stopped: Effect.Effect<void>): Effect.Effect<void>
+}
+
+/** Events that may wait while a promise is saved; a disk that stalls must not pile up messages. */
+const waitingMax = 256
+
+/** The state of a node that starts now, with the list of `ChangingVoters` or else the transport's members. */
+const firstState = Effect.fnUntraced(function* (timing: LeasedQuorumTiming) {
+  const { members, self } = yield* LeaseTransport
+  const listed = Option.getOrUndefined(yield* Effect.serviceOption(ChangingVoters))?.current()
+  return startLeasedQuorum({
+    self,
+    members: listed?.ids ?? members,
+    listVersion: listed?.version ?? 0,
+    timing,
+    promised: yield* (yield* PromiseStore).load,
+    nowMillis: yield* yield* leaseClock,
+    run: runName(yield* Clock.currentTimeMillis, yield* Random.next)
+  })
+})
+
+export const makeLeasedQuorumNode = Effect.fnUntraced(function* (
+  timing: LeasedQuorumTiming,
+  owner: LeasedQuorumOwner
+) {
+  yield* reportStart
+  const transport = yield* LeaseTransport
+  const store = yield* PromiseStore
+  const nowMillis = yield* leaseClock
+  const { self } = transport
+  let state = yield* firstState(timing)
+  let restEndMillis = -Infinity
+  let won: { readonly epoch: number; readonly voters: ListedVoters } | undefined
+  const leadershipOf = makeLeadershipReader()
+  const leadership = Effect.map(nowMillis, (millis) => leadershipOf(knownLeader(state, millis)))
+  const announce = Effect.flatMap(leadership, (now) => owner.announce(now))
+
+  /** The new state takes effect only after its promise is on disk. A step whose promise cannot be saved is discarded. */
+  const take = Effect.fnUntraced(function* (event: UndatedEvent, nowMillis: number) {
+    const moment =
+      event._tag === "Poll" ? { ...event, nowMillis, random: yield* Random.next } : { ...event, nowMillis }
+    const [next, effects] = stepLeasedQuorum(state, moment)
+    const promise = effects.find(({ _tag }) => _tag === "Persist")
+    if (promise?._tag === "Persist") yield* saveIn(store, promise.promised)
+    state = next
+    for (const effect of effects)
+      if (effect._tag === "Lead")
+        won = { epoch: effect.epoch, voters: { version: state.listVersion, ids: state.members } }
+    restEndMillis = restsUntilMillis(state, nowMillis)
+    return effects
+  })
+
+  const driver = yield* driveCore<UndatedEvent, LeasedQuorumEffect>({
+    nowMillis,
+    step: (event, now) =>
+      Effect.catchTag(take(event, now), "PromiseStoreFailed", (failure) =>
+        // A step that saves nothing, so it cannot fail in turn.
+        Effect.andThen(countSaveFailure(failure), Effect.orDie(take({ _tag: "SaveFailed" }, now)))
+      ),
+    // The end of the lease is noticed when it comes, not at the next poll.
+    deadlineMillis: () => (state.role._tag === "Holder" ? state.role.validUntilMillis : Infinity),
+    tick: { _tag: "Poll" },
+    perform: (effect) => {
+      if (effect._tag === "Send") return transport.send(effect.to, effect.message)
+      if (effect._tag === "StopLeading")
+        return owner.stopWork(apply({ _tag: "WorkStopped", epoch: effect.epoch }))
+      return reportLease(self, effect)
+    },
+    settled: announce
+  })
+  const apply = (event: UndatedEvent): Effect.Effect<void> => Effect.asVoid(driver.apply(event))
+  const unlessOverloaded = makeAdmission()
+
+  yield* announce
+  return {
+    apply,
+    /** Applies an event from the network. It is dropped, as any message may be, when too many are waiting. */
+    offer: (event: UndatedEvent): Effect.Effect<void> => unlessOverloaded(apply(event)),
+    poll: apply({ _tag: "Poll" }),
+    restsUntilMillis: () => restEndMillis,
+    config: () => state.config,
+    /** The list under which this node won the epoch, if that is its latest. */
+    votersOf: (epoch: number) => (won?.epoch === epoch ? won.voters : undefined),
+    /** Answers a question about the state of this moment. */
+    query: <A>(ask: (state: LeasedQuorumState, nowMillis: number) => A): Effect.Effect<A> =>
+      Effect.map(nowMillis, (millis) => ask(state, millis)),
+    leadership
+  }
+})
+
+/** Turns a defect of the store into a failed save, so that it does not end the node's polling. */
+const saveIn = (store: PromiseStore["Service"], promised: number) =>
+  Effect.suspend(() => store.save(promised)).pipe(
+    Effect.catchDefect((cause) =>
+      Effect.fail(new PromiseStoreFailed({ operation: "save", location: "a store that died", cause }))
+    )
+  )
+
+/** Limits the number of waiting events from the network, and drops the excess. */
+const makeAdmission = () => {
+  let waiting = 0
+  return (effect: Effect.Effect<void>): Effect.Effect<void> =>
+    Effect.suspend(() => {
+      if (waiting >= waitingMax) return countMissedEvent
+      waiting++
+      return Effect.ensuring(
+        effect,
+        Effect.sync(() => waiting--)
+      )
+    })
+}

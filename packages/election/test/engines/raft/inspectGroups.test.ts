@@ -1,0 +1,61 @@
+import { assert, it } from "@effect/vitest"
+import { Duration, Effect } from "effect"
+
+import { Unavailable } from "../../../src/ConsensusGroups.ts"
+import { EngineReading } from "../../../src/EngineReading.ts"
+import { inspectGroups, type SurveyCluster } from "../../../src/engines/raft/inspectGroups.ts"
+
+const single =
+  (group: string, host: string, isSilent = false): SurveyCluster<EngineReading> =>
+  () =>
+    Effect.succeed({
+      members: [{ name: "n1", host, silence: isSilent ? { cause: "refused", detail: "" } : undefined }],
+      groups: [
+        {
+          kind: "group",
+          name: group,
+          rule: "quorum",
+          copies: [{ member: "n1", canLead: true, state: "current" }]
+        }
+      ],
+      findings: [],
+      unchecked: []
+    })
+const down: SurveyCluster<EngineReading> = () => Effect.fail(new Unavailable({ detail: "down" }))
+const inspect = (clusters: Record<string, SurveyCluster<EngineReading>>) =>
+  inspectGroups(
+    { name: "rqlite", Survey: EngineReading, judge: (_, reading) => reading },
+    new Map(Object.entries(clusters)),
+    { timeout: Duration.seconds(2) }
+  )
+
+it.effect("nodes of one name on one host are one member, which is silent if any of them is", () =>
+  Effect.map(inspect({ a: single("a", "h"), b: single("b", "h", true) }), ({ members }) =>
+    assert.deepStrictEqual(
+      members.map(({ name, silence }) => [name, silence?.cause]),
+      [["n1", "refused"]]
+    )
+  )
+)
+
+it.effect("a name that is used on two hosts gets its group's name", () =>
+  Effect.map(inspect({ a: single("a", "h1"), b: single("b", "h2") }), ({ groups, members }) => {
+    assert.deepStrictEqual(
+      members.map(({ name }) => name),
+      ["a/n1", "b/n1"]
+    )
+    assert.deepStrictEqual(
+      groups.map(({ copies }) => copies[0]?.member),
+      ["a/n1", "b/n1"]
+    )
+  })
+)
+
+it.effect("a group that cannot be read is a problem, and a failure if there is no other", () =>
+  Effect.gen(function* () {
+    const { findings } = yield* inspect({ a: single("a", "h"), b: down })
+    assert.deepInclude(findings[0], { code: "rqlite.unreadable", level: "problem" })
+    assert.match(findings[0]?.summary ?? "", /^group b: /)
+    assert.strictEqual((yield* Effect.flip(inspect({ a: down, b: down }))).reason._tag, "Unavailable")
+  })
+)

@@ -1,0 +1,24 @@
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+
+import { decodeCounters, decodeStatus } from "../../../src/engines/rqlite/replies.ts"
+import { recorded } from "../../support/inspections.ts"
+
+const lacksWal = (status: string) => Effect.runSync(decodeStatus("", status)).health.database?.lacksWal
+
+it("misses a WAL only if the file alone is smaller than the database", () => {
+  const [[withWal], [checkpointed]] = [recorded("rqlite-8"), recorded("rqlite-10")]
+  assert.deepStrictEqual(
+    [withWal, checkpointed, withWal.replace(/"wal_size":\d+/, '"wal_size":0')].map(lacksWal),
+    [false, false, true]
+  )
+})
+
+it.each([
+  [0, "-raft-reap-node-timeout=1m", undefined],
+  [1, "-raft-reap-node-timeout=1m", "anyNode"],
+  [1, "-raft-reap-read-only-node-timeout=1m", "readOnly"]
+])("tells whom %i removals under %s may have met", (count, flag, reaped) => {
+  const vars = { cmdline: [flag], db: { execution_errors: 0 }, store: { nodes_reaped_ok: count } }
+  assert.strictEqual(Effect.runSync(decodeCounters(JSON.stringify(vars))).reaped, reaped)
+})

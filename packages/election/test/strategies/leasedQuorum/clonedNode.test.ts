@@ -1,0 +1,135 @@
+/** Two processes with the id of one node, as after a copied machine or a restored snapshot. */
+import { HeartbeatMembership } from "@coterie/membership"
+import { makeMemoryNetwork } from "@coterie/membership/testing"
+import { assert, describe, it } from "@effect/vitest"
+import { Context, Effect, Layer, Logger } from "effect"
+import { TestClock } from "effect/testing"
+
+import {
+  Election,
+  HeartbeatLeaseTransport,
+  LeasedQuorumElection,
+  LeaseTransport,
+  PromiseStore
+} from "../../../src/index.ts"
+import { present } from "../../support/present.ts"
+
+const peers = ["a", "b", "c"].map((id) => ({ id, address: id }))
+
+type Node = Election["Service"]
+
+const strip = <M extends object>(message: M): M => {
+  const { asker: _a, rival: _b, run: _c, yields: _d, ...old } = message as M & Record<string, unknown>
+  return old as unknown as M
+}
+
+/** A transport of releases that knew no processes: they neither send nor read their names. */
+const oldFormat = Layer.effect(
+  LeaseTransport,
+  Effect.map(LeaseTransport, (transport) => {
+    return LeaseTransport.of({
+      ...transport,
+      send: (to, message) => transport.send(to, strip(message)),
+      attach: (handlers) =>
+        transport.attach({
+          ...handlers,
+          onMessage: (from, message) => handlers.onMessage(from, strip(message))
+        })
+    })
+  })
+).pipe(Layer.provide(HeartbeatLeaseTransport.layer))
+
+/** Starts nodes at places of one network. */
+const makeNetwork = Effect.map(makeMemoryNetwork, (network) => ({
+  network,
+  start: (self: string, { at = self, transport = HeartbeatLeaseTransport.layer } = {}) =>
+    Effect.map(
+      Layer.build(
+        Layer.fresh(
+          LeasedQuorumElection.layer().pipe(
+            Layer.provide([transport, PromiseStore.layerMemory]),
+            Layer.provide(HeartbeatMembership.layer({ cluster: "test", self, peers })),
+            Layer.provide(network.layer(at))
+          )
+        )
+      ),
+      Context.get(Election)
+    )
+}))
+
+const leadersOf = (nodes: ReadonlyArray<Node>) => Effect.filter(nodes, (node) => node.isLeader)
+
+/** Lets seconds pass, and returns the most leaders that there were at once. */
+const mostLeaders = Effect.fnUntraced(function* (nodes: ReadonlyArray<Node>, seconds: number) {
+  let most = 0
+  for (let step = 0; step < seconds * 10; step++) {
+    yield* TestClock.adjust("100 millis")
+    most = Math.max(most, (yield* leadersOf(nodes)).length)
+  }
+  return most
+})
+
+/** Collects the ids that are said to be doubled. */
+const collect = () => {
+  const said: Array<unknown> = []
+  const logger = Logger.make(({ message }) => {
+    const [, fields] = (Array.isArray(message) ? message : []) as ReadonlyArray<
+      { readonly event?: unknown; readonly id?: unknown } | undefined
+    >
+    if (fields?.event === "election.doubled_id") said.push(fields.id)
+  })
+  return { said, layer: Logger.layer([logger]) }
+}
+
+describe("a second process with the leader's id", () => {
+  it.effect("does not lead, the leader goes on, and everybody says so once", () => {
+    const { layer, said } = collect()
+    return Effect.gen(function* () {
+      const { start } = yield* makeNetwork
+      const nodes = yield* Effect.forEach(["a", "b", "c"], (self) => start(self))
+      yield* mostLeaders(nodes, 5)
+      const leader = present((yield* leadersOf(nodes))[0])
+      const { term } = yield* leader.leadership
+      const clone = yield* start(leader.self, { at: "elsewhere" })
+      assert.strictEqual(yield* mostLeaders([...nodes, clone], 30), 1)
+      assert.isTrue(yield* leader.isLeader)
+      assert.strictEqual((yield* leader.leadership).term, term)
+      assert.deepStrictEqual(said, [leader.self, leader.self, leader.self, leader.self])
+    }).pipe(Effect.provide(layer))
+  })
+
+  it.effect("a restart is no second process", () => {
+    const { layer, said } = collect()
+    return Effect.gen(function* () {
+      const { start } = yield* makeNetwork
+      const nodes = yield* Effect.forEach(["a", "b"], (self) => start(self))
+      yield* Effect.scoped(Effect.andThen(start("c"), TestClock.adjust("5 seconds")))
+      const again = yield* start("c")
+      assert.strictEqual(yield* mostLeaders([...nodes, again], 30), 1)
+      assert.deepStrictEqual(said, [])
+    }).pipe(Effect.provide(layer))
+  })
+})
+
+describe("nodes of the release before, which name no process", () => {
+  for (const old of [["a"], ["b", "c"]]) {
+    it.effect(`${old.join(" and ")} elect with the others, and vote for them`, () =>
+      Effect.gen(function* () {
+        const { network, start } = yield* makeNetwork
+        const nodes = yield* Effect.forEach(["a", "b", "c"], (self) =>
+          start(self, old.includes(self) ? { transport: oldFormat } : {})
+        )
+        assert.strictEqual(yield* mostLeaders(nodes, 5), 1)
+        const [a, b, c] = nodes
+        assert.isTrue(yield* present(a).isLeader)
+        const links = ["b", "c"].flatMap((other) => [["a", other] as const, [other, "a"] as const])
+        yield* Effect.forEach(links, ([from, to]) => network.cut(from, to))
+        assert.strictEqual(yield* mostLeaders(nodes, 10), 1)
+        assert.lengthOf(yield* leadersOf([present(b), present(c)]), 1)
+        // So that nobody waits for an answer at the end.
+        yield* Effect.forEach(links, ([from, to]) => network.heal(from, to))
+        assert.strictEqual(yield* mostLeaders(nodes, 5), 1)
+      })
+    )
+  }
+})

@@ -1,0 +1,168 @@
+import { isStarting } from "../../../latency/core/probeSchedule.ts"
+/** One evaluation of a group (a `Look` in the state): read the engine, request what else the decision needs, then run the policy. */
+import type { PlacementDecision, LocalityAction, StayReason } from "../../PlacementDecision.ts"
+import { type GroupStatus, leadsHere, type Reading } from "../engineReading.ts"
+import { groupView, newestRow } from "../groupView.ts"
+import {
+  groupOf,
+  nothing,
+  type Look,
+  type Pass,
+  type PlacementEvent,
+  type PlacementState,
+  type Sight,
+  type Step,
+  withGroup
+} from "../placementState.ts"
+import { policies, policyLimits } from "../policy/policies.ts"
+import { boundedMillis } from "../policy/QuorumVerdict.ts"
+import type { QuorumView } from "../policy/QuorumView.ts"
+import { reportedScore } from "../policy/reportedScore.ts"
+import { linkQuestions, nameLacking } from "./measuring.ts"
+import { lookAgainMillis } from "./nextEvaluation.ts"
+import { ask, engineRttsKey, type Question, reachabilityKey } from "./questions.ts"
+
+/** Reads the next group. */
+export const startLook = (state: PlacementState, pass: Pass): Step => {
+  const [group, ...waiting] = pass.waiting
+  if (group === undefined) return [state, nothing]
+  const look: Look = { reachability: new Map(), awaiting: new Set([readingKey]) }
+  return [
+    { ...state, pass: { ...pass, waiting, looks: new Map(pass.looks).set(group, look) } },
+    [{ _tag: "Read", group }]
+  ]
+}
+
+const readingKey = "reading"
+
+/** Takes in what the engine says of the group, and asks for the rest that a decision needs. */
+export const read = (state: PlacementState, reading: Reading, nowMillis: number): Step => {
+  const { group } = reading.status
+  const known = withGroup(state, group, { reading })
+  const look = known.pass?.looks.get(group)
+  if (known.pass === undefined || look === undefined) return [known, nothing]
+  const questions = [
+    ...linkQuestions(known, reading, { nowMillis, random: known.pass.random }),
+    ...(leadsHere(reading) ? leaderQuestions(reading) : [])
+  ]
+  return ask(known, known.pass, { group, look, questions })
+}
+
+/** Only the leader's engine node is asked which replicas answer, since that makes it contact all of them. */
+const leaderQuestions = (reading: Reading): ReadonlyArray<Question> => {
+  const { group } = reading.status
+  const reachability: Question = { key: reachabilityKey(group), effect: { _tag: "Reach", group } }
+  return reading.abilities.measures
+    ? [reachability, { key: engineRttsKey(reading), effect: { _tag: "ReadRtts", group } }]
+    : [reachability]
+}
+
+/** Runs the policy once all answers are in. A wanted transfer waits until all groups are evaluated; any other verdict is final at once. */
+export const judge = (state: PlacementState, group: string, nowMillis: number): Step => {
+  const { guards, reading } = groupOf(state, group)
+  const { pass } = state
+  const look = pass?.looks.get(group)
+  if (pass === undefined || look === undefined || reading === undefined) return [state, nothing]
+  const view = groupView(state, reading, look.reachability, nowMillis)
+  const { decide } = policies[state.limits.policy]
+  const [guarded, verdict] = decide(guards, view, policyLimits(state.limits, reading.abilities))
+  const sight = observationOf(state, reading, view)
+  const judged = withGroup(endEvaluation(state, group), group, {
+    guards: guarded,
+    view: leadsHere(reading) ? view : undefined
+  })
+  if (verdict._tag === "Stay") return conclude(judged, { group, sight }, verdict, nowMillis)
+  const wish = { group, reading, reachability: look.reachability, sight, verdict }
+  return [
+    judged.pass === undefined
+      ? judged
+      : { ...judged, pass: { ...judged.pass, wishes: [...judged.pass.wishes, wish] } },
+    nothing
+  ]
+}
+
+const observationOf = (state: PlacementState, reading: Reading, view: QuorumView): Sight => {
+  const { leader, self, term } = reading.status
+  const { limits } = state
+  const row = Object.fromEntries(newestRow(state, reading))
+  if (!leadsHere(reading) || policies[limits.policy].weigh === undefined) return { self, leader, term, row }
+  const scores = view.voters.map(
+    ({ id }, voter) => [id, boundedMillis(reportedScore(view, voter, limits))] as const
+  )
+  return { self, leader, term, row, scores: Object.fromEntries(scores) }
+}
+
+/** What a write costs under each voter if all of them answer, in ms; undefined where the policy cannot compare voters. */
+export const presumedScores = (
+  state: PlacementState,
+  status: GroupStatus,
+  nowMillis: number
+): PlacementDecision["scores"] => {
+  const { policy } = state.limits
+  const { reading } = groupOf(state, status.group)
+  if (reading === undefined || policies[policy].weigh === undefined) return undefined
+  const answering = new Map(status.voters.map(({ id }) => [id, { reachable: true, detail: undefined }]))
+  const view = groupView(state, { ...reading, status }, answering, nowMillis)
+  const scores = view.voters.map(({ id }, voter) => [id, reportedScore(view, voter, state.limits)] as const)
+  return Object.fromEntries(scores.filter(([, millis]) => Number.isFinite(millis)))
+}
+
+const endEvaluation = (state: PlacementState, group: string): PlacementState =>
+  state.pass === undefined
+    ? state
+    : {
+        ...state,
+        pass: { ...state.pass, looks: new Map([...state.pass.looks].filter(([other]) => other !== group)) }
+      }
+
+/** Records as the decision that the engine did not answer. */
+export const lookFailed = (
+  state: PlacementState,
+  { group, nowMillis, reason }: Extract<PlacementEvent, { readonly _tag: "LookFailed" }>
+): Step => {
+  if (state.pass?.looks.has(group) !== true) return [state, nothing]
+  const open = new Set([...state.open].filter((key) => key !== reachabilityKey(group)))
+  const sight = { self: undefined, leader: undefined, term: undefined, row: {} }
+  return conclude(
+    { ...endEvaluation(state, group), open },
+    { group, sight },
+    { _tag: "Stay", reason },
+    nowMillis
+  )
+}
+
+/** Records the decision about a group, its rule, and when to evaluate the group again. */
+export const conclude = (
+  state: PlacementState,
+  { group, sight }: { readonly group: string; readonly sight: Sight },
+  action: LocalityAction,
+  nowMillis: number
+): Step => {
+  const { decided, guards, reading } = groupOf(state, group)
+  const rule = action._tag === "Stay" ? action.reason._tag : action.outcome._tag
+  const sinceMillis = decided?.rule === rule ? decided.sinceMillis : nowMillis
+  const waited = { nowMillis, sinceMillis }
+  const [lacking, named] =
+    action._tag === "Stay" ? nameLacking(state, group, action.reason, waited) : [[], undefined]
+  const decision: Omit<PlacementDecision, "at"> = {
+    group,
+    ...sight,
+    mode: state.limits.mode,
+    policy: state.limits.policy,
+    action: named === undefined ? action : { _tag: "Stay", reason: named }
+  }
+  return [
+    withGroup(state, group, {
+      lacking,
+      decided: { atMillis: nowMillis, rule, sinceMillis },
+      lookAgainMillis: lookAgainMillis(named, guards, policyLimits(state.limits, reading?.abilities), {
+        ...waited,
+        isStarting: isStarting(state, nowMillis)
+      })
+    }),
+    [{ _tag: "Decide", decision }]
+  ]
+}
+
+/** Leadership stays, for this reason. */
+export const staying = (reason: StayReason): LocalityAction => ({ _tag: "Stay", reason })

@@ -1,0 +1,51 @@
+/** When a group is evaluated again before the next pass. */
+import type { StayReason } from "../../PlacementDecision.ts"
+import type { GuardLimits, GuardState } from "../transfer/transferGuards.ts"
+
+/** Minimum time between two evaluations of a group, in ms. */
+const pauseMillisMin = 5000
+/** Time between evaluations right after the agent's start, while measurements are still noisy, in ms. */
+const noisyPauseMillis = 10_000
+
+/**
+ * The time of a group's next evaluation: when what it waits for may be over, or Infinity for the next pass. A wanted transfer is evaluated at even
+ * intervals over the time for which it must persist. A failing engine is tried again after as long as it has been failing.
+ */
+export const lookAgainMillis = (
+  reason: StayReason | undefined,
+  guards: GuardState,
+  limits: GuardLimits,
+  {
+    isStarting = false,
+    nowMillis,
+    sinceMillis
+  }: { readonly nowMillis: number; readonly sinceMillis: number; readonly isStarting?: boolean }
+): number => {
+  if (reason === undefined) return Number.POSITIVE_INFINITY
+  if (isStarting && reason._tag === "gainTooSmall" && reason.gainMillis > 0)
+    return nowMillis + noisyPauseMillis
+  const pauseMillis =
+    reason._tag === "engineError" || reason._tag === "electing"
+      ? nowMillis - sinceMillis
+      : reason._tag === "notLeader"
+        ? arrivalPause(guards, nowMillis)
+        : "remainingMillis" in reason
+          ? Math.min(reason.remainingMillis ?? Number.POSITIVE_INFINITY, judgingPause(guards, limits))
+          : Number.POSITIVE_INFINITY
+  return nowMillis + Math.max(pauseMillisMin, pauseMillis)
+}
+
+/** Time until a wanted transfer is evaluated again, so that it has enough evaluations when it has persisted long enough. */
+const judgingPause = ({ wish }: GuardState, { persistenceMillis, persistenceRounds }: GuardLimits): number =>
+  wish === undefined || wish.evaluations >= persistenceRounds
+    ? Number.POSITIVE_INFINITY
+    : persistenceMillis / (persistenceRounds - 1)
+
+/** How long after an attempt leadership may still arrive, in ms. */
+const arrivalMillis = 60_000
+
+/** After an attempt leadership may be on its way to this node, whose agent then decides. */
+const arrivalPause = ({ attempts }: GuardState, nowMillis: number): number => {
+  const agoMillis = nowMillis - (attempts.at(-1)?.atMillis ?? Number.NEGATIVE_INFINITY)
+  return agoMillis < arrivalMillis ? agoMillis : Number.POSITIVE_INFINITY
+}

@@ -1,0 +1,145 @@
+import { jittered } from "../../../latency/core/probeSchedule.ts"
+import { openLinks } from "../../../latency/core/wantedLinks.ts"
+/**
+ * When groups are evaluated: all of them once per interval, and some earlier, so that a group that is waiting for something need not also
+ * wait for the next pass.
+ */
+import { freshnessAt } from "../groupView.ts"
+import {
+  andThen,
+  type Pass,
+  type PlacementEvent,
+  type PlacementState,
+  type Step,
+  unknownGroup
+} from "../placementState.ts"
+import { publish } from "../reports.ts"
+import { considerProbes } from "./measuring.ts"
+import { nextTick } from "./ticks.ts"
+
+/** When the agent must be woken next; Infinity while a pass is in progress. */
+export const wakeMillis = ({
+  beat,
+  groups,
+  listAgainMillis,
+  pass,
+  probeAgainMillis
+}: PlacementState): number =>
+  pass === undefined
+    ? Math.min(
+        beat.atMillis,
+        listAgainMillis,
+        probeAgainMillis,
+        ...[...groups.values()].map((group) => group.lookAgainMillis)
+      )
+    : Number.POSITIVE_INFINITY
+
+/** Begins a pass if one is due or asked for; undefined when none is. */
+export const begin = (
+  state: PlacementState,
+  { asked, nowMillis, random }: Extract<PlacementEvent, { readonly _tag: "Woke" }>
+): Step | undefined => {
+  const isBeat = state.beat.atMillis <= nowMillis
+  const isFull = asked || isBeat || state.listAgainMillis <= nowMillis
+  const waiting = isFull ? [] : groupsDue(state, nowMillis)
+  if (!isFull && waiting.length === 0) return undefined
+  const pass: Pass = {
+    startedMillis: nowMillis,
+    isEarly: !asked && !isBeat,
+    isListing: isFull,
+    listed: undefined,
+    waiting,
+    looks: new Map(),
+    asked: new Set(),
+    wishes: [],
+    handOver: undefined,
+    random
+  }
+  const beat =
+    isBeat && !asked
+      ? beatAfter(state, state.beat.dueMillis + state.limits.intervalMillis, random)
+      : state.beat
+  return [{ ...state, beat, pass }, isFull ? [{ _tag: "List" }] : []]
+}
+
+/** The regular pass that is due then, or up to 20 % of an interval off it by chance: agents that start together must not probe together. */
+const beatAfter = (
+  { limits: { intervalMillis } }: PlacementState,
+  dueMillis: number,
+  random: number
+): PlacementState["beat"] => ({
+  dueMillis,
+  atMillis: dueMillis - intervalMillis + jittered(intervalMillis, random)
+})
+
+/** Groups whose wait may be over, and those whose missing links are known by now. */
+const groupsDue = (state: PlacementState, nowMillis: number): ReadonlyArray<string> => {
+  const freshness = freshnessAt(state.limits, nowMillis)
+  return [...state.groups].flatMap(([group, { lacking, lookAgainMillis }]) => {
+    if (lookAgainMillis <= nowMillis) return [group]
+    const open = openLinks(lacking, state.matrix, freshness)
+    return lacking.length > 0 && !lacking.some((link) => open.has(link)) ? [group] : []
+  })
+}
+
+/** Records the groups that the engine has listed, and forgets all others. */
+export const recordGroups = (state: PlacementState, groups: ReadonlyArray<string>): PlacementState => {
+  const { pass } = state
+  if (pass === undefined) return state
+  const distinct = [...new Set(groups)]
+  return {
+    ...state,
+    groups: new Map(distinct.map((group) => [group, state.groups.get(group) ?? unknownGroup])),
+    listAgainMillis: Number.POSITIVE_INFINITY,
+    listTrouble: undefined,
+    pass: { ...pass, isListing: false, listed: distinct, waiting: distinct }
+  }
+}
+
+/** Records a failed listing. Until the first listing succeeds, each retry waits as long as we have been trying, and at least 5 s. */
+export const recordListFailure = (
+  state: PlacementState,
+  { detail, nowMillis }: Extract<PlacementEvent, { readonly _tag: "NotListed" }>
+): PlacementState => {
+  const { listAgainMillis, pass, startedMillis } = state
+  if (pass === undefined) return state
+  return {
+    ...state,
+    listTrouble: detail,
+    listAgainMillis: Number.isFinite(listAgainMillis)
+      ? nowMillis + Math.max(5000, nowMillis - startedMillis)
+      : listAgainMillis,
+    pass: { ...pass, isListing: false }
+  }
+}
+
+/** Ends the pass and tells the others what it brought. Regular passes that were due during one over all groups are dropped. */
+export const end = (state: PlacementState, pass: Pass, nowMillis: number): Step => {
+  const { dueMillis } = state.beat
+  const isLate = pass.listed !== undefined && dueMillis > pass.startedMillis && dueMillis <= nowMillis
+  const next = nextTick(dueMillis, nowMillis, state.limits.intervalMillis)
+  const beat = isLate ? beatAfter(state, next.dueMillis, pass.random) : state.beat
+  const rested = considerProbes({ ...state, beat, pass: undefined }, nowMillis, pass.random)
+  return andThen(publish(rested), (told) => [
+    told,
+    [
+      {
+        _tag: "EndPass",
+        startedMillis: pass.startedMillis,
+        listed: pass.listed,
+        droppedBeats: isLate ? next.dropped + 1 : 0
+      }
+    ]
+  ])
+}
+
+/**
+ * @deprecated Renamed to `recordGroups`.
+ * @alias
+ */
+export const listed = recordGroups
+/**
+ * @deprecated Renamed to `recordListFailure`.
+ * @alias
+ */
+export const notListed = recordListFailure

@@ -1,0 +1,61 @@
+import type { Link } from "../../../latency/core/wantedLinks.ts"
+/** The requests that evaluations wait for. Each is sent at most once at a time and once per pass, however many evaluations need its response. */
+import { placeOf, type Reading } from "../engineReading.ts"
+import type { Look, Pass, PlacementEffect, PlacementState } from "../placementState.ts"
+
+/** A question and what asks it. */
+export interface Question {
+  readonly key: string
+  readonly effect: PlacementEffect
+}
+
+/** The question how far a link's other end is. */
+export const linkKey = ({ from, to }: Link): string => JSON.stringify(["link", from, to])
+
+/** The question which replicas of a group answer. */
+export const reachabilityKey = (group: string): string => JSON.stringify(["reachability", group])
+
+/** The question what the engine measured between these replicas; groups on the same nodes share it. */
+export const engineRttsKey = ({ status: { nonVoters, voters } }: Reading): string =>
+  JSON.stringify(["rtts", ...[...voters, ...nonVoters].map(placeOf).toSorted()])
+
+/** Has a look wait for these answers; asks for those that are neither asked for nor known yet. */
+export const ask = (
+  state: PlacementState,
+  pass: Pass,
+  {
+    group,
+    look,
+    questions
+  }: { readonly group: string; readonly look: Look; readonly questions: ReadonlyArray<Question> }
+): readonly [PlacementState, ReadonlyArray<PlacementEffect>] => {
+  const fresh = questions.filter(({ key }) => !state.open.has(key) && !pass.asked.has(key))
+  const open = new Set([...state.open, ...fresh.map(({ key }) => key)])
+  const awaiting = new Set(questions.flatMap(({ key }) => (open.has(key) ? [key] : [])))
+  return [
+    {
+      ...state,
+      open,
+      pass: {
+        ...pass,
+        asked: new Set([...pass.asked, ...awaiting]),
+        looks: new Map(pass.looks).set(group, { ...look, awaiting })
+      }
+    },
+    fresh.map(({ effect }) => effect)
+  ]
+}
+
+/** The question is answered. */
+export const close = (state: PlacementState, key: string): PlacementState => {
+  const open = without(state.open, key)
+  const { pass } = state
+  if (pass === undefined) return { ...state, open }
+  const looks = new Map(
+    [...pass.looks].map(([group, look]) => [group, { ...look, awaiting: without(look.awaiting, key) }])
+  )
+  return { ...state, open, pass: { ...pass, looks } }
+}
+
+const without = (keys: ReadonlySet<string>, key: string): ReadonlySet<string> =>
+  keys.has(key) ? new Set([...keys].filter((other) => other !== key)) : keys

@@ -1,0 +1,232 @@
+/**
+ * Carries out transfers one at a time: evacuations first, then the largest gain.
+ *
+ * The order of steps matters. The group is read again, the target's process must answer, and the policy must still want the transfer. Then the
+ * attempt is recorded and published, and only then is the engine called. So neither the next pass nor the next leader's agent repeats a call that
+ * failed or hung.
+ */
+import type { HandOverOutcome, StayReason } from "../../PlacementDecision.ts"
+import { groupView } from "../groupView.ts"
+import {
+  andThen,
+  groupOf,
+  nothing,
+  type Pass,
+  type PlacementEvent,
+  type PlacementState,
+  type Step,
+  type Wish,
+  withGroup
+} from "../placementState.ts"
+import { policies, policyLimits } from "../policy/policies.ts"
+import { boundedMillis, type QuorumVerdict } from "../policy/QuorumVerdict.ts"
+import { hear, isNews, publish } from "../reports.ts"
+import { conclude, staying } from "../schedule/evaluations.ts"
+import { addAttempt, agentRestMillis } from "./attempts.ts"
+import { whyNoLonger } from "./ownership.ts"
+import { paybackMillis } from "./payback.ts"
+import { type GuardState, recordAttempt, recordEnd } from "./transferGuards.ts"
+
+type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { readonly _tag: Tag }>
+
+/** Takes the most urgent wanted transfer, and either has it confirmed or records why it must wait. */
+export const carryOutNext = (state: PlacementState, pass: Pass, nowMillis: number): Step => {
+  const [wish, ...wishes] = pass.wishes.toSorted((a, b) => urgency(b) - urgency(a))
+  if (wish === undefined) return [state, nothing]
+  const rest = { ...state, pass: { ...pass, wishes } }
+  const verdict = judgeAgain(state, pass, wish, nowMillis)
+  if (verdict._tag === "Stay") return conclude(rest, wish, verdict, nowMillis)
+  const handOver = { ...wish, verdict, calledMillis: undefined }
+  return [
+    { ...rest, pass: { ...rest.pass, handOver } },
+    [{ _tag: "Confirm", group: wish.group, target: wish.verdict.target }]
+  ]
+}
+
+const urgency = ({ verdict: { evacuation, gainMillis } }: Wish): number =>
+  evacuation ? Number.POSITIVE_INFINITY : gainMillis
+
+/** Asks the policy again. Transfers queue up, and meanwhile operators may pause, undrain or pin, and nodes may fail. */
+const judgeAgain = (
+  state: PlacementState,
+  pass: Pass,
+  { group, reachability = new Map(), reading }: Wish,
+  nowMillis: number
+): QuorumVerdict<StayReason> => {
+  const [, verdict] = policies[state.limits.policy].decide(
+    groupOf(state, group).guards,
+    groupView(state, reading, reachability, nowMillis),
+    policyLimits(state.limits, reading.abilities)
+  )
+  const reason = verdict._tag === "Stay" ? undefined : whyNotNow(state, pass, verdict, nowMillis)
+  return reason === undefined ? verdict : { _tag: "Stay", reason }
+}
+
+/** Why a transfer that the policy wants is not made now; undefined when it is. */
+const whyNotNow = (
+  state: PlacementState,
+  { isEarly }: Pass,
+  { evacuation, gainMillis, target }: Wish["verdict"],
+  nowMillis: number
+): StayReason | undefined => {
+  const { beat, limits } = state
+  if (limits.mode === "advise") return { _tag: "advised", target, gainMillis }
+  if (limits.policy === "nearestPeer") {
+    // This policy waits only for its interval.
+    const remainingMillis = beat.atMillis - nowMillis
+    return isEarly ? { _tag: "settling", target, gainMillis, remainingMillis } : undefined
+  }
+  // Other groups of this pass may have spent what this agent may do in a minute.
+  const remainingMillis = evacuation ? 0 : agentRestMillis(state, nowMillis)
+  return remainingMillis > 0 ? { _tag: "cooldown", target, gainMillis, remainingMillis } : undefined
+}
+
+/** Calls the engine, unless leadership changed since it was judged, the target's process does not answer, or the transfer is no longer wanted. */
+export const confirmed = (before: PlacementState, event: Happened<"Confirmed">): Step => {
+  const {
+    draining = before.drainingReplicas,
+    group,
+    heard = before.heard,
+    nowMillis,
+    silence,
+    status
+  } = event
+  const informed = isNews(before, heard) ? hear(before, heard, nowMillis) : before
+  const state = { ...informed, drainingReplicas: draining }
+  const { pass } = state
+  const wish = pass?.handOver
+  if (pass === undefined || wish?.group !== group || wish.calledMillis !== undefined) return [state, nothing]
+  const { target } = wish.verdict
+  const changed = whyNoLonger(wish.reading.status, status)
+  if (changed !== undefined) return giveUp(state, pass, changed, nowMillis)
+  if (silence !== undefined) {
+    const reason = { _tag: "voterUnreachable", voters: [{ id: target, detail: silence }] } as const
+    return giveUp(state, pass, reason, nowMillis)
+  }
+  const { reachability = wish.reachability ?? new Map() } = event
+  const renewed = { ...wish, reading: { ...wish.reading, status }, reachability }
+  const verdict = judgeAgain(state, pass, renewed, nowMillis)
+  if (verdict._tag === "Stay") return giveUp(state, pass, verdict.reason, nowMillis)
+  // Another target has not been probed.
+  if (verdict.target !== target) return giveUp(state, pass, { _tag: "settling" }, nowMillis)
+  return call(state, pass, { ...renewed, verdict }, nowMillis)
+}
+
+/** Remembers the attempt, tells the others, and calls the engine. */
+const call = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: number): Step => {
+  const { group, reading, verdict } = wish
+  const { evacuation, gainMillis, target, untargeted = false } = verdict
+  const { self: from, term } = reading.status
+  const attempt = { group, from, to: target, term, voluntary: !evacuation, atMillis: nowMillis }
+  const noted: PlacementState = {
+    ...withGuards(state, group, (guards) => recordAttempt(guards, attempt, nowMillis)),
+    ownAttempts: addAttempt(state.ownAttempts, attempt),
+    pass: { ...pass, handOver: { ...wish, calledMillis: nowMillis } }
+  }
+  return andThen(publish(noted), (told) => [
+    told,
+    [{ _tag: "Transfer", group, from, target, term, gainMillis, untargeted }]
+  ])
+}
+
+/** The engine could not be read again: nothing is attempted. */
+export const notConfirmed = (
+  state: PlacementState,
+  { group, nowMillis, reason }: Happened<"NotConfirmed">
+): Step => {
+  const { pass } = state
+  return pass?.handOver?.group === group ? giveUp(state, pass, reason, nowMillis) : [state, nothing]
+}
+
+const giveUp = (state: PlacementState, pass: Pass, reason: StayReason, nowMillis: number): Step =>
+  pass.handOver === undefined
+    ? [state, nothing]
+    : conclude(
+        { ...state, pass: { ...pass, handOver: undefined } },
+        pass.handOver,
+        staying(reason),
+        nowMillis
+      )
+
+/** Remembers how the attempt ended. The others are told when it was not worth it, as the next decision is theirs. */
+export const transferred = (
+  state: PlacementState,
+  { group, nowMillis, outcome }: Happened<"Transferred">
+): Step => {
+  const { pass } = state
+  const wish = pass?.handOver
+  if (pass === undefined || wish?.group !== group || wish.calledMillis === undefined) return [state, nothing]
+  const { gainMillis, target, untargeted = false } = wish.verdict
+  const tookMillis = nowMillis - wish.calledMillis
+  const payback = paybackOf(state, wish, tookMillis)
+  const ended = withGuards({ ...state, pass: { ...pass, handOver: undefined } }, group, (guards) =>
+    recordEnd(
+      guards,
+      {
+        target: untargeted ? undefined : target,
+        moved: outcome._tag === "moved" || (untargeted && outcome._tag === "movedElsewhere"),
+        freezeMillis: state.limits.failureFreezeMillis
+      },
+      nowMillis
+    )
+  )
+  const told: Step =
+    payback !== undefined && payback > state.limits.paybackMillis
+      ? publish(noteCostly(ended, group, nowMillis))
+      : [ended, nothing]
+  return andThen(told, (noted) =>
+    conclude(
+      withLeader(noted, group, target, outcome),
+      wish,
+      {
+        _tag: "Transfer",
+        target,
+        gainMillis,
+        outcome,
+        tookMillis,
+        ...(untargeted ? { untargeted } : {}),
+        ...(payback === undefined ? {} : { paybackMillis: boundedMillis(payback) })
+      },
+      nowMillis
+    )
+  )
+}
+
+/** Uses the transfer's duration as an upper bound of the gap in writes. Undefined when leadership moved for another reason than speed. */
+const paybackOf = (
+  { limits }: PlacementState,
+  { verdict: { evacuation, gainMillis, isAssigned } }: Wish,
+  tookMillis: number
+): number | undefined =>
+  limits.policy === "quorumLatency" && !evacuation && isAssigned !== true
+    ? paybackMillis(tookMillis, gainMillis)
+    : undefined
+
+const noteCostly = (state: PlacementState, group: string, nowMillis: number): PlacementState => {
+  const index = state.ownAttempts.findLastIndex((attempt) => attempt.group === group)
+  const last = state.ownAttempts[index]
+  if (last === undefined) return state
+  const attempt = { ...last, costly: true }
+  const ownAttempts = state.ownAttempts.with(index, attempt)
+  return withGuards({ ...state, ownAttempts }, group, (guards) => recordAttempt(guards, attempt, nowMillis))
+}
+
+/** Records the new leader at once, so that no answer names the old one until the next evaluation. */
+const withLeader = (
+  state: PlacementState,
+  group: string,
+  target: string,
+  outcome: HandOverOutcome
+): PlacementState => {
+  const { reading } = groupOf(state, group)
+  if (reading === undefined || (outcome._tag !== "moved" && outcome._tag !== "movedElsewhere")) return state
+  const leader = outcome._tag === "moved" ? target : outcome.leader
+  const status = { ...reading.status, leader, term: outcome.term }
+  return withGroup(state, group, { reading: { ...reading, status } })
+}
+
+const withGuards = (
+  state: PlacementState,
+  group: string,
+  change: (guards: GuardState) => GuardState
+): PlacementState => withGroup(state, group, { guards: change(groupOf(state, group).guards) })

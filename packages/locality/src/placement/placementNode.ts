@@ -1,0 +1,134 @@
+/**
+ * Drives the placement core: passes it one event at a time, performs its effects in order, and feeds the answers back.
+ *
+ * It does not use `driveCore`, because a caller that requests a pass waits for all the answers that follow from it.
+ */
+import { monotonicMillis } from "@coterie/membership"
+import { DateTime, Duration, Effect, Fiber, Latch, Metric, Random, Semaphore } from "effect"
+
+import { RowExchange } from "../latency/exchange/RowExchange.ts"
+import type { LocalityOptions } from "../LocalityOptions.ts"
+import { stepPlacement } from "./core/placement.ts"
+import {
+  type PlacementEffect,
+  type PlacementQuestion,
+  type PlacementState,
+  startPlacement
+} from "./core/placementState.ts"
+import { wakeMillis } from "./core/schedule/passes.ts"
+import type { DecisionLog } from "./DecisionLog.ts"
+import { droppedTicks, loop } from "./localityMetrics.ts"
+import { placementLimits } from "./matrixLimits.ts"
+import { makeAnswers, type UndatedEvent } from "./placementAnswers.ts"
+import type { PlacementDecision } from "./PlacementDecision.ts"
+
+/** Maximum length of a chain of answers before yielding. A longer synchronous chain would exhaust the stack. */
+const depthMax = 64
+
+/** An agent that starts now and ends with the scope. */
+export const makePlacementNode = Effect.fnUntraced(function* (
+  options: LocalityOptions,
+  log: DecisionLog,
+  draining: Effect.Effect<ReadonlySet<string>>
+) {
+  const exchange = yield* RowExchange
+  const answer = yield* makeAnswers(options, draining)
+  const scope = yield* Effect.scope
+  const eventTurn = yield* Semaphore.make(1)
+  const passTurn = yield* Semaphore.make(1)
+  const rescheduled = yield* Latch.make()
+  const random = yield* Random.next
+  let state = startPlacement(placementLimits(options), { nowMillis: yield* monotonicMillis, random })
+  const reports = makeReports(log)
+
+  /** Ends when everything that follows from the event is done, the answers to questions included. */
+  const apply = (event: UndatedEvent, depth = 1): Effect.Effect<void> =>
+    Effect.flatMap(step(event), (questions) =>
+      Effect.forEach(questions, (question) => bringAnswer(question, depth), {
+        concurrency: "unbounded",
+        discard: true
+      })
+    )
+
+  const bringAnswer = (question: PlacementQuestion, depth: number): Effect.Effect<void> =>
+    Effect.flatMap(answer(question), (event) =>
+      depth % depthMax === 0
+        ? Effect.andThen(Effect.yieldNow, apply(event, depth + 1))
+        : apply(event, depth + 1)
+    )
+
+  const step = (event: UndatedEvent): Effect.Effect<ReadonlyArray<PlacementQuestion>> =>
+    Effect.gen(function* () {
+      const [next, effects] = stepPlacement(state, { ...event, nowMillis: yield* monotonicMillis })
+      state = next
+      const questions: Array<PlacementQuestion> = []
+      for (const effect of effects) {
+        if (effect._tag === "Publish") yield* exchange.publish(effect.report)
+        else if (effect._tag === "Decide") yield* reports.decide(effect.decision)
+        else if (effect._tag === "EndPass") yield* reports.endPass(effect)
+        else questions.push(effect)
+      }
+      return questions
+    }).pipe(eventTurn.withPermits(1), Effect.uninterruptible)
+
+  /** Wakes the core up and waits for the pass that it makes, if it makes one; returns a decision for each group, in the engine's order. */
+  const wake = (asked: boolean) =>
+    Effect.gen(function* () {
+      reports.begin()
+      const known = yield* Effect.all({ random: Random.next, heard: exchange.heard, draining })
+      yield* apply({ _tag: "Woke", asked, ...known })
+      return [...state.groups.keys()].flatMap((group) => reports.decisions.get(group) ?? [])
+    }).pipe(Effect.tapDefect(dropPass), passTurn.withPermits(1))
+
+  /** Forgets a pass that died. Its answers never come, and no other pass could begin while it counts as running. */
+  const dropPass = () => Effect.sync(() => void (state = { ...state, pass: undefined, open: new Set() }))
+
+  // Read after any running pass, since the end of a pass sets the next time.
+  const nextMillis = passTurn.withPermits(1)(Effect.sync(() => wakeMillis(state)))
+  const watch = Effect.andThen(sleepUntil(nextMillis, rescheduled), wake(false))
+  yield* loop.register
+  yield* Effect.forkScoped(loop.whileRunning(Effect.forever(watch)))
+  return {
+    apply,
+    reschedule: rescheduled.open,
+    /** The state of this moment. */
+    state: Effect.sync((): PlacementState => state),
+    /** In the layer's scope: a caller that gives up must not leave a transfer half observed. */
+    evaluateNow: Effect.flatMap(Effect.forkIn(wake(true), scope), Fiber.join)
+  }
+})
+
+/** Sleeps until that time, or until the latch opens. */
+const sleepUntil = Effect.fnUntraced(function* (atMillis: Effect.Effect<number>, rescheduled: Latch.Latch) {
+  yield* rescheduled.close
+  const waitMillis = (yield* atMillis) - (yield* monotonicMillis)
+  yield* Effect.timeoutOption(rescheduled.await, Math.max(0, Math.ceil(waitMillis)))
+})
+
+/** Reports what the core decides, and keeps the decisions of the newest pass. */
+const makeReports = (log: DecisionLog) => {
+  const decisions = new Map<string, PlacementDecision>()
+  return {
+    decisions,
+    begin: () => {
+      decisions.clear()
+    },
+    decide: Effect.fnUntraced(function* (undated: Omit<PlacementDecision, "at">) {
+      const decision = { ...undated, at: DateTime.formatIso(yield* DateTime.now) }
+      decisions.set(decision.group, decision)
+      yield* log.record(decision)
+    }),
+    endPass: Effect.fnUntraced(function* ({
+      droppedBeats,
+      listed,
+      startedMillis
+    }: Extract<PlacementEffect, { readonly _tag: "EndPass" }>) {
+      if (listed !== undefined) yield* log.retain(new Set(listed))
+      if (droppedBeats > 0) {
+        yield* Metric.update(droppedTicks, droppedBeats)
+        yield* Effect.logDebug("a pass took longer than the interval", { droppedTicks: droppedBeats })
+      }
+      yield* loop.completed(Duration.millis((yield* monotonicMillis) - startedMillis))
+    })
+  }
+}

@@ -1,0 +1,164 @@
+/** What an operator typed as the address of an engine, and the URL that it stands for. */
+import { listed } from "@coterie/election/rules"
+
+import type { EngineAddress } from "../../../runtime/engines/EngineAddress.ts"
+import type { EngineKind } from "../../../runtime/engines/EngineKind.ts"
+import { addressIn } from "./pastedAddress.ts"
+
+/** A kind of engine that can be found at an address. */
+export interface FindableKind extends EngineKind {
+  readonly name: string
+  readonly title: string
+  readonly address: EngineAddress
+}
+
+/** The kinds that have an `address`. */
+export const findableKinds = (kinds: Readonly<Record<string, EngineKind>>): ReadonlyArray<FindableKind> =>
+  Object.entries(kinds).flatMap(([name, kind]) =>
+    kind.address === undefined ? [] : [{ ...kind, name, title: kind.title ?? name, address: kind.address }]
+  )
+
+/** The end of a sentence about a server that was not found; empty if every kind has an `address`. */
+export const unfindable = (kinds: Readonly<Record<string, EngineKind>>): string => {
+  const names = Object.keys(kinds).filter((name) => kinds[name]?.address === undefined)
+  return names.length === 0 ? "" : `; to find ${listed(names, "or")}, its defineEngine needs an address`
+}
+
+/** What a scheme says about the server. */
+interface Scheme {
+  readonly kinds: ReadonlyArray<FindableKind>
+  readonly isSecure: boolean
+  readonly port: number
+}
+
+const schemesOf = (kinds: ReadonlyArray<FindableKind>): ReadonlyMap<string, Scheme> => {
+  const schemes = new Map<string, Scheme>()
+  for (const kind of kinds)
+    for (const [name, scheme] of Object.entries(kind.address.schemes)) {
+      const known = schemes.get(name) ?? { ...scheme, kinds: [] }
+      schemes.set(name, { ...known, kinds: [...known.kinds, kind] })
+    }
+  return schemes
+}
+
+/** Such as "rqlite, etcd, Valkey or Redis". */
+export const anyOf = (kinds: ReadonlyArray<FindableKind>): string =>
+  listed([...new Set(kinds.flatMap(({ title }) => title.split(" or ")))], "or")
+
+/** The port at which most servers of this kind take clients. */
+export const usualPort = ({ address }: EngineKind): number | undefined =>
+  address?.usualPort ?? Object.values(address?.schemes ?? {})[0]?.port
+
+/** For sentences about a wrong port. */
+export const usualPorts = (kinds: ReadonlyArray<FindableKind>): string => {
+  const ports = [...new Set(kinds.map((kind) => `${usualPort(kind)} for ${kind.title}`))]
+  return `the usual ${ports.length === 1 ? "port is" : "ports are"} ${listed(ports)}`
+}
+
+/** An address, taken apart. */
+export interface Target {
+  readonly scheme: Scheme | undefined
+  /** An IPv6 address has no brackets. Empty for a Unix socket. */
+  readonly host: string
+  /** 0 for a Unix socket. */
+  readonly port: number
+  /** host:port, or the path of a Unix socket; the only part that sentences may show. */
+  readonly address: string
+  readonly username: string | undefined
+  readonly password: string | undefined
+}
+
+/** Whether the address is a path. */
+export const isSocket = ({ address }: Pick<Target, "address">): boolean => /^\.{0,2}\//.test(address)
+
+/** The addresses of a list with commas. A password may hold commas too, so a login ends at the last @ before the next scheme. */
+export const splitAddresses = (text: string): ReadonlyArray<string> =>
+  addressIn(text)
+    .split(/,\s*(?=[a-z+]+:\/\/)/i)
+    .flatMap((part) => {
+      const [, name = "", login = "", hosts = "", query = ""] = partsOf(part) ?? []
+      return hosts
+        .split(",")
+        .filter((host, index) => index === 0 || host.trim() !== "")
+        .map((host) => name + login + host.trim() + query)
+    })
+
+/** Scheme, login, place and query, each with its separator. The login ends at the last @ before a query with a password, so that no password needs escapes. */
+const partsOf = (text: string) =>
+  /^([a-z][a-z\d+.-]*:\/\/|unix:)?((?:(?![?&]password=).)*@)?([^?]*)(.*)$/is.exec(text.trim())
+
+/** The target, or a sentence that repeats nothing of the text: it may hold a password. */
+export const parseTarget = (text: string, kinds: ReadonlyArray<FindableKind>): Target | string => {
+  const [, prefix = "", login = "", place = "", search = ""] = partsOf(text) ?? []
+  // A + in a password is no space.
+  const query = new URLSearchParams(search.replaceAll("+", "%2B"))
+  const said = parseScheme(prefix.toLowerCase(), query, kinds)
+  if (typeof said === "string") return said
+  const address = prefix.startsWith("unix") && !isSocket({ address: place }) ? `./${place}` : place
+  const found = isSocket({ address }) ? { host: "", port: 0, address } : parsePlace(place, said.port, kinds)
+  return typeof found === "string" ? found : { scheme: said.scheme, ...found, ...parseLogin(login, query) }
+}
+
+const parseLogin = (login: string, query: URLSearchParams): Pick<Target, "password" | "username"> => {
+  const [username, ...password] = login.slice(0, -1).split(":")
+  return {
+    username: unescaped(username) ?? query.get("username") ?? query.get("user") ?? undefined,
+    password: unescaped(password.join(":")) ?? query.get("password") ?? undefined
+  }
+}
+
+/** Also takes an engine's name, and variants such as redis+unix, nats+tls and redis-sentinel. */
+const parseScheme = (
+  prefix: string,
+  query: URLSearchParams,
+  kinds: ReadonlyArray<FindableKind>
+): { readonly scheme: Scheme | undefined; readonly port: number | undefined } | string => {
+  const [name = "", ...variants] = prefix.split(/[+:/-]/)
+  const schemes = schemesOf(kinds)
+  const known = schemes.get(prefix.replace("://", "")) ?? schemes.get(name)
+  const named = kinds.find((kind) => kind.name === name)
+  if (known === undefined && named === undefined && !["", "tcp", "unix"].includes(name))
+    return `the URL must begin with one of ${[...schemes.keys()].join(", ")}; or give only HOST:PORT`
+  const demandsTls = ["tls", "ssl"].some(
+    (word) => variants.includes(word) || /^(true|yes|1)$/i.test(query.get(word) ?? "")
+  )
+  return {
+    scheme: demandsTls ? { kinds, port: 0, ...known, isSecure: true } : known,
+    port: known?.port ?? (named && usualPort(named))
+  }
+}
+
+const parsePlace = (
+  place: string,
+  defaultPort: number | undefined,
+  kinds: ReadonlyArray<FindableKind>
+): Pick<Target, "address" | "host" | "port"> | string => {
+  const url = URL.parse(`tcp://${place}`)
+  if (url === null || !isDialable(url))
+    return "expected the address of one node, such as 10.0.0.1:4001, [fd00::1]:2379 or nats://10.0.0.1:4222"
+  // A database's number makes no difference to a server's health.
+  if (!/^[/\d]*$/.test(url.pathname)) return "the address must end after the port"
+  const port = url.port === "" ? defaultPort : Number(url.port)
+  return port === undefined
+    ? `the address needs a port; ${usualPorts(kinds)}`
+    : { host: url.hostname.replace(/^\[|\]$/g, ""), port, address: `${url.hostname}:${port}` }
+}
+
+const isDialable = ({ host, hostname, port }: URL): boolean =>
+  hostname !== "" && port !== "0" && URL.canParse(`http://${host}`)
+
+const unescaped = (text: string | undefined): string | undefined => {
+  if (text === undefined || text === "") return undefined
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    return text
+  }
+}
+
+/** The URL of a server of this kind at this address, as `backend.url` takes it. */
+export const urlOf = (kind: FindableKind, isSecure: boolean, address: string): string => {
+  const schemes = Object.entries(kind.address.schemes)
+  const [name] = schemes.find(([, scheme]) => scheme.isSecure === isSecure) ?? schemes[0] ?? []
+  return `${name}://${address}`
+}

@@ -1,0 +1,51 @@
+/** Reads an engine without an agent, and diagnoses it. */
+import type { EngineReading } from "@coterie/election"
+import { DateTime, Effect } from "effect"
+
+import { version } from "../../version.ts"
+import type { Contact } from "../contact/Contact.ts"
+import { openNode } from "../contact/openNode.ts"
+import { judgeLooks } from "./judgeLooks.ts"
+import { type Recording, recordingFormat } from "./Recording.ts"
+import { takeLooks } from "./takeLooks.ts"
+
+export interface CheckOptions {
+  /** The codes that the operator accepts. */
+  readonly muted?: ReadonlyArray<string> | undefined
+  /** How many members must answer. */
+  readonly expected?: number | undefined
+  /** Keeps the members' answers for a recording. Encoding them takes time. */
+  readonly keepsAnswers?: boolean | undefined
+}
+
+/** Asks all members, with their data and certificates. The session stays open until the scope closes. */
+export const checkEngine = Effect.fnUntraced(function* (
+  contact: Contact,
+  checking: CheckOptions = {},
+  findUnanswered?: (reading: EngineReading) => Effect.Effect<Recording["unanswered"]>
+) {
+  const { access, kind, url } = contact
+  const time = DateTime.formatIso(yield* DateTime.now)
+  const session = yield* openNode(contact, url)
+  const hasSystemLogin = access.system === undefined ? undefined : true
+  const options = { kind, url, hasSystemLogin, ...checking, rearrange: session.rearrange }
+  const looks = yield* takeLooks(contact, session, options)
+  const judged = judgeLooks(looks, options)
+  const unanswered = yield* findUnanswered?.(judged.reading) ?? Effect.undefined
+  const recording: Recording = {
+    schema: recordingFormat,
+    coterie: version,
+    engine: kind.name,
+    url,
+    time,
+    hasSystemLogin,
+    unanswered,
+    expected: checking.expected,
+    looks
+  }
+  return {
+    session,
+    recording,
+    judgement: unanswered === undefined ? judged : judgeLooks(looks, { ...options, unanswered })
+  }
+})

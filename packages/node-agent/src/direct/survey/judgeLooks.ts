@@ -1,0 +1,122 @@
+/** Diagnoses one or two polls, and decides whether a second one is needed. It is pure, so a recording gets the same verdict as the live cluster. */
+import type { EngineReading, Finding } from "@coterie/election"
+import { applyRules, findingKey } from "@coterie/election/rules"
+
+import { diagnose, type DiagnoseOptions, type EngineDiagnosis } from "../../runtime/engines/core/diagnose.ts"
+import { unreadable } from "../../runtime/engines/core/rules/reading.ts"
+import type { EngineProblem } from "../../runtime/engines/EngineSession.ts"
+import type { CheckedGroup } from "./CheckedGroup.ts"
+import { checkGroups, type Source } from "./checkGroups.ts"
+import { expectationRules } from "./core/expectations.ts"
+import type { Look, Recording } from "./Recording.ts"
+
+interface Seen {
+  readonly reading: EngineReading
+  readonly groups: ReadonlyArray<CheckedGroup>
+  readonly unmeasured: ReadonlyArray<string>
+}
+
+export interface Judgement extends Seen {
+  readonly diagnosis: EngineDiagnosis
+}
+
+/** Where the polls come from, and how to judge them. */
+export type JudgeOptions = Source &
+  Omit<DiagnoseOptions, "ageOf" | "ifGone"> &
+  Pick<Recording, "expected" | "unanswered">
+
+/** Judges the last poll. A note that was pending in the first poll and is still there has lasted. */
+export const judgeLooks = (looks: readonly [Look, ...Array<Look>], options: JudgeOptions): Judgement => {
+  const [firstLook, ...later] = looks
+  const first = judgeLook(firstLook, options)
+  if (later.length === 0 && !needsSecondLook(first.diagnosis)) return first
+  // Where a second look was needed and none could be taken, nothing shows that a pending state has passed.
+  const last = see(later.at(-1) ?? firstLook, options)
+  const pending = new Set(first.diagnosis.findings.filter(isPending).map(findingKey))
+  return judge(
+    last,
+    options,
+    (finding) =>
+      pending.has(findingKey(finding)) &&
+      (finding.code !== "copy.behind" || staysBehind(first.reading, last.reading, finding))
+  )
+}
+
+/** Judges one poll alone, in which nothing has lasted yet. */
+export const judgeLook = (look: Look, options: JudgeOptions): Judgement =>
+  judge(see(look, options), options, () => false)
+
+/** Whether the verdict rests on states that may pass by themselves. */
+export const needsSecondLook = ({ findings }: EngineDiagnosis): boolean => {
+  // What the user expects does not change what the cluster shows.
+  const problems = findings.filter((finding) => finding.level !== "note" && !isExpectation(finding))
+  return (
+    (findings.some(isPending) || problems.some(mayPass)) &&
+    problems.every((one) => mayPass(one) || one.code.endsWith(".badLayout"))
+  )
+}
+
+/** What an election or a transfer looks like while it lasts. */
+const passingCodes = new Set(["group.noLeader", "group.twoLeaders", "group.unknown", "copy.cutOff"])
+
+/** An answer may also be late only because this machine is busy. */
+const mayPass = ({ cause, code }: Finding): boolean => passingCodes.has(code) || cause === "timedOut"
+
+/** A state that an agent tolerates only this long usually passes before the second poll. */
+const briefMillis = 30_000
+
+/** An agent gives a member time to start and to catch up. One `check` cannot wait that long, and must not say ok meanwhile. */
+const isPending = ({ cause, code, level, problemAfterMillis = Infinity }: Finding): boolean =>
+  level === "note" && (code === "copy.behind" || cause !== undefined || problemAfterMillis <= briefMillis)
+
+/** A member that is behind with other groups than before has moved on. */
+const staysBehind = (before: EngineReading, now: EngineReading, { members }: Finding): boolean => {
+  const behindIn = ({ groups }: EngineReading) =>
+    groups
+      .filter(({ copies }) =>
+        copies.some(({ member, state }) => state === "behind" && members.includes(member))
+      )
+      .map(({ kind, name }) => `${kind} ${name}`)
+  const earlier = new Set(behindIn(before))
+  return behindIn(now).some((group) => earlier.has(group))
+}
+
+const judge = (seen: Seen, options: JudgeOptions, hasLasted: (finding: Finding) => boolean): Judgement => {
+  const { expected, unanswered = [] } = options
+  const unmet = applyRules(expectationRules, { members: seen.reading.members, expected, unanswered })
+  const reading = { ...seen.reading, findings: [...seen.reading.findings, ...unmet] }
+  const diagnosis = diagnose(reading, {
+    ...options,
+    ageOf: (finding) => (hasLasted(finding) ? Infinity : 0),
+    ifGone: (member) => `remove ${member} from the cluster`
+  })
+  const findings = diagnosis.findings.toSorted((a, b) => positionOf(a) - positionOf(b))
+  return { ...seen, diagnosis: { ...diagnosis, findings } }
+}
+
+const isExpectation = ({ code }: Finding): boolean => expectationRules.some((rule) => rule.code === code)
+
+/** The first finding is the verdict's reason, and the cluster's own problems say more than an unmet expectation. */
+const positionOf = (finding: Finding): number =>
+  finding.level === "note" ? 2 : isExpectation(finding) ? 1 : 0
+
+const see = ({ nodes, nodesProblem, problem, reading, unreachable }: Look, source: Source): Seen => {
+  const seen =
+    nodes === undefined && reading !== undefined
+      ? {
+          reading,
+          groups: [],
+          unmeasured: nodesProblem === undefined ? [] : [`the groups' leaders: ${nodesProblem}`]
+        }
+      : checkGroups(source, nodes ?? [], reading, new Map(unreachable))
+  return problem === undefined ? seen : { ...seen, reading: uninspected(seen.reading, problem) }
+}
+
+/** The groups alone must give neither an "ok" nor a yes to `--without` where the engine has a reader. */
+const uninspected = (reading: EngineReading, { detail }: EngineProblem): EngineReading => {
+  const summary = `the health of the members cannot be read: ${detail}`
+  return {
+    ...reading,
+    findings: [...reading.findings, ...unreadable({ level: "outage", summary })]
+  }
+}

@@ -1,0 +1,70 @@
+/** The cluster's placement together with what operators ordered, and the check that a plan made from it is still wanted. */
+import { Membership } from "@coterie/membership"
+import {
+  type ClusterSnapshot,
+  type Placement,
+  PlacementUnavailable,
+  type PlannedMove
+} from "@coterie/rebalancer"
+import type { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
+import { Effect } from "effect"
+
+import { Overrides } from "../../drain/Overrides.ts"
+import { type Assumptions, stillWanted, withOrders } from "../core/assumptions.ts"
+import { planBasis } from "../core/planBasis.ts"
+import { drainingShards } from "../core/shardDrains.ts"
+import { pinnedSlots } from "../core/slotPins.ts"
+
+/** Reads what to plan from, and checks plans against the present. */
+export interface OrderedPlacement {
+  /** A snapshot in which drained shards are `draining` and pinned slots are pinned, with the assumptions that it was made from. */
+  readonly read: Effect.Effect<
+    { readonly snapshot: ClusterSnapshot; readonly assumed: Assumptions; readonly basis: string },
+    PlacementUnavailable
+  >
+  /** What `planBasis` returns now; undefined when no server answers. */
+  readonly basis: Effect.Effect<string | undefined>
+  /** Which moves of a plan with these assumptions are wanted now. */
+  stillWanted(planned: Assumptions): Effect.Effect<(move: PlannedMove) => boolean>
+}
+
+/** Drains, pins and pauses need a second to reach a follower's copy, so the leader is asked first, for at most this long. */
+const leaderTimeout = "500 millis"
+
+export const orderedPlacement = Effect.fnUntraced(function* (
+  placement: Placement["Service"],
+  cluster: ValkeyCluster["Service"]
+) {
+  const [membership, overrides] = [yield* Membership, yield* Overrides]
+  const present = Effect.gen(function* () {
+    const shards = yield* cluster.shards
+    const decided = yield* overrides.latest(leaderTimeout)
+    const draining = drainingShards({ shards, members: yield* membership.members }, decided)
+    const pins = new Map([...pinnedSlots(shards, decided.pins)].filter(([, shard]) => !draining.has(shard)))
+    const serving = shards.filter(({ primary, slots }) => slots > 0 || primary !== undefined)
+    const assumed: Assumptions = {
+      shards: new Set(serving.map(({ id }) => id)),
+      draining,
+      pins,
+      isPaused: decided.paused !== null
+    }
+    return { assumed, basis: planBasis(shards, decided) }
+  })
+  return {
+    read: Effect.gen(function* () {
+      const snapshot = yield* placement.read
+      const now = yield* Effect.mapError(
+        present,
+        ({ message }) => new PlacementUnavailable({ detail: message })
+      )
+      return { snapshot: withOrders(snapshot, now.assumed), ...now }
+    }),
+    basis: Effect.match(present, { onSuccess: ({ basis }) => basis, onFailure: () => undefined }),
+    stillWanted: (planned) =>
+      Effect.match(present, {
+        onSuccess: (now) => stillWanted(planned, now.assumed),
+        // A move that cannot be checked is skipped. The next plan starts from what the servers show then.
+        onFailure: () => () => false
+      })
+  } satisfies OrderedPlacement
+})

@@ -1,0 +1,70 @@
+/** What primaries are waiting for before they get slots. The agents' leader polls, and the others ask it for their `status`. */
+import { Membership, PeerCall } from "@coterie/membership"
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import type { SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
+import { Effect, Schedule, Schema } from "effect"
+
+import { AgentElection } from "../../../runtime/election/AgentElection.ts"
+import { shareFromLeader } from "../../../runtime/election/shareFromLeader.ts"
+import { Overrides } from "../../drain/Overrides.ts"
+import { drainingShards } from "../core/shardDrains.ts"
+import { type Wait, waitSentences, waitsIn } from "../core/waits.ts"
+import { watchInterval } from "./slotProblems.ts"
+
+const Sentences = Schema.Array(Schema.String)
+const SentWait = Schema.Struct({
+  primary: Schema.optional(Schema.String),
+  subject: Schema.String,
+  isProblem: Schema.Boolean,
+  sentence: Schema.String
+})
+/** Agents of earlier releases know only the sentences. */
+const waitsCall = PeerCall.make({
+  name: "slots.waits",
+  reply: Schema.Struct({
+    problems: Sentences,
+    notes: Sentences,
+    waits: Schema.optional(Schema.Array(SentWait))
+  })
+})
+
+export interface SlotWaits {
+  readonly fresh: Effect.Effect<ReadonlyArray<Wait>>
+  /** As the agents' leader saw them a few seconds ago. */
+  readonly recent: Effect.Effect<ReadonlyArray<Wait>>
+}
+
+/** Answers the other agents until the scope closes. */
+export const makeSlotWaits = Effect.fnUntraced(function* (
+  { readiness }: SlotMover["Service"],
+  cluster: ValkeyCluster["Service"]
+) {
+  const [membership, overrides] = [yield* Membership, yield* Overrides]
+  const fresh = Effect.gen(function* () {
+    if (readiness === undefined) return []
+    const topology = { shards: yield* cluster.shards, members: yield* membership.members }
+    return waitsIn(yield* readiness, topology.shards, drainingShards(topology, yield* overrides.current))
+  }).pipe(Effect.orElseSucceed(() => []))
+
+  let latest: ReadonlyArray<Wait> = []
+  yield* (yield* AgentElection).whileLeading(
+    Effect.map(fresh, (now) => void (latest = now)).pipe(
+      Effect.repeat(Schedule.spaced(watchInterval)),
+      Effect.asVoid,
+      Effect.ensuring(Effect.sync(() => void (latest = [])))
+    )
+  )
+  const ofLeader = yield* shareFromLeader(waitsCall, () =>
+    Effect.succeed({ ...waitSentences(latest), waits: latest })
+  )
+  const asked = Effect.map(Effect.suspend(ofLeader), (reply) =>
+    reply === undefined
+      ? latest
+      : (reply.waits ?? [...waitsOf(reply.problems, true), ...waitsOf(reply.notes, false)])
+  )
+  // The status asks every second, and each call to a slow leader counts against its circuit breaker.
+  return { fresh, recent: (yield* makeSteadyCache(asked, watchInterval)).get } satisfies SlotWaits
+})
+
+const waitsOf = (sentences: ReadonlyArray<string>, isProblem: boolean): ReadonlyArray<Wait> =>
+  sentences.map((sentence) => ({ subject: sentence, isProblem, sentence }))

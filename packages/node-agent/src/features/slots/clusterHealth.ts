@@ -1,0 +1,84 @@
+/** The Valkey Cluster as `store` shows it and `status` judges it, with what only an agent knows: its drains and pins. */
+import { applyRules } from "@coterie/election/rules"
+import { clusterReading } from "@coterie/rebalancer/engine/valkey"
+import { Duration, Effect } from "effect"
+
+import { clusterTable, rowsOf, withMarks } from "../../engines/valkey/health/core/clusterTable.ts"
+import { rearrange } from "../../engines/valkey/health/core/rearrange.ts"
+import { reportSlotMetrics } from "../../engines/valkey/health/slotMetrics.ts"
+import { shardReport } from "../../engines/valkey/report/shardReport.ts"
+import { EngineHealth, type EngineReader, type EngineReport } from "../../runtime/engines/EngineHealth.ts"
+import { makeHostResolver } from "../../runtime/engines/resolveHosts.ts"
+import { sentencesOf } from "../../runtime/status/core/sentencesOf.ts"
+import { Overrides } from "../drain/Overrides.ts"
+import { lostPinNote, slotRules } from "./core/rules.ts"
+import { lostPins } from "./core/slotPins.ts"
+import { Slots } from "./Slots.ts"
+
+const label = "valkey"
+
+/** `survey` says how old the servers' answers may be. */
+const readCluster = Effect.fnUntraced(function* (survey: "survey" | "recentSurvey") {
+  const { marksOf, servers } = yield* Slots
+  const found = yield* Effect.mapError(servers[survey], ({ message }) => ({
+    kind: "Unavailable",
+    detail: `${message}; ${servers.remedy}`
+  }))
+  const pins = lostPins(found.shards, (yield* (yield* Overrides).current).pins)
+  return { found, table: clusterTable(found, yield* marksOf(found.shards)), pins }
+})
+
+/** The shards, and the pins whose server has left. Both are empty when no server responds. */
+export const clusterState = (survey: "survey" | "recentSurvey") =>
+  Effect.orElseSucceed(readCluster(survey), () => ({ table: [], pins: [] }))
+
+/** The reader for `EngineHealth`. It shares its survey with `store` and the metrics. */
+export const clusterReader = Effect.map(Effect.context<Overrides | Slots>(), (services): EngineReader => {
+  const resolveHosts = makeHostResolver()
+  return {
+    label,
+    rearrange,
+    read: readCluster("survey").pipe(
+      Effect.map(({ found, table }) => clusterReading(withMarks(found, table))),
+      Effect.flatMap((reading) => resolveHosts(reading, Duration.seconds(1))),
+      Effect.provideContext(services)
+    )
+  }
+})
+
+const findingsIn = (reports: ReadonlyArray<EngineReport>) =>
+  reports.filter((report) => report.label === label).flatMap(({ diagnosis }) => diagnosis.findings)
+
+/** The field `valkey` of `/v1/store`. */
+export const valkeyReport = Effect.gen(function* () {
+  const [{ pins, table }, reports] = yield* Effect.all(
+    [clusterState("survey"), (yield* EngineHealth).fresh],
+    { concurrency: 2 }
+  )
+  const { notes, problems } = sentencesOf(findingsIn(reports))
+  return { shards: table.map(shardReport), problems, notes: [...notes, ...pins.map(lostPinNote)] }
+})
+
+/** The findings about moves and pins. The metrics follow the same reading. */
+export const slotFindings = Effect.fnUntraced(function* (survey: "survey" | "recentSurvey") {
+  const { fresh, latest } = yield* EngineHealth
+  const [{ pins, table }, reports] = yield* Effect.all(
+    [clusterState(survey), survey === "survey" ? fresh : latest],
+    { concurrency: 2 }
+  )
+  const ofCluster = findingsIn(reports)
+  const hasOutage = table.length === 0 || ofCluster.some(({ level }) => level === "outage")
+  const { problems, waits: allWaits } = yield* Slots
+  // During an outage, saying that no slots move would add nothing.
+  const [blocked, largeKeySlots, waits] = yield* Effect.all(
+    [hasOutage ? Effect.undefined : problems.current, problems.largeKeySlots, allWaits.recent],
+    { concurrency: 3 }
+  )
+  yield* reportSlotMetrics(table, blocked !== undefined)
+  // The cluster's own findings already report open slots, and a server that refuses the agent.
+  const isReported =
+    ofCluster.some(({ code }) => code === "valkey.openSlots") ||
+    table.flatMap(rowsOf).some(({ failure }) => failure?.isRefusal === true)
+  const blockedMoves = isReported ? undefined : blocked?.sentence
+  return { findings: applyRules(slotRules, { blockedMoves, waits, largeKeySlots, lostPins: pins }) }
+})

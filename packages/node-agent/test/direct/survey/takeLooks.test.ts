@@ -1,0 +1,105 @@
+import { assert, it } from "@effect/vitest"
+import { Duration, Effect, Fiber } from "effect"
+import { TestClock } from "effect/testing"
+
+import { judgeLooks } from "../../../src/direct/survey/judgeLooks.ts"
+import { takeLooks } from "../../../src/direct/survey/takeLooks.ts"
+import { groupOf, membersOn, readingOf } from "../../support/engineReadings.ts"
+
+const contact = { timeout: Duration.seconds(2), deadlineMillis: Infinity }
+const options = { kind: { title: "db" }, url: "db://a" }
+const takeLook = (at, session) =>
+  Effect.map(takeLooks(at, session, options), (looks) => judgeLooks(looks, options))
+
+it.effect.each([
+  { states: ["current"], verdict: "ok" },
+  { states: ["behind", "current"], verdict: "ok" },
+  { states: ["behind", "behind"], verdict: "degraded" }
+])("calls a copy that is $states at its looks $verdict", ({ states, verdict }) =>
+  Effect.gen(function* () {
+    const left = [...states]
+    const inspect = () =>
+      Effect.sync(() =>
+        readingOf(membersOn("a", "b", "c"), groupOf("db", { n1: "current", n2: "current", n3: left.shift() }))
+      )
+    const looking = yield* Effect.forkChild(takeLook(contact, { inspect }))
+    yield* TestClock.adjust("3 seconds")
+    const { diagnosis } = yield* Fiber.join(looking)
+    assert.deepStrictEqual([diagnosis.verdict, left], [verdict, []])
+  })
+)
+
+const refusing = (problemAfterMillis: number, summary = "n3 refuses") => ({
+  ...readingOf(membersOn("a", "b", "c"), groupOf("db", { n1: "current", n2: "current", n3: "current" })),
+  findings: [{ code: "db.refuses", level: "note", members: ["n3"], summary, problemAfterMillis }]
+})
+const cut = { ...refusing(30_000), findings: [{ ...refusing(30_000).findings[0], impairs: "link" }] }
+const withCopy = (n3: string) =>
+  readingOf(membersOn("a", "b", "c"), groupOf("db", { n1: "current", n2: "current", n3 }))
+const behindWith = (name: string) =>
+  readingOf(
+    membersOn("a", "b", "c"),
+    ...["a", "b"].map((one) =>
+      groupOf(one, { n1: "current", n2: "current", n3: one === name ? "behind" : "current" })
+    )
+  )
+
+it.effect.each([
+  { when: "a brief state passes", looks: [refusing(10_000), withCopy("current")], verdict: "ok" },
+  { when: "a state may last for a minute", looks: [refusing(60_000)], verdict: "ok" },
+  { when: "a brief state lasts", looks: [refusing(10_000), refusing(10_000)], verdict: "degraded" },
+  {
+    when: "a brief state lasts in another form",
+    looks: [refusing(10_000), refusing(10_000, "n3 tries again")],
+    verdict: "degraded"
+  },
+  {
+    when: "a member is behind with another group at each look",
+    looks: [behindWith("a"), behindWith("b")],
+    verdict: "ok"
+  },
+  { when: "two members connect", looks: [cut, withCopy("current")], verdict: "ok" },
+  { when: "two members stay without a connection", looks: [cut, cut], verdict: "degraded" },
+  { when: "a brief state's second look fails", looks: [refusing(10_000)], verdict: "degraded" },
+  {
+    when: "a brief state leaves no time",
+    looks: [refusing(10_000)],
+    deadlineMillis: 1000,
+    verdict: "degraded"
+  },
+  {
+    when: "a copy that is behind leaves no time",
+    looks: [withCopy("behind")],
+    deadlineMillis: 1000,
+    verdict: "degraded"
+  }
+])("says $verdict when $when", ({ deadlineMillis = Infinity, looks, verdict }) =>
+  Effect.gen(function* () {
+    const left = [...looks]
+    const inspect = () =>
+      Effect.suspend(() =>
+        left.length > 0
+          ? Effect.succeed(left.shift())
+          : Effect.fail({ reason: "unreachable", detail: "no answer" })
+      )
+    const looking = yield* Effect.forkChild(
+      takeLook({ ...contact, deadlineMillis, kind: { title: "db", address: {} }, url: "db://a" }, { inspect })
+    )
+    yield* TestClock.adjust("3 seconds")
+    const { diagnosis } = yield* Fiber.join(looking)
+    assert.deepStrictEqual([diagnosis.verdict, left], [verdict, []])
+  })
+)
+
+it("names the member that is down before it counts the members", () => {
+  const [n1, n2, n3] = membersOn("a", "b", "c")
+  const reading = readingOf(
+    [n1, n2, { ...n3, silence: { cause: "refused", detail: "" } }],
+    groupOf("db", { n1: "current", n2: "current", n3: "down" })
+  )
+  const { findings } = judgeLooks([{ reading }], { ...options, expected: 3 }).diagnosis
+  assert.deepStrictEqual(
+    findings.map(({ code }) => code),
+    ["member.silent", "check.tooFewMembers"]
+  )
+})

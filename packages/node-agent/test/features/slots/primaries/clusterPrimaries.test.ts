@@ -1,0 +1,75 @@
+import { Membership } from "@coterie/membership"
+import { assert, it } from "@effect/vitest"
+import { Duration, Effect } from "effect"
+
+import { clusterPrimaries } from "../../../../src/features/slots/primaries/clusterPrimaries.ts"
+import { Slots } from "../../../../src/features/slots/Slots.ts"
+import { PeerNetwork } from "../../../../src/runtime/cluster/PeerNetwork.ts"
+import { EngineHealth } from "../../../../src/runtime/engines/EngineHealth.ts"
+import { recorded } from "../../../engines/valkey/health/recorded.ts"
+
+/** A recorded Cluster with two primaries in zone x. Only a2 can take a primary to zone z. */
+const open = Effect.fnUntraced(function* (obstacle?: string) {
+  const { survey } = recorded()
+  const zones = { a: "x", b: "x", c: "y", a2: "z", b2: "y", c2: "x" }
+  const promoted = []
+  const slots = {
+    cluster: { shards: Effect.succeed(survey.shards) },
+    servers: { freshSurvey: Effect.succeed(survey), recentSurvey: Effect.succeed(survey) },
+    marksOf: () =>
+      Effect.succeed({ ofShard: () => ({}), ofServer: ({ id }) => ({ zone: zones[id], agents: [] }) }),
+    failover: {
+      obstacle: Effect.succeed(obstacle),
+      promote: (replica, primary) => Effect.sync(() => promoted.push([replica.id, primary.id]))
+    }
+  }
+  const host = {
+    settings: () => ({ mode: "advise", cooldown: Duration.zero }),
+    retired: Effect.succeed([]),
+    record: () => Effect.void
+  }
+  const primaries = yield* clusterPrimaries(host).pipe(
+    Effect.provideService(Slots, slots),
+    Effect.provideService(Membership, { self: "n1", members: Effect.succeed([]) }),
+    Effect.provideService(PeerNetwork, { calls: { answer: () => Effect.void } }),
+    Effect.provideService(EngineHealth, { latest: Effect.succeed([]) })
+  )
+  return { primaries, promoted }
+})
+
+it.effect(
+  "a Cluster wants the failover that spreads its primaries, explains it, and promotes that replica",
+  () =>
+    Effect.gen(function* () {
+      const { primaries, promoted } = yield* open()
+      const reading = yield* primaries.fresh
+      const [wanted, ...more] = yield* reading.wanted
+      assert.isEmpty(more)
+      assert.include(wanted, {
+        to: "a2:6379",
+        veto: undefined,
+        command: "coterie leader a:6379 --transfer a2:6379"
+      })
+      assert.isUndefined(yield* wanted.obstacle)
+      const sentences = yield* reading.explain([{ ...wanted, waitsFor: "operators paused the agents" }])
+      assert.match(
+        sentences.get(wanted.group.name).join("\n"),
+        /a2:6379 should take over, because zone x.*paused the agents; by hand/
+      )
+      yield* wanted.group.failOver(wanted.to, { acceptsUnchecked: false })
+      assert.deepStrictEqual(promoted, [["a2", "a"]])
+    })
+)
+
+it.effect("a wanted failover waits while slots move, and is dropped when its replica is about to stop", () =>
+  Effect.gen(function* () {
+    const { primaries } = yield* open("slots are moving")
+    const [wanted] = yield* (yield* primaries.fresh).wanted
+    assert.strictEqual(yield* wanted.obstacle, "slots are moving")
+    yield* primaries.passOver("a2:6379")
+    assert.notInclude(
+      (yield* (yield* primaries.fresh).wanted).map(({ to }) => to),
+      "a2:6379"
+    )
+  })
+)

@@ -1,0 +1,117 @@
+/** The mover and the dispatcher port over a cluster, and the gate that holds sweeps back while slots move or the cluster is not settled. */
+import { monotonicMillis } from "@coterie/membership"
+import { Duration, Effect, type Semaphore } from "effect"
+
+import type { ElectionGate } from "../../sweep/ElectionGate.ts"
+import {
+  DispatchFailed,
+  type MigrationDispatcher,
+  type PlannedMove
+} from "../../sweep/MigrationDispatcher.ts"
+import { checkDrain, drainRefusal } from "./checkDrain.ts"
+import { findOpenSlots } from "./core/clusterView.ts"
+import type { SlotMove } from "./core/cutJobs.ts"
+import { toRanges } from "./core/slots.ts"
+import { makeJobHistory } from "./jobHistory.ts"
+import type { Cluster } from "./makeCluster.ts"
+import { makeGate } from "./makeGate.ts"
+import { makeInspector } from "./makeInspector.ts"
+import { moveSlots, type MoveWorld } from "./moveSlots.ts"
+import { makeNoteResumes } from "./noteResumes.ts"
+import { ClusterUnreachable } from "./readCluster.ts"
+import type { SlotMover } from "./SlotMover.ts"
+import type { ValkeyCommandFailed } from "./ValkeyClient.ts"
+import { rulesOf } from "./ValkeyOptions.ts"
+
+export interface ClusterDispatcher {
+  readonly mover: Omit<SlotMover["Service"], "hurry">
+  readonly service: Required<MigrationDispatcher["Service"]>
+  readonly gate: ElectionGate["Service"]
+}
+
+/** Makes the services. `settled` hears after each run which slots moved, and `turn` is held while they move. */
+export const makeDispatcher = (
+  cluster: Cluster,
+  settled: (moved: ReadonlyArray<number>) => Effect.Effect<void>,
+  turn: Semaphore.Semaphore
+): ClusterDispatcher => {
+  const { options } = cluster
+  let moving = 0
+  const noteResumes = makeNoteResumes()
+  const rules = () => rulesOf(options())
+  const history = makeJobHistory(rules)
+  const inspect = makeInspector(cluster, noteResumes)
+  const world = { ...cluster, rules, history, inspect }
+
+  const move: SlotMover["Service"]["move"] = Effect.fn("Valkey.move")((moves, stillWanted) =>
+    Effect.acquireUseRelease(
+      Effect.sync(() => void (moving += moves.length)),
+      () =>
+        turn.withPermits(1)(
+          moveAll({ ...world, patienceMillis: Duration.toMillis(options().patience) }, moves, {
+            stillWanted,
+            settled
+          })
+        ),
+      () => Effect.sync(() => void (moving -= moves.length))
+    )
+  )
+  const dispatchAll = (moves: ReadonlyArray<PlannedMove>) =>
+    move(
+      moves,
+      Effect.succeed(() => true)
+    )
+
+  return {
+    mover: {
+      move,
+      problem: Effect.map(monotonicMillis, (now) => history.problem(now)),
+      forgetFailures: Effect.sync(() => history.forgetFailures()),
+      largeKeySlots: Effect.sync(() => toRanges(cluster.slotsWithLargeKeys())),
+      openSlots: Effect.map(cluster.observe, findOpenSlots),
+      readiness: Effect.mapError(Effect.flatMap(cluster.observe, cluster.readiness), unreachable),
+      drainRefusal: (shards) => Effect.mapError(drainRefusal(cluster, shards), unreachable),
+      checkDrain: (shards) => checkDrain(cluster, shards)
+    },
+    service: {
+      dispatchAll,
+      dispatch: (planned) =>
+        Effect.flatMap(dispatchAll([planned]), ([failure]) =>
+          failure === undefined ? Effect.void : Effect.fail(failure)
+        )
+    },
+    gate: makeGate(cluster, () => moving, noteResumes)
+  }
+}
+
+const unreachable = (error: ClusterUnreachable | ValkeyCommandFailed): ClusterUnreachable =>
+  error._tag === "ClusterUnreachable" ? error : new ClusterUnreachable({ detail: error.message })
+
+/** Translates between the port's moves and the engine's. */
+const moveAll = Effect.fnUntraced(function* (
+  world: Omit<MoveWorld, "stillWanted">,
+  moves: ReadonlyArray<PlannedMove>,
+  caller: {
+    readonly stillWanted: Effect.Effect<(move: PlannedMove) => boolean>
+    readonly settled: (moved: ReadonlyArray<number>) => Effect.Effect<void>
+  }
+) {
+  const stillWanted = Effect.map(
+    caller.stillWanted,
+    (isWanted) =>
+      ({ from, slot, to }: SlotMove) =>
+        isWanted({ shard: slot, group: slot, source: from, target: to })
+  )
+  const dropped = yield* moveSlots(
+    { ...world, stillWanted },
+    moves.map(({ shard, source, target }) => ({ slot: shard, from: source, to: target }))
+  )
+  const bySlot = new Map(dropped.map((each) => [each.move.slot, each]))
+  const moved = moves.map(({ shard }) => shard).filter((slot) => !bySlot.has(slot))
+  if (moved.length > 0) yield* caller.settled(moved)
+  return moves.flatMap((move) => {
+    const stays = bySlot.get(move.shard)
+    if (stays === undefined) return []
+    return [new DispatchFailed({ move, detail: stays.reason, isWithdrawn: stays.kind === "withdrawn" })]
+  })
+})

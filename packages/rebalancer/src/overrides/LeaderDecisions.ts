@@ -1,0 +1,226 @@
+/**
+ * `Decisions` that the elected leader stores in its note. Any node can send a request to the leader, which alone makes changes and
+ * publishes them. The leader also ends a pause, by its monotonic clock; time without a leader does not count.
+ *
+ * Provide `VotersNote` with `LeasedQuorumElection`, or `StoreNote` with `LeaseElection`.
+ */
+import { askLeader, Election, type NoLeader } from "@coterie/election"
+import { monotonicMillis, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
+import { OptionInvalid } from "@coterie/membership/options"
+import { Clock, Duration, Effect, Layer, Random, Schedule, Schema, Stream, SubscriptionRef } from "effect"
+
+import { nothingDecided } from "./core/decided.ts"
+import { basicForm, newerForm } from "./core/publishedForms.ts"
+import {
+  decideAsLeader,
+  type DecisionAnswer,
+  type DecisionRequest,
+  lastPauseOf,
+  SentBatch
+} from "./decideAsLeader.ts"
+import {
+  Decided,
+  Decision,
+  type DecisionBatch,
+  DecisionRefused,
+  Decisions,
+  DecisionsUnavailable,
+  endPause
+} from "./Decisions.ts"
+import { readOverrides } from "./overridesText.ts"
+
+/** Decisions in the leader's note. */
+export const LeaderDecisions = {
+  /** Takes part until its scope closes. An election without fencing tokens is a defect (`OptionInvalid`). */
+  layer: Layer.effect(
+    Decisions,
+    Effect.suspend(() => make())
+  )
+}
+
+/** How long a question waits for a leader that can answer: longer than most changes of leadership. */
+const patience = Duration.seconds(10)
+
+const Wanted = Schema.Union([Decision, SentBatch])
+const Ages = Schema.Array(Schema.Struct({ version: Schema.Natural, ageMillis: Schema.Finite }))
+const decisionsCall = PeerCall.make({
+  name: "decisions",
+  request: Schema.Struct({ decision: Schema.NullOr(Wanted), forMillis: Schema.optionalKey(Schema.Finite) }),
+  reply: Schema.Struct({ ...Decided.fields, ages: Schema.optionalKey(Ages) }),
+  error: Schema.Union([DecisionsUnavailable, DecisionRefused]),
+  // Includes a write to the voters' disks.
+  timeout: "3 seconds"
+})
+
+const make = Effect.fnUntraced(function* () {
+  const election = yield* Election
+  const { self } = election
+  if (election.termsFence === false) {
+    const detail = "needs an election with fencing tokens, LeasedQuorumElection or LeaseElection"
+    return yield* Effect.die(new OptionInvalid({ of: "LeaderDecisions", option: "Election", detail }))
+  }
+  const copy = yield* makeCopy
+  const { changeIntent, decideHere } = yield* decideAsLeader(election, copy.adopt)
+  const calls = yield* PeerCalls
+  yield* decisionsCall.serve(calls, decideHere, () =>
+    Effect.fail(
+      new DecisionRefused({ detail: `${self} does not know such a decision; is it of an older release?` })
+    )
+  )
+  const route = { election, calls, here: decideHere }
+  // A decision may be repeated, whatever became of the last try.
+  const send = askLeader(decisionsCall, {
+    ...route,
+    patience,
+    isTransient: ({ _tag }) => _tag === "DecisionsUnavailable"
+  })
+  const ask = (decision: Decision | null) =>
+    requestFor(decision).pipe(
+      Effect.flatMap(send),
+      Effect.catchTag("NoLeader", ({ detail }) => Effect.fail(new DecisionsUnavailable({ detail })))
+    )
+
+  // To read is to decide nothing, so there is nothing to refuse.
+  const read = ask(null).pipe(
+    Effect.catchTag("DecisionRefused", ({ detail }) => Effect.fail(new DecisionsUnavailable({ detail }))),
+    Effect.flatMap(decidedIn)
+  )
+  // For work in the background, which waits as long as it takes.
+  const answer = Effect.orDie(Effect.retry(askLeader(decisionsCall, route)({ decision: null }), backOff))
+  const changes = yield* withEndedPauses(copy.changes, Effect.flatMap(answer, decidedIn))
+  return Decisions.of({
+    read: Effect.withSpan(read, "LeaderDecisions.read"),
+    decide: Effect.fn("LeaderDecisions.decide")(ask, Effect.flatMap(decidedIn)),
+    decideAll: Effect.fn("LeaderDecisions.decideAll")(sendBatch(askLeader(decisionsCall, route))),
+    changes,
+    changeIntent,
+    decisionsMade: decisionsSince(yield* monotonicMillis, changes, answer)
+  })
+})
+
+/** Sends a batch until a leader answers. Its id makes a repeat harmless, and the answer to a repeat true. */
+const sendBatch = (
+  send: (
+    request: DecisionRequest
+  ) => Effect.Effect<DecisionAnswer, DecisionRefused | DecisionsUnavailable | NoLeader>
+) =>
+  Effect.fnUntraced(function* (batch: DecisionBatch) {
+    const id = (yield* Random.nextIntBetween(0, Number.MAX_SAFE_INTEGER)).toString(36)
+    const request = yield* requestFor({ _tag: "batch", id, ...batch })
+    let mayBeStored = false
+    return yield* send(request).pipe(
+      Effect.tapError(({ _tag }) => Effect.sync(() => (mayBeStored ||= _tag !== "DecisionRefused"))),
+      Effect.retry({
+        while: ({ _tag }) => _tag !== "DecisionRefused",
+        schedule: Schedule.upTo(Schedule.spaced("200 millis"), { duration: patience })
+      }),
+      Effect.mapError((error) =>
+        // A leader that compared versions has looked for the id. One of an earlier release refuses without looking.
+        error._tag === "DecisionRefused" && (!mayBeStored || error.currentVersion !== undefined)
+          ? error
+          : new DecisionsUnavailable({ detail: error.detail })
+      ),
+      Effect.flatMap(decidedIn)
+    )
+  })
+
+/** Refuses an invalid decision at once. The length of a pause travels, as the leader's clock may differ from ours. */
+const requestFor = Effect.fnUntraced(function* (
+  decision: DecisionRequest["decision"]
+): Effect.fn.Return<DecisionRequest, DecisionRefused> {
+  if (decision === null) return { decision }
+  yield* Effect.mapError(
+    Schema.decodeEffect(Wanted)(decision),
+    ({ message }) => new DecisionRefused({ detail: `the decision is invalid: ${message}` })
+  )
+  const pause = lastPauseOf(decision)
+  return pause ? { decision, forMillis: pause.untilMillis - (yield* Clock.currentTimeMillis) } : { decision }
+})
+
+/** A leader of an earlier release leaves it to each node to end a pause, by its own clock. */
+const decidedIn = ({ ages, ...decided }: DecisionAnswer): Effect.Effect<Decided> =>
+  ages === undefined ? endPause(decided) : Effect.succeed(decided)
+
+const backOff = Schedule.min([Schedule.exponential("200 millis"), Schedule.spaced("1 minute")])
+
+/** The changes, and the end of a pause under a leader of an earlier release, which publishes none. Our clock only says when to begin to ask. */
+const withEndedPauses = Effect.fnUntraced(function* (
+  changes: Stream.Stream<Decided>,
+  read: Effect.Effect<Decided>
+) {
+  const known = yield* SubscriptionRef.make<Decided>(nothingDecided)
+  const follow = Effect.fnUntraced(function* (decided: Decided) {
+    yield* SubscriptionRef.set(known, decided)
+    if (decided.paused === null) return
+    yield* Effect.sleep(Math.max(0, decided.paused.untilMillis - (yield* Clock.currentTimeMillis)))
+    yield* Effect.repeat(read, {
+      schedule: Schedule.spaced("2 seconds"),
+      until: ({ paused, version }) => paused === null && version === decided.version
+    })
+    yield* SubscriptionRef.set(known, { ...decided, paused: null })
+  })
+  yield* changes.pipe(
+    Stream.switchMap((decided) => Stream.fromEffect(follow(decided))),
+    Stream.runDrain,
+    Effect.forkScoped
+  )
+  return Stream.changes(SubscriptionRef.changes(known))
+})
+
+/** The record also holds what was decided before the start. Its times are of other clocks, so the leader is asked for ages. */
+const decisionsSince = (
+  startedMillis: number,
+  changes: Stream.Stream<Decided>,
+  answer: Effect.Effect<DecisionAnswer>
+): Stream.Stream<Decision> =>
+  Stream.unwrap(
+    Effect.gen(function* () {
+      yield* Stream.runHead(Stream.filter(changes, ({ version }) => version > 0))
+      const { ages = [], version: newest } = yield* answer
+      const uptimeMillis = (yield* monotonicMillis) - startedMillis
+      const first = ages.find(({ ageMillis }) => ageMillis <= uptimeMillis)?.version ?? newest + 1
+      return Stream.mapAccum(
+        changes,
+        () => first - 1,
+        (seen, { record, version }) => [
+          Math.max(seen, version),
+          record.slice(Math.max(0, record.length - (version - seen))).map(({ decision }) => decision)
+        ]
+      )
+    })
+  )
+
+/** What this node knows to be decided; the leader's copy spreads to all nodes. */
+const makeCopy = Effect.gen(function* () {
+  const basic = yield* makeDocument("decisions")
+  // The servers of drains travel in a second document, so that earlier releases can still read the first.
+  const full = yield* makeDocument("decisions-full")
+  const adopt = (text: string) =>
+    Effect.gen(function* () {
+      const decided = yield* readOverrides(text)
+      if (decided.drainedServers !== undefined) yield* full.publish(decided)
+      yield* basic.publish(basicForm(decided))
+    }).pipe(Effect.catch((error) => Effect.logWarning("what operators decided could not be told", error)))
+  const changes = Stream.merge(basic.changes, full.changes).pipe(
+    Stream.mapEffect(() => Effect.zipWith(basic.current, full.current, newerForm)),
+    Stream.changes
+  )
+  return { adopt, changes }
+})
+
+const makeDocument = Effect.fnUntraced(function* (name: string) {
+  const document = yield* VersionedDocument.make({
+    name,
+    schema: Decided,
+    initial: { value: nothingDecided, version: nothingDecided.version }
+  }).pipe(Effect.orDie)
+  const publish = (decided: Decided) =>
+    // A new leader begins with what all may know already.
+    Effect.catchTag(document.replace(decided, decided.version), "VersionNotNewer", () => Effect.void)
+  const changes = Effect.gen(function* () {
+    // Listening starts before the copy is read, so that no change falls between.
+    const later = yield* Stream.toQueue(document.changes, { capacity: 16 })
+    return Stream.concat(Stream.fromEffect(document.current), Stream.fromQueue(later))
+  }).pipe(Stream.unwrap)
+  return { publish, changes, current: Effect.map(document.current, ({ value }) => value) }
+})

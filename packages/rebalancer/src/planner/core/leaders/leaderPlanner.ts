@@ -1,0 +1,79 @@
+/** The stateful planner of leaders. It ignores noise in the write rates, and leaves recently moved leaders alone. */
+import { makeLayout } from "../layout.ts"
+import { makeSteadiness, type Steadiness, takeReading } from "../steadiness.ts"
+import type { LeaderPlan, LeaderReading, LeaderSettings } from "./groups.ts"
+import { planLeaders } from "./planLeaders.ts"
+
+/** Rounds that a leader stays where a plan brought it. What elections did is fixed at once. */
+const roundsToRest = 10
+
+interface Memory {
+  readonly steadiness: Steadiness
+  readonly groups: ReadonlyArray<string>
+  readonly plan: LeaderPlan | undefined
+  /** Rounds that each group still rests. */
+  readonly resting: ReadonlyMap<string, number>
+}
+
+/**
+ * Evens out the leaders of consensus groups, by number and by writes. Call the returned function with fresh data at regular intervals, such
+ * as 30 s. It returns which node should lead each group.
+ */
+export const makeLeaderPlanner = (settings: LeaderSettings): ((reading: LeaderReading) => LeaderPlan) => {
+  let memory: Memory = { steadiness: makeSteadiness(0, 1), groups: [], plan: undefined, resting: new Map() }
+  return (reading) => {
+    const steadiness = carryOver(memory, reading)
+    const { doubt, load } = takeReading(
+      steadiness,
+      layoutOf(reading),
+      reading.nodes.map(({ id }) => id)
+    )
+    const resting = restingNow(memory, reading)
+    const plan = planLeaders(reading, settings, {
+      rates: load,
+      doubt,
+      resting: new Set(resting.keys()),
+      ...(memory.plan === undefined ? {} : { wanted: memory.plan.wanted })
+    })
+    memory = { steadiness, groups: reading.groups.map(({ id }) => id), plan, resting }
+    return plan
+  }
+}
+
+/** What is known about the writes of groups that are still there. */
+const carryOver = ({ groups, steadiness }: Memory, reading: LeaderReading): Steadiness => {
+  const indexes = new Map(groups.map((id, index) => [id, index]))
+  const next = makeSteadiness(reading.groups.length, 1)
+  for (const [group, { id }] of reading.groups.entries()) {
+    const before = indexes.get(id)
+    if (before === undefined) continue
+    next.average[group] = steadiness.average[before]!
+    next.readings[group] = steadiness.readings[before]!
+  }
+  return { ...steadiness, average: next.average, readings: next.readings }
+}
+
+const layoutOf = ({ groups, nodes }: LeaderReading) => {
+  const indexes = new Map(nodes.map(({ id }, index) => [id, index]))
+  return makeLayout({
+    dimensions: ["writes"],
+    nodes,
+    shards: {
+      count: groups.length,
+      copies: 1,
+      replicas: Int32Array.from(groups, ({ leader = "" }) => indexes.get(leader) ?? -1),
+      load: Float64Array.from(groups, ({ writes }) => writes)
+    }
+  })
+}
+
+/** A leader that is where the last plan wanted it, and was not there before, begins to rest. */
+const restingNow = ({ plan, resting }: Memory, { groups }: LeaderReading): ReadonlyMap<string, number> => {
+  const expected = new Map(plan?.handOvers.map(({ group, to }) => [group, to]))
+  return new Map(
+    groups.flatMap(({ id, leader }) => {
+      const left = expected.has(id) && expected.get(id) === leader ? roundsToRest : (resting.get(id) ?? 0) - 1
+      return left > 0 ? [[id, left] as const] : []
+    })
+  )
+}

@@ -1,0 +1,176 @@
+/**
+ * The repairs that precede balancing: unowned shards, nodes that must be emptied, pins, tenants, failure domains and limits. Only copies
+ * that violate a constraint move. What cannot be fixed stays in place and is reported.
+ */
+import { isEmptying } from "./isEmptying.ts"
+import { copiesAt, firstLoadOf, fullnessWith, handLead, type Layout, loadsOf, place } from "./layout.ts"
+import { companions, type DomainLevel, mayHold } from "./rules.ts"
+import { bestHome, candidates, findRoomy, type Search } from "./search.ts"
+import { tenantAllows } from "./tenants.ts"
+
+/** Homes tried for each copy in a large cluster. */
+const samples = 48
+
+/** Shards that moved because of a constraint, with the first one that they broke. */
+export type Mended = ReadonlyMap<number, "tenant" | "domain" | "limit">
+
+/** Fixes what can be fixed, the most urgent first. With `isDrainAlone`, nodes above a limit wait while other nodes are being emptied. */
+export const repair = (search: Search, isDrainAlone = false): Mended => {
+  findRoomy(search)
+  rehome(search)
+  followPins(search)
+  const { copies } = search.layout
+  const mended = new Map<number, "tenant" | "domain" | "limit">()
+  const phases = { tenant: obeyTenants, domain: spreadOverDomains, limit: respectLimits } as const
+  for (const cause of ["tenant", "domain", "limit"] as const) {
+    if (cause === "limit" && isDrainAlone && isEmptying(search.layout)) continue
+    for (const row of phases[cause](search)) {
+      const shard = Math.floor(row / copies)
+      if (!mended.has(shard)) mended.set(shard, cause)
+    }
+  }
+  return mended
+}
+
+/** Gives homes to shards without an owner and to copies on nodes that must be emptied; leaders first, then large before small. */
+export const rehome = (search: Search): void => {
+  const { layout } = search
+  for (const [count, row] of findHomeless(search).entries()) {
+    if (count % 1024 === 1023) findRoomy(search)
+    const isOrphan = layout.home[row]! < 0
+    // A copy that is there already can lead at once, long before a new copy has caught up.
+    const heir = row % layout.copies === 0 ? leastFullHeir(search, row) : -1
+    if (heir >= 0) handLead(layout, heir)
+    if (heir >= 0 && isOrphan) continue
+    const moving = heir >= 0 ? heir : row
+    const home = bestHome(search, moving, samples)
+    if (home >= 0) place(layout, moving, home)
+  }
+}
+
+const findHomeless = (search: Search): ReadonlyArray<number> => {
+  const { closing, copies, dimensions, home } = search.layout
+  const found: Array<{ readonly row: number; readonly size: number }> = []
+  for (let row = 0; row < home.length; row++) {
+    const node = home[row]!
+    if (node < 0 ? row % copies !== 0 : closing[node] === 0) continue
+    found.push({ row, size: sizeOf(search.layout, row) })
+  }
+  search.effort -= home.length + found.length * dimensions
+  const rank = (row: number): number => (row % copies === 0 ? 0 : 1)
+  return found
+    .toSorted((a, b) => rank(a.row) - rank(b.row) || b.size - a.size || a.row - b.row)
+    .map(({ row }) => row)
+}
+
+/** The copy's largest share of all there is, in any dimension. */
+const sizeOf = (layout: Layout, row: number): number => {
+  const { dimensions, shareOfAll } = layout
+  const loads = loadsOf(layout, row)
+  const first = firstLoadOf(layout, row)
+  let size = 0
+  for (let d = 0; d < dimensions; d++) size = Math.max(size, loads[first + d]! * shareOfAll[d]!)
+  return size
+}
+
+/** The shard's copy on the open node that leading would fill least, or -1. */
+const leastFullHeir = ({ layout }: Search, leading: number): number => {
+  let best = -1
+  let least = Infinity
+  for (let row = leading + 1; row < leading + layout.copies; row++) {
+    const node = layout.home[row]!
+    if (node < 0 || layout.open[node] === 0) continue
+    const ratio = fullnessWith(layout, node, leading, 1)
+    if (ratio >= least) continue
+    least = ratio
+    best = row
+  }
+  return best
+}
+
+/** Brings the leading copies of pinned shards to their nodes. */
+const followPins = ({ layout }: Search): void => {
+  const { copies, home, open, rules } = layout
+  for (const [shard, node] of rules.pins) {
+    const leading = shard * copies
+    if (node < 0 || open[node] === 0 || home[leading] === node) continue
+    const there = home.subarray(leading, leading + copies).indexOf(node)
+    if (there > 0) handLead(layout, leading + there)
+    else if (mayHold(layout, leading, node)) place(layout, leading, node)
+  }
+}
+
+/** Moves copies off nodes where their tenant does not allow them; returns which. */
+const obeyTenants = (search: Search): ReadonlyArray<number> => {
+  const { layout } = search
+  const { home, rules } = layout
+  if (rules.tenants === undefined) return []
+  const moved: Array<number> = []
+  search.effort -= home.length
+  for (let row = 0; row < home.length; row++) {
+    if (home[row]! < 0 || tenantAllows(layout, row, home[row]!)) continue
+    const better = bestHome(search, row, samples)
+    if (better < 0) continue
+    place(layout, row, better)
+    moved.push(row)
+  }
+  return moved
+}
+
+/** Moves copies out of domains that hold more of a shard than they should, where a better domain has a node for them; returns which. */
+const spreadOverDomains = (search: Search): ReadonlyArray<number> => {
+  const { layout } = search
+  const { home, rules } = layout
+  const moved: Array<number> = []
+  for (const level of rules.levels) {
+    search.effort -= home.length * layout.copies
+    for (let row = 0; row < home.length; row++) {
+      const node = home[row]!
+      if (node < 0 || companions(layout, level, row, node) < level.copiesMax) continue
+      const better = leastCrowded(search, level, row)
+      if (better < 0) continue
+      place(layout, row, better)
+      moved.push(row)
+    }
+  }
+  return moved
+}
+
+const leastCrowded = (search: Search, level: DomainLevel, row: number): number => {
+  const { layout } = search
+  let best = -1
+  let least = Infinity
+  for (const node of candidates(search, samples)) {
+    if (companions(layout, level, row, node) >= level.copiesMax || !mayHold(layout, row, node)) continue
+    const ratio = fullnessWith(layout, node, row, 1)
+    if (ratio >= least) continue
+    least = ratio
+    best = node
+  }
+  return best
+}
+
+/** Takes copies off nodes that carry more than their limit, small ones first: what is over a limit is seldom much. Returns which. */
+const respectLimits = (search: Search): ReadonlyArray<number> => {
+  const { layout } = search
+  const { dimensions, load, nodes, rules } = layout
+  const { limits } = rules
+  const moved: Array<number> = []
+  if (limits === undefined) return moved
+  for (let node = 0; node < nodes; node++) {
+    for (let d = 0; d < dimensions; d++) {
+      const index = node * dimensions + d
+      if (load[index]! <= limits[index]!) continue
+      const loadIn = (row: number): number => loadsOf(layout, row)[firstLoadOf(layout, row) + d]!
+      const rows = copiesAt(layout, node).toSorted((a, b) => loadIn(a) - loadIn(b) || a - b)
+      for (const row of rows) {
+        if (load[index]! <= limits[index]!) break
+        const home = loadIn(row) > 0 ? bestHome(search, row, samples) : -1
+        if (home < 0) continue
+        place(layout, row, home)
+        moved.push(row)
+      }
+    }
+  }
+  return moved
+}

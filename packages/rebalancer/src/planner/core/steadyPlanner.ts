@@ -1,0 +1,185 @@
+import { lowerBounds } from "./bounds.ts"
+/** The stateful planner. It plans from loads averaged over several rounds, so that noise causes no moves, and leaves recently moved shards alone. */
+import { newNodes } from "./growByRuns.ts"
+import { findHotNodes } from "./hotNodes.ts"
+import { isReadable, type Layout, makeLayout } from "./layout.ts"
+import type { ExplainedPlan, HotNode } from "./plan.ts"
+import { planLayout } from "./planShards.ts"
+import { defaultSettings, type PlannerSettings } from "./settings.ts"
+import type { ClusterSnapshot } from "./snapshot.ts"
+import { makeSteadiness, type Steadiness, takeReading } from "./steadiness.ts"
+import { unease } from "./trigger.ts"
+
+/**
+ * A balance may rest on few readings, and these flatter it: shards that read too high were the first to move. For so many rounds afterwards, as
+ * long as averages take to settle, what it left is corrected on less evidence; then only a real change starts the next one.
+ */
+const roundsToFinish = 48
+
+/** The part of the usual doubt that counts in these rounds: one standard error. */
+const cautionToFinish = 0.3
+
+interface Memory {
+  readonly steadiness: Steadiness
+  /** Leader of each shard in the last round, as an index into `ids`. */
+  leaders: Int32Array
+  ids: ReadonlyArray<string>
+  /** Shards that came to their node lately, with the round in which they did. */
+  readonly arrivals: Map<number, number>
+  lastArrival: number
+  round: number
+  lastBalance: number
+  /** Whether the last plan had more than one wave or was cut short: the next one goes on without new evidence. */
+  isUnfinished: boolean
+  /** The cluster in which the last search for a better balance was in vain; undefined when it was not. */
+  stuck: Stuck | undefined
+}
+
+interface Stuck {
+  readonly nodes: string
+  /** What all nodes together carried beyond their goal, in fair shares. */
+  readonly unease: number
+}
+
+/** A search that was in vain is repeated once nodes carry this part of a fair share more beyond their goal. */
+const worseBy = 0.03
+
+/** Plans from each snapshot in turn and from what it remembers of the ones before; another number of shards or dimensions starts again. */
+export const makeSteadyPlanner = (
+  changes: Partial<PlannerSettings> = {}
+): ((snapshot: ClusterSnapshot) => ExplainedPlan) => {
+  const settings = { ...defaultSettings, ...changes }
+  let memory: Memory | undefined
+  return (snapshot) => {
+    const ids = snapshot.nodes.map(({ id }) => id)
+    const reading = makeLayout(snapshot)
+    if (memory === undefined || !fits(memory, snapshot)) memory = beginMemory(reading, ids)
+    const { steadiness } = memory
+    memory.round += 1
+    noteArrivals(memory, reading, { ids, rest: settings.rest })
+    const { doubt, load } = takeReading(steadiness, reading, ids)
+
+    const resting = [...(snapshot.resting ?? []), ...memory.arrivals.keys()]
+    const layout = makeLayout({
+      ...snapshot,
+      resting,
+      shards: { ...snapshot.shards, load: loadsToPlanWith(load, snapshot) }
+    })
+    // Runs for a new node rest on no reading of a rate. So they leave nothing to finish, and any other move needs the full evidence.
+    const takers = snapshot.prefersRuns === true ? newNodes(layout, settings).map((node) => ids[node]) : []
+    const caution = takers.length > 0 ? 1 : cautionOf(memory)
+    const standing: Stuck = { nodes: standingOfNodes(snapshot), unease: unease(layout, settings) }
+    const plan = planLayout(
+      {
+        snapshot,
+        layout,
+        bounds: lowerBounds(layout),
+        doubt: doubt.map((part) => part * caution),
+        isStuck: isStillStuck(memory, standing)
+      },
+      memory.isUnfinished ? { ...settings, start: settings.settle } : settings
+    )
+    const isBalancing = plan.moves.some(({ cause }) => cause === "balance")
+    if (plan.moves.some(({ cause, to }) => cause === "balance" && !takers.includes(to)))
+      memory.lastBalance = memory.round
+    memory.isUnfinished = plan.remaining > 0 || plan.moves.some(({ wave }) => wave > 0)
+    // Shards that rest now may move soon: a search without them says little.
+    const isWaiting = memory.arrivals.size > 0 && plan.hot.some(({ reason }) => reason._tag === "shardsRest")
+    const isInVain = !isBalancing && !isWaiting && plan.hot.some(({ reason }) => reason._tag !== "uncertain")
+    memory.stuck = isInVain ? (memory.stuck ?? standing) : undefined
+    // A balance that goes on also looks at nodes that are not hot enough to start one, or to speak of.
+    const hot = plan.hot.filter(({ ratio }) => ratio > 1 + settings.start)
+    const named = nameHotShards(hot, { layout, snapshot, hotFrom: 1 + settings.start })
+    return { ...plan, hot: named.map((node) => doubtSpike(node, snapshot, layout)) }
+  }
+}
+
+/** A node is not hot by chance when one of its shards alone is too much for any node: more readings change nothing about that. */
+const nameHotShards = (
+  hot: ExplainedPlan["hot"],
+  { hotFrom, layout, snapshot }: { layout: Layout; snapshot: ClusterSnapshot; hotFrom: number }
+): ExplainedPlan["hot"] => {
+  if (!hot.some(({ reason }) => reason._tag === "uncertain")) return hot
+  const { dimensions, nodes } = snapshot
+  const ids = nodes.map(({ id }) => id)
+  const sure = new Map(
+    findHotNodes(layout, layout.load, { ids, dimensions, hotFrom, isCut: false, isUncertain: false })
+      .filter(({ reason }) => reason._tag === "oneShard" && reason.share > hotFrom)
+      .map((found) => [found.node, found])
+  )
+  return hot.map((found) => sure.get(found.node) ?? found)
+}
+
+/** One slow command stays in a shard's average for many rounds. The shard is blamed only while the latest reading shows its load too. */
+const doubtSpike = (hot: HotNode, { dimensions, shards }: ClusterSnapshot, averaged: Layout): HotNode => {
+  if (hot.reason._tag !== "oneShard") return hot
+  const index = hot.reason.shard * dimensions.length + dimensions.indexOf(hot.dimension)
+  return shards.load[index]! < averaged.lead[index]! / 2 ? { ...hot, reason: { _tag: "uncertain" } } : hot
+}
+
+/** The averages, but the latest reading of amounts. A load that cannot be read now is not planned with. */
+const loadsToPlanWith = (
+  averages: Float64Array,
+  { amounts = [], dimensions, shards: { load: reading } }: ClusterSnapshot
+): Float64Array => {
+  if (amounts.length === 0 && reading.every(isReadable)) return averages
+  const isAmount = dimensions.map((dimension) => amounts.includes(dimension))
+  return reading.map((load, index) =>
+    isAmount[index % dimensions.length]! || !isReadable(load) ? load : averages[index]!
+  )
+}
+
+/** The part of the usual doubt that counts. */
+const cautionOf = ({ isUnfinished, lastBalance, round }: Memory): number =>
+  isUnfinished ? 0 : round - lastBalance < roundsToFinish ? cautionToFinish : 1
+
+/** Whether neither nodes nor owners changed since a search was in vain, and the cluster is not much worse. */
+const isStillStuck = ({ lastArrival, round, stuck }: Memory, { nodes, unease }: Stuck): boolean =>
+  stuck !== undefined && stuck.nodes === nodes && unease < stuck.unease + worseBy && lastArrival !== round
+
+const standingOfNodes = ({ nodes }: ClusterSnapshot): string =>
+  nodes.map(({ attributes = [], condition, id }) => [id, condition, ...attributes].join(" ")).join("\n")
+
+const fits = ({ steadiness }: Memory, { dimensions, shards }: ClusterSnapshot): boolean =>
+  steadiness.readings.length === shards.count && steadiness.observed.length === dimensions.length
+
+const beginMemory = (layout: Layout, ids: ReadonlyArray<string>): Memory => ({
+  steadiness: makeSteadiness(layout.shards, layout.dimensions),
+  leaders: leadersOf(layout),
+  ids,
+  arrivals: new Map(),
+  lastArrival: 0,
+  round: 0,
+  lastBalance: Number.NEGATIVE_INFINITY,
+  isUnfinished: false,
+  stuck: undefined
+})
+
+const leadersOf = ({ copies, home, shards }: Layout): Int32Array =>
+  Int32Array.from({ length: shards }, (_, shard) => home[shard * copies]!)
+
+/** Notes whose leader changed since the last round, and forgets arrivals that have rested. */
+const noteArrivals = (
+  memory: Memory,
+  layout: Layout,
+  { ids, rest }: { readonly ids: ReadonlyArray<string>; readonly rest: number }
+): void => {
+  const leaders = leadersOf(layout)
+  const isSameList = ids.length === memory.ids.length && ids.every((id, index) => id === memory.ids[index])
+  const [oldIds, newIds] = [new Set(memory.ids), new Set(ids)]
+  // Redis names no shards, so a node's id there changes when a replica joins it. Its shards have not moved.
+  const isSameNode = (before = "", now = ""): boolean =>
+    before === now || (oldIds.has(before) && !newIds.has(before) && newIds.has(now) && !oldIds.has(now))
+  for (let shard = 0; shard < leaders.length; shard++) {
+    const [before, now] = [memory.leaders[shard]!, leaders[shard]!]
+    const stayed = isSameList ? before === now : isSameNode(memory.ids[before], ids[now])
+    if (stayed) continue
+    memory.arrivals.set(shard, memory.round)
+    memory.lastArrival = memory.round
+  }
+  for (const [shard, round] of memory.arrivals) {
+    if (memory.round - round >= rest) memory.arrivals.delete(shard)
+  }
+  memory.leaders = leaders
+  memory.ids = ids
+}

@@ -1,0 +1,42 @@
+/**
+ * The port that reports where every shard of the cluster is, since when, and why. Any process may query it, and the coordinator responds.
+ *
+ * To look up the owner of a key, use `Shards.ownerOf`, which needs no network.
+ */
+import type { Election } from "@coterie/election"
+import type { Membership, PeerCalls } from "@coterie/membership"
+import type { TimeInput } from "@coterie/membership/options"
+import { Context, type Effect, Layer } from "effect"
+
+import { makeDirectory } from "./makeDirectory.ts"
+import type {
+  DirectoryUnavailable,
+  ExplainedShard,
+  ShardList,
+  ShardSelection,
+  ShardSpace,
+  ShardsUnknown,
+  ShardWanted
+} from "./shardReports.ts"
+
+/** Where all shards are. */
+export class ShardDirectory extends Context.Service<
+  ShardDirectory,
+  {
+    /** The names of all kinds of shards that processes run. */
+    readonly spaces: Effect.Effect<ReadonlyArray<ShardSpace>, DirectoryUnavailable>
+    /** The shards of one name, in pages. */
+    list(selection: ShardSelection): Effect.Effect<ShardList, DirectoryUnavailable | ShardsUnknown>
+    /** Why a shard is where it is. */
+    explain(wanted: ShardWanted): Effect.Effect<ExplainedShard, DirectoryUnavailable | ShardsUnknown>
+  }
+>()("@coterie/rebalancer/ShardDirectory") {
+  /**
+   * Queries the coordinator. Whenever this node leads, it coordinates the shards of all processes, even if it runs none itself; they then
+   * renew their leases every `interval`, by default 1 s. An election without fencing tokens is a defect (`OptionInvalid`).
+   */
+  static readonly layer = (
+    options: { readonly interval?: TimeInput } = {}
+  ): Layer.Layer<ShardDirectory, never, Election | Membership | PeerCalls> =>
+    Layer.effect(ShardDirectory, makeDirectory(options))
+}

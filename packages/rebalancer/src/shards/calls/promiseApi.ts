@@ -1,0 +1,205 @@
+/** The work, calls, streams and connections of shards as functions and promises, for `runShards` and `testShards`. */
+import { setMaxListeners } from "node:events"
+import type { RequestListener, Server } from "node:http"
+
+import { promiseWork } from "@coterie/election/lead/promiseWork"
+import { Effect, Exit, Result, type Schema, Scope } from "effect"
+import type { StandardSchemaV1 } from "effect/StandardSchema"
+
+import { type Offer, RequestHandler } from "../host/requestHandler.ts"
+import type { RunShard, ShardOwn } from "../host/shardWork.ts"
+import { type AnswerOptions, type ShardCall, ShardLease } from "../ShardLease.ts"
+import type { ShardCallOptions } from "../ShardsService.ts"
+import { connectionHandler } from "../streams/connectionHandler.ts"
+import { type Forward, makeForward } from "../streams/forward.ts"
+import { type StreamCall, streamHandler } from "../streams/streamHandler.ts"
+import { subscribe, type SubscribeOptions } from "../streams/subscribe.ts"
+import type { Caller, CallResult } from "./callOwner.ts"
+import { type Handler, handlerByType, promiseHandler } from "./handlers.ts"
+import { heldKeys } from "./HeldKey.ts"
+import type { OfType } from "./QuestionTypes.ts"
+import type { ShardCallFailure } from "./ShardCallFailed.ts"
+
+type AnswerFunction<Question, Answer> = (call: ShardCall<Question>) => Promise<Answer> | Answer
+type StreamFunction<Question, Item> = (call: StreamCall<Question, Item>) => AsyncIterable<Item>
+
+/** One period in which this process owns a shard. */
+export interface OwnedShard<Question = Schema.Json, Answer = Schema.Json, Answers = never> {
+  /** Fires when the shard begins to leave, before its calls have ended. A handler that is waiting for news should respond then. */
+  readonly leaving: AbortSignal
+  /** Fires when the work must end. Pass it to everything that waits, because the next owner waits up to `handOver` for `run` to return. */
+  readonly signal: AbortSignal
+  /** The fencing token, which is higher than that of every earlier owner. */
+  readonly token: number
+  /** Throws `ShardLost` unless this process still owns the shard. Call it right before you use a resource that cannot compare tokens. */
+  readonly check: () => void
+  /**
+   * Registers the handler for `call`: one function, or one for each `type` of request. With `{ oneAtATime: true }`, the calls of each key
+   * run one by one, in the order of arrival.
+   */
+  readonly answer: (
+    handler: [Answers] extends [never]
+      ? AnswerFunction<Question, Answer>
+      : { readonly [Type in keyof Answers]?: AnswerFunction<OfType<Question, Type>, Answers[Type]> },
+    options?: Pick<AnswerOptions, "oneAtATime">
+  ) => void
+  /** Registers the async generator for `subscribe`, or one generator for each `type` of request. */
+  readonly stream: (
+    generator: [Answers] extends [never]
+      ? StreamFunction<Question, Answer>
+      : { readonly [Type in keyof Answers]?: StreamFunction<OfType<Question, Type>, Answers[Type]> }
+  ) => void
+  /** Registers the handler for `forward`: a request listener, or an `http.Server` that does not listen. */
+  readonly serve: (server: Server | RequestListener) => void
+}
+
+/** The third argument of `call` and `tryCall`. */
+export interface CallOptions extends ShardCallOptions {
+  /** Aborts the call. The handler's own `signal` then fires too. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** One of the four outcomes of a call. */
+export type ShardCallResult<Answer = Schema.Json, Failure = Error> =
+  | { readonly outcome: "answered"; readonly answer: Answer }
+  | ShardCallFailure<Failure>
+
+/** What the owner returns for a request: the response to a call, or the items of a stream. */
+interface Gives<Answer, Failure> {
+  call: Promise<Answer>
+  tryCall: Promise<ShardCallResult<Answer, Failure>>
+  subscribe: AsyncIterable<Answer>
+}
+
+/** The type of a method. With `Answers`, the request's `type` selects the type of the response. */
+type Asking<Method extends keyof Gives<never, never>, Options, Question, Answer, Failure, Answers> = [
+  Answers
+] extends [never]
+  ? (key: string, question: Question, options?: Options) => Gives<Answer, Failure>[Method]
+  : <Type extends keyof Answers>(
+      key: string,
+      question: Question & { readonly type: Type },
+      options?: Options
+    ) => Gives<Answers[Type], Failure>[Method]
+
+/** The ways to reach the owner of a key. */
+export interface PromiseCalls<Question, Answer, Failure, Answers = never> {
+  /** Calls the owner of a key, and returns its response. Rejects with `ShardCallFailed`, whose `outcome` says whether the handler ran. */
+  readonly call: Asking<"call", CallOptions, Question, Answer, Failure, Answers>
+  /** Like `call`, but never rejects. Returns `{ outcome: "answered", answer }` or the error. */
+  readonly tryCall: Asking<"tryCall", CallOptions, Question, Answer, Failure, Answers>
+  /** Returns the items that the owner of a key yields, in order. When the shard moves, the stream reopens at the next owner. Throws `ShardCallFailed`. */
+  readonly subscribe: Asking<"subscribe", SubscribeOptions, Question, Answer, Failure, Answers>
+  /** Sends an HTTP request or a WebSocket upgrade to the owner of a key. The client gets status 503 if no owner takes it within 5 s. */
+  readonly forward: Forward
+}
+
+export const promiseCalls = <Question, Answer, Failure, Answers>(
+  caller: Caller
+): PromiseCalls<Question, Answer, Failure, Answers> => {
+  const start = (
+    key: string,
+    question: Question,
+    options: CallOptions | undefined,
+    onResult: (result: CallResult<Answer>) => void
+  ): void => {
+    const signal = options?.signal
+    const own = { timeout: options?.timeout, signal, held: heldKeys.getStore() }
+    if (signal === undefined) return void caller.call(key, question, own, onResult)
+    const onAbort = () => abort()
+    signal.addEventListener("abort", onAbort)
+    const abort = caller.call<Answer>(key, question, own, (result) => {
+      signal.removeEventListener("abort", onAbort)
+      onResult(result)
+    })
+  }
+  const calls: PromiseCalls<Question, Answer, Failure> = {
+    call: (key, question, options) =>
+      new Promise((resolve, reject) =>
+        start(key, question, options, (result) =>
+          Result.isSuccess(result) ? resolve(result.success) : reject(result.failure)
+        )
+      ),
+    tryCall: (key, question, options) =>
+      new Promise((resolve) => start(key, question, options, (result) => resolve(outcomeOf(result)))),
+    subscribe: (key, question, options) => subscribe(caller, key, question, options),
+    forward: makeForward(caller)
+  }
+  // `Answers` changes only types.
+  return calls as PromiseCalls<Question, Answer, Failure, Answers>
+}
+
+const outcomeOf = <Answer, Failure>(result: CallResult<Answer>): ShardCallResult<Answer, Failure> => {
+  if (Result.isSuccess(result)) return { outcome: "answered", answer: result.success }
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The type of errors is the user's promise.
+  return result.failure as ShardCallFailure<Failure>
+}
+
+const handlerOf = <F extends Function>(
+  given: F | Readonly<Record<string, F>>,
+  toHandler: (one: F) => Handler
+): Handler =>
+  typeof given === "function"
+    ? toHandler(given)
+    : handlerByType(new Map(Object.entries(given).map(([type, one]) => [type, toHandler(one)])))
+
+/** An async function as the work of a shard. Once `ended` has resolved, a function that ignores its signal is no longer waited for. */
+export const promiseShard = <Question, Answer>(
+  run: (shard: number, owned: OwnedShard<Question, Answer>) => unknown,
+  { ended, schema }: { readonly schema: StandardSchemaV1 | undefined; readonly ended: Promise<void> }
+): RunShard<ShardOwn> =>
+  Effect.fnUntraced(function* (shard) {
+    const lease = yield* ShardLease
+    const requests = yield* RequestHandler
+    const runSync = Effect.runSyncWith(yield* Effect.context<Scope.Scope>())
+    const fields = { shard, token: lease.token }
+    yield* Effect.acquireRelease(Effect.logInfo("the work of a shard starts", fields), () =>
+      Effect.logInfo("the work of a shard has ended", fields)
+    )
+    const [leaving, left] = makeControllers()
+    const streams = yield* Scope.fork(yield* Effect.scope)
+    const abort = (): void => {
+      // The work may only be restarting. A generator that returns at these signals would end its stream for good.
+      runSync(Scope.close(streams, Exit.void))
+      leaving.abort()
+      left.abort()
+    }
+    // Tells work that has returned as well.
+    yield* Effect.addFinalizer(() => Effect.sync(abort))
+    yield* Effect.forkScoped(Effect.map(requests.leaving, () => leaving.abort()))
+    // Thousands of calls may wait for it.
+    setMaxListeners(0, leaving.signal)
+    const offer = (offered: Offer): void => {
+      // Else a run that has failed could replace the handler of the next one.
+      if (left.signal.aborted) return
+      const offering = requests.offer(offered)
+      runSync(offered.kind === "stream" ? Scope.provide(offering, streams) : offering)
+    }
+    const owned: OwnedShard<Question, Answer> = {
+      leaving: leaving.signal,
+      signal: left.signal,
+      token: lease.token,
+      check: () => runSync(lease.check),
+      answer: (handlers, options) =>
+        offer({
+          kind: "call",
+          handler: handlerOf(handlers, promiseHandler),
+          schema,
+          oneAtATime: options?.oneAtATime
+        }),
+      stream: (generators) =>
+        offer({ kind: "stream", handler: handlerOf(generators, streamHandler), schema }),
+      serve: (server) => offer({ kind: "connection", handler: connectionHandler(server) })
+    }
+    yield* promiseWork(
+      (interrupted) => {
+        interrupted.addEventListener("abort", abort)
+        return run(shard, owned)
+      },
+      (cause) => cause,
+      Effect.promise(() => ended)
+    ).pipe(Effect.annotateLogs({ shard }))
+  })
+
+/** Each aborts before its scope closes, so `Effect.abortSignal` does not fit. */
+const makeControllers = () => [new AbortController(), new AbortController()] as const

@@ -1,0 +1,145 @@
+import { reconcileCopies } from "../../standbys/core/reconcileCopies.ts"
+import { isStateful } from "../../standbys/core/shardSetCopies.ts"
+/**
+ * The coordinator is the elected leader. It alone assigns shards to processes, for every space (the shards of one name) of the cluster.
+ *
+ * A step takes one event and the time, changes the state in place, and returns effects. The shell sends `Tick` at
+ * `coordinatorDeadlineMillis` and performs the effects. It makes no decisions.
+ */
+import { announceOwners, isAnnouncing } from "./announceOwners.ts"
+import { answerRenewal } from "./answerRenewal.ts"
+import { askWanted, want } from "./askToRenew.ts"
+import type {
+  CoordinatorEffect,
+  CoordinatorEvent,
+  CoordinatorOptions,
+  CoordinatorState,
+  CoordinatorTurn
+} from "./coordinatorState.ts"
+import { expireHosts, isFree } from "./freeShards.ts"
+import { hasHeardAll } from "./hasHeardAll.ts"
+import { restartListing } from "./hostListing.ts"
+import { relieveHosts } from "./hotShards.ts"
+import { beginMoves } from "./moveShards.ts"
+import { takePlan } from "./placeShards.ts"
+import { superviseProbation } from "./probation.ts"
+import { expireRollout } from "./rollout.ts"
+import { shardsOf, type Space, type SpaceHost } from "./space.ts"
+import { noteMembers } from "./takeOver.ts"
+import { isAtRest, noteHosts, noteRest, requestPlan } from "./whenToPlan.ts"
+
+/** A leader that has just been elected and knows nothing yet. Tell it the members at once, so that it can ask them. */
+export const startCoordinator = (
+  { hasPredecessor, id, term, timing, vacancyMillis = 0 }: CoordinatorOptions,
+  nowMillis: number
+): CoordinatorState => ({
+  term,
+  id,
+  timing,
+  unreportedAreFreeAtMillis: hasPredecessor ? nowMillis + timing.waitMillis : nowMillis,
+  ...(vacancyMillis > timing.intervalMillis && {
+    outageEndsAtMillis: nowMillis + timing.waitMillis - vacancyMillis
+  }),
+  spaces: new Map(),
+  members: new Map(),
+  decisions: { drained: [], pins: [], paused: false },
+  wanted: new Map(),
+  tickAtMillis: nowMillis
+})
+
+/** Applies one event, and returns what to do in order. */
+export const stepCoordinator = (
+  state: CoordinatorState,
+  event: CoordinatorEvent,
+  nowMillis: number
+): ReadonlyArray<CoordinatorEffect> => {
+  const turn: CoordinatorTurn = { state, nowMillis, effects: [] }
+  for (const space of react(turn, event)) {
+    if (state.outageEndsAtMillis !== undefined) space.hasResumed ||= hasHeardAll(state, space)
+    superviseProbation(turn, space)
+    if (isStateful(space)) reconcileCopies(turn, space)
+    else beginMoves(turn, space)
+    announceOwners(turn, space)
+    requestPlan(turn, space)
+  }
+  askWanted(turn)
+  return turn.effects
+}
+
+/** When the coordinator next wants a `Tick`; never while it knows of no shards. */
+export const coordinatorDeadlineMillis = ({ spaces, tickAtMillis, wanted }: CoordinatorState): number =>
+  spaces.size === 0 && wanted.size === 0 ? Infinity : tickAtMillis
+
+/**
+ * Whether every shard that was let go has its next owner, or nobody can take it. When a coordinator resigns earlier, such a shard waits a whole
+ * lease: the next coordinator cannot know that nobody runs it.
+ */
+export const mayResign = (state: CoordinatorState): boolean => {
+  const mayHaveTakers = [...state.wanted.keys()].some((node) => state.members.get(node)?.isAlive === true)
+  return [...state.spaces.values()].every(
+    (space) => isHandedOver(space, mayHaveTakers || space.hasTakers) && !isAnnouncing(state, space)
+  )
+}
+
+const isHandedOver = (space: Space, hasTakers: boolean): boolean => {
+  for (const shard of space.moving) if (space.owners[shard] !== -1) return false
+  const mayFindHome = hasTakers && (space.targeted > 0 || space.isPlanDue || space.isPlanning)
+  return !mayFindHome || !space.owners.some((owner, shard) => owner === -1 && space.tokens[shard] !== 0)
+}
+
+/** Returns the spaces in which something may have to move now. */
+const react = (turn: CoordinatorTurn, event: CoordinatorEvent): Iterable<Space> => {
+  const { state } = turn
+  switch (event._tag) {
+    case "Tick":
+      return tick(turn)
+    case "Renewed": {
+      const space = answerRenewal(turn, event.from, event.renewal)
+      return space === undefined ? [] : [space]
+    }
+    case "Members":
+      noteMembers(turn, event.members)
+      return lookAtHosts(turn)
+    case "Decided":
+      state.decisions = event.decisions
+      for (const space of state.spaces.values()) space.isPlanDue = true
+      return lookAtHosts(turn)
+    case "Planned": {
+      const space = state.spaces.get(event.space)
+      if (space === undefined) return []
+      takePlan(turn, space, event.plan)
+      noteRest(space, event.plan)
+      return [space]
+    }
+    case "TermRose":
+      state.term = event.term
+      // Hosts take nothing from a new term for known.
+      for (const space of state.spaces.values())
+        for (const host of space.hosts.values()) restartListing(host.listing, shardsOf(space, host))
+      return []
+  }
+}
+
+const tick = (turn: CoordinatorTurn): Iterable<Space> => {
+  const { nowMillis, state } = turn
+  state.tickAtMillis = nowMillis + state.timing.intervalMillis / 4
+  for (const space of state.spaces.values()) {
+    expireHosts(turn, space)
+    expireRollout(turn, space)
+    for (const host of space.hosts.values()) if (isAwaited(turn, space, host)) want(turn, host.node)
+    noteHosts(turn, space)
+    if (isAtRest(space)) relieveHosts(turn, space)
+  }
+  return state.spaces.values()
+}
+
+/** Whether a free shard waits for the host to renew. */
+const isAwaited = ({ nowMillis, state }: CoordinatorTurn, space: Space, { incoming }: SpaceHost): boolean => {
+  for (const shard of incoming.keys()) if (isFree(state, space, shard, nowMillis)) return true
+  return false
+}
+
+const lookAtHosts = (turn: CoordinatorTurn): Iterable<Space> => {
+  for (const space of turn.state.spaces.values()) noteHosts(turn, space)
+  return turn.state.spaces.values()
+}

@@ -1,0 +1,110 @@
+/** State, events and effects of the coordinator: the elected leader, which alone assigns shards, for every space of the cluster. */
+import type { ExplainedPlan, Plan } from "../../../planner/core/plan.ts"
+import type { ClusterSnapshot } from "../../../planner/core/snapshot.ts"
+import type { Answer, Ask, Renewal } from "../../core/messages.ts"
+import type { Space } from "./space.ts"
+
+export type { PlacementCause } from "./space.ts"
+
+/** Timing that the coordinator gives out. */
+export interface ShardTiming {
+  /** How often hosts renew. */
+  readonly intervalMillis: number
+  /** How long a lease lasts from the renewal that asked for it. */
+  readonly leaseMillis: number
+  /** How long the coordinator waits before it takes a silent host's shards: at least any lease that is still given out somewhere. */
+  readonly waitMillis: number
+}
+
+/** What a coordinator starts with. */
+export interface CoordinatorOptions {
+  /** A number below 2^33 that rises with every leader. */
+  readonly term: number
+  readonly timing: ShardTiming
+  /** Whether somebody may have coordinated before; false only for term 1 of an election whose state survives restarts. */
+  readonly hasPredecessor: boolean
+  /** How long no node has coordinated: earlier leases have been running out for this long. Default 0. */
+  readonly vacancyMillis?: number
+  /** A name that no other coordinator ever has. Without it, a term that was given out twice goes unnoticed. */
+  readonly id?: string
+}
+
+/** A member of the cluster, whether it runs shards or not. */
+export interface ClusterMember {
+  readonly node: string
+  /** Only an alive member is given shards. */
+  readonly isAlive: boolean
+}
+
+/** What operators decided about shards. */
+export interface ShardDecisions {
+  /** Nodes whose shards go elsewhere. */
+  readonly drained: ReadonlyArray<string>
+  readonly pins: ReadonlyArray<{ readonly space: string; readonly shard: number; readonly node: string }>
+  /** Whether nothing is to move that only evens out the load. */
+  readonly paused: boolean
+}
+
+/** What happens to a coordinator. Its shell stamps the time, as for a host. */
+export type CoordinatorEvent =
+  /** The time that `coordinatorDeadlineMillis` named has come. */
+  | { readonly _tag: "Tick" }
+  /** A host wants to keep its shards. The effects contain one `Answer`, or none when the renewal is dropped. */
+  | { readonly _tag: "Renewed"; readonly from: string; readonly renewal: Renewal }
+  /** Every member as of now. */
+  | { readonly _tag: "Members"; readonly members: ReadonlyArray<ClusterMember> }
+  | { readonly _tag: "Decided"; readonly decisions: ShardDecisions }
+  /** The result of a `Plan`. */
+  | { readonly _tag: "Planned"; readonly space: string; readonly plan: Plan | ExplainedPlan }
+  /** The same leader goes on under a higher term, without a gap between the two. */
+  | { readonly _tag: "TermRose"; readonly term: number }
+
+/**
+ * What the shell must do. Before it sends an `Answer` or an `Ask` it calls `LeaderLease.check`, and sends nothing when that fails: decide first,
+ * check after, then send exactly what was decided.
+ */
+export type CoordinatorEffect =
+  /** The reply to the renewal. */
+  | { readonly _tag: "Answer"; readonly answer: Answer }
+  /** Tell the node to renew at once. */
+  | { readonly _tag: "Ask"; readonly to: string; readonly ask: Ask }
+  /** Ask the `Planner`, and report its plan as `Planned`; until then no other plan is asked for. When it fails, report an empty plan. */
+  | { readonly _tag: "Plan"; readonly space: string; readonly snapshot: ClusterSnapshot }
+  /**
+   * A host obeys another coordinator with this term, which is not below ours. If this node still leads, the election has forgotten that
+   * coordinator: wait until it leads no more, and start again with a higher term and a predecessor.
+   */
+  | { readonly _tag: "Outranked"; readonly term: number }
+  /** To be logged: this shard ran well before, and fails at the node, which gets no more shards for now. */
+  | { readonly _tag: "Probation"; readonly space: string; readonly node: string; readonly shard: number }
+  /** Something was dropped, to be counted: a renewal of a host that obeys a higher term; an assignment beyond the last token of a term. */
+  | { readonly _tag: "Dropped"; readonly reason: "higherTerm" | "tokensSpent" }
+
+/** The coordinator's memory. Changed in place. Nothing of it outlives the leader: the next one learns it from the hosts. */
+export interface CoordinatorState {
+  term: number
+  readonly id?: string | undefined
+  readonly timing: ShardTiming
+  /** Shards that no host reported belong to nobody from this moment on. */
+  readonly unreportedAreFreeAtMillis: number
+  /** After a time without a coordinator, as in an outage of the store: the earlier moment at which all old leases have ended. */
+  readonly outageEndsAtMillis?: number
+  readonly spaces: Map<string, Space>
+  /** By node. */
+  members: ReadonlyMap<string, ClusterMember>
+  decisions: ShardDecisions
+  /** Nodes that are to renew at once, and when to ask them next. */
+  readonly wanted: Map<string, { askAtMillis: number; readonly untilMillis: number }>
+  tickAtMillis: number
+}
+
+/** One event at the coordinator. */
+export interface CoordinatorTurn {
+  readonly state: CoordinatorState
+  readonly nowMillis: number
+  readonly effects: Array<CoordinatorEffect>
+}
+
+/** What every message of the coordinator begins with. */
+export const signatureOf = ({ id, term }: CoordinatorState): Ask =>
+  id === undefined ? { term } : { term, by: id }

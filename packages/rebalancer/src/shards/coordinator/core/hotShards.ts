@@ -1,0 +1,107 @@
+/**
+ * Spreads hot shards. They leave a host that has been busy with more than its share of the load for a minute, and go to hosts with room.
+ *
+ * The planner evens out the number of shards, with the others. No shard is moved by both, so the two never undo each other's moves.
+ */
+import type { CoordinatorTurn } from "./coordinatorState.ts"
+import { mayTake } from "./hostCondition.ts"
+import { hotShardsOf, type ShardSetUsage, usageOf } from "./shardSetUsage.ts"
+import type { Space, SpaceHost } from "./space.ts"
+
+/** How long a host is overloaded before a shard leaves it, and how long that shard then stays where it went. */
+const overloadMillisMin = 60_000
+
+/** A host is overloaded above this many times its fair share, and is relieved down to `relievedAt`. */
+const overloadedAbove = 1.25
+const relievedAt = 1.1
+
+/** A move must leave its target this much less loaded than its source was. */
+const gainMin = 0.1
+
+/** A host, and its load as a multiple of its fair share with the queued moves done. */
+interface Loaded {
+  readonly host: SpaceHost
+  readonly fairShare: number
+  ratio: number
+}
+
+/** Notes which hosts are overloaded, and queues moves off those that have been so for long. Call it while no other move is planned. */
+export const relieveHosts = (turn: CoordinatorTurn, space: Space): void => {
+  const { nowMillis, state } = turn
+  const usage = usageOf(space)
+  const loaded = loadsOf(turn, space, usage)
+  const overloaded = loaded.filter(
+    ({ host, ratio }) => host.report?.usage?.level === "busy" && ratio > overloadedAbove
+  )
+  for (const host of space.hosts.values())
+    host.overloadedSinceMillis = overloaded.some((one) => one.host === host)
+      ? (host.overloadedSinceMillis ?? nowMillis)
+      : undefined
+  if (state.decisions.paused) return
+  const targets = loaded.filter(({ host }) => host.report?.usage?.hasRoom === true)
+  for (const source of overloaded)
+    if (nowMillis - (source.host.overloadedSinceMillis ?? nowMillis) >= overloadMillisMin)
+      relieve(turn, space, { usage, source, targets })
+}
+
+const loadsOf = (
+  { nowMillis, state }: CoordinatorTurn,
+  space: Space,
+  { shareOf }: ShardSetUsage
+): ReadonlyArray<Loaded> => {
+  const reporting = [...space.hosts.values()].flatMap((host) => {
+    const usage = host.report?.usage
+    const counts =
+      usage !== undefined && mayTake(state, host, nowMillis) && space.plannedHosts.get(host.node) === host
+    return counts ? [{ host, share: shareOf(usage, usage.totals) }] : []
+  })
+  const capacity = reporting.reduce((sum, { host }) => sum + host.capacity, 0)
+  return reporting.map(({ host, share }) => {
+    const fairShare = host.capacity / capacity
+    return { host, fairShare, ratio: share / fairShare }
+  })
+}
+
+const relieve = (
+  { nowMillis, state }: CoordinatorTurn,
+  space: Space,
+  {
+    source,
+    targets,
+    usage
+  }: { readonly usage: ShardSetUsage; readonly source: Loaded; readonly targets: ReadonlyArray<Loaded> }
+): void => {
+  const pins = state.decisions.pins.filter((pin) => pin.space === space.settings.name)
+  for (const { shard, share } of hotShardsOf(space, usage, source.host)) {
+    if (source.ratio <= relievedAt) return
+    if (pins.some((pin) => pin.shard === shard) || hasJustMoved(space, shard, nowMillis)) continue
+    const ratioAt = ({ fairShare, ratio }: Loaded) => ratio + share / fairShare
+    const [target] = targets.toSorted((one, other) => ratioAt(one) - ratioAt(other))
+    if (target === undefined || ratioAt(target) > source.ratio * (1 - gainMin)) continue
+    target.ratio = ratioAt(target)
+    source.ratio -= share / source.fairShare
+    source.host.overloadedSinceMillis = undefined
+    space.queue.unshift({
+      shard,
+      kind: "replica",
+      from: source.host.node,
+      to: target.host.node,
+      cause: "limit"
+    })
+  }
+}
+
+/** Its new host needs some time to measure it. */
+const hasJustMoved = ({ causes, sinceMillis }: Space, shard: number, nowMillis: number): boolean =>
+  causes[shard] === "limit" && nowMillis - (sinceMillis[shard] ?? 0) < overloadMillisMin
+
+/** The shards that the planner is to leave where they are when it evens out their number. */
+export const keptForLoad = (space: Space, nowMillis: number): ReadonlyArray<number> => {
+  const usage = usageOf(space)
+  if (usage.dimensions.length === 0) return []
+  const hot = [...space.hosts.values()]
+    .filter(({ report }) => report?.usage?.level !== "idle")
+    .flatMap((host) => hotShardsOf(space, usage, host).map(({ shard }) => shard))
+  const moved = [...space.causes.keys()].filter((shard) => hasJustMoved(space, shard, nowMillis))
+  return [...hot, ...moved]
+}

@@ -1,0 +1,114 @@
+import type { Leases, Listing } from "../../core/messages.ts"
+import { takeChanges } from "../../core/ownerTable.ts"
+import { leaseEndMillis } from "../../core/timing.ts"
+import { eachToken } from "../../core/tokenList.ts"
+/**
+ * A host runs a shard only under a lease. A response leases exactly the shards that it lists, for a time that starts when the host sent its
+ * request. When the lease expires, the shard stops, regardless of which nodes are reachable.
+ */
+import type { HostedShard, HostState, HostTurn } from "../../host/core/hostState.ts"
+import { giveBack, letGoOverdue, stopWork } from "../../host/core/letGo.ts"
+import { noteAnswered, renewSoon } from "../../host/core/renewLeases.ts"
+
+/** Takes in an answer of the newest coordinator. */
+export const takeLeases = (turn: HostTurn, answer: Leases): void => {
+  const { nowMillis, state } = turn
+  const { listing, sentAtMillis } = answer
+  const isMore = noteAnswered(state, sentAtMillis)
+  if (isMore || answer.more) renewSoon(turn)
+  state.intervalMillis = answer.intervalMillis
+  state.refused = undefined
+  state.hasOthers = answer.hasOthers
+  state.isSettled = answer.isSettled
+  state.rolloutUntilMillis = sentAtMillis + (answer.rolloutMillis ?? 0)
+  takeChanges(state.owners, answer.term, answer.table)
+
+  const heard = state.heard ?? { sentAtMillis, version: 0 }
+  if (state.copies !== undefined && sentAtMillis >= heard.sentAtMillis) state.roles = answer.roles
+  const untilMillis = leaseEndMillis(sentAtMillis, answer.leaseMillis, state.options.drift)
+  const isNew = listing !== undefined && nowMillis < untilMillis && continues(listing, heard.version)
+  state.heard = {
+    sentAtMillis: Math.max(heard.sentAtMillis, sentAtMillis),
+    version: isNew ? listing.version : heard.version
+  }
+  if (isNew) takeListing(turn, listing, untilMillis)
+  state.isReady = answer.isReady ?? (answer.isSettled && hasStarted(state))
+}
+
+/** What a host knows by itself, under a coordinator of an earlier release. */
+const hasStarted = ({ shards }: HostState): boolean =>
+  shards.size === 0 || [...shards.values()].some(({ work }) => work === "running")
+
+/** Whether a listing brings the known one further, or says that it still holds. */
+const continues = (listing: Listing, version: number): boolean =>
+  listing.since <= version && version <= listing.version
+
+const takeListing = (turn: HostTurn, { run, since, stop }: Listing, untilMillis: number): void => {
+  const { options, shards } = turn.state
+  if (since === 0) for (const hosted of shards.values()) hosted.isListed = false
+  eachToken(run, options.space.shards, (shard, token) => runShard(turn, shard, token))
+  eachToken(stop, options.space.shards, (shard, token) => {
+    markListed(turn.state, shard, token)
+    giveBack(turn, shard, token)
+  })
+  for (const hosted of shards.values())
+    if (hosted.isListed) hosted.leasedUntilMillis = Math.max(hosted.leasedUntilMillis, untilMillis)
+  turn.state.lookAtMillis = Math.min(turn.state.lookAtMillis, untilMillis)
+}
+
+/** Returns whether the shard is owned here under this token. */
+const markListed = ({ shards }: HostState, shard: number, token: number): boolean => {
+  const hosted = shards.get(shard)
+  if (hosted?.token !== token || hosted.phase === "ending") return false
+  hosted.isListed = true
+  return true
+}
+
+/** Starts a shard, unless it runs already or its token is spent: what ended or was to be stopped never starts again. */
+const runShard = (turn: HostTurn, shard: number, token: number): void => {
+  const { effects, state } = turn
+  if (markListed(state, shard, token)) return
+  if (state.shards.has(shard) || state.leaving || token <= (state.spentTokens[shard] ?? 0))
+    return giveBack(turn, shard, token)
+  state.spentTokens[shard] = token
+  state.letGo.delete(shard)
+  state.shards.set(shard, {
+    token,
+    phase: "running",
+    leasedUntilMillis: Number.NEGATIVE_INFINITY,
+    letGoAtMillis: Number.POSITIVE_INFINITY,
+    isListed: true,
+    isReported: true,
+    toldAtMillis: Number.NEGATIVE_INFINITY
+  })
+  effects.push({ _tag: "Start", shard, token })
+}
+
+/** Until when the shard is owned unless its lease is renewed, on its host's clock. */
+export const ownedUntilMillis = ({ leasedUntilMillis, letGoAtMillis, phase }: HostedShard): number =>
+  phase === "ending" ? Number.NEGATIVE_INFINITY : Math.min(leasedUntilMillis, letGoAtMillis)
+
+/** How long this host owns the shard under this token without a further answer, in ms; 0 once that ended. Decided by the clock alone. */
+export const leaseLeftMillis = (
+  { shards }: HostState,
+  { nowMillis, shard, token }: { readonly shard: number; readonly token: number; readonly nowMillis: number }
+): number => {
+  const hosted = shards.get(shard)
+  return hosted?.token === token ? Math.max(0, ownedUntilMillis(hosted) - nowMillis) : 0
+}
+
+/** Stops every shard whose lease ran out, and lets go of those whose finalizers had their time. */
+export const endLeases = (turn: HostTurn): void => {
+  const { nowMillis, state } = turn
+  if (nowMillis < state.lookAtMillis) return
+  state.lookAtMillis = Number.POSITIVE_INFINITY
+  for (const [shard, hosted] of state.shards) {
+    if (hosted.phase !== "ending" && nowMillis >= ownedUntilMillis(hosted)) {
+      if (hosted.phase === "running") stopWork(turn, shard, hosted, "leaseRanOut")
+      hosted.phase = "ending"
+    }
+    if (nowMillis >= hosted.letGoAtMillis) letGoOverdue(turn, shard, hosted)
+    const next = hosted.phase === "ending" ? hosted.letGoAtMillis : ownedUntilMillis(hosted)
+    state.lookAtMillis = Math.min(state.lookAtMillis, next)
+  }
+}

@@ -1,0 +1,81 @@
+import type { ExplainedPlan, Plan } from "../../../planner/core/plan.ts"
+import type { ClusterSnapshot, SnapshotNode } from "../../../planner/core/snapshot.ts"
+import { movesTo } from "../../standbys/core/shardSetCopies.ts"
+import { want } from "./askToRenew.ts"
+import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
+import { conditionOf } from "./hostCondition.ts"
+/** Who should own what: the planner decides, from a snapshot of the space. */
+import { keptForLoad } from "./hotShards.ts"
+import { redirectMoves } from "./rollout.ts"
+import { setTarget, type Space, type SpaceHost } from "./space.ts"
+import { loadsForPlan } from "./spaceLoads.ts"
+
+/** Whether the host takes part, or only wants to know who does. */
+export const runsShards = ({ capacity }: SpaceHost): boolean => capacity > 0
+
+/** The space as the planner sees it, with shards on the move where they are going. */
+export const takeSnapshot = (state: CoordinatorState, space: Space, nowMillis: number): ClusterSnapshot => {
+  const hosts = nameHosts(space)
+  space.plannedHosts = hosts
+  const indexes = new Int32Array(space.slots.length).fill(-1)
+  const nodes: Array<SnapshotNode> = []
+  for (const [id, host] of hosts) {
+    indexes[host.slot] = nodes.length
+    const condition = conditionOf(state, host, nowMillis)
+    nodes.push({
+      id,
+      // To the planner, a suspect node keeps what it has and gets nothing.
+      condition: condition === "active" && host.isBarred === true ? "suspect" : condition,
+      capacity: space.loads.dimensions.map(() => host.capacity)
+    })
+  }
+  const { copies, owners, settings, stopping, targets } = space
+  const replicas = Int32Array.from(owners, (owner, shard) => {
+    const target = movesTo(space, shard)?.slot ?? targets[shard] ?? -1
+    return indexes[target >= 0 ? target : stopping[shard] === 1 ? -1 : owner] ?? -1
+  })
+  const { dimensions } = space.loads
+  space.loads.isNew = false
+  return {
+    dimensions,
+    nodes,
+    shards: { count: settings.shards, copies: 1, replicas, load: loadsForPlan(space.loads) },
+    resting: [
+      ...space.moving,
+      ...keptForLoad(space, nowMillis),
+      ...(copies?.learners.keys() ?? []),
+      ...(copies?.givenUp.keys() ?? [])
+    ],
+    pins: state.decisions.pins.filter(
+      ({ node, shard, space }) => space === settings.name && shard < settings.shards && hosts.has(node)
+    )
+  }
+}
+
+/** By node, as operators and pins name them. An older run of a node, which may have been replaced, is named with its run. */
+const nameHosts = ({ hosts }: Space): ReadonlyMap<string, SpaceHost> => {
+  const named = new Map<string, SpaceHost>()
+  for (const host of [...hosts.values()].filter(runsShards)) {
+    const older = named.get(host.node)
+    if (older !== undefined) named.set(`${older.node} ${older.run}`, older)
+    named.set(host.node, host)
+  }
+  return named
+}
+
+/** Takes a plan in: shards without an owner get theirs as soon as they are free, the others queue up to be moved. */
+export const takePlan = (turn: CoordinatorTurn, space: Space, plan: Plan | ExplainedPlan): void => {
+  space.isPlanning = false
+  space.queue = []
+  for (const move of redirectMoves(turn, space, plan.moves)) {
+    const host = space.plannedHosts.get(move.to)
+    if (host === undefined || space.slots[host.slot] !== host) continue
+    if (space.owners[move.shard] !== -1 && space.stopping[move.shard] === 0) {
+      if (move.cause !== "balance" || !turn.state.decisions.paused) space.queue.push(move)
+    } else {
+      setTarget(space, move.shard, host, move.cause)
+      want(turn, host.node)
+    }
+  }
+  space.queue.reverse()
+}

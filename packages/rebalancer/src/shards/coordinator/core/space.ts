@@ -1,0 +1,296 @@
+/** What the coordinator knows about one space (the shards of one name): its hosts, and the current and next owner of each shard. */
+import type { MoveCause, ShardMove } from "../../../planner/core/plan.ts"
+import type { HostCopies } from "../../core/copyMessages.ts"
+import type { HostReport, HostWork, Renewal, SpaceSettings } from "../../core/messages.ts"
+import { type ChangeLog, emptyLog, logChange } from "./changeLog.ts"
+import { emptyListing, type HostListing, noteListed } from "./hostListing.ts"
+import { emptyLoads, type SpaceLoads } from "./spaceLoads.ts"
+
+/** Why a shard is where it is: found there by a new coordinator, given out for the first time, taken from a host where it failed, or put there for the planner's reason. */
+export type PlacementCause = "found" | "first" | "failed" | MoveCause
+
+/** One run of a process that has the space. Changed in place. */
+export interface SpaceHost {
+  /** Its number in `holders` and `targets`. */
+  readonly slot: number
+  readonly node: string
+  readonly run: string
+  /** `sentAtMillis` of its newest renewal, on its clock, and when that came. */
+  sentAtMillis: number
+  seenAtMillis: number
+  /** The newest answer that it named, by the renewal's time on its clock, and when it did. */
+  heardMillis: number
+  heardAtMillis: number
+  /** When an answer last listed its shards: its leases count from here. */
+  listedAtMillis: number
+  readonly listing: HostListing
+  capacity: number
+  draining: boolean
+  /** Shards whose finalizers still run there. */
+  ending: ReadonlySet<number>
+  /** How many shards it owns. */
+  held: number
+  /** Shards that it is to get, and why. */
+  readonly incoming: Map<number, MoveCause>
+  /** Its newest report; hosts of earlier releases send none. */
+  report?: HostReport
+  /** Since when it has been busy with more than its share of the load. */
+  overloadedSinceMillis?: number | undefined
+  zone?: string | undefined
+  /** Its copies; undefined for a host without state, or of an earlier release. */
+  copies?: HostCopies
+  /** The states of its copies that the table of owners shows; undefined while it shows none. */
+  listedStates?: string | undefined
+  /** The version of the table of owners that it was sent last. */
+  tableVersion?: number
+  /** Undefined for a host of an earlier release. */
+  work?: HostWork | undefined
+  /** When its run began, if it says so. */
+  startedAtMillis?: number
+  /** The shards that failed here and ran well before, the one that it may take on trial, and when the next trial is due. */
+  probation?: { readonly shards: Set<number>; trial: number | undefined; trialAtMillis: number } | undefined
+  /** How many trials it has had. */
+  trials?: number
+  /** Whether it is on probation while another host can take shards. */
+  isBarred?: boolean
+}
+
+/** A host that loads a shard while its owner works on, in order to take it over. */
+export interface Learner {
+  readonly host: SpaceHost
+  /** With `dead`, the owner is only suspect, and keeps the shard if it comes back. */
+  readonly cause: MoveCause
+  /** `warmUp` counts from here. */
+  sinceMillis: number
+}
+
+/** The copies of one space. Changed in place. */
+export interface SpaceCopies {
+  /** Whether every living member has reported to this coordinator, or has had a lease's time to. Until then no copy is placed or dropped. */
+  isInformed: boolean
+  /** By shard: the hosts that are to keep a standby. */
+  readonly standbys: Array<ReadonlyArray<SpaceHost>>
+  isPlacementDue: boolean
+  /** By shard. */
+  readonly learners: Map<number, Learner>
+  /** By shard: learners that recently did not get warm in time. */
+  readonly givenUp: Map<
+    number,
+    {
+      readonly host: SpaceHost
+      readonly atMillis: number
+      readonly isDrain: boolean
+      readonly wasLoaded?: boolean
+    }
+  >
+  /** By shard: since when its owner has been behind while another copy is warm. */
+  readonly overtaken: Map<number, number>
+  /** When to ask the planner again for moves that had to be put off. */
+  planAtMillis: number
+  /** The version of the table in which a shard last got an owner. */
+  ownersVersion: number
+  /** How many shards should have a standby, and have no warm copy beside their owner. */
+  withoutWarmStandby: number
+  /** How many wanted copies are not ready; the fewest since the hosts last changed, and since when. */
+  missing: number
+  progress: { readonly hostsSeen: string; readonly missing: number; readonly atMillis: number }
+}
+
+/** One space. Changed in place; by shard there are arrays, as a space may have a hundred thousand. */
+export interface Space {
+  settings: SpaceSettings
+  readonly beganAtMillis: number
+  /** Whether the number of shards is known from a host that had shards before, or from having given some out. */
+  isEstablished: boolean
+  /** After an outage: whether every living member has reported, so that the first to come back does not get all shards. */
+  hasResumed?: boolean
+  /** By run. */
+  readonly hosts: Map<string, SpaceHost>
+  readonly slots: Array<SpaceHost | undefined>
+  /** Slot of the owner; -1 while nobody owns the shard. */
+  readonly owners: Int32Array
+  /** The highest token known; 0 for a shard that nobody has reported and that was not given out. */
+  readonly tokens: Float64Array
+  /** 1 where the owner is to let go. */
+  readonly stopping: Uint8Array
+  /** Slot of the host that gets the shard next; -1 for none. */
+  readonly targets: Int32Array
+  /** How many shards have one. */
+  targeted: number
+  /** Why the shard is where it is, or nowhere, and since when. */
+  readonly causes: Array<PlacementCause>
+  readonly sinceMillis: Float64Array
+  /** The node that had the shard before, by shard. */
+  readonly formers: Array<string | undefined>
+  /** Shards whose work fails at their latest owner, and those whose work failed at the owner before that. */
+  readonly failing: Set<number>
+  readonly failedBefore: Set<number>
+  /** During a rollout: hosts that started from `newSinceMillis` on are its new ones. */
+  rollout?: { readonly newSinceMillis: number; readonly untilMillis: number } | undefined
+  readonly log: ChangeLog
+  /** How many shards nobody owns. */
+  unowned: number
+  readonly loads: SpaceLoads
+  /** Shards on the move: from the order to stop until the next owner has them. */
+  readonly moving: Set<number>
+  /** Moves of the last plan that have not begun, the first one last. */
+  queue: Array<ShardMove>
+  /** Whether something happened that may call for another plan, and whether one is being made. */
+  isPlanDue: boolean
+  isPlanning: boolean
+  plannedAtMillis: number
+  /** Whether a shard moved since the last plan: another one follows when nothing is on the move. */
+  isUnfinished: boolean
+  /** Whether the planner has more to do when it is asked again later, and how often it may still be. */
+  hasMoreToCome: boolean
+  roundsLeft: number
+  /** The hosts that the last plan names, by the name that it gives them. */
+  plannedHosts: ReadonlyMap<string, SpaceHost>
+  /** Which hosts there were and in what condition when somebody last looked: a change calls for a plan. */
+  hostsSeen: string
+  /** Whether a host could be given shards when somebody last looked. */
+  hasTakers: boolean
+  /** The highest version in the listing of any host that was forgotten. Such a host may come back, and its first renewal may be an old one. */
+  forgottenVersion?: number
+  /** Undefined until a host reports that the shards have state. */
+  copies?: SpaceCopies
+}
+
+/** A space that a host has just told of. */
+export const openSpace = (settings: SpaceSettings, nowMillis: number): Space => ({
+  settings,
+  beganAtMillis: nowMillis,
+  isEstablished: false,
+  hosts: new Map(),
+  slots: [],
+  owners: new Int32Array(settings.shards).fill(-1),
+  tokens: new Float64Array(settings.shards),
+  stopping: new Uint8Array(settings.shards),
+  targets: new Int32Array(settings.shards).fill(-1),
+  targeted: 0,
+  causes: Array.from({ length: settings.shards }, () => "first"),
+  sinceMillis: new Float64Array(settings.shards).fill(nowMillis),
+  formers: Array.from({ length: settings.shards }, () => undefined),
+  failing: new Set(),
+  failedBefore: new Set(),
+  log: emptyLog(settings.shards),
+  unowned: settings.shards,
+  loads: emptyLoads(settings.shards),
+  moving: new Set(),
+  queue: [],
+  isPlanDue: true,
+  isPlanning: false,
+  plannedAtMillis: nowMillis,
+  isUnfinished: false,
+  hasMoreToCome: false,
+  roundsLeft: 0,
+  plannedHosts: new Map(),
+  hostsSeen: "",
+  hasTakers: false
+})
+
+/** The host behind a renewal; a run that is new gets a slot. */
+export const hostOf = (space: Space, node: string, renewal: Renewal, nowMillis: number): SpaceHost => {
+  const known = space.hosts.get(renewal.run)
+  if (known !== undefined) return known
+  const free = space.slots.indexOf(undefined)
+  const slot = free < 0 ? space.slots.length : free
+  const host: SpaceHost = {
+    slot,
+    node,
+    run: renewal.run,
+    sentAtMillis: Number.NEGATIVE_INFINITY,
+    seenAtMillis: nowMillis,
+    heardMillis: Number.NEGATIVE_INFINITY,
+    heardAtMillis: nowMillis,
+    listedAtMillis: Number.NEGATIVE_INFINITY,
+    listing: emptyListing(Math.max(renewal.heard?.version ?? 0, space.forgottenVersion ?? 0)),
+    capacity: renewal.capacity,
+    draining: renewal.draining,
+    ending: new Set(renewal.ending),
+    held: 0,
+    incoming: new Map()
+  }
+  space.slots[slot] = host
+  space.hosts.set(host.run, host)
+  return host
+}
+
+/** Who owns the shard. */
+export const ownerOfShard = (space: Space, shard: number): SpaceHost | undefined =>
+  space.slots[space.owners[shard] ?? -1]
+
+/** Notes a new owner. */
+export const setOwner = (
+  space: Space,
+  host: SpaceHost,
+  {
+    cause,
+    nowMillis,
+    shard,
+    token
+  }: {
+    readonly shard: number
+    readonly token: number
+    readonly cause: PlacementCause
+    readonly nowMillis: number
+  }
+): void => {
+  if (space.owners[shard] === -1) space.unowned--
+  space.owners[shard] = host.slot
+  space.tokens[shard] = token
+  space.causes[shard] = cause
+  space.sinceMillis[shard] = nowMillis
+  space.isEstablished = true
+  space.moving.delete(shard)
+  if (space.failing.delete(shard)) space.failedBefore.add(shard)
+  else space.failedBefore.delete(shard)
+  host.held++
+  noteListed(host.listing, shard)
+  logChange(space.log, shard)
+  if (space.copies !== undefined) space.copies.ownersVersion = space.log.version
+}
+
+/** Notes that nobody owns the shard any more, since its owner let it go or died; its next owner is wanted unless it is known. */
+export const removeOwner = (
+  space: Space,
+  shard: number,
+  { cause, nowMillis }: { readonly cause: "orphaned" | "dead"; readonly nowMillis: number }
+): void => {
+  const owner = ownerOfShard(space, shard)
+  if (owner === undefined) return
+  owner.held--
+  owner.listing.news.delete(shard)
+  space.owners[shard] = -1
+  space.unowned++
+  space.stopping[shard] = 0
+  space.causes[shard] = cause === "orphaned" && owner.probation?.shards.has(shard) === true ? "failed" : cause
+  space.sinceMillis[shard] = nowMillis
+  space.formers[shard] = owner.node
+  logChange(space.log, shard)
+  if (space.targets[shard] === -1) space.isPlanDue = true
+}
+
+/** The shards that a host owns. */
+export const shardsOf = ({ owners }: Space, { slot }: SpaceHost): ReadonlyArray<number> => {
+  const shards: Array<number> = []
+  for (let shard = 0; shard < owners.length; shard++) if (owners[shard] === slot) shards.push(shard)
+  return shards
+}
+
+/** Notes who gets the shard next. */
+export const setTarget = (space: Space, shard: number, host: SpaceHost, cause: MoveCause): void => {
+  clearTarget(space, shard)
+  space.targets[shard] = host.slot
+  space.targeted++
+  host.incoming.set(shard, cause)
+}
+
+/** Forgets who was to get the shard next. */
+export const clearTarget = (space: Space, shard: number): void => {
+  const target = space.slots[space.targets[shard] ?? -1]
+  if (target === undefined) return
+  target.incoming.delete(shard)
+  space.targets[shard] = -1
+  space.targeted--
+}

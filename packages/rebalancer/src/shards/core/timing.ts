@@ -1,0 +1,38 @@
+/** The durations of shard leases, and the constraints between them. */
+import type { ShardTiming } from "../coordinator/core/coordinatorState.ts"
+
+/** How much the clocks of two machines may differ in speed, as a part of 1. */
+export const clockDrift = 0.025
+
+/** What the timing follows from. */
+export interface TimingOptions {
+  /** How often hosts renew: the interval of the heartbeats. */
+  readonly intervalMillis: number
+  /** The longest time without a leader after one died, as the election tells. */
+  readonly failOverMillis: number
+  /** Default: the failover and two intervals. */
+  readonly leaseMillis?: number | undefined
+  /** Default: the lease. Longer only while a rolling restart changes the lease. */
+  readonly waitMillis?: number | undefined
+}
+
+/** The timing, or a sentence on what is wrong with it. */
+export const shardTiming = ({
+  failOverMillis,
+  intervalMillis,
+  leaseMillis = failOverMillis + 2 * intervalMillis,
+  waitMillis = leaseMillis
+}: TimingOptions): ShardTiming | string => {
+  const leaseMin = failOverMillis + 2 * intervalMillis
+  if (leaseMillis < leaseMin) {
+    return `a lease of ${leaseMillis} ms is too short: the death of the coordinator would stop every shard. The election needs up to ${failOverMillis} ms to replace it and hosts renew every ${intervalMillis} ms, so the lease must be at least ${leaseMin} ms`
+  }
+  if (waitMillis < leaseMillis) {
+    return `a wait of ${waitMillis} ms is shorter than the lease of ${leaseMillis} ms: a shard could run in two processes`
+  }
+  return { intervalMillis, leaseMillis, waitMillis }
+}
+
+/** When a lease ends on its host's clock: earlier than on any other clock that runs as much faster as clocks may. */
+export const leaseEndMillis = (sentAtMillis: number, leaseMillis: number, drift: number): number =>
+  sentAtMillis + leaseMillis - (leaseMillis * 2 * drift) / (1 + drift)

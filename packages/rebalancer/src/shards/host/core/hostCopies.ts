@@ -1,0 +1,336 @@
+/**
+ * The copies of shards' state in one process: when each is opened, caught up and closed, and how fresh it is.
+ *
+ * A copy follows the user's database and never the owner, so it needs no lease. It runs one step at a time: an `open` or a `catchUp`. One event and
+ * the time go in, effects come out; the state is changed in place.
+ */
+import { copyRole, copyState } from "../../core/copyMessages.ts"
+
+/** How copies are kept. */
+export interface CopiesOptions {
+  readonly shards: number
+  /** How often each copy catches up. */
+  readonly intervalMillis: number
+  /** A copy that is older than this is no longer warm. */
+  readonly leaseMillis: number
+  /** How long a step may take before the state is thrown away. */
+  readonly warmUpMillis: number
+  /** How many learners and standbys load at a time. */
+  readonly loadsAtOnce: number
+}
+
+/** One copy. */
+export interface Copy {
+  readonly shard: number
+  isOpen: boolean
+  /** The step in progress. */
+  step: { readonly id: number; readonly beganAtMillis: number } | undefined
+  /** When the next step is due, or the one in progress has taken too long. */
+  dueMillis: number
+  /** Whether somebody waits for a catch-up that has not begun. */
+  isAwaited: boolean
+  /** When the latest successful catch-up began; minus infinity before the first. */
+  closedMillis: number
+  position: number
+  isWarm: boolean
+  /** Failed steps since the latest successful catch-up, and how many of them took too long. */
+  failures: number
+  timeouts: number
+  lastError: string | undefined
+}
+
+/** All copies of a process. */
+export interface CopiesState {
+  readonly options: CopiesOptions
+  readonly copies: Map<number, Copy>
+  readonly owned: Set<number>
+  /** One letter of `copyRole` per shard. */
+  roles: string
+  lastStep: number
+  /** When a `Tick` is due. */
+  tickAtMillis: number
+}
+
+/** What happens to copies. */
+export type CopiesEvent =
+  | { readonly _tag: "Tick" }
+  /** The coordinator has answered; one of an earlier release names no roles. */
+  | { readonly _tag: "Assigned"; readonly roles: string | undefined }
+  /** The work of the shard is about to start here, or has ended. */
+  | { readonly _tag: "Owned" | "Released"; readonly shard: number }
+  /** Somebody waits for a catch-up of an open copy that begins from now on. */
+  | { readonly _tag: "Awaited"; readonly shard: number }
+  | { readonly _tag: "Ended"; readonly shard: number; readonly step: number; readonly result: StepResult }
+
+/** How a step ended. */
+export type StepResult =
+  | { readonly _tag: "Opened" }
+  | { readonly _tag: "CaughtUp"; readonly position: number | "reopen" }
+  | { readonly _tag: "Failed"; readonly error: string }
+
+/** What the shell must do, in this order. */
+export type CopiesEffect =
+  /** Run the step and report `Ended`. A catch-up serves those who were waiting before it began. */
+  | { readonly _tag: "Open" | "CatchUp"; readonly shard: number; readonly step: number }
+  /** The catch-up in progress has succeeded. */
+  | { readonly _tag: "CaughtUp"; readonly shard: number; readonly position: number }
+  /** The step in progress has failed, and will be tried again. */
+  | { readonly _tag: "Failed"; readonly shard: number; readonly error: string }
+  /** Abort the step in progress, fail all who wait, and throw the state away. */
+  | { readonly _tag: "Close"; readonly shard: number; readonly reason: string }
+  /** The states or the roles have changed: tell the coordinator. */
+  | { readonly _tag: "Changed" }
+
+interface Turn {
+  readonly state: CopiesState
+  readonly nowMillis: number
+  readonly effects: Array<CopiesEffect>
+  hasChanged: boolean
+}
+
+/** A catch-up that takes less than an interval, or than this, makes its copy warm. */
+const quickMillis = 1000
+
+/** After a failed catch-up, waiting reads get the next one no sooner than this. */
+const retryMillis = 100
+
+/** The pause before a failed `open` is tried again. It doubles with each failure in a row. */
+const reopenMillis = { first: 500, longest: 10_000 }
+
+/** Catch-ups are spread over so many moments of an interval. */
+const momentsPerInterval = 10
+
+/** A process without copies. */
+export const startCopies = (options: CopiesOptions): CopiesState => ({
+  options,
+  copies: new Map(),
+  owned: new Set(),
+  roles: copyRole.none.repeat(options.shards),
+  lastStep: 0,
+  tickAtMillis: Number.POSITIVE_INFINITY
+})
+
+/** Applies one event, and returns what to do in order. */
+export const stepCopies = (
+  state: CopiesState,
+  event: CopiesEvent,
+  nowMillis: number
+): ReadonlyArray<CopiesEffect> => {
+  const turn: Turn = { state, nowMillis, effects: [], hasChanged: false }
+  react(turn, event)
+  if (!turn.hasChanged) return turn.effects
+  beginLoads(turn)
+  return [...turn.effects, { _tag: "Changed" }]
+}
+
+/** How far a copy has come. One that only waits for its turn to load counts as none. */
+export const stateOfCopy = (copy: Copy | undefined): keyof typeof copyState => {
+  if (copy === undefined) return "none"
+  if (hasCaughtUp(copy)) return copy.isWarm ? "warm" : "behind"
+  if (copy.failures > 0) return "failing"
+  return copy.step === undefined ? "none" : "loading"
+}
+
+/** One letter of `copyState` per shard. */
+export const writeStates = ({ copies, options }: CopiesState): string =>
+  Array.from({ length: options.shards }, (_, shard) => copyState[stateOfCopy(copies.get(shard))]).join("")
+
+/** Whether the copy can answer reads. */
+export const hasCaughtUp = ({ closedMillis }: Copy): boolean => closedMillis > Number.NEGATIVE_INFINITY
+
+const react = (turn: Turn, event: CopiesEvent): void => {
+  const { state } = turn
+  if (event._tag === "Tick") return tick(turn)
+  if (event._tag === "Assigned") return assign(turn, event.roles ?? standbysOnly(state))
+  const copy = state.copies.get(event.shard)
+  switch (event._tag) {
+    case "Owned":
+      return own(turn, event.shard)
+    case "Released":
+      // The state stays until the coordinator has said what becomes of it.
+      return void state.owned.delete(event.shard)
+    case "Awaited":
+      if (copy?.isOpen !== true) return
+      copy.isAwaited = true
+      return copy.step === undefined ? serveWaiting(turn, copy) : undefined
+    case "Ended":
+      if (copy?.step?.id === event.step) endStep(turn, copy, copy.step.beganAtMillis, event.result)
+  }
+}
+
+const own = (turn: Turn, shard: number): void => {
+  const copy = turn.state.copies.get(shard)
+  turn.state.owned.add(shard)
+  if (copy === undefined) add(turn, shard)
+  else if (copy.step === undefined && !copy.isOpen) copy.dueMillis = turn.nowMillis
+  turn.hasChanged = true
+}
+
+/** Under a coordinator that knows no copies, standbys stay, none is added, and a shard that has left is dropped. */
+const standbysOnly = ({ copies, roles }: CopiesState): string =>
+  roles.replaceAll(/./g, (role, shard: number) =>
+    role === copyRole.standby && stateOfCopy(copies.get(shard)) !== "none" ? role : copyRole.none
+  )
+
+const loadingRoles: ReadonlySet<string> = new Set([copyRole.next, copyRole.learner, copyRole.standby])
+
+const assign = (turn: Turn, roles: string): void => {
+  const { copies, options, owned } = turn.state
+  turn.hasChanged = roles !== turn.state.roles
+  turn.state.roles = roles
+  for (let shard = 0; shard < options.shards; shard++) {
+    const role = roles[shard] ?? copyRole.none
+    if (!copies.has(shard)) {
+      if (loadingRoles.has(role)) add(turn, shard)
+    } else if (role === copyRole.none && !owned.has(shard)) {
+      copies.delete(shard)
+      turn.effects.push({ _tag: "Close", shard, reason: "the copy is no longer needed here" })
+      turn.hasChanged = true
+    }
+  }
+}
+
+const unloaded = {
+  isOpen: false,
+  step: undefined,
+  isAwaited: false,
+  closedMillis: Number.NEGATIVE_INFINITY,
+  position: Number.NEGATIVE_INFINITY,
+  isWarm: false
+} as const
+
+const add = (turn: Turn, shard: number): void => {
+  const fresh = { shard, dueMillis: turn.nowMillis, failures: 0, timeouts: 0, lastError: undefined }
+  turn.state.copies.set(shard, { ...unloaded, ...fresh })
+  turn.hasChanged = true
+}
+
+/** Opens shards that are or will be owned here at once, and the others while there is room, learners first. */
+const beginLoads = (turn: Turn): void => {
+  const { copies, options, owned, roles } = turn.state
+  const isUrgent = ({ shard }: Copy) => owned.has(shard) || roles[shard] === copyRole.next
+  const loading = [...copies.values()].filter((copy) => !hasCaughtUp(copy))
+  const waiting = loading.filter(
+    (copy) => !copy.isOpen && copy.step === undefined && copy.dueMillis <= turn.nowMillis
+  )
+  const room =
+    options.loadsAtOnce - loading.filter((copy) => copy.step !== undefined && !isUrgent(copy)).length
+  // Copies that keep failing must not hold up the others.
+  const rank = ({ failures, shard }: Copy) => 2 * failures + (roles[shard] === copyRole.learner ? 0 : 1)
+  const others = waiting.filter((copy) => !isUrgent(copy)).toSorted((one, other) => rank(one) - rank(other))
+  for (const copy of [...waiting.filter(isUrgent), ...others.slice(0, Math.max(0, room))]) {
+    beginStep(turn, copy)
+    turn.hasChanged = true
+  }
+}
+
+const tick = (turn: Turn): void => {
+  const { nowMillis, state } = turn
+  state.tickAtMillis = Number.POSITIVE_INFINITY
+  let mayLoad = false
+  for (const copy of state.copies.values()) {
+    if (copy.isWarm && nowMillis - copy.closedMillis > state.options.leaseMillis) {
+      copy.isWarm = false
+      turn.hasChanged = true
+    }
+    if (copy.isWarm) wakeAt(turn, copy.closedMillis + state.options.leaseMillis + 1)
+    if (nowMillis < copy.dueMillis) wakeAt(turn, copy.dueMillis)
+    else if (copy.step !== undefined) timeOut(turn, copy)
+    else if (copy.isOpen) beginStep(turn, copy)
+    else mayLoad = true
+  }
+  if (mayLoad) beginLoads(turn)
+}
+
+/** Each timeout doubles the limit, so that a state which needs longer than `warmUp` is loaded in the end. */
+const limitMillis = ({ options }: CopiesState, { timeouts }: Copy): number =>
+  options.warmUpMillis * 2 ** timeouts
+
+const beginStep = (turn: Turn, copy: Copy): void => {
+  const { effects, nowMillis, state } = turn
+  copy.step = { id: ++state.lastStep, beganAtMillis: nowMillis }
+  copy.isAwaited = false
+  schedule(turn, copy, nowMillis + limitMillis(state, copy))
+  effects.push({ _tag: copy.isOpen ? "CatchUp" : "Open", shard: copy.shard, step: copy.step.id })
+}
+
+const timeOut = (turn: Turn, copy: Copy): void => {
+  const error = `${copy.isOpen ? "catchUp" : "open"} did not end within ${limitMillis(turn.state, copy) / 1000} s`
+  copy.timeouts++
+  discard(turn, copy, error)
+}
+
+const endStep = (turn: Turn, copy: Copy, beganAtMillis: number, result: StepResult): void => {
+  const before = stateOfCopy(copy)
+  const wasLoading = !hasCaughtUp(copy)
+  copy.step = undefined
+  if (result._tag === "Opened") {
+    copy.isOpen = true
+    return beginStep(turn, copy)
+  }
+  if (result._tag === "Failed") {
+    if (copy.isOpen) retryCatchUp(turn, copy, result.error)
+    else discard(turn, copy, result.error)
+  } else if (result.position === "reopen") discard(turn, copy, `catchUp returned "reopen"`)
+  else if (result.position < copy.position)
+    discard(turn, copy, `catchUp returned position ${result.position} after ${copy.position}`)
+  else close(turn, copy, beganAtMillis, result.position)
+  turn.hasChanged ||= wasLoading || stateOfCopy(copy) !== before
+}
+
+/** The catch-up has applied what was committed before it began. Of later writes it may have missed any. */
+const close = (turn: Turn, copy: Copy, beganAtMillis: number, position: number): void => {
+  const { intervalMillis } = turn.state.options
+  Object.assign(copy, {
+    closedMillis: beganAtMillis,
+    position,
+    failures: 0,
+    timeouts: 0,
+    lastError: undefined
+  })
+  copy.isWarm ||= turn.nowMillis - beganAtMillis < Math.max(intervalMillis, quickMillis)
+  turn.effects.push({ _tag: "CaughtUp", shard: copy.shard, position })
+  if (copy.isAwaited || !copy.isWarm) return beginStep(turn, copy)
+  const offset = ((copy.shard % momentsPerInterval) * intervalMillis) / momentsPerInterval
+  schedule(
+    turn,
+    copy,
+    (Math.floor((beganAtMillis + 1 - offset) / intervalMillis) + 1) * intervalMillis + offset
+  )
+}
+
+const retryCatchUp = (turn: Turn, copy: Copy, error: string): void => {
+  fail(turn, copy, error)
+  schedule(turn, copy, turn.nowMillis + Math.min(copy.failures, 2) * turn.state.options.intervalMillis)
+  if (copy.isAwaited) serveWaiting(turn, copy)
+}
+
+const serveWaiting = (turn: Turn, copy: Copy): void => {
+  if (copy.failures === 0) beginStep(turn, copy)
+  else schedule(turn, copy, Math.min(copy.dueMillis, turn.nowMillis + retryMillis))
+}
+
+/** Throws the state away, to open it again. */
+const discard = (turn: Turn, copy: Copy, error: string): void => {
+  const pauseMillis = hasCaughtUp(copy) ? 0 : reopenMillis.first * 2 ** copy.failures
+  fail(turn, copy, error)
+  turn.effects.push({ _tag: "Close", shard: copy.shard, reason: error })
+  Object.assign(copy, unloaded)
+  schedule(turn, copy, turn.nowMillis + Math.min(pauseMillis, reopenMillis.longest))
+  turn.hasChanged = true
+}
+
+const fail = ({ effects }: Turn, copy: Copy, error: string): void => {
+  copy.failures++
+  copy.lastError = error
+  effects.push({ _tag: "Failed", shard: copy.shard, error })
+}
+
+const schedule = (turn: Turn, copy: Copy, dueMillis: number): void => {
+  copy.dueMillis = dueMillis
+  wakeAt(turn, dueMillis)
+}
+
+const wakeAt = ({ state }: Turn, millis: number): void => {
+  state.tickAtMillis = Math.min(state.tickAtMillis, millis)
+}

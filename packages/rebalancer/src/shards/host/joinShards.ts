@@ -1,0 +1,57 @@
+/** Joins the shards of one name: this process hosts the shards that the coordinator leases to it, and tracks the owners of the others. */
+import { Election } from "@coterie/election"
+import { runName } from "@coterie/election/core/memberRuns"
+import { Clock, Duration, Effect, Option, Random, Stream } from "effect"
+
+import { Planner } from "../../Planner.ts"
+import { makeOwnerLookup } from "../calls/ownerLookup.ts"
+import { clockDrift } from "../core/timing.ts"
+import { nodeShards } from "../nodeShards.ts"
+import type { ShardsOptions } from "../ShardsOptions.ts"
+import { announceCopies } from "../standbys/announceCopies.ts"
+import { hostWork, type ShardCode } from "../standbys/hostWork.ts"
+import { timingOf } from "../timingOf.ts"
+import { hostShards } from "./hostShards.ts"
+import { reportShards } from "./reportShards.ts"
+
+/** Joins the shards until the scope closes. Without `run`, this process hosts no shard and only tracks the owners. */
+export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
+  options: ShardsOptions,
+  code: ShardCode<State, R, R2>
+) {
+  const { capacity, expect, handOver, interval, name, shards, zone } = options
+  const election = yield* Election
+  const timing = yield* timingOf(options)
+  const node = yield* nodeShards(timing)
+  const hosted = yield* hostWork({ ...options, self: election.self, leaseMillis: timing.leaseMillis }, code)
+  const { copies, work } = hosted
+  const host = yield* hostShards(
+    {
+      space: { name, shards, ...(expect === undefined ? {} : { expect }) },
+      run: runName(yield* Clock.currentTimeMillis, yield* Random.next),
+      capacity: code.run === undefined ? 0 : capacity,
+      handOverMillis: Duration.toMillis(handOver),
+      intervalMillis: Duration.toMillis(interval),
+      zone,
+      drift: clockDrift,
+      // A planner of the user's chooses the owners alone.
+      tellsUptime: Option.isNone(yield* Effect.serviceOption(Planner)),
+      obeysOnlyLeader: election.confirmedChanges !== undefined
+    },
+    {
+      work,
+      renew: node.renew,
+      onAnswer: copies && (({ roles }) => copies.apply({ _tag: "Assigned", roles }))
+    }
+  )
+  if (copies !== undefined) yield* announceCopies(copies, host, options.standbys)
+  yield* reportShards(options, host, hosted)
+  yield* node.open(name, {
+    asked: (from, ask) => host.apply({ _tag: "Asked", from, ask })
+  })
+  yield* (election.confirmedChanges ?? election.changes).pipe(
+    Stream.runForEach(({ leader }) => host.apply({ _tag: "LeaderKnown", node: leader })),
+    Effect.forkScoped
+  )
+  return { host, node, timing, ...hosted, ...(yield* makeOwnerLookup(host.state.owners)) }
+})

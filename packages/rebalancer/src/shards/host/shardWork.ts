@@ -1,0 +1,303 @@
+/** Runs the work of the shards that this process owns, and brings calls to it. It decides nothing: who owns what comes from outside. */
+import {
+  Cause,
+  Clock,
+  Context,
+  Duration,
+  Effect,
+  Fiber,
+  Metric,
+  Random,
+  type Schema,
+  Scope,
+  Stream
+} from "effect"
+
+import { notMine, refuse, type Send } from "../calls/Attempt.ts"
+import { followPromises } from "../calls/computeTime.ts"
+import { effectHandler } from "../calls/handlers.ts"
+import type { ShardSubscription } from "../calls/ShardQuestion.ts"
+import { describeThrown } from "../calls/values.ts"
+import type { CallCounts } from "../core/messages.ts"
+import { type AnswerOptions, ShardLease, ShardLost, type ShardQuestion } from "../ShardLease.ts"
+import { streamHandler } from "../streams/streamHandler.ts"
+import type { OpenChannels } from "./core/usageMeter.ts"
+import { countHandled, type HandledCounter } from "./countHandled.ts"
+import { RequestHandler, makeRequestHandler } from "./requestHandler.ts"
+import { WorkStarted } from "./workStart.ts"
+
+const failuresTotal = Metric.counter("shards_work_failures_total", {
+  description: "Times that the work of a shard failed and was started again",
+  incremental: true
+})
+
+/** The pause before failed work starts again. It doubles with each failure in a row. */
+const pauseMillis = { first: 1000, longest: 60_000 }
+
+/** After work has run this long, its earlier failures are forgotten. */
+const healthyMillis = 60_000
+
+/** When a shard leaves, its work waits for this part of `handOver` for the calls in progress. */
+export const callsFirstShare = 0.5
+
+/** What a user runs for one shard. */
+export type RunShard<R> = (shard: number) => Effect.Effect<unknown, unknown, R>
+/** What each shard has of its own, for its work. */
+export type ShardOwn = ShardLease | RequestHandler | Scope.Scope
+export type WorkNeeds<R> = Exclude<R, ShardOwn>
+
+/** One ownership, as the one who granted it tells it. */
+export interface Grant {
+  readonly shard: number
+  readonly token: number
+  /** Time left in ms unless the ownership is renewed: zero once it ended. */
+  readonly leftMillis: () => number
+  /** Is told whenever the work has started or failed. */
+  readonly onChange?: (work: "running" | "failing") => Effect.Effect<unknown>
+}
+
+/** A shard whose work failed, and has not run for a minute since. */
+export interface FailingShard {
+  readonly shard: number
+  /** Failures in a row. */
+  readonly failures: number
+  /** One line of at most 200 characters. */
+  readonly lastError: string
+}
+
+/** Is told of each call whose handler has ended. */
+export type OnCall = (shard: number, key: string, computeMillis: number) => void
+
+/** The work of one process. */
+export interface ShardWork {
+  /** Starts a shard's work; it goes on until `handOver` or `cut`, and begins again when it fails. */
+  readonly start: (grant: Grant) => Effect.Effect<void>
+  /**
+   * Takes no more calls, and gives those in progress `handOver` to end. After them, or after half of that time, it runs `interrupting` and interrupts
+   * the work. Returns when calls and finalizers have ended.
+   */
+  readonly handOver: (shard: number, interrupting?: Effect.Effect<unknown>) => Effect.Effect<void>
+  /** Interrupts the work and its calls at once, and returns when the finalizers ended. */
+  readonly cut: (shard: number) => Effect.Effect<void>
+  /** Brings a call to the work of its shard, if that runs here. */
+  readonly deliver: Send
+  /** Measures calls from now on. Call it at most once. */
+  readonly measure: (onCall: OnCall) => void
+  /** The totals since this work was made. */
+  readonly calls: CallCounts
+  readonly failing: () => ReadonlyArray<FailingShard>
+  /** The shards that have streams or connections open. */
+  readonly channels: () => ReadonlyArray<OpenChannels>
+}
+
+/** No work yet. What still runs when the scope closes is interrupted, and not waited for. */
+export const makeShardWork = Effect.fnUntraced(function* <R>(
+  name: string,
+  run: RunShard<R>,
+  handOver: Duration.Duration
+) {
+  const context: WorkContext = {
+    name,
+    run: provideWork(run, yield* Effect.context<WorkNeeds<R>>()),
+    handOver,
+    clock: yield* Clock.Clock,
+    handled: yield* countHandled(name),
+    onCall: undefined
+  }
+  const running = new Map<number, Running>()
+  let stopMeasuring: (() => void) | undefined
+  yield* Effect.addFinalizer(() =>
+    Effect.sync(() => {
+      stopMeasuring?.()
+      for (const work of running.values()) {
+        work.state.hasEnded = true
+        work.requests.cut()
+        work.fiber.interruptUnsafe()
+      }
+    })
+  )
+
+  const end = (shard: number, ending: (work: Running) => Effect.Effect<unknown>) =>
+    Effect.suspend(() => {
+      const work = running.get(shard)
+      if (work === undefined) return Effect.void
+      return Effect.map(ending(work), () => {
+        work.state.hasEnded = true
+        if (running.get(shard) === work) running.delete(shard)
+      })
+    })
+
+  return {
+    start: (grant) => Effect.map(startWork(context, grant), (work) => void running.set(grant.shard, work)),
+    handOver: (shard, interrupting = Effect.void) =>
+      end(shard, (work) => endInOrder(work, handOver, interrupting)),
+    cut: (shard) =>
+      end(shard, ({ requests, fiber }) => Effect.andThen(Effect.sync(requests.cut), Fiber.interrupt(fiber))),
+    deliver: (attempt, onReply) =>
+      running.get(attempt.shard)?.requests.ask(attempt, onReply) ?? refuse(onReply, notMine),
+    measure: (onCall) => {
+      context.onCall = onCall
+      stopMeasuring ??= followPromises()
+    },
+    channels: () => [...running.values()].flatMap(openChannels),
+    calls: context.handled.totals,
+    failing: () => [...running.values()].flatMap(({ state }) => state.failing ?? [])
+  } satisfies ShardWork
+})
+
+const openChannels = ({ grant: { shard }, requests: { open } }: Running): ReadonlyArray<OpenChannels> =>
+  open.stream + open.connection > 0 ? [{ shard, streams: open.stream, connections: open.connection }] : []
+
+/** What the work of all shards shares. */
+interface WorkContext {
+  readonly name: string
+  readonly run: RunShard<ShardOwn>
+  readonly handOver: Duration.Duration
+  readonly clock: Clock.Clock
+  readonly handled: HandledCounter
+  onCall: OnCall | undefined
+}
+
+interface WorkState {
+  hasEnded: boolean
+  failing: FailingShard | undefined
+}
+
+interface Running {
+  readonly grant: Grant
+  readonly requests: RequestHandler["Service"]
+  readonly fiber: Fiber.Fiber<unknown, unknown>
+  readonly state: WorkState
+}
+
+/** The work with everything but what each shard has of its own; overloaded because the compiler cannot subtract from an `R` that it does not know. */
+function provideWork<R>(run: RunShard<R>, services: Context.Context<WorkNeeds<R>>): RunShard<ShardOwn>
+function provideWork<R>(run: RunShard<R | ShardOwn>, services: Context.Context<R>): RunShard<ShardOwn> {
+  return (shard) =>
+    Effect.contextWith((context: Context.Context<ShardOwn>) =>
+      // The layer has a scope as well: the shard's own goes before it.
+      Effect.provide(
+        run(shard),
+        Context.merge(services, Context.pick(ShardLease, RequestHandler, Scope.Scope)(context))
+      )
+    )
+}
+
+/** The fiber belongs to no scope, because closing one would wait for work that never ends. */
+const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Grant) {
+  const { clock, handOver, name, run } = context
+  const { onChange = () => Effect.void, shard } = grant
+  const state: WorkState = { hasEnded: false, failing: undefined }
+  const leftMillis = () => (state.hasEnded ? 0 : grant.leftMillis())
+  const onCall = (key: string, computeMillis: number) => context.onCall?.(shard, key, computeMillis)
+  const requests = makeRequestHandler({
+    clock,
+    isMine: () => leftMillis() > 0,
+    handOverMillis: Duration.toMillis(handOver),
+    onHandled: (failure) => context.handled.count(shard, failure),
+    meter: () => context.onCall && onCall
+  })
+  const untilFailure = Effect.suspend(() => run(shard)).pipe(
+    // The scope stays open while the shard is owned, so that work may consist of answers alone.
+    Effect.andThen(Effect.never),
+    Effect.scoped,
+    Effect.provideService(ShardLease, leaseOf(name, { ...grant, leftMillis }, requests)),
+    Effect.provideService(RequestHandler, requests),
+    Effect.provideService(WorkStarted, onChange("running")),
+    Effect.sandbox,
+    Effect.flip
+  )
+  const fiber = yield* Effect.forkDetach(
+    Effect.forever(runAndPause(untilFailure, { name, shard, requests, state, failed: onChange("failing") }))
+  )
+  return { grant, requests, fiber, state } satisfies Running
+})
+
+/** Runs the work until it fails, reports that, and pauses. */
+const runAndPause = Effect.fnUntraced(function* (
+  untilFailure: Effect.Effect<Cause.Cause<unknown>>,
+  {
+    failed,
+    requests,
+    name,
+    shard,
+    state
+  }: {
+    name: string
+    shard: number
+    requests: RequestHandler["Service"]
+    state: WorkState
+    failed: Effect.Effect<unknown>
+  }
+) {
+  const recovering = Effect.delay(
+    Effect.sync(() => (state.failing = undefined)),
+    healthyMillis
+  )
+  const cause = yield* state.failing === undefined
+    ? untilFailure
+    : Effect.raceFirst(untilFailure, Effect.andThen(recovering, Effect.never))
+  const failures = (state.failing?.failures ?? 0) + 1
+  const lastError = describeThrown(Cause.squash(cause))
+  state.failing = { shard, failures, lastError }
+  yield* Metric.update(failuresTotal, 1)
+  yield* Effect.logError("the work of a shard failed and is started again", { name, shard, failures }, cause)
+  yield* failed
+  // After a single failure the pause is short, and callers wait for the next start.
+  if (failures > 1) {
+    const detail = `the shard's work has failed ${failures} times in a row, last with ${lastError}`
+    requests.refuseWith({ _tag: "NotRun", code: "shardFailing", detail })
+  }
+  const pause = Math.min(pauseMillis.first * 2 ** (failures - 1), pauseMillis.longest)
+  // A little off, so that shards do not fail in step.
+  yield* Effect.sleep(pause * (yield* Random.nextBetween(0.8, 1.2)))
+  requests.refuseWith(undefined)
+})
+
+const endInOrder = (
+  { requests, fiber, grant }: Running,
+  handOver: Duration.Duration,
+  interrupting: Effect.Effect<unknown>
+) => {
+  const outOfTime = Effect.timeoutOption(untilLost(grant), handOver)
+  const endCalls = Effect.raceFirst(requests.idle, Effect.andThen(outOfTime, Effect.sync(requests.cut)))
+  const endWork = Effect.timeoutOption(requests.idle, Duration.times(handOver, callsFirstShare)).pipe(
+    Effect.andThen(interrupting),
+    Effect.andThen(Fiber.interrupt(fiber))
+  )
+  return Effect.andThen(Effect.sync(requests.close), Effect.all([endCalls, endWork], { concurrency: 2 }))
+}
+
+const leaseOf = (name: string, { leftMillis, shard, token }: Grant, requests: RequestHandler["Service"]) =>
+  ShardLease.of({
+    shard,
+    token,
+    remaining: Effect.sync(() => Duration.millis(leftMillis())),
+    check: Effect.suspend(() =>
+      leftMillis() > 0 ? Effect.void : Effect.fail(new ShardLost({ name, shard, token }))
+    ),
+    answer: <R>(
+      handler: (asked: ShardQuestion) => Effect.Effect<Schema.Json, never, R>,
+      options?: AnswerOptions
+    ) =>
+      Effect.contextWith((services: Context.Context<R>) =>
+        requests.offer({ ...options, kind: "call", handler: effectHandler(handler, services) })
+      ),
+    stream: <R>(
+      generate: (asked: ShardSubscription<unknown, unknown>) => Stream.Stream<unknown, unknown, R>,
+      options?: AnswerOptions
+    ) =>
+      Effect.contextWith((services: Context.Context<R>) => {
+        const handler = streamHandler((asked) => Stream.toAsyncIterableWith(generate(asked), services))
+        return requests.offer({ kind: "stream", handler, schema: options?.schema })
+      }),
+    leaving: requests.leaving
+  })
+
+/** Returns when an ownership has ended that may be renewed meanwhile. */
+const untilLost = (grant: Grant): Effect.Effect<void> =>
+  Effect.suspend(() => {
+    const left = grant.leftMillis()
+    if (left <= 0) return Effect.void
+    return Number.isFinite(left) ? Effect.andThen(Effect.sleep(left), untilLost(grant)) : Effect.never
+  })

@@ -1,0 +1,142 @@
+/** Hosts that share a table of owners in memory, in place of an election, a coordinator and a network. */
+import { type NodeId, OptionInvalid } from "@coterie/membership"
+import { type Duration, Effect, Exit, Scope, Semaphore } from "effect"
+
+import { notMine, refuse, type Send } from "../calls/Attempt.ts"
+import { makeCaller, type Route } from "../calls/callOwner.ts"
+import { makeCallQueue } from "../calls/callQueue.ts"
+import { shardOfKey } from "../core/shardOfKey.ts"
+import { handOverTime } from "../host/leaveShards.ts"
+import type { ShardOwn, ShardWork } from "../host/shardWork.ts"
+import type { ShardOwner } from "../ShardsService.ts"
+import { deliverReads, hostWork, type ShardCode, soleHost } from "../standbys/hostWork.ts"
+import { makeReader, type ReadRoute } from "../standbys/readCopies.ts"
+import { spreadEvenly } from "./core/spreadEvenly.ts"
+
+interface Host {
+  readonly self: NodeId
+  readonly work: ShardWork
+  readonly send: Send
+  readonly sendRead: Send
+}
+
+interface Ownership {
+  readonly host: Host
+  readonly token: number
+}
+
+/** What all hosts agree on. */
+export interface MemoryClusterOptions {
+  readonly name: string
+  readonly shards: number
+  readonly handOver: Duration.Duration
+}
+
+export const makeMemoryCluster = (options: MemoryClusterOptions) => {
+  const { handOver, name, shards: count } = options
+  const running = new Map<NodeId, Host>()
+  /** The hosts that take shards. */
+  const takers = new Set<Host>()
+  const { owners, rebalance } = makePlacement(count, takers, handOver)
+  const send: Send = (attempt, onReply) =>
+    owners[attempt.shard]?.host.send(attempt, onReply) ?? refuse(onReply, notMine)
+  const routes = {
+    send,
+    name,
+    count,
+    copiesOf: (shard: number) => (owners[shard] === undefined ? [] : [owners[shard].host.self]),
+    sendTo: (node: NodeId) => running.get(node)?.sendRead ?? deliverReads(undefined),
+    refresh: Effect.void
+  }
+
+  /** Adds a host, which gets its shards at the next `rebalance`. */
+  const join = Effect.fnUntraced(function* <State>(self: NodeId, code: ShardCode<State, ShardOwn, never>) {
+    if (running.has(self)) {
+      const detail = `a host called ${self} is running already`
+      return yield* Effect.die(new OptionInvalid({ of: "testShards", option: "hosts", detail }))
+    }
+    const scope = yield* Scope.make()
+    const { caller, host, reader } = yield* Scope.provide(
+      startHost(options, { ...routes, self }, code),
+      scope
+    )
+    running.set(self, host)
+    takers.add(host)
+    const isRunning = () => running.get(self) === host
+    const cordon = Effect.sync(() => takers.delete(host))
+    const disown = Effect.sync(() => {
+      if (isRunning()) running.delete(self)
+      for (const [shard, owner] of owners.entries()) if (owner?.host === host) owners[shard] = undefined
+    })
+    return {
+      caller,
+      reader,
+      isRunning,
+      /** Takes no shards from the next `rebalance` on. */
+      cordon,
+      /** Loses its shards and its calls at once. */
+      close: Effect.all([cordon, disown, Scope.close(scope, Exit.void)], { discard: true })
+    }
+  })
+
+  const ownerOf = (key: string): ShardOwner | undefined => {
+    const shard = shardOfKey(key, count)
+    const owner = owners[shard]
+    return owner && { shard, owner: owner.host.self, address: undefined, token: owner.token }
+  }
+  return {
+    options,
+    join,
+    ownerOf,
+    rebalance,
+    hasTakers: () => takers.size > 0,
+    cordonAll: () => takers.clear()
+  }
+}
+
+const startHost = Effect.fnUntraced(function* <State>(
+  options: MemoryClusterOptions,
+  route: Route & Omit<ReadRoute, "local">,
+  code: ShardCode<State, ShardOwn, never>
+) {
+  const { self } = route
+  const { reads, work } = yield* hostWork({ ...soleHost(options), self, handOver: options.handOver }, code)
+  const host: Host = {
+    self,
+    work,
+    send: makeCallQueue(work.deliver).send,
+    sendRead: makeCallQueue(deliverReads(reads)).send
+  }
+  return { host, caller: yield* makeCaller(route), reader: yield* makeReader({ ...route, local: reads }) }
+})
+
+/** The owners by shard. `rebalance` spreads the shards over the takers, and returns when all moves have ended. */
+const makePlacement = (count: number, takers: ReadonlySet<Host>, handOver: Duration.Duration) => {
+  const owners = Array.from<Ownership | undefined>({ length: count })
+  const turns = owners.map(() => Semaphore.makeUnsafe(1))
+  let targets = Array.from<Host | undefined>({ length: count })
+  let lastToken = 0
+
+  const move = Effect.fnUntraced(function* (shard: number) {
+    const before = owners[shard]?.host
+    if (before === targets[shard]) return
+    if (before !== undefined) yield* Effect.timeoutOption(before.work.handOver(shard), handOverTime(handOver))
+    const host = targets[shard]
+    const next = host !== undefined && takers.has(host) ? { host, token: ++lastToken } : undefined
+    owners[shard] = next
+    if (next === undefined) return
+    const leftMillis = () => (owners[shard] === next ? Infinity : 0)
+    yield* next.host.work.start({ shard, token: next.token, leftMillis })
+    // Lets the work begin, so that a test sees it.
+    yield* Effect.yieldNow
+  })
+
+  const rebalance = Effect.suspend(() => {
+    targets = spreadEvenly(targets, [...takers])
+    return Effect.forEach(turns, (turn, shard) => turn.withPermit(move(shard)), {
+      concurrency: "unbounded",
+      discard: true
+    })
+  })
+  return { owners, rebalance }
+}

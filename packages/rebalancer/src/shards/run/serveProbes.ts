@@ -1,0 +1,72 @@
+/** The port of the option `probes`, for an orchestrator or a load balancer. */
+import { createServer } from "node:http"
+
+import { formatHostPort } from "@coterie/membership/hostPort"
+import { OptionInvalid } from "@coterie/membership/options"
+import { Effect, Layer } from "effect"
+
+import { ClusterShards } from "../clusterShards.ts"
+import type { RunOptions } from "./bootstrap.ts"
+import { sharedByProcess } from "./sharedByProcess.ts"
+
+/**
+ * Answers until the scope closes. Fails with `OptionInvalid` when the port cannot be opened.
+ *
+ * Once ready, a process stays ready until it withdraws. If readiness followed the whole cluster, one death would make every process unready.
+ */
+export const serveProbes = (options: RunOptions): Layer.Layer<never, OptionInvalid, ClusterShards> =>
+  Layer.effectDiscard(
+    Effect.gen(function* () {
+      const { name, probes: port } = options
+      if (port === undefined) return
+      const { isWithdrawing, shards } = yield* ClusterShards
+      const host = hostOf(options)
+      const kinds = yield* servers(formatHostPort({ host, port }), name, serve(host, port))
+      let hasStarted = false
+      kinds.set(name, () => hasStarted && !isWithdrawing())
+      yield* Effect.addFinalizer(() => Effect.sync(() => kinds.delete(name)))
+      yield* shards.ready.pipe(
+        Effect.map(() => (hasStarted = true)),
+        Effect.exit,
+        Effect.forkScoped
+      )
+    })
+  )
+
+const hostOf = ({ host = "127.0.0.1", peers, self = "" }: RunOptions): string =>
+  peers === undefined ? host : new URL(peers[self] ?? "").hostname.replace(/^\[(.*)\]$/, "$1")
+
+/** Whether each kind of shards is ready, by its name. */
+type Kinds = Map<string, () => boolean>
+
+const servers = sharedByProcess<Kinds>()
+
+const serve = Effect.fnUntraced(function* (host: string, port: number) {
+  const kinds: Kinds = new Map()
+  const server = createServer({ requestTimeout: 10_000 }, ({ method = "", url = "" }, response) => {
+    const [status, text] = answer(kinds, method, url.replace(/\?.*/, ""))
+    response.writeHead(status, { "content-type": "text/plain", "cache-control": "no-store" }).end(`${text}\n`)
+  })
+  server.maxConnections = 512
+  yield* Effect.acquireRelease(
+    Effect.callback<void, OptionInvalid>((resume) => {
+      server.on("error", ({ message }) => {
+        const detail = `the port of probes cannot be opened: ${message}`
+        resume(Effect.fail(new OptionInvalid({ of: "runShards", option: "probes", detail })))
+      })
+      server.listen(port, host, () => resume(Effect.void))
+    }),
+    () => Effect.sync(() => server.close().closeAllConnections())
+  )
+  return kinds
+})
+
+const answer = (kinds: Kinds, method: string, path: string): readonly [status: number, text: string] => {
+  const isReading = ["GET", "HEAD", "OPTIONS"].includes(method)
+  if (isReading && path === "/health/live") return [200, "live"]
+  if (isReading && path === "/health/ready")
+    return kinds.size > 0 && [...kinds.values()].every((isReady) => isReady())
+      ? [200, "ready"]
+      : [503, "not ready"]
+  return [404, "this port answers only /health/live and /health/ready"]
+}

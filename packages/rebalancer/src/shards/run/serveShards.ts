@@ -1,0 +1,114 @@
+/** Lets `coterie shards`, a browser and Prometheus ask a program that `runShards` runs, on this machine only. */
+import { once } from "node:events"
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http"
+import { isIP } from "node:net"
+
+import { Effect, Layer, Schedule } from "effect"
+import { HttpRouter } from "effect/http"
+
+import { pagePaths, servePage } from "../../servePage.ts"
+import { Shards } from "../../Shards.ts"
+import { shardRoutes } from "../api/shardsHandlers.ts"
+import { ShardDirectory } from "../ShardDirectory.ts"
+import { combineDirectories } from "./combineDirectories.ts"
+import { metricsText } from "./metricsText.ts"
+import { sharedByProcess } from "./sharedByProcess.ts"
+
+/** How soon a process looks whether the port is free. */
+const lookAgain = "1 second"
+
+/**
+ * Answers on this port of the loopback interface until the scope closes. Any process can answer for all, so several may name the same port: one
+ * has it, and when that one stops another takes it. Kinds of shards in one process share it.
+ */
+export const serveShards = (port: number): Layer.Layer<never, never, Shards | ShardDirectory> =>
+  Layer.effectDiscard(
+    Effect.gen(function* () {
+      const { name } = yield* Shards
+      const directories = yield* servers(String(port), name, serve(port))
+      directories.set(name, yield* ShardDirectory)
+      yield* Effect.addFinalizer(() => Effect.sync(() => directories.delete(name)))
+    })
+  )
+
+const servers = sharedByProcess<Map<string, ShardDirectory["Service"]>>()
+
+/** Answers for the directories that are put into the map that it returns. */
+const serve = Effect.fnUntraced(function* (port: number) {
+  const directories = new Map<string, ShardDirectory["Service"]>()
+  const routes = Layer.provide(shardRoutes, Layer.succeed(ShardDirectory, combineDirectories(directories)))
+  const { handler } = yield* Effect.acquireRelease(
+    Effect.sync(() => HttpRouter.toWebHandler(routes, { disableLogger: true })),
+    ({ dispose }) => Effect.promise(dispose)
+  )
+  yield* Effect.acquireRelease(
+    Effect.tryPromise(() => listen(port, handler)),
+    close
+  ).pipe(
+    Effect.retry({ while: isTaken, schedule: Schedule.spaced(lookAgain) }),
+    Effect.catch(({ cause }) =>
+      Effect.logError(`coterie shards cannot ask here: port ${port} cannot be opened`, cause)
+    ),
+    Effect.forkScoped
+  )
+  return directories
+})
+
+/** Another process has the port, most likely one of ours. */
+const isTaken = ({ cause }: { readonly cause?: unknown }): boolean =>
+  cause instanceof Error && "code" in cause && cause.code === "EADDRINUSE"
+
+type Handler = (request: Request) => Promise<Response>
+
+const listen = async (port: number, handler: Handler): Promise<Server> => {
+  const server = createServer((message, response) => {
+    answer(handler, message, response).catch(() => response.destroy())
+  })
+  server.listen(port, "127.0.0.1")
+  await once(server, "listening")
+  return server
+}
+
+const close = (server: Server) =>
+  Effect.callback<void>((resume) => {
+    server.close(() => resume(Effect.void))
+    server.closeAllConnections()
+  })
+
+/** What `coterie drain` prints when it is asked here. */
+const onlyShows = {
+  type: "about:blank",
+  title: "Method Not Allowed",
+  status: 405,
+  detail:
+    "this is a program with runShards, whose API is read-only: it drains when it calls drain(), or when it is stopped with SIGTERM"
+}
+
+const page = servePage(async () => (await import("../../page/builtPage.ts")).builtPage)
+
+const answer = async (
+  handler: Handler,
+  { headers, method, url = "/" }: IncomingMessage,
+  response: ServerResponse
+): Promise<void> => {
+  if (method !== "GET")
+    return void response
+      .writeHead(405, { allow: "GET", "content-type": "application/problem+json" })
+      .end(JSON.stringify(onlyShows))
+  // A name that a web page chose may lead here as well.
+  const host = URL.parse(`http://${headers.host ?? ""}`)?.hostname ?? ""
+  if (host !== "localhost" && isIP(host) === 0) return void response.writeHead(403).end()
+  const wanted = URL.parse(`http://127.0.0.1${url}`)
+  if (wanted === null || !url.startsWith("/")) return void response.writeHead(400).end()
+  if (wanted.pathname === "/metrics")
+    return void response
+      .writeHead(200, { "content-type": "text/plain; version=0.0.4; charset=utf-8" })
+      .end(metricsText())
+  const pagePath = pagePaths.find((path) => path === wanted.pathname)
+  if (pagePath !== undefined) {
+    const file = await page(pagePath, headers)
+    return void response.writeHead(file.status, file.headers).end(file.body)
+  }
+  const answered = await handler(new Request(wanted))
+  response.writeHead(answered.status, Object.fromEntries(answered.headers)).end(await answered.text())
+}

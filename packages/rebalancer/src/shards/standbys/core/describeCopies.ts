@@ -1,0 +1,166 @@
+/** The copies of a space for operators: where they are, how old, what loads, and what a move waits for. */
+import type { CoordinatorState } from "../../coordinator/core/coordinatorState.ts"
+import { conditionOf } from "../../coordinator/core/hostCondition.ts"
+import { ownerOfShard, type SpaceHost } from "../../coordinator/core/space.ts"
+import { type copyRole, copyState } from "../../core/copyMessages.ts"
+import { rolesAt } from "./copyRoles.ts"
+import { copySettings, isLoadedAt, movesTo, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
+
+/** How far a copy has come; a `waiting` one has not had its turn to load. */
+type StateName = "waiting" | "loading" | "failing" | "behind" | "warm"
+
+export interface CopyStanding {
+  readonly node: string
+  readonly zone?: string
+  readonly role: Exclude<keyof typeof copyRole, "none">
+  readonly state: StateName
+  readonly ageMs?: number
+  readonly lastError?: string
+}
+
+const stateNames: Readonly<Record<string, StateName>> = {
+  [copyState.loading]: "loading",
+  [copyState.failing]: "failing",
+  [copyState.behind]: "behind",
+  [copyState.warm]: "warm"
+}
+
+const stateNameAt = (host: SpaceHost, shard: number): StateName =>
+  stateNames[stateAt(host, shard)] ?? "waiting"
+
+/** A list for operators names so many moves, and so many errors. */
+const listedMax = 20
+
+/** The copies of all shards in figures, with the first few moves that wait and the first few errors. */
+export const describeCopies = (state: CoordinatorState, space: StatefulShardSet, nowMillis: number) => {
+  const { learners, withoutWarmStandby } = space.copies
+  const moves = [...learners].flatMap(([shard, { host, sinceMillis }]) => {
+    const owner = ownerOfShard(space, shard)
+    if (owner === undefined || movesTo(space, shard) === undefined) return []
+    const isDrain = conditionOf(state, owner, nowMillis) === "draining"
+    const waitedMs = Math.round(nowMillis - sinceMillis)
+    return { shard, from: owner.node, to: host.node, state: stateNameAt(host, shard), isDrain, waitedMs }
+  })
+  const errors = [...space.hosts.values()].flatMap(({ node, report }) =>
+    (report?.copies?.errors ?? []).map(({ lastError, shard }) => ({ shard, node, lastError }))
+  )
+  return {
+    standbys: copySettings(space).standbys,
+    withoutWarmStandby,
+    warmingUp: moves.length,
+    moves: moves
+      .toSorted((one, other) => Number(one.state === "waiting") - Number(other.state === "waiting"))
+      .slice(0, listedMax),
+    errors: errors.slice(0, listedMax)
+  }
+}
+
+/** The copies of one host in figures; undefined for a host without state. */
+export const describeHostCopies = (
+  state: CoordinatorState,
+  space: StatefulShardSet,
+  host: SpaceHost,
+  nowMillis: number
+) => {
+  if (host.copies === undefined) return undefined
+  const counts = { waiting: 0, loading: 0, failing: 0, behind: 0, warm: 0 }
+  const roleOf = rolesAt(state, space, nowMillis)
+  for (let shard = 0; shard < space.settings.shards; shard++)
+    if (roleOf(host, shard) !== "none") counts[stateNameAt(host, shard)]++
+  const oldestMillis = host.report?.copies?.ages[1]
+  return {
+    ...counts,
+    ...(oldestMillis === undefined ? {} : { oldestAgeMs: oldestMillis + silenceOf(state, host, nowMillis) })
+  }
+}
+
+/** The copies of a silent host may have aged by all of its silence. */
+const silenceOf = (state: CoordinatorState, host: SpaceHost, nowMillis: number): number =>
+  conditionOf(state, host, nowMillis) === "suspect" ? Math.round(nowMillis - host.seenAtMillis) : 0
+
+/** Lists the copies of any shard as of one moment, the owner's first. */
+export const copiesAt = (
+  state: CoordinatorState,
+  space: StatefulShardSet,
+  nowMillis: number
+): ((shard: number) => ReadonlyArray<CopyStanding>) => {
+  const roleOf = rolesAt(state, space, nowMillis)
+  const standingOf = (host: SpaceHost, shard: number): ReadonlyArray<CopyStanding> => {
+    const role = roleOf(host, shard)
+    if (host.copies === undefined || role === "none") return []
+    const { ages = [], errors = [] } = host.report?.copies ?? {}
+    const at = ages.findIndex((entry, index) => index % 2 === 0 && entry === shard)
+    // A report lists the oldest copies, so one that it leaves out is no older than its last.
+    const ageMillis = isLoadedAt(host, shard) ? ages.at(at < 0 ? -1 : at + 1) : undefined
+    const lastError = errors.find((error) => error.shard === shard)?.lastError
+    return [
+      {
+        node: host.node,
+        ...(host.zone === undefined ? {} : { zone: host.zone }),
+        role: role === "owner" && space.owners[shard] !== host.slot ? "spare" : role,
+        state: stateNameAt(host, shard),
+        ...(ageMillis === undefined ? {} : { ageMs: ageMillis + silenceOf(state, host, nowMillis) }),
+        ...(lastError === undefined ? {} : { lastError })
+      }
+    ]
+  }
+  return (shard) =>
+    [...space.hosts.values()]
+      .flatMap((host) => standingOf(host, shard))
+      .toSorted((one, other) => Number(other.role === "owner") - Number(one.role === "owner"))
+}
+
+/** What a move waits for, as the end of a sentence; undefined unless the shard has a learner. */
+export const whatMoveAwaits = (
+  space: StatefulShardSet,
+  shard: number,
+  nowMillis: number
+): string | undefined => {
+  const learner = space.copies.learners.get(shard)
+  if (learner === undefined) return undefined
+  const progress = {
+    waiting: "it is waiting for its turn to load",
+    loading: "it is loading",
+    failing: "it fails to load",
+    behind: "it is catching up",
+    warm: undefined
+  }[stateNameAt(learner.host, shard)]
+  if (progress === undefined || learner.host.copies === undefined) return undefined
+  const leftSeconds = Math.max(
+    0,
+    Math.ceil((learner.sinceMillis + copySettings(space).warmUpMillis - nowMillis) / 1000)
+  )
+  return `once its copy there is warm; ${progress}, and has ${leftSeconds} s of warmUp left`
+}
+
+/** What is unusual about the copies of a shard, in sentences. */
+export const explainCopies = (
+  state: CoordinatorState,
+  space: StatefulShardSet,
+  shard: number,
+  nowMillis: number
+): ReadonlyArray<string> => {
+  const sentences: Array<string> = []
+  const givenUp = space.copies.givenUp.get(shard)
+  if (givenUp !== undefined) {
+    const outcome = givenUp.isDrain
+      ? "the drain went on cold"
+      : "the move was given up, and is tried again later"
+    sentences.push(`its copy at ${givenUp.host.node} did not get warm within warmUp, so ${outcome}`)
+  }
+  const wanted = copySettings(space).standbys
+  const standbys = space.copies.standbys[shard]!
+  if (space.copies.isInformed && standbys.length < wanted)
+    sentences.push(
+      `it has ${standbys.length} of ${wanted} standbys: no other process can take one; start one, or undrain a node`
+    )
+  const zone = (movesTo(space, shard) ?? ownerOfShard(space, shard))?.zone
+  for (const standby of standbys)
+    if (zone !== undefined && standby.zone === zone)
+      sentences.push(
+        `its standby at ${standby.node} is in the owner's zone, ${zone}: no process in another zone can take it`
+      )
+  for (const { lastError, node } of copiesAt(state, space, nowMillis)(shard))
+    if (lastError !== undefined) sentences.push(`its copy at ${node} is failing; last error: ${lastError}`)
+  return sentences
+}

@@ -1,0 +1,77 @@
+/** What the coordinator knows of the copies in a space whose shards have state. It learns all of it from the hosts' renewals. */
+import type { CoordinatorTurn } from "../../coordinator/core/coordinatorState.ts"
+import { ownerOfShard, type Space, type SpaceCopies, type SpaceHost } from "../../coordinator/core/space.ts"
+import { copyRole, copyState, type HostCopies } from "../../core/copyMessages.ts"
+
+/** A space whose shards have state. */
+export type StatefulShardSet = Space & { readonly copies: SpaceCopies }
+
+/** Whether any host has reported copies. */
+export const isStateful = (space: Space): space is StatefulShardSet => space.copies !== undefined
+
+/** Takes in what a renewal says about copies. A new coordinator continues with the roles that its predecessor gave. */
+export const takeCopies = (
+  { nowMillis }: CoordinatorTurn,
+  space: Space,
+  host: SpaceHost,
+  reported: HostCopies
+): void => {
+  const copies = (space.copies ??= noCopies(space, nowMillis))
+  const before = host.copies
+  host.copies = reported
+  if (before !== undefined || copies.isInformed) return
+  for (let shard = 0; shard < space.settings.shards; shard++) {
+    const role = reported.roles[shard]
+    if (role === copyRole.standby) copies.standbys[shard] = [...copies.standbys[shard]!, host]
+    else if (role === copyRole.owner) space.formers[shard] ??= host.node
+    else if (role === copyRole.learner || role === copyRole.next)
+      copies.learners.set(shard, { host, cause: "balance", sinceMillis: nowMillis })
+  }
+}
+
+const noCopies = ({ settings }: Space, nowMillis: number): SpaceCopies => ({
+  isInformed: false,
+  standbys: Array.from({ length: settings.shards }, () => []),
+  isPlacementDue: true,
+  learners: new Map(),
+  givenUp: new Map(),
+  overtaken: new Map(),
+  planAtMillis: Number.POSITIVE_INFINITY,
+  ownersVersion: 0,
+  withoutWarmStandby: 0,
+  missing: 0,
+  progress: { hostsSeen: "", missing: 0, atMillis: nowMillis }
+})
+
+/** How many standbys each shard should have, and how long a copy may take to get warm. */
+export const copySettings = ({ hosts }: Space): Pick<HostCopies, "standbys" | "warmUpMillis"> => {
+  let [standbys, warmUpMillis] = [0, 0]
+  for (const { copies } of hosts.values()) {
+    standbys = Math.max(standbys, copies?.standbys ?? 0)
+    warmUpMillis = Math.max(warmUpMillis, copies?.warmUpMillis ?? 0)
+  }
+  return { standbys, warmUpMillis }
+}
+
+/** The letter of `copyState` that the host has reported for the shard. */
+export const stateAt = ({ copies }: SpaceHost, shard: number): string =>
+  copies?.states[shard] ?? copyState.none
+
+/** Whether the host has reported a warm copy. */
+export const isWarmAt = (host: SpaceHost, shard: number): boolean => stateAt(host, shard) === copyState.warm
+
+/** Whether the host has a copy that has caught up once. */
+export const isLoadedAt = (host: SpaceHost, shard: number): boolean =>
+  isWarmAt(host, shard) || stateAt(host, shard) === copyState.behind
+
+/** Whether the shard has an owner that need not load it first. */
+export const isOwnerLoaded = (space: Space, shard: number): boolean => {
+  const owner = ownerOfShard(space, shard)
+  return owner !== undefined && (owner.copies === undefined || isLoadedAt(owner, shard))
+}
+
+/** The learner that a shard is to move to; undefined while it stays. */
+export const movesTo = ({ copies }: Space, shard: number): SpaceHost | undefined => {
+  const learner = copies?.learners.get(shard)
+  return learner?.cause === "dead" ? undefined : learner?.host
+}

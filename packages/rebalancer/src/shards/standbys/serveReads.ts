@@ -1,0 +1,166 @@
+/** The copy's side of a read. The copy decides whether it is fresh enough, never the caller's table. */
+
+import { leaseTimeReader, mayServeRead, type ReadDemand, replicaAgeMillis } from "@coterie/election"
+import type { NodeId } from "@coterie/membership"
+import { Effect, Exit, Schema } from "effect"
+
+import { type Attempt, refuse, type Reply, type Send } from "../calls/Attempt.ts"
+import { decodeValue, describeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
+import { clockDrift } from "../core/timing.ts"
+import { hasCaughtUp } from "../host/core/hostCopies.ts"
+import type { Copies } from "./keepCopies.ts"
+import { type ReadRefusal, ReadRequest } from "./readMessages.ts"
+import type { ShardRead } from "./ShardRead.ts"
+import type { StateQuestion } from "./ShardState.ts"
+
+/** The copies of this process, as reads reach them. */
+export interface ReadServer {
+  /** Whether the copy of this shard can answer reads. */
+  readonly has: (shard: number) => boolean
+  /** The answer, not copied, if the gate is open; else undefined. Throws what `read` throws. */
+  readonly readNow: (
+    shard: number,
+    asked: StateQuestion<unknown>,
+    demand: Omit<ReadDemand, "askedAtMillis">
+  ) => ShardRead<unknown> | undefined
+  /** Answers, after a catch-up if the gate is shut. */
+  readonly deliver: Send
+}
+
+interface Server<State> {
+  readonly self: NodeId
+  readonly copies: Copies<State>
+  readonly nowMillis: () => number
+}
+
+export const serveReads = Effect.fnUntraced(function* <State>(self: NodeId, copies: Copies<State>) {
+  const server: Server<State> = { self, copies, nowMillis: yield* leaseTimeReader }
+  const runFork = Effect.runForkWith(yield* Effect.context())
+
+  const deliver: Send = (attempt, onReply) => {
+    const { shard } = attempt
+    const request = readRequest(attempt, server.nowMillis())
+    if ("code" in request) return reply(onReply, refusal(request))
+    const [copy, open] = [loadedCopy(server, shard), copies.find(shard)]
+    if (copy === undefined || open === undefined) return refuse(onReply, noCopy)
+    if (copies.source.read === undefined) return reply(onReply, noReadFunction)
+    if (mayServeRead(copy, request, clockDrift)) return reply(onReply, answer(server, shard, request))
+    let isWithdrawn = false
+    const fiber = runFork(open.catchUp)
+    fiber.addObserver((exit) => {
+      if (isWithdrawn) return
+      if (copies.find(shard) !== open || !hasCaughtUp(copy)) return onReply(noCopy)
+      if (Exit.isSuccess(exit)) return onReply(answer(server, shard, request))
+      onReply(
+        refusal({
+          code: "catchUpFailed",
+          detail: `the copy at ${self} could not catch up: ${copy.lastError}`
+        })
+      )
+    })
+    return () => {
+      isWithdrawn = true
+      fiber.interruptUnsafe()
+      return true
+    }
+  }
+
+  return {
+    has: (shard) => loadedCopy(server, shard) !== undefined,
+    readNow: (shard, asked, { after, stalenessMillis }) => {
+      const copy = copies.state.copies.get(shard)
+      const demand = { stalenessMillis, after, askedAtMillis: server.nowMillis() }
+      return copy !== undefined && mayServeRead(copy, demand, clockDrift)
+        ? readCopy(server, shard, asked, demand.askedAtMillis)
+        : undefined
+    },
+    deliver
+  } satisfies ReadServer
+})
+
+const loadedCopy = <State>({ copies }: Server<State>, shard: number) => {
+  const copy = copies.state.copies.get(shard)
+  return copy !== undefined && hasCaughtUp(copy) ? copy : undefined
+}
+
+const readCopy = <State>(
+  { copies, self }: Server<State>,
+  shard: number,
+  asked: StateQuestion<unknown>,
+  askedAtMillis: number
+): ShardRead<unknown> | undefined => {
+  const [copy, open] = [copies.state.copies.get(shard), copies.find(shard)]
+  if (copy === undefined || open === undefined || copies.source.read === undefined) return undefined
+  return {
+    answer: copies.source.read(open.state, asked),
+    position: copy.position,
+    age: replicaAgeMillis(copy, askedAtMillis, clockDrift) / 1000,
+    servedBy: self
+  }
+}
+
+type Request = ReadDemand & StateQuestion<unknown>
+
+const decodeRequest = Schema.decodeUnknownSync(ReadRequest)
+
+const readRequest = ({ key, question: encoded }: Attempt, askedAtMillis: number): Request | ReadRefusal => {
+  try {
+    const { after, question, stalenessMillis } = decodeRequest(decodeValue(encoded))
+    return {
+      key,
+      question,
+      askedAtMillis,
+      stalenessMillis: stalenessMillis ?? Infinity,
+      after: after ?? undefined
+    }
+  } catch (thrown) {
+    return { code: "invalidQuestion", detail: `the copy cannot read the request: ${describeThrown(thrown)}` }
+  }
+}
+
+const answer = <State>(server: Server<State>, shard: number, request: Request): Reply => {
+  const { after = -Infinity, askedAtMillis, key, question, stalenessMillis } = request
+  const position = loadedCopy(server, shard)?.position ?? -Infinity
+  if (position < after)
+    return refusal({
+      code: "behind",
+      detail: `the copy at ${server.self} has caught up to position ${position}, and the read asks for ${after}`
+    })
+  try {
+    const read = readCopy(server, shard, { key, question }, askedAtMillis)
+    // A catch-up that this read waited for began after it arrived, though its timestamp was taken a moment earlier.
+    return read === undefined
+      ? noCopy
+      : encodeAnswer({ ...read, age: Math.min(read.age, stalenessMillis / 1000) })
+  } catch (thrown) {
+    return { _tag: "Threw", value: encodeThrown(thrown) }
+  }
+}
+
+const encodeAnswer = (read: ShardRead<unknown>): Reply => {
+  try {
+    return { _tag: "Answered", value: encodeValue(read) }
+  } catch (thrown) {
+    return refusal(unsendable(thrown))
+  }
+}
+
+/** The refusal for an answer that cannot be copied. */
+export const unsendable = (thrown: unknown): ReadRefusal => ({
+  code: "invalidAnswer",
+  detail: `read must be synchronous and return a value that can be sent: ${describeThrown(thrown)}`
+})
+
+const refusal = (refused: ReadRefusal): Reply => ({ _tag: "Answered", value: encodeValue(refused) })
+
+const reply = (onReply: (reply: Reply) => void, made: Reply) => {
+  onReply(made)
+  return () => true
+}
+
+const noCopy = {
+  _tag: "Retry",
+  code: "noOwner",
+  detail: "no process had a loaded copy of the shard"
+} as const
+const noReadFunction = refusal({ code: "invalidQuestion", detail: "the option state has no function read" })

@@ -1,0 +1,97 @@
+/** The owner's end of a stream: it takes items from the user's generator while the reader has room for them. */
+import { ownerLost } from "../calls/Attempt.ts"
+import { ChannelEnd } from "../calls/Channel.ts"
+import { type Handler, type HandlerRun, unsendableAnswer } from "../calls/handlers.ts"
+import type { ShardQuestion, ShardSubscription } from "../calls/ShardQuestion.ts"
+import { untilNextTurn } from "../calls/turnTimer.ts"
+import { decodeValue, type Encoded, encodeValue } from "../calls/values.ts"
+
+/** The argument of a generator of `runShards`. When the shard moves, the next owner gets it again. */
+export interface StreamCall<Question, Item> extends ShardSubscription<Question, Item> {
+  /** Fires when the reader has gone or the shard is leaving. Pass it to whatever the generator waits for. */
+  readonly signal: AbortSignal
+}
+
+/** What the reader knows from earlier owners. It sends that first, and then `End`. */
+interface Earlier {
+  Data?: Encoded
+  Position?: Encoded
+}
+
+/** A handler of streams. The generator is told to end when the stream does, and is not waited for. */
+export const streamHandler =
+  <Question, Item>(generate: (asked: StreamCall<Question, Item>) => AsyncIterable<Item>): Handler =>
+  (asked, run) => {
+    const controller = new AbortController()
+    const { signal } = controller
+    const earlier: Earlier = {}
+    const serve = async (): Promise<void> => {
+      // A reader in this process sends `End` before `open` has returned.
+      await Promise.resolve()
+      if (signal.aborted) return
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The types of questions and items are the user's promise.
+      const call = { ...subscriptionOf(asked, earlier, end), signal } as StreamCall<Question, Item>
+      await sendItems(generate(call)[Symbol.asyncIterator](), { end, run, signal })
+    }
+    const end = new ChannelEnd((payload) => {
+      if (payload._tag !== "End") earlier[payload._tag] = payload.value
+      else
+        void serve()
+          // A generator usually throws when its signal is aborted. Nobody would get that error.
+          .catch((thrown: unknown) => signal.aborted || run.fail(thrown))
+          .finally(() => controller.abort(closed))
+    })
+    const close = (): void => {
+      run.end(ownerLost)
+      void abortInTurn(controller)
+    }
+    run.onLeaving(close)
+    end.peer = run.attempt.channel?.open(end)
+    return close
+  }
+
+/** One reason for all signals: making an error takes longer than closing a stream. */
+const closed = new DOMException("the stream was closed", "AbortError")
+
+/** Thousands of generators end together when their shard leaves. They take turns with the handover and with leases. */
+const abortInTurn = async (controller: AbortController): Promise<void> => {
+  for (let turn = untilNextTurn(); turn !== undefined; turn = untilNextTurn()) await turn
+  controller.abort(closed)
+}
+
+const subscriptionOf = (
+  asked: ShardQuestion<unknown>,
+  earlier: Earlier,
+  end: ChannelEnd
+): ShardSubscription<unknown, unknown> => ({
+  ...asked,
+  last: earlier.Data === undefined ? undefined : decodeValue(earlier.Data),
+  resume: <Position>(start: Position) => {
+    if (earlier.Position === undefined) {
+      earlier.Position = encodeValue(start)
+      end.send({ _tag: "Position", value: earlier.Position })
+    }
+    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- An earlier owner passed the same type.
+    return decodeValue(earlier.Position) as Position
+  }
+})
+
+const sendItems = async (
+  items: AsyncIterator<unknown>,
+  { end, run, signal }: { readonly end: ChannelEnd; readonly run: HandlerRun; readonly signal: AbortSignal }
+): Promise<void> => {
+  // Not `for await`, which could end the generator only after its next item. Nobody is left to hear of an error in its clean-up.
+  const endItems = async () => items.return?.()
+  signal.addEventListener("abort", () => void endItems().catch(() => undefined))
+  for (;;) {
+    const next = await items.next()
+    if (next.done === true) return run.answer(null)
+    for (let room = end.untilRoom(); room !== undefined; room = end.untilRoom()) await room
+    if (signal.aborted) return
+    try {
+      end.send({ _tag: "Data", value: encodeValue(next.value) })
+    } catch (thrown) {
+      return run.end(unsendableAnswer(thrown))
+    }
+  }
+}

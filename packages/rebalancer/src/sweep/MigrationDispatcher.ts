@@ -1,0 +1,70 @@
+/** The migration dispatcher port, which carries out planned moves. */
+import { NodeId } from "@coterie/membership"
+import { Context, Effect, Layer, Schema } from "effect"
+
+import { ControlStore, updateControlState } from "../compat/nodedb/ControlStore.ts"
+import { applyMove } from "../compat/nodedb/core/controlState.ts"
+
+/** A decision to move the leader of a shard's group to another node. */
+export const PlannedMove = Schema.Struct({
+  shard: Schema.Natural,
+  /** The node that leads the group when the move is planned. */
+  source: NodeId,
+  target: NodeId,
+  /** The group that serves the shard; the shard itself where shards have no groups. */
+  group: Schema.Natural,
+  /** `leader` hands leadership to a node that has a replica, and `replica` moves a replica. Absent if only leaders move. */
+  kind: Schema.optionalKey(Schema.Literals(["leader", "replica"]))
+})
+/** A decision to move the leader of a shard's group to another node. */
+export type PlannedMove = typeof PlannedMove.Type
+
+/** The move was not carried out. The next sweep plans again. */
+export class DispatchFailed extends Schema.TaggedError<DispatchFailed>()("DispatchFailed", {
+  move: PlannedMove,
+  detail: Schema.String,
+  /** Nothing went wrong: the move was no longer wanted when its turn came. */
+  isWithdrawn: Schema.optionalKey(Schema.Boolean)
+}) {
+  override get message(): string {
+    const { group, source, target } = this.move
+    return `group ${group} was not moved from ${source} to ${target}: ${this.detail}`
+  }
+}
+
+/** Carries moves out. */
+export class MigrationDispatcher extends Context.Service<
+  MigrationDispatcher,
+  {
+    /** Carries the move out and returns when it is done. Fails with `DispatchFailed`; several moves may run at once. */
+    dispatch(move: PlannedMove): Effect.Effect<void, DispatchFailed>
+    /**
+     * Carries out all moves of a sweep, for engines that move many shards with one command, and returns those that failed. Without it,
+     * `dispatch` is called for each move.
+     */
+    dispatchAll?(moves: ReadonlyArray<PlannedMove>): Effect.Effect<ReadonlyArray<DispatchFailed>>
+  }
+>()("@coterie/rebalancer/MigrationDispatcher") {
+  /** Changes the routing table in the control store and nothing else, for groups whose engine follows that table. */
+  static readonly layerControlStore: Layer.Layer<MigrationDispatcher, never, ControlStore> = Layer.effect(
+    MigrationDispatcher,
+    Effect.map(ControlStore, (store) => ({
+      dispatch: Effect.fn("MigrationDispatcher.dispatch")((move) =>
+        changeRouting(move).pipe(Effect.provideService(ControlStore, store))
+      )
+    }))
+  )
+}
+
+const changeRouting = (move: PlannedMove): Effect.Effect<void, DispatchFailed, ControlStore> =>
+  updateControlState((state) => {
+    const outcome = applyMove(state, move)
+    return outcome._tag === "Applied"
+      ? Effect.succeed(outcome.state)
+      : Effect.fail(new DispatchFailed({ move, detail: outcome.reason }))
+  }).pipe(
+    Effect.catchTag("ControlStoreError", (error) =>
+      Effect.fail(new DispatchFailed({ move, detail: error.message }))
+    ),
+    Effect.asVoid
+  )

@@ -1,0 +1,24 @@
+/** The placement port: which node owns each shard, and how busy each node is. It is read-only; `MigrationDispatcher` makes the changes. */
+import { Context, type Effect, Schema } from "effect"
+
+import type { ClusterSnapshot } from "../planner/core/snapshot.ts"
+
+/** The owners of the shards cannot be read. The next sweep tries again. */
+export class PlacementUnavailable extends Schema.TaggedError<PlacementUnavailable>()("PlacementUnavailable", {
+  detail: Schema.String
+}) {
+  override get message(): string {
+    return this.detail
+  }
+}
+
+/** The planner's input, as the engine or the owners themselves report it. */
+export class Placement extends Context.Service<
+  Placement,
+  {
+    /** The shards with their current owners and loads. Fails with `PlacementUnavailable`. */
+    readonly read: Effect.Effect<ClusterSnapshot, PlacementUnavailable>
+    /** The dimension `cpu` only compares shards, and does not tell how busy a node is. `backpressureCpu` cannot use it. */
+    readonly isCpuRelative?: boolean
+  }
+>()("@coterie/rebalancer/Placement") {}

@@ -1,0 +1,61 @@
+import { assert, it } from "@effect/vitest"
+
+import { makeSteadyPlanner } from "../../../src/planner/core/steadyPlanner.ts"
+
+/** Two nodes with equally many keys; the only shard of `a` takes this much processor time. */
+const reading = (cpu: number) => ({
+  dimensions: ["cpu", "keys"],
+  nodes: ["a", "b"].map((id) => ({ id, condition: "active" as const })),
+  shards: {
+    count: 2,
+    copies: 1,
+    replicas: Int32Array.of(0, 1),
+    load: Float64Array.of(cpu, 100, cpu / 3, 100)
+  }
+})
+
+const lastPlan = (cpus: ReadonlyArray<number>) => cpus.map(reading).map(makeSteadyPlanner()).at(-1)
+const idle = (readings: number) => Array.from({ length: readings }, () => 0)
+const bursts = [90, 0, 90, 0, 90, 0, 90]
+
+it("a node that was hot is no longer called hot when the load has ended", () => {
+  const plan = lastPlan([...bursts, ...idle(24)])
+  assert.deepStrictEqual(plan?.hot, [])
+  assert.strictEqual(plan?.rest?._tag, "balanced")
+})
+
+it("load that comes in bursts still counts between them", () => {
+  const plan = lastPlan([...bursts, ...idle(15), 90, ...idle(15)])
+  assert.include(plan?.hot[0], { node: "a", dimension: "cpu" })
+})
+
+/** Ten nodes with twenty shards each; all shards of a node read alike. */
+const tenNodes = (loadOf: (node: number) => number) => {
+  const replicas = Int32Array.from({ length: 200 }, (_, shard) => shard % 10)
+  return {
+    dimensions: ["cpu"],
+    nodes: Array.from({ length: 10 }, (_, node) => ({ id: `n${node}`, condition: "active" as const })),
+    shards: { count: 200, copies: 1, replicas, load: Float64Array.from(replicas, loadOf) }
+  }
+}
+
+/** Whether each plan moves anything when n0 reads as given, after fifty rounds in which nodes read up to 10 % off. */
+const movesAfterNoise = (readings: ReadonlyArray<number>) => {
+  const plan = makeSteadyPlanner()
+  for (let round = 0; round < 50; round++) plan(tenNodes((node) => 0.9 + 0.1 * ((node + round) % 3)))
+  return readings.map((load) => plan(tenNodes((node) => (node === 0 ? load : 1))).moves.length > 0)
+}
+
+it("two outliers in a row move nothing", () => {
+  assert.notInclude(movesAfterNoise([1.4, 1.4, 1, 1, 1, 1]), true)
+})
+
+it("a load that doubles is moved at its second reading", () => {
+  assert.deepStrictEqual(movesAfterNoise([2, 2]), [false, true])
+})
+
+it("a first reading fills a node without load, but not one that reads half of the others' load", () => {
+  const plans = [0, 0.45].map((load) => makeSteadyPlanner()(tenNodes((node) => (node === 0 ? load : 1))))
+  assert.isNotEmpty(plans[0]?.moves)
+  assert.isEmpty(plans[1]?.moves)
+})

@@ -1,0 +1,109 @@
+import { assert, describe, it } from "@effect/vitest"
+
+import { type ClusterSnapshot, findSnapshotFault, type Tenant } from "../../../src/planner/core/snapshot.ts"
+import { afterPlan, clusterOf, loadsOf, planUnlimited, times } from "../../support/plans.ts"
+import { seededRandom } from "../../support/seededNoise.ts"
+
+/** Names of the nodes that have the tenant's shards, in their order. */
+const homesOf = ({ nodes, shards }: ClusterSnapshot, { shards: own }: Tenant) =>
+  own.map((shard) => nodes[shards.replicas[shard] ?? -1]?.id)
+
+const planned = (snapshot: ClusterSnapshot) => {
+  const plan = planUnlimited(snapshot)
+  return { plan, after: afterPlan(snapshot, plan) }
+}
+
+describe("a tenant", () => {
+  it("gets nodes with the attributes that it asks for, however full they are", () => {
+    const tenant = { shards: [0, 1, 2, 3], requires: ["ssd"], forbids: ["us"] }
+    const snapshot = {
+      ...clusterOf(
+        { a: times(10, 10), b: times(10, 10), c: times(10, 10) },
+        { b: { attributes: ["ssd"] }, c: { attributes: ["ssd", "us"] } }
+      ),
+      tenants: [tenant]
+    }
+    const { after, plan } = planned(snapshot)
+    assert.deepStrictEqual(homesOf(after, tenant), ["b", "b", "b", "b"])
+    assert.deepStrictEqual(new Set(plan.moves.slice(0, 4).map(({ cause }) => cause)), new Set(["tenant"]))
+    assert.isAtMost(Math.max(...loadsOf(after)), 110)
+  })
+
+  it("keeps its shards apart", () => {
+    const tenant = { shards: [0, 1, 2], perNodeMax: 1 }
+    const snapshot = {
+      ...clusterOf({ a: times(3, 10), b: times(3, 10), c: times(3, 10) }),
+      tenants: [tenant]
+    }
+    assert.lengthOf(new Set(homesOf(planned(snapshot).after, tenant)), 3)
+  })
+
+  it("keeps its shards together, also when their node drains", () => {
+    const tenant = { shards: [0, 1, 2, 10], nodesMax: 1 }
+    const loads = { a: times(10, 10), b: times(10, 10), c: times(10, 10) }
+    const { after } = planned({ ...clusterOf(loads), tenants: [tenant] })
+    assert.deepStrictEqual(new Set(homesOf(after, tenant)), new Set(["a"]))
+    const nodes = after.nodes.map((node) =>
+      node.id === "a" ? Object.assign({}, node, { condition: "draining" }) : node
+    )
+    const [home, ...others] = new Set(homesOf(planned({ ...after, nodes }).after, tenant))
+    assert.deepStrictEqual([home !== "a", others], [true, []])
+  })
+
+  it("that no node suits stays where it is, and is reported", () => {
+    const tenant = { shards: [0], requires: ["gpu"] }
+    const { plan } = planned({ ...clusterOf({ a: [10], b: [10] }), tenants: [tenant] })
+    assert.deepStrictEqual(plan.moves, [])
+    assert.deepStrictEqual(plan.stranded, [{ shard: 0, node: "a" }])
+  })
+
+  it("has its way in any cluster, and the next plan has nothing to do", () => {
+    for (let seed = 1; seed <= 60; seed++) {
+      const random = seededRandom(seed)
+      const loads: Record<string, ReadonlyArray<number>> = {}
+      const nodes: Record<string, { readonly attributes: ReadonlyArray<string> }> = {}
+      for (let node = 0; node < 8; node++) {
+        loads[`n${node}`] = times(10 + 20 * (node % 3), 1).map(() => 1 + 9 * random())
+        nodes[`n${node}`] = { attributes: node < 4 ? ["ssd"] : [] }
+      }
+      const tenants = [
+        { shards: [0, 20, 40, 60, 80], perNodeMax: 2, requires: ["ssd"] },
+        { shards: [1, 21, 41, 61, 81], nodesMax: 2 },
+        { shards: [2, 22, 42, 62], perNodeMax: 1, forbids: ["ssd"] }
+      ]
+      const { after } = planned({
+        ...clusterOf(loads, nodes),
+        tenants
+      })
+      const [fast = [], close = [], apart = []] = tenants.map((tenant) => homesOf(after, tenant))
+      const counts = [...Map.groupBy(fast, (id) => id).values()].map(({ length }) => length)
+      assert.isAtMost(Math.max(...counts), 2, `seed ${seed}`)
+      assert.isTrue(
+        fast.every((id) => ["n0", "n1", "n2", "n3"].includes(id ?? "")),
+        `seed ${seed}`
+      )
+      assert.isAtMost(new Set(close).size, 2, `seed ${seed}`)
+      assert.strictEqual(new Set(apart).size, 4, `seed ${seed}`)
+      assert.deepStrictEqual(planUnlimited(after).moves, [], `seed ${seed}`)
+    }
+  })
+
+  it.each([
+    [[{ shards: [9] }], "there is no shard 9"],
+    [[{ shards: [0] }, { shards: [0] }], "shard 0 has two tenants"],
+    [[{ shards: [0], perNodeMax: 0 }], "perNodeMax of tenant 0 is 0"],
+    [[{ shards: [0], nodesMax: Number.NaN }], "nodesMax of tenant 0 is NaN"]
+  ])("that contradicts itself is refused", (tenants, reason) => {
+    assert.include(findSnapshotFault({ ...clusterOf({ a: [1, 2] }), tenants }), reason)
+  })
+})
+
+describe("of shards that relieve a node alike", () => {
+  it("those with the least data move", () => {
+    const snapshot = clusterOf({ a: times(20, 10), b: [] })
+    const size = Float64Array.from({ length: 20 }, (_, shard) => (shard % 2 === 0 ? 1e9 : 1e6))
+    const { moves } = planUnlimited({ ...snapshot, shards: { ...snapshot.shards, size } })
+    assert.isAtLeast(moves.length, 9)
+    assert.isTrue(moves.every(({ shard }) => shard % 2 === 1))
+  })
+})

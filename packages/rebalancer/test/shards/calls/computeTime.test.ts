@@ -1,0 +1,54 @@
+import { setTimeout as sleep } from "node:timers/promises"
+
+import { assert, it } from "@effect/vitest"
+import { Duration, Effect } from "effect"
+
+import { ShardLease } from "../../../src/index.ts"
+import { promiseShard } from "../../../src/shards/calls/promiseApi.ts"
+import { makeShardWork } from "../../../src/shards/host/shardWork.ts"
+
+const computeMillis = 15
+const awaitMillis = 1000
+
+const compute = (): null => {
+  for (const end = performance.now() + computeMillis; performance.now() < end;);
+  return null
+}
+
+const asPromise = promiseShard(
+  (_, { answer }) =>
+    answer(async () => {
+      compute()
+      await sleep(awaitMillis)
+      return compute()
+    }),
+  { schema: undefined, ended: Promise.resolve() }
+)
+
+const asEffect = () =>
+  ShardLease.use((lease) =>
+    lease.answer(() =>
+      Effect.sync(compute).pipe(
+        Effect.andThen(Effect.sleep(awaitMillis)),
+        Effect.andThen(Effect.sync(compute))
+      )
+    )
+  )
+
+it.live.each([
+  ["an async function", asPromise],
+  ["an effect", asEffect]
+] as const)("the time that %s computes counts, before and after it waits, and the wait does not", ([, run]) =>
+  Effect.gen(function* () {
+    const work = yield* makeShardWork("rooms", run, Duration.seconds(1))
+    const measured: Array<[number, string, number]> = []
+    work.measure((...call) => measured.push(call))
+    yield* work.start({ shard: 3, token: 1, leftMillis: () => Infinity })
+    const attempt = { name: "rooms", shard: 3, key: "k", from: "a", question: "null", waitMillis: 60_000 }
+    yield* Effect.callback((resume) => void work.deliver(attempt, () => resume(Effect.void)))
+    const millis: number = measured[0][2]
+    assert.deepStrictEqual(measured, [[3, "k", millis]])
+    assert.isAtLeast(millis, 2 * computeMillis)
+    assert.isBelow(millis, awaitMillis)
+  })
+)

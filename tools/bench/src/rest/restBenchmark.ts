@@ -1,0 +1,189 @@
+/** What an agent costs at rest: the program as it ships, beside a node of rqlite, with many peers that are agents too. */
+import { type ChildProcess, execFileSync, spawn } from "node:child_process"
+import { once } from "node:events"
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+import { setTimeout as delay } from "node:timers/promises"
+import { fileURLToPath } from "node:url"
+
+import { freePorts, httpAnswer, pollUntil, startRqliteCluster } from "@coterie/tools-engines"
+import { boundToUs } from "@coterie/tools-trials/harness/boundToUs"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
+import { Effect } from "effect"
+
+import { processCost } from "../failover/processCost.ts"
+import { type CommandRow, commandTimes } from "./commandTimes.ts"
+import { fleetSettings, type Membership } from "./fleet.ts"
+
+/** What a process costs while nothing happens. */
+export interface RestRow {
+  readonly what: string
+  readonly residentBytes: number
+  /** Objects in V8's heap, garbage included. */
+  readonly heapBytes: number
+  /** Share of a core in %. */
+  readonly cpuPercent: number
+  /** The same while it came to rest. */
+  readonly startCpuPercent?: number
+  readonly messagesPerSecond: number
+}
+
+const nodeAgent = fileURLToPath(new URL("../../../../packages/node-agent", import.meta.url))
+/** Not `dist`: a type-check writes its own program there, of many files. */
+const bundle = join(nodeAgent, ".cache/rest")
+const peersProgram = fileURLToPath(new URL("peers.ts", import.meta.url))
+
+/** The promise, with 50 peers. */
+const residentBytesMax = 135e6
+const cpuPercentMax = 1
+
+const peersPerProcess = 25
+const startMillis = 120_000
+/** For its first five minutes an agent measures its links more often, and V8 still compiles. */
+const settleSeconds = 300
+
+/** Has a process say what its heap holds when it gets SIGUSR2. */
+const heapTeller = `data:text/javascript,process.on("SIGUSR2",()=>console.error("heap",process.memoryUsage().heapUsed))`
+
+/** A process, and the latest of what it wrote to its error output. */
+interface Watched {
+  readonly child: ChildProcess
+  readonly lastWords: () => string
+}
+
+const start = (args: ReadonlyArray<string>) =>
+  Effect.acquireRelease(
+    Effect.sync((): Watched => {
+      const [command = "", ...words] = [...boundToUs, process.execPath, ...args]
+      const child = spawn(command, words, { stdio: ["ignore", "ignore", "pipe"] })
+      let last = ""
+      child.stderr.on("data", (text: Buffer) => (last = `${last}${text.toString()}`.slice(-2000)))
+      return { child, lastWords: () => last }
+    }),
+    ({ child }) =>
+      Effect.promise(async () => {
+        if (child.exitCode === null && child.kill("SIGKILL")) await once(child, "exit")
+      })
+  )
+
+/** Measures a process that has come to rest. */
+const measure = async (what: string, { child, lastWords }: Watched, seconds: number): Promise<RestRow> => {
+  const { pid = 0 } = child
+  const cost = await processCost([pid], seconds)
+  const residentKilobytes = /^VmRSS:\s+(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1]
+  const heap = () => /heap (\d+)\n/.exec(lastWords())?.[1]
+  child.kill("SIGUSR2")
+  await pollUntil(async () => (heap() === undefined ? `no heap in: ${lastWords()}` : undefined), {
+    timeoutMillis: 10_000
+  })
+  return {
+    what,
+    residentBytes: Number(residentKilobytes) * 1024,
+    heapBytes: Number(heap()),
+    cpuPercent: cost.cpuMillis / cost.seconds / 10,
+    messagesPerSecond: cost.messages / cost.seconds
+  }
+}
+
+/** One agent among `peers` others. */
+const agentAtRest = Effect.fnUntraced(function* (membership: Membership, peers: number, seconds: number) {
+  const folder = yield* Effect.acquireRelease(
+    Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-rest-"))),
+    (path) => Effect.sync(() => rmSync(path, { recursive: true, force: true }))
+  )
+  const { nodes } = yield* startRqliteCluster()
+  return yield* Effect.gen(function* () {
+    const urls = nodes.map(({ url }) => url)
+    const [watched, ...others] = yield* Effect.promise(() =>
+      fleetSettings(membership, peers + 1, { folder, urls })
+    )
+    for (let first = 0; first < others.length; first += peersPerProcess) {
+      const some = JSON.stringify(others.slice(first, first + peersPerProcess))
+      yield* start(["--conditions=@coterie/source", peersProgram, some])
+    }
+    const [port = 0] = yield* Effect.promise(() => freePorts(1))
+    const file = join(folder, "coterie.yaml")
+    writeFileSync(file, JSON.stringify({ ...watched, api: { ops: `127.0.0.1:${port}` } }), { mode: 0o600 })
+    const agent = yield* start([`--import=${heapTeller}`, join(bundle, "bin.js"), "agent", "-c", file])
+    return yield* Effect.promise(async () => {
+      await pollUntil(() => notYetWhole(port, peers + 1), {
+        timeoutMillis: startMillis,
+        intervalMillis: 1000
+      }).catch((cause: unknown) => {
+        throw new Error(`the agent says: ${agent.lastWords()}`, { cause })
+      })
+      const { cpuMillis } = await processCost([agent.child.pid ?? 0], settleSeconds)
+      const rest = await measure(`agent, ${membership}, ${peers} peers`, agent, seconds)
+      const asked = { cacheFolder: join(folder, "compiled"), endpoint: `127.0.0.1:${port}` }
+      return {
+        row: { ...rest, startCpuPercent: cpuMillis / settleSeconds / 10 },
+        commands: membership === "swim" ? await commandTimes(join(bundle, "bin.js"), asked) : []
+      }
+    })
+  })
+}, Effect.scoped)
+
+/** Why the agent at this port does not see all agents alive. */
+const notYetWhole = async (port: number, count: number): Promise<string | undefined> => {
+  const { body, status } = await httpAnswer(`http://127.0.0.1:${port}/v1/members`)
+  const alive = body.split(`"state":"alive"`).length - 1
+  return status === 200 && alive === count ? undefined : `${alive} of ${count} agents are alive`
+}
+
+const nodeAtRest = Effect.fnUntraced(function* (seconds: number) {
+  const node = yield* start([`--import=${heapTeller}`, "--eval", "setInterval(() => {}, 1000)"])
+  return yield* Effect.promise(async () => {
+    await delay(1000)
+    return measure("Node alone", node, seconds)
+  })
+}, Effect.scoped)
+
+/** Measures Node alone, the agent with each kind of membership, and commands that ask it. */
+export const restBenchmark = async (
+  { peers, seconds }: { readonly peers: number; readonly seconds: number },
+  say: (line: string) => void
+): Promise<{ readonly rows: ReadonlyArray<RestRow>; readonly commands: ReadonlyArray<CommandRow> }> => {
+  execFileSync("npm", ["run", "bundle", "--", "--dir", bundle], { cwd: nodeAgent, stdio: "ignore" })
+  const kinds: ReadonlyArray<Membership> = ["heartbeat", "swim"]
+  return Effect.runPromise(
+    Effect.gen(function* () {
+      const rows = [yield* nodeAtRest(Math.min(seconds, 10))]
+      const commands: Array<CommandRow> = []
+      for (const membership of kinds) {
+        say(
+          `an agent and ${peers} peers, ${membership}: ${settleSeconds} s to settle, at rest for ${seconds} s`
+        )
+        const measured = yield* agentAtRest(membership, peers, seconds)
+        rows.push(measured.row)
+        commands.push(...measured.commands)
+      }
+      return { rows, commands }
+    })
+  )
+}
+
+/** The promises that an agent among 50 peers does not keep. */
+export const brokenAtRest = (rows: ReadonlyArray<RestRow>): ReadonlyArray<string> =>
+  rows.flatMap(({ cpuPercent, residentBytes, what }) => [
+    ...(residentBytes < residentBytesMax
+      ? []
+      : [`${what}: ${(residentBytes / 1e6).toFixed(0)} MB, less than ${residentBytesMax / 1e6}`]),
+    ...(cpuPercent < cpuPercentMax
+      ? []
+      : [`${what}: ${cpuPercent.toFixed(2)} % of a core, less than ${cpuPercentMax}`])
+  ])
+
+/** The rows for people. */
+export const restTable = (rows: ReadonlyArray<RestRow>): string =>
+  markdownTable(
+    ["at rest", "resident memory", "heap", "CPU", "CPU, first 5 min", "messages sent over TCP"],
+    rows.map(({ cpuPercent, heapBytes, messagesPerSecond, residentBytes, startCpuPercent, what }) => [
+      what,
+      `${(residentBytes / 1e6).toFixed(0)} MB`,
+      `${(heapBytes / 1e6).toFixed(0)} MB`,
+      `${cpuPercent.toFixed(2)} % of a core`,
+      startCpuPercent === undefined ? "" : `${startCpuPercent.toFixed(2)} %`,
+      `${messagesPerSecond.toFixed(0)}/s`
+    ])
+  )

@@ -1,0 +1,166 @@
+/** Shards beside Effect's own cluster: how soon they run elsewhere when a process goes, and what owners cost to find and to keep. */
+import { shardOfKey } from "@coterie/rebalancer"
+import { emptyOwnerTable, ownerOf, takeChanges } from "@coterie/rebalancer/core/shards/ownerTable"
+import { CommandError } from "@coterie/tools-trials/harness/CommandError"
+import { percentile } from "@coterie/tools-trials/harness/latencies"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
+import { Effect } from "effect"
+
+import { time } from "../harness/stopwatch.ts"
+import { coordinatorCost } from "./coordinatorCost.ts"
+import type { Departure } from "./ShardProcesses.ts"
+import { type ShardSystem, shardSystems } from "./systems.ts"
+
+/** Departures of one kind in one system. */
+export interface DepartureRow {
+  readonly what: string
+  readonly system: string
+  readonly shards: number
+  readonly medianMillis: number
+  readonly longestMillis: number
+}
+
+/** What the benchmark measures. */
+export interface ShardsReport {
+  readonly departures: ReadonlyArray<DepartureRow>
+  readonly lookupsPerSecond: number
+  /** Share of a core in %, by hosts and shards. */
+  readonly costs: ReadonlyArray<{ readonly hosts: number; readonly shards: number; readonly percent: number }>
+  readonly broken: ReadonlyArray<string>
+}
+
+const kinds: ReadonlyArray<{
+  readonly what: string
+  readonly coordinates: boolean
+  readonly signal: Departure
+}> = [
+  { what: "SIGTERM", coordinates: false, signal: "SIGTERM" },
+  { what: "`kill -9`", coordinates: false, signal: "SIGKILL" },
+  { what: "SIGTERM, coordinator's process", coordinates: true, signal: "SIGTERM" },
+  { what: "`kill -9`, coordinator's process", coordinates: true, signal: "SIGKILL" }
+]
+
+/** Each departure gets a new cluster. Restarts in turn would look like a rollout, which leaves the shards uneven for two minutes. */
+const timeDeparture = Effect.fnUntraced(function* (
+  system: ShardSystem,
+  shards: number,
+  coordinates: boolean,
+  signal: Departure
+) {
+  const processes = yield* system.start(shards)
+  yield* Effect.promise(() => processes.settled())
+  return yield* Effect.promise(() => processes.departure(processes.find(coordinates), signal))
+}, Effect.scoped)
+
+const departures = Effect.fnUntraced(function* (system: ShardSystem, shards: number, rounds: number) {
+  const rows: Array<DepartureRow> = []
+  // Effect's cluster has no coordinator.
+  for (const { coordinates, signal, what } of system.coordinates ? kinds : kinds.slice(0, 2)) {
+    const times = yield* Effect.replicateEffect(timeDeparture(system, shards, coordinates, signal), rounds)
+    rows.push({
+      what,
+      system: system.name,
+      shards,
+      medianMillis: percentile(times, 0.5),
+      longestMillis: Math.max(...times)
+    })
+  }
+  return rows
+})
+
+/** From a key to its owner, in the copy that every process has. */
+const lookups = (): number => {
+  const shards = 1024
+  const table = emptyOwnerTable(shards)
+  takeChanges(table, 1, {
+    since: 0,
+    version: 1,
+    owners: [{ node: "a", token: 1, shards: Array.from({ length: shards }, (_, shard) => shard) }]
+  })
+  const keys = Array.from({ length: 1024 }, (_, index) => `room-${index}`)
+  let at = 0
+  const { medianNanos } = time("lookup", () => ownerOf(table, shardOfKey(keys[at++ & 1023] ?? "", shards)))
+  return 1e9 / medianNanos
+}
+
+interface ShardsOptions {
+  readonly rounds: number
+  /** The numbers of shards to measure. */
+  readonly sizes: ReadonlyArray<number>
+  /** None for all. */
+  readonly systems: ReadonlyArray<string>
+}
+
+/** Measures each chosen system with each number of shards. */
+export const shardsBenchmark = async (
+  { rounds, sizes, systems }: ShardsOptions,
+  say: (line: string) => void
+): Promise<ShardsReport> => {
+  const known = shardSystems.map(({ id }) => id)
+  if (systems.some((id) => !known.includes(id)))
+    throw new CommandError(`--system must be one of ${known.join(", ")}`)
+  const chosen = shardSystems.filter(({ id }) => systems.length === 0 || systems.includes(id))
+  const lookupsPerSecond = lookups()
+  const costs = [
+    { hosts: 10, shards: 10_000 },
+    { hosts: 100, shards: 100_000 }
+  ].map(({ hosts, shards }) => ({ hosts, shards, percent: coordinatorCost(hosts, shards) }))
+  const rows: Array<DepartureRow> = []
+  for (const shards of sizes) {
+    for (const system of chosen) {
+      const found = await Effect.runPromise(departures(system, shards, rounds))
+      for (const { longestMillis, what } of found)
+        say(`${system.name}, ${shards} shards, ${what}: ${longestMillis.toFixed(0)} ms at most`)
+      rows.push(...found)
+    }
+  }
+  return { departures: rows, lookupsPerSecond, costs, broken: brokenPromises(rows, lookupsPerSecond, costs) }
+}
+
+const brokenPromises = (
+  rows: ReadonlyArray<DepartureRow>,
+  lookupsPerSecond: number,
+  costs: ShardsReport["costs"]
+): ReadonlyArray<string> => [
+  ...rows.flatMap(({ medianMillis, shards, system, what }) => {
+    // The manual promises two leases of 4 s, and three for the coordinator; each limit allows 1 s more.
+    const limit = what.startsWith("SIGTERM") ? 1000 : what.includes("coordinator") ? 13_000 : 9000
+    return system !== "Coterie" || medianMillis <= limit
+      ? []
+      : [`${what} with ${shards} shards: ${medianMillis.toFixed(0)} ms, at most ${limit}`]
+  }),
+  ...(lookupsPerSecond >= 5e6 ? [] : [`${lookupsPerSecond.toFixed(0)} lookups a second, at least 5,000,000`]),
+  ...costs.flatMap(({ hosts, percent }) =>
+    percent < 5
+      ? []
+      : [`the coordinator of ${hosts} hosts needs ${percent.toFixed(1)} % of a core, less than 5`]
+  )
+]
+
+/** The report for people. */
+export const shardsTables = ({
+  costs,
+  departures: rows,
+  lookupsPerSecond
+}: ShardsReport): ReadonlyArray<string> => [
+  markdownTable(
+    ["every shard runs elsewhere after", "system", "shards", "median", "longest"],
+    rows.map(({ longestMillis, medianMillis, shards, system, what }) => [
+      what,
+      system,
+      `${shards}`,
+      `${(medianMillis / 1000).toFixed(2)} s`,
+      `${(longestMillis / 1000).toFixed(2)} s`
+    ])
+  ),
+  markdownTable(
+    ["what", "figure"],
+    [
+      ["lookups of a key's owner per second", Math.round(lookupsPerSecond).toLocaleString("en")],
+      ...costs.map(({ hosts, percent, shards }) => [
+        `coordinator at rest, ${hosts} hosts and ${shards.toLocaleString("en")} shards`,
+        `${percent.toFixed(3)} % of a core`
+      ])
+    ]
+  )
+]
