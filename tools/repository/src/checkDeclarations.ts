@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
-import { declarationsOf, type ExportMap } from "./publicExports.ts"
+import { declarationsOf, type ExportMap, namedExports, oldPaths } from "./publicExports.ts"
 import { root } from "./Sources.ts"
 import { run } from "./UserFolder.ts"
 
@@ -14,8 +14,9 @@ export const checkDeclarations = (names: ReadonlyArray<string>, folder: string):
   const files = names.flatMap((name) => {
     const cwd = join(folder, "node_modules/@coterie", name)
     const { exports } = JSON.parse(readFileSync(join(cwd, "package.json"), "utf8")) as { exports: ExportMap }
-    return Object.values(exports)
-      .flatMap((target) => (typeof target === "string" ? [] : [declarationsOf(target.default)]))
+    return namedExports(exports)
+      .flatMap(([, target]) => (typeof target === "string" ? [] : [declarationsOf(target.default)]))
+      .concat(oldPaths(`packages/${name}`).map(([path]) => `dist/old/${path}.d.ts`))
       .filter((file) => !needsMore.test(file))
       .map((file) => join(cwd, file))
   })

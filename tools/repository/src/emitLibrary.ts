@@ -2,13 +2,13 @@
  * The JavaScript of a library; tsc writes only its declarations. Node spends more on finding and linking a small module than on running it, so
  * sources that are always loaded together share a file. Each source is in exactly one file, which gives every service one identity.
  */
-import { globSync, rmSync, writeFileSync } from "node:fs"
-import { isAbsolute, join, relative } from "node:path"
+import { globSync, mkdirSync, rmSync, writeFileSync } from "node:fs"
+import { dirname, isAbsolute, join, posix, relative } from "node:path"
 
 import { build, type PreRenderedChunk } from "rolldown"
 
 import { lightImports } from "./lightImports.ts"
-import { entryPoints } from "./publicExports.ts"
+import { entryPoints, oldPaths } from "./publicExports.ts"
 import { root } from "./Sources.ts"
 
 /** Folders of cores that are loaded as a whole. Each of their files has a public path, and would otherwise get a chunk of its own. */
@@ -24,6 +24,17 @@ const chunkFileNames = ({ moduleIds }: PreRenderedChunk): string =>
 
 /** At each import, Node copies the nearest `package.json` with all its `exports`. This short one saves `runShards` over 10 MB. */
 const nearestManifest = `${JSON.stringify({ type: "module", sideEffects: false })}\n`
+
+/** Writes a module and its declarations for each old path, to where the manifest's pattern leads. Both only re-export. */
+const emitOldPaths = (folder: string, dir: string): void => {
+  rmSync(join(dir, "old"), { recursive: true, force: true })
+  for (const [path, source] of oldPaths(folder)) {
+    const module = source.replace(/^src\/(.*)\.ts$/, "$1.js")
+    const text = `export * from "${posix.relative(posix.dirname(`old/${path}`), module)}"\n`
+    mkdirSync(dirname(join(dir, "old", path)), { recursive: true })
+    for (const extension of [".js", ".d.ts"]) writeFileSync(join(dir, "old", path + extension), text)
+  }
+}
 
 /** Replaces the JavaScript in `dir` by that of the library in `folder`, such as `packages/election`. */
 export const emitLibrary = async (folder: string, dir: string): Promise<void> => {
@@ -58,5 +69,6 @@ export const emitLibrary = async (folder: string, dir: string): Promise<void> =>
       sourcemapExcludeSources: true
     }
   })
+  emitOldPaths(folder, dir)
   writeFileSync(join(dir, "package.json"), nearestManifest)
 }

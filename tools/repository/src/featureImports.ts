@@ -6,6 +6,15 @@ const root = "packages/node-agent/src/"
 /** The directories below the features. */
 const lower = /^(api|cli|config|core|direct|engines|runtime|tables)\//
 
+/** The features that the others build on. */
+const base = new Set(["drain", "groups"])
+
+/** What a feature may import besides the base. */
+const extended: Readonly<Record<string, ReadonlyArray<string>>> = {
+  restart: ["decommission", "okToStop"],
+  slots: ["primaries", "rebalancer"]
+}
+
 const featureOf = (path: string): string | undefined => /^features\/(\w+)\//.exec(path)?.[1]
 
 /** One sentence for each broken rule. `modules` are the texts of the repository's files, by path. */
@@ -27,6 +36,11 @@ export const featureImportFaults = (modules: ReadonlyMap<string, string>): Reado
   )
   return [
     ...importCircles(features).map((circle) => `features import each other: ${circle}`),
+    ...[...features].flatMap(([feature, others]) =>
+      [...new Set(others)]
+        .filter((other) => !base.has(other) && extended[feature]?.includes(other) !== true)
+        .map((other) => `${feature} must not import ${other}: features build on drain and groups`)
+    ),
     ...imports
       .filter(({ from, to }) => lower.test(from) && to.startsWith("features/"))
       .map(({ from, to }) => `${from} lies below the features, and must not import ${to}`)

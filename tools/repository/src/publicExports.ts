@@ -1,21 +1,37 @@
-/** Everything that users can import from a package, read from its `package.json` and the text of its sources. */
-import { read } from "./Sources.ts"
+/** Everything that users can import from a package, read from its `package.json`, its `old-paths.json` and the text of its sources. */
+import { existsSync } from "node:fs"
+import { join } from "node:path"
+
+import { read, root } from "./Sources.ts"
 
 /** The `exports` of a `package.json`. TypeScript finds a module's declarations beside its `default`. */
 export type ExportMap = Readonly<
   Record<string, string | { readonly "@coterie/source": string; readonly default: string }>
 >
 
-/** The source file behind each path that users can import from the package in this folder. */
+/** The entries of an export map that name one path. Its patterns serve the old paths, and the tools of this repository. */
+export const namedExports = (exports: ExportMap): ReadonlyArray<readonly [string, ExportMap[string]]> =>
+  Object.entries(exports).filter(([subpath]) => !subpath.includes("*"))
+
+/** Paths that only programs written for earlier releases import, such as `core/swim/mix`, each with its source below the package. */
+export const oldPaths = (folder: string): ReadonlyArray<readonly [string, string]> => {
+  const table = `${folder}/old-paths.json`
+  return existsSync(join(root, table))
+    ? Object.entries(JSON.parse(read(table)) as Record<string, string>)
+    : []
+}
+
+/** The source file behind each path that users can import from the package in this folder. The manifest's paths come last. */
 export const entryPoints = (folder: string): ReadonlyMap<string, string> => {
   const { exports, name } = JSON.parse(read(`${folder}/package.json`)) as { name: string; exports: ExportMap }
-  return new Map(
-    Object.entries(exports).flatMap(([subpath, target]) =>
+  return new Map([
+    ...oldPaths(folder).map(([path, source]) => [`${name}/${path}`, `${folder}/${source}`] as const),
+    ...namedExports(exports).flatMap(([subpath, target]) =>
       typeof target === "string"
         ? []
         : [[name + subpath.slice(1), folder + target["@coterie/source"].slice(1)] as const]
     )
-  )
+  ])
 }
 
 /** One sorted line `PATH NAME` for each export of the package in this folder, and `PATH` for a path without exports. */

@@ -12,7 +12,8 @@ import { run } from "../src/UserFolder.ts"
 import { listModules } from "../src/withDaemon.ts"
 
 const libraries = ["membership", "election", "locality", "rebalancer"]
-const paths = libraries.flatMap((name) => Array.from(entryPoints(`packages/${name}`).keys()))
+const entries = libraries.flatMap((name) => Array.from(entryPoints(`packages/${name}`)))
+const paths = entries.map(([path]) => path)
 
 // Inside the repository, where the libraries find their dependencies.
 mkdirSync(join(root, ".cache"), { recursive: true })
@@ -64,14 +65,14 @@ it("a core loads nothing of Effect", () => {
 })
 
 it("every path exports the same names as its source", () => {
-  const program = `for (const path of ${JSON.stringify(paths)})
-    if (!path.endsWith("plannerWorker")) console.log(path, Object.keys(await import(path)).join())`
+  const program = (module) => `for (const [path, source] of ${JSON.stringify(entries)})
+    if (!path.endsWith("plannerWorker")) console.log(path, Object.keys(await import(${module})).join())`
   const fromSources = run(
     process.execPath,
-    ["--conditions=@coterie/source", "--input-type=module", "-e", program],
+    ["--conditions=@coterie/source", "--input-type=module", "-e", program("`./${source}`")],
     root
   )
-  assert.strictEqual(printedBy(program), fromSources.stdout)
+  assert.strictEqual(printedBy(program("path")), fromSources.stdout)
 })
 
 it("no source is in two files, so each service has one identity", () => {

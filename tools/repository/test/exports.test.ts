@@ -1,6 +1,6 @@
 /**
  * An export is a promise, so each one shows in the diff. After adding one on purpose: `npx vitest run tools/repository/test/exports.test.ts -u`.
- * A line that disappears breaks users: keep the path with its key in package.json, or the name as a deprecated alias.
+ * A line that disappears breaks users: keep the path in package.json or old-paths.json, or the name as a deprecated alias.
  */
 import { assert, describe, expect, it } from "vitest"
 
@@ -20,9 +20,17 @@ describe("what users can import", () => {
     await expect(`${lines.join("\n")}\n`).toMatchFileSnapshot(`testdata/exports/${name}.txt`)
   })
 
-  it("is a list without patterns, so that no file becomes public by its place", () => {
+  it.each(packages)("from %s is listed path by path, so that no file becomes public by its place", (name) => {
+    const { exports } = JSON.parse(read(`packages/${name}/package.json`))
+    const patterns = Object.fromEntries(Object.entries(exports).filter(([path]) => path.includes("*")))
+    const ofLibraries = { "./src/*": { "@coterie/source": "./src/*" }, "./*": "./dist/old/*.js" }
+    assert.deepStrictEqual(patterns, name === "node-agent" ? {} : ofLibraries)
+  })
+
+  it("is all that one package imports from another, because only the tools can import a source", () => {
+    const sources = files.filter((path) => /^(examples|packages\/[^/]+\/(src|page))\//.test(path))
     assert.deepStrictEqual(
-      paths.filter((path) => path.includes("*")),
+      sources.filter((path) => /"@coterie\/[\w-]+\/src\//.test(read(path))),
       []
     )
   })

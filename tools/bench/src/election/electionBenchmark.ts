@@ -1,7 +1,10 @@
-/** Steps of the election cores, five members, in steady state. */
-import { startLeasedQuorum, stepLeasedQuorum } from "@coterie/election/core/leasedQuorum"
 import { configOf } from "@coterie/election/core/leasedQuorumState"
-import { initial, step } from "@coterie/election/core/quorumElection"
+/** Steps of the election cores, five members, in steady state. */
+import {
+  startLeasedQuorum,
+  stepLeasedQuorum
+} from "@coterie/election/src/strategies/leasedQuorum/core/leasedQuorum.ts"
+import { initial, step } from "@coterie/election/src/strategies/quorum/core/quorumElection.ts"
 
 import { type BenchmarkRow, time } from "../harness/stopwatch.ts"
 

@@ -1,13 +1,18 @@
-/** A voter of the leased election that also keeps the leader's note, and writes into it while it leads. */
-import type { LeaseMessage } from "@coterie/election/core/leaseMessages"
-import { hearVoter, type NoteLeader, startNoteLeader, writeNote } from "@coterie/election/core/noteLeader"
+import {
+  hearVoter,
+  type NoteLeader,
+  startNoteLeader,
+  writeNote
+} from "@coterie/election/src/note/core/noteLeader.ts"
 import {
   answerLeader,
   type KeptNote,
   neverAsked,
   type NoteAnswer,
   type NoteQuestion
-} from "@coterie/election/core/noteVoter"
+} from "@coterie/election/src/note/core/noteVoter.ts"
+/** A voter of the leased election that also keeps the leader's note, and writes into it while it leads. */
+import type { LeaseMessage } from "@coterie/election/src/strategies/leasedQuorum/core/leaseMessages.ts"
 
 import type { Contender } from "../election/Contender.ts"
 import { LeasedContender } from "../election/leasedContender.ts"

@@ -1,6 +1,10 @@
 /** The one lease that a simulated store keeps, with what an observer outside knows of it; compare-and-set as `LeaseStore` promises. */
-import type { Lease, LeaseAnswer, LeaseCall } from "@coterie/election/core/leaseContenderState"
-import { nodeOf } from "@coterie/election/core/leaseContenderState"
+import type {
+  Lease,
+  LeaseAnswer,
+  LeaseCall
+} from "@coterie/election/src/strategies/lease/core/leaseContenderState.ts"
+import { nodeOf } from "@coterie/election/src/strategies/lease/core/leaseContenderState.ts"
 
 import type { Invariant, LeadingUntil } from "./invariants.ts"
 

@@ -1,6 +1,3 @@
-/** `LeasedQuorumElection`'s core in a simulated world. */
-import { runName } from "@coterie/election/core/incarnations"
-import { startLeasedQuorum, stepLeasedQuorum } from "@coterie/election/core/leasedQuorum"
 import {
   knownLeader,
   type LeasedQuorumEffect,
@@ -8,7 +5,13 @@ import {
   type LeasedQuorumState,
   type LeasedQuorumTiming
 } from "@coterie/election/core/leasedQuorumState"
-import type { LeaseMessage } from "@coterie/election/core/leaseMessages"
+/** `LeasedQuorumElection`'s core in a simulated world. */
+import { runName } from "@coterie/election/src/strategies/leasedQuorum/core/incarnations.ts"
+import {
+  startLeasedQuorum,
+  stepLeasedQuorum
+} from "@coterie/election/src/strategies/leasedQuorum/core/leasedQuorum.ts"
+import type { LeaseMessage } from "@coterie/election/src/strategies/leasedQuorum/core/leaseMessages.ts"
 
 import type { NodeContext } from "../World.ts"
 import type { Contender } from "./Contender.ts"

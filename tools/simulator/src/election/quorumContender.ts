@@ -1,5 +1,10 @@
 /** `QuorumElection`'s core in a simulated world, with heartbeats as requests and answers. */
-import { initial, isStandby, type QuorumElectionState, step } from "@coterie/election/core/quorumElection"
+import {
+  initial,
+  isStandby,
+  type QuorumElectionState,
+  step
+} from "@coterie/election/src/strategies/quorum/core/quorumElection.ts"
 
 import type { NodeContext } from "../World.ts"
 import type { Contender } from "./Contender.ts"

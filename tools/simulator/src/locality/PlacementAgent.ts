@@ -1,13 +1,13 @@
 /** Locality's core beside an engine node, in a world of faults. */
 import type { HeardReport, RowReport } from "@coterie/locality"
-import { wakeMillis } from "@coterie/locality/core/passes"
-import { stepPlacement } from "@coterie/locality/core/placement"
+import { stepPlacement } from "@coterie/locality/src/placement/core/placement.ts"
 import {
   type PlacementLimits,
   type PlacementQuestion,
   type PlacementState,
   startPlacement
-} from "@coterie/locality/core/placementState"
+} from "@coterie/locality/src/placement/core/placementState.ts"
+import { wakeMillis } from "@coterie/locality/src/placement/core/schedule/passes.ts"
 
 import type { NodeContext, SimulatedNode } from "../World.ts"
 import { answerQuestion, type UndatedEvent } from "./answerQuestion.ts"

@@ -1,5 +1,8 @@
 /** What an agent's engine and probes answer to its core, in a simulation. */
-import type { PlacementEvent, PlacementQuestion } from "@coterie/locality/core/placementState"
+import type {
+  PlacementEvent,
+  PlacementQuestion
+} from "@coterie/locality/src/placement/core/placementState.ts"
 
 import type { EngineGroup } from "./EngineGroup.ts"
 

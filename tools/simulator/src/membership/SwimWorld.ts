@@ -4,14 +4,14 @@
  * Not the `World` of the elections, whose nodes are few and set named timers: here each member has one wake-up that moves with its core's next
  * deadline, a generator of its own split from the seed by its name, streams beside packets, and an inbox that its core asks for.
  */
-import type { SwimNews } from "@coterie/membership/core/swim/changes"
-import type { MemberRecord } from "@coterie/membership/core/swim/memberRecord"
-import type { PacketSizes } from "@coterie/membership/core/swim/messages"
-import type { SwimOptions } from "@coterie/membership/core/swim/options"
-import { makeRoster } from "@coterie/membership/core/swim/roster"
-import { startSwim } from "@coterie/membership/core/swim/startSwim"
-import { nextDeadlineMillis, step } from "@coterie/membership/core/swim/swim"
-import type { SwimEffect, SwimEvent, SwimState } from "@coterie/membership/core/swim/swimState"
+import type { SwimNews } from "@coterie/membership/src/swim/core/changes.ts"
+import type { MemberRecord } from "@coterie/membership/src/swim/core/memberRecord.ts"
+import type { PacketSizes } from "@coterie/membership/src/swim/core/messages.ts"
+import type { SwimOptions } from "@coterie/membership/src/swim/core/options.ts"
+import { makeRoster } from "@coterie/membership/src/swim/core/roster.ts"
+import { startSwim } from "@coterie/membership/src/swim/core/startSwim.ts"
+import { nextDeadlineMillis, step } from "@coterie/membership/src/swim/core/swim.ts"
+import type { SwimEffect, SwimEvent, SwimState } from "@coterie/membership/src/swim/core/swimState.ts"
 import { DelayQueue } from "@coterie/tools-wan/hub/DelayQueue"
 
 import { makeRandom, type Random } from "../Random.ts"

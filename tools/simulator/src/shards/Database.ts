@@ -1,6 +1,6 @@
+import type { RedisReading } from "@coterie/election/src/stores/redis/core/redisLease.ts"
 /** The database at which simulated processes meet. It can be copied, restored and emptied. */
-import type { Lease, LeaseAnswer } from "@coterie/election/core/leaseContenderState"
-import type { RedisReading } from "@coterie/election/core/redisLease"
+import type { Lease, LeaseAnswer } from "@coterie/election/src/strategies/lease/core/leaseContenderState.ts"
 
 import { LeaseRecord, type LeaseRequest } from "../election/leaseRecord.ts"
 

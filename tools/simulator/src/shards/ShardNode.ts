@@ -1,20 +1,25 @@
 /** A process that takes part in the election, runs shards, and coordinates them while it leads: the real cores in a simulated world. */
-import { planShards } from "@coterie/rebalancer/core/planner/planShards"
+import { planShards } from "@coterie/rebalancer/src/planner/core/planShards.ts"
 import {
   coordinatorDeadlineMillis,
   mayResign,
   startCoordinator,
   stepCoordinator
-} from "@coterie/rebalancer/core/shards/coordinator"
+} from "@coterie/rebalancer/src/shards/coordinator/core/coordinator.ts"
 import type {
   CoordinatorEffect,
   CoordinatorEvent,
   CoordinatorState,
   ShardTiming
-} from "@coterie/rebalancer/core/shards/coordinatorState"
-import { hostDeadlineMillis, startHost, stepHost } from "@coterie/rebalancer/core/shards/host"
-import type { HostEffect, HostEvent, HostState, StopReason } from "@coterie/rebalancer/core/shards/hostState"
-import type { Answer, Ask, Renewal } from "@coterie/rebalancer/core/shards/messages"
+} from "@coterie/rebalancer/src/shards/coordinator/core/coordinatorState.ts"
+import type { Answer, Ask, Renewal } from "@coterie/rebalancer/src/shards/core/messages.ts"
+import { hostDeadlineMillis, startHost, stepHost } from "@coterie/rebalancer/src/shards/host/core/host.ts"
+import type {
+  HostEffect,
+  HostEvent,
+  HostState,
+  StopReason
+} from "@coterie/rebalancer/src/shards/host/core/hostState.ts"
 
 import type { Contender } from "../election/Contender.ts"
 import type { SimulatedTiming } from "../election/run.ts"

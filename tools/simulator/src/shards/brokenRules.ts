@@ -1,7 +1,11 @@
 /** Rules of shards and of their election that a simulation can leave out, to show what each is for. */
-import { type ContenderEffect, type ContenderState, nodeOf } from "@coterie/election/core/leaseContenderState"
-import type { HostState } from "@coterie/rebalancer/core/shards/hostState"
-import type { Answer } from "@coterie/rebalancer/core/shards/messages"
+import {
+  type ContenderEffect,
+  type ContenderState,
+  nodeOf
+} from "@coterie/election/src/strategies/lease/core/leaseContenderState.ts"
+import type { Answer } from "@coterie/rebalancer/src/shards/core/messages.ts"
+import type { HostState } from "@coterie/rebalancer/src/shards/host/core/hostState.ts"
 
 import type { FailsafeMessage } from "../election/storeContender.ts"
 

@@ -1,3 +1,8 @@
+import {
+  forgottenLeadsMillis,
+  type RedisMemory,
+  remember
+} from "@coterie/election/src/stores/redis/core/redisLease.ts"
 /** The elections that a simulated process can stand on: votes among the processes, or a lease in a database. */
 import {
   confirmedLeader,
@@ -5,9 +10,8 @@ import {
   type LeaseAnswer,
   nodeOf,
   overlapLeftMillis
-} from "@coterie/election/core/leaseContenderState"
-import type { LeaseMessage } from "@coterie/election/core/leaseMessages"
-import { forgottenLeadsMillis, type RedisMemory, remember } from "@coterie/election/core/redisLease"
+} from "@coterie/election/src/strategies/lease/core/leaseContenderState.ts"
+import type { LeaseMessage } from "@coterie/election/src/strategies/leasedQuorum/core/leaseMessages.ts"
 
 import type { Contender } from "../election/Contender.ts"
 import { LeasedContender } from "../election/leasedContender.ts"
