@@ -6,14 +6,16 @@ import { Status } from "../../runtime/status/Status.ts"
 import { followOverrides } from "./followOverrides.ts"
 import { serveOverrides } from "./handlers.ts"
 import { makeOverrides } from "./makeOverrides.ts"
+import { makeTurns } from "./makeTurns.ts"
 import { Overrides } from "./Overrides.ts"
 import { overridesStatus } from "./status.ts"
+import { Turns } from "./Turns.ts"
 import { Workloads } from "./Workloads.ts"
 import { leadershipWorkload } from "./workloads/leadershipWorkload.ts"
 import { makeWorkloads } from "./workloads/makeWorkloads.ts"
 import { watchDrains } from "./workloads/watchDrains.ts"
 
-/** Provides `Overrides` and `Workloads`, makes this node follow the overrides, and serves their routes. */
+/** Provides `Overrides`, `Turns` and `Workloads`, makes this node follow the overrides, and serves their routes. */
 export const drainLayer = Layer.effectDiscard(
   Effect.gen(function* () {
     yield* (yield* Workloads).register(yield* leadershipWorkload)
@@ -22,7 +24,10 @@ export const drainLayer = Layer.effectDiscard(
     yield* watchDrains
     yield* serveOverrides
   })
-).pipe(Layer.provideMerge([Layer.effect(Overrides, makeOverrides), Layer.sync(Workloads, makeWorkloads)]))
+).pipe(
+  Layer.provideMerge(Layer.effect(Turns, makeTurns)),
+  Layer.provideMerge([Layer.effect(Overrides, makeOverrides), Layer.sync(Workloads, makeWorkloads)])
+)
 
 const summarize = ({ drained, paused }: Decided) => {
   if (paused === null) return drained.length === 0 ? undefined : { drained }

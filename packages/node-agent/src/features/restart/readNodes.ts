@@ -12,6 +12,7 @@ import type { GroupView } from "../../runtime/engines/groups/core/groupView.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import { Overrides } from "../drain/Overrides.ts"
+import { Turns } from "../drain/Turns.ts"
 import { Groups } from "../groups/Groups.ts"
 import { combineReadings, nodesOf, qualified } from "./core/nodesOf.ts"
 import { isCalled } from "./core/progress.ts"
@@ -20,6 +21,8 @@ import type { RestartFacts, RestartNode, RestartNodesReport } from "./responses.
 /** With `wanted`, the report also has what a restart plans with. */
 export const readNodes = Effect.fnUntraced(function* (wanted: "fresh" | "thorough" | undefined) {
   const { engine, observer } = yield* Groups
+  // Asked first, so that the reading shows the outcome of a move that has just ended.
+  const move = wanted === "thorough" ? yield* (yield* Turns).obstacle : undefined
   const read: Effect.Effect<ReadonlyArray<NamedReading>> = (yield* EngineHealth)[wanted ?? "fresh"]
   const [engines, seen] = yield* Effect.all([read, observer.fresh], { concurrency: 2 })
   // Such an engine cannot be given a successor.
@@ -37,7 +40,7 @@ export const readNodes = Effect.fnUntraced(function* (wanted: "fresh" | "thoroug
     reading,
     routes: yield* routesOf(engines, views),
     draining: nodes.filter((node) => [...draining].some((id) => isCalled(node, id))).map(({ name }) => name),
-    obstacle: wanted === "thorough" ? yield* readObstacle : undefined
+    obstacle: wanted === "thorough" ? (move ?? (yield* readObstacle)) : undefined
   }
   return { schema: "restart-nodes/v1", nodes, facts } satisfies typeof RestartNodesReport.Type
 })

@@ -93,6 +93,8 @@ export const RestartProgress = Schema.Struct({
   drain: Schema.optional(Schema.String),
   /** Further agents that stop in the same turn. */
   alsoDrain: Schema.optional(Names),
+  /** Every name of the nodes whose turn it is. The agents give them nothing. */
+  inTurn: Schema.optional(Names),
   /** A hash of the command, which may hold a secret. Only the same command continues the restart. */
   command: Schema.optional(Schema.String),
   /** By group, the leader to which it returns at the end. */

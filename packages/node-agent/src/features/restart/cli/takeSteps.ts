@@ -174,7 +174,11 @@ const beginTurn = Effect.fnUntraced(function* <R>(run: Run<R>, { members, nodes 
   const [drain, ...alsoDrain] = run.view.nodes.flatMap(({ agent, name }) =>
     members.includes(name) && agent?.isDrainable === true ? [agent.id] : []
   )
+  const inTurn = run.view.nodes.flatMap(({ agent, aliases, name }) =>
+    members.includes(name) ? [name, ...aliases, ...(agent === undefined ? [] : [agent.id])] : []
+  )
   yield* save(run, {
+    inTurn: [...new Set(inTurn)],
     drain,
     alsoDrain,
     homes: Object.fromEntries(Object.entries(homes).slice(0, storedHomesMax))
@@ -240,6 +244,7 @@ const endTurn = Effect.fnUntraced(function* <R>(run: Run<R>, limit = run.limit) 
   yield* save(
     run,
     {
+      inTurn: undefined,
       drain: undefined,
       alsoDrain: undefined,
       ...(left.length > 0 && { done, left, started: undefined })

@@ -23,12 +23,13 @@ export const progressFor = (
   nodes: ReadonlyArray<string>,
   earlier: RestartProgress | undefined
 ): RestartProgress | string => {
-  const { done = [], left = [], started } = earlier ?? {}
+  const { done = [], inTurn, left = [], started } = earlier ?? {}
   if (started !== undefined && !nodes.includes(started.node))
     return `an earlier restart stopped at ${started.node}, which may still go down; restart ${started.node} too, or run coterie restart --cancel`
   const planned = new Set([...done, ...left])
   const isSame = planned.size === nodes.length && nodes.every((node) => planned.has(node))
-  return isSame ? { ...carried(earlier), done, left, started } : { done: [], left: nodes, started }
+  const interrupted = { started, ...(started && inTurn && { inTurn }) }
+  return { ...(isSame ? { ...carried(earlier), done, left } : { done: [], left: nodes }), ...interrupted }
 }
 
 const carried = ({ command, homes }: Partial<RestartProgress> = {}) => ({
@@ -38,7 +39,7 @@ const carried = ({ command, homes }: Partial<RestartProgress> = {}) => ({
 
 /** What another command has done does not count for this one. The node at which it stopped still goes first. */
 export const progressOfCommand = (progress: RestartProgress, command: string): RestartProgress => {
-  const { done, homes, left, started } = progress
+  const { done, homes, inTurn, left, started } = progress
   return progress.command === command
     ? progress
     : {
@@ -46,7 +47,8 @@ export const progressOfCommand = (progress: RestartProgress, command: string): R
         left: [...done, ...left],
         started: started && { ...started, succeeded: undefined },
         command,
-        homes
+        homes,
+        inTurn
       }
 }
 
