@@ -27,11 +27,12 @@ export type {
   MoveCause,
   Plan,
   PlannedShardMove,
+  ShardDrop,
   ShardMove,
   StayReason
 } from "./planner/core/plan.ts"
 export { planShards } from "./planner/core/planShards.ts"
-export { sayHotNode, sayMove } from "./planner/core/sentences.ts"
+export { sayDrop, sayHotNode, sayMove } from "./planner/core/sentences.ts"
 export type { PlannerSettings } from "./planner/core/settings.ts"
 export { makeSteadyPlanner } from "./planner/core/steadyPlanner.ts"
 export {

@@ -22,8 +22,8 @@ const Tenant = Schema.Struct({
 
 const ReplayText = Schema.fromJsonString(
   Schema.Struct({
-    /** Version of the format. */
-    coterieSnapshot: Schema.Literal(1),
+    /** Version of the format. 2 has wanted numbers of copies, without which a reader would make another plan. */
+    coterieSnapshot: Schema.Literals([1, 2]),
     dimensions: Strings,
     nodes: Schema.Array(
       Schema.Struct({
@@ -42,7 +42,9 @@ const ReplayText = Schema.fromJsonString(
       replicas: Schema.Array(Schema.Int),
       load: Numbers,
       followerLoad: Schema.optionalKey(Numbers),
-      size: Schema.optionalKey(Schema.Array(Schema.Finite))
+      size: Schema.optionalKey(Schema.Array(Schema.Finite)),
+      names: Schema.optionalKey(Strings),
+      wanted: Schema.optionalKey(Schema.Array(Schema.Int))
     }),
     pins: Schema.optionalKey(Schema.Array(Schema.Struct({ shard: Schema.Int, node: Schema.String }))),
     tenants: Schema.optionalKey(Schema.Array(Tenant)),
@@ -56,14 +58,15 @@ const ReplayText = Schema.fromJsonString(
 /** Writes a snapshot as one line of JSON; some 25 bytes per shard and dimension. */
 export const writeReplay = ({ shards, ...snapshot }: ClusterSnapshot): string =>
   JSON.stringify({
-    coterieSnapshot: 1,
+    coterieSnapshot: shards.wanted === undefined ? 1 : 2,
     ...snapshot,
     shards: {
       ...shards,
       replicas: [...shards.replicas],
       load: [...shards.load],
       ...(shards.followerLoad === undefined ? {} : { followerLoad: [...shards.followerLoad] }),
-      ...(shards.size === undefined ? {} : { size: [...shards.size] })
+      ...(shards.size === undefined ? {} : { size: [...shards.size] }),
+      ...(shards.wanted === undefined ? {} : { wanted: [...shards.wanted] })
     }
   })
 
@@ -78,7 +81,7 @@ export const readReplay = Effect.fn("readReplay")(function* (text: string) {
   } = yield* Schema.decodeEffect(ReplayText)(text).pipe(
     Effect.mapError((error) => new SnapshotInvalid({ detail: String(error).slice(0, 300) }))
   )
-  const { followerLoad, load, replicas, size, ...counts } = shards
+  const { followerLoad, load, replicas, size, wanted, ...counts } = shards
   const snapshot: ClusterSnapshot = {
     ...rest,
     nodes: nodes.map(({ capacity, limit, ...node }) =>
@@ -93,7 +96,8 @@ export const readReplay = Effect.fn("readReplay")(function* (text: string) {
       replicas: Int32Array.from(replicas),
       load: readable(load),
       ...(followerLoad === undefined ? {} : { followerLoad: readable(followerLoad) }),
-      ...(size === undefined ? {} : { size: Float64Array.from(size) })
+      ...(size === undefined ? {} : { size: Float64Array.from(size) }),
+      ...(wanted === undefined ? {} : { wanted: Int32Array.from(wanted) })
     },
     ...(pending === undefined ? {} : { pending: pending.map(({ from, shard, to }) => ({ from, shard, to })) })
   }

@@ -1,5 +1,5 @@
 /** The rule that precedes every planner: dead, removed and draining nodes are emptied before anything else moves, and receive nothing. */
-import { handLead, type Layout, makeLayout, place } from "./layout.ts"
+import { dropCopy, handLead, type Layout, makeLayout, place } from "./layout.ts"
 import { netMoves } from "./netMoves.ts"
 import type { Plan, ShardMove } from "./plan.ts"
 import { rehome } from "./repair.ts"
@@ -14,10 +14,16 @@ import { accepts, type ClusterSnapshot, mustBeEmptied, type SnapshotNode } from 
 export const emptyFirst = <P extends Plan>(snapshot: ClusterSnapshot, plan: P): P | Plan => {
   const condition = new Map(snapshot.nodes.map((node) => [node.id, node.condition]))
   const allowed = plan.moves.filter(({ to }) => accepts(condition.get(to) ?? "removed"))
-  const missing = hasHomeless(snapshot) ? evacuate(snapshot, allowed) : []
+  const missing = hasHomeless(snapshot) ? evacuate(snapshot, { ...plan, moves: allowed }) : []
   if (missing.length === 0 && allowed.length === plan.moves.length) return plan
   const moves = [...missing, ...allowed]
-  return { moves, rest: moves.length === 0 ? (plan.rest ?? { _tag: "noEligibleTarget" }) : undefined }
+  const { drops } = plan
+  const isEmpty = moves.length + (drops?.length ?? 0) === 0
+  return {
+    moves,
+    ...(drops && { drops }),
+    rest: isEmpty ? (plan.rest ?? { _tag: "noEligibleTarget" }) : undefined
+  }
 }
 
 const hasHomeless = ({ nodes, shards }: ClusterSnapshot): boolean =>
@@ -25,8 +31,16 @@ const hasHomeless = ({ nodes, shards }: ClusterSnapshot): boolean =>
   shards.replicas.some((node, row) => node < 0 && row % shards.copies === 0)
 
 /** What it takes beyond the planned moves that serve the same end; what the plan balances comes later and does not count. */
-const evacuate = (snapshot: ClusterSnapshot, planned: ReadonlyArray<ShardMove>): ReadonlyArray<ShardMove> => {
+const evacuate = (
+  snapshot: ClusterSnapshot,
+  { drops = [], moves: planned }: Plan
+): ReadonlyArray<ShardMove> => {
   const layout = makeLayout(snapshot)
+  for (const { node, shard } of drops) {
+    const copies = layout.home.subarray(shard * layout.copies, (shard + 1) * layout.copies)
+    const copy = copies.findIndex((index) => snapshot.nodes[index]?.id === node)
+    if (copy >= 0) dropCopy(layout, shard * layout.copies + copy)
+  }
   const condition = new Map(snapshot.nodes.map((node) => [node.id, node.condition]))
   follow(
     snapshot.nodes,

@@ -2,8 +2,8 @@
 import { firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, makeLayout } from "./layout.ts"
 import type { ExplainedPlan, HotNode, Plan, PlannedShardMove, ShardMove } from "./plan.ts"
 import { mayHold } from "./rules.ts"
-import { percent, sayHotNode, sayMove } from "./sentences.ts"
-import type { ClusterSnapshot, NodeCondition } from "./snapshot.ts"
+import { percent, sayDrop, sayHotNode, sayMove } from "./sentences.ts"
+import { type ClusterSnapshot, nameOf, type NodeCondition } from "./snapshot.ts"
 
 /** A plan with the snapshot that it was made from. */
 export interface DecidedPlan {
@@ -23,6 +23,8 @@ export interface Alternative {
 /** One shard: where it is, what it weighs, where it goes. */
 export interface ShardExplanation {
   readonly shard: number
+  /** The shard's name, if the snapshot has names. */
+  readonly name?: string
   /** The leader first. */
   readonly replicas: ReadonlyArray<string>
   /** Its load by dimension, as a part of a fair share of its leader's node. */
@@ -49,13 +51,14 @@ export interface NodeExplanation {
   readonly sentences: ReadonlyArray<string>
 }
 
-/** Explains a shard; undefined when there is none with this id. `unit` is what people call a shard, such as "slot". */
+/** Explains a shard; undefined when there is none with this id or name. `unit` is what people call a shard, such as "slot". */
 export const explainShard = (
   { plan, snapshot }: DecidedPlan,
-  shard: number,
+  idOrName: number | string,
   unit = "shard"
 ): ShardExplanation | undefined => {
   const { dimensions, nodes, shards } = snapshot
+  const shard = typeof idOrName === "number" ? idOrName : (shards.names?.indexOf(idOrName) ?? -1)
   if (!Number.isInteger(shard) || shard < 0 || shard >= shards.count) return undefined
   const layout = makeLayout(snapshot)
   const row = shard * shards.copies
@@ -67,21 +70,36 @@ export const explainShard = (
   const alternatives = findAlternatives(snapshot, layout, row)
   const heaviest = shares.reduce((most, share) => (share.share > most.share ? share : most))
   const [leader] = replicas
+  const subject = `${unit} ${shards.names?.[shard] ?? shard}`
+  const changes = sayChanges({ plan, snapshot }, shard, unit)
   return {
     shard,
+    ...nameOf(snapshot, shard),
     replicas,
     shares,
     moves,
     alternatives,
     sentences: [
       leader === undefined
-        ? `${unit} ${shard} has no owner`
-        : `${leader} owns ${unit} ${shard}, which is ${percent(heaviest.share)} of that node's fair share of ${heaviest.dimension}`,
-      ...(moves.length > 0
-        ? moves.map((move) => sayAnyMove(move, unit))
-        : [whyItStays({ plan, snapshot, unit }, layout, row, alternatives)])
+        ? `${subject} has no owner`
+        : `${leader} owns ${subject}, which is ${percent(heaviest.share)} of that node's fair share of ${heaviest.dimension}`,
+      ...(changes.length > 0 ? changes : [whyItStays({ plan, snapshot, unit }, layout, row, alternatives)])
     ]
   }
+}
+
+/** What the plan does to the shard, and whether it leaves it short of replicas. */
+const sayChanges = ({ plan, snapshot }: DecidedPlan, shard: number, unit: string): ReadonlyArray<string> => {
+  const own = <Entry extends { readonly shard: number }>(entries: ReadonlyArray<Entry> = []) =>
+    entries.filter((entry) => entry.shard === shard)
+  const wanted = snapshot.shards.wanted?.[shard] ?? 0
+  const isShort =
+    wanted > 0 && "stranded" in plan && own(plan.stranded).some(({ node }) => node === undefined)
+  return [
+    ...own(plan.drops).map((drop) => sayDrop(Object.assign({ unit }, drop))),
+    ...own(plan.moves).map((move) => sayAnyMove(move, unit)),
+    ...(isShort ? [`it should have ${wanted} replicas, but no other node may take one`] : [])
+  ]
 }
 
 /** Explains a node; undefined when there is none with this id. `unit` is what people call a shard, such as "slot". */

@@ -6,6 +6,9 @@ import type { HotNode, StayReason } from "./plan.ts"
 export interface Leftover {
   readonly ids: ReadonlyArray<string>
   readonly dimensions: ReadonlyArray<string>
+  readonly names?: ReadonlyArray<string> | undefined
+  /** Whether all copies weigh the same. A node is then not hot for the one copy that rounds its fair share up. */
+  readonly hasCounts?: boolean
   /** A node above this is hot. */
   readonly hotFrom: number
   /** Whether the plan was cut short. */
@@ -18,7 +21,7 @@ export interface Leftover {
 export const findHotNodes = (
   layout: Layout,
   load: Float64Array,
-  { dimensions, hotFrom, ids, isCut, isUncertain }: Leftover
+  { dimensions, hasCounts = false, hotFrom, ids, isCut, isUncertain, names }: Leftover
 ): ReadonlyArray<HotNode> => {
   const found: Array<HotNode> = []
   for (let node = 0; node < layout.nodes; node++) {
@@ -29,11 +32,15 @@ export const findHotNodes = (
     const ratio = Math.max(...ratios)
     if (ratio <= hotFrom) continue
     const d = ratios.indexOf(ratio)
+    if (hasCounts && ratio - layout.lead[d]! * layout.perShare[node * layout.dimensions + d]! < 1) continue
+    const reason: StayReason = isUncertain
+      ? { _tag: "uncertain" }
+      : reasonToStay(layout, { node, d, ratio }, isCut)
     found.push({
       node: ids[node]!,
       dimension: dimensions[d]!,
       ratio,
-      reason: isUncertain ? { _tag: "uncertain" } : reasonToStay(layout, { node, d, ratio }, isCut)
+      reason: reason._tag === "oneShard" && names ? { ...reason, name: names[reason.shard]! } : reason
     })
   }
   return found.toSorted((a, b) => b.ratio - a.ratio)

@@ -6,7 +6,13 @@
  */
 import type { Layout } from "./layoutModel.ts"
 import { makeRules } from "./rules.ts"
-import { type ClusterSnapshot, mustBeEmptied, type ShardColumns } from "./snapshot.ts"
+import {
+  capacitiesIn,
+  type ClusterSnapshot,
+  mustBeEmptied,
+  type ShardColumns,
+  type SnapshotNode
+} from "./snapshot.ts"
 
 export type { Layout } from "./layoutModel.ts"
 
@@ -41,13 +47,24 @@ export const makeLayout = (snapshot: ClusterSnapshot): Layout => {
     guests: nodes.map(() => []),
     rules: makeRules(snapshot)
   }
-  const total = addUpLoads(layout)
-  setFairShares(
-    layout,
-    total,
-    nodes.map(({ capacity }) => capacity)
-  )
+  setFairShares(layout, addUpLoads(layout), nodes)
   return layout
+}
+
+/** The same working copy, as if its copies had been where they are now from the start. */
+export const startFromHere = (layout: Layout): Layout => ({
+  ...layout,
+  start: layout.home.slice(),
+  ...groupByNode(layout.home, layout.nodes),
+  guests: layout.guests.map(() => [])
+})
+
+/** How many copies the shard lacks. Negative if it has too many, and 0 if it states no number. */
+export const missingCopies = ({ copies, home, rules }: Layout, shard: number): number => {
+  let missing = rules.wanted?.[shard] ?? 0
+  if (missing === 0) return 0
+  for (let row = shard * copies; row < (shard + 1) * copies; row++) if (home[row]! >= 0) missing--
+  return missing
 }
 
 /** The replicas as they will be when the moves in progress are done. */
@@ -59,13 +76,28 @@ const afterPending = ({ nodes, pending = [], shards }: ClusterSnapshot): Int32Ar
     const copies = replicas.subarray(shard * shards.copies, (shard + 1) * shards.copies)
     const target = indexes.get(to)
     if (target === undefined) continue
-    const giver = from === undefined ? 0 : copies.indexOf(indexes.get(from) ?? -1)
-    const taker = copies.indexOf(target)
-    // A handover between copies exchanges them; a move replaces one.
-    if (taker >= 0 && giver >= 0) [copies[taker], copies[giver]] = [copies[giver]!, target]
-    else if (giver >= 0) copies[giver] = target
+    const wanted = shards.wanted?.[shard] ?? 0
+    const giver = from === undefined ? (wanted > 0 ? -1 : 0) : copies.indexOf(indexes.get(from) ?? -2)
+    finishMove(copies, { giver, target, wanted })
   }
   return replicas
+}
+
+/** Moves one of a shard's copies to the node `target`. `giver` is its place among them, or -1. */
+const finishMove = (
+  copies: Int32Array,
+  { giver, target, wanted }: Readonly<Record<"giver" | "target" | "wanted", number>>
+): void => {
+  const taker = copies.indexOf(target)
+  if (giver < 0) {
+    // A copy is being added, or the copy that it replaces has gone already.
+    if (wanted > 0 && taker < 0 && copies.includes(-1)) copies[copies.indexOf(-1)] = target
+    return
+  }
+  // A handover between copies exchanges them. A move replaces one, and for a while the shard has both.
+  const hasBoth = wanted > 0 && copies.filter((node) => node >= 0).length > wanted
+  if (taker >= 0) copies[taker] = hasBoth ? -1 : copies[giver]!
+  copies[giver] = target
 }
 
 /** The loads with 0 for each that is not a finite number of at least 0. Every node with a copy of such a shard is marked. */
@@ -121,6 +153,7 @@ const addUpLoads = (layout: Layout): Float64Array => {
     }
     charge(layout, row, node, 1)
   }
+  countWantedCopies(layout, total)
   for (let node = 0; node < nodes; node++) {
     if (open[node] === 0 && closing[node] === 0) continue
     for (let d = 0; d < dimensions; d++) total[d]! += load[node * dimensions + d]!
@@ -128,18 +161,28 @@ const addUpLoads = (layout: Layout): Float64Array => {
   return total
 }
 
+/** Followers that will be added count towards the total, and those that will be dropped don't. */
+const countWantedCopies = (layout: Layout, total: Float64Array): void => {
+  const { copies, dimensions, follow, home, rules } = layout
+  for (const [shard, wanted] of rules.wanted?.entries() ?? []) {
+    if (wanted === 0) continue
+    const followers = missingCopies(layout, shard) - (home[shard * copies]! < 0 ? 1 : 0)
+    for (let d = 0; d < dimensions; d++) total[d]! += followers * follow[shard * dimensions + d]!
+  }
+}
+
 const setFairShares = (
   { dimensions, leastPerShare, nodes, open, perShare, shareOfAll }: Layout,
   total: Float64Array,
-  capacities: ReadonlyArray<ReadonlyArray<number> | undefined>
+  listed: ReadonlyArray<SnapshotNode>
 ): void => {
   for (let d = 0; d < dimensions; d++) {
-    const capacityOf = (node: number): number => capacities[node]?.[d] ?? 1
+    const capacities = capacitiesIn(listed, d)
     shareOfAll[d] = total[d]! > 0 ? 1 / total[d]! : 0
     let room = 0
-    for (let node = 0; node < nodes; node++) if (open[node] === 1) room += capacityOf(node)
+    for (let node = 0; node < nodes; node++) if (open[node] === 1) room += capacities[node]!
     for (let node = 0; node < nodes; node++) {
-      const fairShare = (total[d]! * capacityOf(node)) / room
+      const fairShare = (total[d]! * capacities[node]!) / room
       perShare[node * dimensions + d] = fairShare > 0 ? 1 / fairShare : 0
     }
     leastPerShare[d] = Infinity
@@ -266,6 +309,15 @@ export const handLead = (layout: Layout, row: number): void => {
   place(layout, row, -1)
   place(layout, leading, to)
   place(layout, row, from)
+}
+
+/** Takes a copy away for good. If it leads, another copy takes over, on an open node if there is one. */
+export const dropCopy = (layout: Layout, row: number): void => {
+  const { copies, home, open } = layout
+  const heirs = row % copies === 0 ? Array.from({ length: copies - 1 }, (_, copy) => row + 1 + copy) : []
+  const heir = heirs.find((other) => open[home[other]!] === 1) ?? heirs.find((other) => home[other]! >= 0)
+  if (heir !== undefined) handLead(layout, heir)
+  place(layout, heir ?? row, -1)
 }
 
 /** Rows of the copies that the node has now. */

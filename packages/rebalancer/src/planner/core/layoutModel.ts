@@ -46,6 +46,8 @@ export interface Layout {
 export interface Rules {
   /** One entry per level of failure domains, widest first. */
   readonly levels: ReadonlyArray<DomainLevel>
+  /** S: how many copies each shard should have, 0 for as many as it has; undefined if no shard states a number. */
+  readonly wanted?: Int32Array | undefined
   /** Node that a pinned shard's leading copy belongs on, by shard. */
   readonly pins: ReadonlyMap<number, number>
   /** By shard: 1 where only a repair may move it, since it is pinned, moving already, or moved too recently. */
@@ -64,6 +66,8 @@ export interface DomainLevel {
   readonly domainOf: Int32Array
   /** Most copies of a shard in one domain that spread well: copies divided by domains, rounded up. */
   readonly copiesMax: number
+  /** The same for a shard that states how many copies it wants, by that number. It is higher where some domains have too few nodes. */
+  readonly copiesMaxByWanted?: ReadonlyArray<number>
 }
 
 /** The tenants (T) of a snapshot by index. */

@@ -2,7 +2,7 @@
 import type { NoPlanReason } from "../../compat/nodedb/core/loadPlan.ts"
 
 /**
- * Why a shard moves: nobody owns it, its node has to be emptied, an operator pinned it, its tenant may not be there, its copies share a failure
+ * Why a shard moves: nobody owns it or one of its wanted copies, its node has to be emptied, an operator pinned it, its tenant may not be there, its copies share a failure
  * domain, its node is over a limit, or it is better placed elsewhere.
  */
 export type MoveCause =
@@ -21,10 +21,20 @@ export interface ShardMove {
   readonly shard: number
   /** `leader` hands the lead to a node that has a copy; `replica` moves a copy, and the lead with it when `from` leads. */
   readonly kind: "leader" | "replica"
-  /** The node that gives; undefined for a shard that nobody owns. */
+  /** The node that gives; undefined for a shard that nobody owns, and for a copy that is added. */
   readonly from: string | undefined
   readonly to: string
   readonly cause: MoveCause
+}
+
+/** A copy to remove, because its shard has more than it should. If the copy leads, hand its leadership over first. */
+export interface ShardDrop {
+  readonly shard: number
+  /** The shard's name, if the snapshot has names. */
+  readonly name?: string
+  readonly node: string
+  /** How many copies the shard should have. */
+  readonly wanted: number
 }
 
 /** How full a node is: the largest of its loads as a part of its fair share; 1 is exactly fair. */
@@ -35,6 +45,10 @@ export interface Fullness {
 
 /** A move with what it does. */
 export interface PlannedShardMove extends ShardMove {
+  /** The shard's name, if the snapshot has names. */
+  readonly name?: string
+  /** How many copies the shard should have, if the snapshot says so. */
+  readonly wanted?: number
   /** Moves of one wave may run at once; a wave starts when the one before it is done. From 0. */
   readonly wave: number
   /** How full the giving node is before and after this move, with all earlier ones done; undefined when nobody gives. */
@@ -56,7 +70,7 @@ export interface DimensionBalance {
 /** Why a node stays hot. */
 export type StayReason =
   /** One shard alone is this part of a fair share: wherever it goes it is too much. Split its keys. */
-  | { readonly _tag: "oneShard"; readonly shard: number; readonly share: number }
+  | { readonly _tag: "oneShard"; readonly shard: number; readonly name?: string; readonly share: number }
   /** The rest follows in later plans; this one has as many moves as it may. */
   | { readonly _tag: "laterPlan" }
   /** Its shards are pinned, moving already, or moved a moment ago. */
@@ -78,7 +92,9 @@ export interface HotNode {
 /** The moves, in the order in which they should be made, or why there are none. */
 export interface Plan {
   readonly moves: ReadonlyArray<ShardMove>
-  /** Why nothing moves; undefined when something does. */
+  /** Surplus copies. The moves assume that these are gone. Absent unless the snapshot says how many copies its shards should have. */
+  readonly drops?: ReadonlyArray<ShardDrop>
+  /** Why nothing moves; undefined when a copy moves or is dropped. */
   readonly rest: NoPlanReason | undefined
 }
 
@@ -91,8 +107,12 @@ export interface ExplainedPlan extends Plan {
   readonly remaining: number
   readonly balance: ReadonlyArray<DimensionBalance>
   readonly hot: ReadonlyArray<HotNode>
-  /** Shards that should move, and have nowhere to go. */
-  readonly stranded: ReadonlyArray<{ readonly shard: number; readonly node: string | undefined }>
+  /** Copies that have nowhere to go: one that should leave `node`, or without `node` one that is missing. */
+  readonly stranded: ReadonlyArray<{
+    readonly shard: number
+    readonly name?: string
+    readonly node: string | undefined
+  }>
   /** Active nodes that neither give nor take, since the load of one of their shards is not a number. */
   readonly unreadable: ReadonlyArray<string>
 }

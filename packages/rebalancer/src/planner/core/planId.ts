@@ -1,9 +1,13 @@
 /** A short id for a plan, by which two machines can tell that they made the same plan. */
-import type { DimensionBalance } from "./plan.ts"
+import type { DimensionBalance, ShardDrop } from "./plan.ts"
 import type { Schedule } from "./schedule.ts"
 
 /** FNV-1a over what the plan starts from and what it moves, as 16 hex digits. */
-export const planId = (balance: ReadonlyArray<DimensionBalance>, schedule?: Schedule): string => {
+export const planId = (
+  balance: ReadonlyArray<DimensionBalance>,
+  schedule?: Schedule,
+  drops: ReadonlyArray<ShardDrop> = []
+): string => {
   const form = new DataView(new ArrayBuffer(8))
   let low = 0x811c9dc5
   let high = 0x050c5d1f
@@ -26,6 +30,10 @@ export const planId = (balance: ReadonlyArray<DimensionBalance>, schedule?: Sche
       add(moves.to[index]!)
       add(wave[index]!)
     }
+  }
+  for (const { node, shard } of drops) {
+    add(shard)
+    for (const letter of node) add(letter.codePointAt(0)!)
   }
   return [high, low].map((half) => (half >>> 0).toString(16).padStart(8, "0")).join("")
 }

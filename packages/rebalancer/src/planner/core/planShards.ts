@@ -1,4 +1,6 @@
 import { type Bounds, lowerBounds } from "./bounds.ts"
+import { dropSurplus } from "./dropSurplus.ts"
+import { evenCounts, isCounted } from "./evenCounts.ts"
 import { fillEmpty } from "./fill.ts"
 import { gatherRuns, mendedByRuns } from "./gatherRuns.ts"
 import { spreadGiants } from "./giants.ts"
@@ -43,22 +45,25 @@ export interface Prepared {
   readonly isMended?: boolean
   /** Whether a search for a better balance was in vain before, and would be again. */
   readonly isStuck?: boolean
+  /** Called if the search used all of its `effort`, so that more of it might give a better plan. */
+  readonly onExhausted?: (() => void) | undefined
 }
 
 /** Plans from a working copy, and leaves it as it was. */
-export const planLayout = (
-  { bounds, doubt, isMended = false, isStuck = false, layout, snapshot }: Prepared,
-  settings: PlannerSettings
-): ExplainedPlan => {
+export const planLayout = (prepared: Prepared, settings: PlannerSettings): ExplainedPlan => {
+  const { bounds, doubt, isMended = false, isStuck = false, snapshot } = prepared
   const { crowding } = bounds
-  const isHot = (): boolean => isOutOfBalance(layout, { crowding }, settings)
-  const isHotBeyondDoubt = (): boolean =>
-    doubt === undefined ? isHot() : isOutOfBalance(layout, { crowding, doubt }, settings)
-  const findings = { snapshot, layout, bounds, settings }
-  if (isMended && !isHotBeyondDoubt()) {
-    return writeRest({ ...findings, initialLoad: layout.load, isUncertain: isHot() })
+  const hasCounts = isCounted(prepared.layout)
+  const isHot = (layout: Layout): boolean => isOutOfBalance(layout, { crowding }, settings)
+  const isHotBeyondDoubt = (layout: Layout): boolean =>
+    doubt === undefined ? isHot(layout) : isOutOfBalance(layout, { crowding, doubt }, settings)
+  const findings = { snapshot, layout: prepared.layout, bounds, settings, hasCounts }
+  if (isMended && !hasCounts && !isHotBeyondDoubt(prepared.layout)) {
+    return writeRest({ ...findings, initialLoad: prepared.layout.load, isUncertain: isHot(prepared.layout) })
   }
-  const initial = firstStanding(layout)
+  const initial = firstStanding(prepared.layout)
+  const { drops, layout } = dropSurplus(snapshot, prepared.layout)
+  const trimmed = drops && { drops, load: layout.load.slice() }
   const search: Search = {
     layout,
     goal: 1 + settings.settle,
@@ -66,13 +71,19 @@ export const planLayout = (
     seed: settings.seed,
     roomy: new Int32Array()
   }
-  const isHotEnough = (): boolean => !isStuck && isHotBeyondDoubt()
-  const { hasRuns, mended, wasHot } =
-    snapshot.prefersRuns === true
-      ? searchRuns(search, settings, isHotEnough)
-      : searchSingles(search, settings, isHotEnough)
-  const isUncertain = !isStuck && !wasHot && isHot()
-  const plan = writePlan({ ...findings, initialLoad: initial.load, isUncertain, mended, hasRuns })
+  const searchWith = hasCounts ? searchCounts : snapshot.prefersRuns === true ? searchRuns : searchSingles
+  const { hasRuns, mended, wasHot } = searchWith(search, settings, () => !isStuck && isHotBeyondDoubt(layout))
+  if (search.effort <= 0) prepared.onExhausted?.()
+  const isUncertain = !isStuck && !wasHot && isHot(layout)
+  const plan = writePlan({
+    ...findings,
+    layout,
+    initialLoad: initial.load,
+    trimmed,
+    isUncertain,
+    mended,
+    hasRuns
+  })
   restore(layout, initial)
   return plan
 }
@@ -82,6 +93,12 @@ interface Outcome {
   readonly mended: Mended
   readonly wasHot: boolean
   readonly hasRuns: boolean
+}
+
+const searchCounts = (search: Search): Outcome => {
+  const mended = repair(search)
+  evenCounts(search)
+  return { mended, wasHot: true, hasRuns: false }
 }
 
 const searchSingles = (search: Search, settings: PlannerSettings, isHot: () => boolean): Outcome => {

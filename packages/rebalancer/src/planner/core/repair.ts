@@ -1,10 +1,19 @@
 /**
- * The repairs that precede balancing: unowned shards, nodes that must be emptied, pins, tenants, failure domains and limits. Only copies
+ * The repairs that precede balancing: unowned shards, nodes that must be emptied, missing copies, pins, tenants, failure domains and limits. Only copies
  * that violate a constraint move. What cannot be fixed stays in place and is reported.
  */
 import { isEmptying } from "./isEmptying.ts"
-import { copiesAt, firstLoadOf, fullnessWith, handLead, type Layout, loadsOf, place } from "./layout.ts"
-import { companions, type DomainLevel, mayHold } from "./rules.ts"
+import {
+  copiesAt,
+  firstLoadOf,
+  fullnessWith,
+  handLead,
+  type Layout,
+  loadsOf,
+  missingCopies,
+  place
+} from "./layout.ts"
+import { type DomainLevel, isCrowded, mayHold } from "./rules.ts"
 import { bestHome, candidates, findRoomy, type Search } from "./search.ts"
 import { tenantAllows } from "./tenants.ts"
 
@@ -18,6 +27,7 @@ export type Mended = ReadonlyMap<number, "tenant" | "domain" | "limit">
 export const repair = (search: Search, isDrainAlone = false): Mended => {
   findRoomy(search)
   rehome(search)
+  addMissing(search)
   followPins(search)
   const { copies } = search.layout
   const mended = new Map<number, "tenant" | "domain" | "limit">()
@@ -43,8 +53,26 @@ export const rehome = (search: Search): void => {
     if (heir >= 0) handLead(layout, heir)
     if (heir >= 0 && isOrphan) continue
     const moving = heir >= 0 ? heir : row
-    const home = bestHome(search, moving, samples)
-    if (home >= 0) place(layout, moving, home)
+    findHome(search, moving)
+  }
+}
+
+/** Moves the copy to its best home, if it has one. When the sampled nodes are all ruled out, it tries every node. */
+const findHome = (search: Search, row: number): void => {
+  let home = bestHome(search, row, samples)
+  if (home < 0 && search.effort > 0) home = bestHome(search, row, Infinity)
+  if (home >= 0) place(search.layout, row, home)
+}
+
+/** Adds copies to the shards that have fewer than they want. */
+const addMissing = (search: Search): void => {
+  const { layout } = search
+  if (layout.rules.wanted === undefined) return
+  let added = 0
+  for (let row = 0; row < layout.home.length; row++) {
+    if (layout.home[row]! >= 0 || missingCopies(layout, Math.floor(row / layout.copies)) <= 0) continue
+    if (added++ % 1024 === 0) findRoomy(search)
+    findHome(search, row)
   }
 }
 
@@ -126,7 +154,7 @@ const spreadOverDomains = (search: Search): ReadonlyArray<number> => {
     search.effort -= home.length * layout.copies
     for (let row = 0; row < home.length; row++) {
       const node = home[row]!
-      if (node < 0 || companions(layout, level, row, node) < level.copiesMax) continue
+      if (node < 0 || !isCrowded(layout, level, row, node)) continue
       const better = leastCrowded(search, level, row)
       if (better < 0) continue
       place(layout, row, better)
@@ -141,7 +169,7 @@ const leastCrowded = (search: Search, level: DomainLevel, row: number): number =
   let best = -1
   let least = Infinity
   for (const node of candidates(search, samples)) {
-    if (companions(layout, level, row, node) >= level.copiesMax || !mayHold(layout, row, node)) continue
+    if (isCrowded(layout, level, row, node) || !mayHold(layout, row, node)) continue
     const ratio = fullnessWith(layout, node, row, 1)
     if (ratio >= least) continue
     least = ratio

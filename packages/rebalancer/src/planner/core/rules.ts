@@ -13,6 +13,7 @@ export const makeRules = (snapshot: ClusterSnapshot): Rules => {
   const hasLimits = nodes.some(({ limit }) => limit !== undefined)
   return {
     levels: Array.from({ length: depth }, (_, level) => domainLevel(nodes, level, shards.copies)),
+    wanted: shards.wanted,
     pins: new Map(pins.map(({ node, shard }) => [shard, indexes.get(node) ?? -1])),
     resting: restingShards(shards.count, [...resting, ...[...pins, ...pending].map(({ shard }) => shard)]),
     limits: hasLimits
@@ -38,8 +39,29 @@ const domainLevel = (nodes: ClusterSnapshot["nodes"], level: number, copies: num
     indexes.set(name, index)
     return index
   })
-  const usable = new Set(domainOf.filter((_, node) => nodes[node]?.condition === "active"))
-  return { domainOf, copiesMax: Math.ceil(copies / Math.max(1, usable.size)) }
+  const usable = domainOf.filter((_, node) => nodes[node]?.condition === "active")
+  const sizes = Array.from(Map.groupBy(usable, (domain) => domain).values(), ({ length }) => length)
+  return {
+    domainOf,
+    copiesMax: Math.ceil(copies / Math.max(1, sizes.length)),
+    copiesMaxByWanted: Array.from({ length: copies + 1 }, (_, wanted) => leastPerDomain(sizes, wanted))
+  }
+}
+
+/** The lowest limit for each domain at which domains with these numbers of nodes can hold all copies. */
+const leastPerDomain = (sizes: ReadonlyArray<number>, copies: number): number => {
+  const roomWith = (limit: number): number => sizes.reduce((sum, size) => sum + Math.min(size, limit), 0)
+  const placeable = Math.min(copies, roomWith(copies))
+  let limit = 1
+  while (roomWith(limit) < placeable) limit++
+  return limit
+}
+
+/** Whether the node's domain already has as many of the shard's other copies as it should. */
+export const isCrowded = (layout: Layout, level: DomainLevel, row: number, node: number): boolean => {
+  const wanted = layout.rules.wanted?.[Math.floor(row / layout.copies)] ?? 0
+  const most = wanted === 0 ? level.copiesMax : level.copiesMaxByWanted![wanted]!
+  return companions(layout, level, row, node) >= most
 }
 
 /** Whether the copy may move to the node: an open one without a copy of the shard, with room, that suits its tenant, in a domain that spreads no worse. */
@@ -69,10 +91,9 @@ const exceeds = (layout: Layout, limits: Float64Array, row: number, node: number
 }
 
 const spreadsNoWorse = (layout: Layout, level: DomainLevel, row: number, node: number): boolean => {
-  const there = companions(layout, level, row, node)
-  if (there < level.copiesMax) return true
+  if (!isCrowded(layout, level, row, node)) return true
   const here = layout.home[row]!
-  return here >= 0 && there <= companions(layout, level, row, here)
+  return here >= 0 && companions(layout, level, row, node) <= companions(layout, level, row, here)
 }
 
 /** The shard's other copies in the node's domain. */

@@ -47,10 +47,10 @@ export const candidates = (search: Search, samples: number): Int32Array => {
   )
 }
 
-/** The node that suffers least from the copy, or -1 when none may hold it; in a large cluster the best of `samples` roomy ones. */
+/** The node that suffers least from the copy, or -1 when none may hold it; in a large cluster the best of `samples` roomy ones, or with `Infinity` of all. */
 export const bestHome = (search: Search, row: number, samples: number): number => {
   const { layout, roomy } = search
-  const isSmall = layout.nodes <= nodesSearchedWhole || roomy.length === 0
+  const isSmall = layout.nodes <= nodesSearchedWhole || roomy.length === 0 || samples === Infinity
   const tries = isSmall ? layout.nodes : samples
   let best = -1
   let least = Infinity

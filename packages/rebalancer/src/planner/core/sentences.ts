@@ -1,5 +1,5 @@
 /** Describes plans as text, for operators. */
-import type { HotNode, PlannedShardMove } from "./plan.ts"
+import type { HotNode, PlannedShardMove, ShardDrop } from "./plan.ts"
 
 /** What people call a shard, such as "slot". Default "shard". */
 interface Named {
@@ -11,7 +11,7 @@ export const sayHotNode = ({ dimension, node, ratio, reason, unit = "shard" }: H
   const hot = `${node} stays hot (${dimension} at ${percent(ratio)} of its fair share)`
   switch (reason._tag) {
     case "oneShard":
-      return `${hot}: ${unit} ${reason.shard} alone is ${percent(reason.share)} of a fair share; split its keys`
+      return `${hot}: ${unit} ${reason.name ?? reason.shard} alone is ${percent(reason.share)} of a fair share; split its keys`
     case "laterPlan":
       return `${hot}: this plan has reached its limit of moves; the next plan continues`
     case "shardsRest":
@@ -24,20 +24,15 @@ export const sayHotNode = ({ dimension, node, ratio, reason, unit = "shard" }: H
 }
 
 /** What a move does, and why it is made. */
-export const sayMove = ({
-  cause,
-  from,
-  kind,
-  shard,
-  source,
-  target,
-  to,
-  unit = "shard"
-}: PlannedShardMove & Named): string => {
+export const sayMove = (move: PlannedShardMove & Named): string => {
+  const { cause, from, kind, name, shard, source, target, to, unit = "shard", wanted } = move
+  const subject = `${unit} ${name ?? shard}`
+  if (kind === "replica" && from === undefined && wanted !== undefined)
+    return `${subject} gets a replica on ${to}: it should have ${wanted}`
   const what =
     kind === "leader"
-      ? `${to} takes over the leadership of ${unit} ${shard} from ${from ?? "no owner"}`
-      : `${unit} ${shard} moves from ${from ?? "no owner"} to ${to}`
+      ? `${to} takes over the leadership of ${subject} from ${from ?? "no owner"}`
+      : `${subject} moves from ${from ?? "no owner"} to ${to}`
   const why = {
     orphaned: "it has no owner",
     dead: `${from} is dead`,
@@ -51,6 +46,10 @@ export const sayMove = ({
   }
   return `${what}: ${why[cause]}`
 }
+
+/** What a drop does, and why it is made. */
+export const sayDrop = ({ name, node, shard, unit = "shard", wanted }: ShardDrop & Named): string =>
+  `${unit} ${name ?? shard} drops its replica on ${node}: it should have only ${wanted}`
 
 /** A part of a fair share. */
 export const percent = (ratio: number): string =>

@@ -17,7 +17,7 @@ export interface SnapshotNode {
   readonly id: string
   /** An `active` node gives and takes shards. A `joining` or `suspect` node keeps what it has. A `draining`, `dead` or `removed` node is emptied first. */
   readonly condition: NodeCondition
-  /** How much the node can carry in each dimension, in any unit that all nodes share. Default: as much as every other node. */
+  /** How much the node can carry in each dimension, in any unit that all nodes share. Default: the mean of the nodes that state one. */
   readonly capacity?: ReadonlyArray<number>
   /** The most load that may be placed here in each dimension, or `Infinity`. A node above its limit is relieved first. */
   readonly limit?: ReadonlyArray<number>
@@ -45,6 +45,10 @@ export interface ShardColumns {
    * Default: all the same.
    */
   readonly size?: Float64Array
+  /** A unique name for each shard, which plans and explanations then use. */
+  readonly names?: ReadonlyArray<string>
+  /** How many copies each shard should have, at most `copies`. The planner adds and drops copies to match. With 0, a shard keeps its number. */
+  readonly wanted?: Int32Array
 }
 
 /** A shard that operators placed. */
@@ -71,6 +75,7 @@ export interface Tenant {
 /** A move that has begun and that the replicas do not show yet. */
 export interface PendingMove {
   readonly shard: number
+  /** Undefined for a shard without an owner, and for a copy that is being added. */
   readonly from: string | undefined
   readonly to: string
 }
@@ -99,26 +104,47 @@ export interface ClusterSnapshot {
 
 /** A shard for `makeSnapshot`. */
 export interface SnapshotShard {
-  /** Ids of the nodes that have a copy, the leader first; an empty list for a shard without an owner. */
+  /** A unique name, which plans and explanations then use. Default: the shard's id. */
+  readonly name?: string
+  /** Ids of the nodes that have a copy, the leader first; an empty list for a shard without an owner, or for a new group. */
   readonly replicas: ReadonlyArray<string>
-  /** One number per dimension. */
+  /** How many copies the shard should have. The planner adds and drops copies to match. Default: as many as it has. */
+  readonly wanted?: number
+  /** What the leading copy costs its node, one number per dimension. */
   readonly load: ReadonlyArray<number>
+  /** The same for every other copy. Default: `load`. */
+  readonly followerLoad?: ReadonlyArray<number>
   /** How much data a copy has, in any unit. Default 0. */
   readonly size?: number
 }
 
-/** A snapshot as objects, for `makeSnapshot`. */
-export interface SnapshotInput {
-  readonly dimensions: ReadonlyArray<string>
+/** A snapshot as objects, for `makeSnapshot`. Its fields are those of `ClusterSnapshot`, and refer to a shard by its id or its name. */
+export interface SnapshotInput extends Pick<ClusterSnapshot, "amounts" | "dimensions" | "prefersRuns"> {
   /** `active` unless it says otherwise. */
   readonly nodes: ReadonlyArray<Omit<SnapshotNode, "condition"> & Partial<Pick<SnapshotNode, "condition">>>
   /** By shard id. */
   readonly shards: ReadonlyArray<SnapshotShard>
+  readonly pins?: ReadonlyArray<{ readonly shard: number | string; readonly node: string }>
+  readonly tenants?: ReadonlyArray<
+    Omit<Tenant, "shards"> & { readonly shards: ReadonlyArray<number | string> }
+  >
+  readonly pending?: ReadonlyArray<{
+    readonly shard: number | string
+    readonly from?: string | undefined
+    readonly to: string
+  }>
+  readonly resting?: ReadonlyArray<number | string>
 }
 
-/** Builds a snapshot from objects. A copy on a node that is not listed counts as one on a removed node. */
-export const makeSnapshot = ({ dimensions, nodes, shards }: SnapshotInput): ClusterSnapshot => {
-  const known: Array<SnapshotNode> = nodes.map((node) => ({ condition: "active", ...node }))
+/**
+ * Builds a snapshot from objects. A copy on a node that is not listed counts as one on a removed node. Throws a `RangeError` for a name that
+ * no shard has, and for a `wanted` that is not a whole number from 1 to 1,000.
+ */
+export const makeSnapshot = (input: SnapshotInput): ClusterSnapshot => {
+  const { amounts, dimensions, nodes, prefersRuns, shards } = input
+  const known: Array<SnapshotNode> = nodes.map((node) =>
+    Object.assign({ condition: "active" as const }, node)
+  )
   const indexes = new Map(known.map(({ id }, index) => [id, index]))
   const indexOf = (id: string): number => {
     const found = indexes.get(id)
@@ -126,25 +152,87 @@ export const makeSnapshot = ({ dimensions, nodes, shards }: SnapshotInput): Clus
     indexes.set(id, known.length)
     return known.push({ id, condition: "removed" }) - 1
   }
-  const copies = shards.reduce((most, { replicas }) => Math.max(most, replicas.length), 1)
-  const replicas = new Int32Array(shards.length * copies).fill(-1)
-  const load = new Float64Array(shards.length * dimensions.length)
-  for (const [shard, { load: loads, replicas: ids }] of shards.entries()) {
-    for (const [copy, id] of ids.entries()) replicas[shard * copies + copy] = indexOf(id)
-    for (const [d] of dimensions.entries()) load[shard * dimensions.length + d] = loads[d] ?? Number.NaN
-  }
-  const size = Float64Array.from(shards, (shard) => shard.size ?? 0)
+  const columns = columnsOf(shards, dimensions.length, indexOf)
   return {
     dimensions,
     nodes: known,
-    shards: {
-      count: shards.length,
-      copies,
-      replicas,
-      load,
-      ...(size.some((data) => data > 0) ? { size } : {})
-    }
+    shards: columns,
+    ...withShardIds(input, columns.names),
+    ...(amounts === undefined ? {} : { amounts }),
+    ...(prefersRuns === undefined ? {} : { prefersRuns })
   }
+}
+
+const columnsOf = (
+  shards: ReadonlyArray<SnapshotShard>,
+  width: number,
+  indexOf: (node: string) => number
+): ShardColumns => {
+  const has = (key: keyof SnapshotShard): boolean => shards.some((shard) => shard[key] !== undefined)
+  const loads = (loadOf: (shard: SnapshotShard) => ReadonlyArray<number>): Float64Array => {
+    const column = new Float64Array(shards.length * width)
+    for (const [id, shard] of shards.entries())
+      for (let d = 0; d < width; d++) column[id * width + d] = loadOf(shard)[d] ?? Number.NaN
+    return column
+  }
+  const wanted = has("wanted") ? Int32Array.from(shards, wantedOf) : undefined
+  const copies = shards.reduce((most, shard) => Math.max(most, shard.replicas.length, shard.wanted ?? 0), 1)
+  const replicas = new Int32Array(shards.length * copies).fill(-1)
+  for (const [id, shard] of shards.entries())
+    for (const [copy, node] of shard.replicas.entries()) replicas[id * copies + copy] = indexOf(node)
+  const size = Float64Array.from(shards, (shard) => shard.size ?? 0)
+  return {
+    count: shards.length,
+    copies,
+    replicas,
+    load: loads(({ load }) => load),
+    ...(has("followerLoad") ? { followerLoad: loads(({ followerLoad, load }) => followerLoad ?? load) } : {}),
+    ...(size.some((data) => data > 0) ? { size } : {}),
+    ...(has("name") ? { names: shards.map(({ name }, id) => name ?? String(id)) } : {}),
+    ...(wanted === undefined ? {} : { wanted })
+  }
+}
+
+/** Every shard gets room for the largest number of copies, so a slip of the pen must not set it. */
+const wantedMax = 1000
+
+const wantedOf = ({ name, wanted }: SnapshotShard, id: number): number => {
+  if (wanted === undefined) return 0
+  if (Number.isInteger(wanted) && wanted >= 1 && wanted <= wantedMax) return wanted
+  throw new RangeError(
+    `wanted of shard ${name ?? id} is ${wanted}: it must be a whole number from 1 to ${wantedMax}`
+  )
+}
+
+const withShardIds = (
+  { pending, pins, resting, tenants }: SnapshotInput,
+  names: ReadonlyArray<string> = []
+): Pick<ClusterSnapshot, "pending" | "pins" | "resting" | "tenants"> => {
+  const ids = new Map(names.map((name, id) => [name, id]))
+  const idOf = (shard: number | string): number => {
+    const id = typeof shard === "number" ? shard : ids.get(shard)
+    if (id === undefined) throw new RangeError(`no shard is named ${shard}`)
+    return id
+  }
+  return {
+    ...(pins && { pins: pins.map(({ node, shard }) => ({ shard: idOf(shard), node })) }),
+    ...(tenants && {
+      tenants: tenants.map((tenant) => Object.assign({}, tenant, { shards: tenant.shards.map(idOf) }))
+    }),
+    ...(pending && { pending: pending.map(({ from, shard, to }) => ({ shard: idOf(shard), from, to })) }),
+    ...(resting && { resting: resting.map(idOf) })
+  }
+}
+
+/** The shard's name as a field to spread; empty if the snapshot has no names. */
+export const nameOf = ({ shards }: ClusterSnapshot, shard: number): { readonly name?: string } =>
+  shards.names === undefined ? {} : { name: shards.names[shard]! }
+
+/** Each node's capacity in a dimension. A node that states none gets the mean of those that do, or 1. */
+export const capacitiesIn = (nodes: ReadonlyArray<SnapshotNode>, d: number): ReadonlyArray<number> => {
+  const stated = nodes.flatMap(({ capacity }) => capacity?.[d] ?? [])
+  const mean = stated.length === 0 ? 1 : stated.reduce((sum, one) => sum + one, 0) / stated.length
+  return nodes.map(({ capacity }) => capacity?.[d] ?? mean)
 }
 
 /** Whether the node may be given shards. */
@@ -160,7 +248,8 @@ export const findSnapshotFault = (snapshot: ClusterSnapshot): string | undefined
   const { copies, count, followerLoad, load, replicas, size } = shards
   const width = dimensions.length
   if (width === 0) return "dimensions is empty: name at least one kind of load"
-  if (new Set(nodes.map(({ id }) => id)).size !== nodes.length) return "two nodes have one id"
+  const twice = findRepeated(nodes.map(({ id }) => id))
+  if (twice !== undefined) return `two nodes have one id: ${twice}`
   if (copies < 1 || replicas.length !== count * copies) {
     return `shards.replicas has ${replicas.length} entries, ${count} shards of ${copies} copies need ${count * copies}`
   }
@@ -177,11 +266,32 @@ export const findSnapshotFault = (snapshot: ClusterSnapshot): string | undefined
   if (size !== undefined && (size.length !== count || !size.every((data) => data >= 0 && data < Infinity))) {
     return `shards.size must have one finite number of at least 0 for each of the ${count} shards`
   }
-  return findNodeFault(nodes, width) ?? findShardFault(snapshot) ?? findTenantFault(snapshot)
+  return (
+    findNodeFault(nodes, width) ??
+    findGroupFault(snapshot) ??
+    findShardFault(snapshot) ??
+    findTenantFault(snapshot)
+  )
 }
 
+const findRepeated = (names: ReadonlyArray<string>): string | undefined => {
+  const seen = new Set<string>()
+  return names.find((name) => seen.size === seen.add(name).size)
+}
+
+const conditions: ReadonlyArray<NodeCondition> = [
+  "active",
+  "joining",
+  "suspect",
+  "draining",
+  "dead",
+  "removed"
+]
+
 const findNodeFault = (nodes: ReadonlyArray<SnapshotNode>, width: number): string | undefined => {
-  for (const { capacity, id, limit } of nodes) {
+  for (const { capacity, condition, id, limit } of nodes) {
+    if (!conditions.includes(condition))
+      return `condition of ${id} is ${condition}: it must be one of ${conditions.join(", ")}`
     for (const [name, values] of Object.entries({ capacity, limit })) {
       if (values === undefined) continue
       if (values.length !== width)
@@ -189,6 +299,35 @@ const findNodeFault = (nodes: ReadonlyArray<SnapshotNode>, width: number): strin
       const wrong = values.findIndex((value) => !(value > 0) && !(name === "limit" && value === 0))
       if (wrong >= 0) return `${name} of ${id} is ${values[wrong]} in dimension ${wrong}: it must be above 0`
     }
+  }
+  return undefined
+}
+
+const findGroupFault = (snapshot: ClusterSnapshot): string | undefined => {
+  const { copies, count, names, wanted } = snapshot.shards
+  for (const [field, column] of Object.entries({ names, wanted })) {
+    if (column !== undefined && column.length !== count)
+      return `shards.${field} has ${column.length} entries, but there are ${count} shards`
+  }
+  const twice = findRepeated(names ?? [])
+  if (twice !== undefined) return `two shards have one name: ${twice}`
+  const wrong = wanted?.findIndex((number) => number < 0 || number > copies) ?? -1
+  if (wrong >= 0)
+    return `wanted of shard ${names?.[wrong] ?? wrong} is ${wanted?.[wrong]}: it must be from 0 to shards.copies, which is ${copies}`
+  return findDoubleCopy(snapshot)
+}
+
+const findDoubleCopy = ({
+  nodes,
+  shards: { copies, names, replicas }
+}: ClusterSnapshot): string | undefined => {
+  const lastShardOn = new Int32Array(nodes.length).fill(-1)
+  for (let row = 0; row < replicas.length; row++) {
+    const [node, shard] = [replicas[row]!, Math.floor(row / copies)]
+    if (node < 0) continue
+    if (lastShardOn[node] === shard)
+      return `shard ${names?.[shard] ?? shard} has two copies on ${nodes[node]!.id}: a node may have one`
+    lastShardOn[node] = shard
   }
   return undefined
 }

@@ -24,6 +24,8 @@ interface Memory {
   /** Leader of each shard in the last round, as an index into `ids`. */
   leaders: Int32Array
   ids: ReadonlyArray<string>
+  /** What is remembered about a shard id holds only while the id means the same shard. */
+  readonly names: ReadonlyArray<string> | undefined
   /** Shards that came to their node lately, with the round in which they did. */
   readonly arrivals: Map<number, number>
   lastArrival: number
@@ -44,7 +46,7 @@ interface Stuck {
 /** A search that was in vain is repeated once nodes carry this part of a fair share more beyond their goal. */
 const worseBy = 0.03
 
-/** Plans from each snapshot in turn and from what it remembers of the ones before; another number of shards or dimensions starts again. */
+/** Plans from each snapshot in turn and from what it remembers of the ones before; other shards or dimensions start again. */
 export const makeSteadyPlanner = (
   changes: Partial<PlannerSettings> = {}
 ): ((snapshot: ClusterSnapshot) => ExplainedPlan) => {
@@ -53,7 +55,8 @@ export const makeSteadyPlanner = (
   return (snapshot) => {
     const ids = snapshot.nodes.map(({ id }) => id)
     const reading = makeLayout(snapshot)
-    if (memory === undefined || !fits(memory, snapshot)) memory = beginMemory(reading, ids)
+    if (memory === undefined || !fits(memory, snapshot))
+      memory = beginMemory(reading, ids, snapshot.shards.names)
     const { steadiness } = memory
     memory.round += 1
     noteArrivals(memory, reading, { ids, rest: settings.rest })
@@ -103,7 +106,14 @@ const nameHotShards = (
   const { dimensions, nodes } = snapshot
   const ids = nodes.map(({ id }) => id)
   const sure = new Map(
-    findHotNodes(layout, layout.load, { ids, dimensions, hotFrom, isCut: false, isUncertain: false })
+    findHotNodes(layout, layout.load, {
+      ids,
+      dimensions,
+      names: snapshot.shards.names,
+      hotFrom,
+      isCut: false,
+      isUncertain: false
+    })
       .filter(({ reason }) => reason._tag === "oneShard" && reason.share > hotFrom)
       .map((found) => [found.node, found])
   )
@@ -140,13 +150,16 @@ const isStillStuck = ({ lastArrival, round, stuck }: Memory, { nodes, unease }: 
 const standingOfNodes = ({ nodes }: ClusterSnapshot): string =>
   nodes.map(({ attributes = [], condition, id }) => [id, condition, ...attributes].join(" ")).join("\n")
 
-const fits = ({ steadiness }: Memory, { dimensions, shards }: ClusterSnapshot): boolean =>
-  steadiness.readings.length === shards.count && steadiness.observed.length === dimensions.length
+const fits = ({ names, steadiness }: Memory, { dimensions, shards }: ClusterSnapshot): boolean =>
+  steadiness.readings.length === shards.count &&
+  steadiness.observed.length === dimensions.length &&
+  (shards.names?.every((name, shard) => name === names?.[shard]) ?? true)
 
-const beginMemory = (layout: Layout, ids: ReadonlyArray<string>): Memory => ({
+const beginMemory = (layout: Layout, ids: ReadonlyArray<string>, names: Memory["names"]): Memory => ({
   steadiness: makeSteadiness(layout.shards, layout.dimensions),
   leaders: leadersOf(layout),
   ids,
+  names,
   arrivals: new Map(),
   lastArrival: 0,
   round: 0,

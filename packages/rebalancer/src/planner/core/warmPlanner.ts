@@ -50,7 +50,9 @@ export const makeWarmPlanner = (
     },
     plan: () => {
       const plan = planLayout({ snapshot: current, layout, bounds, isMended }, settings)
-      isMended = plan.stranded.length === 0 && plan.moves.every(({ cause }) => cause === "balance")
+      isMended =
+        plan.stranded.length + (plan.drops?.length ?? 0) === 0 &&
+        plan.moves.every(({ cause }) => cause === "balance")
       return plan
     }
   }

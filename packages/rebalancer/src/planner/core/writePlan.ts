@@ -1,15 +1,15 @@
 /** Writes down what the search found: the moves with their reasons, what they achieve, and what stays as it is. */
 import type { Bounds } from "./bounds.ts"
 import { findHotNodes } from "./hotNodes.ts"
-import type { Layout } from "./layout.ts"
+import { type Layout, missingCopies } from "./layout.ts"
 import { netMoves } from "./netMoves.ts"
-import type { ExplainedPlan, MoveCause, PlannedShardMove } from "./plan.ts"
+import type { ExplainedPlan, MoveCause, PlannedShardMove, ShardDrop } from "./plan.ts"
 import { planId } from "./planId.ts"
 import type { Mended } from "./repair.ts"
 import { type Schedule, schedule } from "./schedule.ts"
 import { sayHotNode } from "./sentences.ts"
 import type { PlannerSettings } from "./settings.ts"
-import type { ClusterSnapshot } from "./snapshot.ts"
+import { type ClusterSnapshot, nameOf } from "./snapshot.ts"
 import { tenantAllows } from "./tenants.ts"
 
 /** A search that has ended. */
@@ -20,6 +20,10 @@ export interface Findings {
   readonly settings: PlannerSettings
   /** Loads of the nodes before anything moved. */
   readonly initialLoad: Float64Array
+  /** The surplus copies, and the loads of the nodes without them. */
+  readonly trimmed?: { readonly drops: ReadonlyArray<ShardDrop>; readonly load: Float64Array } | undefined
+  /** Whether all copies weigh the same, and were balanced by their number. */
+  readonly hasCounts?: boolean
   /** Whether the loads are too uncertain to balance by. */
   readonly isUncertain: boolean
   readonly mended: Mended
@@ -29,20 +33,22 @@ export interface Findings {
 
 /** The plan that leads to the layout found. */
 export const writePlan = (findings: Findings): ExplainedPlan => {
-  const { initialLoad, layout, settings, snapshot } = findings
+  const { initialLoad, layout, settings, snapshot, trimmed } = findings
   const wanted = netMoves(layout)
-  const scheduled = schedule(layout, initialLoad, wanted, {
+  const scheduled = schedule(layout, trimmed?.load ?? initialLoad, wanted, {
     maxMoves: settings.maxMoves ?? Math.min(10_000, Math.max(10, Math.ceil(layout.shards / 10))),
     movesPerNode: settings.movesPerNode,
     hasRuns: findings.hasRuns ?? false,
     isRepair: (shard, from) => causeOf(findings, shard, from) !== "balance"
   })
   const achieved = achievementOf(findings, scheduled.load, scheduled.order.length < wanted.count)
-  const stranded = findStranded(layout, snapshot.nodes)
-  if (scheduled.order.length === 0) return { ...writeRest(findings, achieved), stranded }
+  const stranded = findStranded(layout, snapshot)
+  const drops = trimmed?.drops ?? []
+  if (scheduled.order.length + drops.length === 0) return { ...writeRest(findings, achieved), stranded }
   return {
-    id: planId(achieved.balance, scheduled),
+    id: planId(achieved.balance, scheduled, drops),
     moves: writeMoves(findings, scheduled),
+    ...(trimmed && { drops }),
     rest: undefined,
     remaining: wanted.count - scheduled.order.length,
     ...achieved,
@@ -54,13 +60,16 @@ const writeMoves = (
   findings: Findings,
   { fullness, moves, order, wave }: Schedule
 ): ReadonlyArray<PlannedShardMove> => {
-  const { nodes } = findings.snapshot
+  const { nodes, shards } = findings.snapshot
   const { from, isHandOver, shard, to } = moves
   const written: Array<PlannedShardMove> = []
   for (const index of order) {
     const source = { before: fullness[index * 4]!, after: fullness[index * 4 + 1]! }
+    const wanted = shards.wanted?.[shard[index]!] ?? 0
     written.push({
       shard: shard[index]!,
+      ...nameOf(findings.snapshot, shard[index]!),
+      ...(wanted > 0 ? { wanted } : {}),
       kind: isHandOver[index] === 1 ? "leader" : "replica",
       from: nodes[from[index]!]?.id,
       to: nodes[to[index]!]!.id,
@@ -80,6 +89,7 @@ export const writeRest = (
 ): ExplainedPlan => ({
   id: planId(achieved.balance),
   moves: [],
+  ...(findings.snapshot.shards.wanted && { drops: [] }),
   rest: reasonToRest(findings, achieved),
   remaining: 0,
   ...achieved,
@@ -90,7 +100,15 @@ type Achievement = Pick<ExplainedPlan, "balance" | "hot" | "unreadable">
 
 /** What the loads of the nodes come to when they end up as `load`. */
 const achievementOf = (
-  { bounds, initialLoad, isUncertain, layout, settings, snapshot }: Omit<Findings, "mended">,
+  {
+    bounds,
+    hasCounts = false,
+    initialLoad,
+    isUncertain,
+    layout,
+    settings,
+    snapshot
+  }: Omit<Findings, "mended">,
   load: Float64Array,
   isCut: boolean
 ): Achievement => ({
@@ -103,6 +121,8 @@ const achievementOf = (
   hot: findHotNodes(layout, load, {
     ids: snapshot.nodes.map(({ id }) => id),
     dimensions: snapshot.dimensions,
+    names: snapshot.shards.names,
+    hasCounts,
     hotFrom: 1 + settings.start,
     isCut,
     isUncertain
@@ -141,17 +161,21 @@ const reasonToRest = (
   if (fullest === 0) return { _tag: "idle" }
   const [hottest] = hot
   if (hottest !== undefined) return { _tag: "nothingToMove", detail: sayHotNode(hottest) }
-  return { _tag: "balanced", spread: fullest - 1, allowed: settings.start }
+  return { _tag: "balanced", spread: fullest - 1, allowed: Math.max(settings.start, fullest - 1) }
 }
 
-/** Copies that must leave their node, and shards without an owner, that found no home. */
-const findStranded = (layout: Layout, nodes: ClusterSnapshot["nodes"]): ExplainedPlan["stranded"] => {
+/** Copies that must leave their node, and shards without an owner or with too few copies, that found no home. */
+const findStranded = (layout: Layout, snapshot: ClusterSnapshot): ExplainedPlan["stranded"] => {
   const { closing, copies, home } = layout
   const stranded: Array<ExplainedPlan["stranded"][number]> = []
-  for (let row = 0; row < home.length; row++) {
-    const node = home[row]!
-    if (node < 0 ? row % copies !== 0 : closing[node] === 0 && tenantAllows(layout, row, node)) continue
-    stranded.push({ shard: Math.floor(row / copies), node: nodes[node]?.id })
+  const add = (shard: number, node: number) =>
+    stranded.push({ shard, ...nameOf(snapshot, shard), node: snapshot.nodes[node]?.id })
+  for (let shard = 0; shard < layout.shards; shard++) {
+    if (home[shard * copies]! < 0 || missingCopies(layout, shard) > 0) add(shard, -1)
+    for (let row = shard * copies; row < (shard + 1) * copies; row++) {
+      const node = home[row]!
+      if (node >= 0 && (closing[node] === 1 || !tenantAllows(layout, row, node))) add(shard, node)
+    }
   }
   return stranded
 }

@@ -1,0 +1,67 @@
+/** The first phase for shards that state how many copies they want: it takes away those beyond that number. */
+import { dropCopy, fullness, type Layout, missingCopies, startFromHere } from "./layout.ts"
+import type { ShardDrop } from "./plan.ts"
+import { isCrowded } from "./rules.ts"
+import { type ClusterSnapshot, type NodeCondition, nameOf } from "./snapshot.ts"
+import { tenantAllows } from "./tenants.ts"
+
+/** The drops, and the working copy for the later phases. */
+export interface Trimmed {
+  readonly drops: ReadonlyArray<ShardDrop> | undefined
+  readonly layout: Layout
+}
+
+/** Drops the surplus copies of all shards that are not moving. Balancing then leaves alone the shards that are being trimmed or repaired. */
+export const dropSurplus = (snapshot: ClusterSnapshot, layout: Layout): Trimmed => {
+  const { closing, copies, home, rules } = layout
+  if (rules.wanted === undefined) return { drops: undefined, layout }
+  const moving = new Set(snapshot.pending?.map(({ shard }) => shard))
+  const resting = rules.resting.slice()
+  const drops: Array<ShardDrop> = []
+  for (const [shard, wanted] of rules.wanted.entries()) {
+    const isLeaving = home.subarray(shard * copies, (shard + 1) * copies).some((node) => closing[node] === 1)
+    if (isLeaving || missingCopies(layout, shard) !== 0) resting[shard] = 1
+    while (!moving.has(shard) && missingCopies(layout, shard) < 0) {
+      const node = dropOne(snapshot, layout, shard)
+      drops.push({ shard, ...nameOf(snapshot, shard), node: snapshot.nodes[node]!.id, wanted })
+    }
+  }
+  return { drops, layout: { ...startFromHere(layout), rules: { ...rules, resting } } }
+}
+
+/** The copy on the least useful node goes first. */
+const usefulness: Readonly<Record<NodeCondition, number>> = {
+  removed: 0,
+  dead: 0,
+  draining: 1,
+  suspect: 2,
+  joining: 3,
+  active: 3
+}
+
+/** Drops the copy that the shard needs least, and returns its node. */
+const dropOne = ({ nodes }: ClusterSnapshot, layout: Layout, shard: number): number => {
+  const { copies, home, rules } = layout
+  const leading = shard * copies
+  const reasonsToKeep = (row: number): ReadonlyArray<number> => {
+    const node = home[row]!
+    return [
+      usefulness[nodes[node]!.condition],
+      Number(rules.pins.get(shard) === node),
+      Number(tenantAllows(layout, row, node)),
+      ...rules.levels.map((level) => Number(!isCrowded(layout, level, row, node))),
+      -fullness(layout, node),
+      Number(row === leading)
+    ]
+  }
+  const worst = Array.from({ length: copies }, (_, copy) => leading + copy)
+    .filter((row) => home[row]! >= 0)
+    .reduce((least, row) => (compare(reasonsToKeep(row), reasonsToKeep(least)) < 0 ? row : least))
+  const node = home[worst]!
+  dropCopy(layout, worst)
+  return node
+}
+
+/** The first difference decides. */
+const compare = (one: ReadonlyArray<number>, other: ReadonlyArray<number>): number =>
+  one.map((value, index) => value - other[index]!).find((difference) => difference !== 0) ?? 0
