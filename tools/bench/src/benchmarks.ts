@@ -1,3 +1,4 @@
+/** The benchmarks by name. */
 import { callsBenchmark, callsTables } from "./calls/callsBenchmark.ts"
 import { checkBenchmark } from "./check/checkBenchmark.ts"
 import { cronTrial } from "./cron/cronTrial.ts"
@@ -7,7 +8,6 @@ import { deployTables } from "./deploy/deployTables.ts"
 import { electionBenchmark } from "./election/electionBenchmark.ts"
 import { executableBenchmark } from "./executable/executableBenchmark.ts"
 import { failoverBenchmark, failoverTable } from "./failover/failoverBenchmark.ts"
-/** The benchmarks by name. */
 import type { BenchmarkReport } from "./harness/BenchmarkReport.ts"
 import { timingTable } from "./harness/timingTable.ts"
 import { idleBenchmark, idleTable } from "./idle/idleBenchmark.ts"

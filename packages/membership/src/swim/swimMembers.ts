@@ -1,6 +1,6 @@
+/** The members as the port shows them, from the core's views and news. */
 import { changeKind } from "../members/changeKind.ts"
 import type { Member, MembershipChange, Metadata } from "../Membership.ts"
-/** The members as the port shows them, from the core's views and news. */
 import type { MemberChanged } from "./core/changes.ts"
 import { explainChange } from "./core/explain.ts"
 import type { MemberRecord } from "./core/memberRecord.ts"

@@ -1,5 +1,5 @@
-import { configOf } from "@coterie/election/core/leasedQuorumState"
 /** Steps of the election cores, five members, in steady state. */
+import { configOf } from "@coterie/election/core/leasedQuorumState"
 import {
   startLeasedQuorum,
   stepLeasedQuorum

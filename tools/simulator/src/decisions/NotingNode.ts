@@ -1,3 +1,4 @@
+/** A voter of the leased election that also keeps the leader's note, and writes into it while it leads. */
 import {
   hearVoter,
   type NoteLeader,
@@ -11,7 +12,6 @@ import {
   type NoteAnswer,
   type NoteQuestion
 } from "@coterie/election/src/note/core/noteVoter.ts"
-/** A voter of the leased election that also keeps the leader's note, and writes into it while it leads. */
 import type { LeaseMessage } from "@coterie/election/src/strategies/leasedQuorum/core/leaseMessages.ts"
 
 import type { Contender } from "../election/Contender.ts"

@@ -1,3 +1,4 @@
+/** `LeasedQuorumElection`'s core in a simulated world. */
 import {
   knownLeader,
   type LeasedQuorumEffect,
@@ -5,7 +6,6 @@ import {
   type LeasedQuorumState,
   type LeasedQuorumTiming
 } from "@coterie/election/core/leasedQuorumState"
-/** `LeasedQuorumElection`'s core in a simulated world. */
 import { runName } from "@coterie/election/src/strategies/leasedQuorum/core/incarnations.ts"
 import {
   startLeasedQuorum,

@@ -1,5 +1,5 @@
-import type { LeasedQuorumTiming } from "@coterie/election/core/leasedQuorumState"
 /** Runs one scenario with one strategy and one seed. */
+import type { LeasedQuorumTiming } from "@coterie/election/core/leasedQuorumState"
 import type { ContenderTiming } from "@coterie/election/src/strategies/lease/core/leaseContenderState.ts"
 
 import { calm } from "../faults.ts"

@@ -1,9 +1,9 @@
+/** The elections that a simulated process can stand on: votes among the processes, or a lease in a database. */
 import {
   forgottenLeadsMillis,
   type RedisMemory,
   remember
 } from "@coterie/election/src/stores/redis/core/redisLease.ts"
-/** The elections that a simulated process can stand on: votes among the processes, or a lease in a database. */
 import {
   confirmedLeader,
   knownLeader,

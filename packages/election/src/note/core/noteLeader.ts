@@ -1,4 +1,3 @@
-import { quorumSize } from "../../leadership/core/quorumSize.ts"
 /**
  * The leader's side of the note protocol. It finds the newest text among a majority, rewrites it under its own term, and only then relies
  * on it.
@@ -6,6 +5,7 @@ import { quorumSize } from "../../leadership/core/quorumSize.ts"
  * Without the rewrite, an unconfirmed text that reached only a few voters could reappear under a later leader. One request is open at a
  * time, and the shell keeps sending it to every voter until the leader has moved on.
  */
+import { quorumSize } from "../../leadership/core/quorumSize.ts"
 import { isNewer, neverAsked, type NoteAnswer, type NoteQuestion, type WrittenNote } from "./noteVoter.ts"
 
 /** What a leader knows of its note. */

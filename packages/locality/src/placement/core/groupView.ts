@@ -1,10 +1,10 @@
+/** Builds a policy's view of a group from the engine's reading and the round trips that this agent has measured or received. */
 import { type Freshness, newestRound } from "../../latency/core/latencyMatrix.ts"
 import type { Round } from "../../latency/core/linkRounds.ts"
 import { type GroupStatus, placeOf, type Reachability, type Reading } from "./engineReading.ts"
 import type { PlacementLimits, PlacementState } from "./placementState.ts"
 import { distancesBetween, distancesFrom } from "./policy/quorumDistances.ts"
 import type { QuorumView } from "./policy/QuorumView.ts"
-/** Builds a policy's view of a group from the engine's reading and the round trips that this agent has measured or received. */
 import { agentRestMillis } from "./transfer/attempts.ts"
 
 /** When a measurement counts: for 5 minutes, or three passes when those take longer. */

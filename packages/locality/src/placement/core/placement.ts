@@ -1,12 +1,3 @@
-import { applyInput, isInput, type PlacementInput } from "./inputs.ts"
-import {
-  nothing,
-  type PlacementEffect,
-  type PlacementEvent,
-  type PlacementState,
-  type Step
-} from "./placementState.ts"
-import { hear, isNews } from "./reports.ts"
 /**
  * The state machine that places leaders. It takes an event, and returns the next state and the effects.
  *
@@ -23,6 +14,15 @@ import { hear, isNews } from "./reports.ts"
  * - When a group is evaluated again: `schedule/nextEvaluation.ts`. When a link is probed: `../../latency/core/probeSchedule.ts`.
  * - How a round trip is estimated: `../../latency/core/linkRounds.ts`. Whose report counts: `../../latency/core/latencyMatrix.ts`. Unmeasured links: `../../latency/core/missingLinks.ts`.
  */
+import { applyInput, isInput, type PlacementInput } from "./inputs.ts"
+import {
+  nothing,
+  type PlacementEffect,
+  type PlacementEvent,
+  type PlacementState,
+  type Step
+} from "./placementState.ts"
+import { hear, isNews } from "./reports.ts"
 import { judge, lookFailed, read, startLook } from "./schedule/evaluations.ts"
 import { engineMeasured, probed, probeUrgentLinks } from "./schedule/measuring.ts"
 import { begin, end, recordGroups, recordListFailure } from "./schedule/passes.ts"

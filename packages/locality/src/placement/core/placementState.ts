@@ -1,14 +1,14 @@
+/**
+ * State, events and effects of leader placement: what one agent knows, what it remembers of each group, and what it is doing.
+ *
+ * All groups share the agent's pace and its measurements, because links are keyed by address. Times are monotonic ms of this node.
+ */
 import { emptyMatrix, type LatencyMatrix } from "../../latency/core/latencyMatrix.ts"
 import type { Round } from "../../latency/core/linkRounds.ts"
 import { jittered } from "../../latency/core/probeSchedule.ts"
 import type { Link, WantedLink } from "../../latency/core/wantedLinks.ts"
 import type { GroupAttempt, HeardReport, RowReport } from "../../latency/exchange/RowExchange.ts"
 import type { ProbeTarget } from "../../latency/probes/RttProbe.ts"
-/**
- * State, events and effects of leader placement: what one agent knows, what it remembers of each group, and what it is doing.
- *
- * All groups share the agent's pace and its measurements, because links are keyed by address. Times are monotonic ms of this node.
- */
 import type { PolicyName } from "../../LocalityOptions.ts"
 import type { LocalityStance } from "../LocalityStance.ts"
 import type { PlacementDecision, HandOverOutcome, LocalityMode, StayReason } from "../PlacementDecision.ts"

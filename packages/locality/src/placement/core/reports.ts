@@ -1,6 +1,6 @@
+/** What agents report to each other: their measurements, their attempted transfers, whether they are draining, and the links that they lack. */
 import { acceptClaim, ownRows } from "../../latency/core/latencyMatrix.ts"
 import { distinctLinks } from "../../latency/core/wantedLinks.ts"
-/** What agents report to each other: their measurements, their attempted transfers, whether they are draining, and the links that they lack. */
 import type { HeardReport, RowReport } from "../../latency/exchange/RowExchange.ts"
 import type { PlacementState, Step } from "./placementState.ts"
 import { recordAttempt } from "./transfer/transferGuards.ts"

@@ -1,11 +1,11 @@
-import { bestRun, type Flow } from "./bestRun.ts"
-import { fillEmpty } from "./fill.ts"
 /**
  * Replaces scattered moves by runs of neighbouring shards, where runs serve about as well.
  *
  * The search picks shards by load alone, so a drain deals them out like cards. Clients that load the owners as ranges pay for each range. This
  * phase keeps how much load goes from which node to which, and chooses again which shards carry it.
  */
+import { bestRun, type Flow } from "./bestRun.ts"
+import { fillEmpty } from "./fill.ts"
 import { isEmptying } from "./isEmptying.ts"
 import { type Layout, place, restore, type Standing, standingOf } from "./layout.ts"
 import { relieve } from "./relieve.ts"

@@ -1,15 +1,15 @@
-import { type Bounds, lowerBounds } from "./bounds.ts"
-import { dropSurplus } from "./dropSurplus.ts"
-import { evenCounts, isCounted } from "./evenCounts.ts"
-import { fillEmpty } from "./fill.ts"
-import { gatherRuns, mendedByRuns } from "./gatherRuns.ts"
-import { spreadGiants } from "./giants.ts"
 /**
  * The planner. It repairs first and then balances, in phases, and each phase leaves a usable placement.
  *
  * Its goals, in order: violate no constraint, keep every node within its limits, minimize the load of the fullest node, and make few moves.
  * It rates a node by its fullest kind of load, and never adds different kinds together.
  */
+import { type Bounds, lowerBounds } from "./bounds.ts"
+import { dropSurplus } from "./dropSurplus.ts"
+import { evenCounts, isCounted } from "./evenCounts.ts"
+import { fillEmpty } from "./fill.ts"
+import { gatherRuns, mendedByRuns } from "./gatherRuns.ts"
+import { spreadGiants } from "./giants.ts"
 import { growByRuns } from "./growByRuns.ts"
 import { isEmptying } from "./isEmptying.ts"
 import { firstStanding, type Layout, makeLayout, restore, standingOf } from "./layout.ts"

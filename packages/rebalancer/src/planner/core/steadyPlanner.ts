@@ -1,5 +1,5 @@
-import { lowerBounds } from "./bounds.ts"
 /** The stateful planner. It plans from loads averaged over several rounds, so that noise causes no moves, and leaves recently moved shards alone. */
+import { lowerBounds } from "./bounds.ts"
 import { newNodes } from "./growByRuns.ts"
 import { findHotNodes } from "./hotNodes.ts"
 import { isReadable, type Layout, makeLayout } from "./layout.ts"

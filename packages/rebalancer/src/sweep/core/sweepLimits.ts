@@ -1,6 +1,6 @@
+/** What limits the moves of a sweep over a placement: a busy node, and the maximum number of moves. */
 import { makeLayout } from "../../planner/core/layout.ts"
 import type { ClusterSnapshot } from "../../planner/core/snapshot.ts"
-/** What limits the moves of a sweep over a placement: a busy node, and the maximum number of moves. */
 import type { PlannedMove } from "./plannedMove.ts"
 
 /**

@@ -1,10 +1,10 @@
+/** One process's use of the servers, by the rules of the Redis store. */
 import {
   isReplicated,
   majorityOf,
   type RedisReading,
   witnessesOfNewServer
 } from "@coterie/election/src/stores/redis/core/redisLease.ts"
-/** One process's use of the servers, by the rules of the Redis store. */
 import type { LeaseAnswer } from "@coterie/election/src/strategies/lease/core/leaseContenderState.ts"
 
 import type { Random } from "../../Random.ts"

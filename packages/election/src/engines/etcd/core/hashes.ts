@@ -1,5 +1,5 @@
-import type { Unchecked } from "../../../EngineReading.ts"
 /** Which members hash their keys, and which of the hashes can be compared. */
+import type { Unchecked } from "../../../EngineReading.ts"
 import { listed } from "../../diagnosis/core/names.ts"
 import { type Digest, readBytesMax } from "../../raft/core/copyComparison.ts"
 import { choiceOfLeader } from "../../raft/core/raftReading.ts"

@@ -1,7 +1,7 @@
+/** The meta group, streams and consumers of an inspection, each as its leader sees it, or else as any replica does. */
 import type { NatsLook } from "../NatsSurvey.ts"
 import type { Cluster, Consumer, JetStreamReport, Peer, Stream } from "../reports.ts"
 import type { Look } from "./Look.ts"
-/** The meta group, streams and consumers of an inspection, each as its leader sees it, or else as any replica does. */
 import { lostContact } from "./natsAnswers.ts"
 
 /** Something that JetStream keeps on one or several servers. */

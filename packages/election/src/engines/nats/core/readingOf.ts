@@ -1,5 +1,5 @@
-import type { EngineReading } from "../../../EngineReading.ts"
 /** Turns the facts of a NATS cluster into a reading. */
+import type { EngineReading } from "../../../EngineReading.ts"
 import { applyRules } from "../../diagnosis/core/rule.ts"
 import type { NatsFacts } from "./facts.ts"
 import { groupsOf } from "./groups.ts"

@@ -1,5 +1,5 @@
-import type { MemberSilence } from "../../../EngineReading.ts"
 /** What the rules of etcd and rqlite know about a cluster. */
+import type { MemberSilence } from "../../../EngineReading.ts"
 import type { EarlierLook } from "../../diagnosis/core/rule.ts"
 import type { NodeState, RaftSurvey } from "../RaftSurvey.ts"
 import type { Validity } from "../Validity.ts"

@@ -1,5 +1,5 @@
-import type { EngineReading } from "../../../EngineReading.ts"
 /** Turns the surveys of a driver's clusters into a reading. */
+import type { EngineReading } from "../../../EngineReading.ts"
 import { applyRules } from "../../diagnosis/core/rule.ts"
 import { mergeReadings } from "./mergeReadings.ts"
 import { unreadable } from "./rules/unreadable.ts"

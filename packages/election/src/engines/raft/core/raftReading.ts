@@ -1,5 +1,5 @@
-import type { EngineMember, EngineReading, ReplicaCopy, Unchecked } from "../../../EngineReading.ts"
 /** The reading of one Raft cluster. */
+import type { EngineMember, EngineReading, ReplicaCopy, Unchecked } from "../../../EngineReading.ts"
 import { listed } from "../../diagnosis/core/names.ts"
 import { applyRules, type Rule } from "../../diagnosis/core/rule.ts"
 import type { NodeState } from "../RaftSurvey.ts"

@@ -1,5 +1,5 @@
-import type { MemberSilence } from "../../../EngineReading.ts"
 /** Phrases that the rules of etcd and rqlite share. */
+import type { MemberSilence } from "../../../EngineReading.ts"
 import type { Difference } from "../../diagnosis/core/differences.ts"
 import { listed } from "../../diagnosis/core/names.ts"
 import type { NodeState } from "../RaftSurvey.ts"

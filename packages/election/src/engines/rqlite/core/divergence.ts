@@ -1,5 +1,5 @@
-import type { Unchecked } from "../../../EngineReading.ts"
 /** Signs that a node's database differs from the others'. rqlite carries on when SQLite fails to apply an entry, and never compares its nodes. */
+import type { Unchecked } from "../../../EngineReading.ts"
 import { listed } from "../../diagnosis/core/names.ts"
 import { differingCopies, readBytesMax } from "../../raft/core/copyComparison.ts"
 import { namesOf } from "../../raft/core/wording.ts"

@@ -1,5 +1,5 @@
-import type { EngineMember, EngineReading, Unchecked } from "../../../EngineReading.ts"
 /** Turns the survey of an rqlite cluster into a reading. */
+import type { EngineMember, EngineReading, Unchecked } from "../../../EngineReading.ts"
 import { listed } from "../../diagnosis/core/names.ts"
 import { choiceOfLeader, dataUnread, raftReading } from "../../raft/core/raftReading.ts"
 import { namesOf } from "../../raft/core/wording.ts"

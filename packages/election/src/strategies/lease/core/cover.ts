@@ -1,4 +1,3 @@
-import type { FollowRequest } from "./failsafe.ts"
 /**
  * Failsafe mode with a store that can lose the lease. A forgotten leader that is cut off from the store may lead for `outageMillis`, so a
  * process that notices the loss waits that long. It waits only one `ttl` if it has a cover: it has just led, or the leader has just listed
@@ -14,6 +13,7 @@ import type { FollowRequest } from "./failsafe.ts"
  * settles too soon: a leader that has heard from either gives no covers for `outageMillis`. The exception is a new process at an empty
  * store. It cannot tell that store from a new one, so it leads and settles at once.
  */
+import type { FollowRequest } from "./failsafe.ts"
 import type { ContenderState, ContenderTiming } from "./leaseContenderState.ts"
 
 /** How long after it became the only leader a leader settles. Above the wait at Redis, so that a second loss during that wait is covered too. */

@@ -1,3 +1,4 @@
+/** Why a contender for a lease leads, or why nobody does: read from one contender's state, deciding nothing. */
 import {
   because,
   handsOver,
@@ -6,7 +7,6 @@ import {
   standingOf,
   standsBack
 } from "../../../leadership/core/leadershipReason.ts"
-/** Why a contender for a lease leads, or why nobody does: read from one contender's state, deciding nothing. */
 import type { LeadershipExplanation, LeadershipRule } from "../../../leadership/LeadershipExplanation.ts"
 import {
   type ContenderState,

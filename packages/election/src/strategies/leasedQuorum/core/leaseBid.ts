@@ -1,5 +1,5 @@
-import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 /** What candidates and holders share: the vote of the node's own acceptor, requests to the others, and how long votes are valid. */
+import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import { decideGrant } from "./leaseAcceptor.ts"
 import {
   type Bid,

@@ -1,5 +1,5 @@
-import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 /** When a node of a leased quorum can stop polling. */
+import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import { activeGrant } from "./leaseAcceptor.ts"
 import type { LeasedQuorumState } from "./leasedQuorumState.ts"
 import { preferredTo } from "./leasePreference.ts"

@@ -1,9 +1,9 @@
-import { contact } from "../../../leadership/core/liveness.ts"
 /**
  * What a process does when another one has its id: the younger of the two neither votes nor leads, for as long as a peer knows the elder.
  *
  * A restarted node briefly hears of its own previous process, and just waits until that ends.
  */
+import { contact } from "../../../leadership/core/liveness.ts"
 import { hearRun, type MemberRun, sameProcesses } from "./incarnations.ts"
 import { nothing, type Step, validUntil } from "./leaseBid.ts"
 import {

@@ -1,10 +1,10 @@
-import { hearConfig } from "../../../leadership/core/otherConfigs.ts"
 /**
  * Leased quorum election: the live member with the smallest id leads while a majority grants it their votes. There are never two leaders.
  *
  * A quorum of acceptors grants its votes for one lease. The leader counts the lease from before it sent its request, so by its own clock it
  * stops before any acceptor may vote for another node. The epoch increases with every leader, and is the fencing token.
  */
+import { hearConfig } from "../../../leadership/core/otherConfigs.ts"
 import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./incarnations.ts"
 import { acceptRelease, activeGrant, isOf, reportGrant, reservedFor, startAcceptor } from "./leaseAcceptor.ts"
 import { nothing, persisted, query, type Step, vote } from "./leaseBid.ts"

@@ -1,3 +1,4 @@
+/** Explains from one node's state why a node of a leased quorum leads, or why none does. It makes no decisions. */
 import {
   because,
   handsOver,
@@ -7,7 +8,6 @@ import {
 } from "../../../leadership/core/leadershipReason.ts"
 import { disagrees, standingsOfStrangers } from "../../../leadership/core/otherConfigs.ts"
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
-/** Explains from one node's state why a node of a leased quorum leads, or why none does. It makes no decisions. */
 import type { LeadershipExplanation, LeadershipRule } from "../../../leadership/LeadershipExplanation.ts"
 import { activeGrant, isReservedForAnother, type LeaseGrant, reservedFor } from "./leaseAcceptor.ts"
 import { hindranceOf } from "./leasedQuorumHindrance.ts"

@@ -1,3 +1,4 @@
+/** State, events and effects of a leased quorum, and queries on the state. */
 import { type Contact, isLive } from "../../../leadership/core/liveness.ts"
 import {
   type ConfigNews,
@@ -6,7 +7,6 @@ import {
   type OtherConfigs
 } from "../../../leadership/core/otherConfigs.ts"
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
-/** State, events and effects of a leased quorum, and queries on the state. */
 import type { MemberRun, RunTiming } from "./incarnations.ts"
 import { activeGrant, type LeaseAcceptor, type LeaseTiming } from "./leaseAcceptor.ts"
 import type { GrantReport, LeaseMessage } from "./leaseMessages.ts"

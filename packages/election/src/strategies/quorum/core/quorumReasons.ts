@@ -1,3 +1,4 @@
+/** Explains from one node's state why a node of a quorum election leads, or why none does. It makes no decisions. */
 import {
   because,
   inSeconds,
@@ -7,7 +8,6 @@ import {
   standsBack
 } from "../../../leadership/core/leadershipReason.ts"
 import { disagrees, type HeardConfigs, standingsOfStrangers } from "../../../leadership/core/otherConfigs.ts"
-/** Explains from one node's state why a node of a quorum election leads, or why none does. It makes no decisions. */
 import type { LeadershipExplanation, LeadershipRule } from "../../../leadership/LeadershipExplanation.ts"
 import { byCodeUnit, hasQuorum, liveSet, quorumNeeded, type QuorumElectionState } from "./quorumElection.ts"
 

@@ -1,5 +1,5 @@
-import type { GuardState } from "../transfer/transferGuards.ts"
 /** The numbers behind a verdict of a matrix policy, for each voter. */
+import type { GuardState } from "../transfer/transferGuards.ts"
 import {
   candidatesOf,
   type MatrixPolicyLimits,

@@ -1,3 +1,7 @@
+/**
+ * The rules that all matrix policies share. Only the agent beside the leader decides. Evacuation comes first, then an operator's pin, then
+ * the policy. The guards decide when a wanted transfer may start.
+ */
 import {
   evacuationRestMillis,
   type GuardLimits,
@@ -7,10 +11,6 @@ import {
   seeLeadership,
   whyWait
 } from "../transfer/transferGuards.ts"
-/**
- * The rules that all matrix policies share. Only the agent beside the leader decides. Evacuation comes first, then an operator's pin, then
- * the policy. The guards decide when a wanted transfer may start.
- */
 import { assignedVoter, detourMillis } from "./assigned.ts"
 import { cheapest, scoreNow } from "./cheapest.ts"
 import { remoteAcks } from "./quorumCost.ts"

@@ -1,10 +1,10 @@
-import { unguarded } from "../transfer/transferGuards.ts"
 /**
  * The policy `nearestPeer`: an isolated leader hands over to its nearest voter.
  *
  * The rule is simple and has known weaknesses: two mutual neighbours beyond the threshold hand over for ever, because the cooldown belongs
  * to a node, and the nearest voter need not be a good leader for the quorum.
  */
+import { unguarded } from "../transfer/transferGuards.ts"
 import type { GroupView, PolicyReason, Verdict } from "./LeaderPolicy.ts"
 import { type Assessment, type MatrixPolicy, matrixPolicy, noChoice } from "./matrixPolicy.ts"
 import type { QuorumReason } from "./QuorumVerdict.ts"

@@ -1,5 +1,5 @@
-import { isStarting } from "../../../latency/core/probeSchedule.ts"
 /** One evaluation of a group (a `Look` in the state): read the engine, request what else the decision needs, then run the policy. */
+import { isStarting } from "../../../latency/core/probeSchedule.ts"
 import type { PlacementDecision, LocalityAction, StayReason } from "../../PlacementDecision.ts"
 import { type GroupStatus, leadsHere, type Reading } from "../engineReading.ts"
 import { groupView, newestRow } from "../groupView.ts"

@@ -1,3 +1,4 @@
+/** Which links are probed when, and how the measurements are recorded. */
 import { recordEngineRtt, recordRound } from "../../../latency/core/latencyMatrix.ts"
 import { noRounds } from "../../../latency/core/linkRounds.ts"
 import {
@@ -10,7 +11,6 @@ import {
   urgentPauseMillis
 } from "../../../latency/core/probeSchedule.ts"
 import { type Link, openLinks, type WantedLink } from "../../../latency/core/wantedLinks.ts"
-/** Which links are probed when, and how the measurements are recorded. */
 import type { StayReason } from "../../PlacementDecision.ts"
 import { placeOf, type Reading } from "../engineReading.ts"
 import { freshnessAt, measuringPlace } from "../groupView.ts"

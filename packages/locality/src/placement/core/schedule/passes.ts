@@ -1,9 +1,9 @@
-import { jittered } from "../../../latency/core/probeSchedule.ts"
-import { openLinks } from "../../../latency/core/wantedLinks.ts"
 /**
  * When groups are evaluated: all of them once per interval, and some earlier, so that a group that is waiting for something need not also
  * wait for the next pass.
  */
+import { jittered } from "../../../latency/core/probeSchedule.ts"
+import { openLinks } from "../../../latency/core/wantedLinks.ts"
 import { freshnessAt } from "../groupView.ts"
 import {
   andThen,

@@ -1,5 +1,5 @@
-import type { Link } from "../../../latency/core/wantedLinks.ts"
 /** The requests that evaluations wait for. Each is sent at most once at a time and once per pass, however many evaluations need its response. */
+import type { Link } from "../../../latency/core/wantedLinks.ts"
 import { placeOf, type Reading } from "../engineReading.ts"
 import type { Look, Pass, PlacementEffect, PlacementState } from "../placementState.ts"
 

@@ -1,10 +1,10 @@
+/** Slots that operators keep on a shard, as pins among their decisions. */
 import {
   type PlacedServer,
   type Server,
   serversIn,
   type Shard
 } from "../../../engines/valkey/health/core/topology.ts"
-/** Slots that operators keep on a shard, as pins among their decisions. */
 import { type Pin, slotOfPin } from "../../drain/core/pins.ts"
 
 const idLength = 8

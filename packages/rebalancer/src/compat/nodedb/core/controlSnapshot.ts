@@ -1,3 +1,4 @@
+/** The control state as a planner sees it, and a planner's moves as the control state needs them. */
 import type { ShardMove } from "../../../planner/core/plan.ts"
 import {
   accepts,
@@ -7,7 +8,6 @@ import {
   type SnapshotNode
 } from "../../../planner/core/snapshot.ts"
 import type { PlannedMove } from "../../../sweep/core/plannedMove.ts"
-/** The control state as a planner sees it, and a planner's moves as the control state needs them. */
 import type { ControlState } from "./controlState.ts"
 import { compareIds } from "./order.ts"
 import { groupIds } from "./routing.ts"

@@ -1,5 +1,5 @@
-import type { PlannedMove } from "../../../sweep/core/plannedMove.ts"
 /** The count planner of the `nodedbCompat` policy: every active node ends up with the same number of shards, give or take one. */
+import type { PlannedMove } from "../../../sweep/core/plannedMove.ts"
 import { compareIds } from "./order.ts"
 import type { RoutingTable } from "./routing.ts"
 import { isActive, type Topology } from "./topology.ts"

@@ -1,11 +1,11 @@
-import type { PlannedMove } from "../../../sweep/core/plannedMove.ts"
-import { type LoadRecord, type LoadWeights, normalizedScore } from "./load.ts"
 /**
  * The load planner of the `nodedbCompat` policy: a pure function of loads, routing and topology, whatever order they come in.
  *
  * It moves leadership from nodes above the mean score to active nodes below it, round robin, one move per group and hot node. Known limits
  * are part of the rule: it does not ask what a move would improve, and a node that drains is never relieved.
  */
+import type { PlannedMove } from "../../../sweep/core/plannedMove.ts"
+import { type LoadRecord, type LoadWeights, normalizedScore } from "./load.ts"
 import { compareIds, compareTotal } from "./order.ts"
 import { groupIds, type RoutingTable } from "./routing.ts"
 import { isActive, type Topology } from "./topology.ts"

@@ -1,3 +1,4 @@
+/** Combines the responses: which server is whose primary, and what each Sentinel sees. A server's report about itself takes precedence. */
 import {
   answers,
   fieldOf,
@@ -6,7 +7,6 @@ import {
   type Shard,
   withLinks
 } from "../../valkey/core/facts/serverFacts.ts"
-/** Combines the responses: which server is whose primary, and what each Sentinel sees. A server's report about itself takes precedence. */
 import { clientFor } from "../../valkey/core/valkeyCommands.ts"
 import type { Instance, SentinelInspection, SentinelStatus, Survey, Surveyed, Watch } from "../Survey.ts"
 import { followedBy } from "./members.ts"

@@ -1,3 +1,8 @@
+/**
+ * The coordinator's response to a renewal. The core decides and builds the response first. Its shell then checks that this node still
+ * leads, and sends exactly that response. In the opposite order, a coordinator that stalled in between could grant leases after it was
+ * deposed.
+ */
 import { termEnd } from "../../core/fencingToken.ts"
 import type { Listing, OwnedShards, RefusalReason, Renewal, TableChanges } from "../../core/messages.ts"
 import { listBytesMax, tokensPerList } from "../../core/messageSize.ts"
@@ -10,11 +15,6 @@ import { takeLetGo } from "./freeShards.ts"
 import { isDeaf, mayTake } from "./hostCondition.ts"
 import { confirmListing } from "./hostListing.ts"
 import { giveShards } from "./moveShards.ts"
-/**
- * The coordinator's response to a renewal. The core decides and builds the response first. Its shell then checks that this node still
- * leads, and sends exactly that response. In the opposite order, a coordinator that stalled in between could grant leases after it was
- * deposed.
- */
 import { hasProvedItself, takeWork } from "./probation.ts"
 import { noteStart, noteStop, tellRollout } from "./rollout.ts"
 import { hostOf, openSpace, ownerOfShard, type Space, type SpaceHost } from "./space.ts"

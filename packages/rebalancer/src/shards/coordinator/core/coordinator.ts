@@ -1,11 +1,11 @@
-import { reconcileCopies } from "../../standbys/core/reconcileCopies.ts"
-import { isStateful } from "../../standbys/core/shardSetCopies.ts"
 /**
  * The coordinator is the elected leader. It alone assigns shards to processes, for every space (the shards of one name) of the cluster.
  *
  * A step takes one event and the time, changes the state in place, and returns effects. The shell sends `Tick` at
  * `coordinatorDeadlineMillis` and performs the effects. It makes no decisions.
  */
+import { reconcileCopies } from "../../standbys/core/reconcileCopies.ts"
+import { isStateful } from "../../standbys/core/shardSetCopies.ts"
 import { announceOwners, isAnnouncing } from "./announceOwners.ts"
 import { answerRenewal } from "./answerRenewal.ts"
 import { askWanted, want } from "./askToRenew.ts"

@@ -1,9 +1,9 @@
+/** Describes a space as the coordinator knows it: its hosts, the owner of each shard, since when and why, and the pending moves. */
 import type { FailingShard } from "../../core/messages.ts"
 import { awaitsCopies } from "../../standbys/core/reconcileCopies.ts"
 import { movesTo } from "../../standbys/core/shardSetCopies.ts"
 import type { CoordinatorState } from "./coordinatorState.ts"
 import { conditionOf, type HostCondition } from "./hostCondition.ts"
-/** Describes a space as the coordinator knows it: its hosts, the owner of each shard, since when and why, and the pending moves. */
 import { usageOf } from "./shardSetUsage.ts"
 import { ownerOfShard, type PlacementCause, type Space, type SpaceHost } from "./space.ts"
 import { loadsForPlan } from "./spaceLoads.ts"

@@ -1,8 +1,8 @@
+/** Explains where a shard is, why, and what will happen to it, from the coordinator's state. */
 import { explainCopies, whatMoveAwaits } from "../../standbys/core/describeCopies.ts"
 import { isStateful } from "../../standbys/core/shardSetCopies.ts"
 import type { CoordinatorState } from "./coordinatorState.ts"
 import { type ShardStanding, shardsAt } from "./describeSpace.ts"
-/** Explains where a shard is, why, and what will happen to it, from the coordinator's state. */
 import { foundInPlace } from "./foundInPlace.ts"
 import { isFree } from "./freeShards.ts"
 import { conditionOf } from "./hostCondition.ts"

@@ -1,10 +1,10 @@
-import type { Renewal } from "../../core/messages.ts"
-import { eachToken } from "../../core/tokenList.ts"
 /**
  * When a shard may be reassigned: after its owner has released it, or after the owner's lease has expired by every clock.
  *
  * The coordinator never infers anything from what a host leaves unsaid.
  */
+import type { Renewal } from "../../core/messages.ts"
+import { eachToken } from "../../core/tokenList.ts"
 import { want } from "./askToRenew.ts"
 import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
 import { restartListing } from "./hostListing.ts"

@@ -1,11 +1,11 @@
-import type { Leases, Listing } from "../../core/messages.ts"
-import { takeChanges } from "../../core/ownerTable.ts"
-import { leaseEndMillis } from "../../core/timing.ts"
-import { eachToken } from "../../core/tokenList.ts"
 /**
  * A host runs a shard only under a lease. A response leases exactly the shards that it lists, for a time that starts when the host sent its
  * request. When the lease expires, the shard stops, regardless of which nodes are reachable.
  */
+import type { Leases, Listing } from "../../core/messages.ts"
+import { takeChanges } from "../../core/ownerTable.ts"
+import { leaseEndMillis } from "../../core/timing.ts"
+import { eachToken } from "../../core/tokenList.ts"
 import type { HostedShard, HostState, HostTurn } from "../../host/core/hostState.ts"
 import { giveBack, letGoOverdue, stopWork } from "../../host/core/letGo.ts"
 import { noteAnswered, renewSoon } from "../../host/core/renewLeases.ts"

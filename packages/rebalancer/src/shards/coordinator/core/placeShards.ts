@@ -1,10 +1,10 @@
+/** Who should own what: the planner decides, from a snapshot of the space. */
 import type { ExplainedPlan, Plan } from "../../../planner/core/plan.ts"
 import type { ClusterSnapshot, SnapshotNode } from "../../../planner/core/snapshot.ts"
 import { movesTo } from "../../standbys/core/shardSetCopies.ts"
 import { want } from "./askToRenew.ts"
 import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
 import { conditionOf } from "./hostCondition.ts"
-/** Who should own what: the planner decides, from a snapshot of the space. */
 import { keptForLoad } from "./hotShards.ts"
 import { redirectMoves } from "./rollout.ts"
 import { setTarget, type Space, type SpaceHost } from "./space.ts"

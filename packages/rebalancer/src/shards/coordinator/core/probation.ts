@@ -1,13 +1,13 @@
-import { copyState } from "../../core/copyMessages.ts"
-import type { Renewal } from "../../core/messages.ts"
-import { isStateful, isWarmAt, stateAt } from "../../standbys/core/shardSetCopies.ts"
-import { setLearner } from "../../standbys/core/warmMoves.ts"
 /**
  * Keeps a broken release from taking the shards. A shard that fails at its new owner, and did not at the one before, goes back. That host is
  * then on probation: it is not ready, and gets only one of those shards on trial, at growing intervals, until one runs there.
  *
  * A shard that fails at two owners in a row is broken itself. It stays where it is, and counts against no host.
  */
+import { copyState } from "../../core/copyMessages.ts"
+import type { Renewal } from "../../core/messages.ts"
+import { isStateful, isWarmAt, stateAt } from "../../standbys/core/shardSetCopies.ts"
+import { setLearner } from "../../standbys/core/warmMoves.ts"
 import type { CoordinatorTurn } from "./coordinatorState.ts"
 import { conditionOf, mayTake } from "./hostCondition.ts"
 import { stopForMove } from "./moveShards.ts"

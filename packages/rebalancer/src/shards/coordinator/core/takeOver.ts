@@ -1,11 +1,11 @@
-import type { Renewal } from "../../core/messages.ts"
-import { eachToken } from "../../core/tokenList.ts"
 /**
  * How a new coordinator learns the owners. It asks every host, and trusts a report only once that host no longer obeys an earlier
  * coordinator.
  *
  * An older report may be out of date, because the shard may have moved since. It is ignored, and the host reports again shortly.
  */
+import type { Renewal } from "../../core/messages.ts"
+import { eachToken } from "../../core/tokenList.ts"
 import { want } from "./askToRenew.ts"
 import type { ClusterMember, CoordinatorTurn } from "./coordinatorState.ts"
 import { restartListing } from "./hostListing.ts"

@@ -1,10 +1,10 @@
-import type { HostWork, Renewal, ShardLoads } from "../../core/messages.ts"
-import { listBytesMax, tokensPerList } from "../../core/messageSize.ts"
 /**
  * A host renews its leases at every interval, and immediately when the coordinator asks or the host has news.
  *
  * A renewal contains only what the coordinator of this term does not know yet. That is repeated until a response acknowledges it.
  */
+import type { HostWork, Renewal, ShardLoads } from "../../core/messages.ts"
+import { listBytesMax, tokensPerList } from "../../core/messageSize.ts"
 import type { HostState, HostTurn } from "./hostState.ts"
 
 /** Sends a renewal when it is time. Nobody is asked while nobody is known to coordinate. */

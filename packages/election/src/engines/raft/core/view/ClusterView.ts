@@ -1,5 +1,5 @@
-import type { MemberSilence, ReplicaCopy } from "../../../../EngineReading.ts"
 /** The view of one Raft cluster, and what can be read from it. */
+import type { MemberSilence, ReplicaCopy } from "../../../../EngineReading.ts"
 import { quorumSize } from "../../../../leadership/core/quorumSize.ts"
 import type { ListedMember, NodeState, PeerPort, RaftSurvey } from "../../RaftSurvey.ts"
 import { isLocalOnly, isLoopback } from "../addresses.ts"

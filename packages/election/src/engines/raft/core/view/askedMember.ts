@@ -1,5 +1,5 @@
-import type { MemberSilence } from "../../../../EngineReading.ts"
 /** Finds a member's responses, or the reason why it did not respond. */
+import type { MemberSilence } from "../../../../EngineReading.ts"
 import { isDowngrade } from "../../../core/isDowngrade.ts"
 import type { ListedMember, NodeState, PeerPort } from "../../RaftSurvey.ts"
 import { progressOf } from "../progressOf.ts"

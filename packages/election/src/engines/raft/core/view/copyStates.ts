@@ -1,5 +1,5 @@
-import type { ReplicaCopy } from "../../../../EngineReading.ts"
 /** Who leads, and the state of each member's replica. */
+import type { ReplicaCopy } from "../../../../EngineReading.ts"
 import { isDowngrade } from "../../../core/isDowngrade.ts"
 import type { ListedMember, NodeState } from "../../RaftSurvey.ts"
 import { isLocalOnly } from "../addresses.ts"

@@ -1,5 +1,5 @@
-import { coverOf, settleMillis } from "../cover.ts"
 /** A waiting contender takes a lease that is free or has expired. */
+import { coverOf, settleMillis } from "../cover.ts"
 import {
   type ContenderState,
   expiresAtMillis,

@@ -1,3 +1,4 @@
+/** In failsafe mode, contenders follow the holder, so that it can go on leading while the store is down. */
 import { coverUntil, givesCovers } from "../cover.ts"
 import {
   failsafeUntilMillis,
@@ -8,7 +9,6 @@ import {
   listFollower,
   takeReply
 } from "../failsafe.ts"
-/** In failsafe mode, contenders follow the holder, so that it can go on leading while the store is down. */
 import { type ContenderState, renews } from "../leaseContenderState.ts"
 import { nothing, type Step } from "./calls.ts"
 

@@ -1,6 +1,6 @@
+/** The holder renews its lease, until it steps down or loses the lease. */
 import { coverOwnTerm } from "../cover.ts"
 import { dropSilent } from "../failsafe.ts"
-/** The holder renews its lease, until it steps down or loses the lease. */
 import type { ContenderState, Holding, LossReason } from "../leaseContenderState.ts"
 import { ask, type Moment, nothing, type Step } from "./calls.ts"
 

@@ -1,5 +1,5 @@
-import { isCovered } from "../cover.ts"
 /** A waiting contender reads the lease. It notes when the lease last changed, and whether the store has lost it. */
+import { isCovered } from "../cover.ts"
 import type { ContenderState, Lease } from "../leaseContenderState.ts"
 
 /** Records the lease that a read has returned. */
