@@ -1,9 +1,8 @@
 /** What the driver asks NATS servers, counted and bounded: requests about groups to the local server, and pings to any. */
-import type { NatsConnection } from "@nats-io/transport-node"
 import { Duration, Effect, Metric, type Scope } from "effect"
 
 import { ProtocolViolation } from "../../ConsensusGroups.ts"
-import { type Connections, makeConnections, type NatsSilence } from "./connections.ts"
+import { type Call, type Connections, makeConnections, type NatsSilence } from "./connections.ts"
 import { encodeRequest, type NatsRequest } from "./core/natsGroups.ts"
 import { decodeServerInfo, type ServerInfo } from "./greeting.ts"
 import type { NatsOptions } from "./NatsOptions.ts"
@@ -71,14 +70,13 @@ export const makeNatsClient = (
 
     const ping: NatsClient["ping"] = (address, timeout) =>
       Effect.gen(function* () {
-        const use = <A>(call: (connection: NatsConnection) => Promise<A>) =>
-          connections.use({ address, account: "own" }, timeout, call)
+        const use = <A>(call: Call<A>) => connections.use({ address, account: "own" }, timeout, call)
         // Connecting is no part of the round trip.
-        const connection = yield* use(async (open) => open)
+        const [connection, remote_account] = yield* use(async (...open) => open)
         yield* note(hooks, "Ping", "PING", address)
         const [roundTrip] = yield* Effect.timed(use((open) => open.flush()))
         // By now, the server has also said what follows from the login.
-        return { roundTrip, server: yield* decodeServerInfo(connection.info) }
+        return { roundTrip, server: yield* decodeServerInfo({ ...connection.info, remote_account }) }
       })
 
     return {

@@ -1,4 +1,5 @@
 /** What the driver does with the groups of one server: read them, ask who answers, and time a round trip to a server. */
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Cache, Duration, Effect, Exit, Result } from "effect"
 
 import {
@@ -120,12 +121,15 @@ const readRaftOf = Effect.fnUntraced(function* (
 })
 
 /** Asks which account the driver's user belongs to; a user who may not ask has groups without terms. */
-export const readAccount = (client: NatsClient, options: NatsOptions): Effect.Effect<string | undefined> => {
+export const makeAccount = (client: NatsClient, options: NatsOptions): Effect.Effect<Driver["account"]> => {
   const request: NatsRequest = { _tag: "User" }
-  return client.ask(request, options.statusTimeout).pipe(
+  let last: string | undefined
+  const ask = client.ask(request, options.statusTimeout).pipe(
     Effect.flatMap((text) => decodeAccount(encodeRequest(request).subject, text)),
-    Effect.orElseSucceed(() => undefined)
+    // The account stays known while the local server restarts.
+    Effect.match({ onSuccess: (name) => (last = name), onFailure: () => last })
   )
+  return Effect.map(makeSteadyCache(ask, "1 minute"), ({ get }) => get)
 }
 
 /** Undefined when the server does not have the group, or is older than RAFTZ. */

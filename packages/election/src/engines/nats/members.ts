@@ -21,7 +21,7 @@ import {
 } from "../members/MembersDriver.ts"
 import { makeConnections } from "./connections.ts"
 import { lostContact } from "./core/natsAnswers.ts"
-import { fenceTag } from "./core/placement.ts"
+import { fenceTag, hostsOf } from "./core/placement.ts"
 import { decodeServerInfo } from "./greeting.ts"
 import { askEvidence } from "./members/askEvidence.ts"
 import { unloadedAt } from "./members/core/unloaded.ts"
@@ -71,7 +71,7 @@ const observe = Effect.fnUntraced(function* (link: Link) {
   const addresses = yield* surveyAddresses(link, reports)
   const peers = [{ name: meta.leader, peer: meta.peer, current: true }, ...(meta.replicas ?? [])]
   const members = peers.map((peer) => memberOf(peer, reports, addresses))
-  const replicaSets = replicaSetsIn(reports, members, marks)
+  const replicaSets = replicaSetsIn(reports, members, marks, hostsOf(reports, addresses))
   const evidence = yield* askEvidence(link, reports, replicaSets)
   const confirming = reports.filter(({ data }) => data.meta_cluster?.leader === meta.leader)
   return {

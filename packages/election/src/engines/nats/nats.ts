@@ -6,7 +6,6 @@
  * Servers that want TLS before they say anything (`handshake_first`) are not supported.
  */
 import { checkOptions } from "@coterie/membership/options"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Duration, Effect, identity, Layer } from "effect"
 
 import { ConsensusGroups, type StepDownOptions, UnknownGroup } from "../../ConsensusGroups.ts"
@@ -14,7 +13,7 @@ import { within } from "../EngineHttp.ts"
 import { during, type Reason } from "../transferLeadership.ts"
 import { makeCachedListing } from "./cachedListing.ts"
 import { obeysTarget } from "./core/natsAnswers.ts"
-import { makeDriver, probeReplica, reachability, readAccount, readGroup, reasoned } from "./driver.ts"
+import { makeAccount, makeDriver, probeReplica, reachability, readGroup, reasoned } from "./driver.ts"
 import { makeInspect } from "./inspect/makeInspect.ts"
 import { listGroups } from "./listGroups.ts"
 import { makeNatsClient, type NatsHooks } from "./NatsClient.ts"
@@ -50,7 +49,7 @@ const makeGroups = Effect.fnUntraced(function* (options: NatsOptions, hooks: Nat
   const servers = makeServerDirectory(options, reasoned(client.local))
   let listed: ReadonlyArray<string> = []
   let isTargeted = true
-  const { get: account } = yield* makeSteadyCache(readAccount(client, options), "1 minute")
+  const account = yield* makeAccount(client, options)
   const driver = yield* makeDriver({ options, client, servers, account, known: () => listed })
   const list = yield* makeCachedListing({
     list: Effect.tap(listGroups(driver), (groups) => Effect.sync(() => (listed = groups))),

@@ -182,6 +182,8 @@ export const JetStreamReport = Schema.Struct({
   data: Schema.Struct({
     ...usage,
     disabled: optional(Schema.Boolean),
+    /** Its Raft groups, the meta group included. */
+    ha_assets: optional(Schema.Finite),
     config: optional(
       Schema.Struct({
         ...byteLimits,

@@ -73,7 +73,9 @@ describeFaults("nats", [
     Effect.fnUntraced(function* (operator) {
       const { drive, plan } = operator
       yield* reconfigure(operator)
-      const { old, removal, third } = yield* plan("follower")
+      const { old, third, ...planned } = yield* plan("follower")
+      // Before 2.15, a stream with one replica moves only with this consent.
+      const removal = { ...planned.removal, acceptsLoss: true }
       const [app, other] = [asking(operator, third.name), asking(operator, third.name, "other")]
       const foreign = yield* streamOn(other, "FOREIGN", old.name)
       const tied = yield* streamOn(app, "TIED", old.name, true)

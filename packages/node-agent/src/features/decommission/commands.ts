@@ -33,7 +33,7 @@ const shared = {
   ),
   acceptsLoss: onOff(
     "accept-loss",
-    "With --dead: accept the loss of NATS streams that depend on that server"
+    "Accept lost NATS streams or messages: of a dead server, or in an unsafe move"
   ),
   acceptsUnchecked: acceptUnchecked
 }

@@ -1,5 +1,5 @@
 /** The intent to remove a member from a group, and the role of each member in that. */
-import type { GroupMember, MembersReading, Newcomer, ReplicaSet } from "./MembersReading.ts"
+import type { GroupMember, MembersReading, Newcomer, ReplicaMove, ReplicaSet } from "./MembersReading.ts"
 
 /** All that must be stored to remove or replace a member; the rest is read from the engine. */
 export interface MemberRemoval {
@@ -11,7 +11,7 @@ export interface MemberRemoval {
   readonly isDead?: boolean | undefined
   /** The group may end with fewer than three voters, and a dead member's replica sets with fewer copies than they want. */
   readonly allowsFewer?: boolean | undefined
-  /** Data that only the dead member held may be lost. */
+  /** Data that only the dead member held may be lost, and so may writes to a set that the engine cannot move safely. */
   readonly acceptsLoss?: boolean | undefined
   /** The removal goes on although the reading could not check all that it depends on. */
   readonly acceptsUnchecked?: boolean | undefined
@@ -79,6 +79,20 @@ export const lossWith = (
       : [`whatever it alone holds of ${unknown.join(", ")}, which cannot be listed while it is down`])
   ]
   return parts.length === 0 ? undefined : `giving up ${old?.name} destroys ${parts.join("; and ")}`
+}
+
+/** Where the member's replica of the set can go. */
+export const moveOf = ({ candidates, moves }: ReplicaSet, holder: string): ReplicaMove =>
+  moves?.get(holder) ?? { targets: candidates, refusals: [], isMisplaced: false, mayLoseWrites: false }
+
+/** Says which moves off a running member may lose acknowledged writes; undefined when none may. */
+export const lossByMoves = ({ held, old }: Roles): string | undefined => {
+  const risky = held.filter(
+    (set) => old?.answers === true && !set.isMoving && moveOf(set, old.id).mayLoseWrites
+  )
+  return risky.length === 0
+    ? undefined
+    : `moving ${someNames(risky.map(({ name }) => name))} can lose acknowledged messages, because NATS before 2.15 cannot safely move a stream with one replica`
 }
 
 /** Whether the member counts towards a quorum right now. */

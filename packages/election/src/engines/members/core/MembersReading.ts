@@ -27,6 +27,18 @@ export interface GroupMember {
   readonly unchecked?: ReadonlyArray<{ readonly what: string; readonly needs: string }> | undefined
 }
 
+/** Where one holder's replica can go. */
+export interface ReplicaMove {
+  /** Ids of the members that may take it, the emptiest first. */
+  readonly targets: ReadonlyArray<string>
+  /** Why the other members may not, one clause each. */
+  readonly refusals: ReadonlyArray<string>
+  /** The holder is dead, and the engine may replace its replica on a member that must not take it. */
+  readonly isMisplaced: boolean
+  /** The engine may lose acknowledged writes during the move. */
+  readonly mayLoseWrites: boolean
+}
+
 /** Data that only some members hold, such as a JetStream stream with its consumers. Members are given by id. */
 export interface ReplicaSet {
   readonly name: string
@@ -37,6 +49,8 @@ export interface ReplicaSet {
   readonly goodHolders: ReadonlyArray<string>
   /** Members that answer and could take another copy. */
   readonly candidates: ReadonlyArray<string>
+  /** By holder. Absent where any of the `candidates` may take the replica of any holder. */
+  readonly moves?: ReadonlyMap<string, ReplicaMove> | undefined
   readonly isMoving: boolean
 }
 

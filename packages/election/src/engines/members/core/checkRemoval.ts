@@ -1,5 +1,5 @@
 /** What a removal would do, and whether it is allowed. Used for the dry run and for reporting progress. */
-import { keepsSeat, lossWith, type MemberRemoval, type Roles, rolesIn } from "./MemberRemoval.ts"
+import { keepsSeat, lossByMoves, lossWith, type MemberRemoval, type Roles, rolesIn } from "./MemberRemoval.ts"
 import type { MembersReading } from "./MembersReading.ts"
 import { type Blocker, removalBlockers, votersAfter } from "./removalBlockers.ts"
 
@@ -51,9 +51,10 @@ const joiningSteps = ({ replacement }: MemberRemoval, { joinsAs }: MembersReadin
   ]
 }
 
-const acceptedLoss = ({ acceptsLoss }: MemberRemoval, reading: MembersReading, roles: Roles) => {
-  const loss = acceptsLoss === true && roles.old?.answers === false ? lossWith(reading, roles) : undefined
-  return loss === undefined ? [] : [loss]
+const acceptedLoss = (removal: MemberRemoval, reading: MembersReading, roles: Roles) => {
+  const byMoves = keepsSeat(removal, reading) ? undefined : lossByMoves(roles)
+  const loss = roles.old?.answers === false ? lossWith(reading, roles) : byMoves
+  return removal.acceptsLoss === true && loss !== undefined ? [loss] : []
 }
 
 const acceptedUnchecked = ({ acceptsUnchecked }: MemberRemoval, { old }: Roles) =>

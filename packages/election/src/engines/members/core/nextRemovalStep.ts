@@ -6,7 +6,14 @@
  * reading shows what happened.
  */
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
-import { isHealthyVoter, keepsSeat, type MemberRemoval, type Roles, rolesIn } from "./MemberRemoval.ts"
+import {
+  isHealthyVoter,
+  keepsSeat,
+  type MemberRemoval,
+  moveOf,
+  type Roles,
+  rolesIn
+} from "./MemberRemoval.ts"
 import type { GroupMember, MemberChange, MembersReading, Newcomer, ReplicaSet } from "./MembersReading.ts"
 import { type Blocker, removalBlockers } from "./removalBlockers.ts"
 
@@ -38,7 +45,7 @@ export const nextRemovalStep = (removal: MemberRemoval, reading: MembersReading)
   if (old?.answers === false) return remove(old)
   return (
     bringIn(removal, reading, roles) ??
-    (old && (moveOff(old, roles) ?? leave(old, reading, roles))) ??
+    (old && (moveOff(old, reading, roles) ?? leave(old, reading, roles))) ??
     awaitCopies(reading) ?? { _tag: "Done" }
   )
 }
@@ -98,15 +105,27 @@ const promote = (learner: GroupMember, { members }: MembersReading): RemovalStep
     : wait("the other voters to catch up")
 }
 
-/** Undefined once the member holds nothing. A move drops the old copy without waiting for the new one, so all copies must be good first. */
-const moveOff = (old: GroupMember, { held, newcomer }: Roles): RemovalStep | undefined => {
-  const moving = held.find(({ isMoving }) => isMoving)
-  if (moving !== undefined) return wait(`${moving.name} to move`)
+/**
+ * Undefined once the member holds nothing. A move drops the old copy without waiting for the new one. So all copies must be good first, and
+ * so must those of the previous move, whose set this member no longer holds.
+ */
+const moveOff = (
+  old: GroupMember,
+  { members, replicaSets = [] }: MembersReading,
+  { held, newcomer }: Roles
+): RemovalStep | undefined => {
   const set = held.find(isWhole) ?? held[0]
   if (set === undefined) return undefined
-  const to = set.candidates.find((id) => id === newcomer?.id) ?? set.candidates[0]
-  return to === undefined || !isWhole(set)
-    ? wait(`all replicas of ${set.name} to catch up`)
+  const moving = replicaSets.find(({ isMoving }) => isMoving)
+  if (moving !== undefined) return wait(`${moving.name} to move`)
+  const answering = new Set(members.filter(({ answers }) => answers).map(({ id }) => id))
+  const filling = replicaSets.find(
+    (other) => !isWhole(other) && other.holders.every((id) => id !== old.id && answering.has(id))
+  )
+  const { targets } = moveOf(set, old.id)
+  const to = targets.find((id) => id === newcomer?.id) ?? targets[0]
+  return filling !== undefined || to === undefined || !isWhole(set)
+    ? wait(`all replicas of ${(filling ?? set).name} to catch up`)
     : change({ _tag: "Move", set: set.name, from: old.id, to }, `move ${set.name} off ${old.name}`)
 }
 

@@ -7,8 +7,10 @@ import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import {
   isHealthyVoter,
   keepsSeat,
+  lossByMoves,
   lossWith,
   type MemberRemoval,
+  moveOf,
   type Roles,
   rolesIn,
   someNames
@@ -150,13 +152,38 @@ const addressIsTaken: Rule = (facts) => {
 
 const copiesHaveNoRoom: Rule = (facts) => {
   const { held, newcomer, old, removal } = facts
+  if (old === undefined || keepsSeat(removal, facts.reading)) return undefined
   const awaitsNewcomer = removal.replacement !== undefined && newcomer?.answers !== true
-  if (old === undefined || awaitsNewcomer || (isGone(facts) && removal.allowsFewer === true)) return undefined
-  const stuck = held.filter(({ candidates, isMoving }) => !isMoving && candidates.length === 0)
+  const isWaived = awaitsNewcomer || (isGone(facts) && removal.allowsFewer === true)
+  const stuck = held.filter((set) => {
+    const { isMisplaced, targets } = moveOf(set, old.id)
+    return !set.isMoving && targets.length === 0 && (!isWaived || (isGone(facts) && isMisplaced))
+  })
+  const [first] = stuck
+  if (first === undefined) return undefined
+  const { isMisplaced, refusals } = moveOf(first, old.id)
+  const why =
+    refusals.length === 0 ? "" : `${stuck.length > 1 ? `; for ${first.name}` : ""}: ${refusals.join("; ")}`
+  const remedies = [
+    ...(refusals.length === 0 ? [] : ["fix that"]),
+    "add a member that fits the placement",
+    "lower the number of replicas",
+    ...(isGone(facts) ? ["add --allow-fewer"] : [])
+  ]
+  return {
+    problem: `no other member can take the replica of ${namesOf(stuck)}${why}`,
+    remedy: isMisplaced
+      ? "NATS chooses the new server by itself, so give each server that must not take it the tag !jetstream, and reload it"
+      : remedies.join(", or ")
+  }
+}
+
+const movesMayLoseWrites: Rule = (facts) => {
+  const loss = facts.removal.acceptsLoss === true ? undefined : lossByMoves(facts)
   return (
-    stuck.length > 0 && {
-      problem: `no other member can take the replica of ${namesOf(stuck)}`,
-      remedy: `add a member that fits the placement, or lower the number of replicas${isGone(facts) ? ", or add --allow-fewer" : ""}`
+    loss !== undefined && {
+      problem: loss,
+      remedy: "upgrade NATS, or give them three replicas, or stop their publishers and add --accept-loss"
     }
   )
 }
@@ -231,6 +258,7 @@ const rules: ReadonlyArray<Rule> = [
   nameIsTaken,
   addressIsTaken,
   copiesHaveNoRoom,
+  movesMayLoseWrites,
   setsHaveNoQuorum,
   dataIsLost,
   dataIsNotLoaded,

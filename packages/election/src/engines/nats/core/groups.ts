@@ -3,7 +3,7 @@ import type { EngineMember, ReplicaCopy, ReplicaGroup } from "../../../EngineRea
 import { type Asset, hasUncertainVoters, holdersOf, isHeard, streamNameOf } from "./assets.ts"
 import type { NatsFacts } from "./facts.ts"
 import { errorsOf, isAbout } from "./healthErrors.ts"
-import { fits } from "./placement.ts"
+import { type Host, hostsOf, whyMayNotTake } from "./placement.ts"
 import { isRunning } from "./servers.ts"
 import { isIdle, isResting } from "./times.ts"
 
@@ -23,6 +23,7 @@ interface Context {
   /** A server that is out of file descriptors keeps its routes, but takes no client and cannot store a vote. */
   readonly stuck: ReadonlySet<string>
   readonly memoryStreams: ReadonlySet<string>
+  readonly hosts: ReadonlyArray<Host>
 }
 
 /** The groups that the look can judge. */
@@ -34,6 +35,7 @@ export const groupsOf = (facts: NatsFacts): ReadonlyArray<ReplicaGroup> => {
   const context: Context = {
     up: namesOf((member) => isRunning(member) && !turnedOff.includes(member.name)),
     stuck: namesOf(({ isOutOfReach, silence }) => silence?.cause === "timedOut" && isOutOfReach !== true),
+    hosts: hostsOf(facts.system?.jetStream ?? []),
     memoryStreams: new Set(
       assets.filter(({ stream }) => stream?.config.storage === "memory").map(({ name }) => name)
     )
@@ -66,16 +68,17 @@ const groupOf = (facts: NatsFacts, asset: Asset, context: Context): ReplicaGroup
     })),
     ...positionOf(asset),
     recovery: kind === "group" ? metaRecovery : isLost ? lostRecovery : undefined,
-    candidates: candidatesOf(facts, asset, context),
+    candidates: candidatesOf(asset, context),
     ...(rule === "quorum" && leader === undefined && canElect(holders, context) && { isFailingOver: true }),
     ...(isVolatile(asset, context) && { isVolatile: true })
   }
 }
 
-/** Removing messages, even all of them, keeps a stream's last sequence. */
-const positionOf = ({ leader, stream }: Asset): Pick<ReplicaGroup, "position"> => {
+/** Removing messages, even all of them, keeps a stream's last sequence. Only the leader's counts, since a follower may still be copying. */
+const positionOf = ({ copies, leader, stream }: Asset): Pick<ReplicaGroup, "position"> => {
   if (stream === undefined) return {}
-  const value = leader === undefined ? undefined : stream.state.last_seq
+  const isFromLeader = leader !== undefined && (copies?.some(({ server }) => server.name === leader) ?? true)
+  const value = isFromLeader ? stream.state.last_seq : undefined
   return { position: { name: "last sequence", value, created: stream.created } }
 }
 
@@ -121,17 +124,17 @@ const excusedByRescue = ({ system }: NatsFacts, meta: Asset, { up }: Context): R
   return voters.filter((name) => !up.has(name)).slice(0, Math.max(0, voters.length - (2 * quorum - 1)))
 }
 
-const candidatesOf = (
-  { system }: NatsFacts,
-  asset: Asset,
-  { up }: Context
-): ReadonlyArray<string> | undefined => {
-  if (asset.stream === undefined) return undefined
-  const wanted = asset.stream.config.placement?.tags ?? []
-  const holder = asset.copies?.[0]?.server
-  if (system === undefined || holder === undefined) return wanted.length === 0 ? [...up] : undefined
-  const fitting = system.jetStream.filter(({ server }) => up.has(server.name) && fits(server, holder, wanted))
-  return [...new Set([...holdersOf(asset), ...fitting.map(({ server }) => server.name)])]
+/** The servers that NATS would use if the stream were placed anew. */
+const candidatesOf = (asset: Asset, { hosts, up }: Context): ReadonlyArray<string> | undefined => {
+  const { copies, stream } = asset
+  if (stream === undefined) return undefined
+  const holder = copies?.[0]?.server
+  if (holder === undefined) return (stream.config.placement?.tags ?? []).length === 0 ? [...up] : undefined
+  const replica = { stream, cluster: holder.cluster, staying: [] }
+  const fitting = hosts.filter(
+    (host) => up.has(host.name) && whyMayNotTake(host, replica)?.isEnforced !== true
+  )
+  return [...new Set([...holdersOf(asset), ...fitting.map(({ name }) => name)])]
 }
 
 /** An ordinary account cannot see the meta group, but every server with JetStream votes in it. */

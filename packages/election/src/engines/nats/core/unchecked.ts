@@ -68,8 +68,12 @@ const ofSystem = (facts: NatsFacts): Candidates => {
       ]
 }
 
-/** An operator who gives the system account counts on the check of all accounts. */
+/** NATS gives this account JetStream only on a server that has no other account but the system account. */
+const globalAccount = "$G"
+
+/** Another account may have a stream that a stop destroys. An operator who gives the system account also counts on its other checks. */
 const withoutReports = ({
+  account,
   denied,
   entry,
   hasSystemLogin,
@@ -77,16 +81,20 @@ const withoutReports = ({
   members,
   streams
 }: NatsFacts): Unchecked => {
+  const isOnlyAccount =
+    account === globalAccount && !("failure" in streams && streams.failure === "noJetStream")
   const what = isCore
     ? `the servers' health and settings${entry?.cluster === undefined ? "" : ", and which servers are missing"}`
-    : `the servers' storage, health and settings, other accounts, and ${"found" in streams ? "dead servers without this account's streams" : "which servers are missing"}`
+    : `the servers' storage, health and settings, ${isOnlyAccount ? "" : "other accounts, "}and ${"found" in streams ? "dead servers without this account's streams" : "which servers are missing"}`
   const subjects = "$SYS.REQ.SERVER.PING.{JSZ,VARZ,HEALTHZ}"
-  if (hasSystemLogin !== true) return { what, needs: `the system account, with ${subjects}` }
+  const blocking = isCore ? {} : { blocks: { stop: members.map(({ name }) => name) } }
+  if (hasSystemLogin !== true)
+    return { what, needs: `the system account, with ${subjects}`, ...(!isOnlyAccount && blocking) }
   const needs =
     denied?.includes("JSZ") === true
       ? `valid credentials for the system account, with ${subjects}`
       : "a response to $SYS.REQ.SERVER.PING.JSZ, which only users of the system account get"
-  return { what, needs, ...(!isCore && { blocks: { stop: members.map(({ name }) => name) } }) }
+  return { what, needs, ...blocking }
 }
 
 /** A copy that looks current may be unable to serve, and only its server's health check shows that. So no other server may stop. */

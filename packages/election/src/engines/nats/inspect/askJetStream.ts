@@ -61,7 +61,7 @@ export const askJetStream = Effect.fnUntraced(function* (
       listStreams(inquiry, streamCount === undefined ? pagesAtOnce : Math.ceil((streamCount + 1) / pageSize)),
       driver.options.system === undefined ? Effect.undefined : askServers(inquiry),
       optional("INFO", ask(inquiry, { _tag: "Account" })),
-      driver.options.system === undefined || server.remote_account !== undefined
+      server.remote_account !== undefined
         ? Effect.succeed(server.remote_account)
         : Effect.flatMap(inquiry.left, (duration) =>
             Effect.timeoutOrElse(driver.account, { duration, orElse: () => Effect.undefined })

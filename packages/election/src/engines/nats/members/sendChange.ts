@@ -1,10 +1,11 @@
-/** Changes of the meta group and of streams, through the system account. */
 import { Effect } from "effect"
 
 import type { ChangeOutcome } from "../../../GroupMembers.ts"
 import type { MemberChange } from "../../members/core/MembersReading.ts"
 import { accepted, type ObservedMember, unsupported } from "../../members/MembersDriver.ts"
 import { ChangeReply, decoderOf, type JetStreamReport } from "../reports.ts"
+/** Changes of the meta group and of streams, through the system account. */
+import { steeringTags } from "./core/planMoves.ts"
 import type { Link } from "./surveyServers.ts"
 
 /** What a change was chosen from. */
@@ -49,7 +50,8 @@ const requestFor = ({ members, reports }: Servers, change: MemberChange) => {
         body: { placement: { preferred: nameOf(change.member) } }
       }
     case "Move": {
-      const body = { server: nameOf(change.from), tags: ownTags(reports, nameOf(change.to)).slice(0, 1) }
+      const target = reports.find(({ server }) => server.name === nameOf(change.to))
+      const body = { server: nameOf(change.from), tags: steeringTags(target?.server.tags ?? []) }
       return { subject: `$JS.API.ACCOUNT.STREAM.MOVE.${tokensOf(change.set)}`, body }
     }
     case "CancelMove":
@@ -62,13 +64,6 @@ const requestFor = ({ members, reports }: Servers, change: MemberChange) => {
 
 /** `ACCOUNT/STREAM` as the end of a subject. */
 const tokensOf = (set: string): string => set.replace(/\/(?=[^/]*$)/, ".")
-
-/** Only tags choose the target of a move, so it takes one that no other server has. */
-const ownTags = (reports: ReadonlyArray<JetStreamReport>, name: string): ReadonlyArray<string> => {
-  const tagsOf = (isIt: boolean) =>
-    reports.filter(({ server }) => (server.name === name) === isIt).flatMap(({ server }) => server.tags ?? [])
-  return tagsOf(true).filter((tag) => !tagsOf(false).includes(tag))
-}
 
 const decodeReply = decoderOf(ChangeReply)
 

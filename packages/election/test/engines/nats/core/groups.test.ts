@@ -113,3 +113,12 @@ it("tries no further port of a healthy cluster, but for the routes' certificates
     [undefined, undefined, 3]
   )
 })
+
+it("a stream has no position while only its followers have reported", () => {
+  const look = surveyOf((answers) => {
+    answers.JSZ = answers.JSZ.filter((report) => copyOn(report).cluster?.leader !== report.server.name)
+  })
+  const { leader, position } = readingOf(look).groups.find(({ name }) => name === "S") ?? {}
+  assert.isDefined(leader)
+  assert.deepInclude(position, { value: undefined })
+})

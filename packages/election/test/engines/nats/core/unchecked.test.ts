@@ -30,10 +30,16 @@ it("an error that no finding explains keeps the other servers running, until it 
   assert.isEmpty(marksOf(failing("JetStream stream 'APP > S' is not current: stream catching up")))
 })
 
-it("stops depend on the system account only if it was given", () => {
-  const without = { ...healthy, system: undefined, denied: ["JSZ"] }
-  assert.isEmpty(marksOf({ ...without, hasSystemLogin: false }))
-  assert.match(marksOf({ ...without, hasSystemLogin: true }).join(), /^valid credentials.*,n1,n2,n3$/)
+it("without the system account no server may stop, unless the credentials are of the only account", () => {
+  const without = { ...healthy, system: undefined, denied: ["JSZ"], hasSystemLogin: false }
+  const noJetStream = { failure: "noJetStream", detail: "" }
+  for (const doubtful of [{}, { account: undefined }, { account: "$G", streams: noJetStream }])
+    assert.match(marksOf({ ...without, ...doubtful }).join(), /^the system account.*,n1,n2,n3$/)
+  assert.isEmpty(marksOf({ ...without, account: "$G" }))
+  assert.match(
+    marksOf({ ...without, account: "$G", hasSystemLogin: true }).join(),
+    /^valid credentials.*,n1,n2,n3$/
+  )
 })
 
 it("the servers of another cluster are no sign of a missing permission", () => {
