@@ -136,7 +136,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} of the groups of {{ $labels.job }} have lost a voter, and one more loss stops them."
+          summary: "{{ $value }} of the groups of {{ $labels.job }} have lost a voter, and will stop if another voter fails."
           command: coterie engine
 
       - alert: CoterieEngineDown

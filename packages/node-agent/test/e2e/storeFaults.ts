@@ -67,7 +67,7 @@ const startAgain = ({ fleet, nodes: [, , third] }: Store) => fleet.start(third.i
 const thirdIsSilent =
   (remedy: (id: string) => string) =>
   ({ nodes: [, , { id }] }: Store): RegExp =>
-    new RegExp(`^${id} does not answer.*; one more loss stops .+; ${remedy(id)}`)
+    new RegExp(`^${id} does not answer.*; if another member fails, .+ will stop; ${remedy(id)}`)
 
 const faults: Readonly<Record<string, Fault>> = {
   "an engine node is killed": {

@@ -16,7 +16,7 @@ const page = readFileSync(new URL("../../../../docs/operators/tutorial.md", impo
 
 /** Verdicts, codes, remedies, members and turns. Timings and the leader differ from run to run. */
 const decisive =
-  /^etcd at \S+ \w+|\[\w+\.\w+\]$|^ {2}start n3|^n\d +http\S+ +\w+|^not ok to stop n2|^\[\d\/3\]|running sh .*|now leads group default|^restarted|\bOK$/gm
+  /^etcd at \S+ \w+|\[\w+\.\w+\]$|^ {2}start n3|^n\d +http\S+ +\w+|^not ok to stop n2|^\[\d\/3\]|running sh .*|now leads the cluster|^restarted|\bOK$/gm
 
 const missing = (shown: string, output: string) => {
   const found = new Set(output.match(decisive))

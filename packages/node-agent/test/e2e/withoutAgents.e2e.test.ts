@@ -47,7 +47,7 @@ it.live.skipIf(!requireEngine("etcd", "commands without agents").available)(
       const failed = yield* coterie("restart", third.id, ...engine, ...stale, "--", "false", "{node}")
       assert.include(failed, "left out: 127.0.0.1:1 cannot be read")
       assert.match(failed, /coterie restart --engine \S+,http:\/\/127\.0\.0\.1:1,/)
-      assert.match(failed, /^1 .*now leads group default.*which may be down/s)
+      assert.match(failed, /^1 .*now leads the cluster.*which may be down/s)
       assert.match(
         failed,
         new RegExp(`coterie restart --engine \\S+ --by node ${third.id} -- false '\\{node\\}'`)

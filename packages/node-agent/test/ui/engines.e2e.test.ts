@@ -88,7 +88,7 @@ describe.skipIf(!hasBrowser)("the page", { timeout: 240_000 }, () => {
           await show(page, "Overview")
           await sees(card(page, /^Leader of/), "no vote")
           for (const id of ["n2", "n3"]) await run(cluster.node(id).kill)
-          await sees(page, "Group default has no quorum")
+          await sees(page, "The cluster has no quorum")
         })
       })
   )

@@ -109,8 +109,8 @@ describe.skipIf(!hasBrowser)("the showroom", { timeout: 300_000 }, () => {
     // The page has been reading from alpha.
     for (const button of ["Stop alpha", "Cut charlie"]) await click(page, button)
     await sees(page, "3 of 5 agents alive")
-    await sees(page, /\balpha does not answer.*one more loss stops group demo.*check .*the network to it/)
-    await sees(page, /\bcharlie does not answer.*one more loss stops group demo.*check .*the network to it/)
+    await sees(page, /\balpha does not answer.*group demo will stop.*check .*the network to it/)
+    await sees(page, /\bcharlie does not answer.*group demo will stop.*check .*the network to it/)
     for (const button of ["Stop alpha", "Cut charlie"]) await click(page, button)
     await sees(page, "5 of 5 agents alive")
     await click(page, "Kill echo")

@@ -9,7 +9,8 @@ import { Timeout } from "../../cli/options.ts"
 import { note } from "../../cli/print/output.ts"
 import { printable } from "../../cli/print/table.ts"
 import type { Feature } from "../../Feature.ts"
-import { driverIdOf, titleOf } from "../../runtime/engines/core/leadership.ts"
+import { driverIdOf } from "../../runtime/engines/core/leadership.ts"
+import { groupName } from "../../runtime/engines/core/survival.ts"
 import { usualInspectTimeout } from "../../runtime/engines/EngineSession.ts"
 import { type HandOver, HandOverFailed } from "../../runtime/engines/HandOver.ts"
 import { atAnyMember } from "../contact/atAnyMember.ts"
@@ -77,9 +78,9 @@ const toItsEnd = (handOver: HandOver): HandOver => ({
   ...handOver,
   run: (move) =>
     despiteSignals(
-      titleOf(move.group),
+      groupName(move.group),
       handOver.run(move),
-      (leader) => `${leader} now leads ${titleOf(move.group)}`
+      (leader) => `${leader} now leads ${groupName(move.group)}`
     )
 })
 
@@ -127,7 +128,10 @@ const handOverAtLeader = Effect.fnUntraced(function* (contact: Contact) {
       if (groups === undefined) return yield* refused(`${url} has no groups`)
       const outcome = yield* Effect.mapError(groups.transferLeadership(driverIdOf(group), to), failureOf)
       return outcome._tag === "Unknown"
-        ? yield* new HandOverFailed({ kind: "unknown", detail: `${titleOf(group)} has no known leader yet` })
+        ? yield* new HandOverFailed({
+            kind: "unknown",
+            detail: `${groupName(group)} has no known leader yet`
+          })
         : outcome.leader
     })
   }

@@ -24,7 +24,8 @@ export interface CheckView {
 export const describeCheck = (report: CheckReport, view: CheckView, paint: Paint): ReadonlyArray<string> => {
   const { findings, muted = [], notes, okToStop, problems, status, unchecked } = report
   const { isVerbose, reading, section } = view
-  const verdict = headline(report, view, paint)
+  // The next line has a single problem in full.
+  const verdict = headline(problems.length === 1 ? { ...report, reason: undefined } : report, view, paint)
   const found = [
     ...problemLines(problems, paint, findings),
     // The verdict has counted the muted findings, which the last note does too.
@@ -97,6 +98,6 @@ const leaderGain = (groups: ReadonlyArray<CheckedGroup>): string | undefined => 
   const more = others.length === 0 ? "" : `; ${plural(others.length, "more group")} would gain too`
   return (
     best &&
-    `group ${best.group}: with ${best.leader} as the leader, each write would be at least ${proseMillis(best.savesMs)} faster${more}`
+    `${groups.length === 1 ? "" : `group ${best.group}: `}with ${best.leader} as the leader, each write would be at least ${proseMillis(best.savesMs)} faster${more}`
   )
 }

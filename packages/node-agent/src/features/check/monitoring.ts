@@ -30,11 +30,14 @@ export const nagiosReport = (report: CheckReport, view: CheckView): PluginResult
     `members_answering=${answering(members)};;;0;${members.length}`,
     ...(sizes.length === 0 ? [] : [`storage_used=${Math.max(...sizes).toFixed(1)}%`])
   ]
+  const lines = problemLines(problems, plain, findings)
   return pluginResult(
     ({ ok: "OK", degraded, unknown: "UNKNOWN" } as const)[status],
     [
-      headline(report, view),
-      ...problemLines(problems, plain, findings),
+      // An alert shows only the first line, so a single problem stands there.
+      ...(problems.length === 1
+        ? [`${headline(report, view)} [${findings[0]?.code}]`, ...lines.slice(1)]
+        : [headline(report, view), ...lines]),
       ...noteLines(notes, plain, findings)
     ],
     ` | ${data.join(" ")}`

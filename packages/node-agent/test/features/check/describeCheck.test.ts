@@ -123,8 +123,13 @@ it("a finding has one line with its code, and its remedy and command below", () 
     printed({ ...healthy, findings })
       .split("\n")
       .slice(0, 5),
-    ["e at u: degraded: n2 is full", "! n2 is full [e.full]", "  make room:", "    e compact·[2J", ""]
+    ["e at u: degraded", "! n2 is full [e.full]", "  make room:", "    e compact·[2J", ""]
   )
+})
+
+it("with several problems, the first line names the worst", () => {
+  const findings = [full, { code: "e.down", level: "outage", members: [], summary: "writes fail" }]
+  assert.match(printed({ ...healthy, findings }), /^e at u: degraded, with an outage: writes fail\n/)
 })
 
 it("the verdict counts what is muted, and muting makes no stop safe", () => {
@@ -160,8 +165,8 @@ it("the reason for an open verdict is the note that leaves it open, not an earli
 })
 
 it.each([
-  ["problem", "e at u: degraded: x"],
-  ["outage", "e at u: degraded, with an outage: x"]
+  ["problem", "e at u: degraded"],
+  ["outage", "e at u: degraded, with an outage"]
 ] as const)("check's first line says whether requests fail now: %s", (level, expected) => {
   const findings = [{ code: "e.x", level, members: [], summary: "x" }]
   assert.strictEqual(printed({ ...onHosts("h1", "h2", "h3"), findings }).split("\n")[0], expected)

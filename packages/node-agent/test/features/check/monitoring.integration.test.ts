@@ -42,6 +42,15 @@ it.for([
   }
 )
 
+it("Nagios gets a single problem once, on the first line", () => {
+  const { report, view } = checked({
+    ...healthy,
+    findings: [{ ...finding("problem"), summary: "n2 is full" }]
+  })
+  const { lines } = nagiosReport(report, view)
+  expect(lines.filter((line) => line.includes("n2 is full"))).toEqual([lines[0]])
+})
+
 it("for Nagios, an engine that does not answer is critical, and a refused login is unknown", () =>
   expect([3, 5, 2].map((code) => nagiosFailure({ code, detail: "no" }).code)).toEqual([2, 3, 3]))
 

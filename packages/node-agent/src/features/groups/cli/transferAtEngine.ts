@@ -12,13 +12,8 @@ import type { Feature } from "../../../Feature.ts"
 import { describeLeader } from "../../../runtime/election/describeLeadership.ts"
 import { LeaderReport } from "../../../runtime/election/responses.ts"
 import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
-import {
-  driverIdOf,
-  lostFollowers,
-  preferredTo,
-  titleOf,
-  whyUnfit
-} from "../../../runtime/engines/core/leadership.ts"
+import { driverIdOf, lostFollowers, preferredTo, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
+import { groupName } from "../../../runtime/engines/core/survival.ts"
 import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
 import { reportTransfer } from "./transferGroup.ts"
 
@@ -42,7 +37,7 @@ export const showLeaderAtEngine = Effect.fnUntraced(
     if (leader === undefined)
       return yield* new CliFailure({
         code: exitCode.unreachable,
-        detail: `${titleOf(group)} has no leader; coterie check says why`
+        detail: `${groupName(group)} has no leader; coterie check says why`
       })
   },
   Effect.scoped,
@@ -63,8 +58,8 @@ export const transferAtEngine = Effect.fnUntraced(
     const names = reading.members.map(({ name }) => name)
     if (!names.includes(to)) return yield* refused(`the engine has no node ${to}; nodes: ${fewOf(names)}`)
     if (group.leader === undefined)
-      return yield* refused(`${titleOf(group)} has no leader; coterie check says why`)
-    if (group.leader === to) return yield* refused(`${to} already leads ${titleOf(group)}`)
+      return yield* refused(`${groupName(group)} has no leader; coterie check says why`)
+    if (group.leader === to) return yield* refused(`${to} already leads ${groupName(group)}`)
     // An engine that chooses may take any of them.
     const successors =
       handOver.choosesSuccessor === true

@@ -18,7 +18,7 @@ const votersNeeded = Metric.gauge("store_voters_needed", {
   description: "Voters needed for a quorum, in the group that is nearest to losing its majority"
 })
 const atRisk = Metric.gauge("store_groups_at_risk", {
-  description: "Groups that have lost a voter, and that one more loss would stop"
+  description: "Groups that have lost a voter, and that another failure would stop"
 })
 const allGroups = Metric.gauge("store_groups", { description: "Groups of the engine" })
 const ledHere = Metric.gauge("store_groups_led", {

@@ -8,6 +8,7 @@ import { despiteSignals } from "../../../cli/despiteSignals.ts"
 import { note } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
+import { groupName } from "../../../runtime/engines/core/survival.ts"
 import { HandOverFailed, type Move } from "../../../runtime/engines/HandOver.ts"
 import { GroupTransferApi, StepDownApi } from "../../groups/api.ts"
 import type { Order, Turn, View } from "../core/Order.ts"
@@ -41,7 +42,7 @@ export const makeAgentsBackend = (): RestartBackend<Asking> => {
       return (yield* stepDown({ node: move.group.leader ?? "", dryRun: true })).unchecked ?? []
     }),
     handOver: (move) => {
-      const [title, run] = [titleOf(move.group), askHandOver(move, routeOf(move.group)?.id)]
+      const [title, run] = [groupName(move.group), askHandOver(move, routeOf(move.group)?.id)]
       return chooserOf(move.group) === "engine"
         ? despiteSignals(title, run, (leader) => `${leader} now leads ${title}`)
         : run
@@ -62,7 +63,7 @@ export const makeAgentsBackend = (): RestartBackend<Asking> => {
 /** Returns the new leader. A group with an `id` has a route of its own. */
 const askHandOver = Effect.fnUntraced(function* (move: Move, id: string | undefined) {
   const { leader } = id === undefined ? yield* askSession(move, false) : yield* transfer(id, move.to)
-  const detail = `${titleOf(move.group)} has no known leader yet`
+  const detail = `${groupName(move.group)} has no known leader yet`
   return leader ?? (yield* new HandOverFailed({ kind: "unknown", detail }))
 })
 

@@ -7,6 +7,7 @@ import { afterChange, CliFailure, exitCode, refusedError } from "../../../cli/ex
 import { note } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
+import { groupName } from "../../../runtime/engines/core/survival.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { sampleOf } from "../core/checkData.ts"
 import { displaced, nextStep } from "../core/nextStep.ts"
@@ -132,7 +133,7 @@ const save = Effect.fnUntraced(function* <R>(
 
 /** Returns why the group has not moved, if that may pass. */
 const handOver = Effect.fnUntraced(function* <R>(run: Run<R>, move: Move) {
-  const title = titleOf(move.group)
+  const [title, name] = [titleOf(move.group), groupName(move.group)]
   const result = yield* Effect.result(
     run.backend.handOver({
       ...move,
@@ -141,12 +142,12 @@ const handOver = Effect.fnUntraced(function* <R>(run: Run<R>, move: Move) {
     })
   )
   if (Result.isSuccess(result)) {
-    if (result.success === move.group.leader) return `${result.success} still leads ${title}`
+    if (result.success === move.group.leader) return `${result.success} still leads ${name}`
     // Agents may prefer another place, so a group returns only once.
     const { [title]: home, ...homes } = run.order.homes
     const aim = run.view.chooserOf(move.group) === "engine" ? move.to : result.success
     if (run.order.left.length === 0 && aim === home) run.order = { ...run.order, homes }
-    return yield* Effect.as(note(printable(`  ${result.success} now leads ${title}`)), undefined)
+    return yield* Effect.as(note(printable(`  ${result.success} now leads ${name}`)), undefined)
   }
   const { failure } = result
   if (failure._tag === "CliFailure") return yield* failure
@@ -157,9 +158,7 @@ const handOver = Effect.fnUntraced(function* <R>(run: Run<R>, move: Move) {
   if (move.group.rule === "promotion") return yield* refusedError(failure.detail)
   run.order = { ...run.order, unmovable: [...run.order.unmovable, title] }
   return yield* Effect.as(
-    note(
-      printable(`  note: ${title} cannot be handed over, and elects its leader itself: ${failure.detail}`)
-    ),
+    note(printable(`  note: ${name} cannot be handed over, and elects its leader itself: ${failure.detail}`)),
     undefined
   )
 })

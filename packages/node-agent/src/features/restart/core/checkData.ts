@@ -3,6 +3,7 @@ import type { ReplicaGroup } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
+import { groupName } from "../../../runtime/engines/core/survival.ts"
 import { type KeySample, missingKeys, uptimeIn } from "./missingKeys.ts"
 import type { Ran, Sample, View } from "./Order.ts"
 
@@ -60,8 +61,8 @@ export const checkData = (
       // A group with other copies is gone only if a user has deleted it.
       if (was.copies.length > 1) return []
       return uptimeIn(samplesOf(name)) < listingMillisMax
-        ? [{ pending: `${name} does not have ${titleOf(was)} yet` }]
-        : [{ lost: `${titleOf(was)} is gone since ${name} restarted; ${inOldDirectory(name)}` }]
+        ? [{ pending: `${name} does not have ${groupName(was)} yet` }]
+        : [{ lost: `${groupName(was)} is gone since ${name} restarted; ${inOldDirectory(name)}` }]
     })
 }
 
@@ -74,7 +75,7 @@ const checkPosition = (was: ReplicaGroup, now: ReplicaGroup, name: string): Read
   if (before?.value === undefined || after === undefined) return []
   // A client may create a lost group again, so a new one is the user's doing only if other copies stayed up.
   if (was.copies.length > 1 && before.created !== after.created) return []
-  const what = `the ${before.name} of ${titleOf(was)}`
+  const what = `the ${before.name} of ${groupName(was)}`
   if (after.value === undefined) return [{ pending: `${what} cannot be read` }]
   const fall = `${what} fell from ${before.value} to ${after.value} when ${name} restarted`
   return after.value < before.value ? [{ lost: `data is missing: ${fall}; ${inOldDirectory(name)}` }] : []

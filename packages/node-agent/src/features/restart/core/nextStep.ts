@@ -4,6 +4,7 @@ import { fewOf } from "@coterie/election/rules"
 
 import { unresolvedHosts } from "../../../runtime/engines/core/hosts.ts"
 import { lostFollowers, ranksFirst, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
+import { groupName } from "../../../runtime/engines/core/survival.ts"
 import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { checkData } from "./checkData.ts"
@@ -190,7 +191,7 @@ const handBack = (order: Order, view: View): Step => {
 const whyNot = ({ draining, reading }: View, move: Move): ReadonlyArray<string> => {
   const group = reading.groups.find((one) => titleOf(one) === titleOf(move.group)) ?? move.group
   return [
-    group.leader === undefined ? `${titleOf(group)} has no leader` : undefined,
+    group.leader === undefined ? `${groupName(group)} has no leader` : undefined,
     draining.includes(move.to) ? `${move.to} is draining` : undefined,
     whyUnfit(reading, group, move.to),
     ...lostFollowers(reading, group)

@@ -4,7 +4,7 @@ import { fewOf } from "@coterie/election/rules"
 
 import { afterHandOvers, lostFollowers, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
 import { okToStop } from "../../../runtime/engines/core/okToStop.ts"
-import { groupNames, votersOf } from "../../../runtime/engines/core/survival.ts"
+import { groupName, groupNames, votersOf } from "../../../runtime/engines/core/survival.ts"
 import { handoverOf, unreadFacts, waiveUnread } from "../../../runtime/engines/core/unreadFacts.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { afterReturn } from "./foresee.ts"
@@ -173,10 +173,10 @@ const chooseMoves = (
     const neighbour = chooser === "engine" ? others.find((member) => members.includes(member)) : undefined
     if (neighbour !== undefined)
       stuck.push(
-        `the engine may hand ${titleOf(group)} to ${neighbour}, which stops in the same turn; restart by node`
+        `the engine may hand ${groupName(group)} to ${neighbour}, which stops in the same turn; restart by node`
       )
     if (to === undefined) {
-      stuck.push(`no other member can lead ${titleOf(group)}; start or undrain one`)
+      stuck.push(`no other member can lead ${groupName(group)}; start or undrain one`)
       continue
     }
     addLoad(to)

@@ -1,7 +1,9 @@
 /** Who may take a group over, and what a reading looks like afterwards. */
 import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
 
-/** Such as "stream ORDERS". It is unique in a reading. */
+import { groupName } from "./survival.ts"
+
+/** Such as "stream ORDERS". It identifies the group in a reading; sentences use `groupName`. */
 export const titleOf = ({ kind, name }: ReplicaGroup): string => `${kind} ${name}`
 
 /** The group's name at `ConsensusGroups`, such as "default" or "stream/ORDERS". */
@@ -16,9 +18,9 @@ export const whyUnfit = (
 ): string | undefined => {
   const copy = group.copies.find((one) => one.member === member)
   if (copy?.canLead === false && copy.rank !== undefined)
-    return `the engine cannot promote ${member} in ${titleOf(group)} now; coterie check says why`
-  if (copy?.canLead !== true) return `${member} has no replica of ${titleOf(group)} that can lead`
-  if (copy.state !== "current") return `${member} has not caught up with ${titleOf(group)}`
+    return `the engine cannot promote ${member} in ${groupName(group)} now; coterie check says why`
+  if (copy?.canLead !== true) return `${member} has no replica of ${groupName(group)} that can lead`
+  if (copy.state !== "current") return `${member} has not caught up with ${groupName(group)}`
   const fault = findings.find(({ impairs, members }) => impairs === "copy" && members.includes(member))
   return fault && `${member} cannot stand in: ${fault.summary}`
 }

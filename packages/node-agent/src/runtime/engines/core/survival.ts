@@ -84,12 +84,22 @@ export const failureDomains = ({ members }: Pick<EngineReading, "members">): Rea
 /** An engine may list its groups in another order each time, and a sentence must stay the same. */
 const byName = (a: string, b: string): number => a.length - b.length || Number(a > b) - Number(a < b)
 
-/** Such as "group default", "streams A, B and C", or "group meta and stream A". */
-export const groupNames = (groups: ReadonlyArray<ReplicaGroup>): string =>
-  [...Map.groupBy(groups, ({ kind }) => kind)]
+/** The name that the drivers of etcd and rqlite give to their only group. Operators know it as the cluster. */
+const isWholeCluster = ({ kind, name }: ReplicaGroup): boolean => kind === "group" && name === "default"
+
+/** A group in a sentence, such as "the cluster" or "stream A". */
+export const groupName = (group: ReplicaGroup): string =>
+  isWholeCluster(group) ? "the cluster" : `${group.kind} ${group.name}`
+
+/** Such as "the cluster", "streams A, B and C", or "group meta and stream A". */
+export const groupNames = (groups: ReadonlyArray<ReplicaGroup>): string => {
+  const [only, ...others] = groups
+  if (only !== undefined && others.length === 0) return groupName(only)
+  return [...Map.groupBy(groups, ({ kind }) => kind)]
     .toSorted(([a], [b]) => byName(a, b))
     .map(
       ([kind, same]) =>
         `${kind}${same.length === 1 ? "" : "s"} ${fewOf(same.map(({ name }) => name).toSorted(byName))}`
     )
     .join(" and ")
+}

@@ -1,5 +1,5 @@
 /**
- * When a problem begins and ends. It lasts as long as the key of its finding. If its sentence changes meanwhile, as when one more loss would now
+ * When a problem begins and ends. It lasts as long as the key of its finding. If its sentence changes meanwhile, as when another failure would now
  * stop a group, the new sentence is announced too, and all of them end together.
  */
 import type { Finding } from "@coterie/election"

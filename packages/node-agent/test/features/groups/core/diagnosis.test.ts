@@ -24,14 +24,14 @@ const twoGroups = (agent: string) => ({
 const unseen = { voters: [], self: undefined, leader: undefined } as object
 
 const refuses = (id: string, exposed?: string) =>
-  `${id} does not answer: it refuses connections${exposed === undefined ? "" : `; one more loss stops ${exposed}`}; start ${id} (if it exits, read its log)`
+  `${id} does not answer: it refuses connections${exposed === undefined ? "" : `; if another member fails, ${exposed} will stop`}; start ${id} (if it exits, read its log)`
 
 const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]> = [
   ["all is well", situation(all), []],
   [
     "an engine node is silent",
     situation([observation("n1"), observation("n2"), blind("n3")]),
-    [refuses("n3", "group default")]
+    [refuses("n3", "the cluster")]
   ],
   [
     "one of five is silent",
@@ -48,13 +48,13 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
   [
     "two of three are silent",
     situation([leaderless("n1"), blind("n2"), blind("n3")]),
-    ["group default has no quorum: n2 and n3 are down", refuses("n2"), refuses("n3")]
+    ["the cluster has no quorum: n2 and n3 are down", refuses("n2"), refuses("n3")]
   ],
   [
     "all are silent",
     situation([blind("n1"), blind("n2"), blind("n3")]),
     [
-      "group default has no copy that serves: n1, n2 and n3 are down",
+      "the cluster has no copy that serves: n1, n2 and n3 are down",
       ...["n1", "n2", "n3"].map((id) => refuses(id))
     ]
   ],
@@ -62,7 +62,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
     "nobody leads, though all answer",
     situation([leaderless("n1"), leaderless("n2"), leaderless("n3")]),
     [
-      "group default has no leader, though enough voters answer; if this persists, check the logs and disks of n1, n2 and n3, and the network between them"
+      "the cluster has no leader, though enough voters answer; if this persists, check the logs and disks of n1, n2 and n3, and the network between them"
     ]
   ],
   [
@@ -89,7 +89,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
   [
     "a whole machine is gone",
     situation([observation("n1"), observation("n2")], { asked: { n3: false }, away: [gone("n3")] }),
-    [refuses("n3", "group default")]
+    [refuses("n3", "the cluster")]
   ],
   [
     "an agent without an engine node is dead",
@@ -130,7 +130,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
     situation([observation("n1"), observation("n2"), blind("n3", "Unavailable", unseen)], {
       asked: { n3: false }
     }),
-    [refuses("n3", "group default")]
+    [refuses("n3", "the cluster")]
   ],
   [
     "a login is refused",

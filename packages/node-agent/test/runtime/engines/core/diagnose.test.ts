@@ -38,7 +38,7 @@ describe("diagnose", () => {
       ["degraded", [[["n3"], cause]]]
     )
     assert.strictEqual(sentences(reading).includes("start n3"), cause === "refused")
-    assert.include(sentences(reading), "one more loss stops group db")
+    assert.include(sentences(reading), "if another member fails, group db will stop")
   })
 
   it("concludes nothing about groups and hosts from the view of a member that reaches no other", () => {
@@ -103,14 +103,14 @@ describe("diagnose", () => {
     const { findings } = diagnose(readingOf(silent(three, "refused", "n3"), group), {
       ifGone: () => "remove"
     })
-    assert.notMatch(JSON.stringify(findings), /one more loss|remove/)
+    assert.notMatch(JSON.stringify(findings), /if another member fails|remove/)
   })
 
   it("does not count losses during an outage that only the engine reports", () => {
     const reading = readingOf(silent(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" }))
     const outage = { code: "etcd.noSpace", level: "outage", members: [], summary: "it is full" } as const
-    assert.include(sentences(reading), "one more loss")
-    assert.notInclude(sentences({ ...reading, findings: [outage] }), "one more loss")
+    assert.include(sentences(reading), "if another member fails")
+    assert.notInclude(sentences({ ...reading, findings: [outage] }), "if another member fails")
   })
 
   it("does not blame a follower while its leader lacks its links", () => {

@@ -33,12 +33,12 @@ const oneDown = situation([observation("n1"), observation("n2"), blind("n3")])
 const without = (answers: boolean) =>
   situation([observation("n1"), observation("n2")], { asked: { n3: answers }, away: [gone("n3")] })
 const silent =
-  "n3 does not answer: it refuses connections; one more loss stops group default; start n3 (if it exits, read its log)"
+  "n3 does not answer: it refuses connections; if another member fails, the cluster will stop; start n3 (if it exits, read its log)"
 
 describe("a problem is resolved", () => {
   it("when its replica answers, not when a second loss replaces its sentence", () => {
     const twoDown = situation([observation("n1"), blind("n2"), blind("n3")])
-    const stopped = "group default has no quorum: n2 and n3 are down"
+    const stopped = "the cluster has no quorum: n2 and n3 are down"
     const [n2, n3] = ["n2", "n3"].map(
       (id) => `${id} does not answer: it refuses connections; start ${id} (if it exits, read its log)`
     )

@@ -105,7 +105,7 @@ export const silent = rule({
   },
   page: {
     meaning:
-      "A member gives no usable response. The finding says if one more loss would stop a group, and its `cause` in JSON says why the member is not responding.",
+      "A member gives no usable response. The finding says if another failure would stop a group, and its `cause` in JSON says why the member is not responding.",
     seen: `By its cause:
 
 - \`refused\`: nothing listens at its address.
@@ -161,5 +161,5 @@ const riskOf = ({ failing, reading: { groups } }: SharedFacts, name: string): st
     const isMissing = voters.some((copy) => copy.member === name && !takesPart(group, copy))
     return isMissing && isWorking(group) && voters.some(({ member }) => !survives(group, new Set([member])))
   })
-  return exposed.length === 0 ? "" : `; one more loss stops ${groupNames(exposed)}`
+  return exposed.length === 0 ? "" : `; if another member fails, ${groupNames(exposed)} will stop`
 }
