@@ -12,6 +12,7 @@ import {
 } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
+import type { Undated } from "@coterie/membership/Undated"
 import { Duration, Effect, Semaphore } from "effect"
 
 import { RowExchange } from "../latency/exchange/RowExchange.ts"
@@ -24,11 +25,7 @@ import { countEngineRowsFailed, loop } from "./localityMetrics.ts"
 import type { HandOverOutcome } from "./PlacementDecision.ts"
 
 /** An event without its time: the node stamps it. */
-export type UndatedEvent = PlacementEvent extends infer Event
-  ? Event extends unknown
-    ? Omit<Event, "nowMillis">
-    : never
-  : never
+export type UndatedEvent = Undated<PlacementEvent>
 
 /** What answers come from. */
 interface Sources {

@@ -4,6 +4,7 @@ import { Clock, Duration, Effect, Random, type Stream } from "effect"
 import { type ChangeFeed, makeChangeFeed } from "../members/changeFeed.ts"
 import { changeKind } from "../members/changeKind.ts"
 import type { Member, MembershipChange, Metadata, NodeId } from "../Membership.ts"
+import type { Undated } from "../platform/core/Undated.ts"
 import { monotonicMillis, monotonicMillisOf } from "../platform/monotonicMillis.ts"
 import * as Core from "./core/heartbeat.ts"
 import { reportOf } from "./core/heartbeatRing.ts"
@@ -42,8 +43,6 @@ export interface HeartbeatNode {
   enter(state: "alive" | "left", reason: string): Effect.Effect<void>
   publishMetadata(metadata: Metadata): Effect.Effect<void>
 }
-
-type Undated<Event> = Event extends unknown ? Omit<Event, "nowMillis"> : never
 
 const settingsOf = ({
   deadAfter,

@@ -3,15 +3,12 @@ import type {
   PlacementEvent,
   PlacementQuestion
 } from "@coterie/locality/src/placement/core/placementState.ts"
+import type { Undated } from "@coterie/membership/Undated"
 
 import type { EngineGroup } from "./EngineGroup.ts"
 
 /** An event without its time. */
-export type UndatedEvent = PlacementEvent extends infer Event
-  ? Event extends unknown
-    ? Omit<Event, "nowMillis">
-    : never
-  : never
+export type UndatedEvent = Undated<PlacementEvent>
 
 /** The world around one agent at the moment of an answer. */
 export interface Surroundings {

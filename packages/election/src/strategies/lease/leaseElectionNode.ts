@@ -1,6 +1,7 @@
 /** One node of a lease election: drives the core, and makes the calls to the store that the core requests. */
 import { monotonicMillis, type NodeId } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
+import type { Undated } from "@coterie/membership/Undated"
 import { Duration, Effect, Random, type Scope } from "effect"
 
 import { ProtocolViolation, TimedOut } from "../../ConsensusGroups.ts"
@@ -29,11 +30,7 @@ import { leaseElectionLoop, makeStoreReporter, warnOfOldStore } from "./leaseEle
 import { makeWaitLog, warnOfLostWrites } from "./reportWait.ts"
 
 /** An event without its time and random number, which the node adds. */
-type BareEvent = ContenderEvent extends infer Event
-  ? Event extends unknown
-    ? Omit<Event, "nowMillis" | "random">
-    : never
-  : never
+type BareEvent = Undated<ContenderEvent, "random">
 
 /** Who contends for which lease. */
 export interface LeaseContender {

@@ -1,4 +1,5 @@
 /** One node of a leased quorum: drives the core, saves its promises and sends its messages. */
+import type { Undated } from "@coterie/membership/Undated"
 import { Clock, Effect, Option, Random } from "effect"
 
 import type { Leadership } from "../../Election.ts"
@@ -20,11 +21,7 @@ import { LeaseTransport } from "./LeaseTransport.ts"
 import { PromiseStore, PromiseStoreFailed } from "./PromiseStore.ts"
 
 /** An event without its time and random number, which the node adds. */
-export type UndatedEvent = LeasedQuorumEvent extends infer Event
-  ? Event extends unknown
-    ? Omit<Event, "nowMillis" | "random">
-    : never
-  : never
+export type UndatedEvent = Undated<LeasedQuorumEvent, "random">
 
 /** What a node reports to. */
 export interface LeasedQuorumOwner {
