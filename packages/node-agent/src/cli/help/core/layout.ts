@@ -1,4 +1,5 @@
 /** Text that fits a terminal of 100 columns. */
+import { wrapWords } from "../../../core/wrapWords.ts"
 
 const widthMax = 100
 
@@ -9,16 +10,8 @@ const nameWidthMax = 24
 export type Row = readonly [name: string, description: string]
 
 /** Breaks the text between words. The first line begins with `first`, and the others with `rest`. */
-export const wrap = (text: string, first: string, rest = first): ReadonlyArray<string> => {
-  const lines: Array<string> = []
-  for (const word of text.match(/\S+/g) ?? []) {
-    const last = lines.at(-1)
-    if (last === undefined) lines.push(first + word)
-    else if (last.length + 1 + word.length > widthMax) lines.push(rest + word)
-    else lines[lines.length - 1] = `${last} ${word}`
-  }
-  return lines
-}
+export const wrap = (text: string, first: string, rest = first): ReadonlyArray<string> =>
+  wrapWords(text.match(/\S+/g) ?? [], widthMax, first, rest)
 
 /** The rows in two columns, aligned with those of `all`. */
 export const columns = (rows: ReadonlyArray<Row>, all: ReadonlyArray<Row>): ReadonlyArray<string> => {

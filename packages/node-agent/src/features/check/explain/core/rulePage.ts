@@ -2,10 +2,11 @@
 import type { RuleInfo } from "@coterie/election/rules"
 
 import { nearestWord } from "../../../../core/nearestWord.ts"
+import { wrapWords } from "../../../../core/wrapWords.ts"
 
 /** The rule with this code, in any case. Failing that, the rules whose code contains the text. */
 export const matchRules = (rules: ReadonlyArray<RuleInfo>, text: string): ReadonlyArray<RuleInfo> => {
-  const wanted = text.trim().toLowerCase()
+  const wanted = text.trim().toLowerCase().replace(/:.*/, "")
   const having = (matches: (code: string) => boolean) =>
     rules.filter(({ code }) => matches(code.toLowerCase()))
   return (
@@ -59,14 +60,6 @@ export const wrapped = (markdown: string): ReadonlyArray<string> =>
   withoutLinks(markdown)
     .split("\n")
     .flatMap((paragraph) => {
-      const lines: Array<string> = []
-      let line = ""
-      for (const word of paragraph.match(/(?:`[^`]*`|\S)+/g) ?? []) {
-        if (line !== "" && line.length + word.length >= 80) {
-          lines.push(line)
-          line = ""
-        }
-        line = `${line === "" ? " " : line} ${word}`
-      }
-      return lines.concat(line)
+      const words = paragraph.match(/(?:`[^`]*`|\S)+/g)
+      return words === null ? "" : wrapWords(words, 80, "  ")
     })
