@@ -168,6 +168,8 @@ export const Finding = Schema.Struct({
   members: Schema.Array(Schema.String),
   /** The group or setting that it is about, if several findings can have the same code and members. */
   subject: Schema.optional(Schema.String),
+  /** Which feature reports it, if several share its code. `CODE:SOURCE` mutes the findings of one of them. */
+  source: Schema.optional(Schema.String),
   /** What is wrong. The text stays the same while the finding lasts, so it contains no changing figures. */
   summary: Schema.String,
   /** What to do; set only if the cause is known. With `command`, it introduces the command. */

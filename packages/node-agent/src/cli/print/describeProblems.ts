@@ -29,9 +29,9 @@ const prefixed = (
   return sentences.flatMap((sentence) => {
     const finding = known.get(sentence)
     if (finding === undefined) return `${prefix} ${printable(sentence)}`
-    const { code, command, remedy, summary } = finding
+    const { code, command, remedy, source, summary } = finding
     return [
-      `${prefix} ${summary} ${paint.weak(`[${code}]`)}`,
+      `${prefix} ${summary} ${paint.weak(`[${code}${source === undefined ? "" : `:${source}`}]`)}`,
       ...(remedy === undefined ? [] : [`  ${remedy}${command === undefined ? "" : ":"}`]),
       ...(command === undefined ? [] : [`    ${command}`])
     ].map(printable)

@@ -61,7 +61,7 @@ export const shareOperationStatus = Effect.gen(function* () {
     read: Effect.zipWith(current, Effect.map(members, livingAgents), (operations, living) => {
       const voters = voterIds(agents.current().list)
       const lost = operations.decommissioned.filter((node) => voters.includes(node) && !living.includes(node))
-      return { findings: [...findingsIn(operations), ...stillVoter.find(lost)] }
+      return { findings: [...findingsIn("decommission", operations), ...stillVoter.find(lost)] }
     })
   })
   yield* status.show(

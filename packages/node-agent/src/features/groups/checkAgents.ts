@@ -1,10 +1,9 @@
 /** Turns the agents' observations into facts, and applies the rules about agents to them. It is pure. */
-import { type EngineReading, silenceOf } from "@coterie/election"
+import { type EngineReading, type Finding, silenceOf } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
 
 import { colocatedMember } from "../../core/colocatedMember.ts"
 import { type NoLeader, noLeaderRule } from "../../runtime/election/core/leaderless.ts"
-import { silent as memberSilent } from "../../runtime/engines/core/rules/silence.ts"
 import { hasProblem } from "../../runtime/engines/groups/core/replicaHealth.ts"
 import type { Checked } from "../../runtime/status/core/problemChanges.ts"
 import { agentDown } from "../../runtime/status/core/rules.ts"
@@ -14,49 +13,49 @@ import { doubledIn } from "./core/colocation.ts"
 import type { AgentObservation } from "./observe/Observation.ts"
 
 /** What is known besides the observations. */
-export interface Surroundings {
+interface AgentContext {
   readonly self: string
   readonly readings: ReadonlyArray<EngineReading>
   readonly noLeader?: NoLeader | undefined
   /** Nobody should be told to start these agents, or the engines beside them. */
   readonly retired?: ReadonlyArray<string>
-  /** The muted codes. A muted finding hides nothing. */
-  readonly muted?: ReadonlyArray<string>
+  /** The findings that the engines' diagnoses have muted. They hide nothing. */
+  readonly muted?: ReadonlyArray<Finding>
 }
 
 /** An agent's problem is hidden while the engine's reading shows the cause: the node beside it is down, or has no quorum. */
 export const checkAgents = (
-  { gone: allGone, groups, sights }: ClusterView,
-  { muted = [], noLeader, readings, retired = [], self }: Surroundings
+  { gone: allGone, groups, sights: observations }: ClusterView,
+  { muted = [], noLeader, readings, retired = [], self }: AgentContext
 ): Checked => {
   const isWanted = (id: string | undefined) => id === undefined || !retired.includes(id)
   const replicas = new Map(groups.flatMap((group) => group.replicas).map((replica) => [replica.id, replica]))
   const agentBeside = colocatedMember([
     ...allGone,
-    ...sights.map(({ address, agent }) => ({ id: agent, address }))
+    ...observations.map(({ address, agent }) => ({ id: agent, address }))
   ])
   const replicasOf = (agent: string, known: ReadonlyArray<string | undefined>) =>
     [...replicas.values()].filter(
       (replica) => known.includes(replica.id) || agentBeside(replica)?.id === agent
     )
   const silent = silentIn(readings)
-  const showsSilence = !muted.includes(memberSilent.code)
+  const mutedSilent = new Set(muted.flatMap(({ cause, members }) => (cause === undefined ? [] : members)))
   const isFailing = silent.size > 0 || readings.some(hasFailingGroup)
 
-  const rejected = sights.flatMap(({ outsiders = [] }) => outsiders).filter(({ id }) => isWanted(id))
+  const rejected = observations.flatMap(({ outsiders = [] }) => outsiders).filter(({ id }) => isWanted(id))
   const gone = allGone
     .filter(({ id }) => isWanted(id))
     .map((agent) => {
       const own = replicasOf(agent.id, agent.replicas)
       const unwatched = own.filter(({ agents, answers }) => agents.length === 0 && answers !== false)
-      const isHostDown = showsSilence && own.some(({ answers }) => answers === false)
+      const isHostDown = own.some(({ answers, id }) => answers === false && !mutedSilent.has(id))
       return Object.assign({ unwatched: unwatched.map(({ id }) => id), isHostDown }, agent)
     })
   const dead = gone.filter(
     (agent) =>
       agent.state === "dead" && !isRunning(agent) && agent.unwatched.length === 0 && !agent.isHostDown
   )
-  const unread = sights
+  const unread = observations
     .filter(({ agent }) => isWanted(agent))
     .flatMap((observation) => {
       const own = replicasOf(
@@ -65,18 +64,25 @@ export const checkAgents = (
       )
       return unreadBy(observation, {
         isFailing,
-        isSilent: showsSilence && own.some(({ id }) => silent.has(id))
+        isSilent: own.some(({ id }) => silent.has(id) && !mutedSilent.has(id))
       })
     })
-  const strangers = groups.flatMap((group) => group.strangers)
+  const atOtherCluster = groups.flatMap((group) => group.strangers)
   const findings = [
     ...noLeaderRule.find({ noLeader, running: allGone.filter(isRunning) }),
-    ...applyRules(agentRules, { self, rejected, gone, unread, strangers, doubled: doubledIn(sights) }),
+    ...applyRules(agentRules, {
+      self,
+      rejected,
+      gone,
+      unread,
+      atOtherCluster,
+      doubled: doubledIn(observations)
+    }),
     ...agentDown.find(dead.map(({ id }) => id))
   ]
 
   const absent = new Set([...gone, ...rejected].map(({ id }) => id))
-  const blind = new Set<string | undefined>(sights.filter(hasProblem).map(({ agent }) => agent))
+  const blind = new Set<string | undefined>(observations.filter(hasProblem).map(({ agent }) => agent))
   return {
     findings,
     // When the status is ok, no problem may stay open.
@@ -121,5 +127,7 @@ const unreadBy = (
   const found =
     trouble ??
     groups.find((group) => group.trouble !== undefined && (group.awake !== true || isBlind))?.trouble
-  return found === undefined ? [] : [{ agent, cause: "other", detail: found.detail }]
+  if (found === undefined) return []
+  const isUnreachable = ["refused", "nameNotFound"].includes(silenceOf(found.detail).cause)
+  return [{ agent, cause: isUnreachable ? "unreachable" : "other", detail: found.detail }]
 }

@@ -68,7 +68,7 @@ const diagnoseAgents = Effect.fnUntraced(function* (view: ClusterView, reports: 
     readings: reports.map(({ reading }) => reading),
     noLeader: yield* missingLeader(view.gone),
     retired: yield* status.retiredMembers,
-    muted: yield* status.mutedCodes
+    muted: reports.flatMap(({ diagnosis }) => diagnosis.muted)
   })
 })
 

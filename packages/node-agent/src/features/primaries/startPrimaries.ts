@@ -1,5 +1,6 @@
 /** Opens the primaries of an engine, places them, and offers them to the status and to the routes about groups. */
 import { Finding } from "@coterie/election"
+import { resolve } from "@coterie/election/rules"
 import { Membership, PeerCall } from "@coterie/membership"
 import { Effect, Ref, Schema } from "effect"
 
@@ -8,13 +9,13 @@ import type { EnginePrimaries, PrimariesHost, PrimariesOffer } from "../../runti
 import type { OpenEngine } from "../../runtime/engines/OpenEngines.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
 import { sentencesOf } from "../../runtime/status/core/sentencesOf.ts"
+import { findingsIn } from "../../runtime/status/ProblemSource.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { Groups } from "../groups/Groups.ts"
 import { PrimariesReport } from "../groups/responses.ts"
 import { isCalled, promote, stepDown } from "./byHand.ts"
 import { primariesByRank } from "./byRank/primariesByRank.ts"
 import type { PrimariesConfig } from "./config.ts"
-import { findingsOfSentences } from "./core/rules.ts"
 import { makeFailovers } from "./makeFailovers.ts"
 import { makePlacer, type Placer } from "./makePlacer.ts"
 import { makeRecorder } from "./makeRecorder.ts"
@@ -77,10 +78,10 @@ export const startPrimaries = Effect.fnUntraced(function* (
 
 const reportPlacement = Effect.fnUntraced(function* (placer: Placer) {
   const ofLeader = yield* shareFromLeader(findingsCall, () =>
-    Effect.map(placer.findings, (findings) => ({ ...sentencesOf(findings), findings }))
+    Effect.map(placer.findings, (findings) => ({ ...sentencesOf(resolve(findings).findings), findings }))
   )
   const findings = Effect.flatMap(ofLeader(), (reply) =>
-    reply === undefined ? placer.findings : Effect.succeed(reply.findings ?? findingsOfSentences(reply))
+    reply === undefined ? placer.findings : Effect.succeed(reply.findings ?? findingsIn("primaries", reply))
   )
   yield* (yield* Status).reportFindings("primaries", { read: Effect.all({ findings }) })
 })

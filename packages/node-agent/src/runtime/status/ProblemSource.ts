@@ -39,27 +39,36 @@ export interface ProblemSource {
   watch?(report: (diagnosis: Diagnosis) => Effect.Effect<boolean>): Effect.Effect<never>
 }
 
-/** The given findings, and one more for each sentence that none of them stands for. */
-export const findingsIn = ({ findings = [], notes = [], problems }: Findings): ReadonlyArray<Finding> => {
+/** The given findings, and one more for each sentence that none of them stands for. Custom features and earlier releases send such sentences. */
+export const findingsIn = (
+  source: string,
+  {
+    findings = [],
+    notes = [],
+    problems
+  }: Pick<Findings, "problems"> & { readonly [Key in "findings" | "notes"]?: Findings[Key] | undefined }
+): ReadonlyArray<Finding> => {
   const coded = bySentence(findings)
   const plain = (level: "note" | "problem", all: ReadonlyArray<string>) =>
-    featureProblem.find({ level, sentences: all.filter((sentence) => !coded.has(sentence)) })
+    featureProblem
+      .find({ level, sentences: all.filter((sentence) => !coded.has(sentence)) })
+      .map((finding) => Object.assign(finding, { source }))
   return [...findings, ...plain("problem", problems), ...plain("note", notes)]
 }
 
-const checkOf = ({ faults, hasOtherProblems = false, problems }: Diagnosis) => ({
+const checkOf = (source: string, { faults, hasOtherProblems = false, problems }: Diagnosis) => ({
   findings: problems.flatMap(({ faults: [fault], sentence }) =>
-    findingsIn({ problems: [sentence] }).map((finding) =>
+    findingsIn(source, { problems: [sentence] }).map((finding) =>
       Object.assign(finding, { subject: fault ?? sentence })
     )
   ),
   isHidden: ({ subject = "" }: Finding) => (problems.length > 0 || hasOtherProblems) && faults.has(subject)
 })
 
-export const asFindingSource = (source: ProblemSource): FindingSource => {
+export const asFindingSource = (name: string, source: ProblemSource): FindingSource => {
   const watch = source.watch?.bind(source)
   return {
-    read: Effect.map(source.read, (found) => ({ ...found, findings: findingsIn(found) })),
-    watch: watch && ((report) => watch((diagnosis) => report(checkOf(diagnosis))))
+    read: Effect.map(source.read, (found) => ({ ...found, findings: findingsIn(name, found) })),
+    watch: watch && ((report) => watch((diagnosis) => report(checkOf(name, diagnosis))))
   }
 }

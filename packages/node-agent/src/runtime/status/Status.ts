@@ -68,7 +68,7 @@ export const makeStatus = (mutedCodes: Effect.Effect<ReadonlyArray<string>>): St
       return Effect.sync(() => void fields.set(name, orFinding(`the status field "${name}"`, field)))
     },
     reportFindings,
-    reportProblems: (name, source) => reportFindings(name, asFindingSource(source)),
+    reportProblems: (name, source) => reportFindings(name, asFindingSource(name, source)),
     logAtStart: (more) => Effect.sync(() => void Object.assign(startFields, more)),
     retireMembers: (read) => Effect.sync(() => void (retired = read)),
     retiredMembers: Effect.suspend(() => retired),

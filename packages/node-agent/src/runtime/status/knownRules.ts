@@ -36,5 +36,5 @@ export const unknownCodes = Effect.fnUntraced(function* (
 ): Effect.fn.Return<ReadonlyArray<string>> {
   if (codes.length === 0 || kinds.some(({ diagnosis }) => diagnosis === undefined)) return []
   const known = new Set((yield* knownRules(features, kinds)).map(({ code }) => code))
-  return codes.filter((code) => !known.has(code))
+  return codes.filter((code) => !known.has(code.replace(/:.*/, "")))
 })

@@ -1,4 +1,5 @@
 /** Watches every source of problems, so that logs, events and metrics report what `coterie status` would. */
+import type { Finding } from "@coterie/election"
 import { findingKey, resolve } from "@coterie/election/rules"
 import { Duration, Effect, Metric, Schedule } from "effect"
 
@@ -38,13 +39,15 @@ export const watchProblems = Effect.gen(function* () {
   }
 })
 
+const isMuted = (finding: Finding, muted: ReadonlyArray<string>): boolean =>
+  resolve([finding], { muted }).muted.length > 0
+
 /** A problem that another one explains stays open, and one that is muted ends. */
 const asShown = ({ findings, isHidden }: Checked, muted: ReadonlyArray<string>): Checked => {
   const holding = new Set(findings.filter(({ level }) => level !== "note").map(findingKey))
   return {
     findings: resolve(findings, { muted }).findings,
-    isHidden: (open) =>
-      !muted.includes(open.code) && (holding.has(findingKey(open)) || isHidden?.(open) === true)
+    isHidden: (open) => !isMuted(open, muted) && (holding.has(findingKey(open)) || isHidden?.(open) === true)
   }
 }
 
@@ -60,8 +63,8 @@ const recordChanges = Effect.fnUntraced(function* (
   }
   for (const finding of ended) {
     const problem = sentenceOf(finding)
-    const isMuted = muted.includes(finding.code)
-    yield* Effect.logInfo(`a problem is ${isMuted ? "muted" : "resolved"}`, {
+    const isOver = !isMuted(finding, muted)
+    yield* Effect.logInfo(`a problem is ${isOver ? "resolved" : "muted"}`, {
       event: "trouble.ended",
       code: finding.code,
       trouble: problem
@@ -69,7 +72,7 @@ const recordChanges = Effect.fnUntraced(function* (
     yield* events.record({
       _tag: "notice",
       notice: "TroubleEnded",
-      reason: `${isMuted ? "muted" : "over"}: ${problem}`
+      reason: `${isOver ? "over" : "muted"}: ${problem}`
     })
   }
 })

@@ -81,7 +81,9 @@ describe("an agent beside an engine that", () => {
           problems[0],
           name === "rejects the credentials"
             ? /^the engine rejects the credentials of agent n1; correct backend.username/
-            : /^agent n1 cannot read its engine \(.+\); start it, or correct backend.url there$/
+            : answer === undefined
+              ? /^agent n1 cannot read its engine \(.+\); start it, or correct backend.url there$/
+              : /^agent n1 cannot read its engine \(.+\); read the log of that engine node, and check backend.url there$/
         )
         yield* eventually(
           get("/v1/decisions"),

@@ -72,6 +72,16 @@ it.effect("muted problems leave the status ok, are counted, and cause no event",
   }).pipe(withVirtualTime)
 )
 
+it.effect.each([
+  ["feature.problem:backups", []],
+  ["feature.problem:exports", ["the backup failed"]]
+])("muting %s concerns only the sentences of that feature", ([code, shown]) =>
+  Effect.gen(function* () {
+    const { status } = yield* startAlone(failing, ["agent.noLeader", "agent.down", code])
+    assert.deepStrictEqual((yield* status).problems, shown)
+  }).pipe(withVirtualTime)
+)
+
 const diagnosisOf = (sentence) => ({
   problems: sentence === undefined ? [] : [{ sentence, faults: ["backup"] }],
   faults: new Set(sentence === undefined ? [] : ["backup"])

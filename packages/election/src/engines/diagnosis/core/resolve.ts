@@ -5,7 +5,7 @@ import type { Finding } from "../../../EngineReading.ts"
 export interface ResolveOptions {
   /** For how many ms the finding has lasted. Default 0: one look cannot tell. */
   readonly ageOf?: ((finding: Finding) => number) | undefined
-  /** The codes that the operator accepts. */
+  /** The codes that the operator accepts. `CODE:SOURCE` accepts only the findings with that `source`. */
   readonly muted?: ReadonlyArray<string> | undefined
 }
 
@@ -41,9 +41,11 @@ export const resolve = (
       .map((finding) => (finding.level === "note" ? afterLasting(finding, ageOf(finding)) : finding))
       .toSorted((a, b) => rankOf(a) - rankOf(b))
   )
+  const isMuted = ({ code, source }: Finding) =>
+    muted.includes(code) || (source !== undefined && muted.includes(`${code}:${source}`))
   return {
-    findings: withoutConsequences(distinct.filter(({ code }) => !muted.includes(code))).map(finished),
-    muted: distinct.filter(({ code }) => muted.includes(code)).map(finished)
+    findings: withoutConsequences(distinct.filter((finding) => !isMuted(finding))).map(finished),
+    muted: distinct.filter(isMuted).map(finished)
   }
 }
 

@@ -10,7 +10,7 @@ import type { Doubled } from "./colocation.ts"
 /** An agent that cannot read the engine node beside it. */
 export interface UnreadEngine {
   readonly agent: string
-  readonly cause: "credentials" | "certificate" | "other"
+  readonly cause: "credentials" | "certificate" | "unreachable" | "other"
   readonly detail: string
 }
 
@@ -22,7 +22,7 @@ export interface AgentFacts {
   readonly gone: ReadonlyArray<GoneAgent & { readonly unwatched: ReadonlyArray<string> }>
   readonly unread: ReadonlyArray<UnreadEngine>
   /** Agents beside a replica of another cluster that has a group of the same name. */
-  readonly strangers: ReadonlyArray<{ readonly agent: string; readonly replica: string }>
+  readonly atOtherCluster: ReadonlyArray<{ readonly agent: string; readonly replica: string }>
   readonly doubled: ReadonlyArray<Doubled>
 }
 
@@ -117,9 +117,13 @@ const unreadWords = ({ agent, cause, detail }: UnreadEngine) =>
       summary: `agent ${agent} and its engine do not accept each other's certificate (${detail})`,
       remedy: "correct backend.tls there, and run coterie reload"
     },
-    other: {
+    unreachable: {
       summary: `agent ${agent} cannot read its engine (${detail})`,
       remedy: "start it, or correct backend.url there"
+    },
+    other: {
+      summary: `agent ${agent} cannot read its engine (${detail})`,
+      remedy: "read the log of that engine node, and check backend.url there"
     }
   })[cause]
 
@@ -139,7 +143,8 @@ export const cannotRead = rule({
 const otherCluster = rule({
   code: "agent.otherCluster",
   level: "problem",
-  detect: ({ strangers }: AgentFacts) => strangers.map((one) => Object.assign(about(one.agent), one)),
+  detect: ({ atOtherCluster }: AgentFacts) =>
+    atOtherCluster.map((one) => Object.assign(about(one.agent), one)),
   summary: ({ agent, replica }) =>
     `agent ${agent} watches ${replica}, which belongs to a different engine cluster than the other agents' replicas`,
   remedy: "correct backend.url there, or name its groups differently",

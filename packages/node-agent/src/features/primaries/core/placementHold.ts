@@ -40,5 +40,8 @@ export const placementHold = (facts: HoldFacts): string | undefined => {
   if (isPaused) return "operators paused the agents"
   const backoffMillis = backoffs === 0 ? 0 : Math.min(3_600_000, 60_000 * 2 ** backoffs)
   const left = Math.max(cooldownMillis, backoffMillis) - quietMillis
-  return left > 0 ? `the cooldown ends in ${shortDuration(left)}` : undefined
+  if (left <= 0) return undefined
+  return backoffMillis > cooldownMillis
+    ? `the last attempt failed, and the next one is in ${shortDuration(left)}`
+    : `the cooldown ends in ${shortDuration(left)}`
 }

@@ -1,5 +1,4 @@
 /** The findings about the placement of primaries. */
-import type { Finding } from "@coterie/election"
 import { rule, shellWord } from "@coterie/election/rules"
 
 import type { WantedFailover } from "../../../runtime/engines/EnginePrimaries.ts"
@@ -33,7 +32,7 @@ const misplaced = rule({
     remedy:
       "Run the command in the finding, or set `primaries.mode: act`. With `act`, `coterie why group NAME` says what the agents are waiting for."
   },
-  detect: (facts: PlacementFacts) => (facts.failure === undefined ? plansIn(facts) : []),
+  detect: plansIn,
   summary: ({ advice }) => advice,
   remedy: ({ steps: [first] }, { mode }) =>
     mode === "act"
@@ -46,6 +45,7 @@ const misplaced = rule({
 const failoverFailed = rule({
   code: "primaries.failoverFailed",
   level: "problem",
+  explains: [misplaced.code],
   page: {
     meaning:
       "The agents tried to promote a replica, and the failover failed. Under Sentinel this is only a note, because the priorities are only a preference.",
@@ -64,16 +64,3 @@ const failoverFailed = rule({
 })
 
 export const primariesRules = [failoverFailed, misplaced]
-
-/** The findings of a leader of an earlier release, which sends only sentences. */
-export const findingsOfSentences = (
-  sent: Record<"notes" | "problems", ReadonlyArray<string>>
-): ReadonlyArray<Finding> => [
-  ...sent.problems.map((summary) => ({
-    code: failoverFailed.code,
-    level: failoverFailed.level,
-    members: [],
-    summary
-  })),
-  ...sent.notes.map((summary) => ({ code: misplaced.code, level: misplaced.level, members: [], summary }))
-]

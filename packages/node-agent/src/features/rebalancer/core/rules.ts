@@ -1,5 +1,4 @@
 /** The findings about the shards that a custom agent balances. */
-import type { Finding } from "@coterie/election"
 import { rule } from "@coterie/election/rules"
 
 import { describeStranded, type Stranded } from "./drainedShards.ts"
@@ -63,12 +62,3 @@ const moveFailed = rule({
 })
 
 export const shardRules = [cannotPlan, stranded, moveFailed]
-
-/** A problem of a leader of an earlier release, which sends only sentences. */
-export const findingOfSentence = (summary: string): Finding => ({
-  code: moveFailed.code,
-  level: moveFailed.level,
-  members: [],
-  subject: summary,
-  summary
-})

@@ -10,12 +10,13 @@ import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { shareFromLeader } from "../../../runtime/election/shareFromLeader.ts"
 import { onReload } from "../../../runtime/reload/Reloader.ts"
 import { sentencesOf } from "../../../runtime/status/core/sentencesOf.ts"
+import { findingsIn } from "../../../runtime/status/ProblemSource.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { balanceLoop } from "../balance/balanceLoop.ts"
 import { makePlanRuns } from "../balance/planRuns.ts"
 import type { RebalancerConfig } from "../config.ts"
 import { plannedMoves, wavesOf } from "../core/planMoves.ts"
-import { describeFailures, findingOfSentence, shardRules } from "../core/rules.ts"
+import { describeFailures, shardRules } from "../core/rules.ts"
 import { moveShards, type ShardParts } from "./moveShards.ts"
 import type { BalanceProgress, ShardBalance } from "./ShardBalance.ts"
 import { dispatchWave, watchedMoves } from "./watchedMoves.ts"
@@ -78,7 +79,7 @@ const shareProgress = Effect.fnUntraced(function* ({ findings, planning, setting
   return Effect.map(
     Effect.suspend(ofLeader),
     (reply): BalanceProgress | undefined =>
-      reply && { ...reply, findings: reply.findings ?? reply.problems.map(findingOfSentence) }
+      reply && { ...reply, findings: reply.findings ?? findingsIn("shards", reply) }
   )
 })
 

@@ -101,7 +101,8 @@ export const featureProblem = rule({
   page: {
     meaning: "A feature reports a problem or a note that has no code of its own.",
     seen: "A custom feature, or an agent of an earlier release, has given it as a plain sentence.",
-    remedy: "Do what the sentence says."
+    remedy:
+      "Do what the sentence says. The code is printed with its source, such as `feature.problem:backups`. Mute it in that form, because the bare code mutes the sentences of every feature."
   }
 })
 

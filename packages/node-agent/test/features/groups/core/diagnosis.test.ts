@@ -203,9 +203,11 @@ describe("the verdict on a store", () => {
     ]
     const codes = (muted) =>
       views
-        .flatMap(
-          (view) => checkAgents(view, { self: "n1", readings: [groupsReading(view.groups)], muted }).findings
-        )
+        .flatMap((view) => {
+          const reading = groupsReading(view.groups)
+          const context = { self: "n1", readings: [reading], muted: diagnose(reading, { muted }).muted }
+          return checkAgents(view, context).findings
+        })
         .map(({ code }) => code)
     assert.isEmpty(codes([]))
     assert.deepStrictEqual(codes(["member.silent"]), ["agent.cannotRead", "agent.down"])

@@ -21,7 +21,7 @@ it.each([
   [{ isLeader: false }, "this agent is not the elected leader"],
   [{ isPaused: true }, "operators paused the agents"],
   [{ quietMillis: 45_000 }, "the cooldown ends in 15s"],
-  [{ backoffs: 2, quietMillis: 220_000 }, "the cooldown ends in 20s"],
+  [{ backoffs: 2, quietMillis: 220_000 }, "the last attempt failed, and the next one is in 20s"],
   [{ backoffs: 50, quietMillis: 3_600_000 }, undefined]
 ])("placement with %o waits for: %s", (change, hold) =>
   assert.strictEqual(placementHold({ ...free, ...change }), hold)

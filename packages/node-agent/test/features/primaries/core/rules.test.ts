@@ -1,4 +1,4 @@
-import { applyRules } from "@coterie/election/rules"
+import { applyRules, resolve } from "@coterie/election/rules"
 import { assert, it } from "vitest"
 
 import { primariesRules } from "../../../../src/features/primaries/core/rules.ts"
@@ -9,7 +9,8 @@ const step = (to, reason = "host y is full") => ({
   reason,
   command: `promote ${to}`
 })
-const findingsWith = (facts) => applyRules(primariesRules, { wanted: [step("x")], mode: "act", ...facts })
+const findingsWith = (facts, muted = []) =>
+  resolve(applyRules(primariesRules, { wanted: [step("x")], mode: "act", ...facts }), { muted }).findings
 
 it("says that a failover which only makes room fixes nothing yet", () => {
   const [only, ...more] = findingsWith({ mode: "advise", wanted: [step("x"), step("z")] })
@@ -31,3 +32,9 @@ it("a failed failover is a problem, unless placement is only a preference", () =
   assert.deepStrictEqual(levels(false), ["primaries.failoverFailed problem"])
   assert.deepStrictEqual(levels(true), ["primaries.failoverFailed note"])
 })
+
+it("muting a failed failover leaves the note that the primary is misplaced", () =>
+  assert.deepStrictEqual(
+    findingsWith({ failure: "no permission" }, ["primaries.failoverFailed"]).map(({ code }) => code),
+    ["primaries.misplaced"]
+  ))
