@@ -97,7 +97,7 @@ export class Membership extends Context.Service<
     readonly self: NodeId
     /** Every known member, self included, sorted by id. */
     readonly members: Effect.Effect<ReadonlyArray<Member>>
-    /** Transitions from now on, in order per member; a slow reader never slows the protocol. */
+    /** Transitions from now on, in order per member, until the layer closes. A slow reader never slows the protocol. */
     readonly changes: Stream.Stream<MembershipChange>
     /**
      * Contacts the addresses once and returns how many members answered. Fails with `JoinFailed` when none

@@ -154,7 +154,7 @@ const makeCircuits = Effect.fnUntraced(function* ({ failuresMax, rest }: typeof 
     tripPolicy: CircuitBreaker.consecutive(failuresMax),
     openDuration: rest
   })
-  const changes = yield* PubSub.sliding<ReachChange>(readersMax)
+  const changes = yield* Effect.acquireRelease(PubSub.sliding<ReachChange>(readersMax), PubSub.shutdown)
   /** In the order of their latest tries. */
   const unreachable = new Set<NodeId>()
   const lives = new Map<NodeId, number>()

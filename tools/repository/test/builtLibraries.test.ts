@@ -35,6 +35,7 @@ const builtFiles = (pattern) =>
   globSync(`node_modules/@coterie/*/dist/**/${pattern}`, { cwd: folder }).map((file) => join(folder, file))
 
 it.each([
+  ["@coterie/membership/joinCluster", 220],
   ["@coterie/election/lead", 220],
   ["@coterie/election/jobs", 220],
   ["@coterie/rebalancer/runShards", 290],
@@ -64,15 +65,16 @@ it("a core loads nothing of Effect", () => {
   assert.notInclude(printedBy(cores.map((path) => `import "${path}"`).join("\n"), listModules), "/effect/")
 })
 
-it("every path exports the same names as its source", () => {
-  const program = (module) => `for (const [path, source] of ${JSON.stringify(entries)})
+const listExports = (module) => `for (const [path, source] of ${JSON.stringify(entries)})
     if (!path.endsWith("plannerWorker")) console.log(path, Object.keys(await import(${module})).join())`
+
+it("every path exports the same names as its source", () => {
   const fromSources = run(
     process.execPath,
-    ["--conditions=@coterie/source", "--input-type=module", "-e", program("`./${source}`")],
+    ["--conditions=@coterie/source", "--input-type=module", "-e", listExports("`./${source}`")],
     root
   )
-  assert.strictEqual(printedBy(program("path")), fromSources.stdout)
+  assert.strictEqual(printedBy(listExports("path")), fromSources.stdout)
 })
 
 it("no source is in two files, so each service has one identity", () => {

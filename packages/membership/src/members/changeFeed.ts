@@ -1,5 +1,5 @@
 /** Fan-out of events to subscribers of any speed. Publishing never waits: a slow subscriber loses its oldest events, which is counted and logged. */
-import { type Cause, Effect, Metric, Queue, Stream } from "effect"
+import { type Cause, Effect, Metric, Queue, type Scope, Stream } from "effect"
 
 /** Events kept for a subscriber that does not read: 256. */
 export const feedCapacity = 256
@@ -8,7 +8,7 @@ export const feedCapacity = 256
 export interface ChangeFeed<A> {
   /** Hands the event to every subscriber, in the order of publishing. */
   publishUnsafe(event: A): void
-  /** Events from the moment the stream runs. */
+  /** Events from the moment the stream runs. It ends when the feed's scope closes. */
   readonly stream: Stream.Stream<A>
 }
 
@@ -23,9 +23,17 @@ const droppedTotal = Metric.counter("membership_events_dropped_total", {
 })
 
 /** A feed whose name labels its counter and logs. */
-export const makeChangeFeed = <A>(name: string): Effect.Effect<ChangeFeed<A>> =>
-  Effect.map(Effect.context(), (context) => {
+export const makeChangeFeed = <A>(name: string): Effect.Effect<ChangeFeed<A>, never, Scope.Scope> =>
+  Effect.gen(function* () {
+    const context = yield* Effect.context()
     const subscribers = new Set<Subscriber<A>>()
+    let isClosed = false
+    yield* Effect.addFinalizer(() =>
+      Effect.sync(() => {
+        isClosed = true
+        for (const { queue } of subscribers) Queue.endUnsafe(queue)
+      })
+    )
     const dropped = Metric.withAttributes(droppedTotal, { feed: name })
     const unsubscribe = (subscriber: Subscriber<A>) =>
       Effect.suspend(() => {
@@ -35,7 +43,7 @@ export const makeChangeFeed = <A>(name: string): Effect.Effect<ChangeFeed<A>> =>
           : Effect.logWarning("a slow subscriber lost events", { feed: name, dropped: subscriber.dropped })
       })
     return {
-      publishUnsafe: (event) => {
+      publishUnsafe: (event: A) => {
         for (const subscriber of subscribers) {
           if (Queue.isFullUnsafe(subscriber.queue)) {
             subscriber.dropped++
@@ -50,6 +58,7 @@ export const makeChangeFeed = <A>(name: string): Effect.Effect<ChangeFeed<A>> =>
             Effect.sync(() => {
               const subscriber: Subscriber<A> = { queue, dropped: 0 }
               subscribers.add(subscriber)
+              if (isClosed) Queue.endUnsafe(queue)
               return subscriber
             }),
             unsubscribe

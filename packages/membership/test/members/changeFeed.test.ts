@@ -1,5 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Deferred, Effect, Fiber, Stream } from "effect"
+import { Deferred, Effect, Exit, Fiber, Scope, Stream } from "effect"
 
 import { feedCapacity, makeChangeFeed } from "../../src/members/changeFeed.ts"
 import { isolated } from "../support/isolated.ts"
@@ -39,6 +39,18 @@ describe("makeChangeFeed", () => {
         assert.strictEqual(yield* metric("membership_events_dropped_total", { feed: "test" }), lost)
         assert.strictEqual(fast.length, published)
       }).pipe(isolated)
+  )
+
+  it.effect("ends its streams when its scope closes, after the events that they still hold", () =>
+    Effect.gen(function* () {
+      const scope = yield* Scope.make()
+      const feed = yield* Scope.provide(makeChangeFeed<number>("test"), scope)
+      const early = yield* Effect.forkChild(Stream.runCollect(feed.stream), { startImmediately: true })
+      feed.publishUnsafe(1)
+      yield* Scope.close(scope, Exit.void)
+      assert.deepStrictEqual(yield* Fiber.join(early), [1])
+      assert.deepStrictEqual(yield* Stream.runCollect(feed.stream), [])
+    }).pipe(isolated)
   )
 
   it.effect("hands out events from the moment of subscribing only, and forgets a subscriber that ends", () =>

@@ -53,6 +53,8 @@ const listed = [
   ["`postgresFence`", "election/src/fence/postgres.ts", "PostgresFenceOptions"],
   ["`sqliteFence`", "election/src/fence/sqlite.ts", "SqliteFenceOptions"],
 
+  ["`joinCluster`", "membership/src/join/joinOptions.ts", "JoinClusterOptions"],
+  ["What `joinCluster` returns", "membership/src/joinCluster.ts", "Cluster", "members"],
   ["`SwimMembership`", "membership/src/swim/SwimOptions.ts", "SwimOptions"],
   ["`UdpTransport`", "membership/src/transport/udp.ts", "UdpTransportOptions"],
   ["`SwimHeartbeats`", "membership/src/heartbeat/SwimHeartbeats.ts", "SwimHeartbeatsOptions"],

@@ -28,7 +28,7 @@ export interface MemberChanged {
   readonly current: MemberStanding | undefined
   /** What was said about it: its key, who said so and on what evidence. */
   readonly fact: MemberFact
-  /** Its newest announcement; undefined while only rumour names its process. */
+  /** Its newest announcement; undefined until we have heard from the process itself. */
   readonly record: MemberRecord | undefined
   /** Monotonic time of this node in ms. */
   readonly atMillis: number

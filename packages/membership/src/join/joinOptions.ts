@@ -1,0 +1,90 @@
+/** The options of `joinCluster`, and the layer that they describe. */
+import { Effect, Layer, Predicate, Redacted, Schema } from "effect"
+
+import { ClusterName } from "../heartbeat/HeartbeatMessage.ts"
+import { Metadata, NodeId } from "../Membership.ts"
+import { checkOptions, OptionInvalid } from "../platform/options.ts"
+import { checkLogger, type LoggerOption } from "../platform/programLogger.ts"
+import { SwimOptions } from "../swim/SwimOptions.ts"
+import { SwimMembership } from "../SwimMembership.ts"
+import { UdpTransport } from "../transport/udp.ts"
+
+/** Give all members the same `cluster`, `keys` and `profile`. */
+export interface JoinClusterOptions {
+  /** The name of the cluster. Members refuse a process that gives another name. */
+  readonly cluster: string
+  /** The id of this member: 1 to 128 printable ASCII characters, unique in the cluster. */
+  readonly self: string
+  /**
+   * 1 to 16 keys, each of 32 random bytes in base64: `openssl rand -base64 32`. This member encrypts with the first key, and decrypts with any
+   * of them. Required, unless you set `plaintext`.
+   */
+  readonly keys?: ReadonlyArray<string> | undefined
+  /** Instead of `keys`: trusts anyone who reaches the port. */
+  readonly plaintext?: boolean | undefined
+  /** Up to 16 members to join through: `10.0.0.7:7946`, `node.example:7946` or `srv:_coterie._udp.example`. The list may include this member. */
+  readonly seeds?: ReadonlyArray<string> | undefined
+  /** The IP address to listen on. `0.0.0.0` and `::` need `advertise`. Default `127.0.0.1`, which other machines cannot reach. */
+  readonly host?: string | undefined
+  /** The port for both UDP and TCP; 0 takes a free port. Default 7946. */
+  readonly port?: number | undefined
+  /** The address at which the others reach this member, as behind NAT: `203.0.113.7:7946`. */
+  readonly advertise?: string | undefined
+  /** Up to 32 labels that all members see, each of at most 256 characters. */
+  readonly labels?: Readonly<Record<string, string>> | undefined
+  /** The timing for a kind of network. `local` is for one machine. `fast` detects deaths sooner, with more false alarms. Default `lan`. */
+  readonly profile?: "lan" | "wan" | "local" | "fast" | undefined
+  /** pino, a `Logger` of NestJS, or any object with `info`, `warn` and `error` that take `(fields, message)`. By default, only errors are printed. */
+  readonly logger?: LoggerOption["logger"]
+}
+
+const of = "joinCluster"
+
+const Options = Schema.Struct({
+  cluster: ClusterName,
+  self: NodeId,
+  // Checked apart, so that no message quotes a key.
+  keys: Schema.optionalKey(Schema.Unknown),
+  plaintext: SwimOptions.fields.plaintext,
+  seeds: SwimOptions.fields.seeds,
+  host: Schema.optionalKey(Schema.NonEmptyString),
+  port: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 65_535 }))),
+  advertise: Schema.optionalKey(Schema.NonEmptyString),
+  labels: Schema.optionalKey(Metadata),
+  profile: SwimOptions.fields.profile,
+  logger: Schema.optionalKey(Schema.Unknown)
+})
+
+const refuseUnknown = (options: object): void => {
+  const known = Object.keys(Options.fields)
+  const option = Object.keys(options).find((name) => !known.includes(name))
+  if (option === undefined) return
+  throw new OptionInvalid({
+    of,
+    option,
+    detail: `there is no option ${option}; there are ${known.join(", ")}`
+  })
+}
+
+const redactKeys = (keys: unknown) => {
+  if (keys === undefined) return {}
+  const [first, ...rest] = Array.isArray(keys) && keys.every(Predicate.isString) ? keys : []
+  if (first !== undefined)
+    return { keys: [Redacted.make(first), ...rest.map((key) => Redacted.make(key))] as const }
+  const detail =
+    "keys must be an array of strings, each of 32 random bytes in base64: openssl rand -base64 32"
+  throw new OptionInvalid({ of, option: "keys", detail })
+}
+
+/** SWIM over UDP with these options. Rejects with `OptionInvalid`. */
+export const layerOf = async (options: JoinClusterOptions) => {
+  const { advertise, host, keys, labels, logger, port, ...swim } = await Effect.runPromise(
+    checkOptions(of, Options, options)
+  )
+  refuseUnknown(options)
+  checkLogger(of, logger)
+  return Layer.provideMerge(
+    SwimMembership.layer({ ...swim, ...redactKeys(keys), metadata: labels ?? {} }),
+    UdpTransport.layer({ advertise, host, port })
+  )
+}

@@ -1,0 +1,137 @@
+/** Membership for programs that do not use Effect: SWIM gossip over UDP, behind plain async functions. */
+import { EventEmitter, on } from "node:events"
+
+import { Context, Effect, Fiber, Layer, ManagedRuntime, References, Schedule, Stream } from "effect"
+
+import { awaitRefusal, type MemberRefused } from "./join/awaitRefusal.ts"
+import { type JoinClusterOptions, layerOf } from "./join/joinOptions.ts"
+import { type Member, Membership, type MembershipChangeKind, type MemberState } from "./Membership.ts"
+import { layerLogger } from "./platform/programLogger.ts"
+import { Swim } from "./swim/Swim.ts"
+import { SwimTransport } from "./swim/SwimTransport.ts"
+
+export { MemberRefused } from "./join/awaitRefusal.ts"
+export type { JoinClusterOptions } from "./join/joinOptions.ts"
+
+/** A member as this process sees it. */
+export interface ClusterMember {
+  readonly id: string
+  /** Where it gossips, as `host:port`. Undefined until this process has learned it. */
+  readonly address: string | undefined
+  /** A `suspect` member has missed a probe, and may still recover. A member that has `left` called `stop()`. */
+  readonly state: MemberState
+  readonly labels: Readonly<Record<string, string>>
+}
+
+/** What happened to one member. */
+export interface ClusterChange {
+  readonly kind: MembershipChangeKind
+  readonly member: ClusterMember
+  /** The evidence, as a readable clause. */
+  readonly reason: string
+}
+
+/** This process as a member of a cluster. */
+export interface Cluster {
+  /** The address that other members can give in their `seeds`. */
+  readonly address: string
+  /** All known members, sorted by id: this one, and also those that have died or left. Throws `MemberRefused` once this member was refused. */
+  members(): ReadonlyArray<ClusterMember>
+  /** The changes from this call on, for a `for await` loop. The loop ends after `stop()`, and throws `MemberRefused` if this member is refused. */
+  changes(): AsyncIterable<ClusterChange>
+  /** Replaces this member's labels. Rejects if they exceed the limits of `labels`, or if this member has stopped. */
+  setLabels(labels: Readonly<Record<string, string>>): Promise<void>
+  /** Tells the others that this member is leaving, which takes about a second, and closes the port. */
+  stop(): Promise<void>
+}
+
+/**
+ * Joins a cluster, and resolves once a seed has responded or all seeds have failed to. In the second case this member is alone, and keeps
+ * trying. Rejects with `MemberRefused` if a seed refuses it, and also if an option is invalid or the port cannot be opened.
+ */
+export const joinCluster = async (options: JoinClusterOptions): Promise<Cluster> => {
+  const swim = await layerOf(options)
+  const logs =
+    options.logger === undefined
+      ? Layer.succeed(References.MinimumLogLevel, "Error")
+      : layerLogger(options.logger)
+  const runtime = ManagedRuntime.make(Layer.provideMerge(swim, logs))
+  const services = await runtime.context()
+  const membership = Context.get(services, Membership)
+  const { address } = Context.get(services, SwimTransport)
+  const feed = makeFeed()
+  const forwarding = runtime.runFork(
+    Stream.runForEach(membership.changes, ({ kind, member, reason }) =>
+      Effect.sync(() => feed.publish({ kind, member: plain(member), reason }))
+    )
+  )
+
+  let refusal: MemberRefused | undefined
+  let stopping: Promise<void> | undefined
+  const leave = async () => {
+    if (refusal === undefined) await runtime.runPromise(membership.leave)
+    await runtime.dispose()
+    await Effect.runPromise(Fiber.await(forwarding))
+    feed.end(refusal)
+  }
+  const stop = () => (stopping ??= leave())
+  const refused = runtime.runFork(
+    awaitRefusal.pipe(Effect.catch((error) => Effect.sync(() => void (refusal = error))))
+  )
+
+  if (options.seeds?.some((seed) => seed !== address) === true)
+    await runtime.runPromise(Effect.race(Fiber.await(refused), firstAttempt))
+  if (refusal !== undefined) {
+    await stop()
+    throw refusal
+  }
+  refused.addObserver(() => void stop())
+
+  return {
+    address,
+    members: () => {
+      if (refusal !== undefined) throw refusal
+      return Effect.runSync(membership.members).map(plain)
+    },
+    changes: feed.subscribe,
+    setLabels: (labels) =>
+      stopping === undefined
+        ? runtime.runPromise(membership.setMetadata(labels))
+        : Promise.reject(refusal ?? new Error("this member has stopped")),
+    stop
+  }
+}
+
+const plain = ({ address, id, metadata, state }: Member): ClusterMember => ({
+  id,
+  address,
+  state,
+  labels: metadata
+})
+
+/** Waits until the first attempt to join has ended without a refusal. */
+const firstAttempt = Effect.repeat(
+  Swim.use(({ health }) => health),
+  {
+    schedule: Schedule.spaced("10 millis"),
+    until: ({ lastJoin }) => lastJoin === "answered" || lastJoin === "no_answer"
+  }
+)
+
+/** Passes changes to any number of loops. Each loop has its own buffer from the moment of `subscribe`, before its first iteration. */
+const makeFeed = () => {
+  const emitter = new EventEmitter<{ change: [ClusterChange]; end: [] }>().setMaxListeners(0)
+  let ended: { readonly error: Error | undefined } | undefined
+  async function* read(events: AsyncIterable<ReadonlyArray<ClusterChange>> | readonly []) {
+    for await (const changes of events) yield* changes
+    if (ended?.error !== undefined) throw ended.error
+  }
+  return {
+    publish: (change: ClusterChange) => void emitter.emit("change", change),
+    subscribe: () => read(ended === undefined ? on(emitter, "change", { close: ["end"] }) : []),
+    end: (error: Error | undefined) => {
+      ended = { error }
+      emitter.emit("end")
+    }
+  }
+}

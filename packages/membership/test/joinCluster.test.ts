@@ -1,0 +1,115 @@
+import { randomBytes } from "node:crypto"
+
+import { freePorts } from "@coterie/tools-engines"
+import { describe, it } from "vitest"
+
+import { joinCluster, MemberRefused } from "../src/joinCluster.ts"
+
+const newKey = () => randomBytes(32).toString("base64")
+const keys = [newKey()]
+const patiently = { timeout: 60_000 }
+
+const joiner =
+  (onTestFinished) =>
+  async (self, more = {}) => {
+    const member = await joinCluster({ cluster: "test", self, keys, port: 0, ...more })
+    onTestFinished(() => member.stop())
+    return member
+  }
+
+const states = (member) => member.members().map(({ id, state }) => `${id} ${state}`)
+
+describe.concurrent("joinCluster", () => {
+  it("knows the members when it resolves, and reports joins, labels and departures until it stops", async ({
+    expect,
+    onTestFinished
+  }) => {
+    const join = joiner(onTestFinished)
+    const a = await join("a", { labels: { zone: "east" } })
+    // The loop begins later, and must miss nothing.
+    const changes = a.changes()
+    const b = await join("b", { seeds: [a.address] })
+    expect(b.members()[0]).toEqual({ id: "a", address: a.address, state: "alive", labels: { zone: "east" } })
+    await expect.poll(() => states(a), patiently).toEqual(["a alive", "b alive"])
+    await b.setLabels({ role: "cache" })
+    await expect.poll(() => a.members()[1].labels, patiently).toEqual({ role: "cache" })
+    await b.stop()
+    await expect.poll(() => states(a), patiently).toEqual(["a alive", "b left"])
+    await a.stop()
+
+    const ofB = (await Array.fromAsync(changes)).filter(({ member }) => member.id === "b")
+    expect(ofB[0].kind).toBe("joined")
+    expect(ofB.some(({ kind, member }) => kind === "updated" && member.labels.role === "cache")).toBe(true)
+    expect(ofB.at(-1).kind).toBe("left")
+    expect(await Array.fromAsync(a.changes())).toEqual([])
+    await expect(a.setLabels({})).rejects.toThrow("this member has stopped")
+  })
+
+  it.for([
+    ["another key", { keys: [newKey()] }, "refused"],
+    ["another cluster's name", { cluster: "other" }, "refused"],
+    ["the id of a live member", { self: "a" }, "name_conflict"]
+  ])(
+    "rejects a process with %s, and frees its port",
+    async ([, options, reason], { expect, onTestFinished }) => {
+      const join = joiner(onTestFinished)
+      const a = await join("a")
+      const [port] = await freePorts(1)
+      const error = await join("b", { seeds: [a.address], port, ...options }).catch((thrown) => thrown)
+      expect(error).toBeInstanceOf(MemberRefused)
+      expect(error.reason).toBe(reason)
+      expect(states(a)).toEqual(["a alive"])
+      await join("c", { port })
+    }
+  )
+
+  it("starts alone while its seed is down, and joins it later", async ({ expect, onTestFinished }) => {
+    const join = joiner(onTestFinished)
+    const [port] = await freePorts(1)
+    const b = await join("b", { seeds: [`127.0.0.1:${port}`] })
+    expect(states(b)).toEqual(["b alive"])
+    await join("a", { port })
+    await expect.poll(() => states(b), patiently).toEqual(["a alive", "b alive"])
+  })
+
+  it("throws in its loops when a seed that starts later refuses it", async ({ expect, onTestFinished }) => {
+    const join = joiner(onTestFinished)
+    const [port] = await freePorts(1)
+    const b = await join("b", { seeds: [`127.0.0.1:${port}`] })
+    const changes = b.changes()
+    await join("a", { port, keys: [newKey()] })
+    await expect(Array.fromAsync(changes)).rejects.toBeInstanceOf(MemberRefused)
+    expect(() => b.members()).toThrow(MemberRefused)
+  })
+
+  it("starts when its only seed is its own host name", async ({ expect, onTestFinished }) => {
+    const [port] = await freePorts(1)
+    const a = await joiner(onTestFinished)("a", { port, seeds: [`localhost:${port}`] })
+    expect(states(a)).toEqual(["a alive"])
+  })
+
+  it("passes its log lines to the logger", async ({ expect, onTestFinished }) => {
+    const join = joiner(onTestFinished)
+    const lines = []
+    const log = (fields, message) => lines.push([fields, message])
+    const logger = { info: log, warn: log, error: log }
+    const a = await join("a")
+    await join("b", { seeds: [a.address], logger })
+    await expect
+      .poll(() => lines, patiently)
+      .toContainEqual([expect.objectContaining({ member: "a", to: "alive" }), "member changed"])
+  })
+
+  it.for([
+    [{ keys: undefined }, /keys are needed/],
+    [{ keys: "c2VjcmV0" }, /^joinCluster: keys must be an array of strings(?!.*c2VjcmV0)/],
+    [{ keys: [undefined] }, /keys must be an array of strings/],
+    [{ keys: ["c2VjcmV0"] }, /32/],
+    [{ seed: ["127.0.0.1:1"] }, /there is no option seed; there are .*seeds/],
+    [{ port: "7946" }, /^joinCluster: port /],
+    [{ labels: { port: 80 } }, /labels/],
+    [{ host: "0.0.0.0" }, /set advertise/]
+  ])("says what is wrong with %j", ([options, message], { expect, onTestFinished }) =>
+    expect(joiner(onTestFinished)("a", options)).rejects.toThrow(message)
+  )
+})
