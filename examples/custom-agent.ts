@@ -59,4 +59,4 @@ const greeter = defineFeature({
 })
 
 // `main()` is the daemon and the command line. `layer(config)` would run the same agent inside a program.
-makeAgent([members, greeter]).main()
+makeAgent([members, greeter]).main({ name: "greeter", version: "0.3.0" })

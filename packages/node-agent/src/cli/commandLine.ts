@@ -5,16 +5,20 @@ import { leaderCommand, whyCommand, whyLeaderCommand } from "../runtime/election
 import { eventsCommand } from "../runtime/events/commands.ts"
 import { reloadCommand } from "../runtime/reload/commands.ts"
 import { statusCommand } from "../runtime/status/commands.ts"
+import { version as ownVersion } from "../version.ts"
 import { agentCommand, configCommand } from "./commands.ts"
 import { completionCommand, completionsFlag, helpCommand, versionCommand } from "./help/commands.ts"
+import { Version } from "./help/withHelp.ts"
 import { globalOptions } from "./options.ts"
 import type { StopSignal } from "./StopSignal.ts"
 import { token } from "./tokenCommand.ts"
 
-/** How `--help` and the completions present the program. */
+/** How `--help`, `version` and the completions present the program. */
 export interface Program {
   readonly name?: string
   readonly description?: string
+  /** Default: the version of `@coterie/node-agent`. */
+  readonly version?: string
 }
 
 /** The headings of `--help`, each with the names of its commands. */
@@ -25,12 +29,13 @@ export const commandLine = (
   features: ReadonlyArray<Feature>,
   {
     description = "Keeps the leaders, slots and shards of a cluster well placed, and shows why",
-    name: program = "coterie"
+    name: program = "coterie",
+    version = ownVersion
   }: Program = {},
   byTask: CommandsByTask = {}
 ) => {
   const self = (): Command.Command.Any => root
-  const about = [helpCommand(self), versionCommand(program), completionCommand(self, features)]
+  const about = [helpCommand(self), versionCommand(program, version), completionCommand(self, features)]
   const first = [
     agentCommand(features),
     statusCommand(features),
@@ -63,6 +68,7 @@ export const commandLine = (
   )
   const root = Command.make(program).pipe(
     Command.withDescription(description),
+    Command.annotate(Version, version),
     Command.withSubcommands(grouped(commands, byTask)),
     Command.withGlobalFlags([...globalOptions, completionsFlag(self, features)])
   )

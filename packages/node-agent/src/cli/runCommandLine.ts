@@ -1,12 +1,12 @@
 /** Runs a command line: arguments in, output and exit code out. */
-import { Cause, Console, Effect, Exit, Runtime } from "effect"
+import { Cause, Console, Context, Effect, Exit, Runtime } from "effect"
 import { CliConfig, CliError, CliOutput, Command } from "effect/cli"
 
-import { version } from "../version.ts"
 import type { commandLine } from "./commandLine.ts"
 import { CliFailure, exitCode } from "./exit.ts"
 import { printHelp } from "./help/commands.ts"
 import { specAt } from "./help/commandSpecs.ts"
+import { Version } from "./help/withHelp.ts"
 import { builtIns } from "./options.ts"
 import { printable } from "./print/table.ts"
 
@@ -20,6 +20,7 @@ export const runCommandLine = Effect.fnUntraced(function* (root: Root, args: Rea
     hasPrinted = true
     console.log(...words)
   }
+  const version = Context.getUnsafe(root.annotations, Version)
   const exit = yield* Command.runWith(root, { version })(joinDurations(root, args)).pipe(
     Effect.provideService(
       Console.Console,

@@ -4,7 +4,6 @@ import { Argument, Command, type Completions, Flag, GlobalFlag } from "effect/cl
 
 import { nearestWord } from "../../core/nearestWord.ts"
 import type { Feature } from "../../Feature.ts"
-import { version } from "../../version.ts"
 import { usageError } from "../exit.ts"
 import { printReport } from "../print/output.ts"
 import { Values, withHelp } from "./withHelp.ts"
@@ -65,7 +64,7 @@ export const helpCommand = (root: Root) =>
 const VersionReport = Schema.Struct({ schema: Schema.Literal("version/v1"), version: Schema.String })
 
 /** `coterie version` */
-export const versionCommand = (program: string) =>
+export const versionCommand = (program: string, version: string) =>
   Command.make("version", {}, () =>
     printReport(VersionReport, { schema: "version/v1", version }, () => [`${program} v${version}`])
   ).pipe(

@@ -39,6 +39,11 @@ export const withHelp =
       Command.annotate(Help, help)
     )
 
+/** The annotation of the root command with the program's version. */
+export class Version extends Context.Service<Version, string>()(
+  "@coterie/node-agent/cli/help/withHelp/Version"
+) {}
+
 /** The annotation of a flag or an argument whose values the shell can complete. */
 export class Values extends Context.Service<
   Values,

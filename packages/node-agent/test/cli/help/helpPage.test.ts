@@ -86,3 +86,8 @@ it("a message that advises a command line names only flags which that command ha
   })
   expect(wrong).toEqual([])
 })
+
+it.each(["version", "--version"])("a custom agent prints its own version for %s", async (line) => {
+  const { out } = await callProgram(line, commandLine([], { name: "keeper", version: "7.0.1" }))
+  expect(out).toBe("keeper v7.0.1")
+})
