@@ -2,7 +2,8 @@
  * An HTTP service of shopping carts in PostgreSQL. Each shard's carts are in memory at its owner and at one standby, so a restart or a crash loads
  * nothing, and reads are answered by the nearest copy.
  *
- *     npm install @coterie/rebalancer effect pg && npm pkg set type=module
+ * Install Coterie as "Install" in its README says, and add `npm install pg`. Then run:
+ *
  *     export DATABASE_URL=postgres://localhost/shop
  *     node carts.ts 8001 & node carts.ts 8002 & node carts.ts 8003 &
  *     curl -X PUT '127.0.0.1:8001/carts/anna/apples?count=2'               # gives the position of the write

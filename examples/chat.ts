@@ -2,7 +2,8 @@
  * A chat server behind one load balancer. Each room lives in one process, with the sockets of everybody in it, so messages need no broker. When a
  * process stops or dies, its rooms open elsewhere and their clients reconnect.
  *
- *     npm install @coterie/rebalancer effect ws && npm pkg set type=module
+ * Install Coterie as "Install" in its README says, and add `npm install ws`. Then run:
+ *
  *     node chat.ts 8001 & node chat.ts 8002 & node chat.ts 8003
  *
  * Connect to any process, `ws://127.0.0.1:8001/lobby?after=0`. Say something with `{"id":"<unique>","text":"hello"}`, and say it again with the

@@ -1,7 +1,8 @@
 /**
  * Shared documents with Yjs, behind one load balancer. Each shard has an ordinary Hocuspocus server, and all editors of a document reach the same one.
  *
- *     npm install @coterie/rebalancer effect @hocuspocus/server yjs && npm pkg set type=module
+ * Install Coterie as "Install" in its README says, and add `npm install @hocuspocus/server yjs`. Then run:
+ *
  *     node documents.ts 8001 & node documents.ts 8002 & node documents.ts 8003
  *
  * A client names its document twice: `new HocuspocusProvider({ url: "ws://127.0.0.1:8001/notes", name: "notes" })`. After a crash, the edits of

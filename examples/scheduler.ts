@@ -1,7 +1,8 @@
 /**
  * A scheduler of several processes. Each job runs once, and the jobs of one customer run one after the other, whichever process has them.
  *
- *     npm install @coterie/rebalancer effect && npm pkg set type=module
+ * Install Coterie as "Install" in its README says. Then run:
+ *
  *     node scheduler.ts & node scheduler.ts & node scheduler.ts
  *     node scheduler.ts add "customer 17" "send the report" 2026-12-24T18:00:00Z
  *

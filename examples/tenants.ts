@@ -2,7 +2,8 @@
  * An HTTP service that keeps a balance of credits for each tenant. Any process takes any request and calls the tenant's owner, which has the
  * balance in memory. Put a load balancer in front, and start or stop processes as you like.
  *
- *     npm install @coterie/rebalancer effect pino zod && npm pkg set type=module
+ * Install Coterie as "Install" in its README says, and add `npm install pino zod`. Then run:
+ *
  *     node tenants.ts 8001 & node tenants.ts 8002 & node tenants.ts 8003 &
  *     curl 127.0.0.1:8001/tenants/acme -d '{"id":"order-1","amount":100}'
  *     curl 127.0.0.1:8002/tenants/acme
