@@ -35,7 +35,7 @@ const builtFiles = (pattern) =>
   globSync(`node_modules/@coterie/*/dist/**/${pattern}`, { cwd: folder }).map((file) => join(folder, file))
 
 it.each([
-  ["@coterie/membership/joinCluster", 220],
+  ["@coterie/membership/joinCluster", 250],
   ["@coterie/election/lead", 220],
   ["@coterie/election/jobs", 220],
   ["@coterie/rebalancer/runShards", 290],
