@@ -93,6 +93,14 @@ export const ReplicaCopy = Schema.Struct({
   source: Schema.optional(Schema.String),
   /** If the engine chooses the next leader, it prefers the lowest rank. Absent for a replica that it would never choose. */
   rank: Schema.optional(Schema.Finite),
+  /** Why it would fail to take over, or would fail as the leader. `reason` continues a sentence that begins with its member's name. */
+  unfit: Schema.optional(
+    Schema.Struct({
+      reason: Schema.String,
+      /** It ends by itself, like the wait between two elections. */
+      isTemporary: Schema.optional(Schema.Boolean)
+    })
+  ),
   /** It lives only in memory, so its member comes back without it. */
   isVolatile: Schema.optional(Schema.Boolean),
   /** The reader could not find out whether it is saved; `unchecked` says why. */

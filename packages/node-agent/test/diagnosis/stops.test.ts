@@ -5,7 +5,7 @@ import { assert, describe, it } from "vitest"
 import { reportOf } from "../../src/features/check/reportOf.ts"
 import { nextStep } from "../../src/features/restart/core/nextStep.ts"
 import { combineReadings, nodesOf } from "../../src/features/restart/core/nodesOf.ts"
-import { orderOf } from "../../src/features/restart/core/orderOf.ts"
+import { requestOf } from "../../src/features/restart/core/requestOf.ts"
 import { answerStop } from "../../src/runtime/engines/core/answerStop.ts"
 import { afterHandOvers } from "../../src/runtime/engines/core/leadership.ts"
 import { casesOf, judge } from "./Suite.ts"
@@ -24,10 +24,14 @@ const viewOf = (reading) => ({
 /** The reading on which `restart` would run its command for this node, if it would. */
 const readingAtRun = (first, node: string, by: "node" | "host") => {
   let view = viewOf(combineReadings([{ name: "engine", reading: first }]))
-  const order = orderOf({ by, allowsDowntime: false, acceptsLoss: false }, { done: [], left: [node] }, view)
+  const request = requestOf(
+    { by, allowsDowntime: false, acceptsLoss: false },
+    { done: [], left: [node] },
+    view
+  )
   for (;;) {
-    const step = nextStep(order, view)
-    if (step._tag === "Begin") Object.assign(order, { turn: step.turn })
+    const step = nextStep(request, view)
+    if (step._tag === "Begin") Object.assign(request, { turn: step.turn })
     else if (step._tag === "HandOver") view = viewOf(afterHandOvers(view.reading, step.moves))
     else return step._tag === "Run" ? view.reading : undefined
   }

@@ -44,13 +44,20 @@ it.live.skipIf(!requireEngine("etcd", "commands without agents").available)(
           /^5 .*there is no program "no-such-program"/s
         )
       const stale = ["--engine", "127.0.0.1:1"]
-      const failed = yield* coterie("restart", third.id, ...engine, ...stale, "--", "false", "{node}")
-      assert.include(failed, "left out: 127.0.0.1:1 cannot be read")
+      const words = ["restart", third.id, ...engine, ...stale]
+      assert.match(
+        yield* coterie(...words, "--", "false", "{node}"),
+        /^5 .*127\.0\.0\.1:1, which cannot be read.*--accept-unchecked/s
+      )
+      const failed = yield* coterie(...words, "--accept-unchecked", "--", "false", "{node}")
+      assert.include(failed, "not checked: whether 127.0.0.1:1")
       assert.match(failed, /coterie restart --engine \S+,http:\/\/127\.0\.0\.1:1,/)
       assert.match(failed, /^1 .*now leads the cluster.*which may be down/s)
       assert.match(
         failed,
-        new RegExp(`coterie restart --engine \\S+ --by node ${third.id} -- false '\\{node\\}'`)
+        new RegExp(
+          `coterie restart --engine \\S+ --by node --accept-unchecked ${third.id} -- false '\\{node\\}'`
+        )
       )
       const [, handBack = ""] = /coterie (leader .*)/.exec(failed) ?? []
       assert.match(yield* coterie(...handBack.split(" ")), new RegExp(`^0 .*leader +${third.id}`, "s"))

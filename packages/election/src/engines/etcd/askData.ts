@@ -17,6 +17,7 @@ export const hashCall: GrpcCalls = new Map([
       method: "/etcdserverpb.Maintenance/HashKV",
       request: new Map([[1, { name: "revision", holds: "uint64" }]]),
       answer: new Map([
+        [1, { name: "header", holds: new Map([[3, { name: "revision", holds: "uint64" as const }]]) }],
         [2, { name: "hash", holds: "uint64" }],
         [3, { name: "compact_revision", holds: "uint64" }]
       ])
@@ -28,6 +29,7 @@ export const hashCall: GrpcCalls = new Map([
 const decodeHash = Schema.decodeUnknownEffect(
   Schema.fromJsonString(
     Schema.Struct({
+      header: Schema.optionalKey(Schema.Struct({ revision: Schema.optionalKey(Schema.String) })),
       hash: Schema.optionalKey(Schema.Union([Schema.Natural, Schema.String])),
       compact_revision: Schema.optionalKey(Schema.String)
     })
@@ -41,9 +43,17 @@ export const askHashes = (
   timeout: Duration.Duration
 ) => {
   const { members, revision } = toHash(view)
+  const hashAt = (origin: string, at: string) =>
+    Effect.flatMap(
+      client.ask(origin, { path: "/v3/maintenance/hashkv", body: { revision: at }, timeout }),
+      decodeHash
+    )
+  // etcd 3.4 refuses the revision up to which it is compacted, even if that is its newest. Revision 0 stands for the newest.
+  const hashNewest = (origin: string) =>
+    Effect.filterOrFail(hashAt(origin, "0"), ({ header }) => header?.revision === revision)
   return askEach(new Map(members.map(({ id, origin }) => [id, origin])), (origin) =>
-    client.ask(origin, { path: "/v3/maintenance/hashkv", body: { revision }, timeout }).pipe(
-      Effect.flatMap(decodeHash),
+    hashAt(origin, revision).pipe(
+      Effect.catchTag("EtcdRefused", () => hashNewest(origin)),
       Effect.map(({ compact_revision: compacted, hash }) => ({ value: String(hash), compacted }))
     )
   )

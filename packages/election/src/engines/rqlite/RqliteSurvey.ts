@@ -84,7 +84,9 @@ const DataReading = Schema.Struct({
   /** The number of rows by table, at the same position of the log on all nodes. */
   rows: optional(Schema.ReadonlyMap(Text, Text)),
   /** The same for a digest of each column, by `table.column`. It tells only whether two nodes agree. */
-  values: optional(Schema.ReadonlyMap(Text, Text))
+  values: optional(Schema.ReadonlyMap(Text, Text)),
+  /** The columns that the node fills in from its own clock or at random, as `table.column`. */
+  computed: optional(Schema.Array(Text))
 })
 /** What the database of a node that is caught up was found to hold. */
 export type DataReading = typeof DataReading.Type

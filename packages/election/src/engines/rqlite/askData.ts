@@ -6,6 +6,7 @@ import { Duration, Effect, Schema } from "effect"
 import type { ClusterView, RunningMember } from "../raft/core/view/ClusterView.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { atOnePosition } from "./atOnePosition.ts"
+import { isComputedByNode } from "./core/computedColumns.ts"
 import { isSmall } from "./core/divergence.ts"
 import type { StatusReading } from "./replies.ts"
 import type { DataReading, RqliteState } from "./RqliteSurvey.ts"
@@ -21,7 +22,10 @@ export interface DataSource {
   readonly status: (origin: string, timeout: Duration.Duration) => Effect.Effect<StatusReading, Reason>
 }
 
-const columnsQuery = `SELECT t.name, c.name FROM sqlite_master t, pragma_table_info(t.name) c
+/** Each column, with its default and the triggers that name it. */
+const columnsQuery = `SELECT t.name, c.name, c.dflt_value, (SELECT group_concat(g.sql, ' ') FROM sqlite_master g
+    WHERE g.type = 'trigger' AND instr(lower(g.sql), lower(t.name)) AND instr(lower(g.sql), lower(c.name)))
+  FROM sqlite_master t, pragma_table_info(t.name) c
   WHERE t.type = 'table' AND t.rootpage > 0 AND t.name NOT GLOB 'sqlite_*' ORDER BY 1, 2`
 
 /** The checksums of all columns share these amounts, and read at most twice as much. */
@@ -38,6 +42,8 @@ const checksumOf = ([table = "", column = ""]: ReadonlyArray<string>, share: num
 
 type Rows = ReadonlyArray<ReadonlyArray<string>>
 
+const nameOf = ([table, column]: ReadonlyArray<string>): string => `${table}.${column}`
+
 /** An expression for each table. */
 const countsOf = (columns: Rows): ReadonlyMap<string, string> =>
   new Map(columns.map(([table = ""]) => [table, `(SELECT count(*) FROM ${quoted(table)})`]))
@@ -48,7 +54,7 @@ const checksumsOf = (columns: Rows, rows: Digests): ReadonlyMap<string, string> 
   const total = columns.reduce((sum, column) => sum + sizeOf(column), 1)
   return new Map(
     columns.map((column) => [
-      column.join("."),
+      nameOf(column),
       checksumOf(column, Math.max(sizeOf(column) / total, 1 / columns.length))
     ])
   )
@@ -89,6 +95,7 @@ export const askData = Effect.fnUntraced(function* (
   // Each step adds to these, so one that fails or is late loses nothing.
   const isDamaged = new Map<Node, boolean>()
   let counted: ReadonlyMap<Node, { readonly columns: Rows; readonly rows: Digests }> | undefined
+  let computed: ReadonlyArray<string> | undefined
   let summed: ReadonlyMap<Node, Digests> | undefined
   const read = Effect.gen(function* () {
     yield* Effect.forEach(
@@ -104,9 +111,10 @@ export const askData = Effect.fnUntraced(function* (
     )
     const sound = nodes.filter((node) => isDamaged.get(node) === false)
     counted = yield* atOnePosition(sound, status, (node) =>
-      Effect.flatMap(select(node, columnsQuery), (columns) =>
-        Effect.map(compute(node, countsOf(columns)), (rows) => ({ columns, rows }))
-      )
+      Effect.flatMap(select(node, columnsQuery), (columns) => {
+        computed = columns.filter(isComputedByNode).map(nameOf)
+        return Effect.map(compute(node, countsOf(columns)), (rows) => ({ columns, rows }))
+      })
     )
     const [first] = counted.values()
     if (first !== undefined)
@@ -122,6 +130,7 @@ export const askData = Effect.fnUntraced(function* (
       name: node.name,
       isDamaged: isDamaged.get(node),
       rows: counted?.get(node)?.rows,
+      computed,
       values: checksums && concealed(checksums, key)
     }
   })

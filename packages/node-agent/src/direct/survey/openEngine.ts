@@ -46,11 +46,7 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
       return { ...checked, contact: found, unanswered: yield* findUnanswered(checked.judgement.reading) }
     })
   )
-  // The engine may have forgotten a member that is down, and a restart would then pass it over in silence.
-  const leftOut = unanswered.map(
-    ({ address }) => `left out: ${address} cannot be read, and belongs to no known member`
-  )
-  for (const remark of [...contact.remarks, ...leftOut]) yield* note(printable(`coterie: ${remark}`))
+  for (const remark of contact.remarks) yield* note(printable(`coterie: ${remark}`))
   const source = { kind: contact.kind, url: contact.url, hasSystemLogin: recording.hasSystemLogin }
   const timeoutMillis = Duration.toMillis(yield* Timeout)
   const thorough = Effect.gen(function* () {
@@ -61,7 +57,7 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
   const handOver = session.handOver ?? (session.groups && (yield* handOverAtLeader(contact)))
   return {
     contact,
-    reading: judgement.reading,
+    reading: withUnanswered(judgement.reading, unanswered),
     /** Another reading like the first. */
     thorough,
     /** A reading without data and certificates. */
@@ -69,9 +65,29 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
       inspect === undefined
         ? thorough
         : Effect.mapError(inspect, (problem) => explainProblem(contact, problem)),
+    showsAgents:
+      session.showsAgents?.(
+        judgement.reading.members.flatMap(({ address, silence }) => (silence ? [] : (address ?? [])))
+      ) ?? Effect.succeed(false),
     obstacle: session.restartObstacle ?? Effect.undefined,
     handOver: handOver?.choosesSuccessor === true ? toItsEnd(handOver) : handOver
   }
+})
+
+/** The engine may have forgotten a member that is down. Stopping another could then cost the quorum, and a restart would pass it over. */
+const withUnanswered = (
+  reading: EngineReading,
+  unanswered: ReadonlyArray<{ readonly address: string }>
+): EngineReading => ({
+  ...reading,
+  unchecked: [
+    ...unanswered.map(({ address }) => ({
+      what: `whether ${address}, which cannot be read and belongs to no known member, is a member that is down`,
+      needs: "a running server there, or --engine without that address",
+      blocks: { stop: reading.members.map(({ name }) => name) }
+    })),
+    ...reading.unchecked
+  ]
 })
 
 const toItsEnd = (handOver: HandOver): HandOver => ({

@@ -72,6 +72,7 @@ export const open = Effect.fnUntraced(function* (
       Effect.tap(requireLogin),
       Effect.map((reading) => nodesIn(reading, engine.url, address))
     ),
+    showsAgents: driver.showsAgents,
     restartObstacle: driver.unrest.pipe(Effect.catch(({ message }) => Effect.succeed(message))),
     handOver: {
       choosesSuccessor: true,

@@ -6,7 +6,7 @@ import { Effect } from "effect"
 import type { EngineProblem } from "../../runtime/engines/EngineSession.ts"
 import { type HandOver, HandOverFailed } from "../../runtime/engines/HandOver.ts"
 
-const kinds = { blocked: "notNow", denied: "refused", timedOut: "notNow", unknown: "unknown" } as const
+const kinds = { blocked: "notNow", denied: "refused", timedOut: "unknown", unknown: "unknown" } as const
 
 /** A member's first alias is its node id. */
 const serverOf = ({ members }: EngineReading, name = "") => {

@@ -1,4 +1,5 @@
 /** Takes servers out of a Valkey Cluster, one step at a time. */
+import type { EngineReading } from "@coterie/election"
 import {
   checkServerRemoval,
   type ClusterServer,
@@ -10,6 +11,9 @@ import { Effect, Result, Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
+import { settled, whyMayNotLead } from "../../runtime/engines/core/mayLead.ts"
+import { handoverOf, unreadFacts } from "../../runtime/engines/core/unreadFacts.ts"
+import type { EngineProblem } from "../../runtime/engines/EngineSession.ts"
 import {
   blocked,
   type Consent,
@@ -24,8 +28,11 @@ import { valkeyConnection } from "./connection.ts"
 
 const unreadableRemedy = "coterie engine shows the servers"
 
+/** Takes the reading of `check`. */
+type Inspect = Effect.Effect<EngineReading, EngineProblem>
+
 /** Its connections close with the scope. */
-export const openRemoval = Effect.fnUntraced(function* (engine: ValkeyConfig, key: string) {
+export const openRemoval = Effect.fnUntraced(function* (engine: ValkeyConfig, key: string, inspect: Inspect) {
   const valkey = yield* Effect.mapError(
     makeValkeyMembers(yield* valkeyConnection(engine, key)),
     ({ message }) => new AgentFailed({ key, detail: message })
@@ -34,7 +41,7 @@ export const openRemoval = Effect.fnUntraced(function* (engine: ValkeyConfig, ke
     resolve: (node) => resolve(valkey, node),
     step: (intent, consent, mode) =>
       Effect.flatMap(Effect.orDie(Schema.decodeUnknownEffect(ServersIntent)(intent)), (servers) =>
-        step(valkey, servers, consent, mode)
+        step({ valkey, inspect }, servers, consent, mode)
       )
   } satisfies MemberRemover
 })
@@ -87,16 +94,44 @@ const resolve = Effect.fnUntraced(function* (valkey: ValkeyMembers, node: Leavin
   } satisfies ServersIntent
 })
 
+/** If a primary must fail over, says of each of its replicas whether it may lead. */
+const withFitness = Effect.fnUntraced(function* (
+  all: ReadonlyArray<ClusterServer>,
+  { acceptsUnchecked = false, isWholeShard, servers }: ServersIntent & Consent,
+  inspect: Inspect
+) {
+  const primary = all.find(({ answers, id, slots }) => answers && slots > 0 && servers.includes(id))
+  if (primary === undefined || isWholeShard) return all
+  const reading = yield* inspect
+  const nameOf = ({ id }: ClusterServer) => reading.members.find(({ aliases }) => aliases?.includes(id))?.name
+  const group = reading.groups.find(({ leader, rule }) => rule === "promotion" && leader === nameOf(primary))
+  const unfitOf = (name: string | undefined): ClusterServer["unfit"] => {
+    if (group === undefined || name === undefined)
+      return { reason: "the servers disagree about the shard", isTemporary: true }
+    const unread = acceptsUnchecked ? [] : unreadFacts(reading, handoverOf(group, name))
+    const lasting = whyMayNotLead(reading, settled(group), name) ?? unread[0]
+    const reason = lasting ?? whyMayNotLead(reading, group, name)
+    return reason === undefined ? undefined : { reason, isTemporary: lasting === undefined }
+  }
+  return all.map((server) =>
+    server.primaryId === primary.id ? { ...server, unfit: unfitOf(nameOf(server)) } : server
+  )
+})
+
 /** A cancel has nothing to undo here, but a server that was reset must still be forgotten. */
 const step = Effect.fnUntraced(function* (
-  valkey: ValkeyMembers,
+  { inspect, valkey }: { readonly valkey: ValkeyMembers; readonly inspect: Inspect },
   intent: ServersIntent,
   consent: Consent,
   mode: Mode
 ): Effect.fn.Return<PartReport> {
-  const read = yield* Effect.result(valkey.read(intent.seeds))
-  if (Result.isFailure(read)) return blocked(read.failure.message, unreadableRemedy)
   const removal = { ...intent, ...consent }
+  const read = yield* valkey.read(intent.seeds).pipe(
+    Effect.mapError(({ message }) => ({ detail: message })),
+    Effect.flatMap((all) => (mode === "undo" ? Effect.succeed(all) : withFitness(all, removal, inspect))),
+    Effect.result
+  )
+  if (Result.isFailure(read)) return blocked(read.failure.detail, unreadableRemedy)
   const next = nextServerStep(removal, read.success)
   const leaving = read.success.filter(({ id }) => intent.servers.includes(id))
   const isDone = next._tag === "Done"

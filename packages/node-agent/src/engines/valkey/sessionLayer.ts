@@ -11,7 +11,7 @@ import {
 import { Context, Duration, Effect, Layer, Schema, Scope } from "effect"
 
 import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
-import type { EngineSession } from "../../runtime/engines/EngineSession.ts"
+import { type EngineSession, usualInspectTimeout } from "../../runtime/engines/EngineSession.ts"
 import type { ValkeyConfig } from "./config.ts"
 import { problemOf, valkeyConnection } from "./connection.ts"
 import { handOverBy } from "./handOver.ts"
@@ -46,16 +46,20 @@ export const open = Effect.fnUntraced(function* (
   ).pipe(Scope.provide(yield* Effect.scope), Effect.mapError(problemOf), Effect.cached)
   const failover = Effect.map(connect, Context.get(ValkeyFailover))
   let last: Inspection | undefined
+  const surveys = Effect.map(connect, Context.get(ValkeySurvey))
+  const inspect: EngineSession["inspect"] = Effect.fnUntraced(function* ({ onAnswers, readsData, timeout }) {
+    last = yield* Effect.mapError(inspectCluster(yield* surveys, timeout, readsData), problemOf)
+    onAnswers?.(Schema.encodeSync(Schema.toCodecJson(Inspection))(last))
+    return clusterReading(last)
+  })
   const session: EngineSession = {
     rearrange,
-    inspect: Effect.fnUntraced(function* ({ onAnswers, readsData, timeout }) {
-      last = yield* Effect.mapError(
-        inspectCluster(Context.get(yield* connect, ValkeySurvey), timeout, readsData),
-        problemOf
-      )
-      onAnswers?.(Schema.encodeSync(Schema.toCodecJson(Inspection))(last))
-      return clusterReading(last)
-    }),
+    inspect,
+    showsAgents: (addresses) =>
+      surveys.pipe(
+        Effect.flatMap(({ showsAgents }) => showsAgents?.(addresses) ?? Effect.succeed(false)),
+        Effect.orElseSucceed(() => false)
+      ),
     nodes: Effect.flatMap(connect, (parts) => nodesOf(Context.get(parts, ValkeyCluster), engine)),
     measure: (limits) => Effect.suspend(() => measureSlots({ ...limits, connect, survey: last, window })),
     handOver: handOverBy(failover),
@@ -65,7 +69,8 @@ export const open = Effect.fnUntraced(function* (
     ),
     removal: Effect.flatMap(
       Effect.promise(() => import("./removal.ts")),
-      ({ openRemoval }) => openRemoval(engine, key)
+      ({ openRemoval }) =>
+        openRemoval(engine, key, inspect({ timeout: usualInspectTimeout, readsData: true }))
     )
   }
   return session

@@ -5,6 +5,7 @@
 import { type CallFailed, Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, Result, Schema, Stream } from "effect"
 
+import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
 import { Consent, Mode, PartReport } from "../../runtime/engines/MemberRemover.ts"
 import { gather, livingAgents } from "../../runtime/peers/gather.ts"
 import { abandonWhen } from "./abandonCall.ts"
@@ -70,6 +71,7 @@ export const makeGroupDelegates = Effect.fnUntraced(function* (isEnabled: () => 
   // Without the circuit breaker: a check must know whether an agent answers now, not whether it did 10 s ago.
   const calls = yield* PeerCalls
   const local = yield* localGroups
+  const { thorough } = yield* EngineHealth
   const serve = Effect.fnUntraced(function* <Request, Reply>(
     peerCall: PeerCall<Request, Reply, string>,
     handler: (request: Request) => Effect.Effect<Reply, string>
@@ -87,7 +89,7 @@ export const makeGroupDelegates = Effect.fnUntraced(function* (isEnabled: () => 
   )
   const stepAt = yield* serve(stepCall, (order) =>
     isEnabled() || order.mode === "check"
-      ? Effect.flatMap(local.read(order.intent.group), (view) => stepInGroup(view, order))
+      ? Effect.flatMap(local.read(order.intent.group), (view) => stepInGroup(view, order, thorough))
       : Effect.fail(notEnabled)
   )
   const living = Effect.map(membership.members, livingAgents)

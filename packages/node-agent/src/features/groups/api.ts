@@ -57,7 +57,9 @@ export const GroupsApi = HttpApiGroup.make("state").add(
 const GroupTarget = Schema.Struct({
   ...Target.fields,
   stay: Schema.optionalKey(Schema.Boolean),
-  acceptUnchecked: Schema.optionalKey(Schema.Boolean)
+  acceptUnchecked: Schema.optionalKey(Schema.Boolean),
+  /** The caller has just checked the target, so the agent need not read the whole engine again. */
+  isChecked: Schema.optionalKey(Schema.Boolean)
 })
 
 /** Transfers of a group's leadership. */

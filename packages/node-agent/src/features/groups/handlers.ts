@@ -36,7 +36,7 @@ import { historyReport, storeReport } from "./reports/storeReport.ts"
 import { GroupsReport } from "./responses.ts"
 import { explainPrimaries, isShard, primaryReport, promote, stepDown } from "./transfer/failOver.ts"
 import { noteHandOver } from "./transfer/noteTransfer.ts"
-import { refuseUnread } from "./transfer/refuseUnread.ts"
+import { refuseUnfit } from "./transfer/refuseUnfit.ts"
 import { transferGroup } from "./transfer/transferGroup.ts"
 import { whoDrains } from "./transfer/whoDrains.ts"
 
@@ -76,7 +76,7 @@ export const serveGroups = Effect.gen(function* () {
   yield* serve(GroupTransferApi, {
     transferGroup: Effect.fnUntraced(function* ({ params: { group }, payload }) {
       const wanted = { group, ...payload }
-      if (payload.acceptUnchecked !== true) yield* refuseUnread(wanted)
+      if (payload.isChecked !== true) yield* refuseUnfit(wanted)
       return (yield* isShard(group)) ? yield* promote(wanted) : yield* transferGroup(wanted)
     })
   })

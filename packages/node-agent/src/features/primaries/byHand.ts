@@ -60,8 +60,7 @@ export const stepDown =
         if (group?.primary === undefined) return { moved: [] }
         const to = group.successor()
         if (to === undefined) {
-          const why =
-            group.replicas.map(({ name, unfit }) => `${name} ${unfit}`).join("; ") || "it has no replica"
+          const why = group.replicas.map(({ unfit }) => unfit).join("; ") || "it has no replica"
           return yield* new TransferConflict({
             detail: `no replica can take over from ${node}: ${why}`,
             reason: "noTarget"
@@ -115,5 +114,5 @@ const fitReplica = Effect.fnUntraced(function* (
     })
   }
   if (replica.unfit === undefined) return replica.name
-  return yield* new TargetUnfit({ detail: `${to} cannot take over: it ${replica.unfit}`, reason: "notReady" })
+  return yield* new TargetUnfit({ detail: replica.unfit, reason: "notReady" })
 })

@@ -5,6 +5,7 @@ import { sentinel } from "../../engines/sentinel/engine.ts"
 import { oneValkey } from "../../engines/valkey/config.ts"
 import { defineFeature, type Runtime } from "../../Feature.ts"
 import type { Overrides } from "../drain/Overrides.ts"
+import type { Turns } from "../drain/Turns.ts"
 import type { Workloads } from "../drain/Workloads.ts"
 import type { Groups } from "../groups/Groups.ts"
 import { primariesKeys } from "./config.ts"
@@ -17,6 +18,8 @@ export const primaries = defineFeature({
   check: oneValkey,
   engines: { sentinel },
   rules: async () => (await import("./core/rules.ts")).primariesRules,
-  layer: async (config): Promise<Layer.Layer<never, never, Groups | Overrides | Runtime | Workloads>> =>
+  layer: async (
+    config
+  ): Promise<Layer.Layer<never, never, Groups | Overrides | Runtime | Turns | Workloads>> =>
     (await import("./layer.ts")).primariesLayer(config)
 })

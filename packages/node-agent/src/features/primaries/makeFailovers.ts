@@ -2,7 +2,14 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Metric, Semaphore } from "effect"
 
-import type { EnginePrimaries, PrimaryGroup } from "../../runtime/engines/EnginePrimaries.ts"
+import { whyNoHandover } from "../../runtime/engines/core/mayLead.ts"
+import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
+import {
+  type EnginePrimaries,
+  NotPromoted,
+  type PrimaryGroup
+} from "../../runtime/engines/EnginePrimaries.ts"
+import { Turns } from "../drain/Turns.ts"
 import { Groups } from "../groups/Groups.ts"
 import type { LeaderCause } from "../groups/history/LeaderChange.ts"
 
@@ -16,6 +23,7 @@ export type Failovers = Effect.Success<ReturnType<typeof makeFailovers>>
 /** The scope closes only when no failover is running. */
 export const makeFailovers = Effect.fnUntraced(function* ({ choosesSuccessor = false }: EnginePrimaries) {
   const [{ observer }, turn] = [yield* Groups, yield* Semaphore.make(1)]
+  const failOver = yield* makeCheckedFailover(choosesSuccessor)
   let askedAtMillis = -Infinity
   // Nothing else waits for a request that another agent has forwarded, and an exit would cut its failover short.
   yield* Effect.addFinalizer(() => turn.take(1))
@@ -35,7 +43,7 @@ export const makeFailovers = Effect.fnUntraced(function* ({ choosesSuccessor = f
     const target = choosesSuccessor ? group.term !== undefined && { fromTerm: group.term } : { to }
     const asked = { group: group.name, ...target, cause }
     const end = yield* observer.noteHandOver(asked)
-    const done = yield* Effect.tapError(group.failOver(to, { acceptsUnchecked }), ({ kind }) =>
+    const done = yield* Effect.tapError(failOver(group, to, acceptsUnchecked), ({ kind }) =>
       Effect.andThen(
         kind === "unknown" ? Effect.void : end(undefined),
         kind === "blocked" ? Effect.void : count(kind === "notNow" ? "denied" : kind, asked)
@@ -52,5 +60,35 @@ export const makeFailovers = Effect.fnUntraced(function* ({ choosesSuccessor = f
     run,
     /** When the engine was last asked for a failover, in monotonic ms. */
     askedAtMillis: () => askedAtMillis
+  }
+})
+
+/** Placement plans with a light reading, which lacks facts such as the servers' users. So each failover is checked against the reading of `check`. */
+const makeCheckedFailover = Effect.fnUntraced(function* (choosesSuccessor: boolean) {
+  const [health, turns] = [yield* EngineHealth, yield* Turns]
+  const check = Effect.fnUntraced(function* (
+    { primary }: PrimaryGroup,
+    to: string,
+    acceptsUnchecked: boolean
+  ) {
+    const [handover] = (yield* health.thorough).flatMap(({ reading }) =>
+      reading.groups
+        .filter(({ leader, rule }) => rule === "promotion" && leader === primary?.name)
+        .map((group) => ({ reading, group, to, choosesSuccessor, acceptsUnchecked }))
+    )
+    const detail =
+      handover === undefined ? `${primary?.name} could not be read as a primary` : whyNoHandover(handover)
+    if (detail !== undefined) return yield* new NotPromoted({ kind: "notNow", detail })
+  })
+  return (group: PrimaryGroup, to: string, acceptsUnchecked: boolean) => {
+    const nodes = choosesSuccessor ? group.replicas.map(({ name }) => name) : [to]
+    const step = Effect.andThen(check(group, to, acceptsUnchecked), () =>
+      group.failOver(to, { acceptsUnchecked })
+    )
+    return Effect.catchTag(
+      turns.guard({ nodes, what: `${group.name} is failing over to ${to}` }, step),
+      "InTurn",
+      ({ detail }) => Effect.fail(new NotPromoted({ kind: "blocked", detail }))
+    )
   }
 })

@@ -12,6 +12,7 @@ import type {
   WantedFailover
 } from "../../runtime/engines/EnginePrimaries.ts"
 import { Overrides } from "../drain/Overrides.ts"
+import { Turns } from "../drain/Turns.ts"
 import { afterFailure, noFailures, placementHold } from "./core/placementHold.ts"
 import { primariesRules } from "./core/rules.ts"
 import type { Failovers } from "./makeFailovers.ts"
@@ -38,8 +39,10 @@ export const makePlacer = Effect.fnUntraced(function* (parts: Parts) {
   let leadsSinceMillis = -Infinity
   let failures = noFailures
   const hold = yield* makeHold(parts, () => ({ leadsSinceMillis, backoffs: failures.backoffs }))
-  const waitsFor = Effect.fnUntraced(function* ({ obstacle, veto }: WantedFailover) {
-    return veto ?? (yield* hold) ?? (yield* obstacle)
+  const turns = yield* Turns
+  const waitsFor = Effect.fnUntraced(function* ({ group, obstacle, veto }: WantedFailover) {
+    const servers = [group.primary, ...group.replicas].flatMap((server) => server?.name ?? [])
+    return veto ?? (yield* hold) ?? (yield* turns.whyNotNow(servers)) ?? (yield* obstacle)
   })
   const firstDue = Effect.fnUntraced(function* (wanted: ReadonlyArray<WantedFailover>) {
     for (const one of wanted) if ((yield* waitsFor(one)) === undefined) return one

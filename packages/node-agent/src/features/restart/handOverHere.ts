@@ -2,8 +2,8 @@
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
-import { titleOf, whyUnfit } from "../../runtime/engines/core/leadership.ts"
-import { handoverOf, unreadFacts } from "../../runtime/engines/core/unreadFacts.ts"
+import { titleOf } from "../../runtime/engines/core/leadership.ts"
+import { whyNoHandover } from "../../runtime/engines/core/mayLead.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
 import { HandOverFailed } from "../../runtime/engines/HandOver.ts"
 import { noteFailedHandOver } from "../../runtime/engines/noteFailedHandOver.ts"
@@ -42,9 +42,7 @@ const attempt = Effect.fnUntraced(function* ({
     }
     if (dryRun) return { unchecked: yield* handOver.check?.(move) ?? Effect.succeed([]) }
     if (group.leader === to) return { leader: to }
-    const detail =
-      whyUnfit(reading, group, to) ??
-      (acceptUnchecked === true ? undefined : unreadFacts(reading, handoverOf(group, to))[0])
+    const detail = whyNoHandover({ ...move, choosesSuccessor: handOver.choosesSuccessor })
     if (detail !== undefined) return yield* new HandOverFailed({ kind: "notNow", detail })
     // Writes may be paused, so the handover must end even if its caller is gone.
     const membership = yield* Membership

@@ -97,7 +97,7 @@ export const RestartProgress = Schema.Struct({
   inTurn: Schema.optional(Names),
   /** A hash of the command, which may hold a secret. Only the same command continues the restart. */
   command: Schema.optional(Schema.String),
-  /** By group, the leader to which it returns at the end. */
+  /** By group, the original leader, to which it returns at the end. */
   homes: Schema.optional(Schema.Record(Schema.String, Schema.String)),
   /** The node whose command has begun, as it was before. Until it is done it may go down at any time, so no other node has a turn. */
   started: Schema.optional(

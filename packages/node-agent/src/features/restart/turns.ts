@@ -25,14 +25,14 @@ const TurnRequest = Schema.TaggedUnion({
 /** A request to the agent that leads. Each may be repeated. */
 export type TurnRequest = typeof TurnRequest.Type
 
-const Refusal = Schema.Union([LeaderUnavailable, MutationRefused, RestartRefused])
-type Answer = Effect.Effect<Unfinished | null, typeof Refusal.Type>
+const TurnRefusal = Schema.Union([LeaderUnavailable, MutationRefused, RestartRefused])
+type Answer = Effect.Effect<Unfinished | null, typeof TurnRefusal.Type>
 
 const turnCall = PeerCall.make({
   name: "restart.turn",
   request: TurnRequest,
   reply: Schema.NullOr(Unfinished),
-  error: Refusal,
+  error: TurnRefusal,
   // Up to three writes to the voters' disks.
   timeout: "5 seconds"
 })
@@ -137,7 +137,7 @@ const turnAfter = Effect.fnUntraced(function* (request: TurnRequest, turn: Turn 
   const { by, nodes, runner } = request
   if (turn?.isRunning === true && turn.runner !== runner) return yield* underWay(turn)
   const progress = progressFor(nodes, turn?.progress)
-  return typeof progress === "string" ? yield* refuse(progress) : { progress, by, runner, isRunning: true }
+  return "refusal" in progress ? yield* refuse(progress.refusal) : { progress, by, runner, isRunning: true }
 })
 
 const renewed = (

@@ -7,6 +7,7 @@ import { oneValkey, valkeyEngine } from "../../engines/valkey/config.ts"
 import { valkeyKind } from "../../engines/valkey/engine.ts"
 import { defineFeature, type Runtime } from "../../Feature.ts"
 import type { Overrides } from "../drain/Overrides.ts"
+import type { Turns } from "../drain/Turns.ts"
 import type { Workloads } from "../drain/Workloads.ts"
 import type { Groups } from "../groups/Groups.ts"
 import { primariesKeys } from "../primaries/config.ts"
@@ -30,7 +31,7 @@ const valkey = valkeyKind({
     )
 })
 
-type Started = Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Workloads>
+type Started = Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Turns | Workloads>
 
 /**
  * The engine `valkey`, and `coterie rebalance`, `why shard`, `why node` and `pin slot`. Includes the feature `primaries`, with the engine

@@ -23,7 +23,7 @@ export interface PrimaryGroup {
   readonly name: string
   readonly term: number | undefined
   readonly primary: EngineMember | undefined
-  /** `unfit` says why a replica cannot take over now, such as "is not in sync". */
+  /** `unfit` says why a replica cannot take over now, in a sentence that begins with its name. */
   readonly replicas: ReadonlyArray<EngineMember & { readonly unfit?: string | undefined }>
   /** Returns the best replica to take over from a primary that must stop. */
   successor(): string | undefined

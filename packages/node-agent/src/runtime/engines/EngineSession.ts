@@ -73,6 +73,8 @@ export interface EngineSession {
   readonly handOver?: HandOver | undefined
   /** Says why no member may restart now, such as "slots are moving", or returns `undefined`. */
   readonly restartObstacle?: Effect.Effect<string | undefined> | undefined
+  /** Whether the members at these addresses list an agent among their clients. `restart --engine` then warns that it bypasses the agents. */
+  readonly showsAgents?: ((addresses: ReadonlyArray<string>) => Effect.Effect<boolean>) | undefined
   /**
    * Opens a `MemberRemover` for `decommission`. Its `resolve` turns a name into an intent, which the agents store, and its `step` takes one step from
    * a fresh reading. An engine with groups uses `members` instead.

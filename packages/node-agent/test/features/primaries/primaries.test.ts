@@ -1,10 +1,12 @@
 /** Whole agents beside a custom engine that chooses its successors by rank, as Sentinel does. */
 import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Exit, Fiber, Latch, Layer, Metric, Ref, References, Scope } from "effect"
+import { Context, Effect, Exit, Fiber, Latch, Layer, Metric, Ref, References, Schedule, Scope } from "effect"
 
 import { defineEngine, defineFeature, type Feature, makeAgent, Status } from "../../../src/compose.ts"
 import { drain } from "../../../src/features/drain/feature.ts"
+import { Overrides } from "../../../src/features/drain/Overrides.ts"
+import { Turns } from "../../../src/features/drain/Turns.ts"
 import { Workloads } from "../../../src/features/drain/Workloads.ts"
 import { groups } from "../../../src/features/groups/feature.ts"
 import { Groups } from "../../../src/features/groups/Groups.ts"
@@ -21,6 +23,8 @@ const start = Effect.fnUntraced(
       leader: "a",
       term: 1,
       attempts: 0,
+      /** Only the reading of `check` shows them. */
+      faults: [],
       failure: undefined as { kind: "refused" | "unknown"; detail: string } | undefined,
       mayFinish: Latch.makeUnsafe(true)
     }
@@ -30,13 +34,13 @@ const start = Effect.fnUntraced(
       canLead: true,
       state: "current"
     }))
-    const inspect = () =>
+    const inspect = ({ readsData }) =>
       Effect.sync(() => ({
         members: copies.map(({ member }) => ({ name: member })),
         groups: [
           { kind: "group", name, rule: "promotion", leader: engine.leader, term: engine.term, copies }
         ],
-        findings: [],
+        findings: readsData ? engine.faults : [],
         unchecked: []
       }))
     const run = Effect.fnUntraced(function* ({ to }: { to: string }) {
@@ -78,7 +82,20 @@ const start = Effect.fnUntraced(
       )
     )
     const workloadsOn = (node) => Context.get(services, Workloads).on(node, { drained: [node], pins: [] })
-    return { engine, workloadsOn, history, findings, ...(yield* Ref.get(port)) }
+    const storeRestart = (restart) =>
+      Effect.retry(
+        Context.get(services, Overrides).decisions.changeIntent("restart", () => restart),
+        Schedule.spaced("100 millis")
+      )
+    return {
+      engine,
+      storeRestart,
+      turns: Context.get(services, Turns),
+      workloadsOn,
+      history,
+      findings,
+      ...(yield* Ref.get(port))
+    }
   },
   Effect.provideService(References.MinimumLogLevel, "None"),
   Effect.provideServiceEffect(
@@ -196,3 +213,57 @@ describe("the placement of primaries by rank", () => {
     }).pipe(withVirtualTime)
   )
 })
+
+const turnOfB = (isRunning, more = {}) => ({ isRunning, progress: { inTurn: ["b"], ...more } })
+
+describe("a server in its turn", () => {
+  it.effect("is promoted neither by the agents nor by hand, until its turn has ended", () =>
+    Effect.gen(function* () {
+      const { engine, explain, promote, storeRestart } = yield* start([primaries], "act")
+      yield* storeRestart(turnOfB(true))
+      yield* Effect.sleep("20 seconds")
+      assert.include((yield* explain("main")).waitsFor, "b is being restarted")
+      const refusal = yield* Effect.flip(promote({ group: "main", to: "b" }, operator))
+      assert.include(refusal.detail, "b is being restarted")
+      yield* storeRestart(turnOfB(false, { started: { node: "b" } }))
+      yield* Effect.sleep("10 seconds")
+      assert.strictEqual(engine.attempts, 0, "its command has begun, so it may still go down")
+      yield* storeRestart(turnOfB(false))
+      yield* Effect.sleep("5 seconds")
+      assert.strictEqual(engine.leader, "b")
+    }).pipe(withVirtualTime)
+  )
+
+  it.effect("waits for a failover that began before its turn", () =>
+    Effect.gen(function* () {
+      const { engine, promote, storeRestart, turns } = yield* start([primaries], "advise")
+      engine.mayFinish.closeUnsafe()
+      const failover = yield* Effect.forkChild(promote({ group: "main", to: "b" }, operator))
+      yield* eventually(
+        Effect.sync(() => engine.attempts),
+        Boolean
+      )
+      yield* storeRestart(turnOfB(true))
+      const during = yield* turns.obstacle
+      yield* Effect.andThen(engine.mayFinish.open, Fiber.join(failover))
+      assert.deepStrictEqual([during, yield* turns.obstacle], ["main is failing over to b", undefined])
+    }).pipe(withVirtualTime)
+  )
+})
+
+it.effect(
+  "no failover begins while the engine could choose a replica that only check shows to be unfit",
+  () =>
+    Effect.gen(function* () {
+      const { engine, stepDown } = yield* start([primaries], "act")
+      engine.faults = [
+        { code: "x.user", level: "problem", members: ["c"], summary: "no user", impairs: "copy" }
+      ]
+      yield* Effect.sleep("12 seconds")
+      assert.include(
+        (yield* Effect.flip(stepDown({ node: "a" }, operator))).detail,
+        "c cannot stand in: no user"
+      )
+      assert.strictEqual(engine.attempts, 0)
+    }).pipe(withVirtualTime)
+)

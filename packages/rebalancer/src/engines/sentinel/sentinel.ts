@@ -7,6 +7,7 @@ import { Duration, Effect, type Scope } from "effect"
 
 import { lookTwice } from "../valkey/inspectCluster.ts"
 import { causeOf } from "../valkey/readGreeting.ts"
+import { showsAgents } from "../valkey/showsAgents.ts"
 import type { ValkeyClientMissing, ValkeyCommandFailed } from "../valkey/ValkeyClient.ts"
 import { ValkeyOptions } from "../valkey/ValkeyOptions.ts"
 import { chooseMethod } from "./chooseMethod.ts"
@@ -47,6 +48,8 @@ export interface SentinelDriver {
     timeout: Duration.Duration,
     isThorough?: boolean
   ): Effect.Effect<SentinelInspection, ValkeyCommandFailed>
+  /** Whether these servers list an agent of Coterie among their clients. */
+  showsAgents?(addresses: ReadonlyArray<string>): Effect.Effect<boolean>
   /** Says so while a failover is running, or the Sentinels disagree. */
   readonly unrest: Effect.Effect<string | undefined, ValkeyCommandFailed>
   /** Fails if `handOver` would refuse, and changes nothing. Returns a sentence for each thing that it could not check. */
@@ -100,6 +103,7 @@ export const makeSentinelDriver = Effect.fnUntraced(function* ({
             : Effect.fail(failure)
       }),
     inspect,
+    showsAgents: (addresses) => showsAgents(connections.toServer, addresses),
     unrest: Effect.map(take(lookTimeout, false), (survey) =>
       readFacts(survey)
         .shards.map(unrestIn)

@@ -13,5 +13,7 @@ export class ValkeySurvey extends Context.Service<
       timeout: Duration.Duration,
       options?: { readonly countsKeys?: boolean | undefined }
     ): Effect.Effect<ClusterSurvey, ClusterUnreachable>
+    /** Whether these servers list an agent of Coterie among their clients. */
+    readonly showsAgents?: (addresses: ReadonlyArray<string>) => Effect.Effect<boolean>
   }
 >()("@coterie/rebalancer/engine/valkey/ValkeySurvey") {}

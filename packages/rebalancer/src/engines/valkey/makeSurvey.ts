@@ -2,8 +2,10 @@
 import { Clock, Duration, Effect } from "effect"
 
 import type { ClusterSurvey, Follower, ServerAnswer, SurveyedServer } from "./ClusterSurvey.ts"
+import { linkAgeField } from "./core/clientList.ts"
 import { ownNode } from "./core/clusterNodes.ts"
 import { readEquipment } from "./core/equipment.ts"
+import { waitsBetweenElections } from "./core/facts/promotion.ts"
 import { failoverSettings, healthSettings, readHealthSettings } from "./core/healthSettings.ts"
 import { fieldsOf, listOf, readFields, textOf } from "./core/replies.ts"
 import { secondAddressesIn, withSecondAnswer } from "./core/secondAddress.ts"
@@ -13,6 +15,7 @@ import { unlistedFollowers } from "./core/unlistedFollowers.ts"
 import type { Cluster } from "./makeCluster.ts"
 import { type Asked, askServer, askServers, ClusterUnreachable, type Listed } from "./readCluster.ts"
 import { causeOf, withGreeting } from "./readGreeting.ts"
+import { showsAgents } from "./showsAgents.ts"
 import { type Send, ValkeyCommandFailed } from "./ValkeyClient.ts"
 import type { ValkeySurvey } from "./ValkeySurvey.ts"
 
@@ -24,6 +27,7 @@ export const makeSurvey = (
   { options, send, service }: Cluster,
   zones = new Map<string, string | undefined>()
 ): ValkeySurvey["Service"] => ({
+  showsAgents: (addresses) => showsAgents(send, addresses),
   take: Effect.fnUntraced(function* (timeout, { countsKeys = false } = {}) {
     const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(timeout)
     const detail = `no answer within ${Duration.format(timeout)}`
@@ -131,6 +135,11 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
   const isWaiting = view.nodes.some(({ isConnected, pingSentAt }) => !isConnected || pingSentAt > 0)
   const links = listOf(isWaiting ? yield* ifGranted("CLUSTER LINKS") : []).map(fieldsOf)
   const summary = readServerInfo(info)
+  const lacksLinkAge =
+    summary.isReplicating === true &&
+    waitsBetweenElections(summary.version) &&
+    !info.includes("master_link_up_since_seconds:")
+  const link = countsKeys && lacksLinkAge ? yield* ifGranted("CLIENT LIST", "TYPE", "master") : undefined
   const isCounted = countsKeys && summary.keys > 0 && ownNode(view.nodes)?.flags.includes("master") === true
   const keys = Effect.map(send(address, "INFO", "keyspace"), (reply) => readServerInfo(textOf(reply)).keys)
   // Sent together, so that few writes come between them.
@@ -148,7 +157,7 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
       .filter((link) => link.get("direction") === "from")
       .map((link) => textOf(link.get("node"))),
     summary,
-    fields: readFields(`${info}\n${textOf(clusterInfo)}`),
+    fields: { ...readFields(`${info}\n${textOf(clusterInfo)}`), ...linkAgeField(textOf(link)) },
     settings: settings === undefined ? undefined : readHealthSettings(settings),
     modules: [...readEquipment(info).modules.keys()],
     denied

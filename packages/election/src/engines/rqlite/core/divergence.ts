@@ -1,6 +1,6 @@
 /** Signs that a node's database differs from the others'. rqlite carries on when SQLite fails to apply an entry, and never compares its nodes. */
 import type { Unchecked } from "../../../EngineReading.ts"
-import { listed } from "../../diagnosis/core/names.ts"
+import { fewOf, listed } from "../../diagnosis/core/names.ts"
 import { differingCopies, readBytesMax } from "../../raft/core/copyComparison.ts"
 import { namesOf } from "../../raft/core/wording.ts"
 import { currentOf, type RqliteFacts, type RqliteRunning, type RqliteView } from "./RqliteFacts.ts"
@@ -43,10 +43,24 @@ const isComparable = (facts: RqliteFacts, part: "rows" | "values"): boolean =>
   soundOf(facts).every((reading) => reading[part] !== undefined) &&
   (part === "rows" || new Set(facts.running.map(({ last }) => last.version)).size === 1)
 
-/** The nodes whose counts of rows or digests of columns differ, with the first table or column that does. */
-export const differingData = (facts: RqliteFacts, part: "rows" | "values") => {
+/** The columns that each node fills in by itself. A restart makes them differ, because the node applies its log later than the others. */
+export const computedColumns = ({ data = [] }: RqliteFacts): ReadonlyArray<string> => [
+  ...new Set(data.flatMap(({ computed = [] }) => computed))
+]
+
+/** The nodes whose counts of rows or digests of columns differ, with the first table or column that does. It leaves out the `ignored` ones. */
+export const differingData = (
+  facts: RqliteFacts,
+  part: "rows" | "values",
+  ignored: ReadonlyArray<string> = []
+) => {
   const sound = isComparable(facts, part) ? soundOf(facts).toSorted((a, b) => (a.name < b.name ? -1 : 1)) : []
-  const partOf = (name: string | undefined) => new Map(sound.find((reading) => reading.name === name)?.[part])
+  const partOf = (name: string | undefined) =>
+    new Map(
+      [...(sound.find((reading) => reading.name === name)?.[part] ?? [])].filter(
+        ([key]) => !ignored.includes(key)
+      )
+    )
   const digests = sound.map(({ name }) => ({ name, value: JSON.stringify([...partOf(name)]) }))
   return differingCopies(facts, digests).map(({ members, others }) => {
     const [few, many] = [partOf(members[0]), partOf(others[0])]
@@ -81,5 +95,13 @@ export const uncompared = (facts: RqliteFacts): ReadonlyArray<Unchecked> => {
         what: "whether the nodes' rows are equal",
         needs: "a pause between two writes, and counts that end in time"
       }
-  return [...(unread.length === 0 ? [] : [files]), ...(soundOf(facts).length > 1 ? [rows] : [])]
+  const computed = computedColumns(facts)
+  const drift = {
+    what: `whether the values of ${fewOf(computed)} stay equal: each node computes them by itself, so a restart can make them differ`,
+    needs: "values from your client, instead of a default or a trigger"
+  }
+  return [
+    ...(unread.length === 0 ? [] : [files]),
+    ...(soundOf(facts).length > 1 ? [rows, ...(computed.length === 0 ? [] : [drift])] : [])
+  ]
 }

@@ -2,8 +2,10 @@
 import { checkRemoval, type MemberRemoval, type MembersView, nextRemovalStep } from "@coterie/election"
 import { Effect } from "effect"
 
+import type { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import type { Consent, Mode, PartReport } from "../../../runtime/engines/MemberRemover.ts"
 import type { GroupIntent } from "../Operation.ts"
+import { withFitSuccessor } from "./fitSuccessor.ts"
 
 export interface GroupOrder {
   readonly intent: GroupIntent
@@ -14,7 +16,8 @@ export interface GroupOrder {
 /** Fails with a sentence when the reading is of another cluster. */
 export const stepInGroup = Effect.fnUntraced(function* (
   view: MembersView,
-  { consent, intent, mode }: GroupOrder
+  { consent, intent, mode }: GroupOrder,
+  readEngines: EngineHealth["Service"]["thorough"]
 ): Effect.fn.Return<PartReport, string> {
   const { reading } = view
   const isSameDomain = intent.domain === undefined || intent.domain === reading.domain
@@ -23,7 +26,7 @@ export const stepInGroup = Effect.fnUntraced(function* (
       `its group ${intent.group} has none of the members that the operation began with`
     )
   const removal: MemberRemoval = { ...intent, ...consent, isCancelled: mode === "undo" }
-  const step = nextRemovalStep(removal, reading)
+  const step = yield* withFitSuccessor(nextRemovalStep(removal, reading), reading, intent, readEngines)
   const old = reading.members.find(({ id }) => id === intent.old.id)
   const check = checkRemoval(removal, reading)
   const report: PartReport = {

@@ -12,9 +12,9 @@ import type { Feature } from "../../../Feature.ts"
 import { describeLeader } from "../../../runtime/election/describeLeadership.ts"
 import { LeaderReport } from "../../../runtime/election/responses.ts"
 import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
-import { driverIdOf, lostFollowers, preferredTo, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
+import { driverIdOf, preferredTo } from "../../../runtime/engines/core/leadership.ts"
+import { whyNoHandover } from "../../../runtime/engines/core/mayLead.ts"
 import { groupName } from "../../../runtime/engines/core/survival.ts"
-import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
 import { reportTransfer } from "./transferGroup.ts"
 
 const refused = (detail: string) => new CliFailure({ code: exitCode.refused, detail })
@@ -60,20 +60,9 @@ export const transferAtEngine = Effect.fnUntraced(
     if (group.leader === undefined)
       return yield* refused(`${groupName(group)} has no leader; coterie check says why`)
     if (group.leader === to) return yield* refused(`${to} already leads ${groupName(group)}`)
-    // An engine that chooses may take any of them.
-    const successors =
-      handOver.choosesSuccessor === true
-        ? group.copies
-            .filter(({ canLead, member, state }) => canLead && state !== "down" && member !== group.leader)
-            .map(({ member }) => member)
-        : []
-    const { acceptsUnchecked } = wanted
-    const unread = [to, ...successors].flatMap((member) => unreadFacts(reading, handoverOf(group, member)))
-    const [reason] = [
-      ...(acceptsUnchecked ? [] : unread),
-      ...[to, ...successors].flatMap((member) => whyUnfit(reading, group, member) ?? []),
-      ...lostFollowers(reading, group)
-    ].concat((yield* obstacle) ?? [])
+    const [{ acceptsUnchecked }, { choosesSuccessor }] = [wanted, handOver]
+    const reason =
+      whyNoHandover({ reading, group, to, choosesSuccessor, acceptsUnchecked }) ?? (yield* obstacle)
     if (reason !== undefined) return yield* refused(reason)
     const better = preferredTo(group, to)
     if (better.length > 0)

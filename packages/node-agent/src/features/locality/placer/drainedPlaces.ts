@@ -7,13 +7,13 @@ import { Overrides } from "../../drain/Overrides.ts"
 import { nodesOfReplica } from "../../groups/core/planNodes.ts"
 import { Groups } from "../../groups/Groups.ts"
 
-/** Makes the input `draining` of `LeaderLocality`. */
-export const drainedPlaces = Effect.gen(function* () {
+/** Makes the input `draining` of `LeaderLocality`. The replicas that are `passedOver` count as drained. */
+export const drainedPlaces = Effect.fnUntraced(function* (passedOver: Effect.Effect<ReadonlyArray<string>>) {
   const overrides = yield* Overrides
   const membership = yield* Membership
   const { observer } = yield* Groups
   const draining = Effect.gen(function* () {
-    const { drained } = yield* overrides.current
+    const drained = [...(yield* overrides.current).drained, ...(yield* passedOver)]
     if (drained.length === 0) return new Set<string>()
     const nodesOf = nodesOfReplica(yield* membership.members)
     const replicas = (yield* observer.situation).groups.flatMap((group) => group.replicas)

@@ -14,6 +14,7 @@ import { Groups } from "../../groups/Groups.ts"
 import type { LocalityConfig, LocalityParts } from "../config.ts"
 import { spreadLeaders } from "../spread/spreadLeaders.ts"
 import { localityStatus } from "../status.ts"
+import { checkTargets } from "./checkTargets.ts"
 import { drainedPlaces } from "./drainedPlaces.ts"
 import { followDrainsAndPauses, transfersLeaders } from "./evacuation.ts"
 import { groupsDecidedHere, transferCause } from "./groupsDecidedHere.ts"
@@ -86,12 +87,13 @@ const buildLocality = Effect.fnUntraced(function* (
     udp: udpEcho(config),
     swim: swimRtt
   }
-  const decidedHere = groupsDecidedHere(engine, {
+  const checked = yield* checkTargets(engine)
+  const decidedHere = groupsDecidedHere(checked.engine, {
     store: (yield* Groups).observer,
     cause: transferCause(yield* Health, yield* Overrides),
     self: config.node.id
   })
-  const layer = LeaderLocality.layer(optionsOf(config, parts), yield* drainedPlaces).pipe(
+  const layer = LeaderLocality.layer(optionsOf(config, parts), yield* drainedPlaces(checked.passedOver)).pipe(
     Layer.provide([parts.rttProbe ?? probes[config.locality.probe], HeartbeatRowExchange.layer]),
     Layer.provide(Layer.succeed(ConsensusGroups, decidedHere))
   )

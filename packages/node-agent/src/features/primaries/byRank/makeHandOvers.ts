@@ -4,7 +4,6 @@ import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { failedLabel, hasFailure, withFailure } from "../../../runtime/engines/core/failedHandOvers.ts"
-import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
 import { NotPromoted, type PrimariesHost } from "../../../runtime/engines/EnginePrimaries.ts"
 import type { HandOverFailed, Move } from "../../../runtime/engines/HandOver.ts"
 import { noteFailedHandOver } from "../../../runtime/engines/noteFailedHandOver.ts"
@@ -22,9 +21,7 @@ export const makeHandOvers = Effect.fnUntraced(function* (
   let failed: string | undefined
 
   const run = Effect.fnUntraced(function* (move: Move) {
-    const { acceptsUnchecked, group, reading, to } = move
-    const unread = acceptsUnchecked === true ? [] : unreadFacts(reading, handoverOf(group, to))
-    if (unread.length > 0) return yield* new NotPromoted({ kind: "denied", detail: unread.join("; ") })
+    const { group } = move
     const warnings: Array<string> = []
     const warn = (sentence: string) =>
       Effect.map(Effect.logWarning(sentence), () => void warnings.push(sentence))

@@ -3,7 +3,7 @@ import type { Duration, Effect } from "effect"
 
 import type { CliFailure } from "../../../cli/exit.ts"
 import type { HandOverFailed, Move } from "../../../runtime/engines/HandOver.ts"
-import type { Order, Turn, View } from "../core/Order.ts"
+import type { RestartRequest, Turn, View } from "../core/RestartRequest.ts"
 import type { RestartProgress } from "../responses.ts"
 import type { NotYet } from "./waiting.ts"
 
@@ -16,9 +16,13 @@ export interface RestartBackend<R> {
   /** Returns who leads afterwards. */
   readonly handOver: (move: Move) => Effect.Effect<string, CliFailure | HandOverFailed, R>
   /** How the operator goes on after the restart has stopped. */
-  readonly howToGoOn: (order: Order, view: View) => string
+  readonly howToGoOn: (request: RestartRequest, view: View) => string
   /** Stores the progress, and returns when the agents that it names are drained. */
   readonly save?: (progress: RestartProgress, limit: Duration.Duration) => Effect.Effect<void, CliFailure, R>
   /** The last word before the command. */
-  readonly confirm?: (turn: Turn, order: Order, view: View) => Effect.Effect<void, CliFailure | NotYet, R>
+  readonly confirm?: (
+    turn: Turn,
+    request: RestartRequest,
+    view: View
+  ) => Effect.Effect<void, CliFailure | NotYet, R>
 }

@@ -11,7 +11,7 @@ import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import { groupName } from "../../../runtime/engines/core/survival.ts"
 import { HandOverFailed, type Move } from "../../../runtime/engines/HandOver.ts"
 import { GroupTransferApi, StepDownApi } from "../../groups/api.ts"
-import type { Order, Turn, View } from "../core/Order.ts"
+import type { RestartRequest, Turn, View } from "../core/RestartRequest.ts"
 import type { RestartFacts, RestartNode } from "../responses.ts"
 import { askOkToStop, askRestart } from "./askAgents.ts"
 import type { RestartBackend } from "./RestartBackend.ts"
@@ -47,16 +47,17 @@ export const makeAgentsBackend = (): RestartBackend<Asking> => {
         ? despiteSignals(title, run, (leader) => `${leader} now leads ${title}`)
         : run
     },
-    confirm: (turn, order, view) =>
+    confirm: (turn, request, view) =>
       Effect.catchTag(
-        routes === undefined ? confirmWithoutFacts(turn, order, view) : keepPrimariesAway(turn, view),
+        routes === undefined ? confirmWithoutFacts(turn, request, view) : keepPrimariesAway(turn, view),
         "HandOverFailed",
         ({ detail }) => Effect.fail(new NotYet({ reason: detail }))
       ),
-    howToGoOn: ({ left }) =>
-      left.length > 0
-        ? "the same command goes on from there"
-        : "coterie leader GROUP --transfer NODE moves them"
+    howToGoOn: ({ left, result }) => {
+      if (left.length === 0) return "coterie leader GROUP --transfer NODE moves them"
+      const held = "; until then, or until coterie restart --cancel, the agents move nothing to that node"
+      return `the same command goes on from there${result === undefined ? "" : held}`
+    }
   }
 }
 
@@ -80,14 +81,17 @@ const askSession = Effect.fnUntraced(function* (
   return report.failure === undefined ? report : yield* new HandOverFailed(report.failure)
 })
 
-/** The restart has judged the unread facts itself, so the agent need not read the engine again for each group. */
+/** The restart has checked the target itself, so the agent need not read the engine again for each group. */
 const transfer = (group: string, to: string) =>
   notNow(
     ask(
       GroupTransferApi,
       (agent) =>
         orReason(
-          agent.leadership.transferGroup({ params: { group }, payload: { to, acceptUnchecked: true } })
+          agent.leadership.transferGroup({
+            params: { group },
+            payload: { to, acceptUnchecked: true, isChecked: true }
+          })
         ),
       transferTime
     )
@@ -136,7 +140,7 @@ const membersOnly = (nodes: ReadonlyArray<RestartNode>): EngineReading => ({
 /** Such an agent judges the stop itself, and says what to hand over. */
 const confirmWithoutFacts = Effect.fnUntraced(function* (
   { members }: Turn,
-  { left }: Order,
+  { left }: RestartRequest,
   { nodes }: View
 ) {
   const { isOk, reasons } = yield* askOkToStop(members)

@@ -4,6 +4,7 @@ import { shellLine } from "@coterie/election/rules"
 import { Effect, Option, String as Text, Struct } from "effect"
 
 import { CliFailure, exitCode, refusedError } from "../../../cli/exit.ts"
+import { note } from "../../../cli/print/output.ts"
 import type { Contact } from "../../../direct/contact/Contact.ts"
 import type { EngineFlags } from "../../../direct/contact/flags.ts"
 import { openEngine, urlOfMember } from "../../../direct/survey/openEngine.ts"
@@ -12,7 +13,7 @@ import { driverIdOf } from "../../../runtime/engines/core/leadership.ts"
 import { HandOverFailed } from "../../../runtime/engines/HandOver.ts"
 import { displaced } from "../core/nextStep.ts"
 import { nodesOf } from "../core/nodesOf.ts"
-import type { Order, View } from "../core/Order.ts"
+import type { RestartRequest, View } from "../core/RestartRequest.ts"
 import type { RestartBackend } from "./RestartBackend.ts"
 
 /** Maximum number of handovers that a restart prints when it stops. */
@@ -28,6 +29,10 @@ export const openEngineBackend = Effect.fnUntraced(function* (
   const { contact, handOver } = engine
   const moving = yield* engine.obstacle
   if (moving !== undefined) return yield* refusedError(`no node may restart now: ${moving}`)
+  if (yield* engine.showsAgents)
+    yield* note(
+      "warning: agents are connected to this engine, and know nothing of a restart with --engine; leave --engine out, or run coterie pause first"
+    )
   const chooser = handOver && (handOver.choosesSuccessor === true ? "engine" : "we")
   const viewOf = (reading: EngineReading, obstacle?: string): View => ({
     reading,
@@ -56,7 +61,8 @@ export const openEngineBackend = Effect.fnUntraced(function* (
 
 /** The commands for the remaining nodes, and for the leaders that have not returned. */
 const howToGoOn =
-  (contact: Contact, flags: EngineFlags, template: ReadonlyArray<string>) => (order: Order, view: View) => {
+  (contact: Contact, flags: EngineFlags, template: ReadonlyArray<string>) =>
+  (request: RestartRequest, view: View) => {
     // The member that was given may be the one that is down.
     const others = view.nodes.flatMap(({ answers, name }) =>
       answers ? (urlOfMember(contact, view.reading, name) ?? []) : []
@@ -68,17 +74,17 @@ const howToGoOn =
       [...new Set([...given, ...others])].slice(0, Math.max(3, given.size)).join(","),
       ...loginWords(flags)
     ]
-    const unchecked = order.acceptsUnchecked ? ["--accept-unchecked"] : []
+    const unchecked = request.acceptsUnchecked ? ["--accept-unchecked"] : []
     const accepted = [
-      order.allowsDowntime ? ["--allow-downtime"] : [],
-      order.acceptsLoss ? ["--accept-loss"] : [],
+      request.allowsDowntime ? ["--allow-downtime"] : [],
+      request.acceptsLoss ? ["--accept-loss"] : [],
       unchecked
     ].flat()
     const commands = [
-      ...(order.left.length === 0
+      ...(request.left.length === 0
         ? []
-        : [["restart", ...access, "--by", order.by, ...accepted, ...order.left, "--", ...template]]),
-      ...displaced(order, view)
+        : [["restart", ...access, "--by", request.by, ...accepted, ...request.left, "--", ...template]]),
+      ...displaced(request, view)
         .slice(0, printedMovesMax)
         .map(({ group, to }) => ["leader", driverIdOf(group), "--transfer", to].concat(access, unchecked))
     ]

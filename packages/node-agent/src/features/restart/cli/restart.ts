@@ -1,4 +1,4 @@
-/** `coterie restart`: from the command line to an order, with or without agents. */
+/** `coterie restart`: from the command line to a request, with or without agents. */
 import { createHash } from "node:crypto"
 
 import { fewOf, listed } from "@coterie/election/rules"
@@ -11,9 +11,9 @@ import { printable } from "../../../cli/print/table.ts"
 import { type EngineFlags, wantsEngine } from "../../../direct/contact/flags.ts"
 import type { Feature } from "../../../Feature.ts"
 import { commandsFor, type Scope, scopeOf } from "../core/commandsFor.ts"
-import type { View } from "../core/Order.ts"
-import { orderOf } from "../core/orderOf.ts"
 import { progressFor, progressOfCommand, selectNodes } from "../core/progress.ts"
+import { requestOf } from "../core/requestOf.ts"
+import type { View } from "../core/RestartRequest.ts"
 import { type RestartProgress, RestartReport } from "../responses.ts"
 import { makeAgentsBackend } from "./agentsBackend.ts"
 import { askLeavingNode, askRestart } from "./askAgents.ts"
@@ -22,7 +22,7 @@ import type { RestartBackend } from "./RestartBackend.ts"
 import { checkPlan, showPlan } from "./showPlan.ts"
 import { type Run, takeSteps } from "./takeSteps.ts"
 
-export interface Wanted {
+export interface RestartArguments {
   /** The nodes, then the command. */
   readonly words: ReadonlyArray<string>
   readonly engine: EngineFlags
@@ -42,7 +42,7 @@ const Restarted = Schema.Struct({
 
 /** Restarts the nodes, shows the plan, or cancels. */
 export const restart = Effect.fnUntraced(
-  function* (features: ReadonlyArray<Feature>, wanted: Wanted) {
+  function* (features: ReadonlyArray<Feature>, wanted: RestartArguments) {
     const { cancel, dryRun, engine } = wanted
     if (cancel && wantsEngine(engine))
       return yield* usageError("without agents nothing is stored, so there is nothing to cancel")
@@ -71,14 +71,14 @@ const forget = Effect.flatMap(
   (report) => printReport(RestartReport, report, () => ["the next restart starts over"])
 )
 
-const withAgents = Effect.fnUntraced(function* (wanted: Wanted, template: ReadonlyArray<string>) {
+const withAgents = Effect.fnUntraced(function* (wanted: RestartArguments, template: ReadonlyArray<string>) {
   const backend = makeAgentsBackend()
   const { names, runFrom } = yield* prepare(wanted, template, yield* orEngine(backend.read("thorough")))
   const { unfinished } = yield* askRestart((routes) => routes.show())
   const expected = progressFor(names, unfinished)
   const isTaken = unfinished?.silentMs !== undefined
   if (wanted.dryRun) {
-    if (typeof expected === "string") return yield* refusedError(expected)
+    if ("refusal" in expected) return yield* refusedError(expected.refusal)
     yield* showPlan(runFrom(backend, expected))
     const leaving = yield* askLeavingNode
     if (leaving !== undefined)
@@ -86,18 +86,22 @@ const withAgents = Effect.fnUntraced(function* (wanted: Wanted, template: Readon
     return yield* isTaken ? refusedError(`${unfinished.by} is restarting nodes`) : Effect.void
   }
   // The claim replaces an unfinished restart of other nodes, so a refusal must come before it.
-  if (typeof expected !== "string") yield* checkPlan(runFrom(backend, expected))
+  if (!("refusal" in expected)) yield* checkPlan(runFrom(backend, expected))
   const { progress, save } = yield* holdTurn(names, wanted.wait)
   const run = runFrom({ ...backend, save }, progress)
-  if (run.order.done.length > 0)
-    yield* note(printable(`an earlier run has restarted ${fewOf(run.order.done)}; --cancel forgets that`))
-  if (run.order.ran !== undefined)
-    yield* note(printable(`${run.order.interrupted} has restarted since the last run`))
+  if (run.request.done.length > 0)
+    yield* note(printable(`an earlier run has restarted ${fewOf(run.request.done)}; --cancel forgets that`))
+  if (run.request.result !== undefined)
+    yield* note(printable(`${run.request.interrupted} has restarted since the last run`))
   return yield* restartAll(run)
 })
 
 /** The names of the nodes, and the run that starts from a given progress. */
-const prepare = Effect.fnUntraced(function* (wanted: Wanted, template: ReadonlyArray<string>, view: View) {
+const prepare = Effect.fnUntraced(function* (
+  wanted: RestartArguments,
+  template: ReadonlyArray<string>,
+  view: View
+) {
   const { acceptsLoss, acceptsUnchecked, allowsDowntime, wait: limit, words } = wanted
   if (view.nodes.length === 0)
     return yield* new CliFailure({
@@ -105,10 +109,10 @@ const prepare = Effect.fnUntraced(function* (wanted: Wanted, template: ReadonlyA
       detail: "no engine can be read; coterie status says why"
     })
   const nodes = selectNodes(view.nodes, words.slice(0, -template.length))
-  if (typeof nodes === "string") return yield* usageError(nodes)
+  if ("mistake" in nodes) return yield* usageError(nodes.mistake)
   const by = Option.getOrElse(wanted.by, () => scopeOf(template))
   const commands = commandsFor(template, nodes, by)
-  if (typeof commands === "string") return yield* usageError(commands)
+  if ("mistake" in commands) return yield* usageError(commands.mistake)
   const hash = createHash("sha256")
     .update(JSON.stringify([by, template]))
     .digest("hex")
@@ -121,7 +125,7 @@ const prepare = Effect.fnUntraced(function* (wanted: Wanted, template: ReadonlyA
       limit,
       view,
       progress,
-      order: orderOf({ by, allowsDowntime, acceptsLoss, acceptsUnchecked }, progress, view)
+      request: requestOf({ by, allowsDowntime, acceptsLoss, acceptsUnchecked }, progress, view)
     }
   }
   return { names: [...commands.keys()], runFrom }

@@ -36,12 +36,12 @@ const refused = (reasons: ReadonlyArray<string>) =>
   new CliFailure({ code: exitCode.refused, detail: reasons.map(printable).join("\n") })
 
 /** A turn hands over before it runs its command. */
-const missingPrograms = <R>({ commands, order }: Run<R>): ReadonlyArray<string> =>
-  order.left.flatMap((node) => whyNotRunnable(commands.get(node) ?? []) ?? [])
+const missingPrograms = <R>({ commands, request }: Run<R>): ReadonlyArray<string> =>
+  request.left.flatMap((node) => whyNotRunnable(commands.get(node) ?? []) ?? [])
 
 /** Leaders restart last, so a missing right would otherwise show only after all others have restarted. */
-const checkHandOvers = Effect.fnUntraced(function* <R>({ order, backend, view }: Run<R>) {
-  const moves = planTurns({ ...order, acceptsUnchecked: true }, atBest(view)).flatMap((turn) => turn.moves)
+const checkHandOvers = Effect.fnUntraced(function* <R>({ request, backend, view }: Run<R>) {
+  const moves = planTurns({ ...request, acceptsUnchecked: true }, atBest(view)).flatMap((turn) => turn.moves)
   const firstMoves = Map.groupBy(moves, ({ group }) => titleOf(group))
   const results = yield* Effect.forEach(
     view.reading.groups,
@@ -54,7 +54,7 @@ const checkHandOvers = Effect.fnUntraced(function* <R>({ order, backend, view }:
               reading: view.reading,
               group,
               to,
-              acceptsUnchecked: order.acceptsUnchecked
+              acceptsUnchecked: request.acceptsUnchecked
             })
       )
     },
@@ -70,7 +70,7 @@ const checkHandOvers = Effect.fnUntraced(function* <R>({ order, backend, view }:
 
 /** Fails with all blockers that waiting cannot fix. Otherwise it says what clients will notice, and what was not checked. */
 export const checkPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
-  const step = nextStep(run.order, run.view)
+  const step = nextStep(run.request, run.view)
   const rights = (yield* checkHandOvers(run)).filter(({ isLasting }) => isLasting).map(({ detail }) => detail)
   const reasons = new Set([
     ...(step._tag === "Refuse" ? step.reasons : []),
@@ -78,7 +78,7 @@ export const checkPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
     ...missingPrograms(run)
   ])
   if (reasons.size > 0) return yield* refused([...reasons])
-  for (const text of new Set(planTurns(run.order, run.view).flatMap(({ notes }) => notes)))
+  for (const text of new Set(planTurns(run.request, run.view).flatMap(({ notes }) => notes)))
     yield* note(printable(`note: ${text}`))
   for (const { isLimit, needs, what } of run.view.reading.unchecked)
     if (isLimit !== true) yield* note(printable(`not checked: ${what}; that needs ${needs}`))
@@ -86,8 +86,8 @@ export const checkPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
 
 /** Prints the order as it is now, and fails if something would hold the restart up. */
 export const showPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
-  const { commands, order, view } = run
-  const plan = planTurns(order, view)
+  const { commands, request, view } = run
+  const plan = planTurns(request, view)
   const steps = plan.flatMap(({ members, nodes, notes, reasons }, index) =>
     nodes.map((node) => ({
       node,
@@ -99,7 +99,7 @@ export const showPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
       notes
     }))
   )
-  const { done } = order
+  const { done } = request
   yield* printReport(RestartPlan, { schema: "restart-plan/v1", done, steps }, () =>
     [
       ...(done.length === 0 ? [] : [`an earlier run has restarted ${fewOf(done)}`]),
@@ -115,7 +115,7 @@ export const showPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
   )
   const failures = yield* checkHandOvers(run)
   const held = steps.filter(({ reasons }) => reasons.length > 0).map(({ node }) => node)
-  const step = nextStep(order, view)
+  const step = nextStep(request, view)
   const others = "reasons" in step ? step.reasons : []
   const reasons = new Set([
     ...(held.length > 0 ? [`${fewOf(held)} may not stop now`] : others),

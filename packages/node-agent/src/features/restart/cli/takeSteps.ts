@@ -10,10 +10,12 @@ import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import { groupName } from "../../../runtime/engines/core/survival.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { sampleOf } from "../core/checkData.ts"
+import { usualReturnMillis, waitedMillis } from "../core/knownFaults.ts"
 import { displaced, nextStep } from "../core/nextStep.ts"
-import type { Order, View } from "../core/Order.ts"
+import { changedLeaders, leadersIn, leadersToRemember } from "../core/originalLeaders.ts"
 import { countTurns, type PlannedTurn } from "../core/planTurns.ts"
 import { stoppedAt } from "../core/progress.ts"
+import type { RestartRequest, View } from "../core/RestartRequest.ts"
 import type { RestartProgress } from "../responses.ts"
 import type { RestartBackend } from "./RestartBackend.ts"
 import { runProgram } from "./runProgram.ts"
@@ -26,7 +28,7 @@ export interface Run<R> {
   readonly commands: ReadonlyMap<string, ReadonlyArray<string>>
   /** Maximum time for each step. */
   readonly limit: Duration.Duration
-  order: Order
+  request: RestartRequest
   /** The last one. */
   view: View
   /** By node, the last one in an earlier view. A node that is slow for a moment shows none. */
@@ -36,31 +38,39 @@ export interface Run<R> {
 }
 
 /** The agents' overrides share 32 KiB, so a restart that is continued returns only so many leaders. */
-const storedHomesMax = 50
+const storedLeadersMax = 50
+
+/** A failover that fails holds writes back for up to 10 s. */
+const pausesInVainMax = 2
 
 /** Returns the nodes on which the command has succeeded. A restart that stops says how to go on. */
 export const takeSteps = <R>(run: Run<R>) => {
-  const doneBefore = run.order.done.length
-  const hasBegun = () => run.order.turn !== undefined || run.order.done.length > doneBefore
+  const doneBefore = run.request.done.length
+  const leaders = { ...leadersIn(run.view), ...run.request.originalLeaders }
+  const hasBegun = () => run.request.turn !== undefined || run.request.done.length > doneBefore
   const stopped = () => {
-    const { done, left, turn } = run.order
+    const { done, left, turn } = run.request
     const at = turn?.nodes[0] ?? left[0]
     const where =
       at === undefined ? "not all leaders are back where they were; " : stoppedAt(at, run.progress)
-    const isOver = at === undefined && displaced(run.order, run.view).length === 0
+    const isOver = at === undefined && displaced(run.request, run.view).length === 0
     return [
       ...(done.length === 0 ? [] : [`restarted ${listed(done)}`]),
-      ...(isOver ? [] : [where + run.backend.howToGoOn(run.order, run.view)])
+      ...forgottenLeaders(run),
+      ...(isOver ? [] : [where + run.backend.howToGoOn(run.request, run.view)])
     ].join("\n")
   }
   return Effect.repeat(takeStep(run), { until: (isDone) => isDone }).pipe(
+    Effect.andThen(() =>
+      Effect.forEach(changedLeaders(leaders, run.view), (text) => note(printable(`note: ${text}`)))
+    ),
     Effect.onExit((exit) =>
       Exit.isFailure(exit) && Cause.hasInterruptsOnly(exit.cause) && hasBegun()
         ? note(`\n${stopped()}`)
         : Effect.void
     ),
     Effect.mapBoth({
-      onSuccess: () => run.order.done,
+      onSuccess: () => run.request.done,
       onFailure: (failure) =>
         hasBegun()
           ? new CliFailure({ code: afterChange(failure).code, detail: `${failure.detail}\n${stopped()}` })
@@ -69,20 +79,34 @@ export const takeSteps = <R>(run: Run<R>) => {
   )
 }
 
+const forgottenLeaders = <R>({ backend, request, view }: Run<R>): ReadonlyArray<string> => {
+  const titles = leadersToRemember(request, view)
+    .slice(storedLeadersMax)
+    .map(([title]) => title)
+  return backend.save === undefined || titles.length === 0
+    ? []
+    : [
+        `the agents remember only ${storedLeadersMax} original leaders, so the next run will not move back ${fewOf(titles)}`
+      ]
+}
+
 /** Returns whether the restart is done. */
 const takeStep = Effect.fnUntraced(function* <R>(run: Run<R>) {
   const step = yield* patiently(run.limit, decide(run))
   if (step._tag === "Begin") yield* beginTurn(run, step.turn)
   if (step._tag === "Run") yield* runCommands(run, step.turn)
   if (step._tag === "EndTurn") yield* endTurn(run)
-  if (step._tag === "Done") yield* save(run, { done: run.order.done, left: [] })
+  if (step._tag === "Done") yield* save(run, { done: run.request.done, left: [] })
   return step._tag === "Done"
 })
 
 /** Handovers count as waiting, so that `--wait` also ends a leadership that keeps coming back. */
 const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
-  yield* look(run, run.order.ran === undefined ? "thorough" : "fresh")
-  const step = nextStep(run.order, run.view)
+  const { result, samples = [] } = run.request
+  // Why a node is overdue may show only in its certificates or its data.
+  const isReturning = result !== undefined && waitedMillis(samples, result.endedAtMillis) < usualReturnMillis
+  yield* look(run, isReturning ? "fresh" : "thorough")
+  const step = nextStep(run.request, run.view)
   if (step._tag === "Wait") return yield* new NotYet({ reason: step.reasons.join("; ") })
   if ("reasons" in step) {
     // The next run must not restart the node again: it could overwrite the files that still have the data.
@@ -98,7 +122,7 @@ const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
       reason: failures.find((one) => one !== undefined) ?? "the new leaders are settling"
     })
   }
-  if (step._tag === "Run") yield* run.backend.confirm?.(step.turn, run.order, run.view) ?? Effect.void
+  if (step._tag === "Run") yield* run.backend.confirm?.(step.turn, run.request, run.view) ?? Effect.void
   return step
 })
 
@@ -109,13 +133,13 @@ const look = Effect.fnUntraced(function* <R>(run: Run<R>, reading: "fresh" | "th
   run.runIds = { ...run.runIds, ...Object.fromEntries(known) }
   const read = yield* Effect.result(run.backend.read(reading))
   const sample = sampleOf(Result.getOrUndefined(read), yield* monotonicMillis)
-  run.order = { ...run.order, samples: [...(run.order.samples ?? []), sample] }
+  run.request = { ...run.request, samples: [...(run.request.samples ?? []), sample] }
   run.view = yield* Effect.fromResult(read)
-  const { ran } = run.order
-  if (ran !== undefined)
-    run.order = {
-      ...run.order,
-      ran: { ...ran, seenDown: [...new Set([...ran.seenDown, ...silentIn(run.view)])] }
+  const { result } = run.request
+  if (result !== undefined)
+    run.request = {
+      ...run.request,
+      result: { ...result, seenDown: [...new Set([...result.seenDown, ...silentIn(run.view)])] }
     }
 })
 
@@ -137,16 +161,17 @@ const handOver = Effect.fnUntraced(function* <R>(run: Run<R>, move: Move) {
   const result = yield* Effect.result(
     run.backend.handOver({
       ...move,
-      acceptsUnchecked: run.order.acceptsUnchecked,
+      acceptsUnchecked: run.request.acceptsUnchecked,
       warn: (sentence) => note(printable(`  note: ${sentence}`))
     })
   )
   if (Result.isSuccess(result)) {
-    if (result.success === move.group.leader) return `${result.success} still leads ${name}`
+    if (result.success === move.group.leader)
+      return yield* countFailure(run, move, `${result.success} still leads ${name}`)
     // Agents may prefer another place, so a group returns only once.
-    const { [title]: home, ...homes } = run.order.homes
+    const { [title]: original, ...originalLeaders } = run.request.originalLeaders
     const aim = run.view.chooserOf(move.group) === "engine" ? move.to : result.success
-    if (run.order.left.length === 0 && aim === home) run.order = { ...run.order, homes }
+    if (run.request.left.length === 0 && aim === original) run.request = { ...run.request, originalLeaders }
     return yield* Effect.as(note(printable(`  ${result.success} now leads ${name}`)), undefined)
   }
   const { failure } = result
@@ -154,22 +179,34 @@ const handOver = Effect.fnUntraced(function* <R>(run: Run<R>, move: Move) {
   // Such an engine may promote a replica while the old leader takes writes. The next reading would not show that loss, and another try would pause writes again.
   if (failure.kind === "unknown" && run.view.chooserOf(move.group) === "engine")
     return yield* new CliFailure({ code: exitCode.underWay, detail: printable(failure.detail) })
-  if (failure.kind !== "refused") return failure.detail
+  if (failure.kind === "unknown") return yield* countFailure(run, move, failure.detail)
+  if (failure.kind === "notNow") return failure.detail
   if (move.group.rule === "promotion") return yield* refusedError(failure.detail)
-  run.order = { ...run.order, unmovable: [...run.order.unmovable, title] }
+  run.request = { ...run.request, unmovable: [...run.request.unmovable, title] }
   return yield* Effect.as(
     note(printable(`  note: ${name} cannot be handed over, and elects its leader itself: ${failure.detail}`)),
     undefined
   )
 })
 
+/** Returns the reason for another try, or fails once a primary has paused its writes too often. */
+const countFailure = <R>(run: Run<R>, { group }: Move, reason: string): Effect.Effect<string, CliFailure> => {
+  if (group.rule !== "promotion") return Effect.succeed(reason)
+  const pausedInVain = [...(run.request.pausedInVain ?? []), titleOf(group)]
+  run.request = { ...run.request, pausedInVain }
+  const detail = printable(`${reason}; each try pauses writes, so the restart does not try again`)
+  return pausedInVain.filter((title) => title === titleOf(group)).length < pausesInVainMax
+    ? Effect.succeed(reason)
+    : Effect.fail(new CliFailure({ code: exitCode.underWay, detail }))
+}
+
 const beginTurn = Effect.fnUntraced(function* <R>(run: Run<R>, { members, nodes }: PlannedTurn) {
-  const { done, homes, left } = run.order
+  const { done, left } = run.request
   const others = members.filter((name) => !nodes.includes(name))
   const along = others.length === 0 ? "" : `, which may stop ${fewOf(others)} too`
-  const [past, coming] = [countTurns(run.order, run.view, done), countTurns(run.order, run.view, left)]
+  const [past, coming] = [countTurns(run.request, run.view, done), countTurns(run.request, run.view, left)]
   yield* note(printable(`[${past + 1}/${past + coming}] ${fewOf(nodes)}${along}`))
-  run.order = { ...run.order, turn: { members, nodes } }
+  run.request = { ...run.request, turn: { members, nodes } }
   const [drain, ...alsoDrain] = run.view.nodes.flatMap(({ agent, name }) =>
     members.includes(name) && agent?.isDrainable === true ? [agent.id] : []
   )
@@ -180,7 +217,7 @@ const beginTurn = Effect.fnUntraced(function* <R>(run: Run<R>, { members, nodes 
     inTurn: [...new Set(inTurn)],
     drain,
     alsoDrain,
-    homes: Object.fromEntries(Object.entries(homes).slice(0, storedHomesMax))
+    homes: Object.fromEntries(leadersToRemember(run.request, run.view).slice(0, storedLeadersMax))
   })
 })
 
@@ -201,9 +238,9 @@ const runCommands = Effect.fnUntraced(function* <R>(
   // Only a quick answer will do: the reading must not grow old while the agents are waited for.
   const saved = yield* Effect.result(save(run, { started }, Duration.zero))
   if (Result.isFailure(saved)) return yield* save(run, {})
-  run.order = {
-    ...run.order,
-    ran: { before, groups: view.reading.groups, forfeited, seenDown: silentIn(view) }
+  run.request = {
+    ...run.request,
+    result: { before, groups: view.reading.groups, forfeited, seenDown: silentIn(view) }
   }
   // An engine without run ids may go down and come back while the command runs. A primary's keys are counted until it stops.
   const stopsPrimary = view.reading.groups.some(
@@ -221,21 +258,23 @@ const runCommands = Effect.fnUntraced(function* <R>(
       orElse: () => Effect.fail(timedOut(limit, "the command has not ended"))
     })
   }
+  const endedAtMillis = yield* monotonicMillis
+  run.request = { ...run.request, result: run.request.result && { ...run.request.result, endedAtMillis } }
   const succeeded = Object.fromEntries(named.map(({ name, runId = "" }) => [name, runId]))
   // The command may have stopped the agent. If this is not stored, a later run only repeats the command.
   yield* Effect.ignore(save(run, { started: { ...started, succeeded } }, Duration.zero))
 }, Effect.scoped)
 
 const endTurn = Effect.fnUntraced(function* <R>(run: Run<R>, limit = run.limit) {
-  const { nodes = [] } = run.order.turn ?? {}
-  const done = [...run.order.done, ...nodes]
-  const left = run.order.left.filter((name) => !nodes.includes(name))
-  run.order = {
-    ...run.order,
+  const { nodes = [] } = run.request.turn ?? {}
+  const done = [...run.request.done, ...nodes]
+  const left = run.request.left.filter((name) => !nodes.includes(name))
+  run.request = {
+    ...run.request,
     done,
     left,
     turn: undefined,
-    ran: undefined,
+    result: undefined,
     samples: [],
     interrupted: undefined
   }

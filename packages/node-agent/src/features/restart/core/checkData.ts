@@ -5,7 +5,7 @@ import { fewOf } from "@coterie/election/rules"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import { groupName } from "../../../runtime/engines/core/survival.ts"
 import { type KeySample, missingKeys, uptimeIn } from "./missingKeys.ts"
-import type { Ran, Sample, View } from "./Order.ts"
+import type { TurnResult, Sample, View } from "./RestartRequest.ts"
 
 /** What is wrong with the data, one sentence each. */
 interface DataCheck {
@@ -26,13 +26,14 @@ export const sampleOf = (view: View | undefined, atMillis: number): Sample => {
   const keysOf = new Map(copies?.map(({ keys, member }) => [member, keys]))
   return {
     atMillis,
+    loneGroups: new Set(view?.reading.groups.filter((group) => group.copies.length === 1).map(titleOf)),
     nodes: new Map(view?.nodes.map(({ name, runId }) => [name, { runId, keys: keysOf.get(name) }]))
   }
 }
 
 /** Checks the groups of the nodes that are `back`: restarted and caught up. It skips those whose loss the operator has accepted. */
 export const checkData = (
-  { before, forfeited = [], groups = [] }: Ran,
+  { before, forfeited = [], groups = [] }: TurnResult,
   samples: ReadonlyArray<Sample>,
   { reading }: View,
   back: ReadonlyArray<string>
@@ -57,14 +58,22 @@ export const checkData = (
         return now === undefined || !back.includes(leader) ? [] : checkKeys(now, samplesOf(leader))
       }
       const now = byTitle.get(titleOf(was))
-      if (now !== undefined) return checkPosition(was, now, name)
+      if (now !== undefined) return checkPosition(was, heardOf(now, reading), name)
       // A group with other copies is gone only if a user has deleted it.
       if (was.copies.length > 1) return []
-      return uptimeIn(samplesOf(name)) < listingMillisMax
+      // One late response leaves the group out of a reading too.
+      const listedAt = samples.findLastIndex(({ loneGroups }) => loneGroups.has(titleOf(was)))
+      return uptimeIn(samplesOf(name).slice(listedAt + 1)) < listingMillisMax
         ? [{ pending: `${name} does not have ${groupName(was)} yet` }]
         : [{ lost: `${groupName(was)} is gone since ${name} restarted; ${inOldDirectory(name)}` }]
     })
 }
+
+/** Without its leader's response, a group's position may be that of a copy that is catching up. */
+const heardOf = (group: ReplicaGroup, { members }: View["reading"]): ReplicaGroup =>
+  group.position !== undefined && members.some(({ name, silence }) => name === group.leader && silence)
+    ? { ...group, position: { ...group.position, value: undefined } }
+    : group
 
 const inOldDirectory = (name: string): string =>
   `the data may still be in the directory that ${name} used before, so check its configuration and its volumes`
@@ -88,7 +97,7 @@ const checkKeys = (
   const counts = missingKeys(samples)
   if (counts === undefined) return []
   const fuller = copies
-    .filter(({ keys, member }) => member !== leader && (keys?.total ?? 0) > counts.after)
+    .filter(({ keys, member }) => member !== leader && (keys?.withoutExpiry ?? 0) > counts.after)
     .map(({ member }) => member)
   const sentences = [
     `keys are missing: ${leader} had ${counts.before} keys without expiry, and came back with ${counts.after}`,

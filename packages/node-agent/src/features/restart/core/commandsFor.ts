@@ -14,12 +14,12 @@ export const scopeOf = (template: ReadonlyArray<string>): Scope => {
   return (["host", "zone"] as const).find((key) => keys.has(key)) ?? "node"
 }
 
-/** The command of each node by its name, or a sentence that says why there is none. A value never adds an argument or an option. */
+/** The command of each node by its name. A value never adds an argument or an option. */
 export const commandsFor = (
   template: ReadonlyArray<string>,
   nodes: ReadonlyArray<Pick<RestartNode, "advertisedHost" | "agent" | "host" | "name" | "port" | "zone">>,
   by: Scope = "node"
-): ReadonlyMap<string, ReadonlyArray<string>> | string => {
+): ReadonlyMap<string, ReadonlyArray<string>> | { readonly mistake: string } => {
   const commands = new Map<string, ReadonlyArray<string>>()
   const owners = new Map<string, { readonly name: string; readonly turn: string | undefined }>()
   // A command for a whole host must run once, however its nodes spell it.
@@ -37,16 +37,20 @@ export const commandsFor = (
     for (const [word, key = ""] of template.join(" ").matchAll(placeholder)) {
       const value = values[key]
       if (value === undefined)
-        return `the ${word} of ${name} is not known; ${["host", "port"].includes(key) ? "give every member's address, or " : ""}restart it with a command of its own`
+        return {
+          mistake: `the ${word} of ${name} is not known; ${["host", "port"].includes(key) ? "give every member's address, or " : ""}restart it with a command of its own`
+        }
       if (value.startsWith("-"))
-        return `the ${word} of ${name} begins with "-", and would be taken for an option`
+        return { mistake: `the ${word} of ${name} begins with "-", and would be taken for an option` }
     }
     const command = template.map((word) =>
       word.replaceAll(placeholder, (_, key: string) => values[key] ?? "")
     )
     const twin = owners.get(JSON.stringify(command))
     if (twin !== undefined && twin.turn !== turn)
-      return `${twin.name} and ${name} would get the same command; tell them apart with {node}, {host}, {port} or {agent}`
+      return {
+        mistake: `${twin.name} and ${name} would get the same command; tell them apart with {node}, {host}, {port} or {agent}`
+      }
     owners.set(JSON.stringify(command), { name, turn })
     commands.set(name, command)
   }

@@ -2,12 +2,14 @@
 import type { EngineReading, Finding, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
 import { survives, votersOf } from "../../../runtime/engines/core/survival.ts"
-import type { View } from "./Order.ts"
+import type { View } from "./RestartRequest.ts"
 
 /** The reading once these members answer and have caught up. A restart is not expected to fix a fault of their data or settings. */
 export const afterReturn = (reading: EngineReading, names: ReadonlyArray<string>): EngineReading => {
   const caughtUp = (copy: ReplicaCopy): ReplicaCopy =>
-    names.includes(copy.member) ? { ...copy, state: "current", follows: undefined } : copy
+    names.includes(copy.member)
+      ? { ...copy, state: "current", follows: undefined, unfit: lastingOf(copy) }
+      : copy
   const groupAfter = (group: ReplicaGroup): ReplicaGroup => {
     const elected =
       group.rule === "quorum" ? votersOf(group).find(({ member }) => names.includes(member)) : undefined
@@ -25,6 +27,8 @@ export const afterReturn = (reading: EngineReading, names: ReadonlyArray<string>
     )
   }
 }
+
+const lastingOf = ({ unfit }: ReplicaCopy) => (unfit?.isTemporary === true ? undefined : unfit)
 
 const canFailOver = (groups: ReadonlyArray<ReplicaGroup>): boolean =>
   groups.every((group) => group.isForFailOver !== true || survives(group, new Set()))

@@ -24,7 +24,7 @@ export const uptimeIn = (samples: ReadonlyArray<KeySample>): number => {
   return (times.at(-1) ?? 0) - (times[0] ?? 0)
 }
 
-/** The keys without expiry before the stop, and all keys after the start, if more are missing than clients can have removed. Samples are oldest first. */
+/** The keys without expiry before the stop and after the start, if more are missing than clients can have removed. Samples are oldest first. */
 export const missingKeys = (
   samples: ReadonlyArray<KeySample>
 ): { readonly before: number; readonly after: number } | undefined => {
@@ -36,14 +36,17 @@ export const missingKeys = (
   const fallPerMilli = Math.max(
     ...old.map((one) => (one.withoutExpiry - before) / Math.max(last.atMillis - one.atMillis, spanMillisMin))
   )
-  // Without the count of loaded keys, we count what is there now, so the removals since the start are allowed for too.
+  const untilStop =
+    2 * fallPerMilli * (stopped.atMillis - last.atMillis + readingAgeMillis) +
+    Math.min(last.removals, noise.keys + noise.share * before)
+  // Later writes cannot change the count of loaded keys. It includes those that expire, so between these bounds it shows nothing.
+  if (now.loaded !== undefined && now.loaded + untilStop >= last.total) return undefined
+  if (now.loaded !== undefined && now.loaded + untilStop < before) return { before, after: now.loaded }
+  // Most calls remove nothing when workers poll a queue, or clients renew an expiry. If such calls ran before, the count has shown their effect.
+  const wereCalling = old.some(({ removals }) => removals < last.removals)
   const sinceStart =
-    now.loaded === undefined ? { millis: uptimeIn(samples), removals: now.removals } : undefined
-  const unseenMillis = stopped.atMillis - last.atMillis + readingAgeMillis + (sinceStart?.millis ?? 0)
-  const removable =
-    2 * fallPerMilli * unseenMillis +
-    Math.min(last.removals, noise.keys + noise.share * before) +
-    (sinceStart?.removals ?? 0)
-  const after = now.loaded ?? now.total
-  return after + removable < before ? { before, after } : undefined
+    2 * fallPerMilli * uptimeIn(samples) +
+    Math.min(now.removals, wereCalling ? noise.keys + noise.share * before : Infinity)
+  const after = now.withoutExpiry
+  return after + untilStop + sinceStart < before ? { before, after } : undefined
 }

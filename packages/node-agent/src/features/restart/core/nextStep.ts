@@ -1,56 +1,59 @@
-/** The next step of a restart, from its order and a fresh view. It is the same with and without agents. */
+/** The next step of a restart, from its request and a fresh view. It is the same with and without agents. */
 import type { ReplicaGroup } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 
 import { unresolvedHosts } from "../../../runtime/engines/core/hosts.ts"
-import { lostFollowers, ranksFirst, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
+import { ranksFirst, titleOf } from "../../../runtime/engines/core/leadership.ts"
+import { lostFollowers, whyMayNotLead } from "../../../runtime/engines/core/mayLead.ts"
 import { groupName } from "../../../runtime/engines/core/survival.ts"
 import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { checkData } from "./checkData.ts"
 import { atBest } from "./foresee.ts"
-import type { Order, Ran, Sample, Turn, View } from "./Order.ts"
+import { knownFaults, waitedMillis } from "./knownFaults.ts"
 import { type PlannedTurn, planTurns } from "./planTurns.ts"
 import { hasRestarted } from "./progress.ts"
+import type { RestartRequest, TurnResult, Sample, Turn, View } from "./RestartRequest.ts"
 
 /** What to do now. `Refuse`: waiting would not help. `Abort`: the command has done what it must not. `Lost`: data is missing. */
-export type Step =
+export type RestartStep =
   | { readonly _tag: "Wait" | "Refuse" | "Abort" | "Lost"; readonly reasons: ReadonlyArray<string> }
   | { readonly _tag: "Begin" | "Run"; readonly turn: PlannedTurn }
   | { readonly _tag: "HandOver" | "HandBack"; readonly moves: ReadonlyArray<Move> }
   | { readonly _tag: "EndTurn" | "Done" }
 
-const wait = (...reasons: ReadonlyArray<string>): Step => ({ _tag: "Wait", reasons })
+const wait = (...reasons: ReadonlyArray<string>): RestartStep => ({ _tag: "Wait", reasons })
 
-/** `Run` comes only for a view on which `okToStop` says yes, apart from what the order accepts. */
-export const nextStep = (order: Order, view: View): Step => {
-  const { left, ran, turn } = order
-  if (turn !== undefined && ran !== undefined) return awaitReturn(turn, ran, order.samples ?? [], view)
-  if (left.length === 0) return handBack(order, view)
+/** `Run` comes only for a view on which `okToStop` says yes, apart from what the operator accepts. */
+export const nextStep = (request: RestartRequest, view: View): RestartStep => {
+  const { left, result, turn } = request
+  if (turn !== undefined && result !== undefined)
+    return awaitReturn(turn, result, request.samples ?? [], view)
+  if (left.length === 0) return handBack(request, view)
   const missing = left.filter((name) => !view.nodes.some((node) => node.name === name))
   if (missing.length > 0) return wait(`the engine does not list ${fewOf(missing)}`)
-  const plan = planTurns(order, view)
+  const plan = planTurns(request, view)
   const blockers = blockersOf(plan)
   const lasting = [
-    ...unplaced(order, view),
-    ...unwatchable(order, view),
-    ...(blockers.length === 0 ? [] : lastingBlockers(order, view))
+    ...unplaced(request, view),
+    ...unwatchable(request, view),
+    ...(blockers.length === 0 ? [] : lastingBlockers(request, view))
   ]
-  if (lasting.length > 0) return { _tag: "Refuse", reasons: [...lasting, ...scopeAdvice(order, plan)] }
+  if (lasting.length > 0) return { _tag: "Refuse", reasons: [...lasting, ...scopeAdvice(request, plan)] }
   if (view.obstacle !== undefined) return wait(view.obstacle)
   const [next] = plan
   // The first turn begins only when all can follow. Later, a passing state holds up only the turns that it concerns.
-  if (next === undefined || (!hasBegun(order) && blockers.length > 0)) return wait(...blockers)
+  if (next === undefined || (!hasBegun(request) && blockers.length > 0)) return wait(...blockers)
   if (next.reasons.length > 0) return wait(...blockersOf([next]))
   if (turn === undefined) return { _tag: "Begin", turn: next }
   return next.moves.length > 0 ? { _tag: "HandOver", moves: next.moves } : { _tag: "Run", turn: next }
 }
 
-const hasBegun = ({ done, turn }: Order): boolean => done.length > 0 || turn !== undefined
+const hasBegun = ({ done, turn }: RestartRequest): boolean => done.length > 0 || turn !== undefined
 
 /** What waiting would not clear. A fact that was readable at the start is worth waiting for. */
-const lastingBlockers = (order: Order, view: View): ReadonlyArray<string> =>
-  blockersOf(planTurns(hasBegun(order) ? { ...order, acceptsUnchecked: true } : order, atBest(view)))
+const lastingBlockers = (request: RestartRequest, view: View): ReadonlyArray<string> =>
+  blockersOf(planTurns(hasBegun(request) ? { ...request, acceptsUnchecked: true } : request, atBest(view)))
 
 /** Each reason once, with the turns that it holds up. */
 const blockersOf = (plan: ReadonlyArray<PlannedTurn>): ReadonlyArray<string> => {
@@ -61,7 +64,7 @@ const blockersOf = (plan: ReadonlyArray<PlannedTurn>): ReadonlyArray<string> => 
   )
 }
 
-const scopeAdvice = ({ by }: Order, plan: ReadonlyArray<PlannedTurn>): ReadonlyArray<string> =>
+const scopeAdvice = ({ by }: RestartRequest, plan: ReadonlyArray<PlannedTurn>): ReadonlyArray<string> =>
   plan.some(({ members, reasons }) => members.length > 1 && reasons.length > 0)
     ? [
         `each turn stops a whole ${by}; if the command can stop a single node, use {node} or {port} in it, and --by node`
@@ -69,7 +72,7 @@ const scopeAdvice = ({ by }: Order, plan: ReadonlyArray<PlannedTurn>): ReadonlyA
     : []
 
 /** A member of unknown place may stop in any turn. */
-const unplaced = ({ by, left }: Order, { nodes, reading }: View): ReadonlyArray<string> => {
+const unplaced = ({ by, left }: RestartRequest, { nodes, reading }: View): ReadonlyArray<string> => {
   const unknown = nodes.filter(
     (node) => by !== "node" && node[by] === undefined && (node.answers || left.includes(node.name))
   )
@@ -80,10 +83,10 @@ const unplaced = ({ by, left }: Order, { nodes, reading }: View): ReadonlyArray<
 }
 
 /** The restart would run its command for such a node, and then wait for it in vain. */
-const unwatchable = (order: Order, { reading }: View): ReadonlyArray<string> => {
-  if (order.acceptsUnchecked || hasBegun(order)) return []
+const unwatchable = (request: RestartRequest, { reading }: View): ReadonlyArray<string> => {
+  if (request.acceptsUnchecked || hasBegun(request)) return []
   const named = reading.members.filter(
-    ({ name, silence }) => order.left.includes(name) && silence !== undefined
+    ({ name, silence }) => request.left.includes(name) && silence !== undefined
   )
   const unchecked = [
     {
@@ -98,11 +101,16 @@ const unwatchable = (order: Order, { reading }: View): ReadonlyArray<string> => 
     const stop = among.map(({ name }) => name)
     return { what: `the return of ${fewOf(stop)} after a restart`, needs, blocks: { stop } }
   })
-  return unreadFacts({ unchecked }, { stop: order.left })
+  return unreadFacts({ unchecked }, { stop: request.left })
 }
 
-const awaitReturn = (turn: Turn, ran: Ran, samples: ReadonlyArray<Sample>, view: View): Step => {
-  const { before, groups = [], seenDown } = ran
+const awaitReturn = (
+  turn: Turn,
+  result: TurnResult,
+  samples: ReadonlyArray<Sample>,
+  view: View
+): RestartStep => {
+  const { before, groups = [], seenDown } = result
   const { nodes, reading } = view
   const pairs = before.map((was) => ({ was, now: nodes.find(({ name }) => name === was.name) }))
   const stray = pairs.find(
@@ -139,11 +147,12 @@ const awaitReturn = (turn: Turn, ran: Ran, samples: ReadonlyArray<Sample>, view:
       ? [name]
       : []
   )
-  const checks = checkData(ran, samples, view, back)
+  const checks = checkData(result, samples, view, back)
   const losses = checks.flatMap(({ lost }) => lost ?? [])
   if (losses.length > 0) return { _tag: "Lost", reasons: losses }
   const open = [...reasons, ...checks.flatMap(({ pending }) => pending ?? [])]
-  return open.length === 0 ? { _tag: "EndTurn" } : wait(...open)
+  if (open.length === 0) return { _tag: "EndTurn" }
+  return wait(...open, ...knownFaults(reading, turn.members, waitedMillis(samples, result.endedAtMillis)))
 }
 
 const has = ({ copies }: ReplicaGroup, wanted?: string): boolean =>
@@ -163,9 +172,12 @@ const primaryLeftBy = (
 }
 
 /** The handovers that would put the leaders back where they were. */
-export const displaced = ({ homes, unmovable }: Order, { chooserOf, reading }: View): ReadonlyArray<Move> =>
+export const displaced = (
+  { originalLeaders, unmovable }: RestartRequest,
+  { chooserOf, reading }: View
+): ReadonlyArray<Move> =>
   reading.groups.flatMap((group) => {
-    const to = homes[titleOf(group)]
+    const to = originalLeaders[titleOf(group)]
     const chooser = chooserOf(group)
     const wouldReturn = chooser === "we" || (chooser === "engine" && ranksFirst(group, to ?? ""))
     const isMovable = wouldReturn && !unmovable.includes(titleOf(group))
@@ -173,12 +185,12 @@ export const displaced = ({ homes, unmovable }: Order, { chooserOf, reading }: V
     return to === undefined || to === group.leader || !canReturn ? [] : [{ reading, group, to }]
   })
 
-const handBack = (order: Order, view: View): Step => {
-  const wanted = displaced(order, view)
+const handBack = (request: RestartRequest, view: View): RestartStep => {
+  const wanted = displaced(request, view)
   if (wanted.length === 0) return { _tag: "Done" }
   const whyNotNow = (move: Move) => [
     ...whyNot(view, move),
-    ...(order.acceptsUnchecked ? [] : unreadFacts(view.reading, handoverOf(move.group, move.to)))
+    ...(request.acceptsUnchecked ? [] : unreadFacts(view.reading, handoverOf(move.group, move.to)))
   ]
   const moves = wanted.filter((move) => whyNotNow(move).length === 0)
   if (moves.length > 0) return view.obstacle === undefined ? { _tag: "HandBack", moves } : wait(view.obstacle)
@@ -193,7 +205,7 @@ const whyNot = ({ draining, reading }: View, move: Move): ReadonlyArray<string> 
   return [
     group.leader === undefined ? `${groupName(group)} has no leader` : undefined,
     draining.includes(move.to) ? `${move.to} is draining` : undefined,
-    whyUnfit(reading, group, move.to),
+    whyMayNotLead(reading, group, move.to),
     ...lostFollowers(reading, group)
   ].filter((reason) => reason !== undefined)
 }

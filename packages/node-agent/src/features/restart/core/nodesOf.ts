@@ -52,6 +52,8 @@ const problemOf = (
   groups: ReadonlyArray<ReplicaGroup>
 ) => {
   const silence = members.find((member) => member.silence !== undefined)?.silence
+  if (silence?.cause === "refused") return `${name} is not accepting connections yet`
+  if (silence?.cause === "loading") return `${name} is loading its data`
   if (silence !== undefined) return `${name} does not answer: ${silence.detail}`
   const behind = groups.filter(({ copies }) =>
     copies.some(({ member, state }) => member === name && state !== "current")

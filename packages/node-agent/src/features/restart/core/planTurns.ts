@@ -2,14 +2,15 @@
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 
-import { afterHandOvers, lostFollowers, titleOf, whyUnfit } from "../../../runtime/engines/core/leadership.ts"
+import { afterHandOvers, titleOf } from "../../../runtime/engines/core/leadership.ts"
+import { lostFollowers, whyMayNotLead } from "../../../runtime/engines/core/mayLead.ts"
 import { okToStop } from "../../../runtime/engines/core/okToStop.ts"
 import { groupName, groupNames, votersOf } from "../../../runtime/engines/core/survival.ts"
 import { handoverOf, unreadFacts, waiveUnread } from "../../../runtime/engines/core/unreadFacts.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { afterReturn } from "./foresee.ts"
-import type { Order, Turn, View } from "./Order.ts"
 import { inOrder } from "./progress.ts"
+import type { RestartRequest, Turn, View } from "./RestartRequest.ts"
 
 /** A turn, and what it takes. */
 export interface PlannedTurn extends Turn {
@@ -23,11 +24,11 @@ export interface PlannedTurn extends Turn {
 }
 
 /** The turns in their order. Those that nothing would clear come last, with their reasons. */
-export const planTurns = (order: Order, view: View): ReadonlyArray<PlannedTurn> => {
-  const turns = turnsOf(order, view)
-  const next = firstClear(order, view, turns)
-  if (next === undefined) return turns.map((turn) => planTurn(order, view, turn))
-  const left = order.left.filter((name) => !next.nodes.includes(name))
+export const planTurns = (request: RestartRequest, view: View): ReadonlyArray<PlannedTurn> => {
+  const turns = turnsOf(request, view)
+  const next = firstClear(request, view, turns)
+  if (next === undefined) return turns.map((turn) => planTurn(request, view, turn))
+  const left = request.left.filter((name) => !next.nodes.includes(name))
   const reading = afterReturn(afterHandOvers(view.reading, next.moves), next.nodes)
   const nodes = view.nodes.map((node) => ({
     ...node,
@@ -35,26 +36,30 @@ export const planTurns = (order: Order, view: View): ReadonlyArray<PlannedTurn> 
   }))
   return [
     next,
-    ...planTurns({ ...order, left, turn: undefined, interrupted: undefined }, { ...view, nodes, reading })
+    ...planTurns({ ...request, left, turn: undefined, interrupted: undefined }, { ...view, nodes, reading })
   ]
 }
 
-export const countTurns = ({ by }: Order, { nodes }: View, names: ReadonlyArray<string>): number =>
+export const countTurns = ({ by }: RestartRequest, { nodes }: View, names: ReadonlyArray<string>): number =>
   by === "node"
     ? names.length
     : new Set(names.map((name) => nodes.find((node) => node.name === name)?.[by] ?? name)).size
 
-const firstClear = (order: Order, view: View, turns: ReadonlyArray<Turn>): PlannedTurn | undefined => {
-  const isBound = order.turn !== undefined || order.interrupted !== undefined
+const firstClear = (
+  request: RestartRequest,
+  view: View,
+  turns: ReadonlyArray<Turn>
+): PlannedTurn | undefined => {
+  const isBound = request.turn !== undefined || request.interrupted !== undefined
   for (const turn of isBound ? turns.slice(0, 1) : turns) {
-    const planned = planTurn(order, view, turn)
+    const planned = planTurn(request, view, turn)
     if (planned.reasons.length === 0) return planned
   }
   return undefined
 }
 
 /** Unwell nodes come first, then those that lead least: a replica can follow an older primary, but not always a newer one. */
-const turnsOf = ({ by, interrupted, left, turn }: Order, { nodes }: View): ReadonlyArray<Turn> => {
+const turnsOf = ({ by, interrupted, left, turn }: RestartRequest, { nodes }: View): ReadonlyArray<Turn> => {
   const places = Map.groupBy(nodes, (node) => (by === "node" ? node.name : node[by]))
   const weighed = [...places.values()].flatMap((together) => {
     const leadCount = together.reduce((sum, node) => sum + node.leadCount, 0)
@@ -71,11 +76,11 @@ const turnsOf = ({ by, interrupted, left, turn }: Order, { nodes }: View): Reado
   )
 }
 
-const planTurn = (order: Order, view: View, turn: Turn): PlannedTurn => {
+const planTurn = (request: RestartRequest, view: View, turn: Turn): PlannedTurn => {
   const { members } = turn
-  const { moves, stuck } = chooseMoves(order, view, members)
+  const { moves, stuck } = chooseMoves(request, view, members)
   const moved = afterHandOvers(view.reading, moves)
-  const after = order.acceptsUnchecked ? waiveUnread(moved) : moved
+  const after = request.acceptsUnchecked ? waiveUnread(moved) : moved
   const alone = after.groups.filter((group) => isAlone(group, members))
   const verdict = okToStop(after, members, alone)
   const {
@@ -95,18 +100,18 @@ const planTurn = (order: Order, view: View, turn: Turn): PlannedTurn => {
     ...moves.flatMap(({ group }) => lostFollowers(view.reading, group)),
     ...moves.flatMap(({ group, to }) => unreadFacts(after, handoverOf(group, to))),
     ...about(
-      order.allowsDowntime ? [] : away.filter(isSurelyAlone),
+      request.allowsDowntime ? [] : away.filter(isSurelyAlone),
       "would be unavailable, because no replica can take over; --allow-downtime accepts that"
     ),
     ...about(
-      order.acceptsLoss ? [] : lost,
+      request.acceptsLoss ? [] : lost,
       "would be lost, because the data is only in memory; --accept-loss accepts that"
     ),
     ...about(
-      order.acceptsLoss ? [] : doubtful,
+      request.acceptsLoss ? [] : doubtful,
       "may be lost, because it could not be checked whether the data is saved; --accept-loss accepts that"
     ),
-    ...(away.length + doubtful.length + lost.length > 0 || order.allowsDowntime
+    ...(away.length + doubtful.length + lost.length > 0 || request.allowsDowntime
       ? []
       : about(alone, "would stop, because no other member votes; --allow-downtime accepts that"))
   ]
@@ -144,7 +149,7 @@ const fateOf = (group: ReplicaGroup): "away" | "doubtful" | "lost" => {
 
 /** A successor for each group that the members lead, and a sentence for each that has none. */
 const chooseMoves = (
-  { left, unmovable }: Order,
+  { left, unmovable }: RestartRequest,
   { chooserOf, draining, nodes, reading }: View,
   members: ReadonlyArray<string>
 ) => {
@@ -167,7 +172,7 @@ const chooseMoves = (
         (member) =>
           !members.includes(member) &&
           !draining.includes(member) &&
-          whyUnfit(reading, group, member) === undefined
+          whyMayNotLead(reading, group, member) === undefined
       )
       .toSorted((a, b) => Number(left.includes(a)) - Number(left.includes(b)) || loadOf(a) - loadOf(b))
     const neighbour = chooser === "engine" ? others.find((member) => members.includes(member)) : undefined

@@ -7,25 +7,29 @@ import type { RestartNode, RestartProgress } from "../responses.ts"
 export const isCalled = ({ aliases, name }: RestartNode, given: string) =>
   name === given || aliases.includes(given)
 
-/** The nodes of these names, or all; a sentence if a name matches none. */
+/** The nodes of these names, or all. A name that matches none is a mistake. */
 export const selectNodes = (
   all: ReadonlyArray<RestartNode>,
   names: ReadonlyArray<string>
-): ReadonlyArray<RestartNode> | string => {
+): ReadonlyArray<RestartNode> | { readonly mistake: string } => {
   const unknown = names.filter((given) => !all.some((node) => isCalled(node, given)))
   if (unknown.length > 0)
-    return `the engine has no node ${fewOf(unknown)}; nodes: ${fewOf(all.map(({ name }) => name))}`
+    return {
+      mistake: `the engine has no node ${fewOf(unknown)}; nodes: ${fewOf(all.map(({ name }) => name))}`
+    }
   return all.filter((node) => names.length === 0 || names.some((given) => isCalled(node, given)))
 }
 
-/** Where a restart of these nodes begins. It goes on with an unfinished one of the same nodes. A sentence if it must not begin. */
+/** Where a restart of these nodes begins. It goes on with an unfinished one of the same nodes. */
 export const progressFor = (
   nodes: ReadonlyArray<string>,
   earlier: RestartProgress | undefined
-): RestartProgress | string => {
+): RestartProgress | { readonly refusal: string } => {
   const { done = [], inTurn, left = [], started } = earlier ?? {}
   if (started !== undefined && !nodes.includes(started.node))
-    return `an earlier restart stopped at ${started.node}, which may still go down; restart ${started.node} too, or run coterie restart --cancel`
+    return {
+      refusal: `an earlier restart stopped at ${started.node}, which may still go down; restart ${started.node} too, or run coterie restart --cancel`
+    }
   const planned = new Set([...done, ...left])
   const isSame = planned.size === nodes.length && nodes.every((node) => planned.has(node))
   const interrupted = { started, ...(started && inTurn && { inTurn }) }

@@ -19,6 +19,7 @@ import { EventLog } from "../../../runtime/events/EventLog.ts"
 import { onReload } from "../../../runtime/reload/Reloader.ts"
 import { isWithin } from "../../../runtime/reload/settings.ts"
 import { Overrides } from "../../drain/Overrides.ts"
+import { Turns } from "../../drain/Turns.ts"
 import { makePlanRuns } from "../../rebalancer/balance/planRuns.ts"
 import { ShardBalance } from "../../rebalancer/shards/ShardBalance.ts"
 import type { SlotsConfig } from "../config.ts"
@@ -48,6 +49,8 @@ export const makeSlots = Effect.fnUntraced(function* (engine: ValkeyEngine, conf
     ({ message }) => new AgentFailed({ key: `${engine.path.join(".")}.kind`, detail: message })
   )
   const [cluster, mover] = [Context.get(parts, ValkeyCluster), Context.get(parts, SlotMover)]
+  const [failover, turns] = [Context.get(parts, ValkeyFailover), yield* Turns]
+  yield* turns.register(Effect.map(failover.isMoving, (is) => (is ? [{ what: "slots are moving" }] : [])))
   const settings = yield* followReloads(engine, cluster, config)
   const placement = yield* orderedPlacement(Context.get(parts, Placement), cluster)
   const plans = yield* makeSlotPlans(cluster, Context.get(parts, ValkeyServers), placement)
@@ -67,7 +70,7 @@ export const makeSlots = Effect.fnUntraced(function* (engine: ValkeyEngine, conf
     settings: () => SubscriptionRef.getUnsafe(settings),
     cluster,
     servers: yield* watchServers(parts, { membership }, options),
-    failover: Context.get(parts, ValkeyFailover),
+    failover,
     plans,
     apply,
     runs,
@@ -116,6 +119,7 @@ interface RunParts {
 
 /** A plan is a single wave, because the mover orders the jobs itself. Slots that are migrating arrive even after a stop. */
 const makeSlotRuns = Effect.fnUntraced(function* ({ cluster, mover, placement, plans }: RunParts) {
+  const turns = yield* Turns
   const runs = yield* makePlanRuns((alike) => alike.slice(0, 1).map(({ detail }) => detail))
   yield* Stream.runForEach(cluster.events, (event) => {
     if (event._tag === "MigrationCompleted")
@@ -128,7 +132,7 @@ const makeSlotRuns = Effect.fnUntraced(function* ({ cluster, mover, placement, p
       return yield* new BalanceRefused({
         detail: "the cluster was measured again since that plan; review the new plan"
       })
-    const obstacle = yield* cluster.obstacle
+    const obstacle = (yield* turns.whyNotNow(undefined)) ?? (yield* cluster.obstacle)
     if (obstacle !== undefined) return yield* new BalanceRefused({ detail: obstacle })
     const moves = yield* Effect.mapError(
       plans.movesOf(wanted.plan.moves),

@@ -10,6 +10,7 @@ import type { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
 import { Overrides } from "../../drain/Overrides.ts"
+import { Turns } from "../../drain/Turns.ts"
 import { type Assumptions, stillWanted, withOrders } from "../core/assumptions.ts"
 import { planBasis } from "../core/planBasis.ts"
 import { drainingShards } from "../core/shardDrains.ts"
@@ -24,7 +25,7 @@ export interface OrderedPlacement {
   >
   /** What `planBasis` returns now; undefined when no server answers. */
   readonly basis: Effect.Effect<string | undefined>
-  /** Which moves of a plan with these assumptions are wanted now. */
+  /** Which moves of a plan with these assumptions are wanted now. None is while a node is being restarted. */
   stillWanted(planned: Assumptions): Effect.Effect<(move: PlannedMove) => boolean>
 }
 
@@ -35,7 +36,7 @@ export const orderedPlacement = Effect.fnUntraced(function* (
   placement: Placement["Service"],
   cluster: ValkeyCluster["Service"]
 ) {
-  const [membership, overrides] = [yield* Membership, yield* Overrides]
+  const [membership, overrides, turns] = [yield* Membership, yield* Overrides, yield* Turns]
   const present = Effect.gen(function* () {
     const shards = yield* cluster.shards
     const decided = yield* overrides.latest(leaderTimeout)
@@ -61,8 +62,9 @@ export const orderedPlacement = Effect.fnUntraced(function* (
     }),
     basis: Effect.match(present, { onSuccess: ({ basis }) => basis, onFailure: () => undefined }),
     stillWanted: (planned) =>
-      Effect.match(present, {
-        onSuccess: (now) => stillWanted(planned, now.assumed),
+      Effect.match(Effect.all([present, turns.whyNotNow(undefined)]), {
+        onSuccess: ([now, restart]) =>
+          restart === undefined ? stillWanted(planned, now.assumed) : () => false,
         // A move that cannot be checked is skipped. The next plan starts from what the servers show then.
         onFailure: () => () => false
       })

@@ -24,7 +24,6 @@ export const watchRoles = Effect.fnUntraced(function* (
   { record, retired, settings }: PrimariesHost
 ) {
   const { members } = yield* Membership
-  const promotedAt = new Map<string, number>()
   const passedOverAt = new Map<string, number>()
   const inOrder = yield* Semaphore.make(1)
   let last: { readonly survey?: Inspection; readonly shards: ReadonlyArray<ShardRoles> } = { shards: [] }
@@ -38,14 +37,11 @@ export const watchRoles = Effect.fnUntraced(function* (
       withAgents(clusterReading(withMarks(survey, table)), agents, undefined),
       {
         uptimeMinMillis: Duration.toMillis(settings().cooldown),
-        leaving: [...passedOverAt.keys(), ...(yield* retired)],
-        promotedAgoMillis: new Map([...promotedAt].map(([id, at]) => [id, now - at]))
+        leaving: [...passedOverAt.keys(), ...(yield* retired)]
       }
     )
     const failovers = findFailovers(last.shards, shards)
     last = { survey, shards }
-    for (const { primary } of shards)
-      if (failovers.some(({ to }) => to === primary.name)) promotedAt.set(primary.id, now)
     yield* record(failovers)
     return shards
   })

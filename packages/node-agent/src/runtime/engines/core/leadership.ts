@@ -1,7 +1,5 @@
-/** Who may take a group over, and what a reading looks like afterwards. */
+/** The names of groups, and what a reading looks like after a handover. */
 import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
-
-import { groupName } from "./survival.ts"
 
 /** Such as "stream ORDERS". It identifies the group in a reading; sentences use `groupName`. */
 export const titleOf = ({ kind, name }: ReplicaGroup): string => `${kind} ${name}`
@@ -9,31 +7,6 @@ export const titleOf = ({ kind, name }: ReplicaGroup): string => `${kind} ${name
 /** The group's name at `ConsensusGroups`, such as "default" or "stream/ORDERS". */
 export const driverIdOf = ({ kind, name }: ReplicaGroup): string =>
   kind === "group" ? name : `${kind}/${name}`
-
-/** Why the member may not take the group over now; undefined if it may. */
-export const whyUnfit = (
-  { findings }: EngineReading,
-  group: ReplicaGroup,
-  member: string
-): string | undefined => {
-  const copy = group.copies.find((one) => one.member === member)
-  if (copy?.canLead === false && copy.rank !== undefined)
-    return `the engine cannot promote ${member} in ${groupName(group)} now; coterie check says why`
-  if (copy?.canLead !== true) return `${member} has no replica of ${groupName(group)} that can lead`
-  if (copy.state !== "current") return `${member} has not caught up with ${groupName(group)}`
-  const fault = findings.find(({ impairs, members }) => impairs === "copy" && members.includes(member))
-  return fault && `${member} cannot stand in: ${fault.summary}`
-}
-
-/** The members that would not follow the next primary, the present one included. */
-export const lostFollowers = (
-  { findings }: EngineReading,
-  { copies, rule }: ReplicaGroup
-): ReadonlyArray<string> =>
-  findings
-    .filter(({ blocksRejoin, level }) => rule === "promotion" && blocksRejoin === true && level !== "note")
-    .filter(({ members }) => copies.some(({ member }) => members.includes(member)))
-    .map(({ summary }) => summary)
 
 /** The reading as it would be after these handovers. A primary's vote passes to its successor, and a fault of its own no longer fails clients. */
 export const afterHandOvers = (

@@ -10,6 +10,7 @@
 import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
 import { applyRules, resolve } from "@coterie/election/rules"
 
+import { possibleSuccessors, whyMayNotLead } from "./mayLead.ts"
 import { groupRules } from "./rules/groups.ts"
 import { outOfReach } from "./rules/reading.ts"
 import { sharedFacts } from "./sharedFacts.ts"
@@ -76,11 +77,27 @@ export const okToStop = (
     ...rejoining.filter(({ level }) => level !== "note").map(({ summary }) => summary),
     ...unreadFacts(reading, stopOf(reading, members))
   ]
+  // The reasons above say more about a successor that lags or is faulty.
+  if (reasons.length === 0) reasons.push(...unfitSuccessors(reading, led, gone))
   if (reasons.length > 0) return { isOk: false, reasons, notes: [] }
   const pauses =
     led.length === 0 ? [] : [`writes to ${groupNames(led)} will pause or fail until another member leads`]
   return { isOk: true, reasons, notes: [...pauses, ...rejoining.map(({ summary }) => summary)] }
 }
+
+/** The engine chooses the successor of a leader that stops, so each that it may choose must be fit. */
+const unfitSuccessors = (
+  reading: EngineReading,
+  led: ReadonlyArray<ReplicaGroup>,
+  gone: ReadonlySet<string>
+): ReadonlySet<string> =>
+  new Set(
+    led.flatMap((group) =>
+      possibleSuccessors(group)
+        .filter((member) => !gone.has(member))
+        .flatMap((member) => whyMayNotLead(reading, group, member) ?? [])
+    )
+  )
 
 /** With those that the diagnosis leaves out or mutes: what they impair counts all the same. */
 export const findingsOf = (reading: EngineReading): ReadonlyArray<Finding> => [

@@ -1,10 +1,11 @@
+import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import { TestConsole } from "effect/testing"
 
 import { takeSteps } from "../../../../src/features/restart/cli/takeSteps.ts"
 import { nodesOf } from "../../../../src/features/restart/core/nodesOf.ts"
-import { orderOf } from "../../../../src/features/restart/core/orderOf.ts"
+import { requestOf } from "../../../../src/features/restart/core/requestOf.ts"
 import { HandOverFailed } from "../../../../src/runtime/engines/HandOver.ts"
 import { plainTerms } from "../core/simulatedEngine.ts"
 
@@ -34,7 +35,7 @@ const restart = (views, handOver: Effect.Effect<string, HandOverFailed> = Effect
     },
     commands: new Map([["n1", ["true"]]]),
     limit: Duration.seconds(2),
-    order: orderOf(plainTerms, progress, view),
+    request: requestOf(plainTerms, progress, view),
     view,
     progress
   }).pipe(
@@ -72,7 +73,7 @@ it.live("a restart by host counts turns, as its dry run does", () =>
         backend: { read: () => Effect.succeed(view), howToGoOn: () => "go on" },
         commands: new Map(members.map(({ name }) => [name, ["false"]])),
         limit: Duration.seconds(2),
-        order: orderOf({ ...plainTerms, by: "host" }, progress, view),
+        request: requestOf({ ...plainTerms, by: "host" }, progress, view),
         view,
         progress
       })
@@ -91,4 +92,25 @@ it.live("stops when data is missing, and does not offer to restart that node aga
   Effect.gen(function* () {
     assert.match(yield* restart([at("old", 9), at("old", 9), at("new", 1)]), /from 9 to 1 .*\nrestarted n1$/)
   })
+)
+
+it.effect("stops after two failovers that have paused writes in vain", () =>
+  Effect.gen(function* () {
+    let tries = 0
+    const view = { ...viewOf("n1", "old"), chooserOf: () => "we" }
+    const unchanged = Effect.sync(() => (tries++, "n1"))
+    assert.match(yield* restart([view], unchanged), /^n1 still leads group main; each try pauses writes/)
+    assert.strictEqual(tries, 2)
+  }).pipe(withVirtualTime)
+)
+
+it.live("names a leader that does not return", () =>
+  Effect.gen(function* () {
+    const views = [viewOf("n1", "old"), viewOf("n2", "old"), viewOf("n2", "new")]
+    assert.strictEqual(yield* restart(views), "restarted n1")
+    assert.include(
+      yield* TestConsole.errorLines,
+      "note: the leadership of group main has moved from n1 to n2, and stays there"
+    )
+  }).pipe(Effect.provide(TestConsole.layer))
 )

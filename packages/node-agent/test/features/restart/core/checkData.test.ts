@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { sampleOf } from "../../../../src/features/restart/core/checkData.ts"
 import { nextStep } from "../../../../src/features/restart/core/nextStep.ts"
 import { nodesOf } from "../../../../src/features/restart/core/nodesOf.ts"
-import { orderOf } from "../../../../src/features/restart/core/orderOf.ts"
+import { requestOf } from "../../../../src/features/restart/core/requestOf.ts"
 import { plainTerms } from "./simulatedEngine.ts"
 
 const viewOf = (runId: string, ...groups) => {
@@ -19,11 +19,20 @@ const viewOf = (runId: string, ...groups) => {
 /** The step after `n1` has restarted. The views are a second apart, and the first is from before the command. */
 const outcomeOf = (views, terms = {}) => {
   const [first] = views
-  const order = orderOf({ ...plainTerms, allowsDowntime: true, ...terms }, { done: [], left: ["n1"] }, first)
-  const { turn } = nextStep(order, first)
-  const ran = { before: first.nodes, groups: first.reading.groups, forfeited: turn.forfeited, seenDown: [] }
+  const request = requestOf(
+    { ...plainTerms, allowsDowntime: true, ...terms },
+    { done: [], left: ["n1"] },
+    first
+  )
+  const { turn } = nextStep(request, first)
+  const result = {
+    before: first.nodes,
+    groups: first.reading.groups,
+    forfeited: turn.forfeited,
+    seenDown: []
+  }
   const samples = views.map((view, index) => sampleOf(view, 1000 * index))
-  const { _tag, reasons = [] } = nextStep({ ...order, turn, ran, samples }, views.at(-1))
+  const { _tag, reasons = [] } = nextStep({ ...request, turn, result, samples }, views.at(-1))
   return [_tag, ...reasons].join(": ")
 }
 
@@ -73,6 +82,17 @@ describe("a group's position", () => {
     assert.strictEqual(after(stream(70, replicated), stream(1, replicated, "tuesday")), "EndTurn")
   })
 
+  it("is not taken from a copy while the leader's response is late", () => {
+    const late = viewOf("new", stream(5, replicated))
+    late.reading.members[1].silence = { cause: "timedOut", detail: "timed out" }
+    assert.match(outcomeOf([viewOf("old", stream(70, replicated)), late]), /^Wait: .*cannot be read/)
+  })
+
+  it("shows no loss if one late response leaves a single copy out", () => {
+    const listed = Array.from({ length: 31 }, () => viewOf("new", stream(70)))
+    assert.match(outcomeOf([viewOf("old", stream(70)), ...listed, viewOf("new")]), /^Wait/)
+  })
+
   it("shows the loss of a single copy that is gone, or that a client has created again", () => {
     assert.match(after(stream(70), stream(1, {}, "tuesday")), /^Lost/)
     assert.strictEqual(after(stream(70)), "Wait: n1 does not have stream ORDERS yet")
@@ -104,6 +124,21 @@ describe("the keys of a primary that restarts without a handover", () => {
       outcomeOf([server("old", 2000, { withoutExpiry: 3 }), server("new", 3, { loaded: 3 })]),
       "EndTurn"
     ))
+
+  it("cannot be made up for by keys that expire, in a snapshot or in an AOF", () => {
+    const before = server("old", 5000, { withoutExpiry: 2000 })
+    for (const more of [{}, { loaded: 4000 }])
+      assert.match(
+        outcomeOf([before, server("new", 4000, { withoutExpiry: 1000, ...more })]),
+        /had 2000 keys without expiry, and came back with 1000/
+      )
+  })
+
+  it("cannot be explained by workers that poll an empty queue", () => {
+    const polled = [50_000, 53_000].map((removals) => server("old", 2000, { removals }))
+    assert.match(outcomeOf([...polled, server("new", 1000, { removals: 3000 })]), /^Lost/)
+    assert.strictEqual(outcomeOf([...polled, server("new", 1990, { removals: 3000 })]), "EndTurn")
+  })
 
   it("may vary a little in a busy cache", () => {
     const cache = [10_000, 10_010].map((total) => server("old", total, { removals: 50_000 }))

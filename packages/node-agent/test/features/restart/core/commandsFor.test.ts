@@ -12,12 +12,12 @@ it("keeps a name in one argument, and fills nothing into a name or a shell's var
 
 it("refuses a value that is unknown or an option, and one command for two nodes", () => {
   assert.include(
-    commandsFor(["ssh", "{host}"], [{ name: "n1" }]),
+    commandsFor(["ssh", "{host}"], [{ name: "n1" }]).mistake,
     "the {host} of n1 is not known; give every member's address"
   )
-  assert.include(commandsFor(["ssh", "{node}"], [{ name: "-v" }]), "would be taken for an option")
+  assert.include(commandsFor(["ssh", "{node}"], [{ name: "-v" }]).mistake, "would be taken for an option")
   const neighbours = ["n1", "n2"].map((name) => ({ name, host: "h" }))
-  assert.include(commandsFor(["ssh", "{host}"], neighbours), "n1 and n2 would get the same command")
+  assert.include(commandsFor(["ssh", "{host}"], neighbours).mistake, "n1 and n2 would get the same command")
 })
 
 it("takes a command that cannot tell a host's nodes apart to stop the host, and runs it once there", () => {

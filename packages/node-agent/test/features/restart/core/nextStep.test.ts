@@ -2,8 +2,8 @@ import { assert, it } from "@effect/vitest"
 
 import { nextStep } from "../../../../src/features/restart/core/nextStep.ts"
 import { nodesOf } from "../../../../src/features/restart/core/nodesOf.ts"
-import { orderOf } from "../../../../src/features/restart/core/orderOf.ts"
 import { progressOfCommand } from "../../../../src/features/restart/core/progress.ts"
+import { requestOf } from "../../../../src/features/restart/core/requestOf.ts"
 import { type Cluster, type Group, plainTerms, simulate } from "./simulatedEngine.ts"
 
 const three = { n1: "a", n2: "b", n3: "c" }
@@ -96,9 +96,9 @@ const viewOf = (runIds: Record<string, string>, obstacle?: string) => {
 it("continues only the same command, and runs it again where it has not succeeded", () => {
   const view = viewOf({ n1: "new", n2: "new", n3: "old" })
   const stepAfter = (stored, command) => {
-    const order = orderOf(plainTerms, progressOfCommand(stored, command), view)
-    const step = nextStep(order, view)
-    return [order.done, step._tag, step.turn?.nodes]
+    const request = requestOf(plainTerms, progressOfCommand(stored, command), view)
+    const step = nextStep(request, view)
+    return [request.done, step._tag, step.turn?.nodes]
   }
   const failed = { done: ["n1"], left: ["n3", "n2"], started: { node: "n2", runId: "old" }, command: "a" }
   const succeeded = { ...failed, started: { ...failed.started, succeeded: { n2: "old" } } }
@@ -111,12 +111,12 @@ it("continues only the same command, and runs it again where it has not succeede
 
 it("waits while slots move, and stops when the command restarts the wrong node", () => {
   const before = viewOf({ n1: "old", n2: "old" }, "slots are moving")
-  const order = orderOf(plainTerms, { done: [], left: ["n1"] }, before)
-  assert.deepStrictEqual(nextStep(order, before), { _tag: "Wait", reasons: ["slots are moving"] })
+  const request = requestOf(plainTerms, { done: [], left: ["n1"] }, before)
+  assert.deepStrictEqual(nextStep(request, before), { _tag: "Wait", reasons: ["slots are moving"] })
   const running = {
-    ...order,
+    ...request,
     turn: { nodes: ["n1"], members: ["n1"] },
-    ran: { before: before.nodes, seenDown: [] }
+    result: { before: before.nodes, seenDown: [] }
   }
   assert.strictEqual(nextStep(running, viewOf({ n1: "old", n2: "new" }))._tag, "Abort")
 })
@@ -198,7 +198,7 @@ const viewWith = (groups, runIds: Record<string, string> = {}) => {
 }
 
 const firstStep = (view, left, terms = {}) =>
-  nextStep(orderOf({ ...plainTerms, ...terms }, { done: [], left }, view), view)
+  nextStep(requestOf({ ...plainTerms, ...terms }, { done: [], left }, view), view)
 
 it("waits for the Sentinels' quorum, and does not take their primary for a single copy meanwhile", () => {
   const view = viewWith([
@@ -223,12 +223,12 @@ it("takes --accept-loss for a single copy that is not known to be saved", () => 
 
 it("does not count a replica that comes back as a primary of its own", () => {
   const before = viewWith([led("p", copy("p"), copy("r"))])
-  const order = {
-    ...orderOf(plainTerms, { done: [], left: ["r"] }, before),
+  const request = {
+    ...requestOf(plainTerms, { done: [], left: ["r"] }, before),
     turn: { nodes: ["r"], members: ["r"] },
-    ran: { before: before.nodes, groups: before.reading.groups, seenDown: [] }
+    result: { before: before.nodes, groups: before.reading.groups, seenDown: [] }
   }
-  const stepWith = (...groups) => nextStep(order, viewWith(groups, { r: "new" }))
+  const stepWith = (...groups) => nextStep(request, viewWith(groups, { r: "new" }))
   assert.match(stepWith(led("p", copy("p")), led("r", copy("r"))).reasons?.[0], /r no longer replicates p/)
   assert.strictEqual(stepWith(led("p", copy("p"), copy("r")))._tag, "EndTurn")
   assert.strictEqual(stepWith(led("p", copy("r"), copy("p")))._tag, "EndTurn")
@@ -261,7 +261,9 @@ it("does not take --allow-downtime for an unread fact", () => {
 it("waits for a fact that becomes unreadable halfway", () => {
   const view = viewOf({ n1: "new", n2: "old" })
   const blind = { ...view, reading: { ...view.reading, unchecked: unread({ stop: ["n2"] }) } }
-  assert.include(nextStep(orderOf(plainTerms, { done: ["n1"], left: ["n2"] }, view), blind), { _tag: "Wait" })
+  assert.include(nextStep(requestOf(plainTerms, { done: ["n1"], left: ["n2"] }, view), blind), {
+    _tag: "Wait"
+  })
 })
 
 it("returns no leadership to a faulty copy, instead of refusing at the very end", () => {
@@ -283,6 +285,34 @@ it.each([
     unchecked: []
   }
   const view = { ...viewOf({}), reading, nodes: nodesOf(reading) }
-  const step = nextStep(orderOf(plainTerms, { done: [], left: ["n1"] }, view), view)
+  const step = nextStep(requestOf(plainTerms, { done: [], left: ["n1"] }, view), view)
   assert.match([step._tag, ...(step.reasons ?? [])].join(), expected)
+})
+
+it("waits for a successor whose unfitness ends by itself, and refuses any other", () => {
+  const stepWith = (isTemporary) =>
+    firstStep(
+      viewWith([led("main", copy("p"), copy("r", { unfit: { reason: "is not ready", isTemporary } }))]),
+      ["p"]
+    )
+  assert.deepStrictEqual(stepWith(true), { _tag: "Wait", reasons: ["not ok to stop p: r is not ready"] })
+  assert.strictEqual(stepWith(false)._tag, "Refuse")
+})
+
+it("calls a refused connection no fault until the node is overdue, and then says what check knows", () => {
+  const [before, down] = ["current", "down"].map((state) =>
+    viewWith([led("main", copy("p"), copy("r", { state }))])
+  )
+  const reasonsAfter = (atMillis) =>
+    nextStep(
+      {
+        ...requestOf(plainTerms, { done: [], left: ["r"] }, before),
+        turn: { nodes: ["r"], members: ["r"] },
+        result: { before: before.nodes, seenDown: [], endedAtMillis: 0 },
+        samples: [{ atMillis }]
+      },
+      down
+    ).reasons
+  assert.deepStrictEqual(reasonsAfter(2000), ["r is not accepting connections yet"])
+  assert.match(reasonsAfter(20_000)[1], /refuses connections.*; start r \(if it exits, read its log\)/)
 })

@@ -44,14 +44,14 @@ it("goes on only with a restart of the same nodes, and never leaves an interrupt
   const earlier = { done: ["n1"], left: ["n2", "n3"], started }
   assert.deepStrictEqual(progressFor(["n3", "n2", "n1"], earlier), earlier)
   assert.deepStrictEqual(progressFor(["n1", "n2"], earlier), { done: [], left: ["n1", "n2"], started })
-  assert.include(progressFor(["n3"], earlier), "stopped at n2")
+  assert.include(progressFor(["n3"], earlier).refusal, "stopped at n2")
 })
 
 it("selects by name or alias, each node once, and refuses an unknown name", () => {
   const all = [node("n1"), node("n2")]
   assert.deepStrictEqual(selectNodes(all, ["n2", "agent-n2"]), [all[1]])
   assert.deepStrictEqual(selectNodes(all, []), all)
-  assert.strictEqual(selectNodes(all, ["n9"]), "the engine has no node n9; nodes: n1 and n2")
+  assert.strictEqual(selectNodes(all, ["n9"]).mistake, "the engine has no node n9; nodes: n1 and n2")
 })
 
 it("a silence proves a restart only where there is no run id", () => {

@@ -1,8 +1,8 @@
 /** An engine that does what `nextStep` says, and notes every harm. It judges by its own rules, not by `okToStop`. */
 import { nextStep } from "../../../../src/features/restart/core/nextStep.ts"
 import { nodesOf } from "../../../../src/features/restart/core/nodesOf.ts"
-import type { Order, View } from "../../../../src/features/restart/core/Order.ts"
-import { orderOf, type Terms } from "../../../../src/features/restart/core/orderOf.ts"
+import { requestOf, type Terms } from "../../../../src/features/restart/core/requestOf.ts"
+import type { RestartRequest, View } from "../../../../src/features/restart/core/RestartRequest.ts"
 
 export interface Group {
   readonly name: string
@@ -94,28 +94,28 @@ export const simulate = (
     }
   }
 
-  const order: Order = orderOf({ ...plainTerms, ...terms }, { done: [], left: names }, view())
+  const request: RestartRequest = requestOf({ ...plainTerms, ...terms }, { done: [], left: names }, view())
   let handOverCount = 0
   for (; now < 2000; now++) {
     const seen = view()
-    const step = nextStep(order, seen)
-    if (step._tag === "Begin") Object.assign(order, { turn: step.turn })
+    const step = nextStep(request, seen)
+    if (step._tag === "Begin") Object.assign(request, { turn: step.turn })
     else if (step._tag === "Run") {
       turns.push(step.turn.nodes)
       // The command stops what `by` says, whatever the plan believes.
       stop(
         members.filter((one) =>
-          step.turn.nodes.some((node) => (order.by === "host" ? hosts[node] === hosts[one] : node === one))
+          step.turn.nodes.some((node) => (request.by === "host" ? hosts[node] === hosts[one] : node === one))
         )
       )
-      Object.assign(order, { ran: { before: seen.nodes, seenDown: [] } })
+      Object.assign(request, { result: { before: seen.nodes, seenDown: [] } })
     } else if (step._tag === "EndTurn") {
-      const { nodes } = order.turn
-      Object.assign(order, {
-        done: [...order.done, ...nodes],
-        left: order.left.filter((one) => !nodes.includes(one)),
+      const { nodes } = request.turn
+      Object.assign(request, {
+        done: [...request.done, ...nodes],
+        left: request.left.filter((one) => !nodes.includes(one)),
         turn: undefined,
-        ran: undefined
+        result: undefined
       })
     } else if ("moves" in step)
       for (const { group, to } of step.moves.filter(() => below(4) < 3)) {
@@ -128,7 +128,7 @@ export const simulate = (
       return {
         end: step._tag,
         reasons: step.reasons?.join("\n"),
-        done: order.done,
+        done: request.done,
         turns,
         harms,
         groups,

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { commandsFor } from "../../../../src/features/restart/core/commandsFor.ts"
 import { nextStep } from "../../../../src/features/restart/core/nextStep.ts"
 import { nodesOf } from "../../../../src/features/restart/core/nodesOf.ts"
-import { orderOf } from "../../../../src/features/restart/core/orderOf.ts"
+import { requestOf } from "../../../../src/features/restart/core/requestOf.ts"
 import { answerStop, isCalled } from "../../../../src/runtime/engines/core/answerStop.ts"
 import { withHostAddresses } from "../../../../src/runtime/engines/core/hosts.ts"
 import { failureDomains } from "../../../../src/runtime/engines/core/survival.ts"
@@ -52,7 +52,7 @@ it("runs a host's command once, and gives a node's command that node's own spell
 
 const stepBy = (by, reading) => {
   const view = { reading, nodes: nodesOf(reading), draining: [], chooserOf: () => undefined }
-  return nextStep(orderOf({ ...plainTerms, by }, { done: [], left: ["n2"] }, view), view)
+  return nextStep(requestOf({ ...plainTerms, by }, { done: [], left: ["n2"] }, view), view)
 }
 
 it("refuses by host only where a name that does not resolve stands beside addresses", () => {

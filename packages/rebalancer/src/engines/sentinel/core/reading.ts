@@ -5,6 +5,7 @@ import { applyRules, shellWord } from "@coterie/election/rules"
 import { gapMillis } from "../../valkey/core/clusterReading.ts"
 import { keyCountsOf } from "../../valkey/core/facts/keyCounts.ts"
 import { cannotWrite, replicasNeededBy, volatilityOf } from "../../valkey/core/facts/limits.ts"
+import { memoryUnfitness } from "../../valkey/core/facts/promotion.ts"
 import { offsetOf, replicaState } from "../../valkey/core/facts/replication.ts"
 import { answers, fieldOf, moment, refusalOf, silenceOf } from "../../valkey/core/facts/serverFacts.ts"
 import { serverCommand } from "../../valkey/core/valkeyCommands.ts"
@@ -185,6 +186,7 @@ const replicaGroup = (facts: SentinelFacts, group: Group): ReplicaGroup => {
         (canFailOver && isCandidate && !(answers(server) && cannotWrite(server.answer))),
       state: copyState(facts, group, server),
       ...(isCandidate && { rank }),
+      ...memoryUnfitness(group, server),
       ...volatilityOf(server.answer),
       ...keyCountsOf(server.answer),
       ...(source && { source: source.name })

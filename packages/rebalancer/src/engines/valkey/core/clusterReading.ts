@@ -9,6 +9,7 @@ import type { ClusterFacts, ClusterServer, ClusterShard } from "./facts/ClusterF
 import { failoverOf } from "./facts/failover.ts"
 import { keyCountsOf } from "./facts/keyCounts.ts"
 import { cannotWrite, replicasNeededBy, volatilityOf } from "./facts/limits.ts"
+import { clusterUnfitness } from "./facts/promotion.ts"
 import { readFacts } from "./facts/readFacts.ts"
 import { linkOf, replicaState } from "./facts/replication.ts"
 import { answers, fieldOf, moment, namesOf, refusalOf, silenceOf } from "./facts/serverFacts.ts"
@@ -148,6 +149,7 @@ const shardGroup = (
       !lacksVoters(facts, shard, replica) &&
       !(answers(replica) && cannotWrite(replica.answer)),
     state: replicaCopyState(facts, shard, replica, earlier),
+    ...clusterUnfitness(facts, shard, replica),
     ...volatilityOf(replica.answer),
     ...keyCountsOf(replica.answer)
   })

@@ -13,6 +13,9 @@ const names = [
   "cluster_slot_migration_active_tasks",
   "cluster_slot_migration_active_trim_running",
   "cluster_state",
+  "cluster_stats_messages_auth-ack_sent",
+  "cluster_stats_messages_auth-req_sent",
+  "cluster_stats_messages_mfstart_received",
   "cluster_stats_messages_pong_received",
   "cluster_stats_messages_received",
   "cmdstat_auth",
@@ -28,6 +31,7 @@ const names = [
   "master_host",
   "master_last_io_seconds_ago",
   "master_link_down_since_seconds",
+  "master_link_up_since_seconds",
   "master_port",
   "master_repl_offset",
   "master_replid",
@@ -72,7 +76,7 @@ const families = /^(db\d|slave\d|cmdstat_(b[lrz]|xread|wait|cluster\|(add|forget
 
 /** The commands that can remove a key, if only by taking its last element. */
 export const removingCommands =
-  /^cmdstat_(del|unlink|getdel|flush|p?expire|rename|migrate|move|b?[lrsz]m?pop|b?[ls]move|[lsz]rem|ltrim|h(get)?del)/
+  /^cmdstat_(del|unlink|getdel|flush|h?p?expire|h?getex|rename|migrate|move|b?[lrsz]m?pop|b?[ls]move|[lsz]rem|ltrim|h(get)?del)/
 
 /** The answer without the fields that the diagnosis does not read. */
 export const leanAnswer = <Answer extends ServerStatus>(answer: Answer): Answer => ({

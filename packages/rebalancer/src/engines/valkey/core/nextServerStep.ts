@@ -21,6 +21,8 @@ export interface ClusterServer {
   readonly isFailed: boolean
   /** A replica whose link to its primary is up. */
   readonly isInSync: boolean
+  /** Why this replica may not take over from its primary, as a sentence. The caller fills it in from the cluster's diagnosis. */
+  readonly unfit?: { readonly reason: string; readonly isTemporary: boolean } | undefined
   /** Ids of the other servers that it lists; none when it is silent or was reset. */
   readonly knows: ReadonlyArray<string>
   /** Its `min-replicas-to-write`, if it demands any; `unread` if it does not tell how many. */
@@ -69,8 +71,17 @@ const split = ({ servers: ids }: ServerRemoval, all: Servers) => {
   const leaving = all
     .filter(({ id }) => ids.includes(id) && staying.some(({ knows }) => knows.includes(id)))
     .toSorted((one, other) => Number(isPrimary(one)) - Number(isPrimary(other)))
-  const successorOf = ({ id }: ClusterServer) =>
-    staying.find(({ answers, isInSync, primaryId }) => answers && isInSync && primaryId === id)
+  /** A fit replica, or else one that will be fit soon, or else any that is in sync. */
+  const successorOf = ({ id }: ClusterServer) => {
+    const inSync = staying.filter(
+      ({ answers, isInSync, primaryId }) => answers && isInSync && primaryId === id
+    )
+    return (
+      inSync.find(({ unfit }) => unfit === undefined) ??
+      inSync.find(({ unfit }) => unfit?.isTemporary === true) ??
+      inSync[0]
+    )
+  }
   return { staying, leaving, successorOf }
 }
 
@@ -83,6 +94,8 @@ export const nextServerStep = (removal: ServerRemoval, all: Servers): ServerStep
   if (owner !== undefined) {
     const successor = successorOf(owner)
     if (removal.isWholeShard) return wait(`the slots of ${owner.address} to move`)
+    if (successor?.unfit !== undefined)
+      return wait(`a replica to take over from ${owner.address}: ${successor.unfit.reason}`)
     return successor === undefined || !owner.answers || !isPrimary(owner)
       ? wait(`a replica to take over from ${owner.address}`)
       : change([successor], "CLUSTER FAILOVER", [], `fail ${owner.address} over to ${successor.address}`)
@@ -149,7 +162,9 @@ const serverBlockers = (removal: ServerRemoval, all: Servers): ReadonlyArray<Blo
     server.answers
       ? !removal.isWholeShard && isPrimary(server) && successorOf(server) === undefined
       : !staying.some(({ answers, id }) => answers && server.shardPeers.includes(id))
+  const { unfit } = (owner?.answers === true && !removal.isWholeShard ? successorOf(owner) : undefined) ?? {}
   return [
+    ...(unfit?.isTemporary === false ? [blocker(unfit.reason, unfitRemedy)] : []),
     ...leaving
       .filter(({ answers }) => !answers && removal.isDead !== true)
       .map(({ address }) =>
@@ -205,6 +220,8 @@ const tooFewReplicas = (
 /** The successor is a primary already, and not all servers have heard of it. */
 const isFailingOver = ({ shardPeers }: ClusterServer, staying: Servers): boolean =>
   staying.some(({ id, slots }) => slots > 0 && shardPeers.includes(id))
+
+const unfitRemedy = "fix that first, or add --shard to move the slots to other primaries"
 
 const noHeirRemedy = ({ answers }: ClusterServer): string =>
   answers

@@ -4,6 +4,7 @@ import type { Unchecked } from "@coterie/election"
 import { isSuspected } from "./facts/bus.ts"
 import type { ClusterFacts, ClusterServer } from "./facts/ClusterFacts.ts"
 import { replicasNeededBy } from "./facts/limits.ts"
+import { hasCampaigned } from "./facts/promotion.ts"
 import { type Answer, fieldOf, namesOf, type ServerFacts, type Shard } from "./facts/serverFacts.ts"
 import { rightFor } from "./refusals.ts"
 
@@ -122,6 +123,12 @@ export const uncheckedIn = (facts: ClusterFacts): ReadonlyArray<Unchecked> => [
       isMissing: !isGranted(facts, "CLUSTER LINKS") && facts.servers.some(isUnexplained),
       what: "whether a server that refuses connections runs at another address",
       needs: "the permission +cluster|links"
+    },
+    {
+      isMissing:
+        !isGranted(facts, "CLIENT LIST") && facts.answering.some(({ answer }) => hasCampaigned(answer)),
+      what: "whether the last election was long enough ago for the next one",
+      needs: "the permission +client|list"
     },
     {
       isMissing: facts.answering.some(

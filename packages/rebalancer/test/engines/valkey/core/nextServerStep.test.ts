@@ -99,3 +99,10 @@ it("a server stays while its shard needs it for min-replicas-to-write", () => {
   const gone = { a: { replicasMin: 1 }, a2: { ...dead, isFailed: true } }
   assert.strictEqual(step(gone, { ...replica, isDead: true }), "have the cluster forget a2")
 })
+
+it("a primary fails over only to a replica that may lead", () => {
+  const unfit = (isTemporary) => ({ a2: { unfit: { reason: "a2 would evict keys", isTemporary } } })
+  assert.strictEqual(step(unfit(false)), "a2 would evict keys")
+  assert.match(step(unfit(true)), /^wait for a replica to take over from a: a2/)
+  assert.strictEqual(step({ ...unfit(false), b2: { primaryId: "a" } }), "fail a over to b2")
+})

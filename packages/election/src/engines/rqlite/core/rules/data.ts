@@ -3,7 +3,7 @@ import { listed } from "../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../diagnosis/core/rule.ts"
 import { namesOf, reconciling, replacing } from "../../../raft/core/wording.ts"
 import type { RqliteState } from "../../RqliteSurvey.ts"
-import { differingData, oddSizes } from "../divergence.ts"
+import { computedColumns, differingData, oddSizes } from "../divergence.ts"
 import { currentOf, type RqliteFacts } from "../RqliteFacts.ts"
 import { differingSettings } from "../settings.ts"
 
@@ -103,7 +103,7 @@ const byRows = (facts: RqliteFacts): ReadonlyArray<Divergence> =>
   }))
 
 const byValues = (facts: RqliteFacts): ReadonlyArray<Divergence> =>
-  differingData(facts, "values").map(({ key, members, others }) => ({
+  differingData(facts, "values", computedColumns(facts)).map(({ key, members, others }) => ({
     members,
     others,
     sign: `the column ${key} has different values`,
@@ -111,11 +111,22 @@ const byValues = (facts: RqliteFacts): ReadonlyArray<Divergence> =>
     hint: "if a default, trigger or statement computes them from the time or at random, send fixed values instead; if not, "
   }))
 
+/** No node's values are more right than another's, so each may still stand in. */
+const byComputedValues = (facts: RqliteFacts): ReadonlyArray<Divergence> =>
+  differingData(facts, "values").map(({ key, members, others }) => ({
+    members,
+    others,
+    impairs: undefined,
+    sign: `each node has computed its own values for the column ${key}`,
+    hint: "send fixed values instead of those of its default or trigger, and overwrite the old ones with an UPDATE; or else "
+  }))
+
 const diverged = rule({
   code: "rqlite.diverged",
   level: "problem",
   impairs: "copy",
-  detect: (facts: RqliteFacts) => [byRows, byValues, bySize].flatMap((find) => find(facts)).slice(0, 1),
+  detect: (facts: RqliteFacts) =>
+    [byRows, byValues, bySize, byComputedValues].flatMap((find) => find(facts)).slice(0, 1),
   summary: ({ members, others, sign }) =>
     `the data of ${listed(members)} differs from that of ${listed(others)}: ${sign}`,
   remedy: ({ hint, members }, facts) => hint + reconciling(facts, members),

@@ -2,6 +2,7 @@
 import type { EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 import { listed } from "@coterie/election/rules"
 
+import { whyMayNotLead } from "../../../../runtime/engines/core/mayLead.ts"
 import type { PendingFailover, PrimaryGroup } from "../../../../runtime/engines/EnginePrimaries.ts"
 import type { LeaderChange } from "../../../groups/history/LeaderChange.ts"
 
@@ -23,25 +24,24 @@ export const successorsIn = ({ copies, leader }: ReplicaGroup): ReadonlyArray<Re
 
 /** The group's servers. The engine chooses the successor, so a replica that it would pass over is unfit. */
 export const rolesIn = (
-  { members }: EngineReading,
+  reading: EngineReading,
   group: ReplicaGroup
 ): Pick<PrimaryGroup, "name" | "primary" | "replicas" | "term"> => {
   const { copies, leader, name, term } = group
-  const serverOf = (member: string) => members.find((one) => one.name === member) ?? { name: member }
+  const serverOf = (member: string) => reading.members.find((one) => one.name === member) ?? { name: member }
   const successors = successorsIn(group).map(({ member }) => member)
-  const unfit =
-    successors.length === 0
-      ? "is not in sync or may not be promoted; coterie status says why"
-      : `is not the engine's choice; the engine would promote ${listed(successors, "or")}, by the best priority among the replicas that are in sync`
+  const unfitOf = (member: string) =>
+    whyMayNotLead(reading, group, member) ??
+    (successors.includes(member)
+      ? undefined
+      : `${member} is not the engine's choice; the engine would promote ${listed(successors, "or")}, by the best priority among the replicas that are in sync`)
   return {
     name,
     term,
     primary: leader === undefined ? undefined : serverOf(leader),
     replicas: copies
       .filter(({ member }) => member !== leader)
-      .map(({ member }) =>
-        Object.assign({ unfit: successors.includes(member) ? undefined : unfit }, serverOf(member))
-      )
+      .map(({ member }) => Object.assign({ unfit: unfitOf(member) }, serverOf(member)))
   }
 }
 

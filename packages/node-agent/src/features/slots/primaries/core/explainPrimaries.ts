@@ -17,7 +17,7 @@ export const shardExplainer = (
   const aboutReplica = (shard: ShardRoles, replica: Replica): string => {
     const { name, passedOver, unfit } = replica
     const step = pending.find(({ to }) => to === name)
-    if (unfit !== undefined) return `replica ${name} cannot take over: it ${unfit}`
+    if (unfit !== undefined) return `replica ${unfit}`
     if (step === undefined && passedOver !== undefined)
       return `the agents don't promote replica ${name}: it ${passedOver}`
     if (step === undefined) return `a failover to replica ${name} would ${effect(shard, replica)}`

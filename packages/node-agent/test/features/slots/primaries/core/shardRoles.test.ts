@@ -9,19 +9,20 @@ const rolesOf = ({ survey }: Recorded, facts = {}) =>
   shardRoles(readFacts(survey), clusterReading(survey), {
     uptimeMinMillis: 0,
     leaving: [],
-    promotedAgoMillis: new Map(),
     ...facts
   })
 
 const replicaOfA = (cluster: Recorded, facts = {}) => rolesOf(cluster, facts)[0].replicas[0]
 
-/** Why `a2` is unfit, this long after a second replica of its shard was promoted. */
-const unfitAfter = (millis: number, make?: "redis-7.0.15") => {
+const campaigned = { "cluster_stats_messages_auth-req_sent": "5" }
+const linkedFor = (seconds) => ({ master_link_up_since_seconds: `${seconds}` })
+
+/** Why `a2` is unfit when the servers report these fields. */
+const unfitWith = (fields, make: "redis-7.0.15" | "valkey-9.1.0" = "redis-7.0.15") => {
   const cluster = recorded(make)
-  cluster.line("b2", { primaryId: "a" })
   Object.assign(cluster.server("a2").answer.settings, { "cluster-node-timeout": "15000" })
-  const roles = rolesOf(cluster, { promotedAgoMillis: new Map([["b2", millis]]) })
-  return roles.flatMap(({ replicas }) => replicas).find(({ id }) => id === "a2")?.unfit
+  for (const [id, said] of Object.entries(fields)) cluster.says(id, said)
+  return replicaOfA(cluster).unfit
 }
 
 describe("a replica", () => {
@@ -31,8 +32,8 @@ describe("a replica", () => {
   it.each<[string, (cluster: Recorded) => void]>([
     ["does not answer", ({ dies }) => dies("a2")],
     ["has no primary that answers", ({ dies }) => dies("a")],
-    ["is not in sync", ({ unlinks }) => unlinks("a2")],
-    ["is not in sync", ({ says }) => says("a", { master_repl_offset: "99000000" })],
+    ["has not caught up", ({ unlinks }) => unlinks("a2")],
+    ["has not caught up", ({ says }) => says("a", { master_repl_offset: "99000000" })],
     ["no-failover", ({ line }) => line("a2", { flags: ["myself", "slave", "nofailover"] }, "a2")],
     ["smaller maxmemory", ({ says }) => says("a2", {}, { maxBytes: 1e9, usedBytes: 0.95e9 })],
     ["votes", ({ line }) => line("a2", { primaryId: undefined }, "b", "c")],
@@ -45,15 +46,26 @@ describe("a replica", () => {
   })
 
   it("of Redis rests between two promotions, and one of Valkey 9 does not", () => {
-    const facts = { promotedAgoMillis: new Map([["a2", 1000]]) }
-    assert.include(replicaOfA(recorded("redis-7.0.15"), facts).unfit, "another election")
-    assert.isUndefined(replicaOfA(recorded(), facts).unfit)
+    const demoted = { a2: { ...campaigned, ...linkedFor(59) } }
+    assert.include(unfitWith(demoted), "another election")
+    assert.isUndefined(unfitWith(demoted, "valkey-9.1.0"))
+    assert.isUndefined(unfitWith({ a2: { ...campaigned, ...linkedFor(61) } }))
+    assert.isUndefined(unfitWith({ a2: linkedFor(1) }))
   })
 
   it("of Redis waits while the primaries remember their vote for another replica of its shard", () => {
-    assert.include(unfitAfter(29_000, "redis-7.0.15"), "less than 30 s ago")
-    assert.isUndefined(unfitAfter(31_000, "redis-7.0.15"))
-    assert.isUndefined(unfitAfter(1000))
+    const a = { ...campaigned, cluster_stats_messages_mfstart_received: "1" }
+    assert.include(unfitWith({ a, a2: linkedFor(29) }), "less than 30 s ago")
+    assert.isUndefined(unfitWith({ a, a2: linkedFor(31) }))
+    assert.isUndefined(unfitWith({ a, a2: linkedFor(1) }, "valkey-9.1.0"))
+  })
+
+  it("of Redis takes its shard back at once, unless its primary may have been replaced before a restart", () => {
+    const promoted = { a: { ...campaigned, uptime_in_seconds: "9" }, a2: linkedFor(1) }
+    const withVotes = (count) =>
+      unfitWith({ ...promoted, b: { "cluster_stats_messages_auth-ack_sent": count } })
+    assert.isUndefined(withVotes("1"))
+    assert.include(withVotes("2"), "less than 30 s ago")
   })
 
   it("is left to operators while it is new, about to stop, or of another version", () => {

@@ -12,12 +12,15 @@ export const keyCountsOf = (answer: Answer | undefined): Pick<ReplicaCopy, "keys
       .filter(([name]) => fields.test(name))
       .reduce((sum, [, text]) => sum + Number(figure.exec(text)?.[1] ?? 0), 0)
   const total = sumOf(/^db\d/, /^keys=(\d+)/)
+  // A hash disappears with its last field. It is counted twice if its key expires too.
+  const expiring =
+    sumOf(/^db\d/, /,expires=(\d+)/) + sumOf(/^db\d/, /,(?:subexpiry|keys_with_volatile_items)=(\d+)/)
   const loaded =
     fieldOf(answer, "aof_enabled") === "0" ? fieldOf(answer, "rdb_last_load_keys_loaded") : undefined
   return {
     keys: {
       total,
-      withoutExpiry: total - sumOf(/^db\d/, /,expires=(\d+)/),
+      withoutExpiry: Math.max(0, total - expiring),
       removals: countOf(answer, "evicted_keys") + sumOf(removingCommands, /^calls=(\d+)/),
       loaded: loaded === undefined ? undefined : Number(loaded)
     }

@@ -1,4 +1,4 @@
-/** The input of a restart's decisions: the operator's order, and a view of the engine. */
+/** The input of a restart's decisions: the operator's request, and a view of the engine. */
 import type { EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
 import type { RestartNode } from "../responses.ts"
@@ -13,7 +13,7 @@ export interface Turn {
 }
 
 /** What the operator asked for, and how far it has come. */
-export interface Order {
+export interface RestartRequest {
   readonly done: ReadonlyArray<string>
   readonly left: ReadonlyArray<string>
   readonly by: Scope
@@ -21,7 +21,7 @@ export interface Order {
   readonly acceptsLoss: boolean
   readonly acceptsUnchecked: boolean
   /** By the group's title, the leader to which it has yet to return. */
-  readonly homes: Readonly<Record<string, string>>
+  readonly originalLeaders: Readonly<Record<string, string>>
   /** The titles of groups whose handover the engine has refused. They elect a leader by themselves. */
   readonly unmovable: ReadonlyArray<string>
   /** A node at which an earlier run stopped. It may still go down, so it goes first. */
@@ -29,24 +29,30 @@ export interface Order {
   /** The turn that has begun. */
   readonly turn?: Turn | undefined
   /** Once the turn's command has begun. */
-  readonly ran?: Ran | undefined
+  readonly result?: TurnResult | undefined
+  /** The titles of groups whose handover has paused writes and failed, once for each time. */
+  readonly pausedInVain?: ReadonlyArray<string> | undefined
   /** One for each reading since the last turn ended, oldest first. */
   readonly samples?: ReadonlyArray<Sample> | undefined
 }
 
 /** All nodes and groups as they were before the turn's command, and the nodes that were seen down since. */
-export interface Ran {
+export interface TurnResult {
   readonly before: ReadonlyArray<RestartNode>
   readonly groups?: ReadonlyArray<ReplicaGroup>
   /** The titles of the groups whose loss the operator has accepted. */
   readonly forfeited?: ReadonlyArray<string>
   readonly seenDown: ReadonlyArray<string>
+  /** When the command ended, on the clock of the samples. */
+  readonly endedAtMillis?: number
 }
 
 /** By node, its process and its keys at one moment of the command line's clock. */
 export interface Sample {
   readonly atMillis: number
   readonly nodes: ReadonlyMap<string, Pick<RestartNode, "runId"> & Pick<ReplicaCopy, "keys">>
+  /** The titles of the groups that have a single copy. */
+  readonly loneGroups: ReadonlySet<string>
 }
 
 /** The engine at one moment. */

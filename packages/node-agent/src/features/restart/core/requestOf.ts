@@ -1,29 +1,31 @@
-/** The order with which a restart begins or resumes. */
-import { titleOf } from "../../../runtime/engines/core/leadership.ts"
+/** The request with which a restart begins or resumes. */
 import type { RestartProgress } from "../responses.ts"
 import { atBest } from "./foresee.ts"
-import type { Order, View } from "./Order.ts"
+import { leadersIn } from "./originalLeaders.ts"
 import { hasRestarted } from "./progress.ts"
+import type { RestartRequest, View } from "./RestartRequest.ts"
 
 /** What the operator's flags say. */
-export type Terms = Pick<Order, "acceptsLoss" | "acceptsUnchecked" | "allowsDowntime" | "by">
+export type Terms = Pick<RestartRequest, "acceptsLoss" | "acceptsUnchecked" | "allowsDowntime" | "by">
 
 /** A turn at which an earlier run stopped is only waited for if its command succeeded and its nodes have restarted. Otherwise it runs again. */
-export const orderOf = (terms: Terms, { done, homes, left, started }: RestartProgress, view: View): Order => {
+export const requestOf = (
+  terms: Terms,
+  { done, homes, left, started }: RestartProgress,
+  view: View
+): RestartRequest => {
   // A restart is not expected to fix a faulty copy, so handing back to one would be refused at the very end.
   const faulty = atBest(view).reading.findings.flatMap(({ impairs, members }) =>
     impairs === "copy" ? members : []
   )
-  const leaders = view.reading.groups.flatMap((group) =>
-    group.leader === undefined || [...view.draining, ...faulty].includes(group.leader)
-      ? []
-      : [[titleOf(group), group.leader] as const]
+  const leaders = Object.entries(leadersIn(view)).filter(
+    ([, leader]) => ![...view.draining, ...faulty].includes(leader)
   )
-  const order = {
+  const request = {
     ...terms,
     done,
     left,
-    homes: { ...Object.fromEntries(leaders), ...homes },
+    originalLeaders: { ...Object.fromEntries(leaders), ...homes },
     unmovable: [],
     interrupted: started?.node
   }
@@ -31,12 +33,12 @@ export const orderOf = (terms: Terms, { done, homes, left, started }: RestartPro
   const restarted = view.nodes.filter(
     (node) => left.includes(node.name) && hasRestarted(runIds.get(node.name), node, false)
   )
-  if (runIds.size === 0 || restarted.length < runIds.size) return order
+  if (runIds.size === 0 || restarted.length < runIds.size) return request
   const nodes = [...runIds.keys()]
   const { by } = terms
   const members = view.nodes
     .filter((node) => restarted.some((one) => (by === "node" ? one === node : one[by] === node[by])))
     .map(({ name }) => name)
   const before = view.nodes.map((node) => ({ ...node, runId: runIds.get(node.name) ?? node.runId }))
-  return { ...order, turn: { nodes, members }, ran: { before, seenDown: [] } }
+  return { ...request, turn: { nodes, members }, result: { before, seenDown: [] } }
 }

@@ -1,0 +1,23 @@
+import { assert, it } from "vitest"
+
+import { isComputedByNode } from "../../../../src/engines/rqlite/core/computedColumns.ts"
+
+it.each([
+  ["CURRENT_TIMESTAMP", true],
+  ["datetime('now', 'localtime')", true],
+  ["unixepoch()", true],
+  ["strftime('%s')", true],
+  ["lower(hex(randomblob(16)))", true],
+  ["date('2020-01-01')", false],
+  ["'random'", false],
+  ["null", false]
+])("each node computes the default %s by itself: %s", (fallback, expected) =>
+  assert.strictEqual(isComputedByNode(["orders", "created", fallback, "null"]), expected)
+)
+
+it("a trigger that reads the clock concerns the columns that it sets, and not those that it selects by", () => {
+  const trigger =
+    "CREATE TRIGGER touch AFTER UPDATE ON orders BEGIN UPDATE orders SET updated = CURRENT_TIMESTAMP WHERE id = NEW.id; END"
+  assert.isTrue(isComputedByNode(["orders", "updated", "null", trigger]))
+  assert.isFalse(isComputedByNode(["orders", "id", "null", trigger]))
+})

@@ -1,0 +1,51 @@
+/** Makes a leader that leaves hand over to a member that may lead. */
+import type { MembersReading, RemovalStep } from "@coterie/election"
+import { Effect } from "effect"
+
+import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
+import { driverIdOf } from "../../../runtime/engines/core/leadership.ts"
+import { settled, whyMayNotLead } from "../../../runtime/engines/core/mayLead.ts"
+import type { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
+import type { GroupIntent } from "../Operation.ts"
+
+/** The same step, unless it is a handover to a member that may not lead. Then another voter takes over, or the removal is blocked. */
+export const withFitSuccessor = Effect.fnUntraced(function* (
+  step: RemovalStep,
+  { members }: MembersReading,
+  intent: GroupIntent,
+  readEngines: EngineHealth["Service"]["thorough"]
+): Effect.fn.Return<RemovalStep> {
+  if (step._tag !== "Change" || step.change._tag !== "TransferLeadership") return step
+  const [found] = (yield* readEngines).flatMap(({ name, reading }) =>
+    reading.groups
+      .filter((group) => [driverIdOf(group), `${name}/${driverIdOf(group)}`].includes(intent.group))
+      .map((group) => ({ reading, group: settled(group) }))
+  )
+  // An engine of your own may report no reading of the group.
+  if (found === undefined) return step
+  const { group, reading } = found
+  const chosen = step.change.member
+  const candidates = members
+    .filter(
+      ({ answers, id, isCaughtUp, isVoter }) => isVoter && answers && isCaughtUp && id !== intent.old.id
+    )
+    .toSorted((a, b) => Number(b.id === chosen) - Number(a.id === chosen))
+    .map(({ id, name }) => {
+      const member = reading.members.find((one) => isCalled(one, name))?.name ?? name
+      return { id, name, problem: whyMayNotLead(reading, group, member) }
+    })
+  const fit = candidates.find(({ problem }) => problem === undefined)
+  return fit === undefined
+    ? {
+        _tag: "Blocked",
+        blockers: candidates.map(({ problem = "" }) => ({
+          problem,
+          remedy: "coterie status says what to do"
+        }))
+      }
+    : {
+        _tag: "Change",
+        change: { _tag: "TransferLeadership", member: fit.id },
+        summary: `hand leadership to ${fit.name}`
+      }
+})

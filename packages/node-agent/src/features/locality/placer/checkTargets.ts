@@ -1,0 +1,67 @@
+/** Keeps placement and drains from giving a group to a replica that may not lead, or whose node is being restarted. */
+import { ConsensusError, ConsensusGroups, NotEligible } from "@coterie/election"
+import { monotonicMillis } from "@coterie/membership"
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { Effect } from "effect"
+
+import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
+import type { NamedReading } from "../../../runtime/engines/core/chooseReadings.ts"
+import { driverIdOf } from "../../../runtime/engines/core/leadership.ts"
+import { possibleSuccessors, settled, whyMayNotLead } from "../../../runtime/engines/core/mayLead.ts"
+import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
+import { Turns } from "../../drain/Turns.ts"
+
+/** One reading serves all the transfers of a drain. */
+const readingMaxAge = "10 seconds"
+
+/** For how long placement leaves a target out after a refusal. */
+const passOverMillis = 120_000
+
+/** Returns the engine with a check before each transfer, and the replicas that have failed it lately. */
+export const checkTargets = Effect.fnUntraced(function* (engine: ConsensusGroups["Service"]) {
+  const [health, turns] = [yield* EngineHealth, yield* Turns]
+  const { get: readings } = yield* makeSteadyCache(health.thorough, readingMaxAge)
+  const refusedAt = new Map<string, number>()
+  const refuse = Effect.fnUntraced(function* (group: string, target: string, detail: string) {
+    refusedAt.set(target, yield* monotonicMillis)
+    return yield* new ConsensusError({
+      group,
+      operation: "transfer",
+      reason: new NotEligible({ target, detail })
+    })
+  })
+  const transferLeadership: ConsensusGroups["Service"]["transferLeadership"] = Effect.fnUntraced(
+    function* (group, target, options) {
+      const fault = lastingFault(yield* readings, group, target)
+      if (fault !== undefined) return yield* refuse(group, target, fault)
+      const move = { nodes: [target], what: `group ${group} is moving to ${target}` }
+      return yield* Effect.catchTag(
+        turns.guard(move, engine.transferLeadership(group, target, options)),
+        "InTurn",
+        ({ detail }) => refuse(group, target, detail)
+      )
+    }
+  )
+  return {
+    engine: ConsensusGroups.of({
+      ...engine,
+      // Read each time: an engine's capabilities are known only after its first answer.
+      get capabilities() {
+        return engine.capabilities
+      },
+      transferLeadership
+    }),
+    passedOver: Effect.map(monotonicMillis, (now): ReadonlyArray<string> =>
+      [...refusedAt].flatMap(([target, at]) => (now - at < passOverMillis ? [target] : []))
+    )
+  }
+})
+
+/** Placement itself has just seen that the target answers and keeps up, and the reading is older than that. */
+const lastingFault = (engines: ReadonlyArray<NamedReading>, id: string, target: string): string | undefined =>
+  engines.flatMap(({ name, reading }) => {
+    const group = reading.groups.find((one) => [driverIdOf(one), `${name}/${driverIdOf(one)}`].includes(id))
+    const member = reading.members.find((one) => isCalled(one, target))?.name ?? target
+    const isJudged = group !== undefined && possibleSuccessors(group).includes(member)
+    return (isJudged ? whyMayNotLead(reading, settled(group), member) : undefined) ?? []
+  })[0]
