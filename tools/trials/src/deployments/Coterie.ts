@@ -12,7 +12,7 @@ import { demand } from "../diagnosis/Engine.ts"
 import { retry } from "../diagnosis/faults.ts"
 import type { Timeline } from "../valkey/chaos/Timeline.ts"
 import type { Outcome } from "./core/brokenDemands.ts"
-import type { Deployment } from "./Deployment.ts"
+import { type Deployment, leaderOf } from "./Deployment.ts"
 import type { Node } from "./Node.ts"
 import type { Site } from "./Site.ts"
 
@@ -23,7 +23,13 @@ export interface Interruption {
 }
 
 /** How a command ended. */
-export type Ending = Pick<Outcome, "code" | "command" | "said">
+export type Ending = Pick<Outcome, "code" | "command" | "ledAtStop" | "said">
+
+const cooldown = "3s"
+/** Several cooldowns, so that agents have time to interfere. */
+const slowCommandMillis = 15_000
+/** Longer than the failure timeouts, apart from Sentinel's default. */
+const longDowntimeMillis = 10_000
 
 const managerPort = 7000
 const askManager = `exec 3<>/dev/tcp/127.0.0.1/${managerPort}; echo "$1" >&3; read -r code <&3; exit $code`
@@ -33,6 +39,12 @@ const peerOf = ({ port }: Node) => `127.0.0.1:${port + 9}`
 
 const flagsOf = (prefix: string, keys: object = {}) =>
   Object.entries(keys).map(([key, value]) => `--${prefix}${key.replace("_", "-")}=${value}`)
+
+/** The keys that let agents move this engine's leaders, primaries and slots. */
+const actingOn = (kind: string): object => {
+  if (kind !== "valkey" && kind !== "sentinel") return { locality: { mode: "act" } }
+  return { primaries: { mode: "act", cooldown }, ...(kind === "valkey" && { rebalancer: { mode: "act" } }) }
+}
 
 /** The `coterie` program, for one deployment. */
 export class Coterie {
@@ -44,6 +56,9 @@ export class Coterie {
   readonly #deployment: Deployment
   readonly #timeline: Timeline
   #runs = 0
+  /** The leaders when the command began. Only their turns are slow, which keeps a seed short. */
+  #leaders: ReadonlyArray<Node | undefined> = []
+  #ledAtStop: Array<string> = []
   #restarting: Promise<unknown> = Promise.resolve()
 
   constructor(site: Site, deployment: Deployment, timeline: Timeline) {
@@ -92,6 +107,7 @@ export class Coterie {
         api: { ops: opsOf(node) },
         membership,
         decommission: { enabled: true },
+        ...(this.#site.has("acting-agents") && actingOn(kind)),
         drain: { readinessDelay: "100ms" },
         backend: { kind, url: this.#urlOf(node), servers, ...login, system: systemLogin, tls: this.#tls }
       }
@@ -109,6 +125,10 @@ export class Coterie {
 
   /** Runs a command to its end, and waits for a restart that it has asked for. */
   async run([name = "", ...words]: ReadonlyArray<string>, interruption?: Interruption): Promise<Ending> {
+    const { beIdle, groups } = this.#deployment
+    await beIdle?.()
+    this.#leaders = await Promise.all(groups.map((group) => leaderOf(group).catch(() => undefined)))
+    this.#ledAtStop = []
     const child = this.#spawn(`${++this.#runs}-${name}`, [name, ...this.#accessFor(name), ...words])
     const command = [name, ...words].join(" ")
     this.#timeline.note(`$ coterie ${command}`)
@@ -124,13 +144,20 @@ export class Coterie {
     const how = child.exit.split(" ").at(-1) ?? ""
     const code = how in constants.signals ? 128 + constants.signals[how as NodeJS.Signals] : Number(how)
     this.#timeline.note(`${child.exit}\n${printed()}`)
-    return { command, code, said: printed() }
+    return { command, code, said: printed(), ledAtStop: this.#ledAtStop.join("; ") || undefined }
   }
 
   async #restart(word: string): Promise<number> {
     const nodes = this.nodesCalled(word)
     this.#timeline.note(`restarting "${word}": ${nodes.map(({ name }) => name).join(" ")}`)
+    const hasLed = nodes.some((node) => this.#leaders.includes(node))
+    if (hasLed && this.#site.has("slow-command")) await pause(slowCommandMillis)
+    for (const { leads, members, name, onlyCopy } of this.#deployment.groups)
+      for (const node of nodes.filter((one) => onlyCopy === undefined && members.includes(one)))
+        if (await leads(node).catch(() => false))
+          this.#ledAtStop.push(`${node.name} led ${name} when it stopped`)
     await Promise.all(nodes.map((node) => node.stop()))
+    await pause(hasLed && this.#site.has("long-downtime") ? longDowntimeMillis : 1000)
     for (const node of nodes) node.start()
     return nodes.length > 0 ? 0 : 1
   }

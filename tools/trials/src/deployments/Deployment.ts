@@ -50,10 +50,12 @@ export interface Deployment {
   readonly listed: () => Promise<ReadonlyArray<string>>
   /** Prepares the next step, for instance by restoring the first layout. It is tried again until it resolves. */
   readonly restore?: () => Promise<unknown>
+  /** Runs before each command. With it, clients write only when the judge needs a write. */
+  readonly beIdle?: (() => Promise<unknown>) | undefined
   /** The node to decommission. Default: the leader of the last group. */
   readonly leaving?: Node | undefined
-  /** Rejects if data outside the groups is gone. */
-  readonly keepsOtherData?: () => Promise<unknown>
+  /** Rejects if data outside the groups is gone, unless the command that has just ended had `--accept-loss` for it. */
+  readonly keepsOtherData?: (acceptsLoss: boolean) => Promise<unknown>
 }
 
 /** The time that a client gives one request. It outlasts the pause of a handover. */

@@ -31,7 +31,7 @@ export class Operator {
     this.#deployment = deployment
     this.#coterie = coterie
     this.#timeline = timeline
-    this.#writers = deployment.groups.map((group) => new Writers(group))
+    this.#writers = deployment.groups.map((group) => new Writers(group, deployment.beIdle !== undefined))
   }
 
   /** The number of writes that were acknowledged and not found lost. */
@@ -61,7 +61,9 @@ export class Operator {
       case "transfer":
         return yield await this.#change(["leader", groups[0].name, "--transfer", nameOf(follower), "--wait"])
       case "restart":
-        return yield* this.#restart()
+        yield* this.#restart()
+        if (this.#plan.settings.includes("twice")) yield* this.#restartLeaderTwice(leader)
+        return
       case "interrupt":
         return yield await this.#interrupt(leader)
       case "decommission":
@@ -112,6 +114,12 @@ export class Operator {
     }
   }
 
+  /** As after a mistake in its file. Redis holds no second election so soon. */
+  async *#restartLeaderTwice(leader: Node): AsyncGenerator<Outcome, void, void> {
+    const words = ["restart", this.#deployment.nameOf(leader), "--wait=90s", ...this.#coterie.restartCommand]
+    for (let count = 0; count < 2; count++) yield await this.#change(words)
+  }
+
   /** Only the leader restarts, so that the signal often comes during a handover. */
   async #interrupt(leader: Node): Promise<Outcome> {
     const draw = drawFrom(this.#plan.seed)
@@ -152,18 +160,22 @@ export class Operator {
     { interruption, removed }: { readonly interruption?: Interruption; readonly removed?: Node } = {}
   ): Promise<Outcome> {
     const [before, start] = [await this.#state(), performance.now()]
+    const leaders = await this.#leaders()
     const ending = await this.#coterie.run(words, interruption)
+    const displaced = words[0] === "restart" ? await this.#displaced(leaders, ending) : undefined
     if (removed !== undefined && ending.code === 0) {
       removed.isRemoved = true
       await removed.stop()
     }
     const unserved = await this.#unserved(recoveryMillis)
-    const available = this.#writers.filter(({ group }) => group.onlyCopy === undefined)
-    const pausedMillis = Math.max(...available.map((writers) => writers.pausedSince(start)))
+    const isIdle = this.#deployment.beIdle !== undefined
+    const available = this.#writers.filter(({ group }) => group.onlyCopy === undefined && !isIdle)
+    const pausedMillis = Math.max(0, ...available.map((writers) => writers.pausedSince(start)))
     const outcome = {
       kind: "change",
       ...ending,
       pausedMillis,
+      displaced,
       changed: await this.#changedSince(before)
     } as const
     if (unserved !== undefined) return { ...outcome, unserved }
@@ -171,6 +183,26 @@ export class Operator {
     // A former primary drops its last writes only when it follows the new one.
     const incomplete = await failureOf(() => this.#whole(), recoveryMillis)
     return { ...outcome, incomplete, lost: await this.#lost(words) }
+  }
+
+  #leaders(): Promise<ReadonlyArray<Node | undefined>> {
+    return Promise.all(this.#deployment.groups.map((group) => leaderOf(group).catch(() => undefined)))
+  }
+
+  /** The output names a leader if one of its lines has the group and the node that leads it now. */
+  async #displaced(before: ReadonlyArray<Node | undefined>, { said }: Ending): Promise<string | undefined> {
+    const moved = (await this.#leaders()).flatMap((now, index) => {
+      const [was, { name }] = [before[index], this.#deployment.groups[index] as Group]
+      if (was === undefined || now === undefined || now === was) return []
+      // Coterie calls the only group of etcd and rqlite the cluster.
+      const title =
+        name === "default" ? "leads the cluster|leadership of the cluster|default" : name.replace(/.*\//, "")
+      const isNamed = said
+        .split("\n")
+        .some((line) => new RegExp(title).test(line) && line.split(/[ ,]/).some((word) => now.isCalled(word)))
+      return isNamed ? [] : [`${now.name} leads ${name} instead of ${was.name}`]
+    })
+    return moved.join("; ") || undefined
   }
 
   /** Agents would resume it in the next step. After SIGHUP, they keep its turn for 20 s. */
@@ -199,15 +231,18 @@ export class Operator {
       }, recoveryMillis)
       if (unread !== undefined) losses.push(unread)
     }
-    const other = await failureOf(async () => this.#deployment.keepsOtherData?.(), recoveryMillis)
+    const other = await failureOf(
+      async () => this.#deployment.keepsOtherData?.(words.includes("--accept-loss")),
+      recoveryMillis
+    )
     if (other !== undefined) losses.push(other)
     this.#timeline.note(losses.join("; ") || "no write is lost")
     return losses.length > 0 ? losses.join("; ") : undefined
   }
 
   async #state(): Promise<string> {
-    const { groups, listed, nodes } = this.#deployment
-    const leaders = await Promise.all(groups.map((group) => leaderOf(group).then(({ name }) => name, String)))
+    const { listed, nodes } = this.#deployment
+    const leaders = (await this.#leaders()).map((leader) => leader?.name ?? "none")
     const members = await listed().then((names) => names.toSorted().join(), String)
     return `processes ${nodes.map(({ pid }) => pid).join()}, leaders ${leaders.join()}, members ${members}`
   }

@@ -60,6 +60,11 @@ export class Site {
     return this.has("mutual-tls", "kubeadm")
   }
 
+  /** Whether the settings ask for agents. */
+  get hasAgents(): boolean {
+    return this.has("agents", "acting-agents")
+  }
+
   /** Whether some hosts run several nodes. */
   get isShared(): boolean {
     return this.has("shared-hosts", "by-host")
@@ -68,7 +73,9 @@ export class Site {
   /** The program of the chosen version. Default: the newest. */
   get server(): string {
     const { servers } = this.job
-    return servers.at(this.has("oldest", "redis-7") ? 0 : this.has("redis-8") ? -2 : -1) ?? "false"
+    return (
+      servers.at(this.has("oldest", "redis-7", "compacted") ? 0 : this.has("redis-8") ? -2 : -1) ?? "false"
+    )
   }
 
   /** Adds a node on each of these hosts, a digit each. Hosts 1, 4 and 7 share a zone, and so on. With shared hosts, a zone is one host. */

@@ -18,8 +18,9 @@ export class Writers {
   readonly #times: Array<number> = []
   #count = 0
 
-  constructor(group: Group) {
+  constructor(group: Group, isIdle: boolean) {
     this.group = group
+    if (isIdle) return
     void this.#writeDirectly()
     void this.#writeThroughProxy()
   }

@@ -21,6 +21,10 @@ export interface Outcome {
   readonly lost?: string | undefined
   /** The nodes that a restart of all nodes left out. */
   readonly skipped?: string | undefined
+  /** The nodes that led a group with replicas when the operator's command stopped them. */
+  readonly ledAtStop?: string | undefined
+  /** After a restart: the leaders that are not back where they were, and that the output does not name. */
+  readonly displaced?: string | undefined
   /** For how long writes paused in all, in the group where that was longest. */
   readonly pausedMillis?: number
 }
@@ -67,7 +71,11 @@ const demands = {
   longPause: ({ pausedMillis = 0 }) =>
     pausedMillis > mostPausedMillis && `writes paused for ${Math.round(pausedMillis / 1000)} s`,
   soundRefused: (outcome, settings) =>
-    isSound(settings) && outcome.isInterrupted !== true && !isDone(outcome.code) && ending(outcome)
+    isSound(settings) && outcome.isInterrupted !== true && !isDone(outcome.code) && ending(outcome),
+  lacksPermission: ({ said }, settings) =>
+    settings.includes("manual-permissions") && /^.*needs.*(permission|\+\w+\|).*$/m.exec(said)?.[0],
+  leaderDisplaced: ({ code, displaced }) => code === 0 && displaced,
+  leaderStopped: ({ command, ledAtStop }) => !command.includes("--allow-downtime") && ledAtStop
 } satisfies Record<string, (outcome: Outcome, settings: ReadonlyArray<Setting>) => string | false | undefined>
 
 /** The demands that this command has broken. */

@@ -1,7 +1,7 @@
 /** The ways in which people's deployments differ from the stock one. */
 
 /** The engines, with the number of consecutive seeds in which each of their settings occurs. */
-export const seedsPerRound = { sentinel: 20, cluster: 10, nats: 10, etcd: 5, rqlite: 5 }
+export const seedsPerRound = { sentinel: 20, cluster: 14, nats: 12, etcd: 8, rqlite: 7 }
 
 /** A name that `--engine` takes. */
 export type EngineName = keyof typeof seedsPerRound
@@ -36,6 +36,12 @@ const table = {
   "by-host": { engines: all, decides: ["layout"] },
   "by-zone": { engines: all, decides: ["layout", "zones"], kind: "sound" },
   agents: { engines: all, decides: ["agents"] },
+  // Valkey's zones make one layout better than the others.
+  "acting-agents": { engines: all, decides: ["agents", "zones", "priorities"] },
+
+  "slow-command": { engines: all, decides: ["command"], kind: "sound" },
+  "long-downtime": { engines: all, decides: ["downtime"], kind: "sound" },
+  twice: { engines: all, decides: ["repetition"], kind: "sound" },
 
   "no-persistence": { engines: redis, decides: ["persistence"] },
   aof: { engines: redis, decides: ["persistence"] },
@@ -47,6 +53,10 @@ const table = {
   "min-replicas": { engines: redis, decides: ["replicas"] },
   "announce-ip": { engines: redis, decides: ["addresses"] },
   "full-cache": { engines: redis, decides: ["memory"] },
+  "small-replica": { engines: redis, decides: ["memory"] },
+  "missing-user": { engines: redis, decides: ["users"] },
+  "expiring-data": { engines: redis, decides: ["expiry"] },
+  "polled-queue": { engines: redis, decides: ["queue"] },
 
   "replicaof-as-argument": { engines: ["sentinel"], decides: ["file"], kind: "hidden" },
   "chained-replica": { engines: ["sentinel"], decides: ["chain"] },
@@ -62,6 +72,7 @@ const table = {
 
   "announce-hostname": { engines: ["cluster"], decides: ["addresses"] },
   "uneven-shards": { engines: ["cluster"], decides: ["replicas"] },
+  "spare-replica": { engines: ["cluster"], decides: ["replicas"] },
   "partial-coverage": { engines: ["cluster"], decides: ["coverage"] },
 
   "no-advertise": { engines: ["nats"], decides: ["advertise"] },
@@ -74,10 +85,18 @@ const table = {
   gateways: { engines: ["nats"], decides: ["topology", "layout"] },
   "leaf-cluster": { engines: ["nats"], decides: ["topology", "accounts"] },
   "one-older": { engines: ["nats"], decides: ["version"] },
+  "little-room": { engines: ["nats"], decides: ["agents", "system", "layout", "stream size"] },
+  "unique-tag": { engines: ["nats"], decides: ["agents", "layout", "topology"] },
+  "second-account": { engines: ["nats"], decides: ["accounts"] },
+  "unseen-account": { engines: ["nats"], decides: ["accounts", "system"] },
+  "large-stream": { engines: ["nats"], decides: ["stream size"] },
 
   kubeadm: { engines: ["etcd"], decides: ["tls"], kind: "sound" },
   // A proxy without TLS hides the path.
   "no-metrics": { engines: ["etcd"], decides: ["tls"] },
+  // Only etcd 3.4 refuses to hash the revision up to which it is compacted.
+  compacted: { engines: ["etcd"], decides: ["version"], kind: "sound" },
+  "time-default": { engines: ["rqlite"], decides: ["schema"] },
   "non-voter": { engines: ["etcd", "rqlite"], decides: ["members"] }
 } as const satisfies Readonly<Record<string, Traits>>
 

@@ -13,10 +13,11 @@ import {
   hasPassword,
   loginAt,
   manualPermissions,
-  type Send,
   startServer,
+  unequalLines,
   userLines
 } from "./redis.ts"
+import { keepsLastingKeys, type Send, type Shard } from "./redisData.ts"
 
 /** With a key in each. `uneven` are the members when the shards have two replicas, one and none. */
 const shards = [
@@ -87,9 +88,29 @@ const electionWaiter = (send: Send, node: Node) => {
   }
 }
 
+/** The cluster moves a spare replica to a primary that has none left. This keeps the groups' members up to date until the process ends. */
+const followMigrations = async (
+  send: Send,
+  nodes: ReadonlyArray<Node>,
+  groups: ReadonlyArray<Group>
+): Promise<never> => {
+  for (; ; await pause(500))
+    for (const node of nodes) {
+      const [role, , port] = (await send(node, "ROLE").catch(() => "")).split(",")
+      const joined = groups.find(
+        ({ members }) => role === "slave" && members.some((one) => `${one.port}` === port)
+      )
+      if (joined === undefined || joined.members.includes(node)) continue
+      for (const group of groups)
+        Object.assign(group, {
+          members: group === joined ? [...group.members, node] : group.members.filter((one) => one !== node)
+        })
+    }
+}
+
 /** Starts the servers and forms the cluster. */
 export const cluster = async (site: Site): Promise<Deployment> => {
-  const nodes = site.addNodes("123564")
+  const nodes = site.addNodes(site.has("spare-replica") ? "1235649" : "123564")
   const send = clientAt(site, () => (hasPassword(site) ? password : undefined))
   const groups = shards.map(({ even, key, slots, uneven }) =>
     groupOf(site, send, {
@@ -97,10 +118,16 @@ export const cluster = async (site: Site): Promise<Deployment> => {
       key,
       members: (site.has("uneven-shards") ? uneven : even).map((index) => nodes[index] as Node)
     })
-  ) as [Group, ...Array<Group>]
-  for (const node of nodes) startServer(site, node, linesOf(site, node))
+  ) as [Shard, ...Array<Shard>]
+  const spare = nodes[6]
+  if (spare !== undefined) Object.assign(groups[0], { members: [...groups[0].members, spare] })
+  for (const node of nodes) {
+    const isFirstReplica = groups.some(({ members }) => members[1] === node)
+    startServer(site, node, [...linesOf(site, node), ...unequalLines(site, isFirstReplica)])
+  }
   await form(send, nodes, groups)
   for (const group of groups) await arrange(site, send, group)
+  if (spare !== undefined) void followMigrations(send, nodes, groups)
 
   const outlastElection = site.has("redis-8") ? electionWaiter(send, nodes[0] as Node) : undefined
   const whole = async () => {
@@ -117,16 +144,17 @@ export const cluster = async (site: Site): Promise<Deployment> => {
     login: loginAt(site),
     nodes,
     entries: nodes.slice(0, 1),
-    withAgent: site.has("agents") ? nodes.slice(0, 1) : [],
+    withAgent: site.hasAgents ? nodes.slice(0, 1) : [],
     groups,
     nameOf: (node) => (site.has("names") ? node.address() : node.listener()),
     failoverMillis: nodeTimeoutMillis + 20_000,
     whole,
     listed: async () => (await send(nodes[0] as Node, "CLUSTER NODES")).match(/^\w{8}/gm) ?? [],
+    keepsOtherData: keepsLastingKeys(site, send, groups),
     restore: async () => {
       await outlastElection?.()
       // A failover leaves two primaries in one zone, or on one host.
-      if (!site.isShared && !site.has("by-zone")) return
+      if (!site.isShared && !site.has("by-zone", "acting-agents")) return
       for (const group of groups) await promoteFirst(send, group)
       await outlastElection?.()
     }

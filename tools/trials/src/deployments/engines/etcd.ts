@@ -92,6 +92,13 @@ const enableAuthentication = async (site: Site, voters: ReadonlyArray<Node>): Pr
     withToken(via, ({ token }) => anonymousAt(site, { authorization: token })(via, path, json))
 }
 
+/** Compacts up to the newest revision, as etcd's manual and `--auto-compaction-retention` do. */
+const compact = async (call: Call, group: Group): Promise<void> => {
+  const leader = await leaderOf(group)
+  const { header } = await call<{ header: { revision: string } }>(leader, "kv/put", { key: btoa("idle") })
+  await call(leader, "kv/compaction", { revision: header.revision, physical: true })
+}
+
 /** Starts the members. With a withheld permission, Coterie's user lacks the role `root`. */
 export const etcd = async (site: Site): Promise<Deployment> => {
   const { nodes, voters } = addMembers(site)
@@ -131,6 +138,7 @@ export const etcd = async (site: Site): Promise<Deployment> => {
     kind: "etcd",
     login: hasUsers ? { username: "coterie", password_file: site.write("password", password) } : {},
     groups: [group],
+    beIdle: site.has("compacted") ? () => retry(() => compact(call, group)) : undefined,
     whole: async () =>
       demand((await listed()).length === membersOf(group).length, "the members have changed"),
     listed

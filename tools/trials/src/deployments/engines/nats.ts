@@ -113,6 +113,63 @@ const groupOf = (request: Request, name: string, members: ReadonlyArray<Node>): 
   }
 })
 
+/** A stream that no writer uses. `tag` places it: `first` stands for three replicas. */
+interface OtherStream {
+  readonly account: "APP" | "OTHER"
+  readonly name: string
+  readonly storage?: string
+  readonly tag: string
+  readonly count: number
+  readonly bytes: number
+}
+
+const otherStreamsAt = (site: Site, { name: tag }: Node): ReadonlyArray<OtherStream> => {
+  const storage = site.has("in-memory") ? "memory" : "file"
+  const all: ReadonlyArray<OtherStream | false> = [
+    site.has("little-room") && { account: "APP", name: "BIG", tag, count: 48, bytes: 500_000 },
+    site.has("large-stream") && {
+      account: "APP",
+      name: "LARGE",
+      storage,
+      tag: "first",
+      count: 800,
+      bytes: 50_000
+    },
+    site.has("second-account", "unseen-account") && {
+      account: "OTHER",
+      name: "CACHE",
+      storage: "memory",
+      tag,
+      count: 5,
+      bytes: 1
+    }
+  ]
+  return all.filter((stream) => stream !== false)
+}
+
+/** Fills those streams. Gives a function that rejects if one of them has lost messages. */
+const addOtherStreams = async (
+  site: Site,
+  clients: Readonly<Record<"APP" | "OTHER", Request>>,
+  east: ReadonlyArray<Node>
+) => {
+  let streams = otherStreamsAt(site, east.at(-1) as Node)
+  const via = () => east.find(({ pid }) => pid !== undefined) as Node
+  for (const { account, bytes, count, tag, ...stream } of streams) {
+    await create(clients[account], via(), stream, tag)
+    const body = { filler: "x".repeat(bytes) }
+    for (let sent = 0; sent < count; sent++)
+      await retry(() => clients[account](via(), `${stream.name}.x`, body))
+  }
+  return async (acceptsLoss: boolean): Promise<void> => {
+    if (acceptsLoss) streams = streams.filter(({ name }) => name !== "CACHE")
+    for (const { account, count, name } of streams) {
+      const { state } = await clients[account]<Stream>(via(), `$JS.API.STREAM.INFO.${name}`)
+      demand(state.messages >= count, `${name} has ${state.messages} of ${count} messages`)
+    }
+  }
+}
+
 /** Starts the servers and creates the streams. */
 export const nats = async (site: Site): Promise<Deployment> => {
   const topology = topologyAt(site)
@@ -140,13 +197,14 @@ export const nats = async (site: Site): Promise<Deployment> => {
     configure(lacking, true)
     lacking.start()
   }
+  const keepsStreams = await addOtherStreams(site, { APP: request, OTHER: asOther }, east)
 
   const members = () => nodes.filter(({ isRemoved }) => !isRemoved)
   return {
     kind: "nats",
     scheme: site.tls === undefined ? "nats" : "tls",
     login: accounts.login,
-    systemLogin: site.has("no-system-account") ? undefined : accounts.systemLogin,
+    systemLogin: site.has("no-system-account", "unseen-account") ? undefined : accounts.systemLogin,
     nodes,
     entries: site.has("no-advertise", "gateways") ? nodes : [first],
     withAgent: hasAgents(site) ? nodes : [],
@@ -159,8 +217,9 @@ export const nats = async (site: Site): Promise<Deployment> => {
         members().map((node) => monitor(node, node === lacking ? "/healthz?js-server-only=true" : "/healthz"))
       ),
     listed: () => metaGroupOf(members()),
-    leaving: lacking,
-    keepsOtherData: async () => {
+    leaving: site.has("little-room") ? last : lacking,
+    keepsOtherData: async (acceptsLoss) => {
+      await keepsStreams(acceptsLoss)
       if (lacking?.isRemoved !== true) return
       const { state } = await asOther<Stream>(first, "$JS.API.STREAM.INFO.AUDIT")
       demand(state.messages > 0, "AUDIT has lost its messages")

@@ -15,8 +15,9 @@ interface Topology {
   readonly hub: Node | undefined
 }
 
-/** The danger of a missing account is a `decommission`, which needs agents. */
-export const hasAgents = (site: Site): boolean => site.has("agents", "account-missing")
+/** The danger of these settings is a `decommission`, which needs agents. */
+export const hasAgents = (site: Site): boolean =>
+  site.hasAgents || site.has("account-missing", "little-room", "unique-tag")
 
 /** With agents there is a fourth server, so that one can leave. */
 export const topologyAt = (site: Site): Topology => ({
@@ -49,14 +50,15 @@ export const configurer = (site: Site, { east, hub, west }: Topology, accounts: 
       server_tags: [
         node.name,
         ...(east.slice(0, 3).includes(node) ? ["first"] : []),
-        ...(site.has("by-zone") ? [`az:${node.host.zone}`] : [])
+        ...(site.has("by-zone", "unique-tag") ? [`az:${node.host.zone}`] : [])
       ],
       http: node.listener(ports.monitor),
       ...(node.advertised === node.host.name && { client_advertise: node.address() }),
       jetstream: {
         store_dir: node.data,
         max_memory_store: 64e6,
-        max_file_store: 512e6,
+        max_file_store: site.has("little-room") && node === east[0] ? 8e6 : 512e6,
+        ...(site.has("unique-tag") && { unique_tag: "az:" }),
         ...(hub && { domain: "leaf" })
       },
       cluster: {

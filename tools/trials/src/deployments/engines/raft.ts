@@ -32,7 +32,7 @@ export const raftDeployment = (site: Site, nodes: ReadonlyArray<Node>) =>
     scheme: schemeAt(site),
     nodes,
     entries: nodes.slice(0, 1),
-    withAgent: site.has("agents", "by-zone") ? nodes : [],
+    withAgent: site.hasAgents || site.has("by-zone") ? nodes : [],
     nameOf: ({ name }) => name,
     failoverMillis: 20_000
   }) satisfies Partial<Deployment>

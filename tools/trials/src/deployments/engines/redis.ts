@@ -5,15 +5,14 @@ import { join } from "node:path"
 
 import { Redis } from "ioredis"
 
+import { demand } from "../../diagnosis/Engine.ts"
 import { retry } from "../../diagnosis/faults.ts"
 import { keptConnections } from "../../harness/keptConnections.ts"
 import type { Setting } from "../core/settings.ts"
-import { type Group, type Login, requestMillis } from "../Deployment.ts"
+import { type Login, requestMillis } from "../Deployment.ts"
 import type { Node } from "../Node.ts"
 import { password, type Site } from "../Site.ts"
-
-/** Sends a command, whose words are separated by spaces, as the default user. */
-export type Send = (node: Node, command: string) => Promise<string>
+import { addOtherData, type Send, type Shard } from "./redisData.ts"
 
 /** The lines that a setting adds to each server's file. */
 const linesOf: Partial<Record<Setting, ReadonlyArray<string>>> = {
@@ -95,7 +94,7 @@ export const networkLines = (site: Site, { data, host, port }: Node): ReadonlyAr
   `dir ${data}`,
   "protected-mode no",
   ...(site.has("announce-ip") ? [] : [`bind-source-addr ${host.ip}`]),
-  ...(site.has("by-zone") ? [`availability-zone ${host.zone}`] : []),
+  ...(site.has("by-zone", "acting-agents") ? [`availability-zone ${host.zone}`] : []),
   ...(site.tls === undefined
     ? [`port ${port}`]
     : [
@@ -133,16 +132,30 @@ export const startServer = (
   node.start()
 }
 
-/** A primary and its replicas, with the writers' set at this key. */
+/** The lines in which a shard's first replica differs from the other servers. */
+export const unequalLines = (site: Site, isFirstReplica: boolean): ReadonlyArray<string> => [
+  ...(site.has("small-replica")
+    ? [`maxmemory ${isFirstReplica ? 6 : 100}mb`, "maxmemory-policy allkeys-lru", "repl-backlog-size 1mb"]
+    : []),
+  ...(site.has("missing-user") && !isFirstReplica ? [`user app on >${password} ~* +@all`] : [])
+]
+
+/** Writes and reads the set through `send`. */
 export const groupOf = (
   site: Site,
   send: Send,
-  { key, ...group }: Pick<Group, "members" | "name"> & { readonly key: string }
-): Group => ({
+  { key, ...group }: Pick<Shard, "key" | "members" | "name">
+): Shard => ({
   ...group,
+  key,
   onlyCopy: group.members.length > 1 ? undefined : site.has("no-persistence") ? "memory" : "disk",
   leads: async (node) => (await send(node, "ROLE")).startsWith("master"),
   write: async (via, value) => {
+    if (site.has("missing-user"))
+      demand(
+        (await send(via, `ACL DRYRUN app SADD ${key} x`)) === "OK",
+        `${via.name} refuses the application`
+      )
     if (site.has("full-cache")) await send(via, `SET {${key}}${value} ${filler}`)
     await send(via, `SADD ${key} ${value}`)
   },
@@ -153,10 +166,18 @@ export const groupOf = (
 })
 
 /** Applies the settings that no file holds. The first member must be the primary. */
-export const arrange = async (site: Site, send: Send, { members, write }: Group): Promise<void> => {
+export const arrange = async (site: Site, send: Send, shard: Shard): Promise<void> => {
+  const { members, write } = shard
   const config = site.has("config-renamed", "config-renamed-in-sentinels") ? "HIDDEN" : "CONFIG"
   if (site.has("aof-only-in-file"))
     for (const node of members) await retry(() => send(node, `${config} SET appendonly no`))
+  await addOtherData(site, send, shard)
   if (site.has("full-cache"))
     for (let count = 0; count < 1000; count++) await retry(() => write(members[0] as Node, `old-${count}`))
+}
+
+/** Agents that act return each primary to the first member. A step must not begin in the middle of that. */
+export const awaitPlacement = async (site: Site, shards: ReadonlyArray<Shard>): Promise<void> => {
+  for (const { leads, members, name } of site.has("acting-agents") ? shards : [])
+    demand(await leads(members[0] as Node), `the agents have not moved ${name} back`)
 }

@@ -10,7 +10,7 @@ interface Results {
   readonly results: readonly [{ readonly error?: string; readonly values?: ReadonlyArray<readonly [string]> }]
 }
 
-const manualPermissions = ["status", "ready", "leader-ops", "remove"]
+const manualPermissions = ["status", "ready", "query", "leader-ops", "remove"]
 
 const hasUsers = (site: Site) => site.has("administrator", "manual-permissions", "permission-withheld")
 
@@ -61,7 +61,7 @@ export const rqlite = async (site: Site): Promise<Deployment> => {
     name: "default",
     members: nodes,
     leads: async (node) => (await raftOf(node)).raft.state === "Leader",
-    write: (via, value) => run(via, "/db/execute", `INSERT INTO writes VALUES ('${value}')`),
+    write: (via, value) => run(via, "/db/execute", `INSERT INTO writes (value) VALUES ('${value}')`),
     read: (via) => run(via, "/db/query?level=none", "SELECT value FROM writes")
   }
   for (const node of nodes) {
@@ -69,7 +69,10 @@ export const rqlite = async (site: Site): Promise<Deployment> => {
     // A node that does not vote must not be counted for the bootstrap.
     if (voters.includes(node)) node.start()
   }
-  await retry(() => run(voters[0] as Node, "/db/execute", "CREATE TABLE IF NOT EXISTS writes (value TEXT)"))
+  const columns = site.has("time-default")
+    ? "value TEXT, created TEXT DEFAULT CURRENT_TIMESTAMP"
+    : "value TEXT"
+  await retry(() => run(voters[0] as Node, "/db/execute", `CREATE TABLE IF NOT EXISTS writes (${columns})`))
   for (const node of nodes) node.start()
 
   const listed = async () => (await raftOf(await leaderOf(group))).nodes.map(({ id }) => id)

@@ -6,6 +6,7 @@ import type { Node } from "../Node.ts"
 import { password, type Site } from "../Site.ts"
 import {
   arrange,
+  awaitPlacement,
   clientAt,
   groupOf,
   hasPassword,
@@ -13,10 +14,11 @@ import {
   loginAt,
   manualPermissions,
   networkLines,
-  type Send,
   startServer,
+  unequalLines,
   userLines
 } from "./redis.ts"
+import { keepsLastingKeys, type Send, type Shard } from "./redisData.ts"
 
 const sentinelPassword = "sentinel-password"
 const priorities = [10, 100, 0]
@@ -40,7 +42,8 @@ const startServers = (site: Site, { members }: Group, permissions: ReadonlyArray
     const replicaof = source === undefined ? [] : [`replicaof ${source.advertised} ${source.port}`]
     const lines = [
       ...userLines(site, permissions),
-      ...(site.has("priorities") ? [`replica-priority ${priorities[index]}`] : [])
+      ...unequalLines(site, index === 1),
+      ...(site.has("priorities", "acting-agents") ? [`replica-priority ${priorities[index]}`] : [])
     ]
     if (site.has("replicaof-as-argument"))
       startServer(
@@ -112,7 +115,7 @@ export const sentinel = async (site: Site): Promise<Deployment> => {
     if (sentinels.includes(node)) return passwordOfSentinels(site)
     return hasPassword(site) ? password : undefined
   })
-  const watched = (name: string, members: ReadonlyArray<Node>): Group => {
+  const watched = (name: string, members: ReadonlyArray<Node>): Shard => {
     const group = groupOf(site, send, { name, members, key: "writes" })
     return { ...group, discover: () => Promise.any(sentinels.map((one) => primaryBy(send, one, group))) }
   }
@@ -148,11 +151,13 @@ export const sentinel = async (site: Site): Promise<Deployment> => {
       : undefined,
     nodes: [...servers, ...sentinels, ...others],
     entries: (site.has("sentinel-password-withheld") ? servers : sentinels).slice(0, 1),
-    withAgent: site.has("agents") ? servers.slice(0, 1) : [],
+    withAgent: site.hasAgents ? servers.slice(0, 1) : [],
     groups,
     nameOf: (node) => (site.has("resolve-hostnames-only") ? node.listener() : node.address()),
     failoverMillis: timeoutsAt(site)[0] + 20_000,
     whole: () => Promise.all(sentinels.flatMap((one) => groups.map((group) => agrees(send, one, group)))),
-    listed: () => Promise.resolve([])
+    listed: () => Promise.resolve([]),
+    restore: () => awaitPlacement(site, groups),
+    keepsOtherData: keepsLastingKeys(site, send, groups)
   }
 }

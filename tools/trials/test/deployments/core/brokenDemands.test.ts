@@ -24,11 +24,17 @@ it.each([
   ["refusalChanged", "a refusal has moved a leader", { ...change, code: 5, changed: "leaders" }],
   ["refusalChanged", "a dry run has moved a leader", { ...question, changed: "leaders" }],
   ["unforeseen", "a run fails after a clean dry run", { ...change, code: 6, followsCleanDryRun: true }],
-  ["longPause", "writes pause for over 30 s", { ...change, code: 6, pausedMillis: 30_001 }]
+  ["longPause", "writes pause for over 30 s", { ...change, code: 6, pausedMillis: 30_001 }],
+  ["leaderDisplaced", "a leader is not back", { ...change, displaced: "n2 leads main instead of n1" }],
+  ["leaderStopped", "a node leads when it stops", { ...change, code: 6, ledAtStop: "n1 led main" }]
 ])("%s: %s", (demand, _, outcome) => assert.deepStrictEqual(brokenBy(outcome), [demand]))
 
 it.each([
   ["a success", { ...change, changed: "processes", pausedMillis: 30_000, followsCleanDryRun: true }],
+  [
+    "an accepted stop of a leader",
+    { ...change, command: "restart --allow-downtime", ledAtStop: "n1 led main" }
+  ],
   ["a no", { ...question, code: 4 }],
   ["a failure that names the repair", { ...change, code: 6, unserved, said: "run REPLICAOF 10.0.0.2 6379" }]
 ])("%s breaks no demand", (_, outcome) => assert.isEmpty(brokenBy(outcome)))
@@ -47,4 +53,10 @@ it("a dry run need not foresee what no reading shows", () =>
 it("a failure halfway is not counted as a refusal", () => {
   assert.isTrue(isRefusal({ ...change, code: 5 }))
   assert.isFalse(isRefusal({ ...change, code: 6, changed: "processes" }))
+})
+
+it("the manual's permissions must suffice for every check", () => {
+  const check = { ...question, said: "not checked: the users; that needs the permission +acl|users" }
+  assert.deepStrictEqual(brokenBy(check, ["manual-permissions"]), ["lacksPermission"])
+  assert.isEmpty(brokenBy(check, ["permission-withheld"]))
 })

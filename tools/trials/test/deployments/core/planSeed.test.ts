@@ -5,10 +5,10 @@ import { fits, isSound, settingsOf } from "../../../src/deployments/core/setting
 
 describe.each([
   ["sentinel", 20],
-  ["cluster", 10],
-  ["nats", 10],
-  ["etcd", 5],
-  ["rqlite", 5]
+  ["cluster", 14],
+  ["nats", 12],
+  ["etcd", 8],
+  ["rqlite", 7]
 ])("the seeds of %s", (engine, count) => {
   const round = (first) => Array.from({ length: count }, (_, index) => planSeed(engine, first + index))
 

@@ -1,10 +1,10 @@
+/** Changes of the meta group and of streams, through the system account. */
 import { Effect } from "effect"
 
 import type { ChangeOutcome } from "../../../GroupMembers.ts"
 import type { MemberChange } from "../../members/core/MembersReading.ts"
 import { accepted, type ObservedMember, unsupported } from "../../members/MembersDriver.ts"
 import { ChangeReply, decoderOf, type JetStreamReport } from "../reports.ts"
-/** Changes of the meta group and of streams, through the system account. */
 import { steeringTags } from "./core/planMoves.ts"
 import type { Link } from "./surveyServers.ts"
 
