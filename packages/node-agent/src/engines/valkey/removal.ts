@@ -103,7 +103,8 @@ const withFitness = Effect.fnUntraced(function* (
   const primary = all.find(({ answers, id, slots }) => answers && slots > 0 && servers.includes(id))
   if (primary === undefined || isWholeShard) return all
   const reading = yield* inspect
-  const nameOf = ({ id }: ClusterServer) => reading.members.find(({ aliases }) => aliases?.includes(id))?.name
+  const nameOf = ({ id }: ClusterServer) =>
+    reading.members.find(({ aliases }) => aliases?.includes(id) === true)?.name
   const group = reading.groups.find(({ leader, rule }) => rule === "promotion" && leader === nameOf(primary))
   const unfitOf = (name: string | undefined): ClusterServer["unfit"] => {
     if (group === undefined || name === undefined)

@@ -124,7 +124,7 @@ const shareMoves = Effect.fnUntraced(function* (moves: Effect.Effect<ReadonlyArr
     const unknown = silent.find(({ error }) => error.reason !== "no_answer")?.agent
     return (
       answers.find(({ value }) => value !== null)?.value ??
-      (unknown && `the agent ${unknown} does not say whether it is moving anything`)
+      (unknown === undefined ? undefined : `the agent ${unknown} does not say whether it is moving anything`)
     )
   })
 })

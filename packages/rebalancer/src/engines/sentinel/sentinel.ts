@@ -49,7 +49,7 @@ export interface SentinelDriver {
     isThorough?: boolean
   ): Effect.Effect<SentinelInspection, ValkeyCommandFailed>
   /** Whether these servers list an agent of Coterie among their clients. */
-  showsAgents?(addresses: ReadonlyArray<string>): Effect.Effect<boolean>
+  readonly showsAgents?: (addresses: ReadonlyArray<string>) => Effect.Effect<boolean>
   /** Says so while a failover is running, or the Sentinels disagree. */
   readonly unrest: Effect.Effect<string | undefined, ValkeyCommandFailed>
   /** Fails if `handOver` would refuse, and changes nothing. Returns a sentence for each thing that it could not check. */

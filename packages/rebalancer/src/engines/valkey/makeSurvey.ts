@@ -108,6 +108,16 @@ const surveyed = ({ failure, ...server }: Asked<ServerAnswer>, zone: string | un
   failure: failure && { cause: causeOf(failure), detail: failure.detail, isRefusal: failure.isRefusal }
 })
 
+/** Whether it is a replica whose next election depends on the age of its link, which its `INFO` does not show. */
+const lacksLinkAge = (info: string): boolean => {
+  const { isReplicating, version } = readServerInfo(info)
+  return (
+    isReplicating === true &&
+    waitsBetweenElections(version) &&
+    !info.includes("master_link_up_since_seconds:")
+  )
+}
+
 /** `id` stands in while the server cannot tell its own. */
 const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: string, countsKeys: boolean) {
   const denied: Array<string> = []
@@ -135,11 +145,8 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
   const isWaiting = view.nodes.some(({ isConnected, pingSentAt }) => !isConnected || pingSentAt > 0)
   const links = listOf(isWaiting ? yield* ifGranted("CLUSTER LINKS") : []).map(fieldsOf)
   const summary = readServerInfo(info)
-  const lacksLinkAge =
-    summary.isReplicating === true &&
-    waitsBetweenElections(summary.version) &&
-    !info.includes("master_link_up_since_seconds:")
-  const link = countsKeys && lacksLinkAge ? yield* ifGranted("CLIENT LIST", "TYPE", "master") : undefined
+  const link =
+    countsKeys && lacksLinkAge(info) ? yield* ifGranted("CLIENT LIST", "TYPE", "master") : undefined
   const isCounted = countsKeys && summary.keys > 0 && ownNode(view.nodes)?.flags.includes("master") === true
   const keys = Effect.map(send(address, "INFO", "keyspace"), (reply) => readServerInfo(textOf(reply)).keys)
   // Sent together, so that few writes come between them.

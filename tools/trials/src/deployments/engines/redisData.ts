@@ -17,9 +17,9 @@ const lastingCount = 1000
 
 const hasLastingKeys = (site: Site): boolean => site.has("small-replica", "expiring-data", "polled-queue")
 
-/** Runs a line of Lua for each `i` up to `count`. */
-const repeat = (send: Send, via: Node, { key }: Shard, count: number, line: string) =>
-  send(via, `EVAL for\ti=1,${count}\tdo\t${line}\tend 1 ${key}`)
+/** The command that runs a line of Lua for each `i` up to `count`. */
+const repeated = ({ key }: Shard, count: number, line: string): string =>
+  `EVAL for\ti=1,${count}\tdo\t${line}\tend 1 ${key}`
 
 /** Writes keys that must last, and starts the clients whose keys come and go. They run until the process ends. */
 export const addOtherData = async (site: Site, send: Send, shard: Shard): Promise<void> => {
@@ -27,11 +27,11 @@ export const addOtherData = async (site: Site, send: Send, shard: Shard): Promis
   const tag = `{${shard.key}}`
   const bytes = site.has("small-replica") ? 10_000 : 1
   const set = `redis.call('set','${tag}lasting'..i,string.rep('x',${bytes}))`
-  await retry(() => repeat(send, shard.members[0] as Node, shard, lastingCount, set))
+  await retry(() => send(shard.members[0] as Node, repeated(shard, lastingCount, set)))
   const often = async (count: number, line: () => string): Promise<never> => {
     for (; ; await pause(250))
       await leaderOf(shard)
-        .then((leader) => repeat(send, leader, shard, count, line()))
+        .then((leader) => send(leader, repeated(shard, count, line())))
         .catch(() => undefined)
   }
   if (site.has("polled-queue")) void often(500, () => `redis.call('lpop','${tag}queue')`)
@@ -58,4 +58,7 @@ export const keepsLastingKeys =
   }
 
 const restoreKeys = async (send: Send, shard: Shard) =>
-  repeat(send, await leaderOf(shard), shard, lastingCount, `redis.call('set','{${shard.key}}lasting'..i,'x')`)
+  send(
+    await leaderOf(shard),
+    repeated(shard, lastingCount, `redis.call('set','{${shard.key}}lasting'..i,'x')`)
+  )

@@ -71,7 +71,8 @@ export const checkData = (
 
 /** Without its leader's response, a group's position may be that of a copy that is catching up. */
 const heardOf = (group: ReplicaGroup, { members }: View["reading"]): ReplicaGroup =>
-  group.position !== undefined && members.some(({ name, silence }) => name === group.leader && silence)
+  group.position !== undefined &&
+  members.some(({ name, silence }) => name === group.leader && silence !== undefined)
     ? { ...group, position: { ...group.position, value: undefined } }
     : group
 

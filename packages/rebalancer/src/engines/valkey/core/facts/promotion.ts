@@ -35,7 +35,10 @@ export const clusterUnfitness = (
   const reason = getsVotes(facts, shard, replica)
     ? electionWait(facts, shard, replica)
     : "would not get the primaries' votes yet"
-  return { ...(reason && { unfit: { reason, isTemporary: true } }), ...memoryUnfitness(shard, replica) }
+  return {
+    ...(reason !== undefined && { unfit: { reason, isTemporary: true } }),
+    ...memoryUnfitness(shard, replica)
+  }
 }
 
 const epochOf = ({ answer }: Server): number => countOf(answer, "cluster_current_epoch")
