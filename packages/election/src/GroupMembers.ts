@@ -46,8 +46,8 @@ export interface MembersView {
   readonly reading: MembersReading
   /** Sends one change to the leader of the reading, once. */
   send(change: MemberChange): Effect.Effect<ChangeOutcome>
-  /** The command that starts a new member of the group as it was read. */
-  startCommand(newcomer: Newcomer): StartCommand
+  /** The command that starts a new member of the group as it was read. `role` counts only where members join by themselves; default `voter`. */
+  startCommand(newcomer: Newcomer, role?: "learner" | "voter"): StartCommand
 }
 
 /** The members of the groups that one engine runs. */

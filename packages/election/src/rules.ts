@@ -1,4 +1,4 @@
-/** The rules of a diagnosis, for an engine's driver. All of it is pure. */
+/** The rules of a diagnosis, and of a change of members. All of it is pure. */
 export { quorumSize } from "./leadership/core/quorumSize.ts"
 export {
   type Difference,
@@ -20,3 +20,4 @@ export {
   type RulePage
 } from "./engines/diagnosis/core/rule.ts"
 export { shellLine, shellWord } from "./engines/diagnosis/core/shellLine.ts"
+export { nextRemovalStep } from "./engines/members/core/nextRemovalStep.ts"

@@ -53,6 +53,8 @@ export interface HttpAnswer {
 export interface EngineHooks {
   /** Called for each request before it is sent, with a path without its query. Must not throw. */
   readonly onRequest?: (method: string, path: string, origin: string) => void
+  /** For rqlite and etcd: further groups, which may come and go, each with the URL of its local node. Return the same array until they change. */
+  readonly localGroups?: (() => ReadonlyArray<{ readonly name: string; readonly url: string }>) | undefined
 }
 
 /** Why a request got no response. */

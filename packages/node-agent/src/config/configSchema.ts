@@ -57,9 +57,10 @@ export function configSchema(features: ReadonlyArray<Feature>): Schema.Codec<Run
 export function configSchema(features: ReadonlyArray<Feature>): Schema.Top {
   const engines = tableOf(features, "backend.kind", (feature) => feature.engines)
   const strategies = Object.keys(tableOf(features, "election.strategy", (feature) => feature.elections))
+  const findsGroups = features.some((feature) => feature.findsGroups === true)
   const backends = backendKeys(
     Record.map(engines, ({ keys }) => keys),
-    (engine) => engines[engine.kind]?.check?.(engine) ?? [],
+    (engine) => engines[engine.kind]?.check?.(engine, { findsGroups }) ?? [],
     Record.map(engines, ({ title }) => title)
   )
   const reserved = { ...clusterKeys, ...backends, ...processKeys }

@@ -1,4 +1,6 @@
 /** Which agent runs on the node of a replica, as far as names and addresses tell. */
+import { nodeOfReplica } from "@coterie/rebalancer/replicas"
+
 import { hostOf } from "./hostOf.ts"
 
 /** An agent or a replica. */
@@ -9,15 +11,16 @@ export interface Located {
 }
 
 /**
- * Finds the member on a replica's node: the member with the replica's name, otherwise the only member on its host. Undefined if several
+ * Finds the member on a replica's node: the member that the replica is named after, otherwise the only member on its host. Undefined if several
  * members share the host.
  */
 export const colocatedMember = <M extends Located>(
   members: ReadonlyArray<M>
 ): ((replica: Located) => M | undefined) => {
   const byHost = Map.groupBy(members, ({ address }) => hostOf(address))
+  const byId = new Map(members.map((member) => [member.id, member]))
   return (replica) => {
-    const named = members.find(({ id }) => id === replica.id)
+    const named = byId.get(nodeOfReplica(replica.id, byId) ?? replica.id)
     if (named !== undefined) return named
     const host = hostOf(replica.address)
     const [only, ...others] = (host === undefined ? undefined : byHost.get(host)) ?? []

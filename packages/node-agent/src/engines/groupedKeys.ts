@@ -24,14 +24,15 @@ export const groupedKeys = (example: string) => ({
 
 const sources = ["url", "groups", "dataFolder"] as const
 
-/** Exactly one key must name the groups. `needed` lists those that the engine has. */
+/** Exactly one key must name the groups, or none if a feature finds them. `needed` lists the keys that the engine has. */
 export const groupedProblems = (
   engine: Login & Partial<Record<(typeof sources)[number], unknown>>,
-  needed: string
+  needed: string,
+  agent?: { readonly findsGroups: boolean }
 ): ReadonlyArray<Schema.FilterIssue> => {
   const [first, ...others] = sources.filter((source) => engine[source] !== undefined)
   return [
-    ...(first === undefined ? [`needs ${needed}`] : []),
+    ...(first === undefined && agent?.findsGroups !== true ? [`needs ${needed}`] : []),
     ...others.map((source) => ({ path: [source], issue: `cannot be combined with ${first}` })),
     ...loginProblems(engine)
   ]

@@ -148,9 +148,13 @@ export const startFleet = Effect.fnUntraced(
 )
 
 /** Runs a command in this process. */
-export const runCommand = Effect.fnUntraced(function* (args: ReadonlyArray<string>, err: Array<string> = []) {
+export const runCommand = Effect.fnUntraced(function* (
+  args: ReadonlyArray<string>,
+  err: Array<string> = [],
+  root = coterie
+) {
   const out: Array<string> = []
-  const exit = yield* Command.runWith(coterie, { version: "0.0.0", renderErrors: false })(args).pipe(
+  const exit = yield* Command.runWith(root, { version: "0.0.0", renderErrors: false })(args).pipe(
     Effect.provideService(Console.Console, {
       ...globalThis.console,
       log: (...words: ReadonlyArray<unknown>) => void out.push(words.join(" ")),

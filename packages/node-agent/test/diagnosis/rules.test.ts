@@ -7,6 +7,7 @@ import { assert, expect, it } from "vitest"
 import { builtInFeatures } from "../../src/features/builtIn.ts"
 import { levelOf, pageOf } from "../../src/features/check/explain/core/rulePage.ts"
 import { allRules } from "../../src/features/check/explain/runExplain.ts"
+import { replicas } from "../../src/features/replicas/feature.ts"
 import { diagnose } from "../../src/runtime/engines/core/diagnose.ts"
 import { sharedRules } from "../../src/runtime/status/knownRules.ts"
 import { etcdSuite } from "./engines/etcd.ts"
@@ -14,11 +15,11 @@ import { sharedCases } from "./sharedCases.ts"
 import { answerOf, casesOf, judge } from "./Suite.ts"
 import { suites } from "./suites.ts"
 
-const rules = await Effect.runPromise(allRules(builtInFeatures))
+const rules = await Effect.runPromise(allRules([...builtInFeatures, replicas]))
 const codes = rules.map(({ code }) => code)
 /** Their tests are beside those of their features. */
 const ofAgents = (code) =>
-  /^(agent|feature|discovery|reads|decommission|slots|primaries|shards|rebalancer)\./.test(code)
+  /^(agent|feature|discovery|reads|decommission|slots|primaries|shards|rebalancer|replicas)\./.test(code)
 const judged = await Promise.all([
   ...suites.flatMap((suite) => casesOf(suite).map(({ recording }) => judge(suite, recording))),
   ...sharedCases.map(({ recording }) => judge(etcdSuite, recording))

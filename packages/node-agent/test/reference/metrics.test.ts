@@ -33,6 +33,7 @@ const sections = Object.entries({
   "The engine": /^(engine|store|nats|rqlite)_/,
   Valkey: /^(slots|migration)_/,
   Rebalancer: /^(rebalancer|drain)_/,
+  Replicas: /^replicas_/,
   Shards: /^shards_/,
   "The agent": /^/
 })

@@ -9,8 +9,9 @@ import {
   UnknownTarget
 } from "../../ConsensusGroups.ts"
 import { isDowngrade } from "../core/isDowngrade.ts"
-import type { EngineHttp, Silence } from "../EngineHttp.ts"
+import type { EngineHooks, EngineHttp, Silence } from "../EngineHttp.ts"
 import { failureReason } from "../failureReason.ts"
+import { followGroups } from "../followGroups.ts"
 import type { Reason } from "../transferLeadership.ts"
 import type { EtcdFailure } from "./core/etcdAnswers.ts"
 import { type EtcdClient, makeEtcdClient, type EtcdRefused, type EtcdRequest } from "./EtcdClient.ts"
@@ -27,17 +28,23 @@ export interface Cluster {
 }
 
 export interface Driver {
-  readonly clusters: ReadonlyMap<string, Cluster>
+  readonly clusters: () => ReadonlyMap<string, Cluster>
   /** The last reading of each cluster: who was meant by an id, and where that member is. */
   readonly readings: Cache.Cache<string, EtcdReading, Reason>
 }
 
-export const makeDriver = (options: EtcdOptions, http: EngineHttp): Effect.Effect<Driver> => {
-  const clusters = new Map(
-    options.groups.map(({ auth = options.auth, name, tls = options.tls, url }): [string, Cluster] => {
+export const makeDriver = (
+  options: EtcdOptions,
+  http: EngineHttp,
+  hooks: EngineHooks
+): Effect.Effect<Driver> => {
+  const clusters = followGroups(
+    options.groups,
+    hooks,
+    ({ auth = options.auth, name, tls = options.tls, url }): Cluster => {
       const local = new URL(url).origin
-      return [name, { name, options, local, tls, client: makeEtcdClient(http, { origin: local, auth, tls }) }]
-    })
+      return { name, options, local, tls, client: makeEtcdClient(http, { origin: local, auth, tls }) }
+    }
   )
   return Effect.map(
     Cache.makeWith((group: string) => Effect.flatMap(find(clusters, group), readCluster), {
@@ -52,12 +59,16 @@ export const makeDriver = (options: EtcdOptions, http: EngineHttp): Effect.Effec
 /** Names that an error lists at most. */
 const knownShown = 20
 
-export const find = <A>(clusters: ReadonlyMap<string, A>, group: string): Effect.Effect<A, UnknownGroup> => {
-  const cluster = clusters.get(group)
-  return cluster === undefined
-    ? Effect.fail(new UnknownGroup({ known: [...clusters.keys()].slice(0, knownShown) }))
-    : Effect.succeed(cluster)
-}
+export const find = <A>(
+  clusters: () => ReadonlyMap<string, A>,
+  group: string
+): Effect.Effect<A, UnknownGroup> =>
+  Effect.suspend(() => {
+    const cluster = clusters().get(group)
+    return cluster === undefined
+      ? Effect.fail(new UnknownGroup({ known: [...clusters().keys()].slice(0, knownShown) }))
+      : Effect.succeed(cluster)
+  })
 
 /** Reads the cluster from its local member. From etcd 3.5 on, a list of members that need not be linearizable is read locally. */
 export const readCluster = ({

@@ -39,13 +39,13 @@ export const layerEtcd = (
 const makeGroups = Effect.fnUntraced(function* (options: EtcdOptions, hooks: EngineHooks) {
   const { responseBytesMax } = options
   const http = withGrpc(yield* makeEngineHttp({ ...hooks, engine: "etcd", responseBytesMax }))
-  const driver = yield* makeDriver(options, http)
+  const driver = yield* makeDriver(options, http, hooks)
   const rttRows = makeRttRows(driver, http)
   const { confirmed, readable } = yield* makePositions(options, hooks)
   return ConsensusGroups.of({
     engine: "etcd",
     capabilities: { targeted: true, waits: true, ownRtt: "matrix", term: true },
-    list: Effect.succeed([...driver.clusters.keys()]),
+    list: Effect.sync(() => [...driver.clusters().keys()]),
     status: Effect.fn("etcd.status")((group: string) =>
       Cache.refresh(driver.readings, group).pipe(
         Effect.map(({ status }) => status),

@@ -8,6 +8,7 @@ import { type InspectOptions, Unavailable } from "../../ConsensusGroups.ts"
 import { isDowngrade } from "../core/isDowngrade.ts"
 import { silenceOf } from "../core/silenceOf.ts"
 import { type EngineHooks, type EngineHttp, makeEngineHttp } from "../EngineHttp.ts"
+import { followGroups } from "../followGroups.ts"
 import { clusterView } from "../raft/core/clusterView.ts"
 import { originsAtPeerHosts } from "../raft/core/whomToAsk.ts"
 import { inspectGroups, type SurveyCluster } from "../raft/inspectGroups.ts"
@@ -39,13 +40,10 @@ export const makeInspect = Effect.fnUntraced(function* (options: EtcdOptions, ho
     new Map([...etcdRangeCall, ...hashCall]),
     brokenGateways
   )
-  const clusters = new Map(
-    options.groups.map(({ auth = options.auth, name, tls = options.tls, url }) => [
-      name,
-      makeSurvey(http, { origin: new URL(url).origin, auth, tls }, brokenGateways)
-    ])
+  const clusters = followGroups(options.groups, hooks, ({ auth = options.auth, tls = options.tls, url }) =>
+    makeSurvey(http, { origin: new URL(url).origin, auth, tls }, brokenGateways)
   )
-  return (wanted: InspectOptions) => inspectGroups(etcdEngine, clusters, wanted)
+  return (wanted: InspectOptions) => Effect.suspend(() => inspectGroups(etcdEngine, clusters(), wanted))
 })
 
 type Client = EtcdClient<EtcdRoute | "/v3/kv/range" | "/v3/maintenance/hashkv">

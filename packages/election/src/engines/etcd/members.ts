@@ -6,16 +6,11 @@
 import { checkOptions } from "@coterie/membership/options"
 import { type Duration, Effect, Layer } from "effect"
 
-import {
-  type ProtocolViolation,
-  Unauthorized,
-  Unavailable,
-  UnknownGroup,
-  Unsupported
-} from "../../ConsensusGroups.ts"
+import { type ProtocolViolation, Unauthorized, Unavailable, Unsupported } from "../../ConsensusGroups.ts"
 import { type ChangeOutcome, GroupMembers } from "../../GroupMembers.ts"
 import { isDowngrade } from "../core/isDowngrade.ts"
 import { type EngineHooks, makeEngineHttp, type Silence } from "../EngineHttp.ts"
+import { followGroups } from "../followGroups.ts"
 import type { MemberChange } from "../members/core/MembersReading.ts"
 import {
   accepted,
@@ -31,6 +26,7 @@ import { hashCall } from "./askData.ts"
 import type { EtcdMember } from "./core/EtcdState.ts"
 import { etcdMemberCalls } from "./core/memberCalls.ts"
 import { startCommand } from "./core/startCommand.ts"
+import { find } from "./driver.ts"
 import { type EtcdClient, type EtcdRefused, makeEtcdClient } from "./EtcdClient.ts"
 import { EtcdOptions } from "./EtcdOptions.ts"
 import { type Caller, readCommandLine } from "./peerPort.ts"
@@ -51,21 +47,19 @@ export const layerEtcdMembers = (
         yield* makeEngineHttp({ ...hooks, engine: "etcd", responseBytesMax }),
         new Map([...etcdMemberCalls, ...hashCall])
       )
-      const clusters = new Map(
-        options.groups.map(({ auth = options.auth, name, tls = options.tls, url }): [string, Cluster] => {
+      const clusters = followGroups(
+        options.groups,
+        hooks,
+        ({ auth = options.auth, tls = options.tls, url }): Cluster => {
           const { origin } = new URL(url)
           const client = makeEtcdClient<string>(http, { origin, auth, tls })
-          return [name, { options, local: origin, client, caller: { http, tls } }]
-        })
+          return { options, local: origin, client, caller: { http, tls } }
+        }
       )
-      const known = [...clusters.keys()]
       return membersOver({
         engine: "etcd",
-        list: Effect.succeed(known),
-        observe: (group) => {
-          const cluster = clusters.get(group)
-          return cluster === undefined ? Effect.fail(new UnknownGroup({ known })) : observe(cluster)
-        }
+        list: Effect.sync(() => [...clusters().keys()]),
+        observe: (group) => Effect.flatMap(find(clusters, group), observe)
       })
     })
   )

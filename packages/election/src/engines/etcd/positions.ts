@@ -3,6 +3,7 @@ import { Effect } from "effect"
 
 import { ProtocolViolation, type ReadableState, Unauthorized, Unsupported } from "../../ConsensusGroups.ts"
 import { type EngineHooks, makeEngineHttp, type Silence } from "../EngineHttp.ts"
+import { followGroups } from "../followGroups.ts"
 import { etcdRangeCall, neededEtcdUpgrade } from "../reads/core/etcdReads.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { find, reasonOf } from "./driver.ts"
@@ -23,14 +24,12 @@ export const makePositions = Effect.fnUntraced(function* (options: EtcdOptions, 
   )
   // Behind a cut linearizable ranges hang. They have connections of their own, so that no local range waits behind them.
   const [toMajority, toMember] = [yield* connect, yield* connect]
-  const clusters = new Map(
-    options.groups.map(({ auth = options.auth, name, tls = options.tls, url }) => {
-      const endpoint = { origin: new URL(url).origin, auth, tls }
-      const majority: Client = makeEtcdClient(toMajority, endpoint)
-      const member: Client = makeEtcdClient(toMember, endpoint)
-      return [name, { origin: endpoint.origin, majority, member, isVersionChecked: false }]
-    })
-  )
+  const clusters = followGroups(options.groups, hooks, ({ auth = options.auth, tls = options.tls, url }) => {
+    const endpoint = { origin: new URL(url).origin, auth, tls }
+    const majority: Client = makeEtcdClient(toMajority, endpoint)
+    const member: Client = makeEtcdClient(toMember, endpoint)
+    return { origin: endpoint.origin, majority, member, isVersionChecked: false }
+  })
   const range = (client: Client, origin: string, serializable: boolean) =>
     client
       .ask(origin, {

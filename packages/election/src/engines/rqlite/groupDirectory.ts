@@ -2,6 +2,8 @@
 import { Effect, Ref } from "effect"
 
 import { type SkippedRecord, type Unavailable, UnknownGroup } from "../../ConsensusGroups.ts"
+import type { EngineHooks } from "../EngineHttp.ts"
+import { followGroups } from "../followGroups.ts"
 import { discoverGroups } from "./discoverGroups.ts"
 import type { RqliteEndpoint } from "./RqliteClient.ts"
 import type { RqliteOptions } from "./RqliteOptions.ts"
@@ -19,28 +21,32 @@ export interface GroupDirectory {
 const knownShown = 20
 
 /** It reads nothing until it is first used. */
-export const makeGroupDirectory = (options: RqliteOptions): Effect.Effect<GroupDirectory> =>
+export const makeGroupDirectory = (
+  options: RqliteOptions,
+  hooks: EngineHooks
+): Effect.Effect<GroupDirectory> =>
   Effect.gen(function* () {
-    const configured = new Map(
-      options.groups.map(
-        ({ auth = options.auth, name, tls = options.tls, url }): [string, RqliteEndpoint] => [
-          name,
-          { origin: new URL(url).origin, auth, tls }
-        ]
-      )
+    const configured = followGroups(
+      options.groups,
+      hooks,
+      ({ auth = options.auth, tls = options.tls, url }): RqliteEndpoint => ({
+        origin: new URL(url).origin,
+        auth,
+        tls
+      })
     )
-    const current = yield* Ref.make<ReadonlyMap<string, RqliteEndpoint>>(configured)
+    const current = yield* Ref.make<ReadonlyMap<string, RqliteEndpoint>>(new Map())
     const skipped = yield* Ref.make<ReadonlyArray<SkippedRecord>>([])
 
     const refresh = Effect.gen(function* () {
-      if (options.discovery === undefined) return configured
+      if (options.discovery === undefined) return configured()
       const discovered = yield* discoverGroups(options.discovery)
       const groups = new Map([
         ...discovered.groups.map(({ name, origin }): [string, RqliteEndpoint] => [
           name,
           { origin, auth: options.auth, tls: options.tls }
         ]),
-        ...configured
+        ...configured()
       ])
       yield* Ref.set(current, groups)
       yield* Ref.set(skipped, discovered.skipped)
@@ -48,7 +54,7 @@ export const makeGroupDirectory = (options: RqliteOptions): Effect.Effect<GroupD
     })
 
     const find = Effect.fnUntraced(function* (name: string) {
-      const endpoint = (yield* Ref.get(current)).get(name)
+      const endpoint = configured().get(name) ?? (yield* Ref.get(current)).get(name)
       if (endpoint !== undefined) return endpoint
       const groups = yield* refresh
       return groups.get(name) ?? (yield* new UnknownGroup({ known: [...groups.keys()].slice(0, knownShown) }))

@@ -39,7 +39,7 @@ export const layerRqliteMembers = (
       const options = yield* checkOptions("members/rqlite", RqliteOptions, input)
       const { responseBytesMax } = options
       const http = yield* makeEngineHttp({ ...hooks, engine: "rqlite", responseBytesMax })
-      const { find, list } = yield* makeGroupDirectory(options)
+      const { find, list } = yield* makeGroupDirectory(options, hooks)
       return membersOver({
         engine: "rqlite",
         list,
@@ -104,11 +104,12 @@ const observe = Effect.fnUntraced(function* (at: Group) {
     members,
     confirmedBy: answers.filter(({ agrees }) => agrees).map(({ member }) => member.id),
     send: (change) => send(at, origin, change),
-    startCommand: (newcomer) =>
+    startCommand: (newcomer, role) =>
       startCommand(
         seeds.map(({ peerAddress }) => peerAddress),
         newcomer,
-        cmdline
+        cmdline,
+        role
       )
   } satisfies Observation
 })

@@ -37,7 +37,7 @@ export const layerRqlite = (
 
 const makeGroups = Effect.fnUntraced(function* (options: RqliteOptions, hooks: EngineHooks) {
   const client = yield* makeRqliteClient(options, hooks)
-  const directory = yield* makeGroupDirectory(options)
+  const directory = yield* makeGroupDirectory(options, hooks)
   const driver = yield* makeDriver({ options, client, directory })
   const { confirmed, readable } = yield* makePositions(driver, hooks)
   let isTimed = false

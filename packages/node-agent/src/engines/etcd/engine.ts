@@ -14,7 +14,7 @@ const otherPorts = Effect.promise(() => import("./otherPorts.ts"))
 export const etcd = defineEngine({
   keys: etcdKeys,
   reloadable: loginKeyNames,
-  check: (engine) => groupedProblems(engine, "url or groups"),
+  check: (engine, agent) => groupedProblems(engine, "url or groups", agent),
   isUnsharded: true,
   address: {
     schemes: httpSchemes,
@@ -40,5 +40,6 @@ export const etcd = defineEngine({
   },
   diagnosis: Effect.map(sessionLayer, ({ diagnosis }) => diagnosis),
   open: (engine, key, options) => Effect.flatMap(sessionLayer, ({ open }) => open(engine, key, options)),
-  members: (engine, key) => Layer.unwrap(Effect.flatMap(sessionLayer, ({ members }) => members(engine, key)))
+  members: (engine, key, options) =>
+    Layer.unwrap(Effect.flatMap(sessionLayer, ({ members }) => members(engine, key, options)))
 })

@@ -14,11 +14,11 @@ export { etcdDiagnosis as diagnosis } from "@coterie/election/engine/etcd"
 export const open = Effect.fnUntraced(function* (
   engine: EtcdConfig,
   key: string,
-  { lookTimeout }: OpenOptions
+  { localGroups, lookTimeout }: OpenOptions
 ) {
   const options = { ...(yield* groupedOptions(engine, key)), ...(lookTimeout && { rttSinceStart: true }) }
   return {
-    groups: Context.get(yield* Layer.build(layerEtcd(options)), ConsensusGroups)
+    groups: Context.get(yield* Layer.build(layerEtcd(options, { localGroups })), ConsensusGroups)
   } satisfies EngineSession
 })
 
@@ -41,7 +41,11 @@ export const explainSilence = (
   )
 
 /** The driver that changes its members. */
-export const members = Effect.fnUntraced(function* (engine: EtcdConfig, key: string) {
+export const members = Effect.fnUntraced(function* (
+  engine: EtcdConfig,
+  key: string,
+  { localGroups }: OpenOptions = {}
+) {
   const { layerEtcdMembers } = yield* Effect.promise(() => import("@coterie/election/members/etcd"))
-  return layerEtcdMembers(yield* groupedOptions(engine, key))
+  return layerEtcdMembers(yield* groupedOptions(engine, key), { localGroups })
 })

@@ -12,7 +12,7 @@ const sessionLayer = Effect.promise(() => import("./sessionLayer.ts"))
 export const rqlite = defineEngine({
   keys: rqliteKeys,
   reloadable: loginKeyNames,
-  check: (engine) => groupedProblems(engine, "one of url, groups or dataFolder"),
+  check: (engine, agent) => groupedProblems(engine, "one of url, groups or dataFolder", agent),
   isUnsharded: true,
   address: {
     schemes: httpSchemes,
@@ -23,6 +23,7 @@ export const rqlite = defineEngine({
     rights: "the permissions status and ready"
   },
   diagnosis: Effect.map(sessionLayer, ({ diagnosis }) => diagnosis),
-  open: (engine, key) => Effect.flatMap(sessionLayer, ({ open }) => open(engine, key)),
-  members: (engine, key) => Layer.unwrap(Effect.flatMap(sessionLayer, ({ members }) => members(engine, key)))
+  open: (engine, key, options) => Effect.flatMap(sessionLayer, ({ open }) => open(engine, key, options)),
+  members: (engine, key, options) =>
+    Layer.unwrap(Effect.flatMap(sessionLayer, ({ members }) => members(engine, key, options)))
 })

@@ -3,6 +3,7 @@ import { ConsensusGroups } from "@coterie/election"
 import { layerRqlite } from "@coterie/election/engine/rqlite"
 import { Context, Effect, Layer } from "effect"
 
+import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
 import type { EngineSession } from "../../runtime/engines/EngineSession.ts"
 import { groupedOptions } from "../groupedOptions.ts"
 import type { RqliteConfig } from "./config.ts"
@@ -17,13 +18,21 @@ const optionsOf = Effect.fnUntraced(function* (engine: RqliteConfig, key: string
 
 export { rqliteDiagnosis as diagnosis } from "@coterie/election/engine/rqlite"
 
-export const open = Effect.fnUntraced(function* (engine: RqliteConfig, key: string) {
-  const driver = yield* Layer.build(layerRqlite(yield* optionsOf(engine, key)))
+export const open = Effect.fnUntraced(function* (
+  engine: RqliteConfig,
+  key: string,
+  { localGroups }: OpenOptions
+) {
+  const driver = yield* Layer.build(layerRqlite(yield* optionsOf(engine, key), { localGroups }))
   return { groups: Context.get(driver, ConsensusGroups) } satisfies EngineSession
 })
 
 /** The driver that changes its members. */
-export const members = Effect.fnUntraced(function* (engine: RqliteConfig, key: string) {
+export const members = Effect.fnUntraced(function* (
+  engine: RqliteConfig,
+  key: string,
+  { localGroups }: OpenOptions = {}
+) {
   const { layerRqliteMembers } = yield* Effect.promise(() => import("@coterie/election/members/rqlite"))
-  return layerRqliteMembers(yield* optionsOf(engine, key))
+  return layerRqliteMembers(yield* optionsOf(engine, key), { localGroups })
 })

@@ -2,10 +2,14 @@ import { Effect } from "effect"
 
 import { type OpenEngine, OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 
-/** The groups of this agent's own engines. With several engines, a group's name begins with its engine's, as everywhere else. */
+/**
+ * The groups of this agent's own engines. With several engines, a group's name begins with its engine's, as everywhere else. Groups whose replicas
+ * another feature moves are left out: the drain empties the node.
+ */
 export const localGroups = Effect.gen(function* () {
   const engines = (yield* OpenEngines).all.filter(({ session }) => session().groups !== undefined)
   const listOf = Effect.fnUntraced(function* (engine: OpenEngine) {
+    if (engine.isHosted()) return []
     const groups = yield* Effect.mapError((yield* driverOf(engine)).list, ({ message }) => message)
     return groups.map((group) => engine.prefix + group)
   })

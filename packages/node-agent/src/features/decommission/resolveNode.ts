@@ -7,6 +7,7 @@ import { NotThere } from "../../api/problems.ts"
 import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
 import { versionLabel } from "../../runtime/cluster/memberLabels.ts"
 import type { Blocker } from "../../runtime/engines/MemberRemover.ts"
+import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import type { Survey } from "./groupDelegates.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
@@ -35,7 +36,11 @@ export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted, survey: 
   }
   const answers = survey.has(node) || isOtherProcess(agent)
   const drain = earlier?.drain ?? (yield* drainOf(node, agent ?? serversOf(engines)))
-  const blockers = [...unresolved, ...misfits(wanted, { groups, intents, hasNothing, answers, unresolved })]
+  const isHosted = (yield* OpenEngines).all.some((engine) => engine.isHosted())
+  const blockers = [
+    ...unresolved,
+    ...misfits(wanted, { groups, intents, hasNothing, isHosted, answers, unresolved })
+  ]
   return {
     parts: { groups, ...engines, ...(drain && { drain }) },
     blockers,
@@ -57,6 +62,8 @@ interface Found {
   readonly groups: ReadonlyArray<GroupIntent>
   readonly intents: ReadonlyArray<EngineIntent>
   readonly hasNothing: boolean
+  /** Another feature moves the replicas, so a replacement concerns only the agent. */
+  readonly isHosted: boolean
   readonly unresolved: ReadonlyArray<Blocker>
   /** Whether its agent answers. */
   readonly answers: boolean
@@ -82,7 +89,7 @@ const misfits = ({ earlier, isDead, node, replacement, wholeShard }: Wanted, fou
 const replacementMisfit = (
   node: string,
   { clientPort, name, peerPort }: Replacement,
-  { groups, hasNothing, intents: [own] }: Found
+  { groups, hasNothing, intents: [own], isHosted }: Found
 ) => {
   const then = `then run coterie decommission ${node}`
   if (own !== undefined)
@@ -90,7 +97,7 @@ const replacementMisfit = (
       problem: `replace adds no member to ${own.engine}`,
       remedy: `start ${name} as a replica in the same shard, ${then}`
     }
-  if (hasNothing)
+  if (hasNothing && !isHosted)
     return { problem: `${node} is not a member of any group of an engine`, remedy: `start ${name}, ${then}` }
   return (
     (peerPort ?? clientPort) !== undefined &&

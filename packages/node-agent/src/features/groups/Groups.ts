@@ -13,6 +13,13 @@ export type ReadReplicaAges = (
   agents: ReadonlyArray<string>
 ) => Effect.Effect<ReadonlyMap<string, ReadonlyMap<string, number>>>
 
+/** Adds the node and the client URL of each group's leader. Leaves the leader out while membership does not see its node alive. */
+export type LocateLeaders = <
+  Row extends { readonly group?: string | undefined; readonly leader?: string | undefined }
+>(
+  groups: ReadonlyArray<Row>
+) => Effect.Effect<ReadonlyArray<Row>>
+
 /** What engines add to `/v1/store`: how to read each value, by the name of its `storeField`. */
 export type StoreFields = Readonly<Record<string, Effect.Effect<unknown>>>
 
@@ -34,6 +41,8 @@ export class Groups extends Context.Service<
     readonly replicaAges: Ref.Ref<ReadReplicaAges | undefined>
     /** Holds undefined unless this agent has an engine that promotes replicas. */
     readonly primaries: Ref.Ref<Primaries | undefined>
+    /** Changes nothing unless a feature of this agent knows the replicas' nodes. */
+    readonly locateLeaders: Ref.Ref<LocateLeaders>
     readonly storeFields: Ref.Ref<StoreFields>
   }
 >()("@coterie/node-agent/features/groups/Groups") {}

@@ -1,6 +1,6 @@
 /** Serves the routes about groups, and adds groups to the runtime's routes about leaders. */
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
-import { Context, Duration, Effect } from "effect"
+import { Context, Duration, Effect, Ref } from "effect"
 
 import { Caller } from "../../api/Caller.ts"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
@@ -45,7 +45,7 @@ const mergedMaxAge = Duration.seconds(1)
 
 /** Serves the routes of `api.ts`. */
 export const serveGroups = Effect.gen(function* () {
-  const { observer, report } = yield* Groups
+  const { locateLeaders, observer, report } = yield* Groups
   const others = othersAnswers({ schema: GroupsReport, url: "/v1/groups" })
   const { mutedCodes } = yield* Status
   const merge = Effect.map(
@@ -70,7 +70,9 @@ export const serveGroups = Effect.gen(function* () {
     history: ({ query: { group, limit = 100 } }) =>
       Effect.map(historyReport({ group, limit }), (found) => jsonAnswer(found)),
     groups: Effect.fnUntraced(function* () {
-      return jsonAnswer(yield* (yield* Caller).via === undefined ? ofAllAgents : report)
+      if ((yield* Caller).via !== undefined) return jsonAnswer(yield* report)
+      const all = yield* ofAllAgents
+      return jsonAnswer({ ...all, groups: yield* (yield* Ref.get(locateLeaders))(all.groups) })
     })
   })
   yield* serve(GroupTransferApi, {
@@ -85,7 +87,9 @@ export const serveGroups = Effect.gen(function* () {
   yield* serve(GroupPinsApi, { unpinGroup: ({ params: { group } }) => unpin(pinOf(group)) })
   yield* serveLeader(
     Effect.fnUntraced(function* (group: string) {
-      return (yield* primaryReport(group)) ?? (yield* groupLeaderReport(group))
+      const found = (yield* primaryReport(group)) ?? (yield* groupLeaderReport(group))
+      const [located = found] = yield* (yield* Ref.get(locateLeaders))([found])
+      return located
     })
   )
   yield* serveLeadership(transferWithCause)

@@ -18,7 +18,7 @@ import { openStateFolder } from "../../runtime/stateFolder.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { skippedRecords } from "./core/discoveryRules.ts"
-import { Groups, type ReadReplicaAges, type StoreFields } from "./Groups.ts"
+import { Groups, type LocateLeaders, type ReadReplicaAges, type StoreFields } from "./Groups.ts"
 import { groupWorkloads } from "./groupWorkloads.ts"
 import { serveGroups } from "./handlers.ts"
 import { openHistoryFile } from "./history/historyFile.ts"
@@ -95,6 +95,7 @@ const makeGroups = Effect.fnUntraced(function* (
     setPlacer,
     replicaAges,
     primaries,
+    locateLeaders: yield* Ref.make<LocateLeaders>(Effect.succeed),
     storeFields
   })
 })

@@ -4,6 +4,7 @@ import { Decision } from "@coterie/locality"
 import { Schema } from "effect"
 
 import { missing } from "../../api/responses.ts"
+import { leaderAddress } from "../../runtime/election/responses.ts"
 import { DomainLoss, replicaFields } from "../../runtime/engines/responses.ts"
 import { LeaderChange } from "./history/LeaderChange.ts"
 
@@ -140,6 +141,7 @@ export const GroupReport = Schema.Struct({
   /** The replica beside the node that answers. */
   self: Schema.optional(Schema.String),
   leader: Schema.optional(Schema.String),
+  ...leaderAddress,
   term: Schema.optional(Schema.Finite),
   electing: Schema.Boolean,
   voters: Schema.Array(ReplicaReport),

@@ -9,6 +9,13 @@ export const QuorumReport = Schema.Struct({
   present: Schema.Boolean
 })
 
+/** Where a group's leader is. Only an agent with the feature `replicas` knows that. */
+export const leaderAddress = {
+  leaderNode: Schema.optional(Schema.String),
+  /** Where clients reach it. */
+  leaderUrl: Schema.optional(Schema.String)
+}
+
 /** Who leads: the agents themselves, or a group of the engine. */
 export const LeaderReport = Schema.Struct({
   schema: Schema.Literal("leader/v1"),
@@ -17,6 +24,7 @@ export const LeaderReport = Schema.Struct({
   /** This node, by the id that the leader's would be compared with. */
   self: Schema.String,
   leader: Schema.optional(Schema.String),
+  ...leaderAddress,
   isLeader: Schema.Boolean,
   /** A fencing token for the agents' own leader with `election.strategy: leased`; with `quorum` it is local to this node. */
   term: Schema.optional(Schema.Finite),

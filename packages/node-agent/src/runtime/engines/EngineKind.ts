@@ -15,6 +15,8 @@ import type { EngineSession } from "./EngineSession.ts"
 export interface OpenOptions {
   /** Set by `check` and `init`, which look once and then close the session: how long one request may take. */
   readonly lookTimeout?: Duration.Duration | undefined
+  /** Returns the groups that the feature `replicas` has found on this node, each with the URL of its replica. */
+  readonly localGroups?: (() => ReadonlyArray<{ readonly name: string; readonly url: string }>) | undefined
 }
 
 /** An engine's own field of `/v1/store`, which `coterie engine` prints in place of the list of members. */
@@ -43,8 +45,8 @@ export interface EngineKind<Keys extends Schema.Struct.Fields = Schema.Struct.Fi
   readonly title?: string
   /** The keys that a reload may change, such as `password`. The agent then opens the engine again. */
   readonly reloadable?: ReadonlyArray<string>
-  /** Rules that relate several of its keys. */
-  check?(engine: Values): ReadonlyArray<Schema.FilterIssue>
+  /** Rules that relate several of its keys. With `findsGroups`, a feature supplies `localGroups`. */
+  check?(engine: Values, agent?: { readonly findsGroups: boolean }): ReadonlyArray<Schema.FilterIssue>
   /** How `coterie check` and `init` recognize the engine at an address. Without it, they refuse the engine. */
   readonly address?: EngineAddress<Values>
   /** Loads its `rules`, for `coterie explain` and `diagnosis.ignore`. With a `judge`, `check --save` keeps the engine's raw answers. */
@@ -57,8 +59,12 @@ export interface EngineKind<Keys extends Schema.Struct.Fields = Schema.Struct.Fi
   ): Effect.Effect<EngineSession, AgentFailed, Scope.Scope>
   /** Instead of `open`: a layer of `ConsensusGroups`, for an engine that has only a driver. */
   groups?(engine: Values, key: string): Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices>
-  /** A layer of `GroupMembers`, which changes the members of its groups. It is built only with `decommission.enabled`. */
-  members?(engine: Values, key: string): Layer.Layer<GroupMembers, AgentFailed, ClusterServices>
+  /** A layer of `GroupMembers`, which changes the members of its groups. It is built only for `decommission` and `replicas`. */
+  members?(
+    engine: Values,
+    key: string,
+    options?: OpenOptions
+  ): Layer.Layer<GroupMembers, AgentFailed, ClusterServices>
   /** For built-in engines: offers the primaries for placement. Default: with `choosesSuccessor` in `handOver`, they are placed by `rank`. */
   readonly primaries?: PrimariesOffer
   /** Whether each of its groups serves every key, so that `SHOW ROUTING` lists them. */

@@ -6,7 +6,7 @@ import type { AgentFailed } from "../../AgentFailed.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { type EngineAt, enginesOf } from "../../config/sections/backendSchema.ts"
 import type { ClusterServices } from "../cluster/startCluster.ts"
-import type { EngineKind } from "./EngineKind.ts"
+import type { EngineKind, OpenOptions } from "./EngineKind.ts"
 import type { Engines } from "./Engines.ts"
 import type { EngineSession } from "./EngineSession.ts"
 import { engineAt, followLogin } from "./followLogin.ts"
@@ -28,7 +28,15 @@ export interface OpenEngine {
   /** These two change members, so they are opened at their first use. */
   readonly members: Effect.Effect<GroupMembers["Service"] | undefined, AgentFailed>
   readonly remover: Effect.Effect<MemberRemover | undefined, AgentFailed>
+  /** Tells its drivers which groups this node has. From the first call on, the caller alone changes the members of this engine's groups. */
+  setLocalGroups(groups: LocalGroups): void
+  /** Whether a feature has called `setLocalGroups`. */
+  isHosted(): boolean
 }
+
+type LocalGroups = ReturnType<NonNullable<OpenOptions["localGroups"]>>
+
+const noGroups: LocalGroups = []
 
 /** The engines beside this agent. */
 export class OpenEngines extends Context.Service<
@@ -65,25 +73,34 @@ const openEngine = Effect.fnUntraced(function* (
   kind: EngineKind
 ) {
   const key = path.join(".")
-  const current = yield* followLogin(config, key, (now) => openParts(kind, engineAt(now, path), key))
+  let hosted: LocalGroups | undefined
+  const options = { localGroups: () => hosted ?? noGroups }
+  const current = yield* followLogin(config, key, (now) => openParts(kind, engineAt(now, path), key, options))
   return {
     name: engine.name ?? engine.kind,
     kind: engine.kind,
     session: () => current().session,
     canChangeMembers: kind.members !== undefined,
     members: Effect.suspend(() => current().members),
-    remover: Effect.suspend(() => current().remover)
+    remover: Effect.suspend(() => current().remover),
+    setLocalGroups: (groups: LocalGroups) => void (hosted = groups),
+    isHosted: () => hosted !== undefined
   }
 })
 
-const openParts = Effect.fnUntraced(function* (kind: EngineKind, engine: object, key: string) {
+const openParts = Effect.fnUntraced(function* (
+  kind: EngineKind,
+  engine: object,
+  key: string,
+  options: OpenOptions
+) {
   const scope = yield* Effect.scope
   const services = yield* Effect.context<ClusterServices>()
   const onDemand = <A>(open: Effect.Effect<A, AgentFailed, ClusterServices | Scope.Scope>) =>
     Effect.cached(open.pipe(Scope.provide(scope), Effect.provideContext(services), Effect.uninterruptible))
-  const session = yield* openSession(kind, engine, key)
+  const session = yield* openSession(kind, engine, key, options)
   const members = Effect.suspend(() => {
-    const driver = kind.members?.(engine, key)
+    const driver = kind.members?.(engine, key, options)
     return driver === undefined
       ? Effect.undefined
       : Effect.map(Layer.build(driver), Context.get(GroupMembers))

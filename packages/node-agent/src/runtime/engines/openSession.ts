@@ -2,7 +2,7 @@
 import { ConsensusGroups } from "@coterie/election"
 import { Context, Effect, Layer } from "effect"
 
-import type { EngineKind } from "./EngineKind.ts"
+import type { EngineKind, OpenOptions } from "./EngineKind.ts"
 import { engineProblemOf, type EngineSession } from "./EngineSession.ts"
 import { resolvingHosts } from "./resolveHosts.ts"
 
@@ -15,8 +15,13 @@ export const withDefaults = (session: EngineSession): EngineSession => {
 }
 
 /** Opens an engine for the agent. It closes with the scope. */
-export const openSession = Effect.fnUntraced(function* (kind: EngineKind, engine: object, key: string) {
-  if (kind.open !== undefined) return withDefaults(yield* kind.open(engine, key, {}))
+export const openSession = Effect.fnUntraced(function* (
+  kind: EngineKind,
+  engine: object,
+  key: string,
+  options: OpenOptions = {}
+) {
+  if (kind.open !== undefined) return withDefaults(yield* kind.open(engine, key, options))
   const driver = kind.groups?.(engine, key)
   return withDefaults({ groups: driver && Context.get(yield* Layer.build(driver), ConsensusGroups) })
 })

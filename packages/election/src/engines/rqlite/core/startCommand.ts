@@ -28,7 +28,8 @@ const copiedFlags = {
 export const startCommand = (
   seeds: ReadonlyArray<string>,
   newcomer: Newcomer,
-  cmdline: ReadonlyArray<string>
+  cmdline: ReadonlyArray<string>,
+  role: "learner" | "voter" = "voter"
 ) => {
   const files = new Set(Object.values(flagsIn(cmdline, fileFlags)))
   const flags = flagsIn(cmdline, copiedFlags)
@@ -39,6 +40,7 @@ export const startCommand = (
       `-http-addr=${newcomer.clientAddress}`,
       `-raft-addr=${newcomer.peerAddress}`,
       `-join=${seeds.join(",")}`,
+      ...(role === "learner" ? ["-raft-non-voter"] : []),
       ...copyOfFlags(cmdline, copiedFlags).map((flag) => `-${flag}`),
       `${newcomer.name}.rqlite`
     ],

@@ -1,0 +1,118 @@
+/** What any agent can ask the coordinator. It responds from its last round, and reads no engine for that. */
+import { askLeader, Finding, NoLeader } from "@coterie/election"
+import { applyRules } from "@coterie/election/rules"
+import { monotonicMillis, PeerCall, PeerCalls } from "@coterie/membership"
+import { Effect, Schema } from "effect"
+
+import { LeaderUnavailable, leaderUnavailable, NotThere } from "../../api/problems.ts"
+import { AgentElection } from "../../runtime/election/AgentElection.ts"
+import { NodeDrainReport } from "../drain/responses.ts"
+import { PlacementRefused } from "./api.ts"
+import { makePlacer } from "./coordinator/makePlanner.ts"
+import { balancingHolds } from "./core/agenda.ts"
+import { explainGroup, overviewOf, replicasOn, type Round, runningMoves } from "./core/overview.ts"
+import { responds } from "./core/picture.ts"
+import { replicasRules } from "./core/rules.ts"
+import { Overview, Places } from "./responses.ts"
+import { ReplicasSummary } from "./status.ts"
+
+const Names = Schema.Array(Schema.String)
+const limits = { timeout: "2 seconds", isSlow: true, replyBytesMax: 33_554_432 } as const
+
+const overviewCall = PeerCall.make({
+  name: "replicas.overview",
+  reply: Overview,
+  error: LeaderUnavailable,
+  ...limits
+})
+
+const statusCall = PeerCall.make({
+  name: "replicas.status",
+  reply: Schema.Struct({ summary: ReplicasSummary, findings: Schema.Array(Finding) }),
+  error: LeaderUnavailable,
+  ...limits
+})
+
+const whyCall = PeerCall.make({
+  name: "replicas.why",
+  request: Schema.String,
+  reply: Names,
+  error: Schema.Union([LeaderUnavailable, NotThere]),
+  ...limits
+})
+
+const drainCall = PeerCall.make({
+  name: "replicas.drain",
+  request: Schema.Struct({ node: Schema.String, drained: Names }),
+  reply: NodeDrainReport.fields.holds,
+  error: LeaderUnavailable,
+  ...limits
+})
+
+const placeCall = PeerCall.make({
+  name: "replicas.place",
+  request: Schema.Struct({ group: Schema.String, replicas: Schema.Finite }),
+  reply: Places,
+  error: Schema.Union([LeaderUnavailable, PlacementRefused]),
+  ...limits
+})
+
+export type Coordinator = Effect.Success<ReturnType<typeof askCoordinator>>
+
+/** Responds whenever this agent coordinates, until the scope closes. `latest` gives its last round, or why it has none. */
+export const askCoordinator = Effect.fnUntraced(function* (latest: () => Round | string) {
+  const calls = yield* PeerCalls
+  const { election } = yield* AgentElection
+  const round = Effect.flatMap(monotonicMillis, (now) => {
+    const state = latest()
+    return typeof state === "string"
+      ? Effect.fail(new LeaderUnavailable({ detail: state }))
+      : Effect.succeed({ ...state, now })
+  })
+  const isTransient = Schema.is(LeaderUnavailable)
+  const serve = Effect.fnUntraced(function* <Request, Reply, Failure>(
+    call: PeerCall<Request, Reply, Failure | LeaderUnavailable>,
+    respond: (round: Round, request: Request) => Effect.Effect<Reply, Failure>
+  ) {
+    const here = (request: Request) => Effect.flatMap(round, (last) => respond(last, request))
+    yield* call.serve(calls, here)
+    const ask = election && askLeader(call, { election, calls, here, patience: "1 second", isTransient })
+    return (request: Request): Effect.Effect<Reply, Failure | LeaderUnavailable> =>
+      ask === undefined
+        ? here(request)
+        : Effect.mapError(ask(request), (error) => (isNoLeader(error) ? leaderUnavailable(error) : error))
+  })
+  const place = makePlacer()
+  return {
+    overview: yield* serve(overviewCall, (last) => Effect.succeed(overviewOf(last))),
+    status: yield* serve(statusCall, (last) =>
+      Effect.succeed({ summary: summaryOf(last), findings: applyRules(replicasRules, last) })
+    ),
+    why: yield* serve(whyCall, (last, name) => {
+      const group = last.picture.groups.get(name)
+      return group === undefined
+        ? Effect.fail(
+            new NotThere({ detail: `there is no group ${name}; coterie replicas lists the groups` })
+          )
+        : Effect.succeed(explainGroup(group, last))
+    }),
+    drain: yield* serve(drainCall, (last, { drained, node }) =>
+      Effect.succeed(replicasOn(node, drained, last))
+    ),
+    place: yield* serve(placeCall, (last, { group, replicas }) => place(group, replicas, last))
+  }
+})
+
+const isNoLeader = Schema.is(NoLeader)
+
+const summaryOf = (round: Round): typeof ReplicasSummary.Type => {
+  const { picture, plan, policy } = round
+  return {
+    mode: policy.mode,
+    groups: picture.groups.size,
+    nodes: [...picture.nodes.values()].filter(responds).length,
+    moves: runningMoves(round),
+    planned: plan.moves.size + plan.drops.size,
+    holds: balancingHolds(picture, policy)
+  }
+}

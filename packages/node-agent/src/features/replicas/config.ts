@@ -1,0 +1,62 @@
+/** The section `replicas`. */
+import { Schema } from "effect"
+
+import { durationBetween, issueAt, oneOf, percentUpTo, withDefault } from "../../config/configValues.ts"
+import type { ConfigWith } from "../../config/runtimeConfig.ts"
+import { enginesOf } from "../../config/sections/backendSchema.ts"
+import type { Engines } from "../../runtime/engines/Engines.ts"
+
+const movesMessage = { message: "expected a whole number from 1 to 100" }
+
+const replicasKeys = {
+  mode: withDefault(
+    oneOf("advise", "act"),
+    "advise",
+    "`advise` plans which replicas should move; `act` moves them. Give every agent the same mode."
+  ),
+  replaceAfter: withDefault(
+    durationBetween("1s", "24h"),
+    "5m",
+    "How long a voter on a dead node must be unreachable before it is replaced. Keep it above the time of a reboot."
+  ),
+  giveUpAfter: withDefault(
+    durationBetween("1s", "24h"),
+    "10m",
+    "A move that shows no progress for this long is cancelled. Keep it above the time that copying your largest group takes."
+  ),
+  interval: withDefault(
+    durationBetween("100ms", "10m"),
+    "10s",
+    "Time between two calls of the host's `list` and `wanted`. A change of members or drains takes effect at once."
+  ),
+  movesPerNode: withDefault(
+    Schema.Int.annotate(movesMessage).check(Schema.isBetween({ minimum: 1, maximum: 100 }, movesMessage)),
+    2,
+    "How many replicas may move to or from one node at a time."
+  ),
+  backpressureCpu: withDefault(
+    percentUpTo(100),
+    "80%",
+    "No balancing move begins while a host reports more CPU than this. Repairs and drains go on."
+  ),
+  hostTimeout: withDefault(durationBetween("100ms", "10m"), "30s", "How long one call of the host may take.")
+}
+
+export const replicasSections = { replicas: replicasKeys }
+
+export const replicasReloadable = Object.keys(replicasKeys).map((key) => `replicas.${key}`)
+
+export type ReplicasConfig = ConfigWith<typeof replicasSections>
+
+/** The section as of the last reload. */
+export type Settings = () => ReplicasConfig["replicas"]
+
+export const replicasProblems = (config: ReplicasConfig, kinds: Engines["Service"]) => {
+  const [only, ...others] = enginesOf(config)
+  if (only === undefined) return [issueAt(["backend", "kind"], "is required: the engine of the replicas")]
+  if (others.length > 0)
+    return [issueAt(["backends"], "must name one engine, whose replicas the agents move")]
+  return kinds[only.engine.kind]?.members === undefined
+    ? [issueAt([...only.path, "kind"], `the agents cannot move the replicas of ${only.engine.kind}`)]
+    : []
+}

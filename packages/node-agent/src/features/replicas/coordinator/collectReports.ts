@@ -1,0 +1,85 @@
+/** Keeps each node's latest report. At rest that takes one small call to each node in an interval, because an unchanged report is not sent. */
+import { type Member, Membership } from "@coterie/membership"
+import { Duration, Effect, FiberMap, Stream } from "effect"
+
+import type { Settings } from "../config.ts"
+import { type Holding, holdingsOf } from "../core/picture.ts"
+import type { ReportReply, Version } from "../messages.ts"
+import type { NodeCalls } from "../node/serveNode.ts"
+
+/** What the coordinator has heard from one member. */
+export interface Contact {
+  /** `lacksFeature`: it is an agent without `replicas`, another kind of process, or still starting. */
+  readonly state: "responds" | "silent" | "lacksFeature"
+  /** Undefined until it has reported. */
+  readonly version?: Version | undefined
+  readonly holdings?: ReadonlyMap<string, Holding> | undefined
+  readonly cpu?: number | undefined
+  readonly problem?: string | undefined
+}
+
+export interface Reports {
+  /** Has an entry for each member that was asked, and has not died since. */
+  readonly contacts: ReadonlyMap<string, Contact>
+  /** Has the node look at its replicas and the group again. */
+  refresh(node: string, group: string): Effect.Effect<void>
+}
+
+interface Options {
+  readonly nodes: NodeCalls
+  /** Each call carries it, so that the nodes refuse earlier coordinators from the first report on. */
+  readonly token: number | undefined
+  readonly settings: Settings
+  readonly onChange: Effect.Effect<unknown>
+}
+
+export const isGone = ({ state }: Member): boolean => state === "dead" || state === "left"
+
+/** Asks until the scope closes. */
+export const collectReports = Effect.fnUntraced(function* ({ nodes, onChange, settings, token }: Options) {
+  const membership = yield* Membership
+  const contacts = new Map<string, Contact>()
+  const polls = yield* FiberMap.make<string>()
+  const ask = Effect.fnUntraced(function* (node: string, refresh?: string) {
+    const reply = yield* Effect.result(
+      nodes.report(node, { token, known: contacts.get(node)?.version, refresh })
+    )
+    const before = contacts.get(node)
+    const after =
+      reply._tag === "Success"
+        ? heard(node, before, reply.success)
+        : ({ ...before, state: reply.failure.reason === "no_answer" ? "lacksFeature" : "silent" } as const)
+    contacts.set(node, after)
+    if (after.state !== before?.state || after.version !== before.version) yield* onChange
+    return after.state === "responds"
+  })
+  const poll = Effect.fnUntraced(function* (node: string) {
+    // An agent joins before its features have started, so the first retries come soon.
+    for (let failures = 0; ;) {
+      failures = (yield* ask(node)) ? 0 : failures + 1
+      const { interval } = settings()
+      yield* Effect.sleep(
+        failures === 0 ? interval : Duration.min(interval, Duration.millis(100 * 1.5 ** failures))
+      )
+    }
+  })
+  const follow = Effect.fnUntraced(function* (member: Member) {
+    if (isGone(member)) {
+      yield* FiberMap.remove(polls, member.id)
+      contacts.delete(member.id)
+    } else yield* FiberMap.run(polls, member.id, poll(member.id))
+    yield* onChange
+  })
+  const changes = yield* Stream.toQueue(membership.changes, { capacity: 1024 })
+  yield* Effect.forEach(yield* membership.members, follow)
+  yield* Effect.forkScoped(Stream.runForEach(Stream.fromQueue(changes), ({ member }) => follow(member)))
+  return { contacts, refresh: (node, group) => Effect.asVoid(ask(node, group)) } satisfies Reports
+})
+
+/** Calls overlap, so a reply may be older than the report that is kept. */
+const heard = (node: string, before: Contact | undefined, { cpu, report, version }: ReportReply): Contact => {
+  const isOlder = before?.version?.run === version.run && before.version.sequence >= version.sequence
+  return report === undefined || isOlder
+    ? { ...before, state: "responds", cpu }
+    : { state: "responds", cpu, version, holdings: holdingsOf(node, report), problem: report.problem }
+}

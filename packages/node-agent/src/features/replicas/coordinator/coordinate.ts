@@ -1,0 +1,198 @@
+/** The loop of the agents' leader. Each round draws the picture, plans, and starts the steps that are due. */
+import { LeaderLease } from "@coterie/election"
+import { Membership, monotonicMillis } from "@coterie/membership"
+import { Duration, Effect, Option, Queue, Stream } from "effect"
+
+import { voterIds } from "../../../runtime/agents/core/ownList.ts"
+import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
+import { Overrides } from "../../drain/Overrides.ts"
+import type { Settings } from "../config.ts"
+import { agendaOf, type Task } from "../core/agenda.ts"
+import type { Round } from "../core/overview.ts"
+import { pictureGroups, type Sources } from "../core/picture.ts"
+import type { PlannedMove } from "../core/planning.ts"
+import { afterStep, type Backoff, backOff, type Track, type TrackLimits } from "../core/Track.ts"
+import type { CheckedHost } from "../node/checkedHost.ts"
+import type { NodeCalls } from "../node/serveNode.ts"
+import { collectReports, isGone, type Reports } from "./collectReports.ts"
+import { followWanted } from "./followWanted.ts"
+import { makePlanner } from "./makePlanner.ts"
+import { pictureNodes } from "./pictureNodes.ts"
+import { type Orders, readOrders } from "./readOrders.ts"
+import { loopMetrics, makeGauges } from "./recordStep.ts"
+import { type StepTools, takeStep } from "./takeStep.ts"
+
+export interface CoordinatorOptions {
+  readonly nodes: NodeCalls
+  readonly host: CheckedHost
+  readonly settings: Settings
+  /** Receives each round, or what the coordinator must learn before it can make one. */
+  readonly publish: (state: Round | string) => void
+}
+
+/** What one term of a coordinator keeps in memory. */
+interface Memory {
+  readonly tracks: Map<string, Track>
+  readonly backoffs: Map<string, Backoff>
+  /** Every node that membership has listed. */
+  readonly earlier: Set<string>
+  /** The groups whose step is running, and the moves that those steps begin. */
+  readonly busy: Set<string>
+  readonly beginning: Map<string, PlannedMove>
+}
+
+/** Changes that arrive within this time share a round. */
+const roundGap = Duration.millis(50)
+
+/** Runs until it is interrupted. */
+export const coordinate = Effect.fnUntraced(
+  function* (options: CoordinatorOptions) {
+    const { self } = yield* Membership
+    const changed = yield* Queue.sliding<void>(1)
+    const round = yield* makeRound(options, Queue.offer(changed, undefined))
+    const waitFor = (missing: string) =>
+      Effect.as(
+        Effect.sync(() => options.publish(`the coordinator ${self} is waiting for ${missing}`)),
+        1000
+      )
+    for (;;) {
+      const millis = yield* loopMetrics.iteration(round).pipe(Effect.catch(waitFor))
+      yield* Effect.sleep(roundGap)
+      const millisMax = 2 * Duration.toMillis(options.settings().interval)
+      yield* Effect.timeoutOption(Queue.take(changed), Math.min(millis, millisMax))
+    }
+  },
+  Effect.scoped,
+  loopMetrics.whileRunning
+)
+
+/** A round returns the ms until the next step is due, or fails with what the coordinator must learn before it may act. */
+const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake: Effect.Effect<unknown>) {
+  const { host, nodes, publish, settings } = options
+  const [{ members, self }, { agents }] = [yield* Membership, yield* PeerNetwork]
+  const token = Option.getOrUndefined(yield* Effect.serviceOption(LeaderLease))?.token
+  const reports = yield* collectReports({ nodes, token, settings, onChange: wake })
+  const wanted = yield* followWanted(host, settings, wake)
+  yield* Effect.forkScoped(Stream.runForEach((yield* Overrides).changes, () => wake))
+  const [plan, setGauges, memory] = [makePlanner(), yield* makeGauges, noMemory()]
+  let hasHeardAll = false
+  return Effect.gen(function* () {
+    hasHeardAll ||= (yield* members).every((member) => isGone(member) || reports.contacts.has(member.id))
+    const known = wanted()
+    if (!hasHeardAll || known === undefined)
+      return yield* Effect.fail(hasHeardAll ? "its host's wanted()" : "the nodes' reports")
+    const orders = yield* Effect.mapError(readOrders, ({ message }) => `the drains and pauses (${message})`)
+    const sources = sourcesOf({ memory, reports, orders, settings }, known.groups)
+    const [from, now] = [yield* sources, yield* monotonicMillis]
+    const picture = { ...from, groups: pictureGroups(from), beginning: memory.beginning }
+    const round: Round = {
+      coordinator: self,
+      agentVoters: voterIds(agents.current().list),
+      picture,
+      plan: plan(picture),
+      policy: { ...settings(), isPaused: orders.isPaused },
+      wantedProblem: known.problem,
+      now
+    }
+    const forgotten = forgetSettled(round, memory)
+    const tasks = agendaOf(picture, round.plan, round.policy, { busy: memory.busy, now }).filter(
+      ({ group }) => !forgotten.has(group)
+    )
+    for (const { group, planned } of tasks) {
+      memory.busy.add(group)
+      if (planned !== undefined) memory.beginning.set(group, planned)
+    }
+    publish(round)
+    const tools = { nodes, reports, token, sources }
+    for (const task of tasks)
+      yield* Effect.forkScoped(Effect.andThen(runTask(task, tools, memory, settings), wake))
+    yield* setGauges(round)
+    return forgotten.size > 0 ? 0 : untilDue(memory, now)
+  })
+})
+
+const noMemory = (): Memory => ({
+  tracks: new Map(),
+  backoffs: new Map(),
+  earlier: new Set(),
+  busy: new Set(),
+  beginning: new Map()
+})
+
+interface Inputs {
+  readonly memory: Memory
+  readonly reports: Reports
+  readonly orders: Orders
+  readonly settings: Settings
+}
+
+const sourcesOf = Effect.fnUntraced(function* (
+  { memory, orders, reports: { contacts }, settings }: Inputs,
+  wanted: Sources["wanted"]
+) {
+  const { backoffs, earlier, tracks } = memory
+  const members = yield* (yield* Membership).members
+  for (const { id } of members) earlier.add(id)
+  return {
+    nodes: pictureNodes({ members, earlier, contacts, backoffs, orders, now: yield* monotonicMillis }),
+    wanted,
+    tracks,
+    replaceMillis: Duration.toMillis(settings().replaceAfter)
+  } satisfies Sources
+})
+
+/** A group is read no more once the reports show what its last reading did. Returns the groups that were forgotten. */
+const forgetSettled = ({ now, picture }: Round, { busy, tracks }: Memory): ReadonlySet<string> => {
+  const forgotten = new Set<string>()
+  for (const [name, { dueAt, hadPlan, kind }] of tracks) {
+    const group = picture.groups.get(name)
+    const isAtRest = group?.isSettled === true && kind === "Rest" && (!hadPlan || now >= dueAt)
+    if (!busy.has(name) && (isAtRest || group?.wanted === undefined)) forgotten.add(name)
+  }
+  for (const name of forgotten) tracks.delete(name)
+  return forgotten
+}
+
+/** A step that is overdue waits for a running one, whose end wakes the loop. */
+const untilDue = ({ busy, tracks }: Memory, now: number): number =>
+  [...tracks].reduce(
+    (least, [group, { dueAt }]) => (busy.has(group) || dueAt <= now ? least : Math.min(least, dueAt - now)),
+    Infinity
+  )
+
+const runTask = Effect.fnUntraced(function* (
+  task: Task,
+  tools: Omit<StepTools, "onHostFailure">,
+  { backoffs, beginning, busy, tracks }: Memory,
+  settings: Settings
+) {
+  const { group } = task
+  const limits = Effect.map(monotonicMillis, (now) => limitsOf(settings(), now))
+  const avoid = (node: string, problem: string) =>
+    Effect.flatMap(limits, (at) => {
+      backoffs.set(node, backOff(backoffs.get(node), problem, at))
+      return loopMetrics.failed("host")
+    })
+  const result = yield* takeStep(task, { ...tools, onHostFailure: avoid })
+  const before = tracks.get(group)
+  const track = afterStep(before, result, yield* limits)
+  tracks.set(group, track)
+  if (result.failure !== undefined) yield* loopMetrics.failed("step")
+  for (const name of track.givenUp.filter((one) => before?.givenUp.includes(one) !== true))
+    yield* avoid(
+      name.slice(0, name.lastIndexOf(".")),
+      `the move of ${group} was given up at "${result.summary}"`
+    )
+  busy.delete(group)
+  beginning.delete(group)
+})
+
+/** A voter's silence is measured by readings, so they come several times within `replaceAfter`. */
+const limitsOf = (
+  { giveUpAfter, interval, replaceAfter }: ReturnType<Settings>,
+  now: number
+): TrackLimits => ({
+  now,
+  pollMillis: Math.min(Duration.toMillis(interval), Duration.toMillis(replaceAfter) / 2, 20_000),
+  giveUpMillis: Duration.toMillis(giveUpAfter)
+})

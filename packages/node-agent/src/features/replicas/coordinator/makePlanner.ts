@@ -1,0 +1,69 @@
+/** Calls the planner: for the moves of the groups that exist, and for the place of a new one. */
+import { makeSnapshot, planShards, type SnapshotInput } from "@coterie/rebalancer"
+import { replicaName } from "@coterie/rebalancer/replicas"
+import { Effect, Random } from "effect"
+
+import { PlacementRefused } from "../api.ts"
+import type { Round } from "../core/overview.ts"
+import { type Picture, type ReplicaPlan, replicaPlan, snapshotInput } from "../core/planning.ts"
+import { isValidCount } from "./followWanted.ts"
+
+/** The effort keeps a plan for unequal loads under about 100 ms. */
+const plan = (input: SnapshotInput) => planShards(makeSnapshot(input), { maxMoves: Infinity, effort: 5e6 })
+
+/** Returns a function that plans again only when the planner's input has changed. */
+export const makePlanner = () => {
+  let last: { readonly text: string; readonly plan: ReturnType<typeof plan> } | undefined
+  return (picture: Picture): ReplicaPlan => {
+    const input = snapshotInput(picture)
+    const text = JSON.stringify(input)
+    if (last?.text !== text) last = { text, plan: plan(input) }
+    return replicaPlan(last.plan, input, picture)
+  }
+}
+
+/** How long a place is kept for a group that no node has yet. */
+const reservedMillis = 60_000
+
+type Places = ReadonlyArray<{ readonly node: string; readonly name: string }>
+
+const refuse = (detail: string) => new PlacementRefused({ detail })
+
+/** Returns the function that places a new group. Earlier responses count as load, so that groups created together are spread. */
+export const makePlacer = () => {
+  const reserved = new Map<string, { readonly places: Places; readonly atMillis: number }>()
+  return Effect.fnUntraced(function* (group: string, count: number, { now, picture }: Round) {
+    const exists = (name: string) => (picture.groups.get(name)?.replicas.length ?? 0) > 0
+    for (const [name, { atMillis }] of reserved) if (now - atMillis > reservedMillis) reserved.delete(name)
+    if (!isValidCount(count)) return yield* refuse(`a group has 3 to 15 replicas, not ${count}`)
+    const earlier = reserved.get(group)?.places
+    if (earlier?.length === count) return earlier
+    if (exists(group)) return yield* refuse(`group ${group} exists; coterie why replicas ${group} shows it`)
+    const input = snapshotInput(picture)
+    const planned = new Set([group, ...input.shards.map(({ name }) => name)])
+    const load = input.dimensions.map((_, index) => (index === 0 ? 1 : 0))
+    const others = [...reserved]
+      .filter(([name]) => !planned.has(name))
+      .map(([name, { places }]) => ({
+        name,
+        replicas: places.map(({ node }) => node),
+        wanted: places.length,
+        load
+      }))
+    const shards = [...input.shards, ...others]
+    const { moves } = plan({
+      ...input,
+      shards: [...shards, { name: group, replicas: [], wanted: count, load }],
+      resting: shards.map((_, index) => index)
+    })
+    const nodes = moves.filter(({ from, name }) => name === group && from === undefined).map(({ to }) => to)
+    if (nodes.length < count)
+      return yield* refuse(
+        `only ${nodes.length} of ${count} replicas have a node; add a node, or undrain one`
+      )
+    const suffix = yield* Random.nextInt
+    const places = nodes.map((node) => ({ node, name: replicaName(node, suffix) }))
+    reserved.set(group, { places, atMillis: now })
+    return places
+  })
+}

@@ -1,0 +1,57 @@
+/** Combines membership, the reports and the operators' orders into the coordinator's picture of each node. */
+import type { Member } from "@coterie/membership"
+
+import { isDraining } from "../../../runtime/cluster/memberLabels.ts"
+import type { NodePicture } from "../core/picture.ts"
+import type { Backoff } from "../core/Track.ts"
+import { type Contact, isGone } from "./collectReports.ts"
+import type { Orders } from "./readOrders.ts"
+
+interface Known {
+  readonly members: ReadonlyArray<Member>
+  /** Nodes that membership may have forgotten. A replica that has such a name is still ours. */
+  readonly earlier: ReadonlySet<string>
+  readonly contacts: ReadonlyMap<string, Contact>
+  readonly backoffs: ReadonlyMap<string, Backoff>
+  readonly orders: Orders
+  readonly now: number
+}
+
+/** A finding outlasts its backoff by this much, so that it stays open while the next attempt runs. */
+const lingerMillis = 10_000
+
+export const pictureNodes = (known: Known): ReadonlyMap<string, NodePicture> => {
+  const { drained, inTurn, writtenOff } = known.orders
+  const members = new Map(known.members.map((member) => [member.id, member]))
+  const ids = [...new Set([...members.keys(), ...known.earlier, ...drained])].toSorted()
+  const pictureOf = (id: string): NodePicture => {
+    const member = members.get(id)
+    return {
+      id,
+      isDrained: drained.has(id),
+      hasTurn: inTurn.has(id),
+      isWrittenOff: writtenOff.has(id),
+      zone: member?.metadata["zone"],
+      ...(member === undefined || isGone(member)
+        ? { state: "dead", isListed: member !== undefined, isStopping: false, holdings: nothing }
+        : asHeard(member, known))
+    }
+  }
+  return new Map(ids.map((id) => [id, pictureOf(id)]))
+}
+
+const nothing: NodePicture["holdings"] = new Map()
+
+const asHeard = (member: Member, { backoffs, contacts, now }: Known) => {
+  const { cpu, holdings = nothing, problem, state } = contacts.get(member.id) ?? { state: "silent" }
+  const known = { isListed: state !== "lacksFeature", isStopping: isDraining(member), holdings }
+  if (member.state !== "alive" || state !== "responds") return { ...known, state: "unreachable" } as const
+  const backoff = backoffs.get(member.id)
+  const overdue = now - (backoff?.untilMillis ?? -Infinity)
+  return {
+    ...known,
+    state: problem !== undefined || overdue < 0 ? "failing" : "up",
+    cpu,
+    problem: problem ?? (overdue < lingerMillis ? backoff?.problem : undefined)
+  } as const
+}

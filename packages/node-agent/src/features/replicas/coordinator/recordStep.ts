@@ -1,0 +1,77 @@
+/** The events, log lines and metrics of the coordinator. */
+import { makeLoopMetrics } from "@coterie/membership"
+import { Effect, Metric } from "effect"
+
+import { EventLog } from "../../../runtime/events/EventLog.ts"
+import type { Task } from "../core/agenda.ts"
+import { describeMove, moveReasons } from "../core/describeMove.ts"
+import { groupState, type Round, runningMoves } from "../core/overview.ts"
+import { type GroupPicture, sourceOf, type Sources } from "../core/picture.ts"
+import type { StepReply } from "../messages.ts"
+
+export const loopMetrics = makeLoopMetrics<"host" | "orders" | "step" | "wanted">("replicas_loop")
+
+const moves = Metric.counter("replicas_moves_total", {
+  description: "Moves of replicas that began, were done or were cancelled, by cause",
+  incremental: true
+})
+
+const groups = Metric.gauge("replicas_groups", {
+  description: "Replicated groups by state; reported by the agents' leader"
+})
+
+const moveAge = Metric.gauge("replicas_move_age_seconds", {
+  description: "Age of each running move, by group and stage; reported by the agents' leader"
+})
+
+const count = (cause: string, outcome: string) =>
+  Metric.update(Metric.withAttributes(moves, { cause, outcome }), 1)
+
+/** Records a step that was carried out. `picture` is from before the step. */
+export const recordStep = Effect.fnUntraced(function* (
+  { host, sent, summary }: StepReply,
+  { group, planned }: Task,
+  picture: GroupPicture,
+  sources: Sources
+) {
+  yield* Effect.logInfo("a step of a group's replicas", { event: "replicas.step", group, step: summary })
+  const events = yield* EventLog
+  const record = (reason: string) => events.record({ _tag: "notice", notice: "Replicas", reason })
+  const action = host?.order._tag ?? sent?.change
+  const intent = picture.intents.find(({ name }) => name === host?.order.name)
+  if (action === "Remove" || action === "Destroy") yield* record(`${group}: ${summary}`)
+  if (action === "Prepare" && planned !== undefined && intent === undefined) {
+    yield* record(`${describeMove(planned)} began, because ${moveReasons[planned.cause]}`)
+    yield* count(planned.cause, "began")
+  }
+  if ((action === "Finish" || action === "Cancel") && intent !== undefined) {
+    const move = describeMove({ group, from: sourceOf(intent, sources), to: intent.node })
+    yield* record(action === "Finish" ? `${move} is done` : `${move} is cancelled (${summary})`)
+    yield* count(intent.cause, action === "Finish" ? "done" : "cancelled")
+  }
+})
+
+/** Returns a function that sets the gauges from a round. They are removed when the scope closes, as another agent then reports them. */
+export const makeGauges = Effect.gen(function* () {
+  let shown: ReadonlyArray<Metric.Gauge<number>> = []
+  const clear = Effect.suspend(() =>
+    Effect.forEach(shown, (gauge) => Metric.remove(gauge), { discard: true })
+  )
+  yield* Effect.addFinalizer(() => clear)
+  return Effect.fnUntraced(function* (round: Round) {
+    const all = round.picture.groups
+    const byState = Map.groupBy(all.values(), groupState)
+    const values = [
+      ...(["ok", "moving", "degraded", "unavailable", "unmanaged"] as const).map(
+        (state) => [Metric.withAttributes(groups, { state }), byState.get(state)?.length ?? 0] as const
+      ),
+      ...runningMoves(round).map(({ ageMs, group }) => {
+        const stage = all.get(group)?.moves[0]?.stage ?? "prepared"
+        return [Metric.withAttributes(moveAge, { group, stage }), ageMs / 1000] as const
+      })
+    ]
+    yield* clear
+    shown = values.map(([gauge]) => gauge)
+    for (const [gauge, value] of values) yield* Metric.update(gauge, value)
+  })
+})

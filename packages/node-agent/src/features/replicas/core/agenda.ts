@@ -1,0 +1,114 @@
+/** Which groups take a step now, and which planned moves may begin. */
+import { fewOf } from "@coterie/election/rules"
+
+import { type GroupPicture, sourceOf, workingVoters } from "./picture.ts"
+import type { Picture, PlannedMove, ReplicaPlan } from "./planning.ts"
+
+export interface Policy {
+  readonly mode: "advise" | "act"
+  readonly isPaused: boolean
+  readonly movesPerNode: number
+  readonly backpressureCpu: number
+}
+
+/** One step to take. Without `mayAct`, it only reads the group. */
+export interface Task {
+  readonly group: string
+  readonly mayAct: boolean
+  readonly planned?: PlannedMove | undefined
+  readonly drop?: string | undefined
+}
+
+/** Steps that run at a time. Most of a step is waiting for the engine. */
+const stepsMax = 32
+
+/** The groups with the fewest working voters come first, and balancing comes last. `busy` are the groups whose step is running. */
+export const agendaOf = (
+  picture: Picture,
+  plan: ReplicaPlan,
+  policy: Policy,
+  { busy, now }: { readonly busy: ReadonlySet<string>; readonly now: number }
+): ReadonlyArray<Task> => {
+  const isBalancingHeld = balancingHolds(picture, policy).length > 0
+  const slots = makeSlots(picture, policy.movesPerNode)
+  const urgency = (group: GroupPicture) =>
+    workingVoters(group) - (group.wanted ?? 0) + (isOptional(plan.moves.get(group.group)) ? 0.5 : 0)
+  const candidates = [...picture.groups.values()]
+    .filter(({ group, wanted }) => wanted !== undefined && !busy.has(group))
+    .filter(({ replicas, track }) => replicas.length > 0 || track !== undefined)
+    .filter(({ group, isSettled, track }) => !isSettled || track !== undefined || plan.moves.has(group))
+    .toSorted((one, other) => urgency(one) - urgency(other))
+  const taskFor = (candidate: GroupPicture): Task | undefined => {
+    const { group, isSettled, track } = candidate
+    const mayAct = mayActIn(candidate, picture, policy)
+    const isDue = track === undefined ? !isSettled : now >= track.dueAt
+    if (!mayAct || isRestarting(candidate, picture) || (!isDue && track?.hadPlan === true))
+      return isDue ? { group, mayAct } : undefined
+    const [move, drop] = [plan.moves.get(group), plan.drops.get(group)]
+    const isHeld = move === undefined || (isOptional(move) && isBalancingHeld)
+    const planned = !isHeld && slots.take(move) ? move : undefined
+    return isDue || (planned ?? drop) !== undefined ? { group, mayAct, planned, drop } : undefined
+  }
+  const tasks: Array<Task> = []
+  for (const candidate of candidates) {
+    const task = busy.size + tasks.length < stepsMax ? taskFor(candidate) : undefined
+    if (task !== undefined) tasks.push(task)
+  }
+  return tasks
+}
+
+const isOptional = (move: PlannedMove | undefined) => move?.cause === "balance" || move?.cause === "zone"
+
+const isRestarting = ({ voters }: GroupPicture, { nodes }: Picture) =>
+  voters.some(({ node = "" }) => nodes.get(node)?.hasTurn === true)
+
+/** During a pause, only a drain goes on. */
+export const mayActIn = (group: GroupPicture, picture: Picture, { isPaused, mode }: Policy): boolean => {
+  if (mode === "advise" || !isPaused) return mode === "act"
+  const nodes = [
+    ...[...group.members, ...group.replicas].map(({ node }) => node),
+    ...group.intents.map((intent) => sourceOf(intent, picture))
+  ]
+  return nodes.some((node = "") => picture.nodes.get(node)?.isDrained === true)
+}
+
+/** Why no balancing move begins now, a sentence each. */
+export const balancingHolds = ({ nodes }: Picture, policy: Policy): ReadonlyArray<string> => {
+  const all = [...nodes.values()]
+  const busy = all.filter(({ cpu = 0 }) => cpu > policy.backpressureCpu).map(({ id }) => id)
+  const restarting = all.filter(({ hasTurn }) => hasTurn).map(({ id }) => id)
+  const limit = Math.round(policy.backpressureCpu * 100)
+  return [
+    ...(policy.isPaused ? ["paused: only drains go on until coterie resume"] : []),
+    ...(busy.length > 0 ? [`balancing is waiting: the CPU of ${fewOf(busy)} is above ${limit}%`] : []),
+    ...(restarting.length > 0 ? [`balancing is waiting for the restart of ${fewOf(restarting)}`] : [])
+  ]
+}
+
+const endsOf = ({ cause, from, to }: Omit<PlannedMove, "group">) =>
+  from === undefined || cause === "dead" ? [to] : [from, to]
+
+/** A move that is blocked copies nothing, and so holds no other back. */
+const makeSlots = (picture: Picture, limit: number) => {
+  const used = new Map<string, number>()
+  const use = (move: Omit<PlannedMove, "group">) => {
+    for (const node of endsOf(move)) used.set(node, (used.get(node) ?? 0) + 1)
+  }
+  for (const {
+    group,
+    moves: [move],
+    track
+  } of picture.groups.values()) {
+    const beginning = picture.beginning.get(group)
+    if (beginning !== undefined) use(beginning)
+    else if (move !== undefined && track?.kind !== "Blocked" && track?.kind !== "Unreadable")
+      use({ from: sourceOf(move, picture), to: move.node, cause: move.cause })
+  }
+  return {
+    take: (move: PlannedMove): boolean => {
+      const isFree = endsOf(move).every((node) => (used.get(node) ?? 0) < limit)
+      if (isFree) use(move)
+      return isFree
+    }
+  }
+}

@@ -1,0 +1,16 @@
+/** Such as "t2: n1 -> n5", or "t2: a new replica on n5". */
+export const describeMove = (move: {
+  readonly group: string
+  readonly from?: string | undefined
+  readonly to: string
+}): string =>
+  `${move.group}: ${move.from === undefined ? `a new replica on ${move.to}` : `${move.from} -> ${move.to}`}`
+
+/** Why a move is made, by its cause. */
+export const moveReasons = {
+  dead: "a voter is dead",
+  missing: "the group has too few voters",
+  draining: "the node is drained",
+  zone: "too many voters share a zone",
+  balance: "the load is uneven"
+} as const

@@ -1,0 +1,206 @@
+/** The findings about replicas. Each names several groups at once, because one dead node affects many. */
+import { fewOf, type Rule, rule } from "@coterie/election/rules"
+
+import { about, agentDown } from "../../../runtime/status/core/rules.ts"
+import { groupState, obstacleOf, type Round } from "./overview.ts"
+import { type GroupPicture, workingVoters } from "./picture.ts"
+
+/** An election or a busy engine holds a group up for less than this. */
+const patienceMillis = 10_000
+
+/** A move without progress for this long is reported, long before it is given up. */
+const stuckMillis = 60_000
+
+/** One case for all groups that fit. */
+const groupsThat = (fits: (group: GroupPicture, round: Round) => boolean) => (round: Round) => {
+  const groups = [...round.picture.groups.values()].filter((group) => fits(group, round))
+  const names = groups.map(({ group }) => group).toSorted()
+  const first = groups.find(({ group }) => group === names[0])
+  if (first === undefined) return []
+  const isOne = names.length === 1
+  return [{ members: [], first, isOne, named: `${isOne ? "group" : "groups"} ${fewOf(names)}` }]
+}
+
+const hasLasted = ({ track }: GroupPicture, { now }: Round) =>
+  track === undefined || now - track.stepSince >= patienceMillis
+
+const act = ({ policy }: Round) => (policy.mode === "advise" ? "set replicas.mode: act" : undefined)
+
+export const noCoordinator = rule({
+  code: "replicas.noCoordinator",
+  level: "problem",
+  detect: (detail: string) => [{ members: [], detail }],
+  summary: ({ detail }) => `the replicas are not checked or moved: ${detail}`,
+  page: {
+    meaning: "No agent is coordinating the replicas. The groups keep running, but none is repaired.",
+    seen: "The agents have no leader, or their leader has not yet read the reports, the drains and the wanted groups.",
+    remedy: "Start a majority of the agents' voters. A new leader needs a few seconds."
+  }
+})
+
+const hostFailing = rule({
+  code: "replicas.hostFailing",
+  level: "problem",
+  detect: ({ picture }: Round) =>
+    [...picture.nodes.values()].flatMap(({ id, problem }) =>
+      problem === undefined ? [] : [{ members: [], subject: id, problem }]
+    ),
+  summary: ({ problem, subject }) => `${subject} gets no replicas for now: ${problem}`,
+  page: {
+    meaning:
+      "A node cannot be relied on to run replicas. It keeps those that it has, gets no new ones, and deletes none.",
+    seen: "A method of its `ReplicaHost` threw, timed out or returned an invalid result, its agent cannot write to its disk, or a move to it was given up.",
+    remedy:
+      "Fix the error that the finding names. The coordinator tries again after 10 s, and then at longer intervals."
+  }
+})
+
+const wantedFailing = rule({
+  code: "replicas.wantedFailing",
+  level: "problem",
+  detect: ({ coordinator, wantedProblem }: Round) =>
+    wantedProblem === undefined ? [] : [{ members: [], text: `on ${coordinator}, ${wantedProblem}` }],
+  summary: ({ text }) => text,
+  page: {
+    meaning:
+      "The coordinator does not know how many replicas some groups should have. It uses the last list that it got, and leaves other groups alone.",
+    seen: "`wanted` of the coordinator's `ReplicaHost` threw, timed out or returned an invalid result.",
+    remedy: "Fix the error that the finding names. A group must want 3 to 15 replicas."
+  }
+})
+
+const unavailable = rule({
+  code: "replicas.unavailable",
+  level: "problem",
+  detect: groupsThat((group, round) => groupState(group) === "unavailable" && hasLasted(group, round)),
+  summary: ({ first, named }) =>
+    `${named} cannot be read or repaired (${first.group}: ${obstacleOf(first) ?? "it has no leader"})`,
+  page: {
+    meaning:
+      "A wanted group has no leader that a majority confirms, or no replica at all. Its members cannot be changed. Other groups go on.",
+    seen: "No agent that holds a replica can read the group's members.",
+    remedy: "Start the nodes of its voters. If the group is new, bootstrap it: Coterie never does."
+  }
+})
+
+const tooFew = rule({
+  code: "replicas.tooFew",
+  level: "problem",
+  detect: groupsThat(
+    (group) => groupState(group) !== "unavailable" && workingVoters(group) < (group.wanted ?? 0)
+  ),
+  summary: ({ isOne, named }) => `${named} ${isOne ? "has" : "have"} fewer working voters than wanted`,
+  remedy: ({ first }) => `coterie why replicas ${first.group} says what happens next`,
+  page: {
+    meaning: "A group survives fewer failures than it should.",
+    seen: "A voter does not respond, or the group has fewer voters than the host's `wanted` says.",
+    remedy:
+      "Start the voter. With `replicas.mode: act`, the agents replace a voter whose node is dead or drained after `replicas.replaceAfter`."
+  }
+})
+
+const tooMany = rule({
+  code: "replicas.tooMany",
+  level: "problem",
+  detect: groupsThat(
+    ({ intents, voters, wanted = Infinity }) => voters.length > wanted && intents.length === 0
+  ),
+  summary: ({ isOne, named }) => `${named} ${isOne ? "has" : "have"} more voters than wanted`,
+  remedy: (_, round) => act(round),
+  page: {
+    meaning:
+      "A group has a surplus voter, which makes its quorum larger. A replaced rqlite node that restarts with `-join` causes this.",
+    seen: "The group has more voters than the host's `wanted` says, and no move is in progress.",
+    remedy: "With `replicas.mode: act`, the agents remove a voter once all others have caught up."
+  }
+})
+
+const stranded = rule({
+  code: "replicas.stranded",
+  level: "problem",
+  detect: groupsThat(({ group }, { plan }) => plan.stranded.has(group)),
+  summary: ({ named }) => `no node can take a new replica of ${named}`,
+  remedy: "add a node, or undrain one",
+  page: {
+    meaning: "A group needs a new replica, and keeps the voters that it has.",
+    seen: "Every node that has no replica of the group is dead, drained, restarting or failing.",
+    remedy: "Add a node, or undrain one."
+  }
+})
+
+const stuck = rule({
+  code: "replicas.stuck",
+  level: "problem",
+  detect: groupsThat((group, round) => {
+    const { track } = group
+    if (track === undefined || track.kind === "Unreadable") return false
+    const isStalled = round.now - (track.move?.progressAt ?? round.now) >= stuckMillis
+    return isStalled || (obstacleOf(group) !== undefined && hasLasted(group, round))
+  }),
+  summary: ({ first, isOne, named }) =>
+    `${named} ${isOne ? "is" : "are"} stuck (${first.group}: ${obstacleOf(first) ?? first.track?.summary})`,
+  page: {
+    meaning: "A group's next step cannot be taken.",
+    seen: "The step has been unsafe or refused for 10 s, or a move has shown no progress for a minute.",
+    remedy:
+      "Fix the cause that the finding names. A move is cancelled after `replicas.giveUpAfter` without progress."
+  }
+})
+
+const deadAgentVoter = rule({
+  code: "replicas.deadAgentVoter",
+  level: "problem",
+  explains: [agentDown.code],
+  detect: ({ agentVoters, picture }: Round) =>
+    agentVoters.filter((id) => (picture.nodes.get(id)?.state ?? "dead") === "dead").map(about),
+  summary: ({ subject }) => `agent ${subject} is down, and votes in the agents' own election`,
+  remedy: ({ subject }) => `start it, or run coterie replace ${subject} --with NEW --dead`,
+  page: {
+    meaning:
+      "The agents replace a dead node's replicas, but never its vote in their own election. Without a majority of those voters, nothing is repaired.",
+    seen: "Membership has declared a voter of the agents dead, or it has left.",
+    remedy:
+      "Start the agent. If its node is gone for good, give its vote to another agent with `coterie replace`."
+  }
+})
+
+const unmanaged = rule({
+  code: "replicas.unmanaged",
+  level: "note",
+  detect: groupsThat(({ wanted }) => wanted === undefined),
+  summary: ({ named }) => `the host's wanted() omits ${named}, so nothing is moved or deleted there`,
+  page: {
+    meaning: "Nodes hold replicas of a group that is not wanted. Coterie never deletes a group.",
+    seen: "A host's `list` has the group, and the coordinator's `wanted` does not.",
+    remedy: "Name the group in `wanted`, or delete its replicas yourself."
+  }
+})
+
+const foreignMember = rule({
+  code: "replicas.foreignMember",
+  level: "note",
+  detect: groupsThat(
+    ({ intents, members }) => intents.length === 0 && members.some(({ node }) => node === undefined)
+  ),
+  summary: ({ first, named }) =>
+    `a member of ${named} is named after no node, and is never changed (${first.members.find(({ node }) => node === undefined)?.name})`,
+  page: {
+    meaning:
+      "A group has a member that Coterie does not manage, such as a read-only node. If it votes, it counts towards the wanted number.",
+    seen: "Its name is neither that of a known node nor one that Coterie gives, such as `n1.3fa2c01b`.",
+    remedy: "None, if that is intended. Otherwise remove the member with the engine's own tool."
+  }
+})
+
+export const replicasRules: ReadonlyArray<Rule<Round>> = [
+  hostFailing,
+  wantedFailing,
+  unavailable,
+  tooFew,
+  tooMany,
+  stranded,
+  stuck,
+  deadAgentVoter,
+  unmanaged,
+  foreignMember
+]

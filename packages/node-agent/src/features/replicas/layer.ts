@@ -1,0 +1,185 @@
+/** Starts the feature `replicas`. Every agent reports its replicas and obeys the coordinator, which is the agents' leader. */
+import { join } from "node:path"
+
+import { applyRules } from "@coterie/election/rules"
+import { monotonicMillis } from "@coterie/membership"
+import { ReplicaHost } from "@coterie/rebalancer"
+import { Duration, Effect, Layer, Ref } from "effect"
+
+import { AgentFailed } from "../../AgentFailed.ts"
+import { asOf } from "../../api/responses.ts"
+import { serve } from "../../api/Routes.ts"
+import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
+import { AgentElection } from "../../runtime/election/AgentElection.ts"
+import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
+import { onReload } from "../../runtime/reload/Reloader.ts"
+import { openStateFolder } from "../../runtime/stateFolder.ts"
+import { Status } from "../../runtime/status/Status.ts"
+import { Overrides } from "../drain/Overrides.ts"
+import { Turns } from "../drain/Turns.ts"
+import { Workloads } from "../drain/Workloads.ts"
+import { Groups } from "../groups/Groups.ts"
+import { ReplicasApi } from "./api.ts"
+import { askCoordinator, type Coordinator } from "./askCoordinator.ts"
+import type { ReplicasConfig } from "./config.ts"
+import { coordinate } from "./coordinator/coordinate.ts"
+import { loopMetrics } from "./coordinator/recordStep.ts"
+import { movingReplica } from "./coordinator/takeStep.ts"
+import { mayActIn } from "./core/agenda.ts"
+import { type Round, runningMoves } from "./core/overview.ts"
+import { noCoordinator, replicasRules } from "./core/rules.ts"
+import { makeLocateLeaders } from "./locateLeaders.ts"
+import { checkedHost } from "./node/checkedHost.ts"
+import { openLedger } from "./node/ledger.ts"
+import { serveNode } from "./node/serveNode.ts"
+import { Replicas } from "./Replicas.ts"
+import { replicasStatus } from "./status.ts"
+
+/** The last round. A sentence while this agent coordinates and has none; undefined while it does not coordinate. */
+type Latest = () => Round | string | undefined
+
+export const replicasLayer = (config: ReplicasConfig) =>
+  Layer.effect(
+    Replicas,
+    Effect.gen(function* () {
+      const settings = yield* followSettings(config)
+      const engine = yield* hostedEngine
+      const host = checkedHost(yield* ReplicaHost, settings)
+      const ledger = yield* openLedger(join(yield* openStateFolder(config), "replicas.json"))
+      const nodes = yield* serveNode({ host, ledger, engine, settings })
+      yield* Ref.set((yield* Groups).locateLeaders, yield* makeLocateLeaders(nodes, settings))
+
+      let state: ReturnType<Latest>
+      const coordinator = yield* askCoordinator(() => state ?? `${config.node.id} is not the coordinator`)
+      yield* serveRoutes(coordinator)
+      yield* showStatus(coordinator, () => state)
+      yield* holdDrains(coordinator)
+      yield* (yield* Turns).register(Effect.sync(() => unfinishedMoves(state)))
+      yield* (yield* Status).logAtStart({ replicas: settings().mode })
+      yield* loopMetrics.register
+
+      const task = coordinate({ nodes, host, settings, publish: (next) => void (state = next) })
+      const services = yield* Effect.context<Effect.Services<typeof task>>()
+      const forget = Effect.sync(() => void (state = undefined))
+      yield* (yield* AgentElection).whileLeading(
+        Effect.ensuring(Effect.provideContext(task, services), forget)
+      )
+      return { place: (group, replicas) => coordinator.place({ group, replicas }) }
+    })
+  )
+
+/** Acting needs fencing tokens, and a place for drains and pauses. */
+const followSettings = Effect.fnUntraced(function* (config: ReplicasConfig) {
+  const { election } = yield* AgentElection
+  const { required } = yield* Overrides
+  const canAct = Effect.andThen(required, () =>
+    election?.termsFence === true ? Effect.void : Effect.fail("this needs an election with fencing tokens")
+  )
+  const check = ({ replicas }: ReplicasConfig) =>
+    replicas.mode === "act"
+      ? Effect.mapError(canAct, (detail) => new AgentFailed({ key: "replicas.mode", detail }))
+      : Effect.void
+  let settings = config.replicas
+  yield* check(config)
+  yield* onReload((next: ReplicasConfig) =>
+    Effect.as(
+      check(next),
+      Effect.sync(() => void (settings = next.replicas))
+    )
+  )
+  return () => settings
+})
+
+/** A driver that cannot be opened stops the start, not the first move. */
+const hostedEngine = Effect.gen(function* () {
+  const [engine] = (yield* OpenEngines).all
+  if (engine?.session().groups === undefined || (yield* engine.members) === undefined)
+    return yield* new AgentFailed({
+      key: "backend.kind",
+      detail: "the agents cannot move this engine's replicas"
+    })
+  engine.setLocalGroups([])
+  return engine
+})
+
+const serveRoutes = Effect.fnUntraced(function* (coordinator: Coordinator) {
+  const node = (yield* CurrentConfig).node.id
+  yield* serve(ReplicasApi, {
+    replicas: () =>
+      Effect.zipWith(coordinator.overview(), asOf, (overview, at) => ({
+        schema: "replicas/v1" as const,
+        node,
+        asOf: at,
+        ...overview
+      })),
+    why: ({ query: { group } }) =>
+      Effect.zipWith(coordinator.why(group), asOf, (sentences, at) => ({
+        schema: "explain-replicas/v1" as const,
+        node,
+        asOf: at,
+        group,
+        sentences
+      })),
+    placement: ({ query }) =>
+      Effect.map(coordinator.place(query), (replicas) => ({
+        schema: "replica-placement/v1" as const,
+        group: query.group,
+        replicas
+      }))
+  })
+})
+
+/** Any agent shows the coordinator's findings when it is asked. Only the coordinator watches them, so the others send nothing at rest. */
+const showStatus = Effect.fnUntraced(function* (coordinator: Coordinator, latest: Latest) {
+  const status = yield* Status
+  const interval = Duration.times((yield* CurrentConfig).membership.interval, 3)
+  yield* status.show(
+    replicasStatus,
+    Effect.match(coordinator.status(), { onSuccess: ({ summary }) => summary, onFailure: () => undefined })
+  )
+  const ownFindings = Effect.map(monotonicMillis, (now) => {
+    const state = latest()
+    return { findings: typeof state === "object" ? applyRules(replicasRules, { ...state, now }) : [] }
+  })
+  yield* status.reportFindings("replicas", {
+    read: Effect.match(coordinator.status(), {
+      onSuccess: ({ findings }) => ({ findings }),
+      onFailure: ({ message }) => ({ findings: noCoordinator.find(message) })
+    }),
+    watch: (report) => Effect.forever(Effect.delay(Effect.flatMap(ownFindings, report), interval))
+  })
+})
+
+/** A drain is complete only when the coordinator says that the node is empty. */
+const holdDrains = (coordinator: Coordinator) =>
+  Workloads.use((workloads) =>
+    workloads.register({
+      kind: "replicas",
+      isCounted: true,
+      on: (node, { drained }) =>
+        drained.includes(node)
+          ? coordinator
+              .drain({ node, drained })
+              .pipe(
+                Effect.catch(({ message }) =>
+                  Effect.succeed([{ kind: "replicas", name: "its", waitsFor: message }])
+                )
+              )
+          : Effect.succeed([])
+    })
+  )
+
+/** What a restart waits for. A move that cannot go on, as in a pause, holds no restart back. */
+const unfinishedMoves = (state: ReturnType<Latest>) =>
+  typeof state !== "object"
+    ? []
+    : runningMoves(state).flatMap((move) => {
+        const group = state.picture.groups.get(move.group)
+        if (group === undefined || !mayActIn(group, state.picture, state.policy)) return []
+        return [
+          {
+            nodes: [move.to, ...group.members.flatMap(({ name, node = name }) => [name, node])],
+            what: movingReplica(move)
+          }
+        ]
+      })

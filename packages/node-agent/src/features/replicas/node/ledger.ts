@@ -1,0 +1,70 @@
+/** What this node keeps on disk: the highest fencing token that it has seen, and its records of moves. */
+import { readFile } from "node:fs/promises"
+
+import { replaceFile } from "@coterie/membership/replaceFile"
+import { Effect, Schema, Semaphore } from "effect"
+
+import { AgentFailed } from "../../../AgentFailed.ts"
+import { Records } from "../messages.ts"
+
+/** A later version may only add fields, and they must be optional. */
+const Content = Schema.Struct({
+  schema: Schema.Literal("replica-ledger/v1"),
+  token: Schema.Finite,
+  ...Records.fields
+})
+
+const empty: typeof Content.Type = {
+  schema: "replica-ledger/v1",
+  token: 0,
+  intents: [],
+  retired: [],
+  admitted: []
+}
+
+export interface Ledger {
+  readonly records: () => Records
+  /**
+   * Fails with a sentence if a later coordinator has been here, or the disk fails. Otherwise the token and the changed records are on disk
+   * when it returns.
+   */
+  admit(token: number, change?: (records: Records) => Partial<Records>): Effect.Effect<void, string>
+}
+
+/** Fails if the file is unreadable: without its token, a deposed coordinator could delete data. */
+export const openLedger = Effect.fnUntraced(function* (path: string) {
+  let content = yield* Effect.tryPromise(() => readFile(path, "utf8").catch(emptyIfMissing)).pipe(
+    Effect.flatMap(Schema.decodeUnknownEffect(Schema.fromJsonString(Content))),
+    Effect.mapError(
+      ({ cause, message }) =>
+        new AgentFailed({
+          key: "node.stateFolder",
+          detail: `cannot read ${path}: ${cause instanceof Error ? cause.message : message}; restore it, or delete it to cancel the moves to this node`
+        })
+    )
+  )
+  const lock = yield* Semaphore.make(1)
+  const admit = Effect.fnUntraced(function* (token: number, change?: (records: Records) => Partial<Records>) {
+    if (token < content.token)
+      return yield* Effect.fail(
+        `it has seen the fencing token ${content.token}, and the coordinator has ${token}; if the election has lost its state, delete ${path} and restart the agent`
+      )
+    const next = { ...content, ...change?.(content), token }
+    const text = JSON.stringify(next)
+    if (text === JSON.stringify(content)) return
+    yield* Effect.tryPromise({
+      try: () => replaceFile(path, `${text}\n`),
+      catch: (cause) => `cannot write ${path}: ${String(cause)}`
+    })
+    content = next
+  })
+  return {
+    records: () => ({ intents: content.intents, retired: content.retired, admitted: content.admitted }),
+    admit: (token, change) => lock.withPermit(Effect.uninterruptible(admit(token, change)))
+  } satisfies Ledger
+})
+
+const emptyIfMissing = (cause: unknown): string => {
+  if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return JSON.stringify(empty)
+  throw cause
+}

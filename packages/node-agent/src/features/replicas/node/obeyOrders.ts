@@ -1,0 +1,174 @@
+/**
+ * Carries out the coordinator's requests to this node's host. A request may arrive late or twice, so each is checked against the fencing
+ * token and this node's own records. The record is on disk before the host is called.
+ */
+import type { HostOrder, ReplicaIntent } from "@coterie/rebalancer/replicas"
+import { Effect, Fiber } from "effect"
+
+import { formatDuration } from "../../../config/configValues.ts"
+import type { HostRequest, Records } from "../messages.ts"
+import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
+
+/** Returns the handler of `hostCall`. It runs one request for each group at a time, and goes on when its caller gives up. */
+export const makeOrderHandler = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
+  const scope = yield* Effect.scope
+  const busy = new Set<string>()
+  return Effect.fnUntraced(function* (request: HostRequest) {
+    const { group, order } = request
+    const work = Effect.suspend(() => {
+      if (busy.has(group)) return Effect.fail(`an earlier call for group ${group} has not returned`)
+      busy.add(group)
+      return Effect.ensuring(
+        obey(request, node, local),
+        Effect.sync(() => busy.delete(group))
+      )
+    })
+    const duration = node.settings().hostTimeout
+    const late = `${methods[order._tag]} did not return within ${formatDuration(duration)}`
+    const fiber = yield* Effect.forkIn(work, scope, { startImmediately: true })
+    yield* Effect.timeoutOrElse(Fiber.join(fiber), { duration, orElse: () => Effect.fail(late) })
+  })
+})
+
+const methods: Readonly<Record<HostOrder["_tag"], string>> = {
+  Prepare: "prepare()",
+  Start: "start()",
+  StopLearner: "stop()",
+  Finish: "the disk",
+  Cancel: "the disk",
+  Retire: "stop()",
+  Destroy: "destroy()"
+}
+
+type Named = { readonly group: string; readonly name: string }
+
+/** One request, with what its handlers need. */
+interface Job extends HostRequest, Pick<LocalNode, "host"> {
+  readonly own: Named
+  readonly local: LocalReplicas
+  readonly record: (change?: (records: Records) => Partial<Records>) => Effect.Effect<void, string>
+}
+
+const isSame = (one: Named) => (other: Named) => one.group === other.group && one.name === other.name
+const without = <A extends Named>(all: ReadonlyArray<A>, one: Named) =>
+  all.filter((other) => !isSame(one)(other))
+
+const obey = Effect.fnUntraced(function* (
+  request: HostRequest,
+  { host, ledger }: LocalNode,
+  local: LocalReplicas
+) {
+  const { group, order, token } = request
+  const own = { group, name: order.name }
+  const job: Job = { ...request, own, host, local, record: (change) => ledger.admit(token, change) }
+  yield* job.record()
+  const { intents, retired } = ledger.records()
+  // The next report tells the coordinator what holds.
+  if (!isInOrder(order, intents.find(isSame(own))?.stage, retired.some(isSame(own)))) return
+  const retire = (now: Records) => ({
+    intents: without(now.intents, own),
+    retired: [...without(now.retired, own), own]
+  })
+  switch (order._tag) {
+    case "Prepare":
+      return yield* prepare(job, order)
+    case "Start":
+      return yield* start(job, order.role)
+    case "StopLearner":
+      return yield* stop(job, atStage(own, "caughtUp"))
+    case "Finish":
+      return yield* job.record((now) => ({ intents: without(now.intents, own) }))
+    case "Cancel":
+      return yield* job.record(retire)
+    case "Retire":
+      return yield* stop(job, retire)
+    case "Destroy":
+      return yield* destroy(job)
+  }
+})
+
+const atStage =
+  (own: Named, stage: ReplicaIntent["stage"]) =>
+  ({ intents, retired }: Records) => {
+    const intent = intents.find(isSame(own))
+    return {
+      intents: intent === undefined ? intents : [...without(intents, own), { ...intent, stage }],
+      retired: without(retired, own)
+    }
+  }
+
+/** The replica as the host lists it now. If a running replica has its address, the host may confuse their data too. */
+const find = Effect.fnUntraced(function* ({ local, own }: Job) {
+  const all = yield* local.list
+  const replica = all.find(isSame(own))
+  if (replica === undefined) return yield* Effect.fail(`list() omits ${own.name} of group ${own.group}`)
+  const twin = without(all, own).find(({ isRunning, url }) => isRunning && url === replica.url)
+  return twin === undefined
+    ? replica
+    : yield* Effect.fail(
+        `list() gives ${own.name} of group ${own.group} the address of ${twin.name} of group ${twin.group}`
+      )
+})
+
+const prepare = Effect.fnUntraced(function* (
+  job: Job,
+  { cause, replaces }: Pick<ReplicaIntent, "cause" | "replaces">
+) {
+  const { host, own, record } = job
+  yield* record(({ intents }) => ({
+    intents: [...without(intents, own), { ...own, replaces, cause, stage: "prepared" }]
+  }))
+  yield* host.prepare(own.group, own.name)
+  yield* find(job)
+})
+
+const start = Effect.fnUntraced(function* (job: Job, role: "learner" | "voter") {
+  const { command, host, local, own, record } = job
+  const replica = yield* find(job)
+  yield* record(atStage(own, role))
+  if (replica.isRunning) yield* host.stop(replica)
+  yield* host.start(replica, { role, command })
+  yield* local.noteStart(own)
+})
+
+const stop = Effect.fnUntraced(function* (job: Job, change: (records: Records) => Partial<Records>) {
+  const replica = yield* find(job)
+  yield* job.record(change)
+  yield* job.host.stop(replica)
+})
+
+const destroy = Effect.fnUntraced(function* (job: Job) {
+  const { host, local, own, record } = job
+  const replica = yield* find(job)
+  if (replica.isRunning) return
+  // The host may have been slow, so the token is checked again.
+  yield* record()
+  yield* host.destroy(replica)
+  const left = yield* local.list
+  if (left.some(isSame(own))) return yield* Effect.fail(`list() still shows ${own.name} after destroy()`)
+  yield* record(({ admitted, retired }) => ({
+    retired: retired.filter((one) => left.some(isSame(one))),
+    admitted: admitted.filter((one) => left.some(({ group }) => group === one.group))
+  }))
+})
+
+/** A move's stages only go forward, and only a replica without a move may be stopped for good. */
+const isInOrder = (order: HostOrder, stage: ReplicaIntent["stage"] | undefined, isRetired: boolean) => {
+  switch (order._tag) {
+    case "Prepare":
+      return stage === "prepared" || (stage === undefined && !isRetired)
+    case "Start":
+      return order.role === "learner"
+        ? stage === "prepared" || stage === "learner"
+        : stage !== "prepared" && (stage !== undefined || isRetired)
+    case "StopLearner":
+      return stage === "learner"
+    case "Finish":
+    case "Cancel":
+      return stage !== undefined
+    case "Retire":
+      return stage === undefined
+    case "Destroy":
+      return stage === undefined && isRetired
+  }
+}

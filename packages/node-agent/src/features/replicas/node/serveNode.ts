@@ -1,0 +1,47 @@
+/** Serves the coordinator's calls on this node, and makes them to any node. */
+import { CallFailed, Membership, type PeerCall, PeerCalls } from "@coterie/membership"
+import { Duration, Effect, Stream } from "effect"
+
+import { hostCall, reportCall, stepCall } from "../messages.ts"
+import { type LocalNode, watchLocalReplicas } from "./localReplicas.ts"
+import { makeOrderHandler } from "./obeyOrders.ts"
+import { stepInGroup } from "./stepInGroup.ts"
+
+export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
+
+/** Serves until the scope closes. */
+export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
+  const membership = yield* Membership
+  const calls = yield* PeerCalls
+  const local = yield* watchLocalReplicas(node)
+  const serve = Effect.fnUntraced(function* <Request, Reply, Failure>(
+    { call, name, serve }: PeerCall<Request, Reply, Failure>,
+    handler: (request: Request) => Effect.Effect<Reply, Failure>,
+    limits?: () => { readonly timeout: Duration.Duration }
+  ) {
+    yield* serve(calls, handler)
+    return (peer: string, request: Request): Effect.Effect<Reply, CallFailed | Failure> =>
+      peer === membership.self
+        ? handler(request)
+        : Effect.raceFirst(untilGone(membership, peer, name), call(calls, peer, request, limits?.()))
+  })
+  return {
+    report: yield* serve(reportCall, local.report),
+    host: yield* serve(hostCall, yield* makeOrderHandler(node, local), () => ({
+      timeout: Duration.sum(node.settings().hostTimeout, Duration.seconds(3))
+    })),
+    step: yield* serve(stepCall, (request) =>
+      Effect.catchDefect(stepInGroup(request, node), (defect) => Effect.fail(String(defect)))
+    )
+  }
+})
+
+/** A call to an agent that was killed gets no response, and its timeout is too long to wait for. */
+const untilGone = ({ changes }: Membership["Service"], peer: string, name: string) =>
+  changes.pipe(
+    Stream.filter(({ kind, member }) => member.id === peer && ["failed", "left", "restarted"].includes(kind)),
+    Stream.runHead,
+    Effect.andThen(
+      Effect.fail(new CallFailed({ peer, name, kind: "timeout", detail: "its process has ended" }))
+    )
+  )

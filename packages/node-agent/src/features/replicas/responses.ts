@@ -1,0 +1,91 @@
+/** The API's responses about replicas; `api/responses.ts` has the conventions. */
+import { Schema } from "effect"
+
+const Text = Schema.optional(Schema.String)
+
+export const MoveCause = Schema.Literals(["dead", "missing", "draining", "zone", "balance"])
+
+/** Between nodes. A move without `from` only adds a replica. */
+const moveFields = { group: Schema.String, from: Text, to: Schema.String, cause: MoveCause }
+
+/** A move that has begun. */
+export const RunningMove = Schema.Struct({
+  ...moveFields,
+  step: Schema.String,
+  /** Since this coordinator learned of the move. */
+  ageMs: Schema.Finite
+})
+
+/** The groups by nodes, as the coordinator sees them. */
+export const Overview = Schema.Struct({
+  coordinator: Schema.String,
+  mode: Schema.Literals(["advise", "act"]),
+  /** What holds moves back, a sentence each. */
+  holds: Schema.Array(Schema.String),
+  nodes: Schema.Array(
+    Schema.Struct({
+      node: Schema.String,
+      state: Schema.Literals(["up", "unreachable", "dead", "draining", "restarting", "failing"]),
+      zone: Text,
+      cpu: Schema.optional(Schema.Finite),
+      /** Its voters. */
+      replicas: Schema.Natural,
+      leaders: Schema.Natural,
+      problem: Text
+    })
+  ),
+  groups: Schema.Array(
+    Schema.Struct({
+      group: Schema.String,
+      /** Absent if the host's `wanted` omits the group. */
+      wanted: Schema.optional(Schema.Natural),
+      leader: Text,
+      state: Schema.Literals(["ok", "moving", "degraded", "unavailable", "unmanaged"]),
+      problem: Text,
+      replicas: Schema.Array(
+        Schema.Struct({
+          name: Schema.String,
+          /** Absent for a member whose name is not that of a node. */
+          node: Text,
+          /** `new`: its move has begun, and it is no member yet. `stray`: it is no member, and has no move. */
+          role: Schema.Literals(["leader", "voter", "learner", "new", "stray"]),
+          isUp: Schema.Boolean,
+          url: Text
+        })
+      )
+    })
+  ),
+  moves: Schema.Array(RunningMove),
+  /** Moves that have not begun. */
+  planned: Schema.Array(Schema.Struct(moveFields)),
+  /** Surplus voters that are to be removed. */
+  drops: Schema.Array(Schema.Struct({ group: Schema.String, node: Schema.String }))
+})
+export type Overview = typeof Overview.Type
+
+/** The response of `/v1/replicas`. */
+export const ReplicasReport = Schema.Struct({
+  schema: Schema.Literal("replicas/v1"),
+  node: Schema.String,
+  asOf: Schema.String,
+  ...Overview.fields
+})
+export type ReplicasReport = typeof ReplicasReport.Type
+
+/** Why a group's replicas are where they are. */
+export const ExplainReplicasReport = Schema.Struct({
+  schema: Schema.Literal("explain-replicas/v1"),
+  node: Schema.String,
+  asOf: Schema.String,
+  group: Schema.String,
+  sentences: Schema.Array(Schema.String)
+})
+
+export const Places = Schema.Array(Schema.Struct({ node: Schema.String, name: Schema.String }))
+
+/** Where a new group should go. */
+export const PlacementReport = Schema.Struct({
+  schema: Schema.Literal("replica-placement/v1"),
+  group: Schema.String,
+  replicas: Places
+})

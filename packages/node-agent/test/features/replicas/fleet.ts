@@ -1,0 +1,89 @@
+/** Agents with the feature `replicas` in this process, on a platform in memory. `n1` alone votes among the agents, so it coordinates. */
+import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
+import { withVirtualTime } from "@coterie/tools-engines"
+import { assert } from "@effect/vitest"
+import { Cause, Context, Effect, Exit, Layer, References, Runtime, Schedule, Scope } from "effect"
+
+import { commandLine } from "../../../src/cli/commandLine.ts"
+import { ApiServer, makeAgent } from "../../../src/compose.ts"
+import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
+import { decommission } from "../../../src/features/decommission/feature.ts"
+import { drain } from "../../../src/features/drain/feature.ts"
+import { groups } from "../../../src/features/groups/feature.ts"
+import { Replicas, replicas } from "../../../src/features/replicas/feature.ts"
+import { runCommand } from "../../cli/localityFleet.ts"
+import { stopTogether } from "../../swimFleet.ts"
+import { temporaryFolder } from "../../temporaryFolder.ts"
+import { makeMemoryPlatform } from "./memoryPlatform.ts"
+
+const root = commandLine([drain, groups, replicas, decommission])
+const addressOf = (id: string) => `127.0.0.1:${id.slice(1)}`
+const everybody = ["n1", "n2", "n3", "n4", "n5"]
+
+export const quickly = <A, E>(test: Effect.Effect<A, E, Scope.Scope>) =>
+  withVirtualTime(test).pipe(Effect.provideService(References.MinimumLogLevel, "None"))
+
+/** Polls for two minutes of virtual time, and then fails with the last value. */
+export const until = Effect.fnUntraced(function* (look, satisfies) {
+  const schedule = Schedule.upTo(Schedule.spaced("500 millis"), { duration: "2 minutes" })
+  let last
+  yield* Effect.repeat(
+    Effect.map(look, (value) => (last = value)),
+    { schedule, until: satisfies }
+  )
+  assert.isTrue(satisfies(last), typeof last === "string" ? last : JSON.stringify(last))
+  return last
+})
+
+export const makeFleet = Effect.fnUntraced(function* (joinsAs: "learner" | "voter", settings = {}) {
+  const network = yield* makeSwimMemoryNetwork
+  const stateFolder = yield* temporaryFolder
+  const together = yield* stopTogether
+  const keys = [newSwimKey()]
+  const platform = makeMemoryPlatform(joinsAs)
+  const agents = new Map()
+  const start = Effect.fnUntraced(function* (id: string, node = {}) {
+    const program = makeAgent([drain, groups, platform.featureFor(id), replicas, decommission])
+    const config = yield* program.configFrom({
+      cluster: "test",
+      node: { id, stateFolder, ...node },
+      api: { ops: "127.0.0.1:0" },
+      peer: { listen: "127.0.0.1:0" },
+      membership: { mode: "swim", seeds: [addressOf("n1"), addressOf("n2")], keys, deadAfter: "5s" },
+      election: { voters: ["n1"] },
+      backend: { kind: "memory" },
+      decommission: { enabled: true },
+      replicas: { mode: "act", interval: "2s", replaceAfter: "20s", hostTimeout: "2s", ...settings }
+    })
+    const layer = program.layer(config, { swimTransport: network.layer(addressOf(id)) })
+    agents.set(id, yield* together(Effect.all({ services: Layer.build(layer), scope: Effect.scope })))
+  })
+  const urlOf = (id: string) => Context.get(agents.get(id).services, ApiServer).url
+  /** Runs a command; returns its exit code, and all that it printed. */
+  const run = (line: string, at = "n2") =>
+    Effect.suspend(() => runCommand([...line.split(" "), "--endpoint", urlOf(at)], [], root)).pipe(
+      Effect.map(({ err, exit, out }) => {
+        const error = Exit.isFailure(exit) ? Cause.squash(exit.cause) : undefined
+        return error instanceof Error
+          ? `${Runtime.getErrorExitCode(error)}: ${[error.message, out].join("\n").trim()}`
+          : `0: ${[err, out].join("\n").trim()}`
+      })
+    )
+  return {
+    ...platform,
+    run,
+    start: (...ids: string[]) => Effect.forEach(ids, (id) => start(id), { concurrency: 5 }),
+    startIn: (id: string, zone: string) => start(id, { zone }),
+    stop: (id: string) => Scope.close(agents.get(id).scope, Exit.void),
+    place: (group: string) => Context.get(agents.get("n2").services, Replicas).place(group, 3),
+    /** Repeats a command until it says this. */
+    says: (line: string, pattern: RegExp, at?: string) => until(run(line, at), (said) => pattern.test(said)),
+    /** Waits until the groups are laid out like this. */
+    reaches: (layout: object) =>
+      until(Effect.sync(platform.layout), (now) => JSON.stringify(now) === JSON.stringify(layout)),
+    /** To the others, its agent is dead. Its replicas run on unless `state.down` has the node. */
+    cutOff: (id: string) =>
+      network.part([addressOf(id)], everybody.filter((one) => one !== id).map(addressOf)),
+    reconnect: () => network.heal()
+  }
+})

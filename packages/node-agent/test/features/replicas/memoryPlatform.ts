@@ -1,0 +1,187 @@
+/** Replicated groups and their hosts, in memory. The engine admits learners as etcd does, or lets members join as rqlite does. */
+import {
+  ConsensusError,
+  ConsensusGroups,
+  GroupMembers,
+  type MemberChange,
+  MembersUnreadable,
+  Unavailable,
+  Unsupported
+} from "@coterie/election"
+import { ReplicaHost } from "@coterie/rebalancer"
+import { Effect, Layer } from "effect"
+
+import { defineEngine, defineFeature } from "../../../src/compose.ts"
+
+const addressesOf = (group: string, name: string) => ({
+  group,
+  name,
+  url: `http://${name.replace(".", "-")}.${group}:1`,
+  peerAddress: `${name}.${group}:2`
+})
+
+const noLeader = new Unavailable({ detail: "no leader" })
+
+const unsupported = (group: string) =>
+  Effect.fail(new ConsensusError({ group, operation: "probe", reason: new Unsupported({ detail: "test" }) }))
+
+export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
+  const groups = new Map<string, { leader: string; term: number; voters: string[]; learners: string[] }>()
+  const replicas: Array<ReturnType<typeof addressesOf> & { node: string; isRunning: boolean }> = []
+  const state = {
+    wanted: new Map<string, number>(),
+    /** Nodes without power. */
+    down: new Set<string>(),
+    /** No learner catches up. */
+    isCopying: false,
+    cpu: 0,
+    /** By node: methods that replace those of its host. */
+    faults: {} as Record<string, object>,
+    /** Every change of members and every call that changes a host. */
+    log: [] as string[],
+    readings: 0
+  }
+  const find = (group: string, name: string) =>
+    replicas.find((one) => one.group === group && one.name === name)
+  const runs = (group: string, name: string) => {
+    const replica = find(group, name)
+    return replica?.isRunning === true && !state.down.has(replica.node)
+  }
+  /** The group as the replica on this node sees it. */
+  const seenFrom = (node: string, name: string) => {
+    const group = groups.get(name)
+    const self = replicas.findLast(
+      (one) => one.node === node && one.group === name && runs(name, one.name)
+    )?.name
+    if (group === undefined || self === undefined) return undefined
+    const running = group.voters.filter((voter) => runs(name, voter))
+    const isLed =
+      running.length * 2 > group.voters.length && [...group.voters, ...group.learners].includes(self)
+    if (isLed && !running.includes(group.leader))
+      Object.assign(group, { leader: running[0], term: group.term + 1 })
+    return { group, self, leader: isLed ? group.leader : undefined }
+  }
+  const send = (name: string, change: MemberChange) => {
+    const group = groups.get(name)
+    const member = change._tag === "Admit" ? change.newcomer.name : change.member
+    state.log.push(`${name}: ${change._tag} ${member}`)
+    if (change._tag === "Admit") group.learners.push(member)
+    if (change._tag === "TransferLeadership") Object.assign(group, { leader: member, term: group.term + 1 })
+    if (change._tag === "Remove") group.voters = group.voters.filter((one) => one !== member)
+    if (change._tag === "Promote") group.voters.push(member)
+    if (change._tag === "Remove" || change._tag === "Promote")
+      group.learners = group.learners.filter((one) => one !== member)
+    return { _tag: "Accepted" } as const
+  }
+  const read = (node: string, name: string) => {
+    state.readings += 1
+    const { group, leader, self } = seenFrom(node, name) ?? {}
+    if (leader === undefined) return Effect.fail(new MembersUnreadable({ group: name, reason: noLeader }))
+    const members = [...group.voters, ...group.learners].map((id) => ({
+      id,
+      name: id,
+      peerAddress: addressesOf(name, id).peerAddress,
+      clientAddress: "",
+      isVoter: group.voters.includes(id),
+      answers: runs(name, id),
+      isCaughtUp: runs(name, id) && (group.voters.includes(id) || !state.isCopying),
+      silentMillis: 60_000
+    }))
+    return Effect.succeed({
+      reading: { group: name, self, leader, members, joinsAs },
+      send: (change) => Effect.sync(() => send(name, change)),
+      startCommand: (_, role) => ({ command: ["engine", role], notes: [] })
+    })
+  }
+  const status = (node: string, name: string) => {
+    const { group, leader, self } = seenFrom(node, name) ?? {}
+    if (group === undefined)
+      return Effect.fail(new ConsensusError({ group: name, operation: "status", reason: noLeader }))
+    const [voters, nonVoters] = [group.voters, group.learners].map((names) =>
+      names.map((id) => ({ id, address: addressesOf(name, id).peerAddress }))
+    )
+    return Effect.succeed({ group: name, self, leader, term: group.term, voters, nonVoters, electing: false })
+  }
+  const act = (verb: string, { group, name }) => {
+    state.log.push(`${group}: ${verb} ${name}`)
+    return find(group, name)
+  }
+  const hostOf = (node: string): ReplicaHost["Service"] => {
+    const sound = {
+      wanted: async () => [...state.wanted].map(([group, count]) => ({ group, replicas: count })),
+      list: async () =>
+        replicas.filter((replica) => replica.node === node).map((one) => Object.assign({}, one)),
+      cpu: async () => state.cpu,
+      prepare: async (group, name) => {
+        if (!act("prepare", { group, name }))
+          replicas.push({ ...addressesOf(group, name), node, isRunning: false })
+        return addressesOf(group, name)
+      },
+      start: async (replica, { role }) => {
+        act(`start ${role}`, replica).isRunning = true
+        const { learners, voters } = groups.get(replica.group)
+        if (joinsAs === "voter" && ![...voters, ...learners].includes(replica.name))
+          (role === "voter" ? voters : learners).push(replica.name)
+      },
+      stop: async (replica) => void (act("stop", replica).isRunning = false),
+      destroy: async (replica) => void replicas.splice(replicas.indexOf(act("destroy", replica)), 1)
+    }
+    const method = (name: string) => [
+      name,
+      (...given) => ({ ...sound, ...state.faults[node] })[name](...given)
+    ]
+    return Object.fromEntries(Object.keys(sound).map(method))
+  }
+  const featureFor = (node: string) => {
+    const list = Effect.sync(() => [
+      ...new Set(replicas.filter((one) => one.node === node && one.isRunning).map(({ group }) => group))
+    ])
+    const memory = defineEngine({
+      keys: {},
+      groups: () =>
+        Layer.succeed(ConsensusGroups, {
+          engine: "memory",
+          capabilities: { targeted: true, waits: true, ownRtt: "none", term: true },
+          list,
+          status: (group) => Effect.suspend(() => status(node, group)),
+          reachability: unsupported,
+          probe: unsupported,
+          transferLeadership: unsupported
+        }),
+      members: () =>
+        Layer.succeed(GroupMembers, {
+          engine: "memory",
+          list,
+          read: (group) => Effect.suspend(() => read(node, group))
+        })
+    })
+    return defineFeature({
+      name: "platform",
+      engines: { memory },
+      layer: () => Layer.succeed(ReplicaHost, hostOf(node))
+    })
+  }
+  return {
+    state,
+    featureFor,
+    /** Bootstraps a group, whose members are named as their nodes. */
+    create: (group: string, nodes: string[]) => {
+      groups.set(group, { leader: nodes[0], term: 1, voters: [...nodes], learners: [] })
+      replicas.push(...nodes.map((node) => ({ ...addressesOf(group, node), node, isRunning: true })))
+      state.wanted.set(group, 3)
+    },
+    /** For each group, the nodes of its voters and then of any other replica, such as "n1 n2 n3 (n4)". */
+    layout: () =>
+      Object.fromEntries(
+        [...groups].map(([group, { voters }]) => {
+          const others = replicas.filter((one) => one.group === group && !voters.includes(one.name))
+          const nodes = voters
+            .map((name) => name.split(".")[0])
+            .toSorted((one, other) => one.localeCompare(other))
+          return [group, [...nodes, ...others.map(({ node }) => `(${node})`)].join(" ")]
+        })
+      ),
+    /** The log, without the suffixes of names. */
+    steps: () => state.log.map((line) => line.replace(/\.\w{8}$/, "'"))
+  }
+}

@@ -1,0 +1,41 @@
+/**
+ * The port to a platform that runs many replicated groups. Coterie decides where each replica belongs and changes the groups' members. The
+ * platform starts and stops the processes, on each node.
+ */
+import { Context } from "effect"
+
+import type { Replica } from "./core/GroupFacts.ts"
+
+/**
+ * The replicas on this node. Any method may be called again after a crash or a timeout, so repeating it must do no harm. A method that
+ * throws, hangs or returns nonsense causes a finding and a backoff.
+ */
+export class ReplicaHost extends Context.Service<
+  ReplicaHost,
+  {
+    /** The groups that exist, each with 3 to 15 replicas. Only the coordinator's host is asked. A group that it omits is left alone. */
+    wanted(): Promise<ReadonlyArray<{ readonly group: string; readonly replicas: number }>>
+    /** The replicas on this node, running or not, from `prepare` until `destroy`. `load` has a number for each kind of load to balance. */
+    list(): Promise<
+      ReadonlyArray<
+        Replica & {
+          readonly isRunning: boolean
+          readonly load?: Readonly<Record<string, number>> | undefined
+        }
+      >
+    >
+    /** Reserves a directory and addresses that no other replica has, and starts nothing. A repeated call returns the same replica. */
+    prepare(group: string, name: string): Promise<Replica>
+    /** Starts the replica on the data that it has. Run `command` in the replica's directory: its path for the data is relative. */
+    start(
+      replica: Replica,
+      how: { readonly role: "learner" | "voter"; readonly command: ReadonlyArray<string> }
+    ): Promise<void>
+    /** Resolves once the replica's process has ended. */
+    stop(replica: Replica): Promise<void>
+    /** Deletes the data of a stopped replica. */
+    destroy(replica: Replica): Promise<void>
+    /** How busy this node is, from 0 to 1. Without it, balancing never waits. */
+    cpu?(): Promise<number>
+  }
+>()("@coterie/rebalancer/ReplicaHost") {}

@@ -1,0 +1,108 @@
+/** Joins the nodes' reports with the engine's reading: which member is on which node, and which move is still wanted. */
+import type { GroupMember, MembersReading } from "@coterie/election"
+
+import type { GroupFacts, HostedReplica, HostState, Replica, ReplicaIntent } from "./GroupFacts.ts"
+import { nodeOfReplica } from "./replicaNames.ts"
+
+/** A member with its node. Without a node it is not ours, and is never changed. */
+export interface PlacedMember extends GroupMember {
+  readonly node: HostState | undefined
+}
+
+/** An intent, with what exists of its new replica. */
+export interface Move extends ReplicaIntent {
+  readonly replica: HostedReplica | undefined
+  readonly member: PlacedMember | undefined
+  /** The voter that it replaces, while that is listed. */
+  readonly old: PlacedMember | undefined
+}
+
+/** How a group stands. */
+export interface Standing {
+  readonly facts: GroupFacts
+  readonly reading: MembersReading
+  readonly members: ReadonlyArray<PlacedMember>
+  readonly voters: ReadonlyArray<PlacedMember>
+  /** The voters that may be replaced, and still do not respond. */
+  readonly dead: ReadonlyArray<PlacedMember>
+  /** The one move that goes on. */
+  readonly move: Move | undefined
+  /** All other intents, each with the reason to cancel it. */
+  readonly cancelled: ReadonlyArray<Pick<Move, "name" | "node"> & { readonly why: string }>
+  /** Replicas that are no members, and have no intent. */
+  readonly strays: ReadonlyArray<HostedReplica>
+  readonly hostOf: (node: string) => HostState
+}
+
+export const standingOf = (facts: GroupFacts, reading: MembersReading): Standing => {
+  const nodes = new Map(facts.nodes.map((node) => [node.id, node]))
+  const hostOf = (id: string): HostState =>
+    nodes.get(id) ?? { id, state: "dead", isDrained: false, hasTurn: false }
+  const known = [...facts.replicas, ...facts.admitted]
+  const members = reading.members.map((member): PlacedMember => {
+    const name = nameOf(member, reading, known)
+    const node = nodeOfReplica(name, nodes)
+    return { ...member, name, node: node === undefined ? undefined : hostOf(node) }
+  })
+  const voters = members.filter(({ isVoter }) => isVoter)
+  const dead = voters.filter(
+    ({ answers, name, node }) => !answers && node?.hasTurn === false && facts.dead.includes(name)
+  )
+  const strays = facts.replicas.filter(
+    ({ name }) => ![...members, ...facts.intents].some((other) => other.name === name)
+  )
+  const group = { facts, reading, members, voters, dead, strays, hostOf }
+  const moveOf = (intent: ReplicaIntent): Move => ({
+    ...intent,
+    replica: facts.replicas.find(({ name }) => name === intent.name),
+    member: members.find(({ name }) => name === intent.name),
+    old: voters.find(({ name }) => name === intent.replaces)
+  })
+  const moves = facts.intents
+    .map(moveOf)
+    .toSorted((one, other) => progressOf(other) - progressOf(one) || (one.name < other.name ? -1 : 1))
+  const move = moves.find((one) => whyCancelled(one, group) === undefined)
+  const cancelled = moves
+    .filter((one) => one !== move)
+    .map((one) => ({
+      name: one.name,
+      node: one.node,
+      why: whyCancelled(one, group) ?? "another move of the group is further along"
+    }))
+  return { ...group, move, cancelled }
+}
+
+/** A learner that was admitted and has never started goes by its id, so only its address identifies it. */
+const nameOf = (
+  { id, isVoter, name, peerAddress }: GroupMember,
+  { joinsAs }: MembersReading,
+  known: ReadonlyArray<Pick<Replica, "name" | "peerAddress">>
+): string =>
+  joinsAs === "learner" && !isVoter && name === id
+    ? (known.find((replica) => replica.peerAddress === peerAddress)?.name ?? name)
+    : name
+
+const progressOf = ({ member }: Move): number => (member === undefined ? 0 : member.isVoter ? 2 : 1)
+
+type Group = Omit<Standing, "cancelled" | "move">
+
+const whyCancelled = (move: Move, group: Group): string | undefined => {
+  const { member, name, node, replica, stage } = move
+  const target = group.hostOf(node)
+  if (group.facts.givenUp.includes(name)) return "it makes no progress"
+  if (target.state === "dead") return `${node} is dead`
+  if (target.isDrained) return `${node} is drained`
+  if (stage !== "prepared" && replica === undefined && target.state === "up") return `${node} has lost it`
+  // Its data belongs to a member id that never comes back.
+  if (stage !== "prepared" && member === undefined && group.reading.joinsAs === "learner")
+    return "its learner was removed"
+  return isNeeded(move, group) ? undefined : "it is no longer needed"
+}
+
+/** A drain may have been taken back, or a dead voter may have returned. */
+const isNeeded = ({ cause, member, old }: Move, { dead, facts, voters }: Group): boolean => {
+  const surplus = voters.length - dead.length - facts.wanted
+  const mustLeave =
+    old !== undefined && (cause === "balance" || cause === "zone" || old.node?.isDrained === true)
+  return member?.isVoter === true || surplus < 0 || (surplus === 0 && mustLeave)
+}

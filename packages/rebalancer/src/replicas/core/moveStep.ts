@@ -1,0 +1,69 @@
+/** The steps of a move: admit a learner, start it, wait until it has caught up, give it a vote, and remove the old voter. */
+import { nextRemovalStep } from "@coterie/election/rules"
+
+import type { HostedReplica } from "./GroupFacts.ts"
+import { asReplicaStep, removeVoter } from "./removeVoter.ts"
+import { atHost, change, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
+import type { Move, Standing } from "./Standing.ts"
+
+export const moveStep = (move: Move, group: Standing): ReplicaStep => {
+  const { cause, member, name, node, old, replaces, replica, stage } = move
+  if (member?.isVoter === true) {
+    if (!member.answers && replica?.isRunning === false) return start(replica, "voter")
+    // After another voter has died, the old one is still needed.
+    if (old === undefined || group.voters.length <= group.facts.wanted)
+      return atHost(node, { _tag: "Finish", name }, `finish the move of ${name}`)
+    return member.isCaughtUp ? removeVoter(old, group, member) : waitFor(`${name} to catch up`)
+  }
+  if (replica === undefined) {
+    return stage === "prepared"
+      ? atHost(node, { _tag: "Prepare", name, replaces, cause }, `prepare ${name}`)
+      : waitFor(`${node} to list its replicas`)
+  }
+  const owner = group.members.find((other) => other !== member && other.peerAddress === replica.peerAddress)
+  if (owner !== undefined)
+    return atHost(node, { _tag: "Cancel", name }, `cancel ${name}: it has the address of ${owner.name}`)
+  return stage === "caughtUp" || stage === "voter"
+    ? rejoinAsVoter(replica, move, group)
+    : bringInLearner(replica, move, group)
+}
+
+/** A newcomer is always a learner first, also where the engine has no such step: an empty voter would weaken the quorum. */
+const bringInLearner = (replica: HostedReplica, { member }: Move, group: Standing): ReplicaStep => {
+  const { isRunning, isStarting, name, node, url } = replica
+  const canPromote = group.reading.joinsAs === "learner"
+  const step = nextRemovalStep(
+    {
+      old: { id: "", name: "" },
+      replacement: {
+        name,
+        peerAddress: member?.peerAddress ?? replica.peerAddress,
+        clientAddress: url.replace(/^\w+:\/\//, "").replace(/\/$/, ""),
+        wasListed: false
+      }
+    },
+    {
+      ...group.reading,
+      joinsAs: "learner",
+      members: group.members.filter((other) => canPromote || other.isVoter || other === member)
+    }
+  )
+  if (step._tag === "Start") return isRunning ? waitFor(`${name} to respond`) : start(replica, "learner")
+  if (canPromote || step._tag !== "Change") return asReplicaStep(step)
+  if (step.change._tag === "Promote")
+    return atHost(node, { _tag: "StopLearner", name }, `stop ${name} to give it a vote`)
+  return isRunning && isStarting ? waitFor(`${name} to join`) : start(replica, "learner")
+}
+
+/** An engine that cannot promote: the learner leaves, and joins again with the data that it has. */
+const rejoinAsVoter = (replica: HostedReplica, { member, stage }: Move, group: Standing): ReplicaStep => {
+  const { isRunning, isStarting, name } = replica
+  if (member !== undefined) return change({ _tag: "Remove", member: member.id }, `remove the learner ${name}`)
+  if (stage === "voter" && isRunning && isStarting) return waitFor(`${name} to join as a voter`)
+  // It votes from its join on, and counts towards the quorum even if it fails right afterwards.
+  const down = group.voters.find(({ answers }) => !answers)
+  return down === undefined ? start(replica, "voter") : waitFor(`${down.name} to respond`)
+}
+
+const start = ({ name, node }: HostedReplica, role: "learner" | "voter"): ReplicaStep =>
+  atHost(node, { _tag: "Start", name, role }, `start ${name} as a ${role}`)

@@ -1,0 +1,100 @@
+/**
+ * Chooses a group's next step from the nodes' reports and one fresh reading. There is no other state, so any coordinator can resume after a
+ * crash. The first rule that fits applies.
+ */
+import type { MembersReading } from "@coterie/election"
+import { listed } from "@coterie/election/rules"
+
+import type { GroupFacts } from "./GroupFacts.ts"
+import { moveStep } from "./moveStep.ts"
+import { removeVoter } from "./removeVoter.ts"
+import { atHost, blocked, change, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
+import { type Standing, standingOf } from "./Standing.ts"
+import { createdTwice, restartRetiredVoter, retire, strayStep } from "./strayStep.ts"
+
+/** The one step that the facts and the reading allow. A majority must have confirmed the reading, and it must be newer than the facts. */
+export const nextReplicaStep = (facts: GroupFacts, reading: MembersReading): ReplicaStep => {
+  const group = standingOf(facts, reading)
+  return (
+    createdTwice(group) ??
+    missingPermission(group) ??
+    removeAbandonedLearner(group) ??
+    removeDeadVoter(group) ??
+    restartRetiredVoter(group) ??
+    (group.move && moveStep(group.move, group)) ??
+    beginMove(group) ??
+    trim(group) ??
+    // These come last, so that a node that cannot clean up holds no repair back.
+    cancelMove(group) ??
+    strayStep(group) ??
+    rest(group)
+  )
+}
+
+type Rule = (group: Standing) => ReplicaStep | undefined
+
+const missingPermission: Rule = ({ reading: { missingPermission } }) =>
+  missingPermission === undefined
+    ? undefined
+    : blocked(`the agents' user may not change the members; grant it ${missingPermission}`)
+
+/** Only a name with a suffix is certain to come from a move. A learner that is named as its node may be an operator's. */
+const removeAbandonedLearner: Rule = ({ members, move }) => {
+  const learner = members.find(
+    ({ isVoter, name, node }) => !isVoter && node !== undefined && name !== node.id && name !== move?.name
+  )
+  return learner && change({ _tag: "Remove", member: learner.id }, `remove the learner ${learner.name}`)
+}
+
+/** A dead voter keeps its seat until its successor has a place. It must go before that joins: etcd admits no learner while a voter is down. */
+const removeDeadVoter: Rule = ({ dead, facts, hostOf, move, voters }) => {
+  const [voter] = dead
+  const hasSuccessor = move?.replica !== undefined && hostOf(move.node).state === "up"
+  return voter !== undefined && (hasSuccessor || voters.length - dead.length >= facts.wanted)
+    ? change({ _tag: "Remove", member: voter.id }, `remove the dead voter ${voter.name}`)
+    : undefined
+}
+
+/** The plan may be older than the reading, so the reading must show the need again. */
+const beginMove: Rule = ({ dead, facts: { planned, wanted }, members, reading, strays, voters }) => {
+  if (planned === undefined) return undefined
+  const { cause, from, name, to } = planned
+  const live = voters.filter((voter) => !dead.includes(voter))
+  const old = from === undefined ? dead[0] : live.find(({ node }) => node?.id === from)
+  const isNeeded = live.length < wanted || (live.length === wanted && from !== undefined && old !== undefined)
+  if (!isNeeded || live.some(({ answers }) => !answers)) return undefined
+  const there = members.find((member) => member.node?.id === to && !dead.includes(member))
+  if (there !== undefined) return blocked(`${to} should get a replica, and has the member ${there.name}`)
+  const learner = reading.joinsAs === "learner" ? members.find(({ isVoter }) => !isVoter) : undefined
+  if (learner !== undefined)
+    return blocked(`${learner.name} is a learner, and the engine admits one at a time; promote or remove it`)
+  // An agent reads a group through its one running replica.
+  const stray = strays.find(({ isRunning, node }) => node === to && isRunning)
+  if (stray !== undefined) return retire(stray, members)
+  return atHost(to, { _tag: "Prepare", name, replaces: old?.name, cause }, `prepare ${name}`)
+}
+
+const trim: Rule = (group) => {
+  const { facts, voters } = group
+  if (voters.length <= Math.max(facts.wanted, 3)) return undefined
+  const restarting = voters.find(({ node }) => node?.hasTurn === true)
+  if (restarting !== undefined) return waitFor(`the restart of ${restarting.name}`)
+  const ours = voters.filter(({ node }) => node !== undefined)
+  const surplus = ours.find(({ answers }) => !answers) ?? ours.find(({ node }) => node?.id === facts.drop)
+  if (surplus === undefined) return undefined
+  const behind = voters.find((voter) => voter !== surplus && !voter.isCaughtUp)
+  return behind === undefined ? removeVoter(surplus, group) : waitFor(`${behind.name} to catch up`)
+}
+
+const cancelMove: Rule = ({ cancelled, hostOf }) => {
+  const move = cancelled.find(({ node }) => ["up", "failing"].includes(hostOf(node).state))
+  return move && atHost(move.node, { _tag: "Cancel", name: move.name }, `cancel ${move.name}: ${move.why}`)
+}
+
+const rest = ({ dead, facts, voters }: Standing): ReplicaStep => {
+  const down = voters.filter((voter) => !voter.answers && !dead.includes(voter)).map(({ name }) => name)
+  if (down.length > 0) return waitFor(`${listed(down)} to respond`)
+  const surplus = voters.length - dead.length - facts.wanted
+  if (surplus < 0) return waitFor("a node that can take a new replica")
+  return surplus > 0 ? waitFor("a voter that may be removed") : { _tag: "Rest", summary: "nothing to do" }
+}

@@ -1,0 +1,33 @@
+/** Takes a voter out of a group that has one too many, by the rules of `decommission`. */
+import type { RemovalStep } from "@coterie/election"
+import { nextRemovalStep } from "@coterie/election/rules"
+
+import { blocked, change, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
+import type { PlacedMember, Standing } from "./Standing.ts"
+
+/** If the voter leads, it first hands over: to `heir` where that may lead. */
+export const removeVoter = (old: PlacedMember, group: Standing, heir?: PlacedMember): ReplicaStep => {
+  const others = group.voters.filter((voter) => voter !== old)
+  const fit = [...(heir === undefined ? [] : [heir]), ...others].filter(
+    ({ isCaughtUp, node }) => isCaughtUp && node?.hasTurn !== true
+  )
+  const successor = fit.find(({ node }) => node?.isDrained === false) ?? fit[0]
+  if (successor === undefined) return waitFor("another voter to catch up")
+  const removal = { old, replacement: { ...successor, wasListed: true }, isDead: !old.answers }
+  return asReplicaStep(nextRemovalStep(removal, { ...group.reading, members: group.members }))
+}
+
+/** A blocker's remedy is left out, because it names the flags of `decommission`. */
+export const asReplicaStep = (step: RemovalStep): ReplicaStep => {
+  switch (step._tag) {
+    case "Change":
+      return change(step.change, step.summary)
+    case "Wait":
+      return waitFor(step.waitsFor)
+    case "Blocked":
+      return blocked(step.blockers.map(({ problem }) => problem).join("; "))
+    case "Start":
+    case "Done":
+      return waitFor("the next reading")
+  }
+}

@@ -1,0 +1,59 @@
+/**
+ * Replicas that are no members of their group. Deleting data cannot be undone, so it takes two steps with a reading before each: stop, then
+ * destroy. A stopped replica cannot join, so the second reading cannot be out of date.
+ */
+import { fewOf } from "@coterie/election/rules"
+
+import type { HostedReplica } from "./GroupFacts.ts"
+import { nodeOfReplica } from "./replicaNames.ts"
+import { atHost, blocked, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
+import type { PlacedMember, Standing } from "./Standing.ts"
+
+export const strayStep = ({ facts, hostOf, members, strays, voters }: Standing): ReplicaStep | undefined => {
+  const reachable = strays.filter(({ node }) => hostOf(node).state === "up" && !hostOf(node).hasTurn)
+  const running = reachable.find(({ isRetired, isRunning }) => isRunning || !isRetired)
+  if (running !== undefined) return retire(running, members)
+  const [stopped] = reachable
+  if (stopped === undefined || voters.filter(({ isCaughtUp }) => isCaughtUp).length < facts.wanted)
+    return undefined
+  const { name, node } = stopped
+  return whyKept(stopped, members) ?? atHost(node, { _tag: "Destroy", name }, `delete the data of ${name}`)
+}
+
+export const retire = (stray: HostedReplica, members: ReadonlyArray<PlacedMember>): ReplicaStep =>
+  whyKept(stray, members) ?? atHost(stray.node, { _tag: "Retire", name: stray.name }, `stop ${stray.name}`)
+
+/** Each of these may be a living member that its host lists wrongly. */
+const whyKept = (
+  { follows, isRunning, name, node, peerAddress }: HostedReplica,
+  members: ReadonlyArray<PlacedMember>
+): ReplicaStep | undefined => {
+  if (nodeOfReplica(name, new Set([node])) !== node)
+    return blocked(`${node} lists ${name}, which is no member and is not named after it; delete it by hand`)
+  const owner = members.find((member) => member.peerAddress === peerAddress)
+  if (owner !== undefined)
+    return blocked(`${node} lists ${name} at the address of the member ${owner.name}; correct its host`)
+  return isRunning && follows !== undefined ? waitFor(`${name} to notice its removal`) : undefined
+}
+
+/** A stray may have joined between the reading and its stop. */
+export const restartRetiredVoter = ({ facts, hostOf, voters }: Standing): ReplicaStep | undefined => {
+  const stopped = facts.replicas.find(
+    ({ isRetired, isRunning, name, node }) =>
+      isRetired && !isRunning && hostOf(node).state === "up" && voters.some((voter) => voter.name === name)
+  )
+  if (stopped === undefined || voters.length > facts.wanted) return undefined
+  const { name, node } = stopped
+  return atHost(node, { _tag: "Start", name, role: "voter" }, `start ${name} again`)
+}
+
+/** If a group was bootstrapped a second time, a reading of either one shows the members of the other as strays. */
+export const createdTwice = ({ members, strays, voters }: Standing): ReplicaStep | undefined => {
+  const unexplained = strays.filter(({ isRetired }) => !isRetired)
+  const isRival = ({ follows, isRunning }: HostedReplica) =>
+    isRunning && follows !== undefined && !members.some(({ name }) => name === follows)
+  const areTooMany = unexplained.length > 2 && unexplained.length >= voters.length
+  if (!areTooMany && !unexplained.some(isRival)) return undefined
+  const names = fewOf(unexplained.map(({ name }) => name))
+  return blocked(`it may exist twice: its leader does not know ${names}; delete the wrong replicas by hand`)
+}
