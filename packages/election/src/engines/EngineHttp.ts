@@ -4,7 +4,7 @@
  * No redirect is followed, so that credentials go nowhere but to the node they are for.
  */
 import type { HttpFailure } from "@coterie/membership/httpPool"
-import { Duration, Effect, Metric, RcMap, Redacted, type Scope, Semaphore } from "effect"
+import { Context, Duration, Effect, Metric, RcMap, Redacted, type Scope, Semaphore } from "effect"
 
 import { ProtocolViolation, TimedOut, Unavailable } from "../ConsensusGroups.ts"
 import { hidePasswords } from "./core/hidePasswords.ts"
@@ -77,7 +77,14 @@ export interface EngineHttpOptions extends EngineHooks {
   readonly isDirect?: boolean
   /** The nodes never change, so no timer has to forget them. That timer would keep a script alive. Default false. */
   readonly hasFixedNodes?: boolean
+  /** Maximum number of connections to each node. Further requests wait. Default 4. */
+  readonly connections?: number
 }
+
+/** Requests that are sent while this is true have connections of their own, so they never wait behind the others. */
+export const IsUrgent = Context.Reference("@coterie/election/engine/EngineHttp/IsUrgent", {
+  defaultValue: () => false
+})
 
 /** Makes the client; its connections close with the scope, unused ones after a few minutes. */
 export const makeEngineHttp = (options: EngineHttpOptions): Effect.Effect<EngineHttp, never, Scope.Scope> =>
@@ -118,7 +125,7 @@ export const makeEngineHttp = (options: EngineHttpOptions): Effect.Effect<Engine
 
     return {
       ask: (node, question) =>
-        withLine(node, "ask", (line) => send(line, node, question)).pipe(within(question.timeout)),
+        IsUrgent.use((isUrgent) => withLine(node, isUrgent ? "urgent" : "ask", (line) => send(line, node, question))).pipe(within(question.timeout)),
       time: (node, question) =>
         withLine(node, "time", (line) => line.turn.withPermits(1)(timeOne(send(line, node, question)))).pipe(
           within(question.timeout)
@@ -154,7 +161,7 @@ interface LineKey {
   readonly origin: string
   readonly tls: EngineTls | undefined
   /** Timed requests have a connection of their own, so that they never queue behind others. */
-  readonly purpose: "ask" | "time"
+  readonly purpose: "ask" | "urgent" | "time"
 }
 
 type LineAnswer = HttpAnswer & { readonly wasConnected: boolean }
@@ -167,15 +174,14 @@ interface Line {
 const openLine = Effect.fnUntraced(function* (
   undici: Undici,
   key: LineKey,
-  { isDirect = false, responseBytesMax: answerBytesMax }: EngineHttpOptions
+  { connections = 4, isDirect = false, responseBytesMax: answerBytesMax }: EngineHttpOptions
 ): Effect.fn.Return<Line, never, Scope.Scope> {
   const tls = key.tls && connectOptions(key.tls)
-  const connections = key.purpose === "time" ? 1 : 4
   const overHttp = yield* makeHttpChannel(undici, {
     origin: key.origin,
     tls,
     isDirect,
-    connections,
+    connections: key.purpose === "time" ? 1 : connections,
     answerBytesMax
   })
   const overGrpc = yield* makeGrpcChannel(key.origin, tls)

@@ -12,7 +12,7 @@ import {
   takeLeaseOver,
   writeNote
 } from "./leaseSql.ts"
-import { LeaseStore, type LeaseStoreError } from "./LeaseStore.ts"
+import { LeaseStore, type LeaseStoreError, type TakeOver } from "./LeaseStore.ts"
 import { makeStoreCall } from "./storeCall.ts"
 
 /** What a database does for leases. */
@@ -27,25 +27,36 @@ export interface LeaseDatabase {
   /** The row that a statement finds, undefined for none. */
   find(statement: SqlStatement): Effect.Effect<unknown, LeaseStoreError["reason"]>
   /** Whether a statement changed a row. */
-  change(statement: SqlStatement): Effect.Effect<boolean, LeaseStoreError["reason"]>
+  readonly change: (statement: SqlStatement) => Effect.Effect<boolean, LeaseStoreError["reason"]>
+  /** `change` for a renewal, where that has a way of its own. */
+  readonly renew?: LeaseDatabase["change"]
+  /** Whether a takeover changed the lease, where that takes more than one statement. */
+  readonly takeOver?: (claim: Claim) => Effect.Effect<boolean, LeaseStoreError["reason"]>
+}
+
+/** A takeover, with the names of its table and its lease. */
+export interface Claim extends TakeOver {
+  readonly table: string
+  readonly name: string
 }
 
 export const makeSqlLeaseStore = (database: LeaseDatabase): LeaseStore["Service"] => {
   const during = makeStoreCall(database.system, database.timeout)
   const find = (statement: (table: string) => SqlStatement) =>
     Effect.flatMap(database.table, (table) => database.find(statement(table)))
-  const change = (statement: (table: string) => SqlStatement) =>
-    Effect.flatMap(database.table, (table) => database.change(statement(table)))
+  const change = (statement: (table: string) => SqlStatement, run = database.change) =>
+    Effect.flatMap(database.table, (table) => run(statement(table)))
+  const { takeOver = (claim) => database.change(takeLeaseOver(claim.table, claim.name, claim)) } = database
   return LeaseStore.of({
     system: database.system,
     read: (name) =>
       find((table) => readLease(table, name)).pipe(Effect.flatMap(readLeaseRow), during("read")),
     takeOver: (name, claim) =>
-      change((table) => takeLeaseOver(table, name, claim)).pipe(
+      Effect.flatMap(database.table, (table) => takeOver({ ...claim, table, name })).pipe(
         Effect.map((taken) => (taken ? claim.epochMin : undefined)),
         during("takeOver")
       ),
-    renew: (name, by) => change((table) => renewLease(table, name, by)).pipe(during("renew")),
+    renew: (name, by) => change((table) => renewLease(table, name, by), database.renew).pipe(during("renew")),
     release: (name, by) => change((table) => releaseLease(table, name, by)).pipe(during("release")),
     notes: {
       read: (name, note) =>

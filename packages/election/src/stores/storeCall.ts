@@ -6,6 +6,9 @@ import { LeaseStoreError } from "./LeaseStore.ts"
 
 type Reason = LeaseStoreError["reason"]
 
+/** For a store that takes one call in each request: a hundred jobs that wait for their leases, 30 ms away, keep so many connections busy. */
+export const connectionsMax = 32
+
 /** Makes the calls of a store: each ends within `timeout`, and fails with a `LeaseStoreError`. */
 export const makeStoreCall =
   (store: string, timeout: Duration.Duration) =>

@@ -2,14 +2,15 @@
 import { Array, type Duration, Effect } from "effect"
 
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
-import { makeEngineHttp, type Silence } from "../../engines/EngineHttp.ts"
+import { IsUrgent, makeEngineHttp, type Silence } from "../../engines/EngineHttp.ts"
 import { type EtcdRefused, makeEtcdClient } from "../../engines/etcd/EtcdClient.ts"
 import type { EtcdAuth } from "../../engines/etcd/EtcdOptions.ts"
 import type { EngineTls } from "../../engines/optionFields.ts"
 import type { Lease } from "../../strategies/lease/core/leaseContenderState.ts"
+import { batched } from "../batched.ts"
 import { makeEndpoints } from "../endpoints.ts"
 import type { LeaseNote, LeaseStoreError } from "../LeaseStore.ts"
-import { epochIs, type EtcdCompare, leaseIn, noteIn, readRange, readTransaction } from "./etcdLease.ts"
+import { epochIs, type EtcdCompare, leaseIn, noteIn, readRange, readRanges, readTransactions } from "./etcdLease.ts"
 
 type Failure = LeaseStoreError["reason"]
 
@@ -31,14 +32,24 @@ export interface EtcdGateway {
   remove(key: string, conditions: ReadonlyArray<EtcdCompare>): Effect.Effect<boolean, Failure>
 }
 
-/** Makes the requests of one user to the members of one cluster. */
+/** A write to one key, if the conditions hold. */
+interface Change {
+  readonly key: string
+  readonly compare: ReadonlyArray<EtcdCompare>
+  readonly operation: Readonly<Record<string, unknown>>
+}
+
+/** By default etcd takes 128 operations in a transaction, and 1.5 MiB in a request. A note has up to 32 KiB. */
+const sizeMax = 40
+
+/** Makes the requests of one user to the members of one cluster. Calls that come together share a transaction. */
 export const makeEtcdGateway = Effect.fnUntraced(function* (options: {
   readonly urls: readonly [string, ...ReadonlyArray<string>]
   readonly auth?: EtcdAuth | undefined
   readonly tls?: EngineTls | undefined
   readonly timeout: Duration.Duration
 }) {
-  const http = yield* makeEngineHttp({ engine: "etcd", responseBytesMax: 65_536, hasFixedNodes: true })
+  const http = yield* makeEngineHttp({ engine: "etcd", responseBytesMax: sizeMax * 65_536, hasFixedNodes: true })
   const { auth, timeout, tls, urls } = options
   const member = (origin: string) => ({ origin, client: makeEtcdClient<Route>(http, { origin, auth, tls }) })
   const atMember = makeEndpoints(Array.map(urls, member))
@@ -46,25 +57,58 @@ export const makeEtcdGateway = Effect.fnUntraced(function* (options: {
     atMember(({ client, origin }) => client.ask(origin, { path, body, timeout, needsLeader: true })).pipe(
       Effect.mapError(failureOf)
     )
-  /** The revision that the change made, or undefined when a condition did not hold. */
-  const change = (compare: ReadonlyArray<EtcdCompare>, operation: Readonly<Record<string, unknown>>) =>
-    ask("/v3/kv/txn", { compare, success: [operation] }).pipe(
-      Effect.flatMap(readTransaction),
-      Effect.map(({ header, succeeded }) => (succeeded === true ? header.revision : undefined))
-    )
+  const { makeChange, range } = inBatches(ask)
+  const [change, renew] = [makeChange(), makeChange()]
   const isDone = Effect.map((revision: number | undefined) => revision !== undefined)
-
-  const range = (key: string) => Effect.flatMap(ask("/v3/kv/range", { key }), readRange)
 
   return {
     read: (key) => Effect.flatMap(range(key), leaseIn),
     readNote: (key) => Effect.map(range(key), noteIn),
-    create: (key, value) => change([epochIs(key, 0)], { request_put: { key, value } }),
-    touch: (key, conditions) => isDone(change(conditions, { request_put: { key, ignore_value: true } })),
-    write: (key, value, conditions) => isDone(change(conditions, { request_put: { key, value } })),
-    remove: (key, conditions) => isDone(change(conditions, { request_delete_range: { key } }))
+    create: (key, value) => change({ key, compare: [epochIs(key, 0)], operation: { request_put: { key, value } } }),
+    touch: (key, compare) =>
+      renew({ key, compare, operation: { request_put: { key, ignore_value: true } } }).pipe(
+        Effect.provideService(IsUrgent, true),
+        isDone
+      ),
+    write: (key, value, compare) => isDone(change({ key, compare, operation: { request_put: { key, value } } })),
+    remove: (key, compare) => isDone(change({ key, compare, operation: { request_delete_range: { key } } }))
   } satisfies EtcdGateway
 })
+
+/** `range` reads a key. A change gives the revision that it made, or undefined when a condition did not hold. */
+const inBatches = (ask: (path: Route, body: Readonly<Record<string, unknown>>) => Effect.Effect<string, Failure>) => {
+  const all = <A extends { readonly responses: ReadonlyArray<unknown> }>(
+    success: ReadonlyArray<object>,
+    read: (body: string) => Effect.Effect<A, Failure>
+  ) =>
+    Effect.filterOrFail(
+      Effect.flatMap(ask("/v3/kv/txn", { success }), read),
+      ({ responses }) => responses.length === success.length,
+      () => new ProtocolViolation({ detail: "/v3/kv/txn: it did not answer every operation" })
+    )
+
+  // A single read is sent as such, because only then it is sent again after a kept connection was reset.
+  const readKeys = (keys: readonly [string, ...ReadonlyArray<string>]) =>
+    keys.length === 1
+      ? Effect.map(Effect.flatMap(ask("/v3/kv/range", { key: keys[0] }), readRange), Array.of)
+      : Effect.map(
+          all(keys.map((key) => ({ request_range: { key } })), readRanges),
+          ({ responses }) => responses.map(({ response_range }) => response_range)
+        )
+
+  const changeKeys = (changes: ReadonlyArray<Change>) =>
+    Effect.map(
+      all(changes.map(({ compare, operation }) => ({ request_txn: { compare, success: [operation] } })), readTransactions),
+      ({ header, responses }) =>
+        responses.map(({ response_txn }) => (response_txn.succeeded === true ? header.revision : undefined))
+    )
+
+  return {
+    range: batched(readKeys, { sizeMax }),
+    // etcd checks all conditions before the first write, so two changes of one key would both succeed.
+    makeChange: () => batched(changeKeys, { sizeMax, keyOf: ({ key }) => key })
+  }
+}
 
 const failureOf = (error: EtcdRefused | Silence): Failure => {
   if (error._tag !== "EtcdRefused") return error

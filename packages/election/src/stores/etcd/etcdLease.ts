@@ -59,9 +59,12 @@ const Keys = Schema.Array(
   })
 ).check(Schema.isMaxLength(1))
 const Range = Schema.Struct({ kvs: Schema.optionalKey(Keys) })
-const Transaction = Schema.Struct({
+const Ranges = Schema.Struct({ responses: Schema.Array(Schema.Struct({ response_range: Range })) })
+const Transactions = Schema.Struct({
   header: Schema.Struct({ revision: Count }),
-  succeeded: Schema.optionalKey(Schema.Boolean)
+  responses: Schema.Array(
+    Schema.Struct({ response_txn: Schema.Struct({ succeeded: Schema.optionalKey(Schema.Boolean) }) })
+  )
 })
 
 const bodyReader = <S extends Schema.Top & { readonly DecodingServices: never }>(what: string, schema: S) => {
@@ -74,7 +77,11 @@ const bodyReader = <S extends Schema.Top & { readonly DecodingServices: never }>
 
 export const readRange = bodyReader("/v3/kv/range", Range)
 
-export const readTransaction = bodyReader("/v3/kv/txn", Transaction)
+/** Reads the answer to a transaction that consists of reads. */
+export const readRanges = bodyReader("/v3/kv/txn", Ranges)
+
+/** Reads the answer to a transaction that consists of transactions. */
+export const readTransactions = bodyReader("/v3/kv/txn", Transactions)
 
 /** The lease among the keys of an answer, if there is one. */
 export const leaseIn = Effect.fnUntraced(function* ({ kvs = [] }: typeof Range.Type) {

@@ -10,6 +10,7 @@ import { checkOptions, duration, timeProblem } from "@coterie/membership/options
 import { Clock, Effect, Layer, Schema } from "effect"
 
 import { ProtocolViolation } from "../../ConsensusGroups.ts"
+import { IsUrgent } from "../../engines/EngineHttp.ts"
 import { EngineOrigin } from "../../engines/optionFields.ts"
 import type { Lease } from "../../strategies/lease/core/leaseContenderState.ts"
 import { type Holder, LeaseStore, type LeaseStoreError } from "../LeaseStore.ts"
@@ -89,7 +90,7 @@ const make = Effect.fnUntraced(function* (options: typeof KubernetesLeaseOptions
         Effect.map((taken) => taken && leaseOf(taken).epoch),
         during("takeOver")
       ),
-    renew: (name, by) => changeOwn(name, by, renewed).pipe(during("renew")),
+    renew: (name, by) => changeOwn(name, by, renewed).pipe(Effect.provideService(IsUrgent, true), during("renew")),
     release: (name, by) => changeOwn(name, by, released).pipe(during("release")),
     notes: {
       read: (name, note) =>

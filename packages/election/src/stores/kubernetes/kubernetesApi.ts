@@ -5,6 +5,7 @@ import { type Duration, Effect, Option, Schema } from "effect"
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
 import { type HttpAnswer, makeEngineHttp } from "../../engines/EngineHttp.ts"
 import type { LeaseStoreError } from "../LeaseStore.ts"
+import { connectionsMax } from "../storeCall.ts"
 import { type AccessOptions, findAccess } from "./kubernetesAccess.ts"
 import { isLeaseObject, type LeaseDraft, type LeaseObject } from "./kubernetesLease.ts"
 
@@ -37,6 +38,7 @@ export const makeKubernetesApi = Effect.fnUntraced(function* (
   // The address of the cluster's own Service may be a public one, where no proxy leads.
   const http = yield* makeEngineHttp({
     hasFixedNodes: true,
+    connections: connectionsMax,
     engine: "kubernetes",
     responseBytesMax,
     isDirect: options.url === undefined

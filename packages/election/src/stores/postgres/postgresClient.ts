@@ -6,6 +6,7 @@ import { Data, Duration, Effect, Redacted, type Scope } from "effect"
 import type { Pool, PoolConfig, QueryConfig, QueryResult } from "pg"
 
 import { hidePasswords } from "../../engines/core/hidePasswords.ts"
+import { batched } from "../batched.ts"
 import type { SqlStatement, SqlValue } from "../leaseSql.ts"
 import type { Pg } from "./loadPg.ts"
 import { connectionsTo, type PostgresTarget } from "./postgresConnections.ts"
@@ -21,26 +22,78 @@ export class PostgresFailed extends Data.TaggedError("PostgresFailed")<{
 /** A row by the names of its columns. */
 export type Row = Readonly<Record<string, unknown>>
 
-/** Runs one statement in a transaction of its own. */
-export type RunStatement = (statement: SqlStatement) => Effect.Effect<QueryResult<Row>, PostgresFailed>
+/** What a statement has found or changed. */
+export type StatementResult = QueryResult<Row>
+
+/** Runs a statement, perhaps in one transaction with those of other callers. */
+export type RunStatement = (statement: SqlStatement) => Effect.Effect<StatementResult, PostgresFailed>
+
+type RunStatements = (
+  statements: ReadonlyArray<SqlStatement>
+) => Effect.Effect<ReadonlyArray<StatementResult>, PostgresFailed>
+
+/** The ways to the server. Each kind of work has connections of its own, so that it waits behind no other kind. */
+export interface PostgresClient {
+  /** For a statement that waits for no lock. */
+  readonly run: RunStatement
+  readonly renew: RunStatement
+  /** Runs these in one transaction, beside the renewals. */
+  readonly urgently: RunStatements
+  /** Runs each in a transaction of its own, so that a statement which waits holds no lock of the earlier ones. */
+  readonly waitingForLocks: RunStatements
+}
 
 /** Connects when first asked; the connections close with the scope. */
 export const makePostgresClient = Effect.fnUntraced(function* (pg: Pg, target: PostgresTarget) {
   const { config, passwords } = connectionsTo(pg, target)
-  const pool = yield* openPool(pg, config, target.timeout)
+  const open = (max: number) => openPool(pg, { ...config, max }, target.timeout)
+  const [usual, urgent, waiting] = [yield* open(1), yield* open(2), yield* open(1)]
   const timeoutMillis = Math.ceil(Duration.toMillis(target.timeout))
   const settings = settingsFor(timeoutMillis)
-  const run: RunStatement = (statement) =>
+
+  /** Several statements in one text have one result each. */
+  const send = (pool: Pool, texts: ReadonlyArray<string>) =>
     Effect.tryPromise({
       try: async () => {
-        // Several statements in one text are one transaction, and have one result each.
-        const text = `${settings}; ${withLiterals(pg, statement)}`
-        return lastOf(await pool.query({ text, types, query_timeout: timeoutMillis } as QueryConfig))
+        const text = texts.join("; ")
+        const results = [await pool.query<Row>({ text, types, query_timeout: timeoutMillis } as QueryConfig)].flat()
+        if (results.length !== texts.length) throw new Error("PostgreSQL did not answer every statement")
+        return results
       },
       catch: (cause) => failureOf(cause, target, passwords())
     })
-  return run
+
+  const inOneTransaction =
+    (pool: Pool): RunStatements =>
+    (statements) =>
+      Effect.map(send(pool, [...settings, ...statements.map((one) => withLiterals(pg, one))]), (results) =>
+        results.slice(settings.length)
+      )
+
+  const inBatches = (pool: Pool): RunStatement =>
+    batched((statements: ReadonlyArray<SqlStatement>) => {
+      const ordered = statements.toSorted(byRow)
+      return Effect.map(inOneTransaction(pool)(ordered), (results) =>
+        statements.map((statement) => results[ordered.indexOf(statement)]!)
+      )
+    })
+
+  const waitingForLocks: RunStatements = (statements) => {
+    const texts = statements.flatMap((one) => ["BEGIN", ...settings, withLiterals(pg, one), "COMMIT"])
+    return Effect.map(send(waiting, texts), (results) => results.filter((_, index) => texts[index + 1] === "COMMIT"))
+  }
+
+  return {
+    run: inBatches(usual),
+    renew: inBatches(urgent),
+    urgently: inOneTransaction(urgent),
+    waitingForLocks
+  } satisfies PostgresClient
 })
+
+/** The first parameter names a statement's row. Transactions that lock rows in one order cannot deadlock. */
+const byRow = ({ parameters: [one] }: SqlStatement, { parameters: [other] }: SqlStatement): number =>
+  Number(String(one) > String(other)) - Number(String(one) < String(other))
 
 /** The application may have told `pg` to parse numbers in its own way, for its pool or for the whole process. */
 const types = {
@@ -49,24 +102,17 @@ const types = {
 
 const booleanType = 16
 
-/** The types of `pg` know of one result only. */
-const lastOf = (results: QueryResult<Row> | ReadonlyArray<QueryResult<Row>>): QueryResult<Row> => {
-  const last = "at" in results ? results.at(-1) : results
-  if (last === undefined) throw new Error("PostgreSQL answered nothing")
-  return last
-}
-
 /**
  * The timeout has a statement that was given up here end there too, rather than wait for a lock. A commit that does not wait for the disk,
  * or for the standbys that the server waits for, would let a crash take an epoch back, and with it a fencing token. Under a
  * stricter default isolation, the loser of a race for the lease would get an error instead of an answer.
  */
-const settingsFor = (timeoutMillis: number): string =>
+const settingsFor = (timeoutMillis: number): ReadonlyArray<string> =>
   [
     "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
     `SET LOCAL statement_timeout = ${timeoutMillis}`,
     `SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') <> 'remote_apply'`
-  ].join("; ")
+  ]
 
 /** The text of a statement with its parameters in it, since several statements in one text take none. */
 const withLiterals = (pg: Pg, { parameters, sql }: SqlStatement): string =>
@@ -75,7 +121,6 @@ const withLiterals = (pg: Pg, { parameters, sql }: SqlStatement): string =>
 const literal = ({ escapeLiteral }: Pg, value: SqlValue): string =>
   value === null ? "NULL" : typeof value === "number" ? String(value) : escapeLiteral(value)
 
-/** Two connections: a statement that waits for a lock must not keep the renewal waiting. */
 const openPool = (
   pg: Pg,
   config: PoolConfig,
@@ -83,7 +128,7 @@ const openPool = (
 ): Effect.Effect<Pool, never, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.sync(() => {
-      const pool = new pg.Pool({ ...config, max: 2, allowExitOnIdle: true })
+      const pool = new pg.Pool({ ...config, allowExitOnIdle: true })
       // Of an idle connection: the next statement opens a new one, and fails if it cannot.
       pool.on("error", () => {})
       return pool

@@ -1,62 +1,90 @@
 /**
- * Ends the transactions of a former leader that keep its lease from being taken over.
+ * Takes over leases that a former leader's transactions have locked, and ends those transactions.
  *
  * A transaction that has run `leaseLock` holds its lock until it ends. If the leader's machine dies, PostgreSQL notices that only when TCP gives
  * up, after two hours by default. A timeout in the guard would also end the long transactions of a healthy leader, so the successor ends them.
  */
-import { Duration, Effect, Fiber } from "effect"
+import { Effect, Fiber } from "effect"
 
 import { Unauthorized } from "../../ConsensusGroups.ts"
-import type { SqlStatement } from "../leaseSql.ts"
-import type { LeaseStore } from "../LeaseStore.ts"
-import { makeStoreCall } from "../storeCall.ts"
+import { batched } from "../batched.ts"
+import { type SqlStatement, takeLeaseOver } from "../leaseSql.ts"
+import type { LeaseStoreError, TakeOver } from "../LeaseStore.ts"
+import type { Claim } from "../sqlLeaseStore.ts"
+import type { PostgresClient } from "./postgresClient.ts"
 import type { PostgresTable } from "./postgresTable.ts"
 
-type Store = LeaseStore["Service"]
+/** The pause between two searches for a transaction to end. Most locks are those of another takeover, and are gone before the first. */
+const pauseMillis = 50
 
-/** Time for a session to end, and for the takeover to wait for the next one. */
-const pauseMillis = 25
+/** A takeover waits for one transaction at a time, and a dead process may have left hundreds. So many are ended in one round trip. */
+const burst = 20
 
-/** The store, whose takeovers end the transactions that block them. */
-export const endingGuards = (store: Store, table: PostgresTable, timeout: Duration.Duration): Store => {
+/** Makes the takeover, which says whether it has changed the lease. Only a lease that is locked waits, on a connection of its own. */
+export const makeTakeOver = (client: PostgresClient, { explain }: PostgresTable) => {
   const endGuards = Effect.fnUntraced(
-    function* (holder: string, ageMillis: number) {
-      const { rows } = yield* table.run(terminateGuards(yield* table.name, holder, ageMillis))
-      if (rows.length > 0)
-        yield* Effect.logWarning("ended a former leader's transaction, which had the lease locked")
+    function* (statement: SqlStatement, times: number) {
+      const statements = Array.from({ length: times }, () => [statement, letTakeoverGoOn]).flat()
+      const results = yield* explain(client.urgently(statements))
+      const count = new Set(results.flatMap(({ rows }) => rows.flatMap(({ pid }) => pid ?? []))).size
+      if (count > 0)
+        yield* Effect.logWarning("ended a former leader's transaction, which had the lease locked", { count })
+      return count
     },
     // The takeover itself reports any other problem.
     Effect.catchTag(
       "Unauthorized",
       () => Effect.fail(new Unauthorized({ detail: mayNotEnd })),
-      () => Effect.void
-    ),
-    makeStoreCall("postgres", timeout)("takeOver")
+      () => Effect.succeed(0)
+    )
   )
-  return {
-    ...store,
-    takeOver: (name, claim) => {
-      const { cover, from, holder, ttlMillis } = claim
-      if (from === undefined) return store.takeOver(name, claim)
-      // Well before the store or the election gives the takeover up.
-      const blockedMillis = Math.min(Duration.toMillis(timeout) / 4, Math.max(ttlMillis / 10, 50))
-      // With `storeOutage`, the stored time to live is that of the outage, and only the cover has the lease's length.
-      const leaseMillis = Math.min(from.ttlMillis, cover?.ttlMillis ?? Infinity)
+
+  const unblock = Effect.fnUntraced(function* (statement: SqlStatement) {
+    for (let ended = 0; ;) {
+      if (ended === 0) yield* Effect.sleep(pauseMillis)
       // Detached: the takeover often returns first, which must not cut off the warning.
-      const endOne = Effect.flatMap(Effect.forkDetach(endGuards(holder, leaseMillis)), Fiber.join)
-      // A takeover waits for one transaction at a time, and a leader may have left a whole pool of them.
-      const unblock = Effect.forever(Effect.andThen(endOne, Effect.sleep(pauseMillis)))
-      return Effect.raceFirst(store.takeOver(name, claim), Effect.delay(unblock, blockedMillis))
+      ended = yield* Fiber.join(yield* Effect.forkDetach(endGuards(statement, ended === 0 ? 1 : burst)))
     }
+  })
+
+  const takeLocked = batched((claims: readonly [Claim, ...ReadonlyArray<Claim>]) => {
+    const [{ holder, table }] = claims
+    const taking = client.waitingForLocks(claims.map((claim) => takeLeaseOver(table, claim.name, claim)))
+    return Effect.raceFirst(
+      Effect.map(explain(taking), (results) => results.map(({ rowCount }) => rowCount === 1)),
+      unblock(terminateGuards(table, holder, Math.max(...claims.map(leaseMillisOf))))
+    )
+  })
+
+  return Effect.fnUntraced(function* (claim: Claim): Effect.fn.Return<boolean, LeaseStoreError["reason"]> {
+    const statement = takeLeaseOver(claim.table, claim.name, claim)
+    if (claim.from === undefined) return (yield* explain(client.run(statement))).rowCount === 1
+    const { rows } = yield* explain(client.run(unlessLocked(claim.table, statement)))
+    if (rows[0]?.["is_taken"] === true) return true
+    return rows[0]?.["is_unchanged"] === true && (yield* takeLocked(claim))
+  })
+}
+
+/** With `storeOutage`, the stored time to live is that of the outage, and only the cover has the lease's length. */
+const leaseMillisOf = ({ cover, from }: TakeOver): number =>
+  Math.min(from?.ttlMillis ?? 0, cover?.ttlMillis ?? Infinity)
+
+/** The `UPDATE` of `takeLeaseOver`, which skips a locked lease. It shares its transaction with other leases' statements, so it must not wait. */
+const unlessLocked = (table: string, { parameters, sql }: SqlStatement): SqlStatement => {
+  const unchanged = `SELECT name FROM ${table} WHERE name = ?1 AND epoch = ?5 AND seq = ?6`
+  return {
+    sql: `WITH taken AS (${sql} AND name = (${unchanged} FOR UPDATE SKIP LOCKED) RETURNING 1)
+      SELECT EXISTS(SELECT FROM taken) AS is_taken, EXISTS(${unchanged}) AS is_unchanged`,
+    parameters
   }
 }
 
 /**
- * Ends the sessions whose row lock blocks the takeover by `holder`, if their transaction is older than `ageMillis` or its age is hidden from
- * this user. Only `SELECT ... FOR` takes a RowShareLock, so a migration or a renewal is left alone.
+ * Ends the sessions whose row lock blocks the takeovers that begin with the one by `holder`, if their transaction is older than `ageMillis` or
+ * its age is hidden from this user. Only `SELECT ... FOR` takes a RowShareLock, so a migration or a renewal is left alone.
  */
 const terminateGuards = (table: string, holder: string, ageMillis: number): SqlStatement => ({
-  sql: `SELECT pg_terminate_backend(pid) FROM (
+  sql: `SELECT pid, pg_terminate_backend(pid) FROM (
     SELECT DISTINCT guard.pid FROM pg_stat_activity waiting, pg_stat_activity guard, pg_locks
     WHERE waiting.wait_event = 'transactionid' AND strpos(waiting.query, quote_literal(?1::text)) > 0
       AND guard.pid = ANY(pg_blocking_pids(waiting.pid))
@@ -65,6 +93,12 @@ const terminateGuards = (table: string, holder: string, ageMillis: number): SqlS
   ) guards`,
   parameters: [holder, table, ageMillis]
 })
+
+/** Gives a session time to end. Within a transaction, `pg_stat_activity` would not show what the takeover waits for next. */
+const letTakeoverGoOn: SqlStatement = {
+  sql: "SELECT pg_sleep(0.003), pg_stat_clear_snapshot()",
+  parameters: []
+}
 
 const mayNotEnd =
   "a former leader's transaction has the lease locked, and this user may not end it; end its session with pg_terminate_backend, and grant this user pg_signal_backend"

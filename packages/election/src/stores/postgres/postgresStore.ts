@@ -2,12 +2,13 @@
 import { checkOptions } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Redacted, Schema } from "effect"
 
+import type { SqlStatement } from "../leaseSql.ts"
 import { LeaseStore } from "../LeaseStore.ts"
 import { makeSqlLeaseStore } from "../sqlLeaseStore.ts"
 import { loadPg, type Pg } from "./loadPg.ts"
-import { makePostgresClient } from "./postgresClient.ts"
+import { makePostgresClient, type RunStatement } from "./postgresClient.ts"
 import type { PostgresTarget } from "./postgresConnections.ts"
-import { endingGuards } from "./postgresGuards.ts"
+import { makeTakeOver } from "./postgresGuards.ts"
 import type { PgPool } from "./postgresPool.ts"
 import { makePostgresTable } from "./postgresTable.ts"
 
@@ -24,16 +25,20 @@ export const makePostgresStore = Effect.fnUntraced(function* (
   const { schema } = yield* checkOptions("store/postgres", Place, {
     schema: target.schema ?? schemaIn(target)
   })
-  const table = yield* makePostgresTable(yield* makePostgresClient(pg, target), schema)
-  const store = makeSqlLeaseStore({
+  const client = yield* makePostgresClient(pg, target)
+  const table = yield* makePostgresTable(client.run, schema)
+  const changeBy = (run: RunStatement) => (statement: SqlStatement) =>
+    Effect.map(table.explain(run(statement)), ({ rowCount }) => rowCount === 1)
+  return makeSqlLeaseStore({
     system: "postgres",
     timeout: target.timeout,
     table: table.name,
     lock: "FOR KEY SHARE",
-    find: (statement) => Effect.map(table.run(statement), ({ rows: [row] }) => row),
-    change: (statement) => Effect.map(table.run(statement), ({ rowCount }) => rowCount === 1)
+    find: (statement) => Effect.map(table.explain(client.run(statement)), ({ rows: [row] }) => row),
+    change: changeBy(client.run),
+    renew: changeBy(client.renew),
+    takeOver: makeTakeOver(client, table)
   })
-  return endingGuards(store, table, target.timeout)
 })
 
 /** A pool's URL counts too, so that the application and the command line find the same table. */

@@ -2,6 +2,7 @@
 import { Effect, Ref } from "effect"
 
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
+import { batched } from "../batched.ts"
 import { createLeaseTable, leaseTable, type SqlStatement } from "../leaseSql.ts"
 import type { LeaseStoreError } from "../LeaseStore.ts"
 import { noTable, ReadOnly } from "../readOnly.ts"
@@ -28,8 +29,8 @@ interface Place {
 export interface PostgresTable {
   /** Its name in SQL; looks for it, and makes it when it was never there, until that has succeeded. */
   readonly name: Effect.Effect<string, Reason>
-  /** Runs a statement that uses it. */
-  readonly run: (statement: SqlStatement) => Effect.Effect<Effect.Success<ReturnType<RunStatement>>, Reason>
+  /** Says why statements that use it have failed. */
+  readonly explain: <A>(statements: Effect.Effect<A, PostgresFailed>) => Effect.Effect<A, Reason>
 }
 
 /** The table in this schema; `undefined` leaves it where the search path finds one, else in `public`. */
@@ -49,12 +50,15 @@ export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement,
     yield* Ref.set(known, place)
     return place
   })
+  const knownOr = (otherwise: Effect.Effect<Place, Reason>) =>
+    Effect.flatMap(Ref.get(known), (place) => (place === undefined ? otherwise : Effect.succeed(place)))
+  const findTogether = batched((callers: ReadonlyArray<undefined>) =>
+    Effect.map(knownOr(find), (place) => callers.map(() => place))
+  )
   return {
-    name: Effect.flatMap(Ref.get(known), (place) =>
-      Effect.map(place === undefined ? find : Effect.succeed(place), ({ table }) => table)
-    ),
-    run: (statement) =>
-      run(statement).pipe(
+    name: Effect.map(knownOr(findTogether(undefined)), ({ table }) => table),
+    explain: (statements) =>
+      statements.pipe(
         // Somebody moved it: look again next time.
         Effect.tapError(({ state }) => (state === states.noTable ? Ref.set(known, undefined) : Effect.void)),
         Effect.catch((failure) =>

@@ -25,7 +25,7 @@ const RedisLeaseOptions = Schema.Struct({
    * the hosts are Sentinels.
    */
   url: Schema.RedactedFromValue(Schema.NonEmptyString),
-  /** The timeout of a call to the store, including the time to connect. Replicas get a quarter of it to acknowledge a write. Default 2 s. */
+  /** The timeout of a call to the store, including the time to connect. The first replica gets a quarter of it to acknowledge a write. Default 2 s. */
   timeout: duration("2 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 

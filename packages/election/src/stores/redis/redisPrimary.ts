@@ -1,11 +1,11 @@
 /** Runs the lease's script at the primary, and confirms that its writes count. */
-import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect } from "effect"
 
-import { type ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
+import { type ProtocolViolation, type Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
 import { witnessesOfNewServer } from "./core/redisLease.ts"
-import { type Connect, isRefusal, type Send } from "./redisConnections.ts"
+import type { Connect } from "./redisConnections.ts"
 import { makeFindPrimary, type Primary } from "./redisDiscovery.ts"
+import { makeAwaitReplicas } from "./redisReplicas.ts"
 import { leaseScript, type Notes, readReply, type ScriptReply } from "./redisScript.ts"
 import type { RedisPlace } from "./redisUrl.ts"
 import { describeVote, makeWitnesses, redirection } from "./redisWitnesses.ts"
@@ -30,6 +30,7 @@ interface Answered {
 export const makeRedisPrimary = (place: RedisPlace, connect: Connect, timeoutMillis: number) => {
   const waitMillis = Math.ceil(timeoutMillis / 4)
   const voting = makeWitnesses(place, connect, timeoutMillis - waitMillis)
+  const awaitReplicas = makeAwaitReplicas(waitMillis)
   const find = makeFindPrimary(place, connect, voting)
   /** By address, the server there that the witnesses have named. */
   const namedServers = new Map<string, string>()
@@ -67,7 +68,8 @@ export const makeRedisPrimary = (place: RedisPlace, connect: Connect, timeoutMil
       if (!reply.isNamed) return yield* new Unavailable({ detail: `${address}: the server has just changed` })
     }
     namedServers.set(address, reply.server)
-    const replicated = reply.replicaCount === 0 ? Effect.void : awaitReplicas(send, at, reply, waitMillis)
+    const { replicaCount } = reply
+    const replicated = replicaCount === 0 ? Effect.void : awaitReplicas(send, { at, replicaCount })
     const confirm = forgetOnError(Effect.andThen(replicated, mustBeNamed(at, key, "known")))
     return { reply, confirm } satisfies Answered
   })
@@ -89,35 +91,3 @@ export const makeRedisPrimary = (place: RedisPlace, connect: Connect, timeoutMil
   })
   return (call: Call): Effect.Effect<Answered, Failure> => forgetOnError(run(call))
 }
-
-/** With witnesses, `WAIT` only carries the notes over a failover. Without them, a replica's answer is the only sign that the server is still the primary. */
-const awaitReplicas = (
-  send: Send,
-  { address, witnesses }: Primary,
-  { replicaCount }: ScriptReply,
-  waitMillis: number
-): Effect.Effect<void, Failure> => {
-  const wait = Effect.suspend(() => send("WAIT", replicaCount, waitMillis))
-  if (witnesses !== undefined)
-    return Effect.catchIf(Effect.asVoid(wait), isRefusal, ({ detail }) =>
-      Effect.logWarning(notesAtRisk, { detail }).pipe(logSeldom(`WAIT: ${address}`))
-    )
-  return wait.pipe(
-    Effect.mapError((failure) => {
-      const detail = `${failure.detail}; ${needsWait}`
-      if (!isRefusal(failure)) return failure
-      return failure._tag === "Unauthorized" ? new Unauthorized({ detail }) : new Unavailable({ detail })
-    }),
-    Effect.filterOrFail(
-      (acknowledged) => Number(acknowledged) > 0,
-      () => new Unavailable({ detail: `${address}: no replica has acknowledged the write` })
-    ),
-    Effect.asVoid
-  )
-}
-
-const notesAtRisk =
-  "the server refuses WAIT, so a failover may lose the latest changes of what is kept beside the lease; allow +wait"
-
-const needsWait =
-  "a primary with replicas needs WAIT: allow +wait, name its Sentinels in the URL, or use another store"

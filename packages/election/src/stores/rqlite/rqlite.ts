@@ -8,7 +8,7 @@ import { Duration, Effect, Layer, Result, Schema } from "effect"
 
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
 import { hidePasswords } from "../../engines/core/hidePasswords.ts"
-import { type HttpAnswer, makeEngineHttp, passwordsIn, type Silence } from "../../engines/EngineHttp.ts"
+import { type HttpAnswer, IsUrgent, makeEngineHttp, passwordsIn, type Silence } from "../../engines/EngineHttp.ts"
 import { EngineOrigin, EngineTls } from "../../engines/optionFields.ts"
 import { rqliteHeaders } from "../../engines/rqlite/RqliteClient.ts"
 import { RqliteAuth } from "../../engines/rqlite/RqliteOptions.ts"
@@ -17,7 +17,7 @@ import { createLeaseTable, leaseTable, type SqlStatement } from "../leaseSql.ts"
 import { LeaseStore, type LeaseStoreError } from "../LeaseStore.ts"
 import { ReadOnly } from "../readOnly.ts"
 import { makeSqlLeaseStore } from "../sqlLeaseStore.ts"
-import { onceDone } from "../storeCall.ts"
+import { connectionsMax, onceDone } from "../storeCall.ts"
 
 export { leaseGuard } from "../leaseSql.ts"
 
@@ -43,12 +43,14 @@ export const layerRqlite = (options: (typeof RqliteLeaseOptions)["~type.make.in"
 const make = Effect.fnUntraced(function* (options: typeof RqliteLeaseOptions.Type) {
   const { execute, query } = yield* makeSql(options)
   const created = (yield* ReadOnly) ? Effect.void : yield* onceDone(execute(createLeaseTable(leaseTable)))
+  const change = (statement: SqlStatement) => Effect.map(execute(statement), (rows) => rows === 1)
   return makeSqlLeaseStore({
     system: "rqlite",
     timeout: options.timeout,
     table: Effect.as(created, leaseTable),
     find: (statement) => Effect.map(query(statement), ([row]) => row),
-    change: (statement) => Effect.map(execute(statement), (rows) => rows === 1)
+    change,
+    renew: (statement) => Effect.provideService(change(statement), IsUrgent, true)
   })
 })
 
@@ -56,7 +58,7 @@ type Failure = LeaseStoreError["reason"]
 
 /** Statements by HTTP, one to a request. */
 const makeSql = Effect.fnUntraced(function* ({ auth, timeout, tls, urls }: typeof RqliteLeaseOptions.Type) {
-  const http = yield* makeEngineHttp({ engine: "rqlite", responseBytesMax: 262_144, hasFixedNodes: true })
+  const http = yield* makeEngineHttp({ engine: "rqlite", responseBytesMax: 262_144, hasFixedNodes: true, connections: connectionsMax })
   const headers = rqliteHeaders(auth, true)
   const atNode = makeEndpoints(urls)
   const ask = (origin: string, path: string, query: string, { parameters, sql }: SqlStatement) =>
