@@ -10,6 +10,9 @@ const signals = ["SIGTERM", "SIGINT"] as const
 /** Most time between the signal and the end, unless a hook asks for more. */
 const defaultGraceMillis = 5000
 
+/** One stop can arrive twice: a terminal or systemd signals the whole process group, and `npm start` passes its own signal on. */
+const repeatMillis = 500
+
 /** Node runs a timer at once whose delay is above this. */
 const delayMillisMax = 2 ** 31 - 1
 
@@ -19,6 +22,12 @@ interface Stopping {
   /** Whether the program listened too. Then it decides when the process ends. */
   readonly isHandled: boolean
   readonly deadline: NodeJS.Timeout
+  /** Ends the time in which a second signal counts as the same stop. */
+  readonly repeats: NodeJS.Timeout
+  /** Whether the program still listened after the signal, which it does not if it used `once`. */
+  hasListenedOn?: boolean
+  /** Set if a second signal would have ended the process but for our listener. */
+  wasRepeatHeld?: boolean
 }
 
 /** The registered hooks, each with its grace period in ms. */
@@ -35,10 +44,19 @@ const unlisten = (): void => {
 }
 
 const stop = (signal: NodeJS.Signals): void => {
+  if (stopping !== undefined) {
+    stopping.wasRepeatHeld ||= programListeners(signal) === 1
+    return
+  }
   const graceMillis = Math.min(delayMillisMax, Math.max(...hooks.values()))
-  stopping = { signal, isHandled: programListeners(signal) > 1, deadline: setTimeout(end, graceMillis) }
-  // A second signal ends the process at once. Not before the other listeners have run: some end the process if they find themselves alone.
-  queueMicrotask(unlisten)
+  const current: Stopping = (stopping = {
+    signal,
+    isHandled: programListeners(signal) > 1,
+    deadline: setTimeout(end, graceMillis),
+    // A later signal ends the process at once.
+    repeats: setTimeout(unlisten, repeatMillis).unref()
+  })
+  queueMicrotask(() => (current.hasListenedOn = programListeners(signal) > 1))
   for (const hook of hooks.keys()) abort(hook, signal)
 }
 
@@ -57,13 +75,25 @@ const countOf = (emitter: unknown): number =>
 const abort = (hook: AbortController, signal: NodeJS.Signals): void =>
   hook.abort(new Error(`the process received ${signal}`))
 
-/** Sends the signal again, now that nobody here listens, unless the program has listeners of its own. */
+/** Ends the process, unless the program does so itself. */
 const end = (): void => {
+  unlisten()
   if (stopping === undefined) return
-  const { deadline, isHandled, signal } = stopping
+  const { deadline, hasListenedOn, isHandled, repeats, signal, wasRepeatHeld } = stopping
   stopping = undefined
   clearTimeout(deadline)
-  if (isHandled || programListeners(signal) > 0) return
+  clearTimeout(repeats)
+  if (!isHandled) return raise(signal)
+  if (wasRepeatHeld !== true) return
+  // A program may end by removing its listener and sending itself the signal, as NestJS does.
+  if (hasListenedOn === true) return raise(signal)
+  // After `once`, the second signal may as well have come from npm, and the program may still be cleaning up.
+  setTimeout(raise, defaultGraceMillis, signal).unref()
+}
+
+/** Sends the signal again, now that nobody here listens, unless the program has listeners of its own. */
+const raise = (signal: NodeJS.Signals): void => {
+  if (programListeners(signal) > 0) return
   // `signal-exit` runs its hooks, and then sends the signal itself.
   const hasListeners = process.emit(signal, signal)
   // The first process of a container is immune to signals for which it has no listener.
@@ -102,9 +132,7 @@ const addHook = (graceMillis: number): ShutdownHook => {
     programListens: () => stopping?.isHandled === true,
     ended: () => {
       hooks.delete(hook)
-      if (hooks.size > 0) return
-      unlisten()
-      end()
+      if (hooks.size === 0) end()
     }
   }
 }

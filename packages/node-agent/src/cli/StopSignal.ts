@@ -10,7 +10,7 @@ export class StopSignal extends Context.Service<
   {
     /**
      * From now on the first signal completes the effect that is returned, instead of interrupting the command; the command then ends in
-     * its own time. A second signal ends the process at once.
+     * its own time. A second signal, half a second or more later, ends the process at once.
      */
     readonly claim: Effect.Effect<Effect.Effect<StopReason>>
     /** From now on a second signal does nothing. For a command that limits the time of its own end. */

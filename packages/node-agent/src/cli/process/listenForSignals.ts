@@ -4,19 +4,22 @@ import { Effect } from "effect"
 import { exitCode } from "../exit.ts"
 import type { StopReason, StopSignal } from "../StopSignal.ts"
 
+/** One stop can arrive twice: a terminal or systemd signals the whole process group, and `npm start` passes its own signal on. */
+const repeatMillis = 500
+
 /**
- * Listens from now on. The first signal goes to the command that claimed it, or else calls `interrupt`; the second ends the process at once.
+ * Listens from now on. The first signal goes to the command that claimed it, or else calls `interrupt`; a later one ends the process at once.
  */
 export const listenForSignals = (interrupt: () => void): StopSignal["Service"] => {
   let claimed: ((reason: StopReason) => void) | undefined
-  let received = false
+  let receivedAtMillis: number | undefined
   let ignoresRepeats = false
   let deferTo: ((signal: StopReason) => void) | undefined
 
   const onSignal = (signal: StopReason) => {
     if (deferTo !== undefined) return deferTo(signal)
-    if (received && !ignoresRepeats) process.exit(exitCode.interrupted)
-    received = true
+    receivedAtMillis ??= performance.now()
+    if (performance.now() - receivedAtMillis > repeatMillis && !ignoresRepeats) process.exit(exitCode.interrupted)
     if (claimed === undefined) interrupt()
     else claimed(signal)
   }
