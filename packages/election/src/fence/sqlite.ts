@@ -59,7 +59,7 @@ export const sqliteFence = Effect.fn("sqliteFence")(function* (
   /** Waits while the file is busy. */
   const run = <A>(statements: () => A): Effect.Effect<A, FenceFailed> =>
     attempt(statements, timeout).pipe(Effect.mapError((cause) => new FenceFailed({ resource: path, cause })))
-  const database = yield* Effect.acquireRelease(
+  const { database, use } = yield* Effect.acquireRelease(
     run(() => openDatabase(path, `${createFenceTable(table)}; ${createLeaseTable(leaseTable).sql}`)),
     (open) => Effect.sync(() => open.close())
   )
@@ -75,13 +75,13 @@ export const sqliteFence = Effect.fn("sqliteFence")(function* (
       run(() => Number(open.prepare(selectHighest).get(numbered([election]))?.["highest"] ?? 0)),
     transact: (write) =>
       Effect.acquireUseRelease(
-        run(() => database.exec("BEGIN IMMEDIATE")),
+        run(() => use(() => database.exec("BEGIN IMMEDIATE"))),
         () =>
           Effect.tap(
             write(guarded),
-            run(() => guarded.exec("COMMIT"))
+            run(() => use(() => guarded.exec("COMMIT")))
           ),
-        () => Effect.sync(() => (database.isTransaction ? database.exec("ROLLBACK") : undefined))
+        () => Effect.sync(() => (database.isOpen && database.isTransaction ? database.exec("ROLLBACK") : undefined))
       ).pipe(turn.withPermits(1)),
     run: (open, { parameters, sql }) => run(() => open.prepare(sql).run(numbered(parameters)))
   })

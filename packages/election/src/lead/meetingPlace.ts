@@ -51,7 +51,7 @@ type Place = Schema.Struct<typeof placeOptions>["Type"]
 export const placeProblem = (options: Place) => {
   const { lease, peers, self, stateFile, store } = options
   if ((store === undefined) === (peers === undefined)) {
-    return "set store to a database that all processes reach, such as sqlite:app.db, or peers to the processes themselves"
+    return "set store to a database that all processes reach, such as sqlite:coterie.db, or peers to the processes themselves"
   }
   if (typeof store === "string" && !storeName.test(store)) {
     return wrongOption(

@@ -1,4 +1,4 @@
-/** Lease stores by a name in one line, such as `sqlite:app.db`; only the code of that store is loaded. */
+/** Lease stores by a name in one line, such as `sqlite:coterie.db`; only the code of that store is loaded. */
 import { OptionInvalid } from "@coterie/membership/options"
 import { Duration, Effect, type Layer, Redacted } from "effect"
 

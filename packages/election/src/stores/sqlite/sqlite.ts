@@ -18,7 +18,7 @@ export { leaseGuard } from "../leaseSql.ts"
 
 /** Options of the store in `@coterie/election/store/sqlite`. */
 export const SqliteLeaseOptions = Schema.Struct({
-  /** The database file. Leases are in the table `coterie_lease`, and your own tables may be beside it. */
+  /** The database file. Leases are in the table `coterie_lease`, and your own tables may be beside it if you use them through `node:sqlite`. */
   path: Schema.NonEmptyString,
   /** The timeout of a call to the store, including retries while the file is locked. Default 2 s. */
   timeout: duration("2 seconds")
@@ -35,20 +35,21 @@ const openTimeMin = Duration.seconds(2)
 
 const make = Effect.fnUntraced(function* ({ path, timeout }: typeof SqliteLeaseOptions.Type) {
   const isReadOnly = yield* ReadOnly
-  const database = yield* Effect.acquireRelease(
+  const { database, use } = yield* Effect.acquireRelease(
     attempt(
       () => openDatabase(path, isReadOnly ? undefined : createLeaseTable(leaseTable).sql),
       Duration.max(timeout, openTimeMin)
     ).pipe(makeStoreCall("sqlite", Duration.infinity)("open")),
     (open) => Effect.sync(() => open.close())
   )
+  const run = <A>(statement: () => A) => attempt(() => use(statement), timeout)
   return makeSqlLeaseStore({
     system: "sqlite",
     // Each statement has the deadline itself, and says what it waited for.
     timeout: Duration.infinity,
     table: Effect.succeed(leaseTable),
-    find: ({ parameters, sql }) => attempt(() => database.prepare(sql).get(numbered(parameters)), timeout),
+    find: ({ parameters, sql }) => run(() => database.prepare(sql).get(numbered(parameters))),
     change: ({ parameters, sql }) =>
-      attempt(() => Number(database.prepare(sql).run(numbered(parameters)).changes) === 1, timeout)
+      run(() => Number(database.prepare(sql).run(numbered(parameters)).changes) === 1)
   })
 })

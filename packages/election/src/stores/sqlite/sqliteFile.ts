@@ -7,25 +7,26 @@ import { Data, Duration, Effect, Schedule } from "effect"
 
 import { ProtocolViolation, TimedOut, Unavailable } from "../../ConsensusGroups.ts"
 import type { SqlStatement, SqlValue } from "../leaseSql.ts"
+import { guardFile, type SqliteFile, unguarded } from "./otherDriver.ts"
 
 /** Calls block the process, so SQLite itself waits only a moment for a lock; the rest of the waiting is not done in SQLite. */
 const busyTimeoutMillis = 20
 
 /** Opens a file that other processes write too, and runs the statements that make its tables. Without those, it is opened only to read. */
-export const openDatabase = (path: string, createTables: string | undefined): DatabaseSync => {
+export const openDatabase = (path: string, createTables: string | undefined): SqliteFile => {
   let database: DatabaseSync | undefined
   try {
-    if (createTables === undefined) return new DatabaseSync(leavingNoTrace(path), { readOnly: true })
+    if (createTables === undefined) return unguarded(new DatabaseSync(leavingNoTrace(path), { readOnly: true }))
     database = new DatabaseSync(path)
     database.exec(`PRAGMA busy_timeout = ${busyTimeoutMillis}; PRAGMA journal_mode = WAL`)
     // An epoch that a power cut took back would be given out twice.
     database.exec("PRAGMA synchronous = FULL")
     database.exec(createTables)
-    return database
+    return guardFile(database)
   } catch (cause) {
-    database?.close()
+    if (database?.isOpen === true) database.close()
     // SQLite says what is wrong, but not with which file.
-    if (cause instanceof Error) cause.message = `${path}: ${cause.message}`
+    if (cause instanceof Error && "errcode" in cause) cause.message = `${path}: ${cause.message}`
     throw cause
   }
 }

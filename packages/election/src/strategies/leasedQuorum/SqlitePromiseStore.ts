@@ -27,15 +27,18 @@ const make = Effect.fnUntraced(function* ({ node, path }: { readonly path: strin
     Effect.try({ try: run, catch: (cause) => new PromiseStoreFailed({ operation, location: path, cause }) })
   // Node 22 warns when SQLite is loaded: only those who use it should read that.
   const sqlite = yield* Effect.promise(() => import("node:sqlite"))
-  const database = yield* Effect.acquireRelease(
-    attempt("load", () => new sqlite.DatabaseSync(path, { timeout: busyMillisMax })),
-    (open) => Effect.sync(() => open.close())
+  const { guardFile } = yield* Effect.promise(() => import("../../stores/sqlite/otherDriver.ts"))
+  const connection = yield* attempt("load", () => new sqlite.DatabaseSync(path, { timeout: busyMillisMax }))
+  yield* Effect.addFinalizer(() => Effect.sync(() => connection.isOpen && connection.close()))
+  const { select, upsert } = yield* attempt("load", () => prepare(connection))
+  const { use } = yield* Effect.acquireRelease(
+    attempt("load", () => guardFile(connection)),
+    ({ close }) => Effect.sync(close)
   )
-  const { select, upsert } = yield* attempt("load", () => prepare(database))
   return PromiseStore.of({
     survivesRestarts: true,
-    load: attempt("load", () => decodeRow(select.get(node))?.promised ?? 0),
-    save: (promised) => Effect.asVoid(attempt("save", () => upsert.run(node, promised)))
+    load: attempt("load", () => decodeRow(use(() => select.get(node)))?.promised ?? 0),
+    save: (promised) => Effect.asVoid(attempt("save", () => use(() => upsert.run(node, promised))))
   })
 })
 
