@@ -1,6 +1,6 @@
 /** Scheduled jobs for programs that do not use Effect: every replica calls `runOnce` at each tick of its scheduler, and one of them runs the job. */
 import { OptionInvalid } from "@coterie/membership/options"
-import { Context, Duration, Effect, Exit, Layer, Predicate, Scheduler, Scope } from "effect"
+import { Context, Duration, Effect, Exit, Layer, Predicate, Scope } from "effect"
 
 import {
   checkJobOptions,
@@ -10,6 +10,7 @@ import {
   type RunOnceOptions
 } from "./jobs/jobOptions.ts"
 import { makeJobRunner, type RunResult } from "./jobs/jobRunner.ts"
+import { scheduler } from "./jobs/jobScheduler.ts"
 import { type JobStatus, readJobStatus } from "./jobs/jobStatus.ts"
 import { checkSignal } from "./lead/checkSignal.ts"
 import { openStore } from "./lead/openStore.ts"
@@ -68,9 +69,12 @@ export const openJobs = async (options: OpenJobsOptions): Promise<Jobs> => {
   const runOnce = Effect.fnUntraced(function* (given: RunOnceOptions, job: (leading: Leading) => unknown) {
     if (!Predicate.isFunction(job))
       return yield* refusal("runOnce", "job", "the second argument must be the job, a function")
-    const { name, period } = yield* checkJobOptions(given)
-    return yield* runner.runOnce(yield* leaseNameOf("runOnce", settings.name, name), period, (leading) =>
-      Effect.promise(async () => job(leading))
+    const { name, now = false, period, timeout } = yield* checkJobOptions(given)
+    return yield* runner.runOnce(
+      yield* leaseNameOf("runOnce", settings.name, name),
+      now ? Duration.zero : period,
+      (leading) => Effect.promise(async () => job(leading)),
+      timeout
     )
   })
   const status = Effect.fnUntraced(function* (name: string) {
@@ -82,13 +86,6 @@ export const openJobs = async (options: OpenJobsOptions): Promise<Jobs> => {
 
 /** Time to log which jobs a stop has abandoned. */
 const lastWordsMillis = 50
-
-/** Effect's own scheduler uses `setImmediate`. Under a test's fake timers, `runOnce` would then never resolve. */
-const scheduler = new Scheduler.MixedScheduler("async", (task) => {
-  let isCancelled = false
-  void Promise.resolve().then(() => isCancelled || task())
-  return () => void (isCancelled = true)
-})
 
 const open = Effect.fnUntraced(function* (options: OpenJobsOptions) {
   const base = yield* Layer.build(Layer.merge(layerLogger(options.logger), layerSuspendClock))

@@ -117,3 +117,71 @@ it("warns of an unknown option, and refuses a wrong job", async () => {
   await expect(run({ name: "x".repeat(60) })).rejects.toThrow(/has 65 characters, and may have 64/)
   await expect(runOnce(report)).rejects.toThrow(/must be the job/)
 })
+
+it("warns once of an unknown option of a job", async () => {
+  const { lines, runOnce } = await open()
+  for (const _ of [1, 2]) await runOnce({ ...report, timeOut: "1s" }, () => {})
+  expect(lines.filter(({ level }) => level === "warn").map(({ message }) => message)).toEqual([
+    "runOnce: ignores timeOut; the options are name, period, timeout, now"
+  ])
+})
+
+it("aborts a job after its timeout, and records a failure even if the job then returns", async () => {
+  const { runOnce, status } = await open()
+  await expect(runOnce({ ...report, timeout: 0 }, () => {})).rejects.toThrow(/timeout must be more than zero/)
+  const reasons = []
+  const failed = runOnce(
+    { ...report, timeout: "1m" },
+    ({ signal }) =>
+      new Promise((resolve) => signal.addEventListener("abort", () => resolve(reasons.push(signal.reason))))
+  ).catch((cause) => cause)
+  await vi.advanceTimersByTimeAsync(59_000)
+  expect(reasons).toEqual([])
+  await vi.advanceTimersByTimeAsync(2000)
+  expect(await failed).toBe(reasons[0])
+  expect(reasons[0].name).toBe("TimeoutError")
+  expect(await status("report")).toMatchObject({ outcome: "failed", lastSuccess: null })
+  expect(vi.getTimerCount()).toBe(0)
+})
+
+it("runs a failed job again now, records that run, and uses up no tick", async () => {
+  const { runOnce, status } = await open()
+  await expect(runOnce(report, () => Promise.reject(new Error("no paper")))).rejects.toThrow("no paper")
+  await vi.advanceTimersByTimeAsync(hour - 60_000)
+  expect(await runOnce({ ...report, now: true }, () => {})).toBe("here")
+  expect(await status("report")).toMatchObject({
+    lastTick: "2030-01-01T03:00:00.000Z",
+    outcome: "succeeded",
+    lastSuccess: "2030-01-01T03:59:00.000Z"
+  })
+  await vi.advanceTimersByTimeAsync(60_000)
+  await expect(runOnce(report, () => Promise.reject(new Error("no ink")))).rejects.toThrow("no ink")
+  expect(await status("report")).toMatchObject({ lastTick: "2030-01-01T04:00:00.000Z", error: "no ink" })
+})
+
+it("runs the first tick of a longer period, and warns if a new period's tick counts as done", async () => {
+  const { lines, runOnce } = await open()
+  await runOnce(report, () => {})
+  await vi.advanceTimersByTimeAsync(5 * hour)
+  expect(await runOnce({ ...report, period: "1d" }, () => {})).toBe("here")
+  await vi.advanceTimersByTimeAsync(hour / 6)
+  expect(await runOnce(report, () => {})).toBe("elsewhere")
+  expect(lines.at(-1)).toMatchObject({ level: "warn", message: expect.stringMatching(/period has changed/) })
+})
+
+it("lets the event loop turn while many jobs start", async () => {
+  vi.useRealTimers()
+  const { runOnce } = await open()
+  const turns = []
+  let turn = 0
+  const counting = setInterval(() => turn++, 0)
+  onTestFinished(() => clearInterval(counting))
+  const job = () => {
+    turns.push(turn)
+    for (const endMillis = performance.now() + 10; performance.now() < endMillis;);
+  }
+  await Promise.all(
+    Array.from({ length: 10 }, (_, index) => runOnce({ ...report, name: `job-${index}` }, job))
+  )
+  expect(new Set(turns).size).toBeGreaterThan(1)
+})

@@ -8,8 +8,10 @@ import { fieldsOf } from "./tickFields.ts"
 /** What a handle reports. */
 export interface HandleWatch {
   readonly ticked: (tick: Tick) => void
-  /** This process has run the tick, or has found out what became of it. */
+  /** This process has run the tick, or has warned that it is skipped. */
   readonly settled: (tick: Tick) => void
+  /** Writes to the log of the handle. */
+  readonly log: (line: Effect.Effect<void>) => void
 }
 
 /** The store and the name of an election. */
@@ -21,6 +23,8 @@ interface Place {
 /** The handles of this process, each with the latest watched tick of its jobs. */
 const handles = new Set<Place & { readonly jobs: ReadonlyMap<string, Tick>; hasWarned: boolean }>()
 
+const readsPerPeriod = 4
+
 /** Watches the ticks of one handle until the scope closes. */
 export const makeHandleWatch = Effect.fnUntraced(function* ({ name, store }: Place, record: JobRecord) {
   const fork = yield* FiberSet.makeRuntime()
@@ -31,10 +35,13 @@ export const makeHandleWatch = Effect.fnUntraced(function* ({ name, store }: Pla
   )
   const unsettled = new Set<Tick>()
 
+  /** The record shows a tick only until the next one, so one read at the end of the period could not tell whether it has run. */
   const warnIfUnrecorded = Effect.fnUntraced(function* (tick: Tick) {
-    yield* Effect.sleep(tick.periodMillis)
-    if (unsettled.delete(tick) && !(yield* record.isDone(tick)))
-      yield* Effect.logWarning(unrecorded, fieldsOf(tick))
+    for (let read = 0; read < readsPerPeriod && unsettled.has(tick); read++) {
+      yield* Effect.sleep(tick.periodMillis / readsPerPeriod)
+      if (unsettled.has(tick) && (yield* record.isRecorded(tick))) unsettled.delete(tick)
+    }
+    if (unsettled.delete(tick)) yield* Effect.logWarning(unrecorded, fieldsOf(tick))
   })
 
   /** A handle whose jobs are all among the other's may just not have seen their ticks yet. */
@@ -59,7 +66,8 @@ export const makeHandleWatch = Effect.fnUntraced(function* ({ name, store }: Pla
       unsettled.add(tick)
       fork(Effect.andThen(last === undefined ? warnOfRival : Effect.void, warnIfUnrecorded(tick)))
     },
-    settled: (tick) => void unsettled.delete(tick)
+    settled: (tick) => void unsettled.delete(tick),
+    log: (line) => void fork(line)
   }
   return watch
 })
@@ -71,6 +79,6 @@ const lacksOne = (handle: WithJobs, other: WithJobs): boolean =>
 
 const remedy = "use openJobs of @coterie/election/jobs, whose jobs need no leader"
 
-const unrecorded = `no process has recorded the job's tick within a period. The leader may lack this job, or the store may be down; ${remedy}`
+const unrecorded = `no process has recorded the job's tick within a period. The leader may lack this job or be handing over, or the store may be down; ${remedy}`
 
 const twoHandles = `two handles in this process have one name and different jobs, and only the jobs of the one that leads will run; ${remedy}`

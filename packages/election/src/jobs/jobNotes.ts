@@ -17,6 +17,7 @@ const TicksNote = Schema.Struct({
 const Run = Schema.Struct({
   id: Schema.String,
   atMillis: Schema.Int,
+  periodMillis: Schema.optionalKey(Schema.Int),
   endedAtMillis: Schema.Int,
   durationMillis: Schema.Int,
   outcome: Schema.Literals(["succeeded", "failed", "interrupted"]),

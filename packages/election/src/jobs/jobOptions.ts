@@ -3,6 +3,7 @@ import { hostname } from "node:os"
 import process from "node:process"
 
 import { NodeId } from "@coterie/membership"
+import { logSeldom } from "@coterie/membership/logSeldom"
 import {
   checkOptions,
   duration,
@@ -51,16 +52,25 @@ export type OpenJobsOptions = OptionsInput<typeof Options> &
 /** The options with every default filled in. An invalid option is a defect (`OptionInvalid`). */
 export const checkJobsOptions = Effect.fnUntraced(function* (input: OpenJobsOptions) {
   const options = yield* checkOptions("openJobs", Options, input)
-  const known = [...Object.keys(Options.fields), "signal", "logger"]
-  const unknown = Object.keys(input).filter((key) => !known.includes(key))
-  if (unknown.length > 0)
-    yield* Effect.logWarning(`openJobs: ignores ${unknown.join(", ")}; the options are ${known.join(", ")}`)
+  yield* warnOfUnknown("openJobs", [...Object.keys(Options.fields), "signal", "logger"], input)
   const {
     lease = isKubernetes(options.store) ? kubernetesLease : Duration.seconds(10),
     self = `${hostname()}-${process.pid}`
   } = options
   return { ...options, lease, self }
 })
+
+/** Plain JavaScript has no compiler to catch a misspelt option. Rejecting it would break programs that pass their whole settings object. */
+export const warnOfUnknown = (
+  of: string,
+  known: ReadonlyArray<string>,
+  input: object
+): Effect.Effect<void> => {
+  const unknown = Object.keys(input).filter((key) => !known.includes(key))
+  if (unknown.length === 0) return Effect.void
+  const message = `${of}: ignores ${unknown.join(", ")}; the options are ${known.join(", ")}`
+  return Effect.logWarning(message).pipe(logSeldom(message))
+}
 
 const periodRange = { minimum: Duration.millis(100), maximum: Duration.days(366) }
 
@@ -76,11 +86,18 @@ const JobOptions = Schema.Struct({
   /** The name of the job: letters, digits and `._-`. Its lease is named `APPLICATION.JOB`, in at most 64 characters. */
   name: Name,
   /** The shortest time between two ticks, 100 ms to 366 days. Ticks less than half a period apart count as one tick. */
-  period: Time
-}).check(Schema.makeFilter((options) => periodProblem(options)))
+  period: Time,
+  /**
+   * How long a run may take. After that, its `signal` is aborted, the run counts as failed, and `runOnce` rejects with a `TimeoutError`. A job
+   * that ignores the signal loses its lease after `handOver`. By default there is no limit.
+   */
+  timeout: Schema.optionalKey(Time),
+  /** Runs the job now, outside its schedule. The run takes the job's lease and is recorded, but uses up no tick. Default false. */
+  now: Schema.optionalKey(Schema.Boolean)
+}).check(Schema.makeFilter((options) => periodProblem(options) ?? timeProblem(options)))
 
-/** Identifies a scheduled job. Every replica must pass the same values. */
-export type RunOnceOptions = (typeof JobOptions)["~type.make.in"]
+/** Identifies a scheduled job. Every replica must pass the same `name` and `period`. An unknown option causes a warning. */
+export type RunOnceOptions = OptionsInput<typeof JobOptions>
 
 /** The name of a job's lease. A wrong name is a defect (`OptionInvalid`). */
 export const leaseNameOf = Effect.fnUntraced(function* (of: string, application: string, job: string) {
@@ -93,4 +110,6 @@ export const leaseNameOf = Effect.fnUntraced(function* (of: string, application:
 
 /** The job's options. An invalid option is a defect (`OptionInvalid`). */
 export const checkJobOptions = (input: RunOnceOptions): Effect.Effect<typeof JobOptions.Type> =>
-  checkOptions("runOnce", JobOptions, input)
+  Effect.tap(checkOptions("runOnce", JobOptions, input), () =>
+    warnOfUnknown("runOnce", Object.keys(JobOptions.fields), input)
+  )

@@ -6,9 +6,18 @@ import { Clock, Duration, Effect, Option, Random, Stream } from "effect"
 import { Election } from "../Election.ts"
 import { LeaderLease } from "../leadership/LeaderLease.ts"
 import { LeaseStore } from "../stores/LeaseStore.ts"
-import { jobsMax, judgeTick, type Tick, type Verdict, wasMissed, withTick } from "./core/ticks.ts"
+import {
+  isOvertaken,
+  jobsMax,
+  judgeTick,
+  type Tick,
+  type Verdict,
+  wasMissed,
+  withTick
+} from "./core/ticks.ts"
 import { readTicks } from "./jobNotes.ts"
 import { fieldsOf } from "./tickFields.ts"
+import { warnOfChangedPeriod } from "./warnOfPeriod.ts"
 
 /** A tick of this job at this moment. */
 export const makeTick = Effect.fnUntraced(function* (job: string, period: Duration.Duration) {
@@ -25,8 +34,8 @@ export type Claim = "run" | "done" | "skipped"
 
 /** The record of one election. */
 export interface JobRecord {
-  /** Whether another process has recorded this tick. False while the store does not answer. */
-  readonly isDone: (tick: Tick) => Effect.Effect<boolean>
+  /** Whether another process has recorded this very tick. False while the store does not answer, and once a later tick is recorded. */
+  readonly isRecorded: (tick: Tick) => Effect.Effect<boolean>
   /** One try to record a tick; undefined means try again. `wasLeading` says that this process led when the tick came. It warns if `replaced`, the tick before, has not run. Fails if the record is full. */
   readonly claim: (
     tick: Tick,
@@ -59,7 +68,7 @@ export const openJobRecord = Effect.fnUntraced(function* (name: string) {
       judge(tick, wasLeading)
     ])
     if (lease?.holder === undefined || lease.epoch !== term) return undefined
-    if (verdict === "done") return "done"
+    if (verdict === "done") return yield* Effect.as(warnOfChangedPeriod(ticks, tick), "done" as const)
     if (verdict === "expired" || verdict === "unknown")
       return yield* Effect.as(warn(verdict, tick), "skipped" as const)
     const next = withTick(ticks, tick)
@@ -71,10 +80,10 @@ export const openJobRecord = Effect.fnUntraced(function* (name: string) {
   })
 
   const record: JobRecord = {
-    isDone: (tick) =>
+    isRecorded: (tick) =>
       Effect.match(judge(tick, false), {
         onFailure: () => false,
-        onSuccess: ({ verdict }) => verdict === "done"
+        onSuccess: ({ ticks, verdict }) => verdict === "done" && !isOvertaken(ticks, tick)
       }),
     claim: (tick, wasLeading, replaced) =>
       Effect.catchTag(claim(tick, wasLeading, replaced), "LeaseStoreError", ({ message }) =>

@@ -9,8 +9,9 @@ import { LeaseElection } from "../strategies/lease/LeaseElection.ts"
 import { type Ending, signed } from "./core/runs.ts"
 import type { Tick } from "./core/ticks.ts"
 import { makeTick } from "./jobRecord.ts"
-import { findRecorded, type NotRun } from "./recordTick.ts"
+import { findRecorded, type NotRun, recordOutcome } from "./recordTick.ts"
 import { runTick } from "./runTick.ts"
+import { makeSharedPolls, type NextPoll, readingAt } from "./sharedPolls.ts"
 import { fieldsOf } from "./tickFields.ts"
 import { makeTickLease, type TickLease } from "./tickLease.ts"
 
@@ -31,17 +32,21 @@ type Job = (leading: Leading) => Effect.Effect<unknown>
 interface Call {
   readonly tick: Tick
   readonly job: Job
+  readonly timeout: Duration.Duration | undefined
   readonly lease: TickLease
   readonly controller: AbortController
   readonly returned: Deferred.Deferred<void>
   /** The job, once it has started. */
   run?: "running" | Exit.Exit<unknown>
+  /** Set once the job has outlasted its timeout. */
+  timedOut?: Error
 }
 
 /** What the calls of one process share. */
 interface Runner extends RunnerSettings {
   /** Oldest first. */
   readonly calls: Set<Call>
+  readonly nextPoll: NextPoll
   readonly stopping: Deferred.Deferred<void>
   /** Completes when a stop waits no longer. */
   readonly stopped: Deferred.Deferred<void>
@@ -59,17 +64,23 @@ const leftToOthers = {
 export const makeJobRunner = Effect.fnUntraced(function* (settings: RunnerSettings) {
   const store = yield* LeaseStore
   const [stopping, stopped] = [yield* Deferred.make<void>(), yield* Deferred.make<void>()]
-  const runner: Runner = { ...settings, stopping, stopped, calls: new Set() }
+  const runner: Runner = { ...settings, stopping, stopped, calls: new Set(), nextPoll: makeSharedPolls() }
   const { calls, handOver } = runner
 
-  /** `name` is that of the job's lease. Dies as the job does. */
-  const runOnce = Effect.fnUntraced(function* (name: string, period: Duration.Duration, job: Job) {
+  /** `name` is that of the job's lease, and a `period` of zero asks for a manual run. Dies as the job does. */
+  const runOnce = Effect.fnUntraced(function* (
+    name: string,
+    period: Duration.Duration,
+    job: Job,
+    timeout?: Duration.Duration
+  ) {
     const tick = signed(yield* makeTick(name, period), settings.self)
     if (Deferred.isDoneUnsafe(stopped)) return yield* report(tick, leftToOthers)
     const lease = makeTickLease(name, settings.lease)
     const call: Call = {
       tick,
       job,
+      timeout,
       lease,
       controller: new AbortController(),
       returned: Deferred.makeUnsafe()
@@ -106,10 +117,7 @@ const untilReturned = (calls: ReadonlySet<Call>): Effect.Effect<unknown> =>
 const answer = ({ run, tick }: Call, notRun: NotRun | undefined): Effect.Effect<RunResult> => {
   if (run === undefined) return report(tick, notRun ?? leftToOthers)
   if (run !== "running") return Effect.as(run, "here")
-  return Effect.as(
-    Effect.logWarning("the job ignores its signal, and is no longer waited for", fieldsOf(tick)),
-    "here"
-  )
+  return Effect.as(Effect.logWarning(ignoresSignal, fieldsOf(tick)), "here")
 }
 
 const report = (tick: Tick, notRun: NotRun): Effect.Effect<RunResult> =>
@@ -135,20 +143,24 @@ const takePart = Effect.fnUntraced(function* (runner: Runner, call: Call) {
   if (recorded !== undefined) return recorded
 
   const ofJob = () => [...runner.calls].filter((other) => other.tick.job === tick.job)
+  const pollMillis = Math.min(500, Duration.toMillis(lease.length) / 20)
+  const store = readingAt(runner.nextPoll(pollMillis), lease.wrap(yield* LeaseStore))
   const election = LeaseElection.layer({
     self: runner.self,
     name: tick.job,
     ttl: lease.length,
-    poll: Math.min(500, Duration.toMillis(lease.length) / 20)
+    // A little sooner, so that its read is waiting when the shared poll comes.
+    poll: 0.8 * pollMillis
   }).pipe(
-    Layer.provide(Layer.succeed(LeaseStore, lease.wrap(yield* LeaseStore))),
+    Layer.provide(Layer.succeed(LeaseStore, store)),
     // Each run is logged, which says more than "this node leads".
     Layer.provide(Layer.succeed(References.MinimumLogLevel, "Warn"))
   )
   const result = yield* runTick({
     tick,
     lease,
-    run: runJob(call, Deferred.await(runner.stopped)),
+    run: runJob(runner, call),
+    nextPoll: runner.nextPoll,
     giveUp: Deferred.await(runner.stopping).pipe(
       Effect.andThen(Effect.sleep(Duration.min(lastChance, runner.handOver))),
       Effect.as(leftToOthers.reason)
@@ -159,18 +171,21 @@ const takePart = Effect.fnUntraced(function* (runner: Runner, call: Call) {
   return result._tag === "Ran" || result._tag === "Lost" ? undefined : result
 })
 
-/** If the lease is lost, this aborts the job's signal, and still waits for the job until `giveUp`. */
-const runJob = Effect.fnUntraced(function* (call: Call, giveUp: Effect.Effect<void>) {
+/** If the lease is lost, this aborts the job's signal, and still waits for the job until the process has stopped. */
+const runJob = Effect.fnUntraced(function* ({ handOver, stopped }: Runner, call: Call) {
   const { check, term } = yield* LeaderLease
   const runSync = Effect.runSyncWith(yield* Effect.context())
   const { controller, job, tick } = call
   const leading: Leading = { signal: controller.signal, token: term, check: () => runSync(check) }
   const run = Effect.gen(function* () {
     call.run = "running"
-    const [took, exit] = yield* Effect.timed(Effect.exit(job(leading)))
+    const [took, ended] = yield* Effect.timed(
+      Effect.exit(Effect.raceFirst(job(leading), timeOut(call, handOver)))
+    )
+    const exit = call.timedOut === undefined ? ended : Exit.die(call.timedOut)
     call.run = exit
     const fields = { ...fieldsOf(tick), token: term, durationMillis: Math.round(Duration.toMillis(took)) }
-    if (controller.signal.aborted)
+    if (controller.signal.aborted && call.timedOut === undefined)
       return yield* Effect.as(Effect.logWarning("the job was interrupted", fields), interrupted)
     if (Exit.isSuccess(exit)) return yield* Effect.as(Effect.logInfo("the job succeeded", fields), succeeded)
     return yield* Effect.as(
@@ -184,10 +199,28 @@ const runJob = Effect.fnUntraced(function* (call: Call, giveUp: Effect.Effect<vo
     (running) =>
       Effect.suspend(() => {
         if (call.run === "running") controller.abort()
-        return Effect.andThen(Effect.raceFirst(Fiber.await(running), giveUp), Fiber.interrupt(running))
+        return Effect.andThen(
+          Effect.raceFirst(Fiber.await(running), Deferred.await(stopped)),
+          Fiber.interrupt(running)
+        )
       })
   )
 })
+
+/** Aborts the job's signal after its timeout, and returns once the job has ignored that for `handOver`. */
+const timeOut = Effect.fnUntraced(function* (call: Call, handOver: Duration.Duration) {
+  const { controller, lease, tick, timeout } = call
+  if (timeout === undefined) return yield* Effect.never
+  yield* Effect.sleep(timeout)
+  const message = `the job did not end within its timeout of ${Duration.format(timeout)}`
+  controller.abort((call.timedOut = new DOMException(message, "TimeoutError")))
+  // At once, so that the status shows the failure while a job that hangs is waited for.
+  const record = recordOutcome(tick, lease, failed(call.timedOut), timeout)
+  yield* Effect.all([record, Effect.sleep(handOver)], { concurrency: 2 })
+  return yield* Effect.logWarning(ignoresSignal, fieldsOf(tick))
+})
+
+const ignoresSignal = "the job ignores its signal, and is no longer waited for"
 
 const succeeded: Ending = { outcome: "succeeded" }
 const interrupted: Ending = { outcome: "interrupted" }

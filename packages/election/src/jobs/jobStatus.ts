@@ -12,13 +12,14 @@ import { LeaseStore, type LeaseStoreError } from "../stores/LeaseStore.ts"
 import { isUnused, ReadOnly } from "../stores/readOnly.ts"
 import { type Lease, nodeOf } from "../strategies/lease/core/leaseContenderState.ts"
 import { signerOf } from "./core/runs.ts"
+import { manualEntryOf } from "./core/ticks.ts"
 import { readRuns, readTicks } from "./jobNotes.ts"
 
 /** The last run of a job. Times are in ISO 8601, by the clock of the process that ran it. What is not known is `null`. */
 export const JobStatus = Schema.Struct({
   /** The name of the job's lease, `APPLICATION.JOB`. */
   name: Schema.String,
-  /** When the last run was due; `null` if the store has no record of the job. */
+  /** When the last scheduled run was due; `null` if the store has no record of one. The other fields count manual runs too. */
   lastTick: Schema.NullOr(Schema.String),
   /** The `self` of the process that ran it. */
   ranOn: Schema.NullOr(Schema.String),
@@ -84,16 +85,17 @@ const readOnce = Effect.fnUntraced(function* (name: string) {
     Effect.succeed({ isUnreadable: false, ticks: [] })
   )
   if (isUnreadable) return { status: { name, ...noRecord, ...unreadable }, held: undefined }
-  const tick = ticks.find(({ job }) => job === name)
+  const tick = ticks.findLast(({ job }) => job === name || job === manualEntryOf(name))
   if (tick === undefined) return { status: { name, ...noRecord }, held: undefined }
   const lease = yield* LeaseStore.use((store) => store.read(name))
   const { isUnreadable: lacksOutcomes, lastSuccess, recent } = yield* readRuns(name)
   const run = recent.find(({ id }) => id === tick.id)
   const signer = signerOf(tick)
+  const scheduled = ticks.find(({ job }) => job === name)
   const status: JobStatus = {
     name,
     ...noRecord,
-    lastTick: timeOf(tick.atMillis),
+    lastTick: scheduled === undefined ? null : timeOf(scheduled.atMillis),
     ranOn: signer ?? null,
     outcome: signer === undefined ? "unknown" : "interrupted",
     ...(run && { outcome: run.outcome, durationMillis: run.durationMillis, error: run.error ?? null }),

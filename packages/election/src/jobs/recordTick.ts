@@ -4,10 +4,11 @@ import { Clock, Duration, Effect, Schedule } from "effect"
 
 import type { LeaseStore, LeaseStoreError } from "../stores/LeaseStore.ts"
 import { type Ending, hasRun, type Run, shortError, withRun } from "./core/runs.ts"
-import { isBefore, judgeTick, type Tick } from "./core/ticks.ts"
+import { isManual, isOvertaken, judgeTick, manualEntryOf, type Tick } from "./core/ticks.ts"
 import { readRuns, readTicks } from "./jobNotes.ts"
 import { fieldsOf } from "./tickFields.ts"
 import type { TickLease } from "./tickLease.ts"
+import { warnOfChangedPeriod, warnOfUnalignedTicks } from "./warnOfPeriod.ts"
 
 /** Why this process did not run a tick. */
 export type NotRun =
@@ -18,12 +19,14 @@ const skipped = (reason: string): NotRun => ({ _tag: "Skipped", reason })
 
 const judge = Effect.fnUntraced(function* (tick: Tick) {
   const { replace, ticks } = yield* readTicks(tick.job)
-  const verdict = judgeTick(ticks, tick, { nowMillis: yield* Clock.currentTimeMillis, isCatchUp: false })
-  const record = { ticks: [...ticks.filter(({ job }) => job !== tick.job), tick] }
+  const context = { nowMillis: yield* Clock.currentTimeMillis, isCatchUp: false }
+  const verdict = isManual(tick) ? "due" : judgeTick(ticks, tick, context)
+  const entry = isManual(tick) ? { ...tick, job: manualEntryOf(tick.job) } : tick
+  const record = { ticks: [...ticks.filter(({ job }) => job !== entry.job), entry] }
   if (verdict !== "done") return { verdict, settled: undefined, replace, record }
-  const isOvertaken = ticks.some((last) => last.job === tick.job && isBefore(tick, last))
+  yield* warnOfChangedPeriod(ticks, tick)
   const settled: NotRun =
-    isOvertaken && !hasRun(yield* readRuns(tick.job), tick)
+    isOvertaken(ticks, tick) && !hasRun(yield* readRuns(tick.job), tick)
       ? skipped("a later tick has run, and the store shows no run of this tick")
       : { _tag: "Elsewhere" }
   return { verdict, settled, replace, record }
@@ -69,6 +72,7 @@ export const recordOutcome = Effect.fnUntraced(function* (
   const run: Run = {
     id: tick.id,
     atMillis: tick.atMillis,
+    periodMillis: tick.periodMillis,
     endedAtMillis: Math.round(yield* Clock.currentTimeMillis),
     durationMillis: Math.round(Duration.toMillis(took)),
     outcome,
@@ -77,7 +81,9 @@ export const recordOutcome = Effect.fnUntraced(function* (
   const write = Effect.gen(function* () {
     const { replace, ...runs } = yield* readRuns(tick.job)
     const by = lease.holder()
-    return by !== undefined && (yield* replace(withRun(runs, run), by))
+    if (by === undefined || !(yield* replace(withRun(runs, run), by))) return false
+    yield* warnOfUnalignedTicks(runs, tick)
+    return true
   })
   yield* Effect.orElseSucceed(write, () => false).pipe(
     Effect.repeat({ until: (isWritten) => isWritten, schedule: Schedule.spaced("500 millis") }),

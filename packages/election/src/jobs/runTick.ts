@@ -11,8 +11,9 @@ import { LeaderLease, LeadershipLost } from "../leadership/LeaderLease.ts"
 import { untilKnown } from "../leadership/untilKnown.ts"
 import type { LeaseStore } from "../stores/LeaseStore.ts"
 import type { Ending } from "./core/runs.ts"
-import type { Tick } from "./core/ticks.ts"
+import { isManual, type Tick } from "./core/ticks.ts"
 import { findRecorded, type NotRun, recordOutcome, recordTick } from "./recordTick.ts"
+import type { NextPoll } from "./sharedPolls.ts"
 import type { TickLease } from "./tickLease.ts"
 
 export { type Ending, signed } from "./core/runs.ts"
@@ -24,13 +25,15 @@ interface TickRun<A extends Ending, E> {
   readonly tick: Tick
   readonly lease: TickLease
   /** The job. It is started at most once. */
-  readonly run: Effect.Effect<A, E, LeaderLease>
+  readonly run: Effect.Effect<A, E, LeaderLease | LeaseStore>
   /** Ends the wait with this reason, unless the job has started. */
   readonly giveUp?: Effect.Effect<string>
   /** Whether this process is still running the job for another tick, perhaps after losing the lease. */
   readonly isRunningHere?: () => boolean
   /** Whether this process is still busy with an earlier tick of the job. */
   readonly isQueued?: () => boolean
+  /** Default: this tick polls by itself. */
+  readonly nextPoll?: NextPoll
 }
 
 /** Runs the job if this process records the tick, in the election for the job's lease. The caller reports a skip, and releases the lease. `Lost` means that the job was interrupted when the lease was lost. */
@@ -75,23 +78,25 @@ export const runTick = Effect.fnUntraced(function* <A extends Ending, E>(job: Ti
 
 const isLost = Schema.is(LeadershipLost)
 
-/** The winner usually records the tick within milliseconds, so the first polls come sooner. */
-const pollMillis = { first: 50, max: 500 }
+/** The winner usually records the tick within milliseconds, so the first poll comes sooner. */
+const pollMillis = { first: 100, max: 500 }
 
 /**
  * Ends once another process has recorded the tick, or the period is over. A lease that is expiring is waited for even then: each election
  * counts that time again, so with a short period no later tick would ever get the lease. So is a store that is not responding, as the period
- * may be over before the first call to it has returned. One tick of a process is enough for that.
+ * may be over before the first call to it has returned. One tick of a process is enough for that. A manual run has no
+ * period, so it waits about one lease.
  */
 const watch = Effect.fnUntraced(function* <A extends Ending, E>(
-  { isQueued, lease, tick }: TickRun<A, E>,
+  { isQueued, lease, nextPoll = Effect.sleep, tick }: TickRun<A, E>,
   hasStarted: () => boolean
 ): Effect.fn.Return<NotRun, never, Election | LeaseStore> {
   const { explainWait = Effect.undefined, quorum } = yield* Election
   const beganAtMillis = yield* monotonicMillis
   let [polledAtMillis, heldMillis, downMillis] = [beganAtMillis, 0, 0]
-  for (let pauseMillis = pollMillis.first; ; pauseMillis = Math.min(2 * pauseMillis, pollMillis.max)) {
-    yield* Effect.sleep(pauseMillis)
+  for (let withinMillis = pollMillis.first; ; withinMillis = pollMillis.max) {
+    const [pause] = yield* Effect.timed(nextPoll(withinMillis))
+    const pauseMillis = Math.min(Duration.toMillis(pause), withinMillis)
     if (hasStarted()) return yield* Effect.never
     const recorded = yield* findRecorded(tick)
     if (recorded !== undefined) return recorded
@@ -103,11 +108,19 @@ const watch = Effect.fnUntraced(function* <A extends Ending, E>(
     heldMillis = present && (yield* explainWait) === undefined ? heldMillis + pauseMillis : 0
     const mayChange = (present ? heldMillis : downMillis) <= Duration.toMillis(lease.length) + pollMillis.max
     const isOver = (yield* Clock.currentTimeMillis) - tick.atMillis >= tick.periodMillis
-    if (!isOver || (mayChange && isQueued?.() !== true)) continue
-    const waited = `${((nowMillis - beganAtMillis) / 1000).toFixed(1)} s`
-    const reason = present
-      ? `no process recorded its tick in ${waited}; the previous run may still hold the job's lease`
-      : `the store did not answer for ${waited}`
-    return { _tag: "Skipped", reason, isStoreDown: !present }
+    if (!isOver || (mayChange && (isManual(tick) || isQueued?.() !== true))) continue
+    return {
+      _tag: "Skipped",
+      reason: whySkipped(tick, present, nowMillis - beganAtMillis),
+      isStoreDown: !present
+    }
   }
 })
+
+const whySkipped = (tick: Tick, isStoreUp: boolean, waitedMillis: number): string => {
+  const waited = `${(waitedMillis / 1000).toFixed(1)} s`
+  if (!isStoreUp) return `the store did not answer for ${waited}`
+  return isManual(tick)
+    ? `another run has held the job's lease for ${waited}`
+    : `no process recorded its tick in ${waited}; the previous run may still hold the job's lease`
+}

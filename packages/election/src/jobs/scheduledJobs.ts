@@ -8,7 +8,7 @@ import { LeaderLease } from "../leadership/LeaderLease.ts"
 import { retryDelay } from "../leadership/untilKnown.ts"
 import { isBefore, type Tick } from "./core/ticks.ts"
 import { type HandleWatch, makeHandleWatch } from "./handleWarnings.ts"
-import { periodProblem } from "./jobOptions.ts"
+import { periodProblem, warnOfUnknown } from "./jobOptions.ts"
 import { type JobRecord, makeTick, openJobRecord } from "./jobRecord.ts"
 import { fieldsOf } from "./tickFields.ts"
 
@@ -60,6 +60,7 @@ export const makeScheduledJobs = (store: unknown) => {
       throw refusal("peers", "needs a store, which keeps the job's last tick; peers keep no such record")
     if (!Predicate.isFunction(job)) throw refusal("job", "the second argument must be the job, a function")
     const { name, period } = Effect.runSync(checkOptions("runOnce", Options, options))
+    jobs.watch?.log(warnOfUnknown("runOnce", Object.keys(Options.fields), options))
     const tick = Effect.runSync(makeTick(name, period))
     const caller = jobs.isLeading ? Promise.withResolvers<void>() : undefined
     const last = jobs.pending.get(name)
@@ -151,7 +152,7 @@ const claimAndStart = Effect.fnUntraced(function* (
   const claim = yield* Effect.catchTag(record.claim(tick, wasLeading, replaced), "OptionInvalid", (full) =>
     Effect.as(fail(due, full), "skipped")
   )
-  if (claim !== undefined) jobs.watch?.settled(tick)
+  if (claim === "run" || claim === "skipped") jobs.watch?.settled(tick)
   if (claim === "run")
     yield* Effect.forkDetach(counted(jobs, runJob(due, leading)), { startImmediately: true })
   else if (claim !== undefined || jobs.pending.has(tick.job)) release(due)

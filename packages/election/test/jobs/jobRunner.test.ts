@@ -37,13 +37,17 @@ const makeWorld = Effect.fnUntraced(function* (warnings: Array<string>) {
       }
     }
     const runner = yield* Effect.provideService(makeJobRunner({ self, lease, handOver }), LeaseStore, own)
-    const tick = ({ job = () => Effect.void, name = "app.report", period = minute } = {}) =>
+    const tick = ({ job = () => Effect.void, name = "app.report", period = minute, timeout } = {}) =>
       runner
-        .runOnce(name, period, (leading) =>
-          Effect.flatMap(
-            Clock.currentTimeMillis,
-            (atMillis) => (runs.push({ self, name, atMillis }), job(leading))
-          )
+        .runOnce(
+          name,
+          period,
+          (leading) =>
+            Effect.flatMap(
+              Clock.currentTimeMillis,
+              (atMillis) => (runs.push({ self, name, atMillis }), job(leading))
+            ),
+          timeout
         )
         .pipe(Effect.forkDetach({ startImmediately: true }))
     return Object.assign(link, { tick, stop: Effect.forkDetach(runner.stop, { startImmediately: true }) })
@@ -326,4 +330,72 @@ it.effect.each([
     yield* pass(10)
     assert.deepStrictEqual([reading.pollUnsafe()?._tag, count], [ending, reads])
   }).pipe(Effect.provide(LeaseStore.layerMemory))
+)
+
+it.effect(
+  "jobs that wait for their leases poll at the same moments",
+  inWorld(function* ({ a, b }) {
+    const names = ["app.one", "app.two", "app.three"]
+    for (const name of names) yield* a.tick({ ...takes(100), name })
+    yield* TestClock.adjust(minute)
+    for (const name of names) yield* Effect.andThen(b.tick({ name }), pass(0.2))
+    yield* pass(1)
+    const moments = []
+    b.fault = (_, call) => Effect.flatMap(Clock.currentTimeMillis, (now) => (moments.push(now), call))
+    yield* pass(5)
+    assert.deepStrictEqual([moments.length, new Set(moments).size], [60, 10])
+  })
+)
+
+it.effect(
+  "a job that ignores its timeout shows as failed at once, and keeps its lease for handOver",
+  inWorld(function* ({ a, status, store, warnings }) {
+    const tick = yield* a.tick({ job: () => Effect.never, timeout: Duration.seconds(2) })
+    yield* pass(3)
+    assert.deepInclude(yield* status(), {
+      outcome: "failed",
+      error: "the job did not end within its timeout of 2s"
+    })
+    assert.match((yield* store.read("app.report")).holder, /^a#/)
+    yield* pass(10)
+    assert.strictEqual(tick.pollUnsafe()?._tag, "Failure")
+    assert.deepInclude(yield* store.read("app.report"), { holder: undefined })
+    assert.deepStrictEqual(warnings, [
+      "the job ignores its signal, and is no longer waited for",
+      "the job failed"
+    ])
+  })
+)
+
+it.effect(
+  "a manual run waits about one lease for a running job, and never starts beside it",
+  inWorld(function* ({ a, b, runs, status, warnings }) {
+    const now = { period: Duration.zero }
+    yield* Effect.andThen(a.tick(takes(20)), pass(0.1))
+    const refused = yield* b.tick(now)
+    yield* pass(15)
+    const waiting = yield* b.tick({ ...now, ...takes(30) })
+    yield* pass(6)
+    assert.deepStrictEqual(results(refused, waiting), ["skipped", undefined])
+    assert.match(warnings.join(), /^the job was skipped: another run has held the job's lease for 1\d\.\d s$/)
+    assert.isAtLeast(runs[1].atMillis, 20_000)
+    assert.deepInclude(yield* status(), { outcome: "running", ranOn: "b" })
+  })
+)
+
+it.effect.each([
+  ["warns of interval timers that tick at different moments", [0, 20, 40], 1],
+  ["does not warn of clocks that differ by less than half a period", [0, 10, 29], 0]
+])("%s", ([, offsets, count]) =>
+  inWorld(function* ({ a, b, warnings }) {
+    for (let second = 0; second < 300; second++) {
+      // The earliest caller misses a tick, so a late run comes before a punctual one.
+      if (offsets.includes(second % 60) && second !== 120 && second !== 130)
+        yield* (second % 60 === 0 ? a : b).tick()
+      yield* TestClock.adjust("1 second")
+    }
+    const unaligned = /more often than its period.*as cron or @Cron does/
+    assert.strictEqual(Math.min(1, warnings.length), count)
+    for (const warning of warnings) assert.match(warning, unaligned)
+  })()
 )

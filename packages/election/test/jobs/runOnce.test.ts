@@ -238,3 +238,24 @@ it("warns once of two handles with one name and different jobs", async () => {
   for (const name of ["invoice", "mail"]) await b.tick({ ...report, name })
   expect(warnings).toEqual([expect.stringMatching(/^two handles in this process have one name/)])
 })
+
+it("warns of a tick that no process ran, although the next one has run", async () => {
+  const { moveClock, start, warnings } = replicas()
+  const [a, b] = [await start("a"), await start("b")]
+  const often = { ...report, period: 200 }
+  const missed = b.tick(often)
+  moveClock(200)
+  await Promise.all([missed, a.tick(often)])
+  await until(() => warnings.length > 0)
+  expect(warnings).toEqual([expect.stringMatching(/^no process has recorded the job's tick/)])
+})
+
+it("runs the first tick of a longer period, and warns of an unknown option", async () => {
+  const { moveClock, runs, start, warnings } = replicas()
+  const a = await start("a")
+  await a.tick()
+  moveClock(5 * hour)
+  await a.tick({ ...report, period: 24 * hour, timeout: 5 })
+  expect(runs).toEqual(["a", "a"])
+  expect(warnings).toEqual(["runOnce: ignores timeout; the options are name, period"])
+})

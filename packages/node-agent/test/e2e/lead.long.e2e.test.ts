@@ -96,6 +96,7 @@ describe("coterie lead", () => {
       [["--store", store, "--", import.meta.filename], 126, "not executable"],
       [["--store", store, "--skip-if-held", "--"], 2, "no command follows --"],
       [["--store", store, "--period=1h", "--", "true"], 2, "--period needs --name"],
+      [["--store", store, "--now", "--", "true"], 2, "--now needs --name"],
       [["--", "true"], 2, "name a store"],
       [["--store", "redis://:s3cr3t@host:0", "--", "true"], 2, "must have a port"]
     ] as const) {
@@ -292,6 +293,18 @@ describe("coterie lead", () => {
     )
     const next = job("echo ran")
     assert.deepStrictEqual([await next.code, next.output()], [0, "ran\n"])
+  })
+
+  it("--now runs a failed job again, records that run, and uses up no tick", async () => {
+    const store = newStore()
+    const job = (script: string, flag: string) => lead(store, script, "--name=backup", flag)
+    assert.strictEqual(await job("exit 0", "--now").code, 0)
+    assert.strictEqual(await job("exit 5", "--period=1h").code, 5)
+    const again = job("echo ran", "--now")
+    assert.deepStrictEqual([await again.code, again.output()], [0, "ran\n"])
+    const shown = start([process.execPath, program, "jobs", "--store", store, "backup"])
+    assert.strictEqual(await shown.code, 0)
+    assert.match(shown.output(), /^backup .* succeeded$/m)
   })
 
   it.concurrent("--period exits with 3 when the store cannot be reached", async () => {

@@ -1,6 +1,6 @@
 /** The outcomes of one job's latest runs. */
 import { holderName, nodeOf } from "../../strategies/lease/core/leaseContenderState.ts"
-import { isBefore, type Tick } from "./ticks.ts"
+import { isBefore, isManual, type Tick } from "./ticks.ts"
 
 /** How a run ended. */
 export interface Ending {
@@ -13,6 +13,8 @@ export interface Ending {
 export interface Run extends Ending {
   readonly id: string
   readonly atMillis: number
+  /** That of its tick. Earlier releases leave it out. */
+  readonly periodMillis?: number
   readonly endedAtMillis: number
   readonly durationMillis: number
 }
@@ -34,9 +36,23 @@ export const withRun = (runs: Runs, run: Run): Runs => ({
 
 /** Whether one of the recent runs was for this tick. Clocks differ between processes, so times less than half a period apart match. */
 export const hasRun = ({ recent }: Runs, tick: Tick): boolean =>
-  recent.some(
-    ({ atMillis }) => !isBefore({ ...tick, atMillis }, tick) && !isBefore(tick, { ...tick, atMillis })
-  )
+  recent.some(({ atMillis, periodMillis = tick.periodMillis }) => {
+    const other = { ...tick, atMillis, periodMillis }
+    return !isManual(other) && !isBefore(other, tick) && !isBefore(tick, other)
+  })
+
+/**
+ * Whether the runs up to this tick's are closer together than a schedule allows. Clocks and delays shorten any number of periods by less than
+ * half of one. Timers that tick at different moments in each process shorten every period.
+ */
+export const comeTooOften = ({ recent }: Runs, tick: Tick): boolean =>
+  !isManual(tick) &&
+  recent
+    .filter(({ atMillis, periodMillis }) => periodMillis === tick.periodMillis && atMillis < tick.atMillis)
+    .some(
+      ({ atMillis }, index, { length }) =>
+        tick.atMillis - atMillis < (length - index - 0.5) * tick.periodMillis
+    )
 
 /** The tick with the name of its process in its id. One write then records both, in a note that earlier releases still read. */
 export const signed = (tick: Tick, self: string): Tick => ({ ...tick, id: holderName(self, tick.id) })

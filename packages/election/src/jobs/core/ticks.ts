@@ -9,10 +9,17 @@ export interface Tick {
   readonly job: string
   /** By the wall clock of that process. */
   readonly atMillis: number
+  /** 0 for a manual run, which belongs to no schedule. */
   readonly periodMillis: number
   /** Random, so that a process recognizes its own write after the store's answer was lost. */
   readonly id: string
 }
+
+/** Whether an operator has asked for this run. It uses up no tick of the schedule. */
+export const isManual = ({ periodMillis }: Tick): boolean => periodMillis === 0
+
+/** A manual run is recorded as the tick of a job with this name. Earlier releases keep that entry, and take no notice of it. */
+export const manualEntryOf = (job: string): string => `${job}#manual`
 
 /** What the process that holds a tick knows. */
 export interface TickContext {
@@ -47,9 +54,16 @@ export const judgeTick = (
   return isFuture ? "dueDespiteFuture" : "due"
 }
 
-/** Whether these are two ticks of the schedule, and not one tick as two clocks or two calls saw it. */
+/**
+ * Whether these are two ticks of the schedule, and not one tick as two clocks or two calls saw it. After a change of the period the shorter
+ * one counts, or the last hourly run would pass for the first daily one.
+ */
 export const isBefore = (earlier: Tick, tick: Tick): boolean =>
-  earlier.atMillis <= tick.atMillis - tick.periodMillis / 2
+  earlier.atMillis <= tick.atMillis - Math.min(earlier.periodMillis, tick.periodMillis) / 2
+
+/** Whether the record has a later tick of this job, and so no longer shows whether this one has run. */
+export const isOvertaken = (record: ReadonlyArray<Tick>, tick: Tick): boolean =>
+  record.some((last) => last.job === tick.job && isBefore(tick, last))
 
 /** Whether the record shows that no process has run this tick. */
 export const wasMissed = (record: ReadonlyArray<Tick>, tick: Tick): boolean =>

@@ -48,10 +48,10 @@ export const jobLines = (
   )
 
 export const describeSuccess = (job: ReportedJob, nowMillis: number): string => {
-  const { lastSuccess, lastTick, name } = job
+  const { lastSuccess, name, outcome } = job
   if (isUnreadable(job)) return `the record of ${name} cannot be read`
   if (lastSuccess !== null) return `${name} last succeeded ${ago(lastSuccess, nowMillis)}`
-  return lastTick === null ? `${name} has no record` : `${name} has no successful run on record`
+  return outcome === null ? `${name} has no record` : `${name} has no successful run on record`
 }
 
 const lastRun = (job: ReportedJob) => `${job.name}: ${outcomeOf(job)}`

@@ -26,7 +26,9 @@ export const leadCommand = Command.make("lead", leadFlags, (given) =>
       "coterie lead --store redis://10.0.0.1:6379 --name worker -- node worker.js":
         "Run one worker among several machines",
       "coterie lead --store redis://10.0.0.1:6379 --name backup --period 1d -- ./backup.sh":
-        "In every machine's crontab: run the job once a day"
+        "In every machine's crontab: run the job once a day",
+      "coterie lead --store redis://10.0.0.1:6379 --name backup --now -- ./backup.sh":
+        "Run that job again after it has failed"
     }
   })
 )

@@ -30,6 +30,10 @@ export const leadFlags = {
     "DURATION",
     "For cron jobs: the shortest time between two runs. Only one machine runs the command each time. Needs --name"
   ).pipe(Flag.withSchema(durationBetween("1s", "366d")), Flag.optional),
+  now: onOff(
+    "now",
+    "Run a scheduled job now, outside its schedule. The run is recorded, and uses up no tick. Needs --name"
+  ),
   skipIfHeld: onOff("skip-if-held", "Exit with 0 if another process holds the lease"),
   listen: text(
     "listen",

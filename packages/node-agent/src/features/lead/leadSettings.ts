@@ -18,17 +18,21 @@ export const leadSettings = Effect.fnUntraced(function* (flags: LeadFlags) {
     return yield* usageError("no command follows --; name one, or omit -- to serve only /leader")
   if (program === undefined && flags.skipIfHeld)
     return yield* usageError("--skip-if-held needs a command after --")
-  if (program === undefined && Option.isSome(flags.period))
-    return yield* usageError("--period needs a command after --")
+  const period = flags.now ? Duration.zero : Option.getOrUndefined(flags.period)
+  const jobFlag = flags.now ? "--now" : "--period"
+  if (program === undefined && period !== undefined)
+    return yield* usageError(`${jobFlag} needs a command after --`)
   // Two jobs with the default name would take each other's runs for their own.
-  if (Option.isSome(flags.period) && Option.isNone(flags.name))
-    return yield* usageError("--period needs --name, a name that no other job uses in this store")
+  if (period !== undefined && Option.isNone(flags.name))
+    return yield* usageError(`${jobFlag} needs --name, a name that no other job uses in this store`)
   const store = yield* storeOf(flags)
   if (program !== undefined) yield* checkCommand(program)
   const lease = Option.getOrElse(flags.lease, () =>
     isKubernetes(store) ? kubernetesLease : Duration.seconds(10)
   )
   return {
+    /** Undefined unless the command is a scheduled job, and zero for a manual run of one. */
+    period,
     store,
     lease,
     name: Option.getOrElse(flags.name, () => "leader"),

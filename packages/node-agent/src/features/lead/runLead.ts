@@ -4,7 +4,19 @@ import { electionAt } from "@coterie/election/lead/electionAt"
 import { refuseShards } from "@coterie/election/lead/holderAddress"
 import { makeTickLease, type TickLease } from "@coterie/election/runTick"
 import { OptionInvalid } from "@coterie/membership/options"
-import { Console, Deferred, Effect, flow, identity, Layer, Option, References, Schema, Stream } from "effect"
+import {
+  Console,
+  Deferred,
+  type Duration,
+  Effect,
+  flow,
+  identity,
+  Layer,
+  Option,
+  References,
+  Schema,
+  Stream
+} from "effect"
 
 import { CliFailure, exitCode, usageError } from "../../cli/exit.ts"
 import { Timeout } from "../../cli/options.ts"
@@ -32,14 +44,14 @@ export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
   const signals = routeSignals(command.length > 0, (code) =>
     Deferred.doneUnsafe(quitCode, Effect.succeed(code))
   )
-  const settings = yield* leadSettings(flags)
+  const { period, ...settings } = yield* leadSettings(flags)
   const { claim, ignoreRepeats = Effect.void } = yield* StopSignal
   const stopped = yield* claim
   // `timeout` and npm deliver one signal twice. Ending at the second would cut `--hand-over` short, and leave the lease held.
   yield* ignoreRepeats
   const holder = skipIfHeld ? yield* watchForHolder : undefined
   const lease = makeTickLease(settings.name, settings.lease)
-  const wrap = flow(Option.isSome(flags.period) ? lease.wrap : identity, holder?.wrap ?? identity)
+  const wrap = flow(period === undefined ? identity : lease.wrap, holder?.wrap ?? identity)
 
   const code = yield* Effect.gen(function* () {
     const election = yield* Election
@@ -48,7 +60,7 @@ export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
         election,
         Option.getOrElse(listen, () => sidecarAddress)
       )
-    const once = yield* onceOf(flags, { lease, name: settings.name }, holder?.held)
+    const once = yield* onceOf(period, { lease, name: settings.name }, holder?.held)
     // cron mails whatever a job prints.
     if (isTerminal || once === undefined) yield* Effect.forkScoped(sayWhoLeads(election))
     const work =
@@ -80,11 +92,11 @@ interface Once {
 
 /** Undefined unless a flag says that the command runs at most once. */
 const onceOf = Effect.fnUntraced(function* (
-  { period }: LeadFlags,
+  period: Duration.Duration | undefined,
   { lease, name }: { readonly lease: TickLease; readonly name: string },
   held: Effect.Effect<void> | undefined
 ) {
-  const scheduled = Option.isSome(period) ? yield* scheduledRun(name, period.value, lease) : undefined
+  const scheduled = period === undefined ? undefined : yield* scheduledRun(name, period, lease)
   const giveUp =
     held === undefined
       ? []

@@ -1,4 +1,4 @@
-/** `--period`: the start of this process is a tick of a scheduled job, as a call of `runOnce` is. */
+/** `--period` and `--now`: the start of this process is a tick of a scheduled job, as a call of `runOnce` is. */
 import { Election, type LeaderLease, LeaseStore } from "@coterie/election"
 import { makeTick } from "@coterie/election/jobRecord"
 import { type Ending, runTick, signed, type TickLease } from "@coterie/election/runTick"

@@ -1,0 +1,34 @@
+/** Lets the jobs of a process poll at the same moments, so that their reads share a round trip to the store. */
+import { Deferred, Effect } from "effect"
+
+import type { LeaseStore } from "../stores/LeaseStore.ts"
+
+/** Waits for the next poll of any job, and for so many ms at most. */
+export type NextPoll = (withinMillis: number) => Effect.Effect<void>
+
+export const makeSharedPolls = (): NextPoll => {
+  let next = Deferred.makeUnsafe<void>()
+  const begin = Effect.suspend(() => {
+    const due = next
+    next = Deferred.makeUnsafe()
+    return Deferred.succeed(due, undefined)
+  })
+  return (withinMillis) =>
+    Effect.suspend(() =>
+      Effect.asVoid(Effect.raceFirst(Deferred.await(next), Effect.delay(begin, withinMillis)))
+    )
+}
+
+/** The store for one election. Each read of the lease but the first waits for `poll`. */
+export const readingAt = (poll: Effect.Effect<void>, store: LeaseStore["Service"]): LeaseStore["Service"] => {
+  let hasRead = false
+  return {
+    ...store,
+    read: (name) =>
+      Effect.suspend(() => {
+        const pause = hasRead ? poll : Effect.void
+        hasRead = true
+        return Effect.andThen(pause, store.read(name))
+      })
+  }
+}
