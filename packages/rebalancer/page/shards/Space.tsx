@@ -202,7 +202,7 @@ export const problemsOf = ({
     : []),
   ...(failing?.shards.slice(0, 3) ?? []).map(
     ({ failures, lastError, owner, shard }) =>
-      `shard ${shard} of ${name} failed ${counted(failures, "time")} in a row on ${owner}: ${lastError}`
+      `shard ${shard} of ${name} ${failures === 0 ? "is stuck" : `failed ${counted(failures, "time")} in a row`} on ${owner}: ${lastError}`
   ),
   ...(failing !== undefined && failing.count > 3
     ? [`${whole(failing.count)} shards of ${name} keep failing`]

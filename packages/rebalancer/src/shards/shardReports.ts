@@ -85,7 +85,7 @@ export type ShardArrival = typeof ShardArrival.Type
 
 /** How the work of a shard keeps failing. */
 const ShardFailure = Schema.Struct({
-  /** Failures in a row. */
+  /** Failures in a row; 0 for work that is stuck before it answers calls. */
   failures: Schema.Natural,
   lastError: Schema.String
 })

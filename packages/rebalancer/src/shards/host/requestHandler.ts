@@ -64,9 +64,14 @@ export interface RequestHandlerOptions {
   readonly handOverMillis: number
   /** Called at most once for each call, stream and forwarded request. */
   readonly onHandled: (failure: Cause.Cause<unknown> | undefined) => void
+  /** Called with true when the work has offered no handler for `stuckMillis` since a call came, and with false when it then does. */
+  readonly onStuck?: (isStuck: boolean) => void
   /** Who wants to know the compute time of a call that starts now, if anybody. */
   readonly meter: () => ((key: string, computeMillis: number) => void) | undefined
 }
+
+/** Work that answers no calls may run for ever, so only a call that waits shows that a handler is overdue. */
+export const stuckMillis = 10_000
 
 /** Maximum number of each kind that run or wait at one shard. */
 const openMax = 20_000
@@ -115,6 +120,8 @@ interface State extends RequestHandlerOptions {
   keyQueues?: KeyQueues
   refusal: NoAnswer | undefined
   whyWaiting: (() => string) | undefined
+  /** Set from the first call that finds no handler of any kind until one is offered. */
+  stuckAlarm?: Alarm | undefined
 }
 
 /** Starts without a handler; `offer` adds one. */
@@ -132,6 +139,7 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
   }
   const close = (): void => {
     if (!state.isClosed.openUnsafe()) return
+    state.stuckAlarm?.clear()
     for (const call of state.waiting) end(state, call, notMine)
     for (const call of state.running.values()) call.onLeaving?.("shardLeaves")
   }
@@ -169,6 +177,9 @@ const addOffer = (state: State, given: Offer): Offer => {
       ? { ...given, handler: oneAtATime(given.handler, (state.keyQueues ??= new Map())) }
       : given
   state.offers[offer.kind] = offer
+  if (state.stuckAlarm !== undefined) state.onStuck?.(false)
+  state.stuckAlarm?.clear()
+  state.stuckAlarm = undefined
   admitWaiting(state, offer.kind)
   return offer
 }
@@ -220,6 +231,15 @@ const wait = (state: State, call: Call): void => {
   state.waiting.add(call)
   call.alarm = makeAlarm(state.clock, () => end(state, call, starting(state, call)))
   call.alarm.setIn(call.attempt.waitMillis)
+  // A shard that is loading its state says so itself.
+  if (
+    state.stuckAlarm !== undefined ||
+    state.whyWaiting !== undefined ||
+    Object.keys(state.offers).length > 0
+  )
+    return
+  state.stuckAlarm = makeAlarm(state.clock, () => state.onStuck?.(true))
+  state.stuckAlarm.setIn(stuckMillis)
 }
 
 const begin = (state: State, call: Call, { handler, schema }: Offer): void => {

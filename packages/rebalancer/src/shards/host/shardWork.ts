@@ -23,7 +23,7 @@ import { type AnswerOptions, ShardLease, ShardLost, type ShardQuestion } from ".
 import { streamHandler } from "../streams/streamHandler.ts"
 import type { OpenChannels } from "./core/usageMeter.ts"
 import { countHandled, type HandledCounter } from "./countHandled.ts"
-import { RequestHandler, makeRequestHandler } from "./requestHandler.ts"
+import { RequestHandler, makeRequestHandler, stuckMillis } from "./requestHandler.ts"
 import { WorkStarted } from "./workStart.ts"
 
 const failuresTotal = Metric.counter("shards_work_failures_total", {
@@ -36,6 +36,8 @@ const pauseMillis = { first: 1000, longest: 60_000 }
 
 /** After work has run this long, its earlier failures are forgotten. */
 const healthyMillis = 60_000
+
+const stuck = `run has not called answer() in ${stuckMillis / 1000} s, although calls have come; it may be waiting for a lock in your database`
 
 /** When a shard leaves, its work waits for this part of `handOver` for the calls in progress. */
 export const callsFirstShare = 0.5
@@ -56,10 +58,10 @@ export interface Grant {
   readonly onChange?: (work: "running" | "failing") => Effect.Effect<unknown>
 }
 
-/** A shard whose work failed, and has not run for a minute since. */
+/** A shard whose work failed, and has not run for a minute since, or whose work is stuck before it answers calls. */
 export interface FailingShard {
   readonly shard: number
-  /** Failures in a row. */
+  /** Failures in a row; 0 for work that is stuck. */
   readonly failures: number
   /** One line of at most 200 characters. */
   readonly lastError: string
@@ -141,7 +143,7 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
     },
     channels: () => [...running.values()].flatMap(openChannels),
     calls: context.handled.totals,
-    failing: () => [...running.values()].flatMap(({ state }) => state.failing ?? [])
+    failing: () => [...running.values()].flatMap(({ state }) => state.failing ?? state.stuck ?? [])
   } satisfies ShardWork
 })
 
@@ -161,6 +163,7 @@ interface WorkContext {
 interface WorkState {
   hasEnded: boolean
   failing: FailingShard | undefined
+  stuck?: FailingShard | undefined
 }
 
 interface Running {
@@ -190,7 +193,16 @@ const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Gran
   const state: WorkState = { hasEnded: false, failing: undefined }
   const leftMillis = () => (state.hasEnded ? 0 : grant.leftMillis())
   const onCall = (key: string, computeMillis: number) => context.onCall?.(shard, key, computeMillis)
+  const runFork = Effect.runForkWith(yield* Effect.context())
+  const onStuck = (isStuck: boolean): void => {
+    // Work that keeps failing has no handler either, and is reported already.
+    state.stuck =
+      isStuck && state.failing === undefined ? { shard, failures: 0, lastError: stuck } : undefined
+    if (state.stuck !== undefined)
+      runFork(Effect.logError(`a shard answers no calls: ${stuck}`, { name, shard }))
+  }
   const requests = makeRequestHandler({
+    onStuck,
     clock,
     isMine: () => leftMillis() > 0,
     handOverMillis: Duration.toMillis(handOver),

@@ -84,7 +84,9 @@ const whatFails = ({ failing }: ShardStanding): ReadonlyArray<string> =>
   failing === undefined
     ? []
     : [
-        `its work is failing, ${failing.failures === 1 ? "once so far" : `${failing.failures} times in a row`}, and starts again after a pause; last error: ${failing.lastError}`
+        failing.failures === 0
+          ? `its work is stuck: ${failing.lastError}`
+          : `its work is failing, ${failing.failures === 1 ? "once so far" : `${failing.failures} times in a row`}, and starts again after a pause; last error: ${failing.lastError}`
       ]
 
 const whyItIsHot = (space: Space, owner: SpaceHost, shard: number): ReadonlyArray<string> => {
