@@ -13,6 +13,7 @@ import { refuseShards } from "./lead/holderAddress.ts"
 import { makeLeadWork, type Patience, WorkFailed } from "./lead/leadWork.ts"
 import { checkLogger, layerLogger } from "./lead/programLogger.ts"
 import type { Leading } from "./lead/promiseWork.ts"
+import { untilAborted } from "./lead/untilAborted.ts"
 import { untilProcessStops } from "./lead/untilProcessStops.ts"
 import { type LeaderHandle, makeHandle } from "./leadership/leaderHandle.ts"
 import type { LeaseStore } from "./stores/LeaseStore.ts"
@@ -115,12 +116,6 @@ const run = async <A>(options: LeadOptions, program: Program<A>): Promise<A | un
     stop.ended()
   }
 }
-
-const untilAborted = (signal: AbortSignal): Effect.Effect<void> =>
-  Effect.callback((resume, interrupted) => {
-    if (signal.aborted) resume(Effect.void)
-    else signal.addEventListener("abort", () => resume(Effect.void), { signal: interrupted })
-  })
 
 const takePart = Effect.fnUntraced(function* <A>(name: string, program: Program<A>, patience: Patience) {
   const election = yield* Election

@@ -5,6 +5,7 @@
  */
 import { layerLogger } from "@coterie/election/lead/programLogger"
 import { untilProcessStops } from "@coterie/election/lead/untilProcessStops"
+import { untilAborted } from "@coterie/election/untilAborted"
 import type { OptionsInput } from "@coterie/membership/options"
 import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, type Schema } from "effect"
 
@@ -18,12 +19,7 @@ import { shardsAt } from "./shards/run/shardsAt.ts"
 import { standAside } from "./shards/run/standAside.ts"
 import type { ShardOwner } from "./shards/ShardsService.ts"
 import { asyncAdapter, type RunFunction } from "./shards/standbys/asyncAdapter.ts"
-import {
-  promiseReads,
-  type PromiseReads,
-  type StateOptions,
-  untilAborted
-} from "./shards/standbys/promiseState.ts"
+import { promiseReads, type PromiseReads, type StateOptions } from "./shards/standbys/promiseState.ts"
 
 export type { CallOptions, OwnedShard, ShardCallResult } from "./shards/calls/promiseApi.ts"
 export type { ProgramLogger as ShardsLogger } from "@coterie/election/lead/programLogger"

@@ -13,8 +13,9 @@ import { Effect, Layer, Schema } from "effect"
 
 import type { Election } from "../Election.ts"
 import { layerSuspendClock } from "../leadership/SuspendClock.ts"
-import { LeaseStore } from "../stores/LeaseStore.ts"
+import { LeaseStore, type LeaseStoreError } from "../stores/LeaseStore.ts"
 import { LeaseElection } from "../strategies/lease/LeaseElection.ts"
+import type { electionAmong } from "./electionAmong.ts"
 import { placeOptions, placeProblem, warnOfStateFile } from "./meetingPlace.ts"
 import { isKubernetes, kubernetesLease, openStore } from "./openStore.ts"
 import type { LoggerOption } from "./programLogger.ts"
@@ -40,11 +41,14 @@ export const checkLeadOptions = (input: LeadOptions): Effect.Effect<typeof Optio
 
 type Store = LeaseStore["Service"]
 
+/** The store cannot be opened. Or, among peers, the port or the state file cannot. */
+type JoinFailure = LeaseStoreError | Layer.Error<ReturnType<typeof electionAmong>>
+
 /** The election that the options describe. With a store, the layer also provides that `LeaseStore`, passed through `wrap`. */
 export const electionAt = (
   input: OptionsInput<typeof Options>,
   wrap = (store: Store): Store => store
-): Layer.Layer<Election, unknown> =>
+): Layer.Layer<Election, JoinFailure> =>
   warnOfUnknown(input).pipe(
     Effect.andThen(warnOfStateFile("lead", input)),
     Effect.andThen(checkLeadOptions(input)),
@@ -65,7 +69,7 @@ const warnOfUnknown = (input: object): Effect.Effect<void> => {
 const choose = (
   options: typeof Options.Type,
   wrap: (store: Store) => Store
-): Effect.Effect<Layer.Layer<Election, unknown>> => {
+): Effect.Effect<Layer.Layer<Election, JoinFailure>> => {
   const { name, peers, self, stateFile, store = "" } = options
   const { lease = isKubernetes(store) ? kubernetesLease : undefined } = options
   if (peers !== undefined && self !== undefined && stateFile !== undefined) {

@@ -12,6 +12,8 @@ import { Time, wrongOption } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Schema } from "effect"
 
 import { ShardsOptions } from "../ShardsOptions.ts"
+import type { bootstrapAmongPeers } from "./bootstrapAmongPeers.ts"
+import type { bootstrapAtStore } from "./bootstrapAtStore.ts"
 
 const {
   backpressureCpu,
@@ -169,8 +171,13 @@ export const leaseOf = ({
   readonly store?: Store
 }): Duration.Duration => lease ?? (isKubernetes(store) ? kubernetesLease : Duration.seconds(4))
 
-/** Meets the other processes. Fails when a port or a file cannot be opened. */
-export const bootstrap = (options: RunOptions): Layer.Layer<Election | Membership | PeerCalls, unknown> =>
+/** A port, a file or the store cannot be opened, or the store shows that an option is wrong. */
+export type BootstrapFailure = Layer.Error<ReturnType<typeof bootstrapAmongPeers | typeof bootstrapAtStore>>
+
+/** Meets the other processes. */
+export const bootstrap = (
+  options: RunOptions
+): Layer.Layer<Election | Membership | PeerCalls, BootstrapFailure> =>
   Layer.unwrap(Effect.andThen(warnOfUnused(options), choose(options))).pipe(
     // Merged, because the leases of shards and the ages of copies must count a suspension too.
     Layer.provideMerge(layerSuspendClock)
@@ -183,7 +190,7 @@ const warnOfUnused = (options: RunOptions): Effect.Effect<void> =>
 
 const choose = (
   options: RunOptions
-): Effect.Effect<Layer.Layer<Election | Membership | PeerCalls, unknown>> => {
+): Effect.Effect<Layer.Layer<Election | Membership | PeerCalls, BootstrapFailure>> => {
   const { advertise, host = "127.0.0.1", name, peers, port = 0, sealed, secret, stateFile } = options
   const { self = `${hostname()}-${process.pid}`, store = "" } = options
   const lease = leaseOf(options)

@@ -1,5 +1,6 @@
 /** The layers behind `runShards`: the place where processes meet, the shards, and the port for `coterie shards`. */
 import type { Election } from "@coterie/election"
+import type { OptionInvalid } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Struct } from "effect"
 
 import { Shards } from "../../Shards.ts"
@@ -7,7 +8,7 @@ import { ClusterShards } from "../clusterShards.ts"
 import type { ShardOwn } from "../host/shardWork.ts"
 import { ShardDirectory } from "../ShardDirectory.ts"
 import type { ShardCode } from "../standbys/hostWork.ts"
-import { bootstrap, leaseOf, type RunOptions } from "./bootstrap.ts"
+import { bootstrap, type BootstrapFailure, leaseOf, type RunOptions } from "./bootstrap.ts"
 import { serveProbes } from "./serveProbes.ts"
 import { rememberShardCount } from "./shardCount.ts"
 
@@ -15,7 +16,7 @@ import { rememberShardCount } from "./shardCount.ts"
 export const shardsAt = <State>(
   options: RunOptions,
   code: ShardCode<State, ShardOwn, never>
-): Layer.Layer<ClusterShards | Election, unknown> => {
+): Layer.Layer<ClusterShards | Election, BootstrapFailure | OptionInvalid> => {
   const { ops } = options
   const running = ClusterShards.layer({
     ...Struct.pick(options, ["name", "shards", "capacity", "load", "backpressureCpu", "handOver", "expect"]),

@@ -1,4 +1,5 @@
 /** State and reads as functions and promises, for `runShards` and `testShards`. */
+import { untilAborted } from "@coterie/election/untilAborted"
 import { Effect, Predicate, Result, type Schema } from "effect"
 
 import type { Reader } from "./readCopies.ts"
@@ -107,12 +108,3 @@ export const promiseReads = <Question, Answer>(reader: Reader): PromiseReads<Que
     return result.success as ShardRead<Answer>
   }
 })
-
-/** Returns when the signal is aborted; never without one. */
-export const untilAborted = (signal: AbortSignal | undefined): Effect.Effect<void> =>
-  Effect.callback((resume) => {
-    const onAbort = () => resume(Effect.void)
-    if (signal?.aborted === true) onAbort()
-    signal?.addEventListener("abort", onAbort)
-    return Effect.sync(() => signal?.removeEventListener("abort", onAbort))
-  })
