@@ -141,7 +141,9 @@ const server = createServer((request, response) => {
 await once(server.listen(port, "127.0.0.1"), "listening")
 
 // Open requests end first, while this process still has its shards. Then it hands the shards to their standbys.
-await Promise.race([once(process, "SIGTERM"), once(process, "SIGINT")])
+await new Promise((resolve) => process.on("SIGTERM", resolve).on("SIGINT", resolve))
+// npm may send the signal twice. A later one ends the process at once.
+setTimeout(() => process.removeAllListeners("SIGTERM").removeAllListeners("SIGINT"), 500).unref()
 await once(server.close(), "close")
 stopping.abort()
 await carts.ended

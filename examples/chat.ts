@@ -49,7 +49,7 @@ const urlOf = ({ url = "" }: { url?: string | undefined }) =>
 const rooms = await runShards({
   name: "rooms",
   shards: 64,
-  store: "sqlite:chat.db",
+  store: "sqlite:coterie.db",
   run: (shard, { serve, token }) => {
     // Fence off the former owner before reading, or it could add a message that the guests here never hear.
     raiseToken.run({ shard, token })

@@ -35,7 +35,7 @@ const log = (event: string, name: string) => console.log(Date.now(), process.pid
 const documents = await runShards({
   name: "documents",
   shards: 32,
-  store: "sqlite:documents.db",
+  store: "sqlite:coterie.db",
   run: async (_shard, { serve, signal, token }) => {
     const server = new Server({
       async onConnect({ documentName, request }) {

@@ -51,7 +51,7 @@ const finish = database.prepare(
 await runShards({
   name: "jobs",
   shards: shardCount,
-  store: "sqlite:jobs.db",
+  store: "sqlite:coterie.db",
   run: async (shard, { check, signal, token }) => {
     interrupt.run(shard, token)
     while (!signal.aborted) {

@@ -96,7 +96,7 @@ const serveShard = (shard: number, { answer, token }: OwnedShard<Question, Accou
 const { POD_IP: podIp, SHARDS_SECRET: secret = "" } = process.env
 const meeting =
   podIp === undefined
-    ? { store: "sqlite:tenants.db" }
+    ? { store: "sqlite:coterie.db" }
     : { store: "kubernetes:", host: podIp, port: 7946, probes: 7482, secret }
 
 const tenants = await runShards<Question, Account, Overdrawn | Error>({

@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url"
 
 import { pollUntil, requireCapability, requireEngine, startPostgres } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Fiber } from "effect"
 
 import { temporaryFolder } from "./support/temporaryFolder.ts"
 
@@ -36,6 +36,8 @@ const start = (...words: Array<string>) =>
             timeoutMillis: 30_000
           })
         ),
+      printed,
+      signal: Effect.sync(() => child.kill("SIGTERM")),
       /** Sends SIGTERM, and returns how the process ended. */
       stop: Effect.promise(async () => {
         child.kill("SIGTERM")
@@ -83,6 +85,26 @@ describe("a process that leads", () => {
         // Its lease would last an hour.
         yield* next.prints("leads with token 2")
       }).pipe(Effect.scoped)
+  )
+
+  it.live("takes a signal that comes twice for one stop", () =>
+    Effect.gen(function* () {
+      const leader = yield* start("sqlite::memory:", "1000", "twice")
+      yield* leader.prints("leads with token 1")
+      assert.strictEqual(yield* leader.stop, "SIGTERM")
+      yield* leader.prints("tidied up")
+    }).pipe(Effect.scoped)
+  )
+
+  it.live("ends at once at a later signal", () =>
+    Effect.gen(function* () {
+      const leader = yield* start("sqlite::memory:", "8000")
+      yield* leader.prints("leads with token 1")
+      const again = yield* Effect.forkChild(Effect.forever(Effect.delay(leader.signal, 200)))
+      assert.strictEqual(yield* leader.stop, "SIGTERM")
+      yield* Fiber.interrupt(again)
+      assert.match(leader.printed.join(""), /tidies up\n$/)
+    }).pipe(Effect.scoped)
   )
 
   it.live("leaves the end of the process to the program's own listener, also one added with once", () =>

@@ -220,7 +220,7 @@ describe("lead", () => {
     [{ peers: { a: undefined } }, /^lead: peers.a must be/],
     [
       {},
-      "lead: set store to a database that all processes reach, such as sqlite:app.db, or peers to the processes themselves"
+      "lead: set store to a database that all processes reach, such as sqlite:coterie.db, or peers to the processes themselves"
     ],
     [
       { store: "mysql://me:pw@host/db" },

@@ -12,6 +12,14 @@ const generations = [
   { jest: "30.5.2", "signal-exit": "4.1.0" }
 ]
 
+/** NestJS 12 consists of ES modules too. */
+const nest = {
+  "@nestjs/common": "12.6.3",
+  "@nestjs/core": "12.6.3",
+  "@nestjs/schedule": "12.0.2",
+  "@nestjs/testing": "12.6.3"
+}
+
 const transformers = {
   "@swc/core": "1.16.32",
   "@swc/jest": "0.2.39",
@@ -20,8 +28,25 @@ const transformers = {
 }
 
 const test = `
+import { openJobs } from "@coterie/election/jobs"
 import { lead } from "@coterie/election/lead"
 import { testShards } from "@coterie/rebalancer/testShards"
+import { Cron, ScheduleModule } from "@nestjs/schedule"
+import { Test } from "@nestjs/testing"
+
+test("runs a job of NestJS", async () => {
+  const jobs = await openJobs({ store: "sqlite::memory:", name: "shop" })
+  class Reports {
+    @Cron("0 0 1 1 *")
+    write() {
+      return jobs.runOnce({ name: "report", period: "1h" }, () => {})
+    }
+  }
+  const app = await Test.createTestingModule({ imports: [ScheduleModule.forRoot()], providers: [Reports] }).compile()
+  await app.init()
+  expect(await app.get(Reports).write()).toBe("here")
+  await Promise.all([app.close(), jobs.stop()])
+})
 
 test("leads", async () => {
   expect(await lead({ store: "sqlite::memory:", lease: "5s" }, ({ token }) => token)).toBe(1)
@@ -51,10 +76,17 @@ export const tryApplications = (packages: Readonly<Record<string, string>>, home
     /^## Jest\n[^]*?```js\n([^]*?)```/m.exec(read("docs/developers/project-setup.md")) ?? []
   // In one folder, so that the second install only upgrades the first.
   for (const versions of generations) {
-    const folder = installInto(join(home, "application"), { ...packages, ...transformers, ...versions })
+    const folder = installInto(join(home, "application"), {
+      ...packages,
+      ...transformers,
+      ...nest,
+      ...versions
+    })
     const files = {
       "package.json": "{}",
-      "tsconfig.json": JSON.stringify({ compilerOptions: { module: "nodenext", isolatedModules: true } }),
+      "tsconfig.json": JSON.stringify({
+        compilerOptions: { module: "nodenext", isolatedModules: true, experimentalDecorators: true }
+      }),
       "jest.config.js": jestConfig,
       "app.test.ts": test,
       "stopped.js": stopped
@@ -63,7 +95,7 @@ export const tryApplications = (packages: Readonly<Record<string, string>>, home
     const flags = ["--runInBand", "--testTimeout=60000", `--cacheDirectory=${join(folder, "cache")}`]
     assert.match(
       run(process.execPath, ["node_modules/jest/bin/jest.js", ...flags], folder).stderr,
-      /2 passed/
+      /3 passed/
     )
 
     const limits = { timeout: 60_000, killSignal: "SIGKILL" } as const

@@ -125,7 +125,9 @@ export const makeEngineHttp = (options: EngineHttpOptions): Effect.Effect<Engine
 
     return {
       ask: (node, question) =>
-        IsUrgent.use((isUrgent) => withLine(node, isUrgent ? "urgent" : "ask", (line) => send(line, node, question))).pipe(within(question.timeout)),
+        IsUrgent.use((isUrgent) =>
+          withLine(node, isUrgent ? "urgent" : "ask", (line) => send(line, node, question))
+        ).pipe(within(question.timeout)),
       time: (node, question) =>
         withLine(node, "time", (line) => line.turn.withPermits(1)(timeOne(send(line, node, question)))).pipe(
           within(question.timeout)

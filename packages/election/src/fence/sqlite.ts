@@ -81,7 +81,10 @@ export const sqliteFence = Effect.fn("sqliteFence")(function* (
             write(guarded),
             run(() => use(() => guarded.exec("COMMIT")))
           ),
-        () => Effect.sync(() => (database.isOpen && database.isTransaction ? database.exec("ROLLBACK") : undefined))
+        () =>
+          Effect.sync(() =>
+            database.isOpen && database.isTransaction ? database.exec("ROLLBACK") : undefined
+          )
       ).pipe(turn.withPermits(1)),
     run: (open, { parameters, sql }) => run(() => open.prepare(sql).run(numbered(parameters)))
   })

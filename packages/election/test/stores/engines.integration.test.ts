@@ -6,7 +6,7 @@ import {
   startRqliteCluster
 } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Duration, Effect, Layer, Logger, Redacted, Schedule } from "effect"
+import { Context, Duration, Effect, Fiber, Layer, Logger, Redacted, Schedule } from "effect"
 import { Client } from "pg"
 
 import { LeaseStore } from "../../src/index.ts"
@@ -29,6 +29,35 @@ const connect = (url: string) =>
   )
 
 const claim = { from: undefined, holder: "a#1", ttlMillis: 5000, epochMin: 1 }
+
+const together = { concurrency: "unbounded" } as const
+
+/** Two contenders for each of 60 leases, all at once: for leases that are new, and then for leases that have expired. */
+const contendForMany = Effect.fnUntraced(function* (store: LeaseStore["Service"]) {
+  const contend = Effect.fnUntraced(function* (name: string) {
+    const from = yield* store.read(name)
+    const holders = [`a#${name}`, `b#${name}`]
+    const take = (holder) =>
+      store.takeOver(name, { ...claim, from, holder, epochMin: (from?.epoch ?? 0) + 1 })
+    const epochs = yield* Effect.forEach(holders, take, together)
+    const { epoch, holder } = yield* store.read(name)
+    assert.deepStrictEqual(
+      epochs,
+      holders.map((one) => (one === holder ? epoch : undefined))
+    )
+    const renewed = yield* Effect.forEach(
+      holders,
+      (one) => store.renew(name, { holder: one, epoch }),
+      together
+    )
+    assert.deepStrictEqual(
+      renewed,
+      holders.map((one) => one === holder)
+    )
+  })
+  const names = Array.from({ length: 60 }, (_, index) => `job ${index}`)
+  for (const _ of ["new", "expired"]) yield* Effect.forEach(names, contend, together)
+})
 
 describe.skipIf(!requireEngine("rqlite", "leases in rqlite over TLS").available)("leases in rqlite", () => {
   it.live("over TLS with a user of few rights; another user, or no trust, is refused", () =>
@@ -118,6 +147,14 @@ describe.skipIf(!requireEngine("etcd", "leases in etcd with users").available)("
     })
   )
 
+  it.live("calls that share a transaction each get their own result, and one claim on a lease wins", () =>
+    Effect.gen(function* () {
+      const { nodes } = yield* startEtcdCluster({ nodes: 1 })
+      const store = yield* open(layerEtcd({ urls: urlsOf(nodes), timeout: Duration.seconds(20) }))
+      yield* contendForMany(store)
+    })
+  )
+
   it.live("etcd has no lease of its own that it could end while a leader lives", () =>
     Effect.gen(function* () {
       const { nodes } = yield* startEtcdCluster({ nodes: 1 })
@@ -196,6 +233,28 @@ describe.skipIf(!requireEngine("postgres", "leases in PostgreSQL").available)("l
       }
       const next = { ...short, from: yield* store.read("x"), holder: "b#1", epochMin: 2 }
       assert.strictEqual(yield* store.takeOver("x", next), 2)
+    })
+  )
+
+  it.live("a lease that is locked holds up no other, and a dead process's locks all end together", () =>
+    Effect.gen(function* () {
+      const { url } = yield* startPostgres()
+      const store = yield* open(layerPostgres({ url: Redacted.make(url), timeout: Duration.seconds(20) }))
+      const takeLocked = Effect.fnUntraced(function* (names: Array<string>, ttlMillis: number) {
+        for (const name of names) {
+          yield* store.takeOver(name, { ...claim, ttlMillis })
+          const client = (yield* connect(url)).on("error", () => {})
+          const { parameters, sql } = leaseLock(name, 1)
+          yield* Effect.promise(() => client.query("BEGIN").then(() => client.query(sql, [...parameters])))
+        }
+        const next = { ...claim, from: yield* store.read(names[0]), holder: "b#1", epochMin: 2 }
+        return yield* Effect.forkChild(Effect.forEach(names, (name) => store.takeOver(name, next), together))
+      })
+      const dead = Array.from({ length: 25 }, (_, index) => `dead ${index}`)
+      assert.deepStrictEqual(new Set(yield* Fiber.join(yield* takeLocked(dead, 1))), new Set([2]))
+      const waiting = yield* takeLocked(["young", "young too"], 600_000)
+      yield* contendForMany(store)
+      assert.isUndefined(waiting.pollUnsafe())
     })
   )
 

@@ -10,7 +10,15 @@ import type { Lease } from "../../strategies/lease/core/leaseContenderState.ts"
 import { batched } from "../batched.ts"
 import { makeEndpoints } from "../endpoints.ts"
 import type { LeaseNote, LeaseStoreError } from "../LeaseStore.ts"
-import { epochIs, type EtcdCompare, leaseIn, noteIn, readRange, readRanges, readTransactions } from "./etcdLease.ts"
+import {
+  epochIs,
+  type EtcdCompare,
+  leaseIn,
+  noteIn,
+  readRange,
+  readRanges,
+  readTransactions
+} from "./etcdLease.ts"
 
 type Failure = LeaseStoreError["reason"]
 
@@ -49,7 +57,11 @@ export const makeEtcdGateway = Effect.fnUntraced(function* (options: {
   readonly tls?: EngineTls | undefined
   readonly timeout: Duration.Duration
 }) {
-  const http = yield* makeEngineHttp({ engine: "etcd", responseBytesMax: sizeMax * 65_536, hasFixedNodes: true })
+  const http = yield* makeEngineHttp({
+    engine: "etcd",
+    responseBytesMax: sizeMax * 65_536,
+    hasFixedNodes: true
+  })
   const { auth, timeout, tls, urls } = options
   const member = (origin: string) => ({ origin, client: makeEtcdClient<Route>(http, { origin, auth, tls }) })
   const atMember = makeEndpoints(Array.map(urls, member))
@@ -64,19 +76,23 @@ export const makeEtcdGateway = Effect.fnUntraced(function* (options: {
   return {
     read: (key) => Effect.flatMap(range(key), leaseIn),
     readNote: (key) => Effect.map(range(key), noteIn),
-    create: (key, value) => change({ key, compare: [epochIs(key, 0)], operation: { request_put: { key, value } } }),
+    create: (key, value) =>
+      change({ key, compare: [epochIs(key, 0)], operation: { request_put: { key, value } } }),
     touch: (key, compare) =>
       renew({ key, compare, operation: { request_put: { key, ignore_value: true } } }).pipe(
         Effect.provideService(IsUrgent, true),
         isDone
       ),
-    write: (key, value, compare) => isDone(change({ key, compare, operation: { request_put: { key, value } } })),
+    write: (key, value, compare) =>
+      isDone(change({ key, compare, operation: { request_put: { key, value } } })),
     remove: (key, compare) => isDone(change({ key, compare, operation: { request_delete_range: { key } } }))
   } satisfies EtcdGateway
 })
 
 /** `range` reads a key. A change gives the revision that it made, or undefined when a condition did not hold. */
-const inBatches = (ask: (path: Route, body: Readonly<Record<string, unknown>>) => Effect.Effect<string, Failure>) => {
+const inBatches = (
+  ask: (path: Route, body: Readonly<Record<string, unknown>>) => Effect.Effect<string, Failure>
+) => {
   const all = <A extends { readonly responses: ReadonlyArray<unknown> }>(
     success: ReadonlyArray<object>,
     read: (body: string) => Effect.Effect<A, Failure>
@@ -92,13 +108,19 @@ const inBatches = (ask: (path: Route, body: Readonly<Record<string, unknown>>) =
     keys.length === 1
       ? Effect.map(Effect.flatMap(ask("/v3/kv/range", { key: keys[0] }), readRange), Array.of)
       : Effect.map(
-          all(keys.map((key) => ({ request_range: { key } })), readRanges),
+          all(
+            keys.map((key) => ({ request_range: { key } })),
+            readRanges
+          ),
           ({ responses }) => responses.map(({ response_range }) => response_range)
         )
 
   const changeKeys = (changes: ReadonlyArray<Change>) =>
     Effect.map(
-      all(changes.map(({ compare, operation }) => ({ request_txn: { compare, success: [operation] } })), readTransactions),
+      all(
+        changes.map(({ compare, operation }) => ({ request_txn: { compare, success: [operation] } })),
+        readTransactions
+      ),
       ({ header, responses }) =>
         responses.map(({ response_txn }) => (response_txn.succeeded === true ? header.revision : undefined))
     )

@@ -90,7 +90,8 @@ const make = Effect.fnUntraced(function* (options: typeof KubernetesLeaseOptions
         Effect.map((taken) => taken && leaseOf(taken).epoch),
         during("takeOver")
       ),
-    renew: (name, by) => changeOwn(name, by, renewed).pipe(Effect.provideService(IsUrgent, true), during("renew")),
+    renew: (name, by) =>
+      changeOwn(name, by, renewed).pipe(Effect.provideService(IsUrgent, true), during("renew")),
     release: (name, by) => changeOwn(name, by, released).pipe(during("release")),
     notes: {
       read: (name, note) =>

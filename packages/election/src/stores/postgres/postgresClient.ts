@@ -56,7 +56,9 @@ export const makePostgresClient = Effect.fnUntraced(function* (pg: Pg, target: P
     Effect.tryPromise({
       try: async () => {
         const text = texts.join("; ")
-        const results = [await pool.query<Row>({ text, types, query_timeout: timeoutMillis } as QueryConfig)].flat()
+        const results = [
+          await pool.query<Row>({ text, types, query_timeout: timeoutMillis } as QueryConfig)
+        ].flat()
         if (results.length !== texts.length) throw new Error("PostgreSQL did not answer every statement")
         return results
       },
@@ -80,7 +82,9 @@ export const makePostgresClient = Effect.fnUntraced(function* (pg: Pg, target: P
 
   const waitingForLocks: RunStatements = (statements) => {
     const texts = statements.flatMap((one) => ["BEGIN", ...settings, withLiterals(pg, one), "COMMIT"])
-    return Effect.map(send(waiting, texts), (results) => results.filter((_, index) => texts[index + 1] === "COMMIT"))
+    return Effect.map(send(waiting, texts), (results) =>
+      results.filter((_, index) => texts[index + 1] === "COMMIT")
+    )
   }
 
   return {
@@ -107,12 +111,11 @@ const booleanType = 16
  * or for the standbys that the server waits for, would let a crash take an epoch back, and with it a fencing token. Under a
  * stricter default isolation, the loser of a race for the lease would get an error instead of an answer.
  */
-const settingsFor = (timeoutMillis: number): ReadonlyArray<string> =>
-  [
-    "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
-    `SET LOCAL statement_timeout = ${timeoutMillis}`,
-    `SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') <> 'remote_apply'`
-  ]
+const settingsFor = (timeoutMillis: number): ReadonlyArray<string> => [
+  "SET TRANSACTION ISOLATION LEVEL READ COMMITTED",
+  `SET LOCAL statement_timeout = ${timeoutMillis}`,
+  `SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') <> 'remote_apply'`
+]
 
 /** The text of a statement with its parameters in it, since several statements in one text take none. */
 const withLiterals = (pg: Pg, { parameters, sql }: SqlStatement): string =>

@@ -8,7 +8,13 @@ import { Duration, Effect, Layer, Result, Schema } from "effect"
 
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
 import { hidePasswords } from "../../engines/core/hidePasswords.ts"
-import { type HttpAnswer, IsUrgent, makeEngineHttp, passwordsIn, type Silence } from "../../engines/EngineHttp.ts"
+import {
+  type HttpAnswer,
+  IsUrgent,
+  makeEngineHttp,
+  passwordsIn,
+  type Silence
+} from "../../engines/EngineHttp.ts"
 import { EngineOrigin, EngineTls } from "../../engines/optionFields.ts"
 import { rqliteHeaders } from "../../engines/rqlite/RqliteClient.ts"
 import { RqliteAuth } from "../../engines/rqlite/RqliteOptions.ts"
@@ -58,7 +64,12 @@ type Failure = LeaseStoreError["reason"]
 
 /** Statements by HTTP, one to a request. */
 const makeSql = Effect.fnUntraced(function* ({ auth, timeout, tls, urls }: typeof RqliteLeaseOptions.Type) {
-  const http = yield* makeEngineHttp({ engine: "rqlite", responseBytesMax: 262_144, hasFixedNodes: true, connections: connectionsMax })
+  const http = yield* makeEngineHttp({
+    engine: "rqlite",
+    responseBytesMax: 262_144,
+    hasFixedNodes: true,
+    connections: connectionsMax
+  })
   const headers = rqliteHeaders(auth, true)
   const atNode = makeEndpoints(urls)
   const ask = (origin: string, path: string, query: string, { parameters, sql }: SqlStatement) =>

@@ -16,7 +16,8 @@ const busyTimeoutMillis = 20
 export const openDatabase = (path: string, createTables: string | undefined): SqliteFile => {
   let database: DatabaseSync | undefined
   try {
-    if (createTables === undefined) return unguarded(new DatabaseSync(leavingNoTrace(path), { readOnly: true }))
+    if (createTables === undefined)
+      return unguarded(new DatabaseSync(leavingNoTrace(path), { readOnly: true }))
     database = new DatabaseSync(path)
     database.exec(`PRAGMA busy_timeout = ${busyTimeoutMillis}; PRAGMA journal_mode = WAL`)
     // An epoch that a power cut took back would be given out twice.

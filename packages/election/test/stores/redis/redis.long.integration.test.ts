@@ -445,6 +445,24 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
     }).pipe(Effect.scoped)
   )
 
+  it.live("renews many leases at once although one of two replicas is frozen", () =>
+    Effect.gen(function* () {
+      const [{ servers, url }, ...replicas] = [yield* start(), yield* start(), yield* start()]
+      for (const replica of replicas)
+        yield* replica.servers[0].command("REPLICAOF", "127.0.0.1", new URL(url).port)
+      yield* servers[0].command("INFO", "replication").pipe(
+        Effect.filterOrFail((info) => String(info).match(/state=online,offset=[1-9]/g)?.length === 2),
+        Effect.retry(often)
+      )
+      const store = yield* open(url)
+      const names = Array.from({ length: 100 }, (_, index) => `job ${index}`)
+      const held = yield* Effect.forEach(names, (name) => take(store, name, "a"))
+      yield* replicas[0].servers[0].node.pause
+      const renew = (name, index) => store.renew(name, held[index])
+      assert.notInclude(yield* Effect.forEach(names, renew, { concurrency: "unbounded" }), false)
+    }).pipe(Effect.scoped)
+  )
+
   it.live("speaks TLS, and verifies the server", () =>
     Effect.gen(function* () {
       const { certificate: cert, key } = (yield* selfSigned).files

@@ -19,7 +19,8 @@ export const listenForSignals = (interrupt: () => void): StopSignal["Service"] =
   const onSignal = (signal: StopReason) => {
     if (deferTo !== undefined) return deferTo(signal)
     receivedAtMillis ??= performance.now()
-    if (performance.now() - receivedAtMillis > repeatMillis && !ignoresRepeats) process.exit(exitCode.interrupted)
+    if (performance.now() - receivedAtMillis > repeatMillis && !ignoresRepeats)
+      process.exit(exitCode.interrupted)
     if (claimed === undefined) interrupt()
     else claimed(signal)
   }
