@@ -225,13 +225,16 @@ export interface ReadableState {
   readonly survivesRestarts: boolean
 }
 
-/** A file that should name a group, but that discovery skipped. */
+/** Something that discovery skipped, such as a file that should name a group. */
 export interface SkippedRecord {
+  /** The file, or what else was skipped. */
   readonly path: string
   /** Why, in one clause. */
   readonly detail: string
   /** False for a valid file that names no local node. */
   readonly isFault: boolean
+  /** The list of groups is incomplete because of it, as when it has reached a limit. */
+  readonly hidesGroups?: boolean | undefined
 }
 
 /** The optional abilities of an engine. */
@@ -260,10 +263,17 @@ export class ConsensusGroups extends Context.Service<
     readonly capabilities: ConsensusCapabilities
     /** The current groups. Discovery may add or remove groups between calls. */
     readonly list: Effect.Effect<ReadonlyArray<string>, ConsensusError>
-    /** The files that discovery skipped at the last `list`. Reads nothing. */
+    /** What discovery skipped at the last `list` or `statuses`. Reads nothing. */
     readonly skipped?: Effect.Effect<ReadonlyArray<SkippedRecord>> | undefined
     /** Reads the group from the local engine node. */
     status(group: string): Effect.Effect<GroupStatus, ConsensusError>
+    /**
+     * The groups of `list` with their `status`, for an engine that reports many groups in one response. A group without a value must be
+     * read with `status`. Our drivers define it as not enumerable, so a copy that replaces `list` or `status` does not inherit it.
+     */
+    readonly statuses?:
+      | Effect.Effect<ReadonlyMap<string, GroupStatus | undefined>, ConsensusError>
+      | undefined
     /** Asks the engine which replicas respond at the application level, including the local one. */
     reachability(group: string): Effect.Effect<ReadonlyMap<string, ReplicaReachability>, ConsensusError>
     /** Application-level round trip to a replica's process; a hung process fails with `TimedOut`. */

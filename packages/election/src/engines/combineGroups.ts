@@ -7,9 +7,20 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Context, Duration, Effect, Fiber, Layer, Option, type Scope } from "effect"
 
-import { ConsensusError, ConsensusGroups, TimedOut, UnknownGroup, Unsupported } from "../ConsensusGroups.ts"
+import {
+  ConsensusError,
+  ConsensusGroups,
+  type GroupStatus,
+  TimedOut,
+  UnknownGroup,
+  Unsupported
+} from "../ConsensusGroups.ts"
+import { withStatuses } from "./withStatuses.ts"
 
 type Groups = ConsensusGroups["Service"]
+type Statuses = ReadonlyMap<string, GroupStatus | undefined>
+
+const unread = (groups: ReadonlyArray<string>): Statuses => new Map(groups.map((group) => [group, undefined]))
 
 /** How long an engine may take to list its groups, before that counts as a failure. */
 const listTimeout = Duration.seconds(3)
@@ -68,7 +79,7 @@ const combine = (engines: ReadonlyMap<string, Groups>): Groups => {
         })
       )
     )
-  return ConsensusGroups.of({
+  const combined = ConsensusGroups.of({
     engine: [...new Set(all.map(({ engine }) => engine))].join("+"),
     get capabilities() {
       const each = all.map(({ capabilities }) => capabilities)
@@ -93,6 +104,15 @@ const combine = (engines: ReadonlyMap<string, Groups>): Groups => {
       on("readable", group, (engine) => engine.readable?.(group) ?? unsupported("readable", group)),
     engineOf
   })
+  return withStatuses(combined, statusesOf(all))
+}
+
+const statusesOf = (engines: ReadonlyArray<Groups>) => {
+  const each = engines.map((engine) => engine.statuses ?? Effect.map(engine.list, unread))
+  return Effect.map(
+    Effect.all(each, { concurrency: "unbounded" }),
+    (parts) => new Map(parts.flatMap((part) => [...part]))
+  )
 }
 
 const unsupported = (operation: ConsensusError["operation"], group: string) =>
@@ -108,7 +128,6 @@ const unsupported = (operation: ConsensusError["operation"], group: string) =>
 const makeEngine = (name: string, groups: Groups, scope: Scope.Scope): Groups => {
   let listed: ReadonlyArray<string> = []
   let failure: { readonly reason: ConsensusError["reason"]; readonly untilMillis: number } | undefined
-
   const { confirmed, readable, readsAnyReplica, rttRows, stepDown } = groups
   const outer = (group: string) => `${name}/${group}`
   const inner = (group: string) => group.slice(name.length + 1)
@@ -122,35 +141,38 @@ const makeEngine = (name: string, groups: Groups, scope: Scope.Scope): Groups =>
         ? Effect.fail(new ConsensusError({ operation, group, reason: failure.reason }))
         : Effect.mapError(run(inner(group)), (error) => renamed(name, error))
     )
+  const lastKnown = () => unread([...listed, outer(unlisted)])
   const failed = (reason: ConsensusError["reason"]) =>
     Effect.map(monotonicMillis, (now) => {
       failure = { reason, untilMillis: now + Duration.toMillis(rest) }
-      return [...listed, outer(unlisted)]
+      return lastKnown()
     })
-  const listing = Effect.matchEffect(groups.list, {
-    onSuccess: (ids) =>
-      Effect.sync(() => {
-        failure = undefined
-        listed = ids.map(outer)
-        return listed
-      }),
-    onFailure: ({ reason }) => failed(reason)
-  })
-  // A late listing continues for a while, since the engine may only be slow.
-  const list = Effect.forkIn(Effect.timeoutOption(listing, Duration.sum(listTimeout, rest)), scope).pipe(
-    Effect.flatMap(Fiber.join),
-    Effect.map(Option.getOrElse(() => [...listed, outer(unlisted)])),
-    Effect.timeoutOrElse({
-      duration: listTimeout,
-      orElse: () => failed(new TimedOut({ afterMillis: Duration.toMillis(listTimeout) }))
-    })
-  )
+  const succeeded = (found: Statuses): Statuses => {
+    failure = undefined
+    listed = Array.from(found.keys(), outer)
+    return renamedStatuses(found, outer)
+  }
+  const inTime = (read: Effect.Effect<Statuses, ConsensusError>) =>
+    read.pipe(
+      Effect.map(succeeded),
+      Effect.catch(({ reason }) => failed(reason)),
+      // A late listing continues for a while, since the engine may only be slow.
+      Effect.timeoutOption(Duration.sum(listTimeout, rest)),
+      Effect.forkIn(scope),
+      Effect.flatMap(Fiber.join),
+      Effect.map(Option.getOrElse(lastKnown)),
+      Effect.timeoutOrElse({
+        duration: listTimeout,
+        orElse: () => failed(new TimedOut({ afterMillis: Duration.toMillis(listTimeout) }))
+      })
+    )
   return ConsensusGroups.of({
     engine: groups.engine,
     get capabilities() {
       return groups.capabilities
     },
-    list,
+    list: Effect.map(inTime(Effect.map(groups.list, unread)), (found) => [...found.keys()]),
+    statuses: groups.statuses && inTime(groups.statuses),
     skipped: groups.skipped,
     status: (group) =>
       call("status", group, (own) => Effect.map(groups.status(own), (status) => ({ ...status, group }))),
@@ -165,6 +187,9 @@ const makeEngine = (name: string, groups: Groups, scope: Scope.Scope): Groups =>
     readsAnyReplica
   })
 }
+
+const renamedStatuses = (statuses: Statuses, rename: (group: string) => string): Statuses =>
+  new Map(Array.from(statuses, ([own, status]) => [rename(own), status && { ...status, group: rename(own) }]))
 
 /** The error, with the engine's name before the ids of its groups. */
 const renamed = (name: string, { group, operation, reason }: ConsensusError): ConsensusError =>

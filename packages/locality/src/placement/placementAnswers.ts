@@ -35,6 +35,8 @@ interface Sources {
   readonly draining: Effect.Effect<ReadonlySet<string>>
   /** Voters that are probed at a time. */
   readonly probing: Semaphore.Semaphore
+  /** The statuses that came with the last list. Each serves one evaluation, and only for `evaluationTimeout`. */
+  readonly listed: Map<string, { readonly status: GroupStatus; readonly untilMillis: number }>
   readonly options: LocalityOptions
 }
 
@@ -49,6 +51,7 @@ export const makeAnswers = Effect.fnUntraced(function* (
     exchange: yield* RowExchange,
     draining,
     probing: yield* Semaphore.make(options.probeConcurrency),
+    listed: new Map(),
     options
   }
   return (question: PlacementQuestion): Effect.Effect<UndatedEvent> => {
@@ -71,9 +74,19 @@ export const makeAnswers = Effect.fnUntraced(function* (
   }
 })
 
-const list = ({ groups, options }: Sources): Effect.Effect<UndatedEvent> =>
-  callEngine("list", options.evaluationTimeout, () =>
-    Effect.map(groups.list, (listed): UndatedEvent => ({ _tag: "Listed", groups: [...listed] }))
+const listGroups = Effect.fnUntraced(function* ({ groups, listed, options }: Sources) {
+  listed.clear()
+  if (groups.statuses === undefined) return [...(yield* groups.list)]
+  const untilMillis = (yield* monotonicMillis) + Duration.toMillis(options.evaluationTimeout)
+  const statuses = yield* groups.statuses
+  for (const [group, status] of statuses)
+    if (status !== undefined) listed.set(group, { status: copyStatus(status), untilMillis })
+  return [...statuses.keys()]
+})
+
+const list = (sources: Sources): Effect.Effect<UndatedEvent> =>
+  callEngine("list", sources.options.evaluationTimeout, () =>
+    Effect.map(listGroups(sources), (groups): UndatedEvent => ({ _tag: "Listed", groups }))
   ).pipe(
     Effect.tapError(({ kind }) => loop.failed(kind)),
     Effect.catch(({ kind, detail }) =>
@@ -92,8 +105,17 @@ const list = ({ groups, options }: Sources): Effect.Effect<UndatedEvent> =>
 const statusOf = ({ groups, options }: Sources, group: string) =>
   callEngine("status", options.evaluationTimeout, () => Effect.map(groups.status(group), copyStatus))
 
+const listedStatusOf = (sources: Sources, group: string) =>
+  Effect.flatMap(monotonicMillis, (nowMillis) => {
+    const listed = sources.listed.get(group)
+    sources.listed.delete(group)
+    return listed !== undefined && nowMillis < listed.untilMillis
+      ? Effect.succeed(listed.status)
+      : statusOf(sources, group)
+  })
+
 const read = (sources: Sources, group: string): Effect.Effect<UndatedEvent> =>
-  Effect.match(statusOf(sources, group), {
+  Effect.match(listedStatusOf(sources, group), {
     onFailure: (reason) => ({ _tag: "LookFailed", group, reason }),
     onSuccess: (status) => {
       const { capabilities, rttRows, stepDown } = abilitiesFor(sources.groups, group)

@@ -61,7 +61,7 @@ export const makeNatsClient = (
           )
         ),
         Effect.flatMap(({ data }) =>
-          data.length > options.responseBytesMax
+          data.length > bytesMaxOf(request, options)
             ? Effect.fail(new ProtocolViolation({ detail: `${subject} answered ${data.length} bytes` }))
             : Effect.succeed(new TextDecoder().decode(data))
         )
@@ -97,8 +97,7 @@ const makeSurvey =
   (request, timeout, isEnough, address = options.url) => {
     const { account, payload, subject } = encodeRequest(request)
     const maxWait = Math.ceil(Duration.toMillis(timeout))
-    // A server's report has all its streams, and cannot be paged.
-    const bytesMax = request._tag === "Report" ? Infinity : options.responseBytesMax
+    const bytesMax = bytesMaxOf(request, options)
     // Silent peers are no fault of the connection, so its deadline comes later.
     const collect = connections.use({ address, account }, Duration.times(timeout, 2), async (connection) => {
       const replies: Array<string> = []
@@ -110,6 +109,14 @@ const makeSurvey =
     })
     return Effect.andThen(note(hooks, request._tag, subject, address), collect)
   }
+
+/** A server's report has all its streams, and cannot be paged. */
+const bytesMaxOf = (request: NatsRequest, { responseBytesMax }: NatsOptions): number =>
+  request._tag === "Report" ||
+  request._tag === "Replicas" ||
+  (request._tag === "RaftState" && request.raftGroup === undefined)
+    ? Infinity
+    : responseBytesMax
 
 const note = (
   hooks: NatsHooks,

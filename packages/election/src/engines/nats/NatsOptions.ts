@@ -39,8 +39,8 @@ export const NatsOptions = Schema.Struct({
   tls: Schema.optionalKey(EngineTls),
   /** Whether replicated consumers are groups too, beside streams. Default true. */
   consumers: withDefault(Schema.Boolean, true),
-  /** Maximum number of groups, 1 to 100,000; further groups are counted and left out. Default 1000. */
-  groupsMax: count(1000, 1, 100_000),
+  /** Maximum number of groups, 1 to 100,000; further groups are left out, and reported in `skipped`. Default 5000. */
+  groupsMax: count(5000, 1, 100_000),
   /** Timeout for reading a group's status, including the time to connect. Default 5 s. */
   statusTimeout: duration("5 seconds"),
   /** Timeout of one probe of a server. If the probe has to connect first, that may take as long again. Default 3 s. */

@@ -27,7 +27,13 @@ import { encodeRequest, type NatsGroup, type NatsRequest, parseGroup } from "./c
 import type { ServerInfo } from "./greeting.ts"
 import type { NatsClient } from "./NatsClient.ts"
 import type { NatsOptions } from "./NatsOptions.ts"
-import { decodeAccount, decodeCluster, decodeRaftState, type RaftReading } from "./replies.ts"
+import {
+  type ClusterReading,
+  decodeAccount,
+  decodeCluster,
+  decodeRaftState,
+  type RaftReading
+} from "./replies.ts"
 import type { ServerDirectory } from "./serverDirectory.ts"
 
 /** A group as it is now. */
@@ -49,22 +55,31 @@ export interface Driver {
   readonly account: Effect.Effect<string | undefined>
   /** The last reading of each group, for the targets of probes. */
   readonly readings: Cache.Cache<string, NatsReading, Reason>
+  /** The pings that are in flight, by server. Groups that are read at the same time share them. */
+  readonly pings: Cache.Cache<string, Duration.Duration, Reason>
 }
 
-export const makeDriver = (parts: Omit<Driver, "readings">): Effect.Effect<Driver> =>
-  Effect.map(
-    Cache.makeWith((name: string) => readGroup(parts, name), {
-      capacity: 4096,
-      // Replicas rarely come and go.
-      timeToLive: (exit) => (Exit.isSuccess(exit) ? Duration.minutes(1) : Duration.zero)
-    }),
-    (readings) => ({ ...parts, readings })
-  )
+/** The driver without its caches. */
+type Parts = Omit<Driver, "pings" | "readings">
+
+export const makeDriver = Effect.fnUntraced(function* (parts: Parts): Effect.fn.Return<Driver> {
+  const readings = yield* Cache.makeWith((name: string) => readGroup(parts, name, { hasTerm: false }), {
+    capacity: 4096,
+    // Replicas rarely come and go.
+    timeToLive: (exit) => (Exit.isSuccess(exit) ? Duration.minutes(1) : Duration.zero)
+  })
+  const pings = yield* Cache.makeWith((server: string) => pingServer(parts, server), {
+    capacity: 4096,
+    timeToLive: () => Duration.zero
+  })
+  return { ...parts, readings, pings }
+})
 
 /** Reads the group by way of the local server; its leader answers, or in its absence any replica. */
 export const readGroup = (
-  driver: Omit<Driver, "readings">,
-  name: string
+  driver: Parts,
+  name: string,
+  { hasTerm = true } = {}
 ): Effect.Effect<NatsReading, Reason> =>
   Effect.gen(function* () {
     const group = yield* groupOf(driver, name)
@@ -79,17 +94,14 @@ export const readGroup = (
     const cluster = yield* readCluster(driver, group)
     const { raftGroup } = cluster
     const raft =
-      driver.options.system === undefined || raftGroup === undefined
+      !hasTerm || driver.options.system === undefined || raftGroup === undefined
         ? undefined
         : yield* readRaftOf(driver, local, raftGroup)
     return assetReading(name, local, cluster, raft)
   })
 
 /** The group of this name, if this driver can have it. */
-export const groupOf = (
-  { known, options }: Omit<Driver, "readings">,
-  name: string
-): Effect.Effect<NatsGroup, UnknownGroup> => {
+export const groupOf = ({ known, options }: Parts, name: string): Effect.Effect<NatsGroup, UnknownGroup> => {
   const group = parseGroup(name)
   return group === undefined || (group._tag === "Meta" && options.system === undefined)
     ? Effect.fail(new UnknownGroup({ known: known() }))
@@ -98,7 +110,7 @@ export const groupOf = (
 
 /** Reads a stream's or consumer's replicas; its leader answers, or in its absence any of them. */
 export const readCluster = Effect.fnUntraced(function* (
-  driver: Omit<Driver, "readings">,
+  driver: Parts,
   group: Exclude<NatsGroup, { readonly _tag: "Meta" }>
 ) {
   const request: NatsRequest = { _tag: "Info", group }
@@ -111,14 +123,14 @@ export const readCluster = Effect.fnUntraced(function* (
 })
 
 /** The Raft state of a group of the account's; without an account the server would look among those of the system account. */
-const readRaftOf = Effect.fnUntraced(function* (
-  driver: Omit<Driver, "readings">,
-  local: ServerInfo,
-  raftGroup: string
-) {
-  const account = local.remote_account ?? (yield* driver.account)
+const readRaftOf = Effect.fnUntraced(function* (driver: Parts, local: ServerInfo, raftGroup: string) {
+  const account = yield* accountOf(driver, local)
   return account === undefined ? undefined : yield* readRaft(driver, local, account, raftGroup)
 })
+
+/** The account whose groups these are; undefined where the server does not say. */
+export const accountOf = (driver: Parts, local: ServerInfo): Effect.Effect<string | undefined> =>
+  local.remote_account === undefined ? driver.account : Effect.succeed(local.remote_account)
 
 /** Asks which account the driver's user belongs to; a user who may not ask has groups without terms. */
 export const makeAccount = (client: NatsClient, options: NatsOptions): Effect.Effect<Driver["account"]> => {
@@ -134,7 +146,7 @@ export const makeAccount = (client: NatsClient, options: NatsOptions): Effect.Ef
 
 /** Undefined when the server does not have the group, or is older than RAFTZ. */
 const readRaft = (
-  { client, options }: Omit<Driver, "readings">,
+  { client, options }: Parts,
   local: ServerInfo,
   account: string | undefined,
   raftGroup: string
@@ -168,22 +180,35 @@ const metaReading = (local: ServerInfo, { leader, peers, term }: RaftReading): N
 const assetReading = (
   name: string,
   local: ServerInfo,
-  { lastSequence, leader, replicas: followers }: Effect.Success<ReturnType<typeof readCluster>>,
+  cluster: AssetCluster,
   raft: RaftReading | undefined
-): NatsReading => ({
-  status: {
-    group: name,
-    self: local.server_name,
-    leader,
-    term: raft?.term,
-    voters: replicas([...(leader === undefined ? [] : [leader]), ...followers.keys()]),
-    nonVoters: [],
-    // The leader answers, so the others' is not known.
-    applied: leader === local.server_name ? lastSequence : undefined,
-    electing: leader === undefined || (raft !== undefined && raft.leader !== leader),
+): NatsReading => {
+  const status = assetStatus(name, local, cluster, raft?.term)
+  return {
+    status: raft === undefined || raft.leader === cluster.leader ? status : { ...status, electing: true },
+    health: cluster.replicas,
     version: local.version
-  },
-  health: followers,
+  }
+}
+
+type AssetCluster = ClusterReading & { readonly lastSequence: number | undefined }
+
+/** The status of a stream or consumer. */
+export const assetStatus = (
+  name: string,
+  local: ServerInfo,
+  { lastSequence, leader, replicas: followers }: AssetCluster,
+  term: number | undefined
+): GroupStatus => ({
+  group: name,
+  self: local.server_name,
+  leader,
+  term,
+  voters: replicas([...(leader === undefined ? [] : [leader]), ...followers.keys()]),
+  nonVoters: [],
+  // The leader answers, so the others' is not known.
+  applied: leader === local.server_name ? lastSequence : undefined,
+  electing: leader === undefined,
   version: local.version
 })
 
@@ -196,11 +221,11 @@ export const reachability = (
   name: string
 ): Effect.Effect<ReadonlyMap<string, ReplicaReachability>, Reason> =>
   Effect.gen(function* () {
-    const { health, status } = yield* readGroup(driver, name)
+    const { health, status } = yield* readGroup(driver, name, { hasTerm: false })
     const found = yield* Effect.forEach(
       status.voters,
       ({ id }) =>
-        Effect.map(Effect.result(pingServer(driver, id)), (ping): [string, ReplicaReachability] => {
+        Effect.map(Effect.result(Cache.get(driver.pings, id)), (ping): [string, ReplicaReachability] => {
           const seen = health.get(id)
           const detail = Result.isFailure(ping)
             ? ping.failure.message.slice(0, 200)
@@ -237,7 +262,7 @@ export const probeReplica = (
     return yield* pingServer(driver, replica)
   })
 
-const pingServer = ({ client, options, servers }: Driver, server: string) =>
+const pingServer = ({ client, options, servers }: Parts, server: string) =>
   Effect.gen(function* () {
     const address = yield* servers.find(server)
     const { roundTrip, server: found } = yield* reasoned(client.ping(address, options.probeTimeout)).pipe(

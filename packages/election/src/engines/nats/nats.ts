@@ -6,16 +6,16 @@
  * Servers that want TLS before they say anything (`handshake_first`) are not supported.
  */
 import { checkOptions } from "@coterie/membership/options"
-import { Duration, Effect, identity, Layer } from "effect"
+import { Effect, identity, Layer } from "effect"
 
 import { ConsensusGroups, type StepDownOptions, UnknownGroup } from "../../ConsensusGroups.ts"
 import { within } from "../EngineHttp.ts"
 import { during, type Reason } from "../transferLeadership.ts"
-import { makeCachedListing } from "./cachedListing.ts"
+import { withStatuses } from "../withStatuses.ts"
 import { obeysTarget } from "./core/natsAnswers.ts"
 import { makeAccount, makeDriver, probeReplica, reachability, readGroup, reasoned } from "./driver.ts"
+import { makeGroupDirectory } from "./groupDirectory.ts"
 import { makeInspect } from "./inspect/makeInspect.ts"
-import { listGroups } from "./listGroups.ts"
 import { makeNatsClient, type NatsHooks } from "./NatsClient.ts"
 import { NatsOptions } from "./NatsOptions.ts"
 import { makePositions } from "./positions.ts"
@@ -40,32 +40,24 @@ export const layerNats = (
 /** Names that an error lists at most. */
 const knownShown = 20
 
-/** How long a list may take when there is an old one, and how long the server may take to show that it is awake: together less than 3 s, after which `combineGroups` gives an engine up. */
-const listPatience = Duration.seconds(2)
-const awakeTimeout = Duration.millis(500)
-
 const makeGroups = Effect.fnUntraced(function* (options: NatsOptions, hooks: NatsHooks) {
-  const client = yield* makeNatsClient(options, hooks)
+  let isTargeted = true
+  const plain = yield* makeNatsClient(options, hooks)
+  const local = Effect.tap(plain.local, ({ version }) =>
+    Effect.sync(() => (isTargeted = obeysTarget(version)))
+  )
+  const client = { ...plain, local }
   const servers = makeServerDirectory(options, reasoned(client.local))
   let listed: ReadonlyArray<string> = []
-  let isTargeted = true
   const account = yield* makeAccount(client, options)
   const driver = yield* makeDriver({ options, client, servers, account, known: () => listed })
-  const list = yield* makeCachedListing({
-    list: Effect.tap(listGroups(driver), (groups) => Effect.sync(() => (listed = groups))),
-    isAwake: Effect.isSuccess(client.ping(options.url, awakeTimeout)),
-    patience: listPatience
-  })
+  const { list, skipped, statuses } = yield* makeGroupDirectory(driver, (names) => (listed = names))
   const { confirmed, readable } = yield* makePositions(driver)
   const listAgain = Effect.orElseSucceed(list, () => listed)
   const known = Effect.suspend(() => (listed.length > 0 ? Effect.succeed(listed) : listAgain))
   const named = namingKnownGroups(known)
-  const status = (group: string) =>
-    Effect.map(readGroup(driver, group), (reading) => {
-      isTargeted = obeysTarget(reading.version)
-      return reading.status
-    })
-  return ConsensusGroups.of({
+  const status = (group: string) => Effect.map(readGroup(driver, group), (reading) => reading.status)
+  const groups = ConsensusGroups.of({
     engine: "nats",
     /** Targeted as the server's version was at the last reading; taken for new before the first one. */
     get capabilities() {
@@ -77,6 +69,7 @@ const makeGroups = Effect.fnUntraced(function* (options: NatsOptions, hooks: Nat
       } as const
     },
     list: list.pipe(during("list", "*")),
+    skipped,
     status: Effect.fn("nats.status")((group: string) => status(group).pipe(named, during("status", group))),
     reachability: Effect.fn("nats.reachability")((group: string) =>
       reachability(driver, group).pipe(named, during("reachability", group))
@@ -104,6 +97,7 @@ const makeGroups = Effect.fnUntraced(function* (options: NatsOptions, hooks: Nat
       )
     )
   })
+  return withStatuses(groups, statuses.pipe(during("list", "*")))
 })
 
 /** Has an `UnknownGroup` list the groups that there are. */

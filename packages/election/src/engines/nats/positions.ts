@@ -9,7 +9,7 @@ import { Cache, Duration, Effect, Exit, Option, Schema } from "effect"
 import { type ReadableState, Unavailable, Unsupported } from "../../ConsensusGroups.ts"
 import type { Reason } from "../transferLeadership.ts"
 import type { NatsRequest } from "./core/natsGroups.ts"
-import { type Driver, groupOf, readCluster, reasoned } from "./driver.ts"
+import { accountOf, type Driver, groupOf, readCluster, reasoned } from "./driver.ts"
 
 type RaftGroup = Pick<Extract<NatsRequest, { readonly _tag: "RaftState" }>, "account" | "raftGroup">
 
@@ -64,7 +64,7 @@ const findRaftGroup = Effect.fnUntraced(function* (
   const group = yield* groupOf(driver, name)
   if (group._tag === "Meta") return { account: undefined, raftGroup: "_meta_" }
   const { raftGroup } = yield* readCluster(driver, group)
-  const account = (yield* reasoned(driver.client.local)).remote_account ?? (yield* driver.account)
+  const account = yield* accountOf(driver, yield* reasoned(driver.client.local))
   if (raftGroup !== undefined && account !== undefined) return { account, raftGroup }
   return yield* new Unsupported({ detail: "the server does not name the Raft group or its account" })
 })

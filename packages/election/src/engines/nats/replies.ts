@@ -24,6 +24,27 @@ const Assets = Schema.optionalKey(Schema.NullOr(Schema.Array(Asset)))
 const InfoReply = Schema.Struct({ ...Asset.fields, error: Schema.optionalKey(ApiError) })
 const ListReply = Schema.Struct({ ...ListPage.fields, streams: Assets, consumers: Assets })
 
+const ReplicasReply = Schema.Struct({
+  server: Schema.Struct({ id: Name }),
+  data: Schema.Struct({
+    meta_cluster: Schema.Struct({ leader: Schema.optionalKey(Name) }),
+    account_details: Schema.Tuple([
+      Schema.Struct({
+        stream_detail: Schema.optionalKey(
+          Schema.NullOr(Schema.Array(Schema.Struct({ ...Asset.fields, consumer_detail: Assets })))
+        )
+      })
+    ])
+  })
+})
+
+/** Of a thousand groups, only what a status needs. */
+const TermsReply = Schema.Struct({
+  data: Schema.optionalKey(
+    Schema.Record(Schema.String, Schema.Record(Schema.String, Schema.Struct({ term: Schema.Natural })))
+  )
+})
+
 const RaftReply = Schema.Struct({
   data: Schema.optionalKey(
     Schema.Record(
@@ -79,14 +100,18 @@ export interface ClusterReading {
   readonly replicas: ReadonlyMap<string, ReplicaHealth>
 }
 
+/** A stream or consumer, and who holds it. */
+export interface AssetReading {
+  readonly name: string
+  readonly consumerCount: number
+  readonly lastSequence: number | undefined
+  readonly cluster: ClusterReading
+}
+
 export interface AssetPage {
   readonly error: JetStreamError | undefined
   readonly total: number
-  readonly assets: ReadonlyArray<{
-    readonly name: string
-    readonly consumerCount: number
-    readonly cluster: ClusterReading
-  }>
+  readonly assets: ReadonlyArray<AssetReading>
   readonly missing: ReadonlyArray<string>
 }
 
@@ -114,6 +139,8 @@ const decodeInfo = decoding(InfoReply)
 const decodeRoutesReply = decoding(RoutesReply)
 const decodeList = decoding(ListReply)
 const decodeRaft = decoding(RaftReply)
+const decodeReplicasReply = decoding(ReplicasReply)
+const decodeTermsReply = decoding(TermsReply)
 const decodeUser = decoding(UserReply)
 
 /** Reads which account a user belongs to. */
@@ -136,12 +163,38 @@ export const decodePage = (subject: string, text: string): Effect.Effect<AssetPa
     error,
     total,
     missing: missing ?? [],
-    assets: (streams ?? consumers ?? []).map(({ cluster, config, name, state }) => ({
-      name: name ?? config?.name ?? "",
-      consumerCount: state?.consumer_count ?? 0,
-      cluster: clusterOf(cluster ?? {})
+    assets: (streams ?? consumers ?? []).map(assetOf)
+  }))
+
+/** Reads one server's report on one account. */
+export const decodeReplicas = (subject: string, text: string) =>
+  Effect.map(decodeReplicasReply(subject, text), ({ data, server }) => ({
+    serverId: server.id,
+    hasMetaLeader: (data.meta_cluster.leader ?? "") !== "",
+    streams: (data.account_details[0].stream_detail ?? []).map((stream) => ({
+      stream: assetOf(stream),
+      consumers: (stream.consumer_detail ?? []).map(assetOf)
     }))
   }))
+
+/** Reads `RAFTZ` for all groups of an account: their terms, by the name of the Raft group. */
+export const decodeTerms = (subject: string, text: string) =>
+  Effect.map(
+    decodeTermsReply(subject, text),
+    ({ data = {} }): ReadonlyMap<string, number> =>
+      new Map(
+        Object.values(data).flatMap((groups) =>
+          Object.entries(groups).map(([name, { term }]) => [name, term])
+        )
+      )
+  )
+
+const assetOf = ({ cluster, config, name, state }: typeof Asset.Type): AssetReading => ({
+  name: name ?? config?.name ?? "",
+  consumerCount: state?.consumer_count ?? 0,
+  lastSequence: state?.last_seq,
+  cluster: clusterOf(cluster ?? {})
+})
 
 /** A server puts a sentence in place of a name that it has forgotten. */
 const knownName = (name: string, leader = ""): string => {

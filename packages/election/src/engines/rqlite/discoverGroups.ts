@@ -116,5 +116,10 @@ const undefinedIfAbsent = (cause: unknown): undefined => {
 const skip = (path: string, reason: string, detail: string, amount = 1): Effect.Effect<SkippedRecord> =>
   Metric.update(Metric.withAttributes(skippedTotal, { reason }), amount).pipe(
     Effect.andThen(Effect.logDebug("discovery record skipped", { path, reason, detail })),
-    Effect.as({ path, detail, isFault: reason !== "no_port" })
+    Effect.as({
+      path,
+      detail,
+      isFault: reason !== "no_port",
+      ...(reason === "over_limit" && { hidesGroups: true })
+    })
   )

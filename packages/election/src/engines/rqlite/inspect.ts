@@ -32,11 +32,21 @@ export const makeInspect = Effect.fnUntraced(function* ({ directory, options }: 
     known = new Map(
       yield* directory.list.pipe(Effect.flatMap(Effect.forEach(clusterOf)), during("inspect", "*"))
     )
-    return yield* inspectGroups(
+    const reading = yield* inspectGroups(
       rqliteEngine,
       new Map([...known].map(([group, { inspect }]) => [group, inspect])),
       wanted
     )
+    // Any member may share its host with a node of a group that was left out.
+    const blocks = { stop: reading.members.map(({ name }) => name) }
+    const cut = (yield* directory.skipped)
+      .filter(({ hidesGroups }) => hidesGroups === true)
+      .map(({ path }) => ({
+        what: `the further groups in ${path}`,
+        needs: `a directory within the limit of ${options.discovery?.recordsMax}`,
+        blocks
+      }))
+    return { ...reading, unchecked: [...reading.unchecked, ...cut] }
   })
 })
 

@@ -192,7 +192,7 @@ it.live("a group that is not there is UnknownGroup, with the known ones", () =>
   }).pipe(withoutStalls)
 )
 
-it.live("what is too much or cannot be named is left out and counted", () =>
+it.live("what is too much or cannot be named is left out, counted and reported", () =>
   Effect.gen(function* () {
     const { fake, groups } = yield* beside({ groupsMax: 2 })
     show(fake, [
@@ -202,8 +202,51 @@ it.live("what is too much or cannot be named is left out and counted", () =>
     assert.deepStrictEqual(yield* groups.list, ["stream/A", "stream/B"])
     assert.strictEqual(yield* skipped("malformed"), 1)
     assert.isAbove(yield* skipped("over_limit"), 0)
-    assert.isBelow(fake.asked("$JS.API.STREAM.LIST"), 4, "further pages are not read")
+    assert.deepStrictEqual(
+      (yield* groups.skipped).map(({ detail, hidesGroups, path }) => [path, detail, hidesGroups]),
+      [
+        ["4 of 6 groups", "the limit is 2", true],
+        ['"A.B"', "no subject can carry that name", true]
+      ]
+    )
   }).pipe(isolated, withoutStalls)
+)
+
+it.live("streams that are no groups don't count against the limit", () =>
+  Effect.gen(function* () {
+    const { fake, groups } = yield* beside({ groupsMax: 2 })
+    show(fake, [
+      ...["A", "B", "C", "D", "E"].map((name) => stream(name, { leader: "n1" })),
+      stream("Z", replicated)
+    ])
+    assert.deepStrictEqual(yield* groups.list, ["stream/Z"])
+    assert.isEmpty(yield* groups.skipped)
+  }).pipe(withoutStalls)
+)
+
+it.live("consumers that were not listed are reported until a listing succeeds", () =>
+  Effect.gen(function* () {
+    const { fake, groups } = yield* beside()
+    show(fake, [stream("ORDERS", replicated, 1)])
+    const skippedAfter = (reply: object) => {
+      fake.replies.set("$JS.API.CONSUMER.LIST.ORDERS", reply)
+      return Effect.andThen(groups.list, groups.skipped)
+    }
+    const [record] = yield* skippedAfter({ error: { code: 503, err_code: 10008 } })
+    assert.deepInclude(record, { path: "the consumers of stream ORDERS", hidesGroups: true })
+    assert.isEmpty(yield* skippedAfter({ total: 0 }))
+  }).pipe(withoutStalls)
+)
+
+it.live("a slow listing keeps the names of the last one, but not its leaders", () =>
+  Effect.gen(function* () {
+    const { fake, groups } = yield* beside()
+    show(fake, [stream("ORDERS", replicated)])
+    assert.strictEqual((yield* groups.statuses).get("stream/ORDERS")?.leader, "n2")
+    fake.replies.set("$JS.API.STREAM.LIST", silence)
+    assert.deepStrictEqual([...(yield* groups.statuses)], [["stream/ORDERS", undefined]])
+    assert.notProperty({ ...groups }, "statuses")
+  }).pipe(withoutStalls)
 )
 
 it.live("an error of JetStream's is the list's, and a total that never comes true ends", () =>

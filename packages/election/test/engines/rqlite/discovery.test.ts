@@ -4,7 +4,7 @@ import { join } from "node:path"
 
 import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
-import { Effect, Metric } from "effect"
+import { Duration, Effect, Metric } from "effect"
 
 import { startRqliteFake } from "../../../src/testing/index.ts"
 import { counted } from "../../support/counted.ts"
@@ -64,6 +64,22 @@ it.effect("a group that no list has shown yet is looked for when it is asked for
     const groups = yield* driver({ ...impatient, discovery: { folder } })
     write("one", record("orders", Number(new URL(fake.url("1")).port)))
     assert.strictEqual((yield* groups.status("orders")).self, "1")
+  }).pipe(withVirtualTime)
+)
+
+it.effect("no member may stop while discovery leaves groups out", () =>
+  Effect.gen(function* () {
+    const fake = yield* startRqliteFake()
+    const { folder, write } = yield* dataFolder
+    const groups = yield* driver({ ...impatient, discovery: { folder, recordsMax: 1 } })
+    for (const name of ["one", "two"]) write(name, record(name, Number(new URL(fake.url("1")).port)))
+    const { members, unchecked } = yield* groups.inspect({ timeout: Duration.seconds(2) })
+    assert.isNotEmpty(members)
+    assert.deepInclude(unchecked, {
+      what: `the further groups in ${folder}`,
+      needs: "a directory within the limit of 1",
+      blocks: { stop: members.map(({ name }) => name) }
+    })
   }).pipe(withVirtualTime)
 )
 

@@ -37,8 +37,10 @@ export const engineCommands = (kinds: Engines["Service"]) => [
   listReplicas("store", kinds).pipe(Command.withDescription("The same as engine"))
 ]
 
-export const groupsCommand = Command.make("groups", { watch }, ({ watch }) =>
-  showing(watch, queries, ({ showGroups }) => showGroups)
+export const groupsCommand = Command.make(
+  "groups",
+  { all: onOff("all", "List each group, also when there are more than 50"), watch },
+  ({ all, watch }) => showing(watch, queries, ({ showGroups }) => showGroups(all))
 ).pipe(
   withHelp({
     description: "List the engine's groups, their leaders, and why each leader is there",

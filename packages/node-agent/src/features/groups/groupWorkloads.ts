@@ -7,6 +7,7 @@ import type { Workload } from "../drain/responses.ts"
 import type { WorkloadSource } from "../drain/Workloads.ts"
 import { checkGroupPin } from "./checkGroupPin.ts"
 import { nodesOfReplica } from "./core/planNodes.ts"
+import { unreadGroups } from "./core/unreadGroups.ts"
 import { Groups } from "./Groups.ts"
 
 const byHand =
@@ -18,9 +19,11 @@ export const groupWorkloads = Effect.gen(function* () {
   const { members, self } = yield* Membership
   const kind = "group"
   const on = Effect.fnUntraced(function* (node: string, { drained }: Decided) {
-    const nodesOf = nodesOfReplica(yield* members)
+    const all = yield* members
+    const nodesOf = nodesOfReplica(all)
     const ownPlacer = node === self ? yield* placer : undefined
-    return (yield* observer.situation).groups.flatMap(({ group, replicas }): ReadonlyArray<Workload> => {
+    const view = yield* observer.situation
+    const led = view.groups.flatMap(({ group, replicas }): ReadonlyArray<Workload> => {
       const leader = replicas.find(({ role }) => role === "leader")
       if (leader === undefined || !nodesOf(leader).includes(node)) return []
       if (leader.agents.length === 0)
@@ -40,6 +43,8 @@ export const groupWorkloads = Effect.gen(function* () {
         }
       ]
     })
+    const isAlive = all.some(({ id, state }) => id === node && state === "alive")
+    return [...led, ...unreadGroups(view, node, isAlive)]
   })
   const services = yield* Effect.context<Groups | Membership>()
   return {

@@ -5,7 +5,7 @@ type Driver = ConsensusGroups["Service"]
 
 /** Passes each call to the driver of that moment. All of them are of one kind, so they have the same optional members. */
 export const newestDriver = (current: () => Driver): Driver => {
-  const { confirmed, engine, inspect, readable, readsAnyReplica, rttRows, stepDown } = current()
+  const { confirmed, engine, inspect, readable, readsAnyReplica, rttRows, statuses, stepDown } = current()
   const call = <A, E>(use: (driver: Driver) => Effect.Effect<A, E>) => Effect.suspend(() => use(current()))
   return {
     engine,
@@ -16,6 +16,7 @@ export const newestDriver = (current: () => Driver): Driver => {
     list: call((now) => now.list),
     skipped: call((now) => now.skipped ?? Effect.succeed([])),
     status: (group) => call((now) => now.status(group)),
+    statuses: statuses && call((now) => now.statuses ?? statuses),
     reachability: (group) => call((now) => now.reachability(group)),
     probe: (group, replica) => call((now) => now.probe(group, replica)),
     transferLeadership: (...order) => call((now) => now.transferLeadership(...order)),

@@ -36,12 +36,22 @@ export type NatsRequest =
   | { readonly _tag: "StreamList"; readonly offset: number }
   | { readonly _tag: "ConsumerList"; readonly stream: string; readonly offset: number }
   | { readonly _tag: "Info"; readonly group: Exclude<NatsGroup, { readonly _tag: "Meta" }> }
-  /** The Raft state that one server has of a group, or with the id `PING` every server; undefined stands for the system account. */
+  /** The streams and consumers of which one server has a replica. */
+  | {
+      readonly _tag: "Replicas"
+      readonly server: string
+      readonly account: string
+      readonly consumers: boolean
+    }
+  /**
+   * The Raft state that one server has of a group, or with the id `PING` every server. No `account` stands for the system account, and no
+   * `raftGroup` for all groups of the account.
+   */
   | {
       readonly _tag: "RaftState"
       readonly serverId: string
       readonly account: string | undefined
-      readonly raftGroup: string
+      readonly raftGroup: string | undefined
     }
   /** Who asks, and of which account: what a server before 2.12 does not say when one connects. */
   | { readonly _tag: "User" }
@@ -75,6 +85,11 @@ export const encodeRequest = (request: NatsRequest): NatsMessage => {
       return request.group._tag === "Stream"
         ? own(`$JS.API.STREAM.INFO.${request.group.stream}`)
         : own(`$JS.API.CONSUMER.INFO.${request.group.stream}.${request.group.consumer}`)
+    case "Replicas": {
+      const { account, consumers: consumer, server: server_name } = request
+      const body = { server_name, exact_match: true, account, streams: true, consumer }
+      return { ...own("$SYS.REQ.SERVER.PING.JSZ", body), account: "system" }
+    }
     case "RaftState": {
       const { account, raftGroup, serverId } = request
       const payload = JSON.stringify({ ...(account === undefined ? {} : { account }), group: raftGroup })

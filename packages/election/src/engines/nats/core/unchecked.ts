@@ -141,18 +141,25 @@ const ofHealth = (facts: NatsFacts, { findings, groups }: Judged): Candidates =>
   ]
 }
 
-const ofAccount = ({ consumers, denied, limits, streams, system }: NatsFacts): Candidates => [
-  "failure" in streams && {
-    what: system === undefined ? "the streams" : "streams whose servers are all down or cut off",
-    needs: streams.failure === "forbidden" ? "$JS.API.{STREAM,CONSUMER}.LIST" : "a response from JetStream"
-  },
-  [...consumers.values()].some((listing) => "failure" in listing && listing.failure === "forbidden") && {
-    what: "the consumers",
-    needs: "$JS.API.CONSUMER.LIST.*"
-  },
-  "found" in streams &&
-    limits === undefined && { what: "the account's limits", needs: needsOf(denied, "INFO", "$JS.API.INFO") }
-]
+const ofAccount = ({ consumers, denied, limits, members, streams, system }: NatsFacts): Candidates => {
+  // Without the servers' reports, only the listings show what a stop would end.
+  const blocking = system === undefined && { blocks: { stop: members.map(({ name }) => name) } }
+  const failures = [...consumers.values()].flatMap((listing) => ("failure" in listing ? listing.failure : []))
+  return [
+    "failure" in streams && {
+      what: system === undefined ? "the streams" : "streams whose servers are all down or cut off",
+      needs: streams.failure === "forbidden" ? "$JS.API.{STREAM,CONSUMER}.LIST" : "a response from JetStream",
+      ...blocking
+    },
+    failures.includes("forbidden") && {
+      what: "the consumers",
+      needs: "$JS.API.CONSUMER.LIST.*",
+      ...blocking
+    },
+    "found" in streams &&
+      limits === undefined && { what: "the account's limits", needs: needsOf(denied, "INFO", "$JS.API.INFO") }
+  ]
+}
 
 const isInOtherCluster = ({ contacts, entry, system }: NatsFacts, name: string): boolean => {
   const known =

@@ -7,9 +7,9 @@ import { GroupsApi } from "../api.ts"
 import { GroupsReport } from "../responses.ts"
 import { describeGroups } from "./describeGroups.ts"
 
-export const showGroups = Effect.gen(function* () {
+export const showGroups = Effect.fnUntraced(function* (all: boolean) {
   const groups = yield* ask(GroupsApi, (agent) => agent.state.groups()).pipe(orCheck)
-  yield* printReport(GroupsReport, groups, (paint) => describeGroups(groups, paint))
+  yield* printReport(GroupsReport, groups, (paint) => describeGroups(groups, paint, all))
   yield* noteMissing(groups)
   if (groups.error !== undefined)
     return yield* new CliFailure({ code: exitCode.unreachable, detail: groups.error })

@@ -23,4 +23,6 @@ export interface ClusterView {
   readonly sights: ReadonlyArray<AgentObservation>
   readonly groups: ReadonlyArray<GroupView>
   readonly gone: ReadonlyArray<GoneAgent>
+  /** Why live agents are missing from `sights`, by agent. */
+  readonly unread?: ReadonlyMap<string, string>
 }

@@ -28,8 +28,9 @@ export const skippedRecords = rule({
   summary: ({ what }) => `discovery skips ${what}`,
   page: {
     meaning:
-      "A file in `backend.dataFolder` cannot be used, so no agent watches its group. A file that names no local node is only a note.",
-    seen: "The file cannot be read, is not valid JSON, or lacks a field.",
-    remedy: "Correct or remove the file."
+      "No agent watches some groups: a file in `backend.dataFolder` cannot be used, or the list of groups is incomplete. A drain does not succeed while that list is incomplete. A file that names no local node is only a note.",
+    seen: "The file cannot be read, is not valid JSON, or lacks a field. Or the directory has more than 1,000 entries, a NATS server has more than 5,000 groups, or a stream's consumers cannot be listed.",
+    remedy:
+      "Correct or remove the file. On NATS, set `backend.consumers` to false, or spread the streams over more servers."
   }
 })

@@ -64,8 +64,13 @@ export const keptMillis = (
     : 0
 
 /** What problems and leaders depend on, as text to compare. Log positions and costs change all the time, and are no news. */
-export const gistOf = ({ groups, outsiders, trouble }: AgentObservation): string =>
-  JSON.stringify([trouble, outsiders, groups.map(({ applied: _applied, costs: _costs, ...group }) => group)])
+export const gistOf = ({ groups, outsiders, trouble, unlisted }: AgentObservation): string =>
+  JSON.stringify([
+    trouble,
+    outsiders,
+    unlisted,
+    groups.map(({ applied: _applied, costs: _costs, ...group }) => group)
+  ])
 
 /** Whether the agent has no engine and knows of no problem. Its observation then adds nothing to an answer. */
 export const isBlank = ({ groups, outsiders, placesLeaders, trouble }: AgentObservation): boolean =>

@@ -70,7 +70,7 @@ const maxAge = Duration.seconds(1)
 export const makeGroupObserver = Effect.fnUntraced(function* (options: GroupObserverOptions) {
   const { allCalls, calls, groups, heartbeat, membership, outsiders } = options
   const asked = makeRecentTransfers()
-  const { ask, fresh, freshUnlessBlank, known, nextNews, noteNews, places, refusals } =
+  const { ask, failures, fresh, freshUnlessBlank, known, nextNews, noteNews, places, refusals } =
     yield* makeObservationCache(calls, membership, maxAge)
   const { forget: forgetOwn, own } = yield* publishObservation({
     calls: allCalls,
@@ -95,7 +95,12 @@ export const makeGroupObserver = Effect.fnUntraced(function* (options: GroupObse
     const unheard = [...refusingAgents(members, refusals), ...silentAgents(members, rest, places)]
     const told = healthsIn(sights)
     const found = yield* askUnknown({ calls, groups }, sights, told)
-    return { sights, groups: viewGroups(sights, new Map([...found, ...told])), gone: [...away, ...unheard] }
+    return {
+      sights,
+      groups: viewGroups(sights, new Map([...found, ...told])),
+      gone: [...away, ...unheard],
+      unread: failures()
+    }
   })
 
   const { forget, get: situation } = yield* makeSteadyCache(clusterViewWith(freshUnlessBlank), maxAge)

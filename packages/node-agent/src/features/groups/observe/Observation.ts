@@ -29,6 +29,8 @@ export const Observation = Schema.Struct({
   /** Why the engine does not list its groups. */
   trouble: Schema.optionalKey(EngineProblem),
   groups: Schema.Array(GroupObservation),
+  /** What `groups` leaves out, as when the driver has reached its limit. */
+  unlisted: Schema.optionalKey(Schema.String),
   /** Transfers that the agent has just asked for, oldest first. */
   handOvers: Schema.optionalKey(Schema.Array(HandOver)),
   outsiders: Schema.optionalKey(Schema.Array(RejectedPeer)),

@@ -17,13 +17,15 @@ export const makeObservationCache = Effect.fnUntraced(function* (
 ) {
   const places = new Map<string, ReadonlyArray<string>>()
   const refusals = new Map<string, string>()
+  let failures: ReadonlyMap<string, string> = new Map()
   let kept: { readonly observations: Observations; readonly untilMillis: number } | undefined
   let newsCount = 0
   const unread = Latch.makeUnsafe()
 
   const ask = Effect.gen(function* () {
     const newsBefore = newsCount
-    const { asked, refusing, observations } = yield* requestObservations(calls, membership)
+    const { asked, refusing, observations, ...found } = yield* requestObservations(calls, membership)
+    failures = found.failures
     refusals.clear()
     for (const { id, refusal } of refusing) refusals.set(id, refusal)
     for (const observation of observations) places.set(observation.agent, replicasBeside(observation))
@@ -45,11 +47,12 @@ export const makeObservationCache = Effect.fnUntraced(function* (
     )
   const askUnlessBlank = Effect.fnUntraced(function* (known: Observations) {
     const blank = known.filter(isBlank)
-    const { asked, observations } = yield* requestObservations(
+    const { asked, observations, ...found } = yield* requestObservations(
       calls,
       membership,
       new Set(blank.map(({ agent }) => agent))
     )
+    failures = found.failures
     if (observations.length < asked) yield* noteNews
     return [...observations, ...blank]
   })
@@ -72,6 +75,8 @@ export const makeObservationCache = Effect.fnUntraced(function* (
     places,
     /** Why agents refused this one when they were asked last. */
     refusals,
+    /** Why agents gave no observation when they were asked last. */
+    failures: () => failures,
     noteNews,
     /** Waits until there has been news since it last returned. */
     nextNews: Effect.asVoid(Effect.andThen(unread.await, unread.close))

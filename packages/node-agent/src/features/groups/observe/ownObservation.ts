@@ -7,7 +7,7 @@ import { Duration, Effect, Option, Result } from "effect"
 import type { EngineProblem } from "../../../runtime/engines/EngineSession.ts"
 import { ownReplica, replicaKey } from "../../../runtime/engines/groups/core/replicaHealth.ts"
 import { type GroupObservation, observeGroup } from "../../../runtime/engines/groups/GroupObservation.ts"
-import { readGroups } from "../../../runtime/engines/groups/readGroups.ts"
+import { readGroups, unlistedGroups } from "../../../runtime/engines/groups/readGroups.ts"
 import type { ColocatedReplica } from "../core/colocation.ts"
 import type { LeaderPlacer } from "../LeaderPlacer.ts"
 import type { AgentObservation } from "./Observation.ts"
@@ -52,7 +52,12 @@ export const makeOwnObservation = (options: OwnObservationOptions) => {
         : Effect.succeed(remembered(group, status.failure))
     )
     known = new Map(groups.map(({ trouble: _trouble, ...observation }) => [observation.group, observation]))
-    return { ...head, groups: yield* markAwake(engine, groups) } satisfies AgentObservation
+    const unlisted = yield* unlistedGroups(engine)
+    return {
+      ...head,
+      groups: yield* markAwake(engine, groups),
+      ...(unlisted !== undefined && { unlisted })
+    } satisfies AgentObservation
   })
 }
 

@@ -52,6 +52,12 @@ export const requestObservations = Effect.fnUntraced(function* (
       ({ agent, askedAtMillis, value: { ageMs, ...observation } }): AgentObservation =>
         Object.assign(observation, { agent, seenAtMillis: askedAtMillis - ageMs })
     ),
+    /** Why agents that serve the call gave no observation, by agent. */
+    failures: new Map(
+      silent.flatMap(({ agent, error }) =>
+        error === undefined || error.reason === "no_answer" ? [] : [[agent, error.message] as const]
+      )
+    ),
     /** Members that refuse this agent for its name. They count as alive all the same, because their own heartbeats arrive. */
     refusing: silent.flatMap(({ agent, error }) => {
       const refusal = error && refusalForName(error)

@@ -12,7 +12,8 @@ import {
   engineTimeout,
   type GroupReading,
   readGroups,
-  silence
+  silence,
+  unlistedGroups
 } from "../../../runtime/engines/groups/readGroups.ts"
 import { Groups } from "../Groups.ts"
 import type { LeaderPlacer } from "../LeaderPlacer.ts"
@@ -81,19 +82,16 @@ export const groupsReport = Effect.fnUntraced(function* (
   node: string,
   consensusGroups: ConsensusGroups["Service"] | undefined,
   placer: Effect.Effect<LeaderPlacer | undefined>
-) {
+): Effect.fn.Return<GroupsReport> {
   const head = { schema: "groups/v1", node, asOf: yield* asOf } as const
   if (consensusGroups === undefined) return { ...head, groups: [] } satisfies GroupsReport
   const { engine } = consensusGroups
   const latest = yield* (yield* placer)?.latest ?? Effect.undefined
-  return yield* Effect.match(readGroups(consensusGroups), {
-    onSuccess: (readings): GroupsReport => ({
-      ...head,
-      engine,
-      groups: readings.map((reading) => groupReport(reading, latest?.get(reading.group)))
-    }),
-    onFailure: ({ detail }): GroupsReport => ({ ...head, engine, groups: [], error: detail })
-  })
+  const read = yield* Effect.result(readGroups(consensusGroups))
+  if (Result.isFailure(read)) return { ...head, engine, groups: [], error: read.failure.detail }
+  const groups = read.success.map((reading) => groupReport(reading, latest?.get(reading.group)))
+  const missing = yield* unlistedGroups(consensusGroups)
+  return { ...head, engine, groups, ...(missing !== undefined && { missing: `at ${node}, ${missing}` }) }
 })
 
 const groupReport = ({ group, status }: GroupReading, latest: Decision | undefined): GroupReport => {

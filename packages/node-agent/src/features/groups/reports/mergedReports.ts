@@ -20,17 +20,21 @@ export const mergeGroups = (
     }
   const beside = new Map(own.groups.map(({ group, self }) => [group, self]))
   const { error, ...head } = own
-  const reasons = [error, missing].filter((reason) => reason !== undefined)
+  // What others know makes up for an engine node that is silent here.
+  const isAlone = answers.length === 0
+  const reasons = [
+    isAlone ? undefined : error,
+    ...[own, ...answers].map((one) => one.missing),
+    missing
+  ].filter((reason) => reason !== undefined)
   return {
     ...head,
     asOf: [own, ...answers].map(({ asOf }) => asOf).toSorted()[0] ?? own.asOf,
     engine: own.engine ?? answers.find(({ engine }) => engine !== undefined)?.engine,
     // The replica beside the agent that was asked, not beside the agent that reported the group.
     groups: [...rows.values()].map((row) => Object.assign({}, row, { self: beside.get(row.group) })),
-    // What others know makes up for an engine node that is silent here.
-    ...(answers.length === 0
-      ? { error, missing }
-      : { missing: reasons.length === 0 ? undefined : reasons.join("; ") })
+    ...(isAlone && { error }),
+    missing: reasons.length === 0 ? undefined : reasons.join("; ")
   }
 }
 

@@ -49,6 +49,7 @@ export const checkTargets = Effect.fnUntraced(function* (engine: ConsensusGroups
       get capabilities() {
         return engine.capabilities
       },
+      statuses: engine.statuses,
       transferLeadership
     }),
     passedOver: Effect.map(monotonicMillis, (now): ReadonlyArray<string> =>

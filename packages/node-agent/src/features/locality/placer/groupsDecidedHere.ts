@@ -3,6 +3,7 @@ import {
   type ConsensusError,
   ConsensusGroups,
   type EngineAbilities,
+  type GroupStatus,
   type StepDown,
   type TransferOutcome
 } from "@coterie/election"
@@ -53,18 +54,23 @@ export const groupsDecidedHere = (
   })
   const telling = (stepDown: StepDown | undefined): StepDown | undefined =>
     stepDown && ((group, options) => told({ group }, options?.term, stepDown(group, options)))
+  const asDecided = (status: GroupStatus) =>
+    Effect.map(store.decidingAgent(status), (decides) =>
+      decides === self ? status : { ...status, self: nowhere }
+    )
+  const allAsDecided = Effect.fnUntraced(function* (statuses: ReadonlyMap<string, GroupStatus | undefined>) {
+    const decided = new Map<string, GroupStatus | undefined>()
+    for (const [group, status] of statuses) decided.set(group, status && (yield* asDecided(status)))
+    return decided
+  })
   return ConsensusGroups.of({
     ...groups,
     // Read each time: an engine's capabilities are known only after its first answer.
     get capabilities() {
       return groups.capabilities
     },
-    status: (group) =>
-      Effect.flatMap(groups.status(group), (status) =>
-        Effect.map(store.decidingAgent(status), (decides) =>
-          decides === self ? status : { ...status, self: nowhere }
-        )
-      ),
+    status: (group) => Effect.flatMap(groups.status(group), asDecided),
+    statuses: groups.statuses && Effect.flatMap(groups.statuses, allAsDecided),
     transferLeadership: (group, target, options) =>
       told({ group, to: target }, options?.term, groups.transferLeadership(group, target, options)),
     stepDown: telling(groups.stepDown),

@@ -1,6 +1,6 @@
 /** Reads the groups of the engine from the node beside this agent. */
 import type { ConsensusError, ConsensusGroups, GroupStatus } from "@coterie/election"
-import { Duration, Effect, type Result } from "effect"
+import { Duration, Effect, Result } from "effect"
 
 import type { EngineProblem } from "../EngineSession.ts"
 
@@ -21,7 +21,7 @@ export interface GroupReading {
 export const readGroups = (
   groups: ConsensusGroups["Service"]
 ): Effect.Effect<ReadonlyArray<GroupReading>, EngineProblem> =>
-  groups.list.pipe(
+  (groups.statuses ?? Effect.map(groups.list, unread)).pipe(
     Effect.mapError(problemOf),
     Effect.timeoutOrElse({
       duration: listTimeout,
@@ -32,11 +32,25 @@ export const readGroups = (
         })
     }),
     Effect.flatMap(
-      Effect.forEach((group) => Effect.map(readGroup(groups, group), (status) => ({ group, status })), {
-        concurrency: engineConcurrency
-      })
+      Effect.forEach(
+        ([group, status]): Effect.Effect<GroupReading> =>
+          status === undefined
+            ? Effect.map(readGroup(groups, group), (read) => ({ group, status: read }))
+            : Effect.succeed({ group, status: Result.succeed(status) }),
+        { concurrency: engineConcurrency }
+      )
     )
   )
+
+const unread = (groups: ReadonlyArray<string>): ReadonlyMap<string, GroupStatus | undefined> =>
+  new Map(groups.map((group) => [group, undefined]))
+
+/** What the engine's last list of groups leaves out, in one clause; undefined if the list is complete. */
+export const unlistedGroups = (groups: ConsensusGroups["Service"]): Effect.Effect<string | undefined> =>
+  Effect.map(groups.skipped ?? Effect.succeed([]), (records) => {
+    const record = records.find(({ hidesGroups }) => hidesGroups === true)
+    return record && `discovery skips ${record.path}: ${record.detail}`
+  })
 
 const readGroup = (groups: ConsensusGroups["Service"], group: string) =>
   groups.status(group).pipe(
