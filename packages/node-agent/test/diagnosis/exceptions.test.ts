@@ -27,10 +27,8 @@ const letsNodesStop = ({ blocks = {}, isLimit }) =>
 for (const suite of suites) {
   const [engine] = suite.folders
   it(`${engine}: every unread fact that refuses no stop is listed`, async () => {
-    const recordings = casesOf(suite).flatMap(({ recording }) => [
-      recording,
-      ...Object.values(suite.withoutRight ?? {}).map((edit) => edited(recording, edit))
-    ])
+    const edits = [() => undefined, ...Object.values(suite.withoutRight ?? {})]
+    const recordings = casesOf(suite).flatMap(({ recording }) => edits.map((edit) => edited(recording, edit)))
     const judged = await Promise.all(recordings.map((recording) => judge(suite, recording)))
     const unlisted = judged
       .flatMap(({ reading }) => reading.unchecked.filter(letsNodesStop))

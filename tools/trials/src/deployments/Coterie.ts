@@ -151,13 +151,13 @@ export class Coterie {
     const nodes = this.nodesCalled(word)
     this.#timeline.note(`restarting "${word}": ${nodes.map(({ name }) => name).join(" ")}`)
     const hasLed = nodes.some((node) => this.#leaders.includes(node))
-    if (hasLed && this.#site.has("slow-command")) await pause(slowCommandMillis)
+    if (hasLed && this.#site.has("slow-command", "acting-agents")) await pause(slowCommandMillis)
     for (const { leads, members, name, onlyCopy } of this.#deployment.groups)
       for (const node of nodes.filter((one) => onlyCopy === undefined && members.includes(one)))
         if (await leads(node).catch(() => false))
           this.#ledAtStop.push(`${node.name} led ${name} when it stopped`)
     await Promise.all(nodes.map((node) => node.stop()))
-    await pause(hasLed && this.#site.has("long-downtime") ? longDowntimeMillis : 1000)
+    await pause(hasLed && this.#site.has("long-downtime", "spare-replica") ? longDowntimeMillis : 1000)
     for (const node of nodes) node.start()
     return nodes.length > 0 ? 0 : 1
   }

@@ -36,8 +36,8 @@ const table = {
   "by-host": { engines: all, decides: ["layout"] },
   "by-zone": { engines: all, decides: ["layout", "zones"], kind: "sound" },
   agents: { engines: all, decides: ["agents"] },
-  // Valkey's zones make one layout better than the others.
-  "acting-agents": { engines: all, decides: ["agents", "zones", "priorities"] },
+  // The command is slow, so that they have time to interfere. Zones or priorities make one layout better than the others.
+  "acting-agents": { engines: all, decides: ["agents", "zones", "priorities", "command"] },
 
   "slow-command": { engines: all, decides: ["command"], kind: "sound" },
   "long-downtime": { engines: all, decides: ["downtime"], kind: "sound" },
@@ -53,10 +53,12 @@ const table = {
   "min-replicas": { engines: redis, decides: ["replicas"] },
   "announce-ip": { engines: redis, decides: ["addresses"] },
   "full-cache": { engines: redis, decides: ["memory"] },
+  // In a Cluster it brings agents, for `decommission`.
   "small-replica": { engines: redis, decides: ["memory"] },
   "missing-user": { engines: redis, decides: ["users"] },
-  "expiring-data": { engines: redis, decides: ["expiry"] },
-  "polled-queue": { engines: redis, decides: ["queue"] },
+  // In a Cluster these two bring uneven shards, because keys are counted only where a primary restarts without a handover.
+  "expiring-data": { engines: redis, decides: ["expiry", "replicas"] },
+  "polled-queue": { engines: redis, decides: ["queue", "replicas"] },
 
   "replicaof-as-argument": { engines: ["sentinel"], decides: ["file"], kind: "hidden" },
   "chained-replica": { engines: ["sentinel"], decides: ["chain"] },
@@ -72,7 +74,8 @@ const table = {
 
   "announce-hostname": { engines: ["cluster"], decides: ["addresses"] },
   "uneven-shards": { engines: ["cluster"], decides: ["replicas"] },
-  "spare-replica": { engines: ["cluster"], decides: ["replicas"] },
+  // It migrates only while a shard lacks its replica for long.
+  "spare-replica": { engines: ["cluster"], decides: ["replicas", "downtime"] },
   "partial-coverage": { engines: ["cluster"], decides: ["coverage"] },
 
   "no-advertise": { engines: ["nats"], decides: ["advertise"] },

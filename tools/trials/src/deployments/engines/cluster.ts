@@ -28,6 +28,8 @@ const shards = [
 
 const nodeTimeoutMillis = 5000
 
+const isUneven = (site: Site): boolean => site.has("uneven-shards", "expiring-data", "polled-queue")
+
 const linesOf = (site: Site, { advertised, host, port }: Node): ReadonlyArray<string> => {
   const [permissions = []] = manualPermissions(
     site,
@@ -37,6 +39,7 @@ const linesOf = (site: Site, { advertised, host, port }: Node): ReadonlyArray<st
   return [
     "cluster-enabled yes",
     "cluster-slot-stats-enabled yes",
+    `cluster-allow-replica-migration ${isUneven(site) ? "no" : "yes"}`,
     `cluster-node-timeout ${nodeTimeoutMillis}`,
     `cluster-port ${port + 1}`,
     ...(site.has("announce-ip") ? [`cluster-announce-ip ${host.ip}`] : []),
@@ -116,7 +119,7 @@ export const cluster = async (site: Site): Promise<Deployment> => {
     groupOf(site, send, {
       name: String(slots[0]),
       key,
-      members: (site.has("uneven-shards") ? uneven : even).map((index) => nodes[index] as Node)
+      members: (isUneven(site) ? uneven : even).map((index) => nodes[index] as Node)
     })
   ) as [Shard, ...Array<Shard>]
   const spare = nodes[6]
@@ -144,7 +147,7 @@ export const cluster = async (site: Site): Promise<Deployment> => {
     login: loginAt(site),
     nodes,
     entries: nodes.slice(0, 1),
-    withAgent: site.hasAgents ? nodes.slice(0, 1) : [],
+    withAgent: site.hasAgents || site.has("small-replica") ? nodes.slice(0, 1) : [],
     groups,
     nameOf: (node) => (site.has("names") ? node.address() : node.listener()),
     failoverMillis: nodeTimeoutMillis + 20_000,

@@ -26,8 +26,7 @@ const linesOf: Partial<Record<Setting, ReadonlyArray<string>>> = {
   "min-replicas": ["min-replicas-to-write 1"],
   // The writers' set is the most frequently used key, so it is never evicted.
   "full-cache": ["maxmemory 10mb", "maxmemory-policy allkeys-lfu", "repl-backlog-size 1mb"],
-  "partial-coverage": ["cluster-require-full-coverage no"],
-  "uneven-shards": ["cluster-allow-replica-migration no"]
+  "partial-coverage": ["cluster-require-full-coverage no"]
 }
 
 const filler = "x".repeat(10_000)

@@ -289,14 +289,15 @@ it.each([
   assert.match([step._tag, ...(step.reasons ?? [])].join(), expected)
 })
 
+const stepWithUnfit = (isTemporary) =>
+  firstStep(
+    viewWith([led("main", copy("p"), copy("r", { unfit: { reason: "is not ready", isTemporary } }))]),
+    ["p"]
+  )
+
 it("waits for a successor whose unfitness ends by itself, and refuses any other", () => {
-  const stepWith = (isTemporary) =>
-    firstStep(
-      viewWith([led("main", copy("p"), copy("r", { unfit: { reason: "is not ready", isTemporary } }))]),
-      ["p"]
-    )
-  assert.deepStrictEqual(stepWith(true), { _tag: "Wait", reasons: ["not ok to stop p: r is not ready"] })
-  assert.strictEqual(stepWith(false)._tag, "Refuse")
+  assert.deepStrictEqual(stepWithUnfit(true), { _tag: "Wait", reasons: ["not ok to stop p: r is not ready"] })
+  assert.strictEqual(stepWithUnfit(false)._tag, "Refuse")
 })
 
 it("calls a refused connection no fault until the node is overdue, and then says what check knows", () => {

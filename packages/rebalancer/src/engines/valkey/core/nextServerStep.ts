@@ -162,9 +162,8 @@ const serverBlockers = (removal: ServerRemoval, all: Servers): ReadonlyArray<Blo
     server.answers
       ? !removal.isWholeShard && isPrimary(server) && successorOf(server) === undefined
       : !staying.some(({ answers, id }) => answers && server.shardPeers.includes(id))
-  const { unfit } = (owner?.answers === true && !removal.isWholeShard ? successorOf(owner) : undefined) ?? {}
   return [
-    ...(unfit?.isTemporary === false ? [blocker(unfit.reason, unfitRemedy)] : []),
+    ...(owner?.answers === true && !removal.isWholeShard ? unfitBlockers(successorOf(owner)) : []),
     ...leaving
       .filter(({ answers }) => !answers && removal.isDead !== true)
       .map(({ address }) =>
@@ -221,7 +220,10 @@ const tooFewReplicas = (
 const isFailingOver = ({ shardPeers }: ClusterServer, staying: Servers): boolean =>
   staying.some(({ id, slots }) => slots > 0 && shardPeers.includes(id))
 
-const unfitRemedy = "fix that first, or add --shard to move the slots to other primaries"
+const unfitBlockers = (successor: ClusterServer | undefined): ReadonlyArray<Blocker> =>
+  successor?.unfit?.isTemporary === false
+    ? [blocker(successor.unfit.reason, "fix that first, or add --shard to move the slots to other primaries")]
+    : []
 
 const noHeirRemedy = ({ answers }: ClusterServer): string =>
   answers

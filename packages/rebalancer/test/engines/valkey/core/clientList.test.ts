@@ -5,8 +5,9 @@ import { linkAgeField, listsAgent } from "../../../../src/engines/valkey/core/cl
 const client = (name, age, command) =>
   `id=7 addr=127.0.0.1:5 fd=8 name=${name} age=${age} idle=0 flags=N db=0 events=r cmd=${command} user=default\n`
 
+const beside = (...other) => listsAgent(client("coterie", 1, "client|list") + client(...other))
+
 it("takes an older connection of Coterie for an agent, unless it keeps a lease", () => {
-  const beside = (...other) => listsAgent(client("coterie", 1, "client|list") + client(...other))
   assert.isTrue(beside("coterie", 30, "info"))
   assert.isFalse(beside("coterie", 2, "info"))
   assert.isFalse(beside("coterie", 30, "evalsha"))

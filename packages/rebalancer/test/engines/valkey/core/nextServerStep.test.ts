@@ -100,8 +100,9 @@ it("a server stays while its shard needs it for min-replicas-to-write", () => {
   assert.strictEqual(step(gone, { ...replica, isDead: true }), "have the cluster forget a2")
 })
 
+const unfit = (isTemporary) => ({ a2: { unfit: { reason: "a2 would evict keys", isTemporary } } })
+
 it("a primary fails over only to a replica that may lead", () => {
-  const unfit = (isTemporary) => ({ a2: { unfit: { reason: "a2 would evict keys", isTemporary } } })
   assert.strictEqual(step(unfit(false)), "a2 would evict keys")
   assert.match(step(unfit(true)), /^wait for a replica to take over from a: a2/)
   assert.strictEqual(step({ ...unfit(false), b2: { primaryId: "a" } }), "fail a over to b2")
