@@ -74,6 +74,7 @@ const parseValue = (
   switch (shapeAt(schema, path)) {
     case "switch":
       return { value: text === "true" ? true : text === "false" ? false : text, problems: [] }
+    case "typed":
     case "list":
     case "section":
     case "open": {

@@ -15,15 +15,22 @@ const propertiesOf = (ast: SchemaAST.AST) =>
     .filter(SchemaAST.isObjects)
     .flatMap(({ propertySignatures }) => propertySignatures.filter(({ type }) => !SchemaAST.isNever(type)))
 
+/** A value that may also be null or undefined has the shape of the value. */
+const withoutEmpty = (ast: SchemaAST.AST | undefined): SchemaAST.AST | undefined => {
+  if (ast === undefined || !SchemaAST.isUnion(ast)) return ast
+  const filled = ast.types.filter((type) => !SchemaAST.isUndefined(type) && !SchemaAST.isNull(type))
+  return filled.length === 1 ? withoutEmpty(filled[0]) : ast
+}
+
 const child = (ast: SchemaAST.AST, segment: PropertyKey): SchemaAST.AST | undefined => {
-  if (SchemaAST.isArrays(ast)) return ast.rest[0]
+  if (SchemaAST.isArrays(ast)) return ast.elements[Number(segment)] ?? ast.rest[0]
   const open = SchemaAST.isObjects(ast) ? ast.indexSignatures[0]?.type : undefined
   return propertiesOf(ast).find(({ name }) => name === segment)?.type ?? open
 }
 
 const schemaAt = (schema: Schema.Top, path: Path): SchemaAST.AST | undefined => {
   let ast: SchemaAST.AST | undefined = Schema.toEncoded(schema).ast
-  for (const segment of path) ast = ast && child(ast, segment)
+  for (const segment of path) ast = ast && withoutEmpty(child(ast, segment))
   return ast
 }
 
@@ -39,18 +46,31 @@ export const isDurationAt = (schema: Schema.Top, path: Path): boolean => {
   return ast !== undefined && isDurationText(ast)
 }
 
-/** The shape of the value at the path: `open` is a section of free keys. */
+/** The shape of the value at the path: `open` is a section of free keys, and `typed` is a number or anything else that YAML's own types fit. */
 export const shapeAt = (
   schema: Schema.Top,
   path: Path
-): "text" | "switch" | "list" | "section" | "open" | undefined => {
+): "text" | "switch" | "typed" | "list" | "section" | "open" | undefined => {
   const ast = schemaAt(schema, path)
   if (ast === undefined) return undefined
   if (SchemaAST.isBoolean(ast)) return "switch"
   if (SchemaAST.isArrays(ast)) return "list"
   if (SchemaAST.isDeclaration(ast)) return "section"
   if (SchemaAST.isObjects(ast)) return ast.indexSignatures.length > 0 ? "open" : "section"
-  return "text"
+  return isText(ast) ? "text" : "typed"
+}
+
+/** A union counts as text if one of its members takes any text, or if all of them are text. */
+const isText = (ast: SchemaAST.AST): boolean => {
+  if (SchemaAST.isUnion(ast)) return ast.types.some(SchemaAST.isString) || ast.types.every(isText)
+  if (SchemaAST.isLiteral(ast)) return typeof ast.literal === "string"
+  if (SchemaAST.isEnum(ast)) return ast.enums.every(([, value]) => typeof value === "string")
+  return (
+    !SchemaAST.isNumber(ast) &&
+    !SchemaAST.isBoolean(ast) &&
+    !SchemaAST.isObjects(ast) &&
+    !SchemaAST.isArrays(ast)
+  )
 }
 
 /** What the file at the path must hold; undefined unless the value is a `FilePath` or a `PemFile`. */

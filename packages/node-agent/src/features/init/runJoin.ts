@@ -39,11 +39,14 @@ export const runJoin = Effect.fnUntraced(function* (features: ReadonlyArray<Feat
   for (const [key, value] of flags.settings.map(split)) {
     const path = key.split(".").map((part) => (/^\d{1,2}$/.test(part) ? Number(part) : part))
     const shape = shapeAt(schema, path)
-    if (value === undefined || (shape !== "text" && shape !== "switch"))
+    if (value === undefined || (shape !== "text" && shape !== "switch" && shape !== "typed"))
       return yield* usage(
         `expected KEY=VALUE with a key of the configuration, such as backend.kind=etcd, got ${key}`
       )
-    document.setIn(path, shape === "switch" && /^(true|false)$/.test(value) ? value === "true" : value)
+    document.setIn(
+      path,
+      shape !== "text" && /^(true|false|-?(0|[1-9]\d*)(\.\d+)?)$/.test(value) ? JSON.parse(value) : value
+    )
   }
   const peers = flags.peers
     .map(split)
