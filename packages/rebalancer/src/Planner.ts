@@ -1,14 +1,15 @@
 /** The planner port. Given the owners and loads of the shards, it finds the moves that are worth making. */
 import { logSeldom } from "@coterie/membership/logSeldom"
-import { Context, Effect, Layer, Schema } from "effect"
+import { Context, Effect, Layer, Schema, Semaphore } from "effect"
 
 import type { LoadPlanOptions } from "./compat/nodedb/core/loadPlan.ts"
 import { planSnapshot } from "./compat/nodedb/core/planSnapshot.ts"
 import { emptyFirst } from "./planner/core/emptyFirst.ts"
-import type { Plan } from "./planner/core/plan.ts"
-import type { PlannerSettings } from "./planner/core/settings.ts"
+import type { ExplainedPlan, Plan } from "./planner/core/plan.ts"
+import { planShards as planValid } from "./planner/core/planShards.ts"
+import { defaultSettings, type PlannerSettings } from "./planner/core/settings.ts"
 import { type ClusterSnapshot, findSnapshotFault } from "./planner/core/snapshot.ts"
-import { makeSteadyPlanner } from "./planner/core/steadyPlanner.ts"
+import { type Memory, planRound } from "./planner/core/steadyPlanner.ts"
 import { PlannerOptions, type PlannerOptionsInput } from "./planner/PlannerOptions.ts"
 import { makePlannerThread } from "./planner/PlannerThread.ts"
 
@@ -34,7 +35,7 @@ export class Planner extends Context.Service<
 >()("@coterie/rebalancer/Planner") {
   /**
    * The recommended planner. It balances each kind of load separately, respects constraints, moves little, and explains every move and
-   * every node that stays hot. From 10,000 shards on, it plans in a worker thread.
+   * every node that stays hot. A plan that takes more than a moment is made in a worker thread.
    *
    * It averages the readings so that noise causes no moves, so use one planner per cluster and give it one snapshot per round. A value
    * outside its range is a defect: decode untrusted options with `PlannerOptions`.
@@ -53,31 +54,55 @@ export class Planner extends Context.Service<
     })
 }
 
-/** Up to here a plan takes some milliseconds: less than the way to a thread and back is worth. */
-const shardsPlannedHere = 10_000
+/** A search of some tens of milliseconds. Most small clusters need far less, and so never start a thread. */
+const effortHere = 2e6
 
-/** The planner of choice, until the scope closes. */
-export const makePlanner = Effect.fnUntraced(function* (settings: Partial<PlannerSettings>) {
-  const planHere = makeSteadyPlanner(settings)
-  const planInThread = yield* makePlannerThread(settings)
-  return Planner.of({
-    plan: Effect.fn("Planner.plan")(function* (snapshot: ClusterSnapshot) {
-      yield* checked(snapshot)
-      if (snapshot.shards.count < shardsPlannedHere) return planHere(snapshot)
-      return yield* planInThread(snapshot).pipe(
-        // A slow plan is better than none: the cluster may be waiting to have a dead node emptied.
-        Effect.catch((error) =>
-          Effect.as(
-            Effect.logWarning("Planning without a thread of its own", error).pipe(
-              logSeldom("no planner thread")
-            ),
-            planHere(snapshot)
+/** `effort` bounds only the search. The other phases grow with the copies and the nodes. */
+const isSmall = ({ nodes, shards }: ClusterSnapshot): boolean =>
+  shards.replicas.length < 10_000 && nodes.length <= 100
+
+/** The planner of choice, until the scope closes. It never keeps this thread for long, because leases are renewed here. */
+export const makePlanner = Effect.fnUntraced(function* (changes: Partial<PlannerSettings>) {
+  const settings = { ...defaultSettings, ...changes }
+  const planInThread = yield* makePlannerThread
+  const planning = yield* Semaphore.make(1)
+  let memory: Memory | undefined
+  const planBriefly = (snapshot: ClusterSnapshot) =>
+    planRound(
+      snapshot,
+      { ...settings, effort: Math.min(effortHere, settings.effort) },
+      structuredClone(memory)
+    )
+  const plan = Effect.fn("Planner.plan")(function* (snapshot: ClusterSnapshot) {
+    yield* checked(snapshot)
+    const brief = isSmall(snapshot) ? planBriefly(snapshot) : undefined
+    const round =
+      brief?.isExhausted === false
+        ? brief
+        : yield* planInThread(snapshot, settings, memory).pipe(
+            Effect.catch((error) =>
+              // A rough plan is better than none: the cluster may be waiting to have a dead node emptied.
+              Effect.logWarning("Planning without a thread of its own", error).pipe(
+                logSeldom("no planner thread"),
+                Effect.map(() => brief ?? planBriefly(snapshot))
+              )
+            )
           )
-        )
-      )
-    })
-  })
+    memory = round.memory
+    return round.plan
+  }, Semaphore.withPermit(planning))
+  return Planner.of({ plan })
 })
+
+/**
+ * Plans from one snapshot, on this thread and without memory. Equal snapshots and settings give equal plans on every machine. Throws
+ * `SnapshotInvalid`.
+ */
+export const planShards = (snapshot: ClusterSnapshot, settings?: Partial<PlannerSettings>): ExplainedPlan => {
+  const detail = findSnapshotFault(snapshot)
+  if (detail !== undefined) throw new SnapshotInvalid({ detail })
+  return planValid(snapshot, settings)
+}
 
 const checked = (snapshot: ClusterSnapshot): Effect.Effect<ClusterSnapshot, SnapshotInvalid> =>
   Effect.suspend(() => {

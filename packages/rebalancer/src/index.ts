@@ -31,7 +31,6 @@ export type {
   ShardMove,
   StayReason
 } from "./planner/core/plan.ts"
-export { planShards } from "./planner/core/planShards.ts"
 export { sayDrop, sayHotNode, sayMove } from "./planner/core/sentences.ts"
 export type { PlannerSettings } from "./planner/core/settings.ts"
 export { makeSteadyPlanner } from "./planner/core/steadyPlanner.ts"
@@ -63,7 +62,7 @@ export { DispatchFailed, MigrationDispatcher, PlannedMove } from "./sweep/Migrat
 export type { Replica } from "./replicas/core/GroupFacts.ts"
 export { ReplicaHost } from "./replicas/ReplicaHost.ts"
 export { Placement, PlacementUnavailable } from "./sweep/Placement.ts"
-export { Planner, SnapshotInvalid } from "./Planner.ts"
+export { Planner, planShards, SnapshotInvalid } from "./Planner.ts"
 export { PlannerOptions, type PlannerOptionsInput } from "./planner/PlannerOptions.ts"
 export { Rebalancer } from "./Rebalancer.ts"
 export { countMoves, reportPendingMoves, reportPlan, reportPlanning } from "./sweep/rebalancerMetrics.ts"

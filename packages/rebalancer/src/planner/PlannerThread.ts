@@ -4,9 +4,9 @@ import { Worker } from "node:worker_threads"
 
 import { Effect, Schema, Semaphore } from "effect"
 
-import type { ExplainedPlan } from "./core/plan.ts"
-import type { PlannerSettings } from "./core/settings.ts"
-import type { ClusterSnapshot } from "./core/snapshot.ts"
+import type { planRound, Round } from "./core/steadyPlanner.ts"
+
+type Request = Parameters<typeof planRound>
 
 /** The thread could not be started, or broke down; the next plan starts another. */
 export class PlannerThreadFailed extends Schema.TaggedError<PlannerThreadFailed>()("PlannerThreadFailed", {
@@ -17,11 +17,8 @@ export class PlannerThreadFailed extends Schema.TaggedError<PlannerThreadFailed>
   }
 }
 
-/**
- * A planner in a thread that starts with the first snapshot and ends with the scope. It keeps its memory from one snapshot to the next; plans
- * are made one at a time.
- */
-export const makePlannerThread = Effect.fnUntraced(function* (settings: Partial<PlannerSettings>) {
+/** `planRound` in a thread that starts with the first snapshot and ends with the scope. Plans are made one at a time. */
+export const makePlannerThread = Effect.gen(function* () {
   const planning = yield* Semaphore.make(1)
   let worker: Worker | undefined
   const stop = Effect.suspend(() => {
@@ -31,28 +28,28 @@ export const makePlannerThread = Effect.fnUntraced(function* (settings: Partial<
   })
   yield* Effect.addFinalizer(() => stop)
 
-  return (snapshot: ClusterSnapshot): Effect.Effect<ExplainedPlan, PlannerThreadFailed> =>
+  return (...request: Request): Effect.Effect<Round, PlannerThreadFailed> =>
     Effect.try({
-      try: () => (worker ??= new Worker(workerFile(), { workerData: settings })),
+      try: () => (worker ??= new Worker(workerFile())),
       catch: (cause) => new PlannerThreadFailed({ cause })
     }).pipe(
-      Effect.flatMap((thread) => ask(thread, snapshot)),
+      Effect.flatMap((thread) => ask(thread, request)),
       // A thread that failed or was interrupted would answer the next snapshot with a stale plan.
       Effect.onError(() => stop),
       Semaphore.withPermit(planning)
     )
 })
 
-const ask = (thread: Worker, snapshot: ClusterSnapshot): Effect.Effect<ExplainedPlan, PlannerThreadFailed> =>
-  Effect.callback<ExplainedPlan, PlannerThreadFailed>((resume) => {
+const ask = (thread: Worker, request: Request): Effect.Effect<Round, PlannerThreadFailed> =>
+  Effect.callback<Round, PlannerThreadFailed>((resume) => {
     // Remove only our two listeners: a worker stops delivering messages when its internal ones are gone.
     const stopListening = (): void => {
       thread.off("message", succeed).off("error", fail)
       thread.unref()
     }
-    const succeed = (plan: ExplainedPlan): void => {
+    const succeed = (round: Round): void => {
       stopListening()
-      resume(Effect.succeed(plan))
+      resume(Effect.succeed(round))
     }
     const fail = (cause: unknown): void => {
       stopListening()
@@ -62,7 +59,7 @@ const ask = (thread: Worker, snapshot: ClusterSnapshot): Effect.Effect<Explained
     // Only a pending plan keeps the process alive.
     thread.ref()
     // oxlint-disable-next-line unicorn/require-post-message-target-origin -- threads have no origin
-    thread.postMessage(snapshot)
+    thread.postMessage(request)
     return Effect.sync(stopListening)
   })
 

@@ -19,7 +19,8 @@ const roundsToFinish = 48
 /** The part of the usual doubt that counts in these rounds: one standard error. */
 const cautionToFinish = 0.3
 
-interface Memory {
+/** What a planner keeps from one round to the next. It is plain data, so it can be sent to a thread. */
+export interface Memory {
   readonly steadiness: Steadiness
   /** Leader of each shard in the last round, as an index into `ids`. */
   leaders: Int32Array
@@ -53,48 +54,82 @@ export const makeSteadyPlanner = (
   const settings = { ...defaultSettings, ...changes }
   let memory: Memory | undefined
   return (snapshot) => {
-    const ids = snapshot.nodes.map(({ id }) => id)
-    const reading = makeLayout(snapshot)
-    if (memory === undefined || !fits(memory, snapshot))
-      memory = beginMemory(reading, ids, snapshot.shards.names)
-    const { steadiness } = memory
-    memory.round += 1
-    noteArrivals(memory, reading, { ids, rest: settings.rest })
-    const { doubt, load } = takeReading(steadiness, reading, ids)
-
-    const resting = [...(snapshot.resting ?? []), ...memory.arrivals.keys()]
-    const layout = makeLayout({
-      ...snapshot,
-      resting,
-      shards: { ...snapshot.shards, load: loadsToPlanWith(load, snapshot) }
-    })
-    // Runs for a new node rest on no reading of a rate. So they leave nothing to finish, and any other move needs the full evidence.
-    const takers = snapshot.prefersRuns === true ? newNodes(layout, settings).map((node) => ids[node]) : []
-    const caution = takers.length > 0 ? 1 : cautionOf(memory)
-    const standing: Stuck = { nodes: standingOfNodes(snapshot), unease: unease(layout, settings) }
-    const plan = planLayout(
-      {
-        snapshot,
-        layout,
-        bounds: lowerBounds(layout),
-        doubt: doubt.map((part) => part * caution),
-        isStuck: isStillStuck(memory, standing)
-      },
-      memory.isUnfinished ? { ...settings, start: settings.settle } : settings
-    )
-    const isBalancing = plan.moves.some(({ cause }) => cause === "balance")
-    if (plan.moves.some(({ cause, to }) => cause === "balance" && !takers.includes(to)))
-      memory.lastBalance = memory.round
-    memory.isUnfinished = plan.remaining > 0 || plan.moves.some(({ wave }) => wave > 0)
-    // Shards that rest now may move soon: a search without them says little.
-    const isWaiting = memory.arrivals.size > 0 && plan.hot.some(({ reason }) => reason._tag === "shardsRest")
-    const isInVain = !isBalancing && !isWaiting && plan.hot.some(({ reason }) => reason._tag !== "uncertain")
-    memory.stuck = isInVain ? (memory.stuck ?? standing) : undefined
-    // A balance that goes on also looks at nodes that are not hot enough to start one, or to speak of.
-    const hot = plan.hot.filter(({ ratio }) => ratio > 1 + settings.start)
-    const named = nameHotShards(hot, { layout, snapshot, hotFrom: 1 + settings.start })
-    return { ...plan, hot: named.map((node) => doubtSpike(node, snapshot, layout)) }
+    const round = planRound(snapshot, settings, memory)
+    memory = round.memory
+    return round.plan
   }
+}
+
+/** A plan, and the memory for the next round. */
+export interface Round {
+  readonly plan: ExplainedPlan
+  readonly memory: Memory
+  /** Whether the search used all of its `effort`. */
+  readonly isExhausted: boolean
+}
+
+/** One round of the steady planner. It changes `before`. */
+export const planRound = (
+  snapshot: ClusterSnapshot,
+  settings: PlannerSettings,
+  before: Memory | undefined
+): Round => {
+  const ids = snapshot.nodes.map(({ id }) => id)
+  const reading = makeLayout(snapshot)
+  const memory =
+    before !== undefined && fits(before, snapshot) ? before : beginMemory(reading, ids, snapshot.shards.names)
+  const { steadiness } = memory
+  memory.round += 1
+  noteArrivals(memory, reading, { ids, rest: settings.rest })
+  const { doubt, load } = takeReading(steadiness, reading, ids)
+
+  const resting = [...(snapshot.resting ?? []), ...memory.arrivals.keys()]
+  const layout = makeLayout({
+    ...snapshot,
+    resting,
+    shards: { ...snapshot.shards, load: loadsToPlanWith(load, snapshot) }
+  })
+  // Runs for a new node rest on no reading of a rate. So they leave nothing to finish, and any other move needs the full evidence.
+  const takers = snapshot.prefersRuns === true ? newNodes(layout, settings).map((node) => ids[node]) : []
+  const caution = takers.length > 0 ? 1 : cautionOf(memory)
+  const standing: Stuck = { nodes: standingOfNodes(snapshot), unease: unease(layout, settings) }
+  let isExhausted = false
+  const plan = planLayout(
+    {
+      snapshot,
+      layout,
+      bounds: lowerBounds(layout),
+      doubt: doubt.map((part) => part * caution),
+      isStuck: isStillStuck(memory, standing),
+      onExhausted: () => (isExhausted = true)
+    },
+    memory.isUnfinished ? { ...settings, start: settings.settle } : settings
+  )
+  remember(memory, plan, { standing, takers })
+  // A balance that goes on also looks at nodes that are not hot enough to start one, or to speak of.
+  const hot = plan.hot.filter(({ ratio }) => ratio > 1 + settings.start)
+  const named = nameHotShards(hot, { layout, snapshot, hotFrom: 1 + settings.start })
+  return {
+    plan: { ...plan, hot: named.map((node) => doubtSpike(node, snapshot, layout)) },
+    memory,
+    isExhausted
+  }
+}
+
+/** Notes whether the plan balances, is unfinished, or searched in vain. `takers` are the new nodes that get runs of shards. */
+const remember = (
+  memory: Memory,
+  plan: ExplainedPlan,
+  { standing, takers }: { readonly standing: Stuck; readonly takers: ReadonlyArray<string | undefined> }
+): void => {
+  const isBalancing = plan.moves.some(({ cause }) => cause === "balance")
+  if (plan.moves.some(({ cause, to }) => cause === "balance" && !takers.includes(to)))
+    memory.lastBalance = memory.round
+  memory.isUnfinished = plan.remaining > 0 || plan.moves.some(({ wave }) => wave > 0)
+  // Shards that rest now may move soon: a search without them says little.
+  const isWaiting = memory.arrivals.size > 0 && plan.hot.some(({ reason }) => reason._tag === "shardsRest")
+  const isInVain = !isBalancing && !isWaiting && plan.hot.some(({ reason }) => reason._tag !== "uncertain")
+  memory.stuck = isInVain ? (memory.stuck ?? standing) : undefined
 }
 
 /** A node is not hot by chance when one of its shards alone is too much for any node: more readings change nothing about that. */
