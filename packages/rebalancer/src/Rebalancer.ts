@@ -2,14 +2,13 @@
  * The rebalancer port. Each sweep compares the nodes' loads, and moves the leaders of shards from hot nodes to cold ones.
  *
  * Run it on only one node of a cluster, or every move is dispatched several times: `election.whileLeader(rebalancer.run())`. If `Decisions`
- * is provided, it starts no move to a drained node, and during a pause only moves that empty a node.
+ * is provided, it starts no move to a drained node, during a pause only moves that empty a node, and none while it cannot read the decisions.
  */
 import { checkOptions } from "@coterie/membership/options"
 import { Context, DateTime, Duration, Effect, Latch, Layer, Option, PubSub, Semaphore, Stream } from "effect"
 
 import type { LoadPlan } from "./compat/nodedb/core/loadPlan.ts"
 import { decideSweep, type SweepInputs } from "./compat/nodedb/decideSweep.ts"
-import { nothingDecided } from "./overrides/core/decided.ts"
 import { Decisions } from "./overrides/Decisions.ts"
 import { Planner } from "./Planner.ts"
 import type { DecidedPlan } from "./planner/core/explain.ts"
@@ -127,7 +126,7 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
   const sweep = Effect.fn("Rebalancer.sweep")(function* (trigger: SweepTrigger) {
     const at = DateTime.formatIso(yield* DateTime.now)
     const [took, outcome] = yield* Effect.timed(decide(dispatches.pending())).pipe(Effect.provide(services))
-    const action = yield* stillWanted(outcome, decisions)
+    const action = yield* stillWanted(outcome, decisions, options)
     const { decided, plan } = outcome
     if (action._tag === "Dispatched") yield* dispatches.start(action.moves)
     yield* loopMetrics.completed(took)
@@ -157,13 +156,23 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
   })
 })
 
-/** Reading and planning take time, so operators' decisions are read last, right before the moves start. */
+/**
+ * Reading and planning take time, so operators' decisions are read last, right before the moves start. This node's copy would not do: it is
+ * empty for a moment after a restart.
+ */
 const stillWanted = Effect.fnUntraced(function* (
   { action, decided }: SweepOutcome,
-  decisions: Decisions["Service"] | undefined
+  decisions: Decisions["Service"] | undefined,
+  { readTimeout }: RebalancerOptions
 ): Effect.fn.Return<SweepAction> {
   if (action._tag === "Skipped" || decisions === undefined) return action
-  const { drained, paused } = Option.getOrElse(yield* Stream.runHead(decisions.changes), () => nothingDecided)
+  const read = yield* Effect.option(Effect.timeout(decisions.read, readTimeout))
+  if (Option.isNone(read))
+    return {
+      _tag: "Skipped",
+      reason: { _tag: "metricsUnavailable", detail: "the drains and pauses cannot be read" }
+    }
+  const { drained, paused } = read.value
   const leaving = new Set(
     decided?.snapshot.nodes.flatMap(({ condition, id }) => (mustBeEmptied(condition) ? [id] : []))
   )

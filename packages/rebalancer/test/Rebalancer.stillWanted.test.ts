@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Layer, Ref, Semaphore } from "effect"
 import { TestClock } from "effect/testing"
 
-import { type Decision, Decisions, MigrationDispatcher } from "../src/index.ts"
+import { type Decision, Decisions, DecisionsUnavailable, MigrationDispatcher } from "../src/index.ts"
 import { imbalanced, makeWorld } from "./support/world.ts"
 
 /** The targets of one sweep, during whose reading of the loads an operator decides. */
@@ -21,6 +21,20 @@ describe("the rebalancer starts no move", () => {
       assert.deepStrictEqual(yield* targetsAfter({ _tag: "drain", node: "2" }), ["3"])
       assert.deepStrictEqual(yield* targetsAfter({ _tag: "pause", untilMillis: 60_000 }), [])
     })
+  )
+
+  it.effect("while it cannot read the drains and pauses", () =>
+    Effect.gen(function* () {
+      const read = Effect.fail(new DecisionsUnavailable({ detail: "the leader has just started" }))
+      const { rebalancer } = yield* Effect.provideService(makeWorld(), Decisions, {
+        ...(yield* Decisions),
+        read
+      })
+      assert.deepStrictEqual((yield* rebalancer.sweepOnce).action, {
+        _tag: "Skipped",
+        reason: { _tag: "metricsUnavailable", detail: "the drains and pauses cannot be read" }
+      })
+    }).pipe(Effect.provide(Decisions.layerMemory))
   )
 
   it.effect("after its loop was interrupted, as by a lost leadership", () =>

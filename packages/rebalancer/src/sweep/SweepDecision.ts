@@ -8,7 +8,7 @@ import { PlannedMove } from "./MigrationDispatcher.ts"
 export const SkipReason = Schema.TaggedUnion({
   /** A group is between leaders; leadership and loads are about to change. */
   electing: { group: Schema.String, detail: Schema.String },
-  /** The loads could not be read. */
+  /** The loads, or operators' drains and pauses, could not be read. */
   metricsUnavailable: { detail: Schema.String },
   /** A node's cpu is above the threshold; moving load costs cpu. */
   backpressure: { node: NodeId, cpu: Schema.Finite, threshold: Schema.Finite },

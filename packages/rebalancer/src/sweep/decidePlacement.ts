@@ -23,6 +23,9 @@ import {
 /** The services that a decision over a placement is made from. */
 export type PlacementInputs = ElectionGate | Placement | Planner
 
+/** A sweep looks for at least this many homes beyond its plan, because some copies may have none. */
+const evacuationsMin = 2000
+
 /** Decides one sweep, counting the moves in progress as done. */
 export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
   options: RebalancerOptions,
@@ -38,11 +41,17 @@ export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
     return skip({ _tag: "metricsUnavailable", detail })
   }
   const pending = underWay.map(({ shard, source, target }) => ({ shard, from: source, to: target }))
-  const decided = yield* runPlanner({
-    ...read.success,
-    pending: [...(read.success.pending ?? []), ...pending]
-  })
+  // Each step reads all shards. Timers run between the steps, so that a large cluster does not cost the lease.
+  yield* Effect.yieldNow
+  const decided = yield* runPlanner(
+    {
+      ...read.success,
+      pending: [...(read.success.pending ?? []), ...pending]
+    },
+    Math.max(evacuationsMin, options.maxMovesPending)
+  )
   if (decided === undefined) return unplannable
+  yield* Effect.yieldNow
   yield* reportPlan(decided)
   const moves = decided.plan.moves.flatMap((move): ReadonlyArray<PlannedMove> => {
     const { from, kind, shard, to } = move
@@ -51,6 +60,7 @@ export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
     return [{ shard, source: from, target: to, group: shard, kind }]
   })
   if (moves.length === 0) return { ...skip(decided.plan.rest ?? { _tag: "nothingToMove" }), decided }
+  yield* Effect.yieldNow
   return { ...(yield* limit(moves, decided.snapshot, options)), decided }
 })
 

@@ -20,13 +20,15 @@ export interface SweepOutcome {
   readonly decided?: DecidedPlan
 }
 
-/** Runs the planner and applies `emptyFirst` to its plan. Logs and returns undefined when the planner refuses the snapshot. */
+/** Runs the planner and applies `emptyFirst` to its plan, which adds at most `movesMax` moves. Logs and returns undefined when the planner refuses the snapshot. */
 export const runPlanner = Effect.fnUntraced(function* (
-  snapshot: ClusterSnapshot
+  snapshot: ClusterSnapshot,
+  movesMax: number = Infinity
 ): Effect.fn.Return<DecidedPlan | undefined, never, Planner> {
   const [took, planned] = yield* Effect.timed(Effect.result((yield* Planner).plan(snapshot)))
   yield* reportPlanning(took)
-  if (planned._tag === "Success") return { snapshot, plan: emptyFirst(snapshot, planned.success) }
+  yield* Effect.yieldNow
+  if (planned._tag === "Success") return { snapshot, plan: emptyFirst(snapshot, planned.success, movesMax) }
   yield* countFailure("planner", "No plan for this sweep", truncateDetail(planned.failure.message))
   return undefined
 })

@@ -1,8 +1,15 @@
 /** The keys of `rebalancer` that do not concern slots. */
-import { durationBetween, oneOf, Switch, withDefault } from "../../config/configValues.ts"
+import {
+  durationBetween,
+  oneOf,
+  optional,
+  percentUpTo,
+  Switch,
+  withDefault
+} from "../../config/configValues.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
 
-/** The feature `slots` shares `interval` and `mode`. */
+/** The feature `slots` shares all but `enabled`. */
 export const rebalancerKeys = {
   interval: withDefault(durationBetween("100ms", "1h"), "30s", "Time between two evaluations of the load."),
   enabled: withDefault(
@@ -14,8 +21,18 @@ export const rebalancerKeys = {
     oneOf("advise", "act"),
     "advise",
     "`advise` plans which slots or shards should move; `act` moves them. Only the agents' leader acts, so give every agent the same mode."
+  ),
+  backpressureCpu: optional(
+    percentUpTo(100),
+    "Valkey Cluster: no slots move to a primary whose main thread is busier than this; default 80%. Your own shards: while a node's load in the dimension `cpu` exceeds this part of its capacity, shards move only to empty a node; default: no limit."
   )
 }
 
 /** A configuration with these keys. */
 export type RebalancerConfig = ConfigWith<{ readonly rebalancer: typeof rebalancerKeys }>
+
+/** The options of the library's `Rebalancer` that these keys set. */
+export const sweepOptions = ({ backpressureCpu, interval }: RebalancerConfig["rebalancer"]) => ({
+  interval,
+  ...(backpressureCpu === undefined ? {} : { backpressureCpu })
+})

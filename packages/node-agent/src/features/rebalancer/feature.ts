@@ -25,7 +25,7 @@ export interface RebalancerParts {
 export const rebalancer = defineFeature({
   name: "rebalancer",
   config: { rebalancer: rebalancerKeys },
-  reloadable: ["rebalancer.interval", "rebalancer.mode"],
+  reloadable: ["rebalancer.backpressureCpu", "rebalancer.interval", "rebalancer.mode"],
   commands: [rebalanceCommand],
   status: [rebalancerStatus],
   rules: async () => (await import("./core/rules.ts")).shardRules,

@@ -28,7 +28,7 @@ export const rebalancerLayer = (
       const ports = compatPorts ?? ofFeatures
       return ports === undefined
         ? Layer.provide(placementLayer(settings), [givenPorts, electionGate])
-        : nodedbCompatLayer(settings.interval, ports)
+        : nodedbCompatLayer(settings, ports)
     })
   )
 

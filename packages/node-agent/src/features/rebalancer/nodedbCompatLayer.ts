@@ -17,6 +17,7 @@ import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { Overrides } from "../drain/Overrides.ts"
+import { type RebalancerConfig, sweepOptions } from "./config.ts"
 import { electionGate } from "./electionGate.ts"
 import { offLayer } from "./offLayer.ts"
 import { rebalancerStatus } from "./status.ts"
@@ -46,14 +47,14 @@ export const compatPortsOfFeatures: Effect.Effect<CompatPorts | undefined> = Eff
 })
 
 /** Provides `Rebalancer`. */
-export const nodedbCompatLayer = (interval: Duration.Duration, ports: CompatPorts) =>
+export const nodedbCompatLayer = (settings: RebalancerConfig["rebalancer"], ports: CompatPorts) =>
   Layer.mergeAll(
     Layer.effectDiscard(runRebalancer),
     layerKickOnMembershipChange,
     offLayer("the rule nodedbCompat shows no plan; provide Placement instead of ControlStore")
   ).pipe(
     Layer.provideMerge(
-      Layer.provide(Rebalancer.layer({ interval }), [electionGate, ports, operatorsDecisions])
+      Layer.provide(Rebalancer.layer(sweepOptions(settings)), [electionGate, ports, operatorsDecisions])
     )
   )
 
@@ -72,7 +73,7 @@ const runRebalancer = Effect.gen(function* () {
   yield* status.show(rebalancerStatus, Effect.succeed({ intervalMs: Duration.toMillis(interval) }))
   yield* status.logAtStart({ rebalancer: "on" })
   yield* onReload((_, changed) => {
-    const key = changed.find((one) => one === "rebalancer.interval" || one === "rebalancer.mode")
+    const key = changed.find((one) => /^rebalancer\.(backpressureCpu|interval|mode)$/.test(one))
     return key === undefined
       ? Effect.succeed(Effect.void)
       : Effect.fail(new AgentFailed({ key, detail: "cannot change while the rule nodedbCompat runs" }))

@@ -21,11 +21,7 @@ export const slotsKeys = {
     false,
     "Valkey Cluster: for caches that always run at `maxmemory`. A primary with an eviction policy takes slots without having room, and evicts keys for them. With a `volatile-*` policy, set it only if all keys expire."
   ),
-  backpressureCpu: withDefault(
-    percentUpTo(100),
-    "80%",
-    "Valkey Cluster: no slots move to a primary whose main thread is busier than this."
-  ),
+  backpressureCpu: rebalancerKeys.backpressureCpu,
   enableSlotStats: optional(
     Switch,
     "Valkey Cluster: enable per-slot load statistics on every server where they are off. Needs the ACL permission `+config|set`. Default: true with `mode: act`."

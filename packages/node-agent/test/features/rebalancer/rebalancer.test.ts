@@ -4,6 +4,7 @@ import { join } from "node:path"
 
 import {
   DispatchFailed,
+  ElectionGate,
   makeSnapshot,
   MigrationDispatcher,
   Placement,
@@ -29,7 +30,7 @@ import { eventually, stopTogether } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
 /** Six equal shards on the nodes a, b and c, which have no agents. */
-const makeStore = (first: string) => {
+const makeStore = (first: string, dimension = "queries") => {
   const store = {
     owners: first.split(""),
     reads: 0,
@@ -42,8 +43,8 @@ const makeStore = (first: string) => {
     store.reads += 1
     if (store.fault === "read") throw new Error("the catalog is down")
     return makeSnapshot({
-      dimensions: ["queries"],
-      nodes: [{ id: "a" }, { id: "b" }, { id: "c" }],
+      dimensions: [dimension],
+      nodes: ["a", "b", "c"].map((id) => ({ id, capacity: [1000] })),
       shards: store.owners.map((owner) => ({ replicas: [owner], load: [100] }))
     })
   })
@@ -222,6 +223,68 @@ describe("the rebalancer over a user's placement", () => {
       assert.include(yield* agent.status, "shards.moveFailed")
       store.fault = undefined
       yield* eventually(agent.status, (out) => out.includes("no shard should move") && !out.includes("disk"))
+    })
+  )
+
+  it.live("names a group without a leader, and goes on once it has one", () =>
+    Effect.gen(function* () {
+      const { mine, store } = makeStore("aaaaaa")
+      let electing = { group: "t7", detail: "it is between leaders" }
+      const gate = defineFeature({
+        name: "gate",
+        layer: () => Layer.succeed(ElectionGate, { anyGroupElecting: Effect.sync(() => electing) })
+      })
+      const agent = yield* startLeader([drain, mine, gate, rebalancer], { mode: "act" })
+      yield* eventually(agent.status, (out) => out.includes("all moves are waiting for group t7"))
+      electing = undefined
+      yield* eventually(agent.status, (out) => store.counts() === "2,2,2" && !out.includes("t7"))
+    })
+  )
+
+  it.live("holds balancing back while a node is busier than backpressureCpu, and says so", () =>
+    Effect.gen(function* () {
+      const { mine, store } = makeStore("aaaaaa", "cpu")
+      const agent = yield* startLeader([drain, mine, rebalancer], { mode: "act", backpressureCpu: "50%" })
+      yield* eventually(agent.status, (out) => out.includes("balancing is waiting: a is at 60 % CPU"))
+      assert.isEmpty(store.moves)
+      yield* agent.reload({ mode: "act", backpressureCpu: "70%" })
+      yield* eventually(agent.status, (out) => store.counts() === "2,2,2" && !out.includes("CPU"))
+    })
+  )
+
+  it.live("obeys a drain and a pause from its first sweep after a restart", () =>
+    Effect.gen(function* () {
+      const { mine, store } = makeStore("aaabbb")
+      const more = { node: { stateFolder: yield* temporaryFolder } }
+      yield* startLeader([drain, mine, rebalancer], {}, more).pipe(
+        Effect.flatMap(({ run }) => Effect.andThen(run("drain", "c"), run("pause"))),
+        Effect.scoped
+      )
+      yield* startLeader([drain, mine, rebalancer], { mode: "act" }, more)
+      yield* afterReads(store, 3)
+      assert.isEmpty(store.moves)
+    })
+  )
+
+  it.live.each(["advise", "act"])("plans again when an agent joins, in mode %s", (mode) =>
+    Effect.gen(function* () {
+      const { mine, store } = makeStore("aabbcc")
+      const [seed, other] = (yield* Effect.promise(() => freePorts(2))).map((port) => `127.0.0.1:${port}`)
+      const membership = { seeds: [seed], keys: [newSwimKey()], peers: [{ id: "n1" }], interval: "100ms" }
+      const together = yield* stopTogether
+      const startAt = (id, listen) =>
+        together(
+          start(
+            [drain, mine, rebalancer],
+            { mode, interval: "1h" },
+            { node: { id }, peer: { listen }, membership }
+          )
+        )
+      const first = yield* startAt("n1", seed)
+      yield* eventually(first.status, (out) => out.includes("no shard should move"))
+      const { reads } = store
+      yield* startAt("n2", other)
+      yield* until(() => store.reads > reads)
     })
   )
 

@@ -9,12 +9,12 @@ import { accepts, type ClusterSnapshot, mustBeEmptied, type SnapshotNode } from 
 
 /**
  * Puts what the plan lacks in front of it: moves off nodes that must be emptied, and homes for shards that nobody owns. Moves to a node
- * that may not be given shards are dropped. A plan that keeps the rule is returned as it is.
+ * that may not be given shards are dropped. A plan that keeps the rule is returned as it is. It looks for homes for at most `most` copies.
  */
-export const emptyFirst = <P extends Plan>(snapshot: ClusterSnapshot, plan: P): P | Plan => {
+export const emptyFirst = <P extends Plan>(snapshot: ClusterSnapshot, plan: P, most = Infinity): P | Plan => {
   const condition = new Map(snapshot.nodes.map((node) => [node.id, node.condition]))
   const allowed = plan.moves.filter(({ to }) => accepts(condition.get(to) ?? "removed"))
-  const missing = hasHomeless(snapshot) ? evacuate(snapshot, { ...plan, moves: allowed }) : []
+  const missing = hasHomeless(snapshot) ? evacuate(snapshot, { ...plan, moves: allowed }, most) : []
   if (missing.length === 0 && allowed.length === plan.moves.length) return plan
   const moves = [...missing, ...allowed]
   const { drops } = plan
@@ -26,6 +26,9 @@ export const emptyFirst = <P extends Plan>(snapshot: ClusterSnapshot, plan: P): 
   }
 }
 
+/** This runs on the caller's thread, so it searches all nodes for only a few copies. */
+const effort = 2e6
+
 const hasHomeless = ({ nodes, shards }: ClusterSnapshot): boolean =>
   nodes.some((node) => mustBeEmptied(node.condition)) ||
   shards.replicas.some((node, row) => node < 0 && row % shards.copies === 0)
@@ -33,7 +36,8 @@ const hasHomeless = ({ nodes, shards }: ClusterSnapshot): boolean =>
 /** What it takes beyond the planned moves that serve the same end; what the plan balances comes later and does not count. */
 const evacuate = (
   snapshot: ClusterSnapshot,
-  { drops = [], moves: planned }: Plan
+  { drops = [], moves: planned }: Plan,
+  most: number
 ): ReadonlyArray<ShardMove> => {
   const layout = makeLayout(snapshot)
   for (const { node, shard } of drops) {
@@ -47,10 +51,10 @@ const evacuate = (
     layout,
     planned.filter(({ from }) => isHomeless(condition.get(from ?? "")))
   )
-  const search: Search = { ...defaultSettings, layout, goal: 1, roomy: new Int32Array() }
+  const search: Search = { ...defaultSettings, layout, effort, goal: 1, roomy: new Int32Array() }
   const planEnd = layout.home.slice()
   findRoomy(search)
-  rehome(search)
+  rehome(search, most)
   const { count, from, isHandOver, shard, to } = netMoves({ ...layout, start: planEnd })
   return Array.from({ length: count }, (_, index) => ({
     shard: shard[index]!,

@@ -42,10 +42,10 @@ export const repair = (search: Search, isDrainAlone = false): Mended => {
   return mended
 }
 
-/** Gives homes to shards without an owner and to copies on nodes that must be emptied; leaders first, then large before small. */
-export const rehome = (search: Search): void => {
+/** Gives homes to shards without an owner and to copies on nodes that must be emptied; leaders first, then large before small, up to `most`. */
+export const rehome = (search: Search, most = Infinity): void => {
   const { layout } = search
-  for (const [count, row] of findHomeless(search).entries()) {
+  for (const [count, row] of findHomeless(search).slice(0, most).entries()) {
     if (count % 1024 === 1023) findRoomy(search)
     const isOrphan = layout.home[row]! < 0
     // A copy that is there already can lead at once, long before a new copy has caught up.

@@ -171,15 +171,16 @@ const columnsOf = (
   const has = (key: keyof SnapshotShard): boolean => shards.some((shard) => shard[key] !== undefined)
   const loads = (loadOf: (shard: SnapshotShard) => ReadonlyArray<number>): Float64Array => {
     const column = new Float64Array(shards.length * width)
-    for (const [id, shard] of shards.entries())
-      for (let d = 0; d < width; d++) column[id * width + d] = loadOf(shard)[d] ?? Number.NaN
+    for (let id = 0; id < shards.length; id++) {
+      const load = loadOf(shards[id]!)
+      for (let d = 0; d < width; d++) column[id * width + d] = load[d] ?? Number.NaN
+    }
     return column
   }
   const wanted = has("wanted") ? Int32Array.from(shards, wantedOf) : undefined
   const copies = shards.reduce((most, shard) => Math.max(most, shard.replicas.length, shard.wanted ?? 0), 1)
   const replicas = new Int32Array(shards.length * copies).fill(-1)
-  for (const [id, shard] of shards.entries())
-    for (const [copy, node] of shard.replicas.entries()) replicas[id * copies + copy] = indexOf(node)
+  for (let id = 0; id < shards.length; id++) replicas.set(shards[id]!.replicas.map(indexOf), id * copies)
   const size = Float64Array.from(shards, (shard) => shard.size ?? 0)
   return {
     count: shards.length,

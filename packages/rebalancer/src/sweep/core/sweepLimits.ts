@@ -1,10 +1,10 @@
 /** What limits the moves of a sweep over a placement: a busy node, and the maximum number of moves. */
 import { makeLayout } from "../../planner/core/layout.ts"
-import type { ClusterSnapshot } from "../../planner/core/snapshot.ts"
+import { capacitiesIn, type ClusterSnapshot } from "../../planner/core/snapshot.ts"
 import type { PlannedMove } from "./plannedMove.ts"
 
 /**
- * The first node whose load in the dimension `cpu` is above this part of its capacity, which is 1 unless it has one. A node that is dead or removed
+ * The first node whose load in the dimension `cpu` is above this part of its capacity, which is 1 unless nodes state one. A node that is dead or removed
  * uses no cpu.
  */
 export const findBusyNode = (snapshot: ClusterSnapshot, threshold: number) => {
@@ -12,8 +12,9 @@ export const findBusyNode = (snapshot: ClusterSnapshot, threshold: number) => {
   const column = dimensions.indexOf("cpu")
   // Until a move has ended, its load is still at its source.
   const { load } = makeLayout({ ...snapshot, pending: [] })
-  for (const [index, { capacity, condition, id }] of nodes.entries()) {
-    const cpu = (load[index * dimensions.length + column] ?? 0) / (capacity?.[column] ?? 1)
+  const capacities = capacitiesIn(nodes, column)
+  for (const [index, { condition, id }] of nodes.entries()) {
+    const cpu = (load[index * dimensions.length + column] ?? 0) / (capacities[index] ?? 1)
     if (cpu > threshold && condition !== "dead" && condition !== "removed")
       return { node: id, cpu, threshold }
   }

@@ -9,6 +9,8 @@ interface Modes<E, R> {
   readonly advise: Effect.Effect<unknown, E>
   /** Time until a plan that failed is tried again, if that is shorter than the interval. */
   readonly retryAfter?: Duration.Duration
+  /** Succeeds when the advice is out of date before the interval is over. */
+  readonly outdated?: Effect.Effect<unknown>
   /** Sweeps until `reloaded` succeeds, and then waits for the moves that are under way. */
   readonly act: (
     interval: Duration.Duration,
@@ -19,7 +21,7 @@ interface Modes<E, R> {
 /** Runs until it is interrupted, and starts again with the new settings after each reload. */
 export const balanceLoop = <Settings extends BalanceSettings, E, R>(
   settings: SubscriptionRef.SubscriptionRef<Settings>,
-  { act, advise, retryAfter = Duration.infinity }: Modes<E, R>
+  { act, advise, outdated = Effect.never, retryAfter = Duration.infinity }: Modes<E, R>
 ): Effect.Effect<never, never, R> =>
   Effect.gen(function* () {
     const begun = yield* SubscriptionRef.get(settings)
@@ -29,7 +31,7 @@ export const balanceLoop = <Settings extends BalanceSettings, E, R>(
       Effect.retry(Schedule.spaced(Duration.min(begun.interval, retryAfter))),
       Effect.repeat(Schedule.spaced(begun.interval)),
       Effect.ignore,
-      Effect.raceFirst(reloaded)
+      Effect.raceFirst(Effect.raceFirst(reloaded, outdated))
     )
   }).pipe(Effect.forever)
 

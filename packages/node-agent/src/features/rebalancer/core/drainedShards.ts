@@ -19,8 +19,9 @@ export const copiesOn = ({ nodes, shards }: ClusterSnapshot, node: string): numb
 }
 
 /** A shard that should move and has nowhere to go. */
-export interface Stranded {
+interface Stranded {
   readonly shard: number
+  readonly name?: string
   readonly node: string | undefined
 }
 
@@ -37,7 +38,7 @@ export const strandedOn = ({ nodes, shards }: ClusterSnapshot, node: string): Re
 
 /** One sentence, or none if no shard is stranded. */
 export const describeStranded = (stranded: ReadonlyArray<Stranded>): ReadonlyArray<string> => {
-  const shards = stranded.map(({ node, shard }) => `shard ${shard} of ${node ?? "no node"}`)
+  const shards = stranded.map(({ name, node, shard }) => `shard ${name ?? shard} of ${node ?? "no node"}`)
   return shards.length === 0 ? [] : [`no node can take ${fewOf(shards)}: add a node, or undrain one`]
 }
 

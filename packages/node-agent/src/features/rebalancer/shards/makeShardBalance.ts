@@ -1,9 +1,15 @@
 /** Builds `ShardBalance`: the loop of the agents' leader, plans for operators, and the runs that they start. */
 import { Finding } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
-import { monotonicMillis, PeerCall } from "@coterie/membership"
-import { type Decided, type ElectionGate, type Plan, PlacementUnavailable } from "@coterie/rebalancer"
-import { Effect, Schema, SubscriptionRef } from "effect"
+import { Membership, monotonicMillis, PeerCall } from "@coterie/membership"
+import {
+  type Decided,
+  type ElectionGate,
+  type Plan,
+  PlacementUnavailable,
+  shouldKick
+} from "@coterie/rebalancer"
+import { Effect, Ref, Schema, Stream, SubscriptionRef } from "effect"
 
 import { BalanceRefused } from "../../../api/problems.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
@@ -16,7 +22,7 @@ import { balanceLoop } from "../balance/balanceLoop.ts"
 import { makePlanRuns } from "../balance/planRuns.ts"
 import type { RebalancerConfig } from "../config.ts"
 import { plannedMoves, wavesOf } from "../core/planMoves.ts"
-import { describeFailures, shardRules } from "../core/rules.ts"
+import { describeFailures, type ShardFacts, shardRules } from "../core/rules.ts"
 import { moveShards, type ShardParts } from "./moveShards.ts"
 import type { BalanceProgress, ShardBalance } from "./ShardBalance.ts"
 import { dispatchWave, watchedMoves } from "./watchedMoves.ts"
@@ -41,14 +47,24 @@ export const makeShardBalance = Effect.fnUntraced(function* (first: RebalancerCo
   const settings = yield* SubscriptionRef.make(first)
   const moves = yield* watchedMoves
   const planning = yield* watchedPlanning(moves.notePlan)
-  const findings = () => applyRules(shardRules, { ...planning.facts(), failedMoves: moves.failed() })
-  const parts = { settings, planning, moves, findings }
+  const hold = yield* Ref.make<ShardFacts["hold"]>(undefined)
+  const findings = Effect.zipWith(moves.facts, Ref.get(hold), (ofMoves, held) =>
+    applyRules(shardRules, { ...planning.facts(), ...ofMoves, hold: held })
+  )
+  const parts = { settings, planning, moves, hold, findings }
   const byHand = yield* makeManualBalance(parts)
-  const services = yield* Effect.context<AgentElection | ElectionGate | Overrides>()
+  const services = yield* Effect.context<AgentElection | ElectionGate | Membership | Overrides>()
   yield* (yield* AgentElection).whileLeading(
     balanceLoop(settings, {
       advise: Effect.flatMap(planning.placement.read, planning.planner.plan),
-      act: (interval, reloaded) => moveShards(parts, interval, reloaded)
+      outdated: (yield* Membership).changes.pipe(
+        Stream.filter(({ member, previous }) => shouldKick(previous, member.state)),
+        Stream.concat(Stream.never),
+        Stream.runHead,
+        // Members often change together.
+        Effect.andThen(Effect.sleep("1 second"))
+      ),
+      act: (_, reloaded) => moveShards(parts, reloaded)
     }).pipe(Effect.ensuring(byHand.runs.interrupt), Effect.provideContext(services))
   )
   yield* onReload(({ rebalancer }: RebalancerConfig, changed) =>
@@ -69,11 +85,11 @@ export const makeShardBalance = Effect.fnUntraced(function* (first: RebalancerCo
 /** The other agents ask the leader, so that `status` and `drain --wait` say the same everywhere. */
 const shareProgress = Effect.fnUntraced(function* ({ findings, planning, settings }: ShardParts) {
   const ofLeader = yield* shareFromLeader(progressCall, () =>
-    Effect.map(SubscriptionRef.get(settings), ({ mode }) => ({
+    Effect.zipWith(SubscriptionRef.get(settings), findings, ({ mode }, found) => ({
       mode,
       wanted: planning.last()?.plan.moves.length,
-      problems: sentencesOf(findings()).problems,
-      findings: findings()
+      problems: sentencesOf(found).problems,
+      findings: found
     }))
   )
   return Effect.map(
@@ -114,7 +130,7 @@ const makeManualBalance = Effect.fnUntraced(function* ({ moves, planning, settin
       : undefined
   })
   const plan = Effect.gen(function* () {
-    const decided = yield* overrides.current
+    const decided = yield* overrides.latest()
     const snapshot = yield* planning.placement.read
     const made = yield* Effect.mapError(
       planning.planner.plan(snapshot),

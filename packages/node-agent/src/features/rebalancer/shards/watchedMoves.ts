@@ -1,13 +1,28 @@
 /** The user's dispatcher, with the moves under way counted and the failed ones remembered. */
+import { monotonicMillis } from "@coterie/membership"
 import { DispatchFailed, MigrationDispatcher, type Plan, type PlannedMove } from "@coterie/rebalancer"
 import { Effect, Latch } from "effect"
+
+/** Moves that were dispatched together and have not ended. */
+interface Batch {
+  readonly moves: ReadonlyArray<PlannedMove>
+  readonly sinceMillis: number
+}
+
+const agesOf = (batches: Iterable<Batch>, nowMillis: number) =>
+  [...batches].flatMap(({ moves, sinceMillis }) =>
+    moves.map((move) => ({ move, ageMillis: nowMillis - sinceMillis }))
+  )
+
+const failEach = (moves: ReadonlyArray<PlannedMove>, why: Pick<DispatchFailed, "detail" | "isWithdrawn">) =>
+  Effect.succeed(moves.map((move) => new DispatchFailed({ move, ...why })))
 
 /** Wraps the port of the context. A throw of the user's code becomes `DispatchFailed`. */
 export const watchedMoves = Effect.gen(function* () {
   const given = yield* MigrationDispatcher
   const idle = yield* Latch.make(true)
   const failed = new Map<number, DispatchFailed>()
-  let batches = 0
+  const batches = new Set<Batch>()
 
   /** Returns the moves that failed. */
   const track = (
@@ -15,22 +30,22 @@ export const watchedMoves = Effect.gen(function* () {
     work: () => Effect.Effect<ReadonlyArray<DispatchFailed>>
   ) =>
     Effect.acquireUseRelease(
-      Effect.sync(() => {
-        batches += 1
+      Effect.map(monotonicMillis, (sinceMillis) => {
+        const batch = { moves, sinceMillis }
+        batches.add(batch)
         idle.closeUnsafe()
+        return batch
       }),
       () =>
         Effect.suspend(work).pipe(
-          Effect.catchDefect((defect) =>
-            Effect.succeed(moves.map((move) => new DispatchFailed({ move, detail: String(defect) })))
-          ),
+          Effect.catchDefect((defect) => failEach(moves, { detail: String(defect) })),
           Effect.map((failures) => {
             for (const { shard } of moves) failed.delete(shard)
             for (const one of failures) if (one.isWithdrawn !== true) failed.set(one.move.shard, one)
             return failures
           })
         ),
-      () => Effect.suspend(() => (--batches === 0 ? idle.open : Effect.void))
+      (batch) => Effect.suspend(() => (batches.delete(batch) && batches.size === 0 ? idle.open : Effect.void))
     )
 
   return {
@@ -39,9 +54,7 @@ export const watchedMoves = Effect.gen(function* () {
       const start: typeof track = (moves, work) =>
         track(moves, () =>
           Effect.flatMap(refusal, (detail) =>
-            detail === undefined
-              ? work()
-              : Effect.succeed(moves.map((move) => new DispatchFailed({ move, detail, isWithdrawn: true })))
+            detail === undefined ? work() : failEach(moves, { detail, isWithdrawn: true })
           )
         )
       const dispatchAll = given.dispatchAll?.bind(given)
@@ -63,7 +76,10 @@ export const watchedMoves = Effect.gen(function* () {
       const planned = new Set(moves.map(({ shard }) => shard))
       for (const shard of failed.keys()) if (!planned.has(shard)) failed.delete(shard)
     },
-    failed: () => [...failed.values()]
+    facts: Effect.map(monotonicMillis, (now) => ({
+      failedMoves: [...failed.values()],
+      runningMoves: agesOf(batches, now)
+    }))
   }
 })
 

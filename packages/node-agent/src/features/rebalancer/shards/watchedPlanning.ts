@@ -16,6 +16,9 @@ import type { ShardFacts } from "../core/rules.ts"
 /** Shorter than a sweep and a command wait, so that they get this failure and not their own timeout. */
 const readTimeout = Duration.seconds(8)
 
+/** A new leader needs a moment to load the drains and pauses. With `readTimeout`, this stays below the 10 s that a sweep waits. */
+const overridesTimeout = Duration.millis(1500)
+
 /** Wraps the ports of the context. A throw or a hang of the user's `read` becomes `PlacementUnavailable`. */
 export const watchedPlanning = Effect.fnUntraced(function* (onPlan: (plan: Plan) => void) {
   const placement = yield* Placement
@@ -29,19 +32,28 @@ export const watchedPlanning = Effect.fnUntraced(function* (onPlan: (plan: Plan)
       failure = problem
     })
 
-  const read = Effect.suspend(() => placement.read).pipe(
+  const readGiven = Effect.suspend(() => placement.read).pipe(
     Effect.catchDefect((defect) => unavailable(String(defect))),
     Effect.timeoutOrElse({
       duration: readTimeout,
       orElse: () => unavailable(`no answer within ${Duration.format(readTimeout)}`)
-    }),
-    Effect.zipWith(overrides.current, (snapshot, { drained }) => withDrains(snapshot, drained))
+    })
   )
+  // This node's copy is empty for a moment after a restart, so a plan rests on what the leader has stored.
+  const stored = (overrides.decisions?.read ?? overrides.current).pipe(
+    Effect.timeout(overridesTimeout),
+    Effect.catch(() => unavailable("the agents' leader has not loaded the drains and pauses yet")),
+    Effect.tapError(({ detail }) => fail({ step: "plan yet", detail }))
+  )
+  const noted = Effect.tapError(readGiven, ({ detail }) => fail({ step: "read the placement", detail }))
   return {
     /** Reads without taking note, for reports. */
-    read,
+    read: Effect.zipWith(readGiven, overrides.current, (snapshot, { drained }) =>
+      withDrains(snapshot, drained)
+    ),
     placement: {
-      read: Effect.tapError(read, ({ detail }) => fail({ step: "read the placement", detail }))
+      read: Effect.zipWith(noted, stored, (snapshot, { drained }) => withDrains(snapshot, drained)),
+      isCpuRelative: placement.isCpuRelative === true
     },
     planner: {
       plan: (snapshot: ClusterSnapshot) =>
@@ -58,10 +70,7 @@ export const watchedPlanning = Effect.fnUntraced(function* (onPlan: (plan: Plan)
     },
     /** Undefined before the first plan, and after a failure. */
     last: () => last,
-    facts: () => ({
-      failure,
-      stranded: last !== undefined && "stranded" in last.plan ? last.plan.stranded : []
-    })
+    facts: () => ({ failure, last })
   }
 })
 

@@ -22,7 +22,7 @@ export const valkeyOptions = Effect.fnUntraced(function* (
     pauseMax: Duration.toMillis(pauseMax),
     memoryReserve,
     acceptEvictions,
-    backpressureCpu,
+    ...(backpressureCpu === undefined ? {} : { backpressureCpu }),
     // Acting needs the statistics; advising changes no setting of a server unless it is told to.
     enableSlotStats: enableSlotStats ?? mode === "act"
   }
