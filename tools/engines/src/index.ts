@@ -1,4 +1,5 @@
 /** Real engines for tests and trials: find them, start them in a scope, hurt them, gate suites on them. */
+export { assertLinearCost } from "./assertLinearCost.ts"
 export { type EngineName, type EngineProgram, engineNames, engines } from "./Engine.ts"
 export { EngineMissing, type EngineStartError, EngineStartFailed } from "./EngineError.ts"
 export { type EngineNode } from "./EngineNode.ts"

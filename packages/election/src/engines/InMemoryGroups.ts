@@ -206,10 +206,9 @@ const ownGroups = ({ world, self }: Node): ReadonlyArray<Group> =>
 
 const locate = (node: Node, operation: ConsensusError["operation"], name: string) =>
   Effect.suspend(() => {
-    const own = ownGroups(node)
-    const group = own.find((candidate) => candidate.name === name)
-    if (group === undefined) {
-      return failWith(operation, name, new UnknownGroup({ known: own.map((candidate) => candidate.name) }))
+    const group = node.world.groups.get(name)
+    if (group === undefined || !replicasOf(group).includes(node.self)) {
+      return failWith(operation, name, new UnknownGroup({ known: ownGroups(node).map((own) => own.name) }))
     }
     const silence = silenceOf(node, node.self)
     return silence === undefined ? Effect.succeed(group) : failWith(operation, name, silence)

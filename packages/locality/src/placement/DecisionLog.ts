@@ -41,6 +41,7 @@ export const makeDecisionLog = Effect.fnUntraced(function* (capacity: number) {
     retain,
     stream: Stream.fromPubSub(published),
     recent: Effect.sync((): ReadonlyArray<PlacementDecision> => [...recent]),
+    latestOf: (group: string): PlacementDecision | undefined => latest.get(group),
     latest: Effect.sync((): ReadonlyMap<string, PlacementDecision> => new Map(latest))
   }
 })

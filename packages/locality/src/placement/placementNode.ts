@@ -8,22 +8,21 @@ import { DateTime, Duration, Effect, Fiber, Latch, Metric, Random, Semaphore } f
 
 import { RowExchange } from "../latency/exchange/RowExchange.ts"
 import type { LocalityOptions } from "../LocalityOptions.ts"
-import { stepPlacement } from "./core/placement.ts"
 import {
   type PlacementEffect,
   type PlacementQuestion,
   type PlacementState,
-  startPlacement
+  startPlacement,
+  type Step
 } from "./core/placementState.ts"
 import { wakeMillis } from "./core/schedule/passes.ts"
+import { advancePass, applyEvent } from "./core/steps.ts"
 import type { DecisionLog } from "./DecisionLog.ts"
+import { followAll } from "./followAll.ts"
 import { droppedTicks, loop } from "./localityMetrics.ts"
 import { placementLimits } from "./matrixLimits.ts"
 import { makeAnswers, type UndatedEvent } from "./placementAnswers.ts"
 import type { PlacementDecision } from "./PlacementDecision.ts"
-
-/** Maximum length of a chain of answers before yielding. A longer synchronous chain would exhaust the stack. */
-const depthMax = 64
 
 /** An agent that starts now and ends with the scope. */
 export const makePlacementNode = Effect.fnUntraced(function* (
@@ -42,31 +41,24 @@ export const makePlacementNode = Effect.fnUntraced(function* (
   const reports = makeReports(log)
 
   /** Ends when everything that follows from the event is done, the answers to questions included. */
-  const apply = (event: UndatedEvent, depth = 1): Effect.Effect<void> =>
+  const apply = (event: UndatedEvent): Effect.Effect<void> =>
     Effect.flatMap(step(event), (questions) =>
-      Effect.forEach(questions, (question) => bringAnswer(question, depth), {
-        concurrency: "unbounded",
-        discard: true
-      })
-    )
-
-  const bringAnswer = (question: PlacementQuestion, depth: number): Effect.Effect<void> =>
-    Effect.flatMap(answer(question), (event) =>
-      depth % depthMax === 0
-        ? Effect.andThen(Effect.yieldNow, apply(event, depth + 1))
-        : apply(event, depth + 1)
+      questions.length === 0 ? Effect.void : followAll(questions, (one) => Effect.flatMap(answer(one), step))
     )
 
   const step = (event: UndatedEvent): Effect.Effect<ReadonlyArray<PlacementQuestion>> =>
     Effect.gen(function* () {
-      const [next, effects] = stepPlacement(state, { ...event, nowMillis: yield* monotonicMillis })
-      state = next
+      const nowMillis = yield* monotonicMillis
       const questions: Array<PlacementQuestion> = []
-      for (const effect of effects) {
-        if (effect._tag === "Publish") yield* exchange.publish(effect.report)
-        else if (effect._tag === "Decide") yield* reports.decide(effect.decision)
-        else if (effect._tag === "EndPass") yield* reports.endPass(effect)
-        else questions.push(effect)
+      let next: Step | undefined = applyEvent(state, { ...event, nowMillis })
+      for (; next !== undefined; next = advancePass(state, nowMillis)) {
+        state = next[0]
+        for (const effect of next[1]) {
+          if (effect._tag === "Publish") yield* exchange.publish(effect.report)
+          else if (effect._tag === "Decide") yield* reports.decide(effect.decision)
+          else if (effect._tag === "EndPass") yield* reports.endPass(effect)
+          else questions.push(effect)
+        }
       }
       return questions
     }).pipe(eventTurn.withPermits(1), Effect.uninterruptible)

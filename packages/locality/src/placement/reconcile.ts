@@ -49,10 +49,9 @@ export const makeReconciler = Effect.fnUntraced(function* (
     scores: (status: GroupStatus) =>
       Effect.zipWith(state, monotonicMillis, (now, nowMillis) => presumedScores(now, status, nowMillis)),
     explain: Effect.fn("LeaderLocality.explain")(function* (group: string) {
-      const latest = yield* log.latest
-      const decision = latest.get(group)
+      const decision = log.latestOf(group)
       if (decision === undefined)
-        return yield* notDecided(group, latest, yield* state, yield* monotonicMillis)
+        return yield* notDecided(group, yield* log.latest, yield* state, yield* monotonicMillis)
       // Leadership may have moved since: the answer names who leads now.
       const status = yield* Effect.option(
         callEngine("status", statusTimeout, () =>

@@ -13,6 +13,7 @@ import type { PolicyName } from "../../LocalityOptions.ts"
 import type { LocalityStance } from "../LocalityStance.ts"
 import type { PlacementDecision, HandOverOutcome, LocalityMode, StayReason } from "../PlacementDecision.ts"
 import type { GroupStatus, Reachability, Reading } from "./engineReading.ts"
+import { type List, mapWith } from "./persistent.ts"
 import type { MatrixPolicyLimits } from "./policy/matrixPolicy.ts"
 import type { QuorumVerdict } from "./policy/QuorumVerdict.ts"
 import type { QuorumView } from "./policy/QuorumView.ts"
@@ -90,11 +91,13 @@ export interface Pass {
   /** The engine's groups, in its order; undefined when it told none, or was not asked. */
   readonly listed: ReadonlyArray<string> | undefined
   /** Groups that were not looked at yet, in the engine's order. */
-  readonly waiting: ReadonlyArray<string>
+  readonly waiting: List<string>
   readonly looks: ReadonlyMap<string, Look>
   /** Questions that were asked in this pass: groups on the same nodes share the answers. */
-  readonly asked: ReadonlySet<string>
-  readonly wishes: ReadonlyArray<Wish>
+  readonly asked: ReadonlyMap<string, true>
+  /** The transfers that the policy wants: the newest first while groups are evaluated, and then, once `isRanked`, the most urgent first. */
+  readonly wishes: List<Wish>
+  readonly isRanked?: boolean
   /** The wish that is being carried out; `calledMillis` once the engine was asked to. */
   readonly handOver: (Wish & { readonly calledMillis: number | undefined }) | undefined
   /** In [0, 1), drawn once. */
@@ -127,6 +130,8 @@ export interface PlacementState {
   /** Attempts of this agent of the last 24 h, oldest first. */
   readonly ownAttempts: ReadonlyArray<GroupAttempt>
   readonly groups: ReadonlyMap<string, GroupState>
+  /** The links that the groups lacked when the last pass ended, each once. */
+  readonly lacking?: ReadonlyArray<WantedLink>
   readonly pass: Pass | undefined
   /** Questions without an answer yet, by their keys. */
   readonly open: ReadonlySet<string>
@@ -310,5 +315,5 @@ export const withGroup = (
   change: Partial<GroupState>
 ): PlacementState => ({
   ...state,
-  groups: new Map(state.groups).set(group, { ...groupOf(state, group), ...change })
+  groups: mapWith(state.groups, group, { ...groupOf(state, group), ...change })
 })

@@ -1,7 +1,7 @@
 /** What agents report to each other: their measurements, their attempted transfers, whether they are draining, and the links that they lack. */
 import { acceptClaim, ownRows } from "../../latency/core/latencyMatrix.ts"
-import { distinctLinks } from "../../latency/core/wantedLinks.ts"
 import type { HeardReport, RowReport } from "../../latency/exchange/RowExchange.ts"
+import { mapWith } from "./persistent.ts"
 import type { PlacementState, Step } from "./placementState.ts"
 import { recordAttempt } from "./transfer/transferGuards.ts"
 
@@ -14,13 +14,18 @@ export const publish = (state: PlacementState): Step => [
   [{ _tag: "Publish", report: reportOf(state) }]
 ]
 
-const reportOf = ({ groups, matrix: { own, rows }, ownAttempts, stance }: PlacementState): RowReport => {
+const reportOf = ({
+  lacking = [],
+  matrix: { own, rows },
+  ownAttempts,
+  stance
+}: PlacementState): RowReport => {
   const places = [...own.keys()]
   return {
     rows: new Map(places.map((place) => [place, rows.get(place) ?? new Map()])),
     draining: new Set(stance === "draining" ? places : []),
     attempts: ownAttempts,
-    wanted: distinctLinks([...groups.values()].flatMap(({ lacking }) => lacking))
+    wanted: lacking
   }
 }
 
@@ -54,7 +59,7 @@ const withAttempts = (
   heard: ReadonlyArray<HeardReport>,
   nowMillis: number
 ): PlacementState["groups"] => {
-  const after = new Map(groups)
+  let after = groups
   for (const attempt of heard.flatMap(({ attempts }) => attempts)) {
     const known = after.get(attempt.group)
     if (known === undefined) continue
@@ -62,7 +67,7 @@ const withAttempts = (
     // Leadership moves: another agent may have to decide now.
     const lookAgainMillis =
       guards.attempts.length > known.guards.attempts.length ? nowMillis : known.lookAgainMillis
-    if (guards !== known.guards) after.set(attempt.group, { ...known, guards, lookAgainMillis })
+    if (guards !== known.guards) after = mapWith(after, attempt.group, { ...known, guards, lookAgainMillis })
   }
   return after
 }

@@ -24,8 +24,8 @@ import { ask, engineRttsKey, type Question, reachabilityKey } from "./questions.
 
 /** Reads the next group. */
 export const startLook = (state: PlacementState, pass: Pass): Step => {
-  const [group, ...waiting] = pass.waiting
-  if (group === undefined) return [state, nothing]
+  if (pass.waiting === undefined) return [state, nothing]
+  const { first: group, rest: waiting } = pass.waiting
   const look: Look = { reachability: new Map(), awaiting: new Set([readingKey]) }
   return [
     { ...state, pass: { ...pass, waiting, looks: new Map(pass.looks).set(group, look) } },
@@ -76,7 +76,7 @@ export const judge = (state: PlacementState, group: string, nowMillis: number): 
   return [
     judged.pass === undefined
       ? judged
-      : { ...judged, pass: { ...judged.pass, wishes: [...judged.pass.wishes, wish] } },
+      : { ...judged, pass: { ...judged.pass, wishes: { first: wish, rest: judged.pass.wishes } } },
     nothing
   ]
 }

@@ -3,8 +3,9 @@
  * wait for the next pass.
  */
 import { jittered } from "../../../latency/core/probeSchedule.ts"
-import { openLinks } from "../../../latency/core/wantedLinks.ts"
+import { distinctLinks, openLinks } from "../../../latency/core/wantedLinks.ts"
 import { freshnessAt } from "../groupView.ts"
+import { listOf } from "../persistent.ts"
 import {
   andThen,
   type Pass,
@@ -26,11 +27,9 @@ export const wakeMillis = ({
   probeAgainMillis
 }: PlacementState): number =>
   pass === undefined
-    ? Math.min(
-        beat.atMillis,
-        listAgainMillis,
-        probeAgainMillis,
-        ...[...groups.values()].map((group) => group.lookAgainMillis)
+    ? [...groups.values()].reduce(
+        (earliest, group) => Math.min(earliest, group.lookAgainMillis),
+        Math.min(beat.atMillis, listAgainMillis, probeAgainMillis)
       )
     : Number.POSITIVE_INFINITY
 
@@ -48,10 +47,10 @@ export const begin = (
     isEarly: !asked && !isBeat,
     isListing: isFull,
     listed: undefined,
-    waiting,
+    waiting: listOf(waiting),
     looks: new Map(),
-    asked: new Set(),
-    wishes: [],
+    asked: new Map(),
+    wishes: undefined,
     handOver: undefined,
     random
   }
@@ -77,8 +76,9 @@ const groupsDue = (state: PlacementState, nowMillis: number): ReadonlyArray<stri
   const freshness = freshnessAt(state.limits, nowMillis)
   return [...state.groups].flatMap(([group, { lacking, lookAgainMillis }]) => {
     if (lookAgainMillis <= nowMillis) return [group]
+    if (lacking.length === 0) return []
     const open = openLinks(lacking, state.matrix, freshness)
-    return lacking.length > 0 && !lacking.some((link) => open.has(link)) ? [group] : []
+    return lacking.some((link) => open.has(link)) ? [] : [group]
   })
 }
 
@@ -92,7 +92,7 @@ export const recordGroups = (state: PlacementState, groups: ReadonlyArray<string
     groups: new Map(distinct.map((group) => [group, state.groups.get(group) ?? unknownGroup])),
     listAgainMillis: Number.POSITIVE_INFINITY,
     listTrouble: undefined,
-    pass: { ...pass, isListing: false, listed: distinct, waiting: distinct }
+    pass: { ...pass, isListing: false, listed: distinct, waiting: listOf(distinct) }
   }
 }
 
@@ -119,9 +119,10 @@ export const end = (state: PlacementState, pass: Pass, nowMillis: number): Step 
   const isLate = pass.listed !== undefined && dueMillis > pass.startedMillis && dueMillis <= nowMillis
   const next = nextTick(dueMillis, nowMillis, state.limits.intervalMillis)
   const beat = isLate ? beatAfter(state, next.dueMillis, pass.random) : state.beat
-  const rested = considerProbes({ ...state, beat, pass: undefined }, nowMillis, pass.random)
-  return andThen(publish(rested), (told) => [
-    told,
+  const lacking = distinctLinks([...state.groups.values()].flatMap((group) => group.lacking))
+  const ended = considerProbes({ ...state, beat, lacking, pass: undefined }, nowMillis, pass.random)
+  return andThen(publish(ended), (published) => [
+    published,
     [
       {
         _tag: "EndPass",

@@ -1,6 +1,7 @@
 /** The requests that evaluations wait for. Each is sent at most once at a time and once per pass, however many evaluations need its response. */
 import type { Link } from "../../../latency/core/wantedLinks.ts"
 import { placeOf, type Reading } from "../engineReading.ts"
+import { mapWith } from "../persistent.ts"
 import type { Look, Pass, PlacementEffect, PlacementState } from "../placementState.ts"
 
 /** A question and what asks it. */
@@ -38,7 +39,7 @@ export const ask = (
       open,
       pass: {
         ...pass,
-        asked: new Set([...pass.asked, ...awaiting]),
+        asked: [...awaiting].reduce((asked, key) => mapWith(asked, key, true), pass.asked),
         looks: new Map(pass.looks).set(group, { ...look, awaiting })
       }
     },
@@ -51,9 +52,9 @@ export const close = (state: PlacementState, key: string): PlacementState => {
   const open = without(state.open, key)
   const { pass } = state
   if (pass === undefined) return { ...state, open }
-  const looks = new Map(
-    [...pass.looks].map(([group, look]) => [group, { ...look, awaiting: without(look.awaiting, key) }])
-  )
+  const looks = new Map(pass.looks)
+  for (const [group, look] of pass.looks)
+    if (look.awaiting.has(key)) looks.set(group, { ...look, awaiting: without(look.awaiting, key) })
   return { ...state, open, pass: { ...pass, looks } }
 }
 

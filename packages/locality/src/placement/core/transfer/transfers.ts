@@ -7,6 +7,7 @@
  */
 import type { HandOverOutcome, StayReason } from "../../PlacementDecision.ts"
 import { groupView } from "../groupView.ts"
+import { type List, listOf } from "../persistent.ts"
 import {
   andThen,
   groupOf,
@@ -31,9 +32,10 @@ type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { re
 
 /** Takes the most urgent wanted transfer, and either has it confirmed or records why it must wait. */
 export const carryOutNext = (state: PlacementState, pass: Pass, nowMillis: number): Step => {
-  const [wish, ...wishes] = pass.wishes.toSorted((a, b) => urgency(b) - urgency(a))
-  if (wish === undefined) return [state, nothing]
-  const rest = { ...state, pass: { ...pass, wishes } }
+  const ranked = pass.isRanked === true ? pass.wishes : rank(pass.wishes)
+  if (ranked === undefined) return [state, nothing]
+  const { first: wish, rest: wishes } = ranked
+  const rest = { ...state, pass: { ...pass, wishes, isRanked: true } }
   const verdict = judgeAgain(state, pass, wish, nowMillis)
   if (verdict._tag === "Stay") return conclude(rest, wish, verdict, nowMillis)
   const handOver = { ...wish, verdict, calledMillis: undefined }
@@ -41,6 +43,13 @@ export const carryOutNext = (state: PlacementState, pass: Pass, nowMillis: numbe
     { ...rest, pass: { ...rest.pass, handOver } },
     [{ _tag: "Confirm", group: wish.group, target: wish.verdict.target }]
   ]
+}
+
+/** The most urgent first, and among equals the oldest. */
+const rank = (newestFirst: List<Wish>): List<Wish> => {
+  const wishes: Array<Wish> = []
+  for (let next = newestFirst; next !== undefined; next = next.rest) wishes.push(next.first)
+  return listOf(wishes.toReversed().toSorted((a, b) => urgency(b) - urgency(a)))
 }
 
 const urgency = ({ verdict: { evacuation, gainMillis } }: Wish): number =>

@@ -1,0 +1,71 @@
+/** The two halves of `stepPlacement`. A shell that calls them itself can yield between the decisions of a long pass. */
+import { applyInput, isInput, type PlacementInput } from "./inputs.ts"
+import { nothing, type PlacementEvent, type PlacementState, type Step } from "./placementState.ts"
+import { hear, isNews } from "./reports.ts"
+import { judge, lookFailed, read, startLook } from "./schedule/evaluations.ts"
+import { engineMeasured, probed, probeUrgentLinks } from "./schedule/measuring.ts"
+import { begin, end, recordGroups, recordListFailure } from "./schedule/passes.ts"
+import { close, reachabilityKey } from "./schedule/questions.ts"
+import { carryOutNext, confirmed, notConfirmed, transferred } from "./transfer/transfers.ts"
+
+/** Takes in one event. Call `advancePass` afterwards, until it returns undefined. */
+export const applyEvent = (state: PlacementState, event: PlacementEvent): Step =>
+  isInput(event) ? applyInput(state, event) : react(state, event)
+
+/** Takes in what time and answers bring. */
+const react = (state: PlacementState, event: Exclude<PlacementEvent, PlacementInput>): Step => {
+  switch (event._tag) {
+    case "Woke":
+      return wake(state, event)
+    case "Listed":
+      return [recordGroups(state, event.groups), nothing]
+    case "NotListed":
+      return [recordListFailure(state, event), nothing]
+    case "Read":
+      return read(state, event.reading, event.nowMillis)
+    case "Reached":
+      return [reached(state, event), nothing]
+    case "LookFailed":
+      return lookFailed(state, event)
+    case "Probed":
+      return probed(state, event)
+    case "EngineMeasured":
+      return [engineMeasured(state, event), nothing]
+    case "Confirmed":
+      return confirmed(state, event)
+    case "NotConfirmed":
+      return notConfirmed(state, event)
+    case "Transferred":
+      return transferred(state, event)
+  }
+}
+
+/** Begins a pass when one is due or asked for, else goes on measuring. */
+const wake = (before: PlacementState, event: Happened<"Woke">): Step => {
+  const { asked, draining, heard, nowMillis } = event
+  const state = { ...before, drainingReplicas: draining }
+  const isBeat = state.beat.atMillis <= nowMillis
+  const informed = asked || isBeat || isNews(state, heard) ? hear(state, heard, nowMillis) : state
+  return begin(informed, event) ?? probeUrgentLinks(informed, event)
+}
+
+/** The next thing that a pass can do without a further answer; undefined when there is none. */
+export const advancePass = (state: PlacementState, nowMillis: number): Step | undefined => {
+  const { pass } = state
+  if (pass === undefined || pass.isListing || pass.handOver !== undefined) return undefined
+  for (const [group, { awaiting }] of pass.looks)
+    if (awaiting.size === 0) return judge(state, group, nowMillis)
+  if (pass.waiting !== undefined && pass.looks.size < state.limits.groupsAtOnce) return startLook(state, pass)
+  if (pass.looks.size > 0) return undefined
+  return pass.wishes === undefined ? end(state, pass, nowMillis) : carryOutNext(state, pass, nowMillis)
+}
+
+type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { readonly _tag: Tag }>
+
+const reached = (state: PlacementState, { group, reachability }: Happened<"Reached">): PlacementState => {
+  const { pass } = state
+  const look = pass?.looks.get(group)
+  if (pass === undefined || look === undefined) return state
+  const looks = new Map(pass.looks).set(group, { ...look, reachability })
+  return close({ ...state, pass: { ...pass, looks } }, reachabilityKey(group))
+}
