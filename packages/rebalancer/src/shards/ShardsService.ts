@@ -69,7 +69,7 @@ export interface ShardsService {
   ): Effect.Effect<ShardRead<unknown>, ShardReadFailed>
   /** Returns when this process takes part, its work has started, every shard is owned and its copies are warm: a rolling restart may go on to the next process then. Dies with `ShardsStopped` after a stop. */
   readonly ready: Effect.Effect<void>
-  /** The shards that this process owns, in order: those of now, then whenever they change. */
+  /** The shards that this process owns, in order: the present ones, and then the list after each change. Changes in quick succession may come as one. */
   readonly owned: Stream.Stream<ReadonlyArray<number>>
   /**
    * Hands all shards of this process over, takes no more, and returns when the last one is gone. Closing the layer's scope does the same.

@@ -2,7 +2,7 @@
 import { Election } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { checkOptions } from "@coterie/membership/options"
-import { Context, Deferred, Duration, Effect, Layer, Scope, Struct, SubscriptionRef } from "effect"
+import { Context, Deferred, Duration, Effect, Layer, Scope, Struct } from "effect"
 
 import { notMine, refuse, type Send } from "./calls/Attempt.ts"
 import { type Caller, effectCall, makeCaller } from "./calls/callOwner.ts"
@@ -81,7 +81,7 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
       stopped,
       host.until(() => host.state.isReady === true && !Deferred.isDoneUnsafe(leaving))
     ),
-    owned: SubscriptionRef.changes(host.owned),
+    owned: host.ownedChanges,
     drain: Effect.raceFirst(
       Deferred.await(left),
       drainShards(host, handOver, input.state === undefined ? Duration.zero : options.warmUp)

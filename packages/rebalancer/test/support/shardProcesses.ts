@@ -47,10 +47,7 @@ export const makeShardsCluster = Effect.fnUntraced(function* (voters: ReadonlyAr
   yield* Effect.addFinalizer(() => finish(Effect.all(processes, { concurrency: "unbounded" })))
 
   /** Starts a program that provides itself with the layer, as a process does. */
-  const start = Effect.fnUntraced(function* (
-    self: string,
-    options: Omit<ShardsOptionsInput, "name" | "shards"> = {}
-  ) {
+  const start = Effect.fnUntraced(function* (self: string, options: Partial<ShardsOptionsInput> = {}) {
     const started = yield* Deferred.make<{
       readonly shards: Shards["Service"]
       readonly directory: ShardDirectory["Service"]

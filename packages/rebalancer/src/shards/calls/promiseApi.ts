@@ -3,7 +3,7 @@ import { setMaxListeners } from "node:events"
 import type { RequestListener, Server } from "node:http"
 
 import { promiseWork } from "@coterie/election/lead/promiseWork"
-import { Effect, Exit, Result, type Schema, Scope } from "effect"
+import { Effect, Result, type Schema } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import { type Offer, RequestHandler } from "../host/requestHandler.ts"
@@ -151,35 +151,22 @@ export const promiseShard = <Question, Answer>(
   Effect.fnUntraced(function* (shard) {
     const lease = yield* ShardLease
     const requests = yield* RequestHandler
-    const runSync = Effect.runSyncWith(yield* Effect.context<Scope.Scope>())
+    const context = yield* Effect.context()
     const fields = { shard, token: lease.token }
-    yield* Effect.acquireRelease(Effect.logInfo("the work of a shard starts", fields), () =>
-      Effect.logInfo("the work of a shard has ended", fields)
-    )
-    const [leaving, left] = makeControllers()
-    const streams = yield* Scope.fork(yield* Effect.scope)
-    const abort = (): void => {
-      // The work may only be restarting. A generator that returns at these signals would end its stream for good.
-      runSync(Scope.close(streams, Exit.void))
-      leaving.abort()
-      left.abort()
-    }
+    const { abort, leave, leaving, offer, signal, withdrawAll } = makeOffering(requests)
+    yield* Effect.logInfo("the work of a shard starts", fields)
     // Tells work that has returned as well.
-    yield* Effect.addFinalizer(() => Effect.sync(abort))
-    yield* Effect.forkScoped(Effect.map(requests.leaving, () => leaving.abort()))
-    // Thousands of calls may wait for it.
-    setMaxListeners(0, leaving.signal)
-    const offer = (offered: Offer): void => {
-      // Else a run that has failed could replace the handler of the next one.
-      if (left.signal.aborted) return
-      const offering = requests.offer(offered)
-      runSync(offered.kind === "stream" ? Scope.provide(offering, streams) : offering)
-    }
+    yield* Effect.addFinalizer(() => {
+      withdrawAll()
+      abort()
+      return Effect.logInfo("the work of a shard has ended", fields)
+    })
+    requests.onClose(leave)
     const owned: OwnedShard<Question, Answer> = {
-      leaving: leaving.signal,
-      signal: left.signal,
+      leaving,
+      signal,
       token: lease.token,
-      check: () => runSync(lease.check),
+      check: () => Effect.runSyncWith(context)(lease.check),
       answer: (handlers, options) =>
         offer({
           kind: "call",
@@ -201,5 +188,29 @@ export const promiseShard = <Question, Answer>(
     ).pipe(Effect.annotateLogs({ shard }))
   })
 
-/** Each aborts before its scope closes, so `Effect.abortSignal` does not fit. */
-const makeControllers = () => [new AbortController(), new AbortController()] as const
+/** The handlers and signals of one run. Each signal aborts before the run's scope closes, so `Effect.abortSignal` does not fit. */
+const makeOffering = (requests: RequestHandler["Service"]) => {
+  const [leaving, left] = [new AbortController(), new AbortController()]
+  // Thousands of calls may wait for it.
+  setMaxListeners(0, leaving.signal)
+  const offered: Array<{ readonly kind: Offer["kind"]; readonly withdraw: () => void }> = []
+  return {
+    leaving: leaving.signal,
+    signal: left.signal,
+    offer: (offer: Offer): void => {
+      // Else a run that has failed could replace the handler of the next one.
+      if (!left.signal.aborted) offered.push({ kind: offer.kind, withdraw: requests.add(offer) })
+    },
+    withdrawAll: (): void => {
+      for (const { withdraw } of offered) withdraw()
+    },
+    leave: (): void => leaving.abort(),
+    abort: (): void => {
+      // The work may only be restarting. A generator that returns at these signals would end its stream for good.
+      for (const { kind, withdraw } of offered) if (kind === "stream") withdraw()
+      // A new reason captures a stack, which is a quarter of the cost of a stop.
+      leaving.abort(leaving.signal.reason)
+      left.abort(leaving.signal.reason)
+    }
+  }
+}

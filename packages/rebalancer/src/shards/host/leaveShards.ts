@@ -1,7 +1,6 @@
 /** How a process stops running shards: gently while others can take them, and at once when nobody can. Every wait here has a limit. */
 import { Duration, Effect, Option } from "effect"
 
-import { wasLetGo } from "./core/letGo.ts"
 import type { ShardHost } from "./hostShards.ts"
 import { callsFirstShare } from "./shardWork.ts"
 
@@ -13,6 +12,9 @@ const stopShare = { drain: 0.4, end: 1.9 }
 
 /** How long a cluster may be without a leader before a process that stops gives up on it: one that resigns is followed within moments. */
 const coordinatorTimeout = Duration.seconds(2)
+
+/** Leases are renewed between two steps, so the shards that stop last keep theirs. */
+const stopsPerStep = 500
 
 /** The longest time between the order to stop a shard and the moment when it may run elsewhere. */
 export const handOverTime = (handOver: Duration.Duration): Duration.Duration =>
@@ -73,7 +75,8 @@ const moveShards = (host: ShardHost): Effect.Effect<void> =>
 
 /** Stops all shards at once, and returns when they may run elsewhere; work that does not end is not waited for. */
 const stopShards = (host: ShardHost): Effect.Effect<void> =>
-  host.apply({ _tag: "Leave" }).pipe(
+  host.apply({ _tag: "Leave", atMost: stopsPerStep }).pipe(
+    Effect.repeat({ while: (effects) => effects.length >= stopsPerStep }),
     Effect.andThen(host.until(() => ownedCount(host) === 0)),
     // If the coordinator does not hear of it, the next owners wait until the leases expire.
     Effect.andThen(
@@ -86,12 +89,10 @@ const stopShards = (host: ShardHost): Effect.Effect<void> =>
   )
 
 /** How many shards may not run elsewhere yet. */
-const ownedCount = ({ state }: ShardHost): number =>
-  [...state.shards.values()].filter((hosted) => !wasLetGo(hosted)).length
+const ownedCount = ({ state }: ShardHost): number => state.shards.size - (state.overdue ?? 0)
 
 /** Whether every shard that was here may run elsewhere, and the coordinator knows. */
-const isHandedOver = ({ state }: ShardHost): boolean =>
-  state.letGo.size === 0 && [...state.shards.values()].every(wasLetGo)
+const isHandedOver = (host: ShardHost): boolean => host.state.letGo.size === 0 && ownedCount(host) === 0
 
 const untilAlone = (host: ShardHost): Effect.Effect<void> => host.until(() => !host.state.hasOthers)
 

@@ -2,7 +2,7 @@
 import { performance } from "node:perf_hooks"
 
 import { monotonicMillis } from "@coterie/membership"
-import { Effect, Metric, Option, SubscriptionRef } from "effect"
+import { Effect, Metric, Option } from "effect"
 
 import { Planner } from "../../Planner.ts"
 import type { HostUsage } from "../core/messages.ts"
@@ -17,7 +17,7 @@ import type { ShardWork } from "./shardWork.ts"
 
 const ownedGauge = Metric.gauge("shards_owned", { description: "Shards that this process owns" })
 const failingGauge = Metric.gauge("shards_failing", {
-  description: "Shards of this process whose work keeps failing"
+  description: "Shards of this process whose work keeps failing, or is stuck before it takes calls"
 })
 const failedCallsGauge = Metric.gauge("shards_failed_calls_ratio", {
   description: "The share of the last minute's calls in which a handler of this process failed"
@@ -53,7 +53,7 @@ export const reportShards = Effect.fnUntraced(function* (
   const reportCopies = copies && (yield* makeCopiesReport(options.name, copies.state))
   const samples: Array<CallSample> = [{ handled: 0, failed: 0, atMillis: yield* monotonicMillis }]
   const report = Effect.gen(function* () {
-    const shards = yield* SubscriptionRef.get(host.owned)
+    const shards = host.owned()
     const failing = work.failing()
     yield* Metric.update(owned, shards.length)
     yield* Metric.update(failingNow, failing.length)

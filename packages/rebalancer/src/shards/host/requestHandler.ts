@@ -39,6 +39,8 @@ export class RequestHandler extends Context.Service<
     readonly ask: Send
     /** Answers with this handler until the scope closes. */
     readonly offer: (offer: Offer) => Effect.Effect<void, never, Scope.Scope>
+    /** Answers with this handler until the returned function is called. */
+    readonly add: (offer: Offer) => () => void
     /** While there is no handler, calls get this reply at once. With undefined they wait for one. */
     readonly refuseWith: (reply: NoAnswer | undefined) => void
     /** Says why there is no handler yet, for the calls that wait for one in vain. With undefined, the work has not offered one. */
@@ -47,6 +49,8 @@ export class RequestHandler extends Context.Service<
     readonly open: Readonly<Record<Kind, number>>
     /** Returns after `close`. */
     readonly leaving: Effect.Effect<void>
+    /** Calls the listener at `close`, or now if that is over. It replaces the listener before. */
+    readonly onClose: (listener: () => void) => void
     /** Takes no further call, and tells the handlers that run. */
     readonly close: () => void
     /** Takes no further call, aborts the handlers that run, and tells their callers that the outcome is unknown. */
@@ -118,6 +122,7 @@ interface State extends RequestHandlerOptions {
   readonly open: Record<Kind, number>
   readonly offers: Partial<Record<Kind, Offer>>
   keyQueues?: KeyQueues
+  onClose: (() => void) | undefined
   refusal: NoAnswer | undefined
   whyWaiting: (() => string) | undefined
   /** Set from the first call that finds no handler of any kind until one is offered. */
@@ -134,11 +139,13 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
     isClosed: Latch.makeUnsafe(),
     open: { call: 0, stream: 0, connection: 0 },
     offers: {},
+    onClose: undefined,
     refusal: undefined,
     whyWaiting: undefined
   }
   const close = (): void => {
     if (!state.isClosed.openUnsafe()) return
+    state.onClose?.()
     state.stuckAlarm?.clear()
     for (const call of state.waiting) end(state, call, notMine)
     for (const call of state.running.values()) call.onLeaving?.("shardLeaves")
@@ -152,6 +159,11 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
           (added) => Effect.sync(() => removeOffer(state, added))
         )
       ),
+    add: (offer) => {
+      const added = addOffer(state, offer)
+      return () => removeOffer(state, added)
+    },
+    onClose: (listener) => (state.isClosed.isOpen() ? listener() : void (state.onClose = listener)),
     refuseWith: (reply) => {
       state.refusal = reply
       if (reply !== undefined) for (const call of state.waiting) end(state, call, reply)

@@ -9,7 +9,7 @@ import {
   Metric,
   Random,
   type Schema,
-  Scope,
+  type Scope,
   Stream
 } from "effect"
 
@@ -55,7 +55,7 @@ export interface Grant {
   /** Time left in ms unless the ownership is renewed: zero once it ended. */
   readonly leftMillis: () => number
   /** Is told whenever the work has started or failed. */
-  readonly onChange?: (work: "running" | "failing") => Effect.Effect<unknown>
+  readonly onChange?: (work: "running" | "failing") => void
 }
 
 /** A shard whose work failed, and has not run for a minute since, or whose work is stuck before it answers calls. */
@@ -100,7 +100,7 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
 ) {
   const context: WorkContext = {
     name,
-    run: provideWork(run, yield* Effect.context<WorkNeeds<R>>()),
+    ...withServices(run, yield* Effect.context<WorkNeeds<R>>()),
     handOver,
     clock: yield* Clock.Clock,
     handled: yield* countHandled(name),
@@ -141,19 +141,36 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
       context.onCall = onCall
       stopMeasuring ??= followPromises()
     },
-    channels: () => [...running.values()].flatMap(openChannels),
+    channels: () => collect(running, openChannels),
     calls: context.handled.totals,
-    failing: () => [...running.values()].flatMap(({ state }) => state.failing ?? state.stuck ?? [])
+    failing: () => collect(running, ({ state }) => state.failing ?? state.stuck)
   } satisfies ShardWork
 })
 
-const openChannels = ({ grant: { shard }, requests: { open } }: Running): ReadonlyArray<OpenChannels> =>
-  open.stream + open.connection > 0 ? [{ shard, streams: open.stream, connections: open.connection }] : []
+/** Runs over all shards once per interval, so it allocates only for what it finds. */
+const collect = <A>(
+  running: ReadonlyMap<number, Running>,
+  find: (work: Running) => A | undefined
+): Array<A> => {
+  const all: Array<A> = []
+  for (const work of running.values()) {
+    const found = find(work)
+    if (found !== undefined) all.push(found)
+  }
+  return all
+}
+
+const openChannels = ({ grant: { shard }, requests: { open } }: Running): OpenChannels | undefined =>
+  open.stream + open.connection > 0
+    ? { shard, streams: open.stream, connections: open.connection }
+    : undefined
 
 /** What the work of all shards shares. */
 interface WorkContext {
   readonly name: string
   readonly run: RunShard<ShardOwn>
+  /** The services that `run` needs. Each shard adds its own to them, without copying them. */
+  readonly services: Context.Context<never>
   readonly handOver: Duration.Duration
   readonly clock: Clock.Clock
   readonly handled: HandledCounter
@@ -173,33 +190,32 @@ interface Running {
   readonly state: WorkState
 }
 
-/** The work with everything but what each shard has of its own; overloaded because the compiler cannot subtract from an `R` that it does not know. */
-function provideWork<R>(run: RunShard<R>, services: Context.Context<WorkNeeds<R>>): RunShard<ShardOwn>
-function provideWork<R>(run: RunShard<R | ShardOwn>, services: Context.Context<R>): RunShard<ShardOwn> {
-  return (shard) =>
-    Effect.contextWith((context: Context.Context<ShardOwn>) =>
-      // The layer has a scope as well: the shard's own goes before it.
-      Effect.provide(
-        run(shard),
-        Context.merge(services, Context.pick(ShardLease, RequestHandler, Scope.Scope)(context))
-      )
-    )
+/** Overloaded because the compiler cannot subtract the services from an `R` that it does not know. */
+function withServices<R>(
+  run: RunShard<R>,
+  services: Context.Context<WorkNeeds<R>>
+): Pick<WorkContext, "run" | "services">
+function withServices(
+  run: RunShard<ShardOwn>,
+  services: Context.Context<never>
+): Pick<WorkContext, "run" | "services"> {
+  // A flat context has room for each shard's additions.
+  return { run, services: Context.makeUnsafe(services.mapUnsafe) }
 }
 
 /** The fiber belongs to no scope, because closing one would wait for work that never ends. */
 const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Grant) {
-  const { clock, handOver, name, run } = context
-  const { onChange = () => Effect.void, shard } = grant
+  const { clock, handOver, name, run, services } = context
+  const { onChange, shard } = grant
   const state: WorkState = { hasEnded: false, failing: undefined }
   const leftMillis = () => (state.hasEnded ? 0 : grant.leftMillis())
   const onCall = (key: string, computeMillis: number) => context.onCall?.(shard, key, computeMillis)
-  const runFork = Effect.runForkWith(yield* Effect.context())
   const onStuck = (isStuck: boolean): void => {
     // Work that keeps failing has no handler either, and is reported already.
     state.stuck =
       isStuck && state.failing === undefined ? { shard, failures: 0, lastError: stuck } : undefined
     if (state.stuck !== undefined)
-      runFork(Effect.logError(`a shard answers no calls: ${stuck}`, { name, shard }))
+      Effect.runForkWith(services)(Effect.logError(`a shard answers no calls: ${stuck}`, { name, shard }))
   }
   const requests = makeRequestHandler({
     onStuck,
@@ -213,23 +229,30 @@ const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Gran
     // The scope stays open while the shard is owned, so that work may consist of answers alone.
     Effect.andThen(Effect.never),
     Effect.scoped,
-    Effect.provideService(ShardLease, leaseOf(name, { ...grant, leftMillis }, requests)),
-    Effect.provideService(RequestHandler, requests),
-    Effect.provideService(WorkStarted, onChange("running")),
     Effect.sandbox,
     Effect.flip
   )
-  const fiber = yield* Effect.forkDetach(
-    Effect.forever(runAndPause(untilFailure, { name, shard, requests, state, failed: onChange("failing") }))
+  const own = services.pipe(
+    Context.add(ShardLease, leaseOf(name, { ...grant, leftMillis }, requests)),
+    Context.add(RequestHandler, requests),
+    Context.add(
+      WorkStarted,
+      Effect.sync(() => onChange?.("running"))
+    )
+  )
+  const fiber = yield* runAndPause(untilFailure, { name, shard, requests, state, onChange }).pipe(
+    Effect.forever,
+    Effect.setContext(own),
+    Effect.forkDetach
   )
   return { grant, requests, fiber, state } satisfies Running
 })
 
 /** Runs the work until it fails, reports that, and pauses. */
 const runAndPause = Effect.fnUntraced(function* (
-  untilFailure: Effect.Effect<Cause.Cause<unknown>>,
+  untilFailure: Effect.Effect<Cause.Cause<unknown>, never, ShardLease | RequestHandler>,
   {
-    failed,
+    onChange,
     requests,
     name,
     shard,
@@ -239,22 +262,18 @@ const runAndPause = Effect.fnUntraced(function* (
     shard: number
     requests: RequestHandler["Service"]
     state: WorkState
-    failed: Effect.Effect<unknown>
+    onChange: Grant["onChange"]
   }
 ) {
-  const recovering = Effect.delay(
-    Effect.sync(() => (state.failing = undefined)),
-    healthyMillis
-  )
   const cause = yield* state.failing === undefined
     ? untilFailure
-    : Effect.raceFirst(untilFailure, Effect.andThen(recovering, Effect.never))
+    : Effect.raceFirst(untilFailure, recover(state))
   const failures = (state.failing?.failures ?? 0) + 1
   const lastError = describeThrown(Cause.squash(cause))
   state.failing = { shard, failures, lastError }
   yield* Metric.update(failuresTotal, 1)
   yield* Effect.logError("the work of a shard failed and is started again", { name, shard, failures }, cause)
-  yield* failed
+  onChange?.("failing")
   // After a single failure the pause is short, and callers wait for the next start.
   if (failures > 1) {
     const detail = `the shard's work has failed ${failures} times in a row, last with ${lastError}`
@@ -266,18 +285,27 @@ const runAndPause = Effect.fnUntraced(function* (
   requests.refuseWith(undefined)
 })
 
+const recover = (state: WorkState): Effect.Effect<never> =>
+  Effect.sync(() => (state.failing = undefined)).pipe(
+    Effect.delay(healthyMillis),
+    Effect.andThen(Effect.never)
+  )
+
 const endInOrder = (
   { requests, fiber, grant }: Running,
   handOver: Duration.Duration,
   interrupting: Effect.Effect<unknown>
 ) => {
+  requests.close()
+  const interrupt = Effect.andThen(interrupting, Fiber.interrupt(fiber))
+  const { call, connection, stream } = requests.open
+  if (call + stream + connection === 0) return interrupt
   const outOfTime = Effect.timeoutOption(untilLost(grant), handOver)
   const endCalls = Effect.raceFirst(requests.idle, Effect.andThen(outOfTime, Effect.sync(requests.cut)))
   const endWork = Effect.timeoutOption(requests.idle, Duration.times(handOver, callsFirstShare)).pipe(
-    Effect.andThen(interrupting),
-    Effect.andThen(Fiber.interrupt(fiber))
+    Effect.andThen(interrupt)
   )
-  return Effect.andThen(Effect.sync(requests.close), Effect.all([endCalls, endWork], { concurrency: 2 }))
+  return Effect.all([endCalls, endWork], { concurrency: 2 })
 }
 
 const leaseOf = (name: string, { leftMillis, shard, token }: Grant, requests: RequestHandler["Service"]) =>

@@ -242,7 +242,7 @@ const describeShards = (
       ...loads.map((_, index) => shortNumber(shard.loads[index] ?? 0)),
       shard.failing === undefined
         ? shard.reason
-        : `${shard.reason}; ${paint.bad(`failing (${shard.failing.failures})`)}: ${shard.failing.lastError}`
+        : `${shard.reason}; ${paint.bad(shard.failing.failures === 0 ? "stuck" : `failing (${shard.failing.failures})`)}: ${shard.failing.lastError}`
     ])
   )
 }

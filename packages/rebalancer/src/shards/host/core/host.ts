@@ -85,7 +85,7 @@ const react = (turn: HostTurn, event: HostEvent): void => {
       state.loads = event.loads
       return
     case "Leave":
-      return leave(turn)
+      return leave(turn, event.atMost)
   }
 }
 
@@ -129,9 +129,11 @@ const drop = ({ effects }: HostTurn, reason: DropReason): void => {
   effects.push({ _tag: "Dropped", reason })
 }
 
-const leave = (turn: HostTurn): void => {
+const leave = (turn: HostTurn, atMost = Infinity): void => {
   turn.state.leaving = true
-  for (const [shard, hosted] of turn.state.shards)
+  for (const [shard, hosted] of turn.state.shards) {
     if (hosted.phase === "running") stopWork(turn, shard, hosted, "leaving")
+    if (turn.effects.length >= atMost) break
+  }
   renewSoon(turn)
 }

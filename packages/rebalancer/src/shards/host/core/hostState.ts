@@ -66,8 +66,11 @@ export type HostEvent =
   | { readonly _tag: "CopiesChanged"; readonly copies: HostCopies }
   /** New loads of shards that run here, for the planner. */
   | { readonly _tag: "Measured"; readonly loads: ShardLoads }
-  /** Stops every shard at once and lets them go, wherever they end up; starts no other. The last resort of a process that has to end. */
-  | { readonly _tag: "Leave" }
+  /**
+   * Stops every shard at once and lets them go, wherever they end up; starts no other. The last resort of a process that has to end. With
+   * `atMost`, the shell repeats the event until it stops no more shards.
+   */
+  | { readonly _tag: "Leave"; readonly atMost?: number }
 
 /** What the shell of a host must do, in this order. */
 export type HostEffect =
@@ -118,6 +121,8 @@ export interface HostState {
   readonly spentTokens: Float64Array
   /** Shards whose spent tokens the coordinator must know as let go, with the first renewal that told; infinite for none. */
   readonly letGo: Map<number, number>
+  /** How many of `shards` were let go although their work has not ended. Default 0. */
+  overdue?: number
   /** Who owns which shard, as the coordinator said last. */
   readonly owners: OwnerTable
   /** The highest term heard of; 0 for none. */

@@ -33,16 +33,18 @@ export const workInterrupted = ({ nowMillis, state }: HostTurn, shard: number, t
 
 /** The work has ended, finalizers included. */
 export const workEnded = (turn: HostTurn, shard: number, token: number): void => {
-  const { shards } = turn.state
-  const hosted = shards.get(shard)
+  const { state } = turn
+  const hosted = state.shards.get(shard)
   if (hosted?.token !== token || hosted.phase === "running") return
-  shards.delete(shard)
-  if (!wasLetGo(hosted)) letGo(turn, shard)
+  state.shards.delete(shard)
+  if (wasLetGo(hosted)) state.overdue = (state.overdue ?? 0) - 1
+  else letGo(turn, shard)
 }
 
 /** Finalizers had their time: what they still do can only be refused by the resource, by its token. */
 export const letGoOverdue = (turn: HostTurn, shard: number, hosted: HostedShard): void => {
   hosted.letGoAtMillis = Number.POSITIVE_INFINITY
+  turn.state.overdue = (turn.state.overdue ?? 0) + 1
   letGo(turn, shard)
 }
 
