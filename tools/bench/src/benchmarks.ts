@@ -20,6 +20,7 @@ import { membershipBenchmark } from "./membership/membershipBenchmark.ts"
 import { plannerBenchmark, plannerTables } from "./planner/plannerBenchmark.ts"
 import { commandTable, slowCommands } from "./rest/commandTimes.ts"
 import { brokenAtRest, restBenchmark, restTable } from "./rest/restBenchmark.ts"
+import { scaleBenchmark } from "./scale/scaleBenchmark.ts"
 import { shardsBenchmark, shardsTables } from "./shards/shardsBenchmark.ts"
 import { sqlBenchmark } from "./sql/sqlBenchmark.ts"
 import { streamsBenchmark, streamsTables } from "./streams/streamsBenchmark.ts"
@@ -107,6 +108,8 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
       broken: [...brokenAtRest(rows), ...slowCommands(commands)]
     }
   },
+  scale: ({ nodes, scenarios, seconds = 3 }) =>
+    scaleBenchmark({ names: scenarios, size: nodes, restSeconds: seconds }, say),
   shards: async ({ full, rounds = full ? 10 : 2, systems }) => {
     const sizes = full ? [64, 640] : [64]
     const { broken, ...data } = await shardsBenchmark({ rounds, sizes, systems }, say)
