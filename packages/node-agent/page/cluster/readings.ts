@@ -7,6 +7,8 @@ import type { overridesStatus } from "../../src/features/drain/status.ts"
 import type { backendStatus } from "../../src/features/groups/status.ts"
 import type { localityStatus } from "../../src/features/locality/status.ts"
 import type { MembersReport } from "../../src/features/members/responses.ts"
+import type { ReplicasReport } from "../../src/features/replicas/responses.ts"
+import type { replicasStatus } from "../../src/features/replicas/status.ts"
 import type { ValkeyStoreReport } from "../../src/features/slots/engineApi.ts"
 import type { valkeyStatus } from "../../src/features/slots/status.ts"
 import type { StatusReport } from "../../src/runtime/status/responses.ts"
@@ -19,6 +21,7 @@ export interface Status extends StatusReport {
   readonly valkey?: typeof valkeyStatus.schema.Type
   readonly decided?: typeof overridesStatus.schema.Type
   readonly decommission?: typeof decommissionStatus.schema.Type
+  readonly replicas?: typeof replicasStatus.schema.Type
 }
 
 /** One group of the engine. */
@@ -45,6 +48,13 @@ export const useShards = (): Reading<ShardsReport> => {
   const canHave = election?.strategy === "leased" || election?.strategy === "lease"
   return useReading<ShardsReport>(canHave ? "v1/shards" : undefined, 5000)
 }
+
+/** The replicas of all groups, if the agents move them. */
+export const useReplicas = (): Reading<ReplicasReport> =>
+  useReading<ReplicasReport>(hasReplicas(useStatus().data) ? "v1/replicas" : undefined, 1000)
+
+/** Whether the agent has the feature `replicas`. A user's feature may have taken the field's name, but cannot also have its keys. */
+export const hasReplicas = (status: Status | undefined): boolean => status?.replicas?.mode !== undefined
 
 /** The path of a node's drain. */
 export const drainPath = (node: string): string => `v1/members/${encodeURIComponent(node)}/drain`

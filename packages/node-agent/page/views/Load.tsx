@@ -1,7 +1,7 @@
 /** What each node carries: slots, shards and their copies, and leaders. */
 import type { LocalityPlanReport } from "../../src/features/locality/responses.ts"
 import { leadersByNode, nameOf } from "../cluster/placement.ts"
-import { type Status, useShards, useStore } from "../cluster/readings.ts"
+import { type Status, useReplicas, useShards, useStore } from "../cluster/readings.ts"
 import {
   Bar,
   byName,
@@ -53,7 +53,8 @@ const LeadersPerNode = ({ isPlanned }: { readonly isPlanned: boolean }) => {
     ),
     nameOf
   )
-  const rows = [...leadersByNode(groups)]
+  const empty = useReplicas().data?.nodes.map(({ node }) => [node, { leads: 0, replicas: 0 }] as const) ?? []
+  const rows = [...new Map([...empty, ...leadersByNode(groups)])]
     .map(([node, { leads, replicas }]) => ({ node, leads, replicas, after: planned.get(node)?.length ?? 0 }))
     .toSorted((a, b) => byName(a.node, b.node))
   const max = largest(rows.flatMap(({ after, leads }) => [after, leads]))

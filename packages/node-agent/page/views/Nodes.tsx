@@ -3,7 +3,15 @@ import { useState } from "preact/hooks"
 
 import type { MemberReport } from "../../src/features/members/responses.ts"
 import { leadersByNode } from "../cluster/placement.ts"
-import { type Status, useMembers, useShards, useStatus, useSteering, useStore } from "../cluster/readings.ts"
+import {
+  type Status,
+  useMembers,
+  useReplicas,
+  useShards,
+  useStatus,
+  useSteering,
+  useStore
+} from "../cluster/readings.ts"
 import {
   Badge,
   byName,
@@ -174,6 +182,7 @@ const useWorkColumns = (): ReadonlyArray<Column<MemberReport>> => {
   const { groups = [], valkey } = useStore().data ?? {}
   const processes = useShards().data?.spaces.flatMap((space) => space.processes) ?? []
   const leaders = leadersByNode(groups)
+  const replicas = new Map(useReplicas().data?.nodes.map(({ node, replicas }) => [node, replicas]))
   const shardsOf = (id: string) =>
     processes.reduce((all, { node, shards }) => all + (node === id ? shards : 0), 0)
   const slotsOf = (id: string) => {
@@ -181,6 +190,12 @@ const useWorkColumns = (): ReadonlyArray<Column<MemberReport>> => {
     return shard && (shard.servers[0]?.agents.includes(id) === true ? whole(shard.slots) : "replica")
   }
   return [
+    {
+      title: "Replicas",
+      kind: "number",
+      when: replicas.size > 0,
+      cell: ({ id }) => whole(replicas.get(id) ?? 0)
+    },
     {
       title: "Leaders",
       kind: "number minor",

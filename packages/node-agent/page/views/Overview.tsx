@@ -1,9 +1,17 @@
 /** The verdict, the leaders' places, and the nodes. */
 import type { Finding, Unchecked } from "@coterie/election"
+import type { ComponentChildren } from "preact"
 
 import { bySentence } from "../../src/runtime/status/core/sentencesOf.ts"
 import { nameOf, placementOf } from "../cluster/placement.ts"
-import { type Group, type Status, useShards, useStore } from "../cluster/readings.ts"
+import {
+  type Group,
+  hasReplicas,
+  type Status,
+  useReplicas,
+  useShards,
+  useStore
+} from "../cluster/readings.ts"
 import {
   Card,
   counted,
@@ -23,6 +31,7 @@ import {
 import { Failures } from "./Failures.tsx"
 import { Leaders } from "./Leaders.tsx"
 import { Nodes } from "./Nodes.tsx"
+import { Replicas } from "./Replicas.tsx"
 import { isShowroom, Showroom, Writes } from "./Showroom.tsx"
 
 /** The first view. */
@@ -30,7 +39,8 @@ export const Overview = ({ status }: { readonly status: Status }) => {
   const store = useStore()
   const groups = store.data?.groups ?? []
   const problems = [...status.problems, ...(useShards().data?.spaces.flatMap(problemsOf) ?? [])]
-  const [tone, headline] = alarmOf(status, problems.length, groups) ?? calmVerdictOf(status, groups)
+  const moves = useReplicas().data?.moves
+  const [tone, headline] = alarmOf(status, problems.length, groups) ?? calmVerdictOf(status, groups, moves)
   const leaders = (groups.length > 0 || status.backend !== undefined) && (
     <Leaders status={status} store={store} />
   )
@@ -46,11 +56,7 @@ export const Overview = ({ status }: { readonly status: Status }) => {
     <>
       <Verdict tone={tone} headline={headline} facts={factsOf(status)} problems={problems} draw={draw}>
         {pausedUntil !== undefined && <Paused until={pausedUntil} />}
-        {status.notes?.map((note) => (
-          <Note key={note} tone="info">
-            {draw(note)}
-          </Note>
-        ))}
+        <Notes notes={status.notes} draw={draw} />
         {unchecked.filter(({ isLimit }) => isLimit !== true).map(uncheckedNote)}
         {limits.length > 0 && (
           <details>
@@ -59,6 +65,7 @@ export const Overview = ({ status }: { readonly status: Status }) => {
           </details>
         )}
       </Verdict>
+      {hasReplicas(status) && <Replicas />}
       {isShowroom ? (
         <div class="pair wider-first">
           {leaders}
@@ -77,6 +84,33 @@ export const Overview = ({ status }: { readonly status: Status }) => {
       )}
       <Failures store={store} />
       <Features status={status} />
+    </>
+  )
+}
+
+const notesShown = 4
+
+interface NotesProps {
+  readonly notes: ReadonlyArray<string> | undefined
+  readonly draw: (note: string) => ComponentChildren
+}
+
+/** With many groups there can be a note for each, so all but the first are folded away. */
+const Notes = ({ draw, notes = [] }: NotesProps) => {
+  const lines = notes.map((note) => (
+    <Note key={note} tone="info">
+      {draw(note)}
+    </Note>
+  ))
+  return (
+    <>
+      {lines.slice(0, notesShown)}
+      {lines.length > notesShown && (
+        <details>
+          <summary>{counted(lines.length - notesShown, "more note")}</summary>
+          {lines.slice(notesShown)}
+        </details>
+      )}
     </>
   )
 }
@@ -110,8 +144,9 @@ const listWith = <Item extends object>(
 const drawnFields = new Set(["backend", "locality", "valkey", "decided", "decommission"])
 
 /** The other lines of `coterie status`, those of users' features among them. */
-const Features = ({ status: { featureLines } }: { readonly status: Status }) => {
-  const rows = listWith(featureLines, "label").filter(({ name }) => !drawnFields.has(name))
+const Features = ({ status }: { readonly status: Status }) => {
+  const isDrawn = (name: string) => drawnFields.has(name) || (name === "replicas" && hasReplicas(status))
+  const rows = listWith(status.featureLines, "label").filter(({ name }) => !isDrawn(name))
   return rows.length === 0 ? null : (
     <Card title="Features">
       <Table
@@ -157,7 +192,13 @@ const alarmOf = (
   return ["bad", `${which} no quorum, so writes fail`]
 }
 
-const calmVerdictOf = ({ node, status }: Status, groups: ReadonlyArray<Group>): Headline => {
+const calmVerdictOf = (
+  { node, status }: Status,
+  groups: ReadonlyArray<Group>,
+  moves: ReadonlyArray<unknown> = []
+): Headline => {
+  if (moves.length > 0)
+    return ["info", `The cluster is healthy, and is moving ${counted(moves.length, "replica")}`]
   const placed = groups.map((group) => Object.assign(placementOf(group), { name: group.group }))
   const held = placed.find(({ leader }) => leader?.draining === true)
   if (held?.leader !== undefined)
