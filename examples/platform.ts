@@ -1,0 +1,151 @@
+/**
+ * A platform that runs a replicated etcd for each tenant. You start and stop the processes, and Coterie
+ * decides where they belong. This program runs on every node; docs/developers/platform.md is the tour.
+ *
+ *   npm run platform      # four nodes and six tenants on this machine
+ */
+import { spawn } from "node:child_process"
+import { once } from "node:events"
+import fs from "node:fs"
+import { setTimeout as sleep } from "node:timers/promises"
+
+import { defineFeature, makeAgent } from "@coterie/node-agent/compose"
+import { drain } from "@coterie/node-agent/features/drain"
+import { groups } from "@coterie/node-agent/features/groups"
+import { locality } from "@coterie/node-agent/features/locality"
+import { members } from "@coterie/node-agent/features/members"
+import { replicas } from "@coterie/node-agent/features/replicas"
+import { ui } from "@coterie/node-agent/features/ui"
+import { type Replica, ReplicaHost } from "@coterie/rebalancer"
+import { Effect, Layer } from "effect"
+
+// 1. The host runs one node's replicas. Here they are plain processes; yours may be containers.
+
+/** A replica as its node records it. It has a command for as long as it should run. */
+type Installed = Replica & { readonly command?: ReadonlyArray<string> | undefined }
+
+const processHost = (node: string, address: { host: string; port: number }) => {
+  const home = ({ group, name }: Replica) => `${node}/${group}@${name}`
+  const save = (replica: Installed) => write(`${home(replica)}.replica`, replica)
+  const installed = (): Array<Installed> => fs.globSync(`${node}/*.replica`).map(read)
+  const isRunning = (replica: Replica) => signal(`${home(replica)}.pid`, 0)
+
+  const host = {
+    wanted: async () => read("tenants.json") ?? [],
+
+    list: async () => installed().map((replica) => Object.assign(replica, { isRunning: isRunning(replica) })),
+
+    async prepare(group, name) {
+      const known = installed().find((replica) => replica.group === group && replica.name === name)
+      if (known !== undefined) return known
+      // No port is used twice, so a client with an old address cannot reach another tenant.
+      fs.appendFileSync(`${node}/ports`, `${group}@${name}\n`)
+      const port = address.port + 2 * fs.readFileSync(`${node}/ports`, "utf8").split("\n").length
+      const url = `http://${address.host}:${port}`
+      const replica = { group, name, url, peerAddress: `${address.host}:${port + 1}` }
+      await save(replica)
+      return replica
+    },
+
+    async start(replica, { command: [program = "", ...flags] }: { command: ReadonlyArray<string> }) {
+      if (isRunning(replica)) return
+      fs.mkdirSync(home(replica), { recursive: true })
+      const log = fs.openSync(`${home(replica)}/log`, "a")
+      const child = spawn(program, flags, { cwd: home(replica), stdio: ["ignore", log, log] })
+      fs.closeSync(log)
+      await once(child, "spawn")
+      fs.writeFileSync(`${home(replica)}.pid`, String(child.pid))
+      // With these flags, an rqlite replica that was removed would join again after a reboot.
+      const kept = flags.filter((flag) => !/^-(join|bootstrap)/.test(flag))
+      await save({ ...replica, command: [program, ...kept] })
+    },
+
+    async stop(replica) {
+      await save({ ...replica, command: undefined })
+      signal(`${home(replica)}.pid`, "SIGTERM")
+      while (isRunning(replica)) await sleep(50)
+      fs.rmSync(`${home(replica)}.pid`, { force: true })
+    },
+
+    async destroy(replica) {
+      await fs.promises.rm(home(replica), { recursive: true, force: true })
+      fs.rmSync(`${home(replica)}.replica`, { force: true })
+    }
+  } satisfies ReplicaHost["Service"]
+
+  const boot = async () => {
+    for (const replica of installed())
+      if (replica.command !== undefined) await host.start(replica, { command: replica.command })
+    return host
+  }
+  return { ...host, boot, save }
+}
+
+// 2. The agent: gossip, an elected coordinator, replicas, placement of leaders, and the web UI.
+
+const host = defineFeature({
+  name: "host",
+  layer: ({ api, node }) => Layer.effect(ReplicaHost, Effect.promise(processHost(node.id, api.ops).boot))
+})
+
+const agent = makeAgent([members, drain, groups, locality, host, replicas, ui])
+
+const ip = process.env["PLATFORM_IP"] ?? "127.0.0.1"
+const portOf = (node: string) => 20_000 + 1000 * Number(node.slice(1))
+
+export const configOf = (node: string) => ({
+  cluster: "platform",
+  node: { id: node, stateFolder: "state" },
+  api: { ops: `${ip}:${portOf(node)}` },
+  peer: { listen: `${ip}:${portOf(node) + 1}` },
+  // These three elect the coordinator. Every other node finds the cluster through them.
+  membership: {
+    peers: ["n1", "n2", "n3"].map((id) => ({ id, address: `${ip}:${portOf(id) + 1}` })),
+    profile: "local",
+    mode: "swim",
+    keys_file: "keys"
+  },
+  backend: { kind: "etcd" },
+  // The waits are short, so that you can watch. In production, keep the defaults.
+  replicas: { mode: "act", interval: "1s", replaceAfter: "10s" },
+  locality: { mode: "act", maxDetour: "50ms", interval: "5s", persistence: "10s", settle: "10s" }
+})
+
+// 3. You create each tenant, once. Coterie never bootstraps a group, so it cannot create one twice.
+
+const hostOf = (node: string) => processHost(node, { host: ip, port: portOf(node) })
+
+export const createTenant = async (group: string, nodes: ReadonlyArray<string>) => {
+  const voters = await Promise.all(nodes.map((node) => hostOf(node).prepare(group, node)))
+  const cluster = voters.map(({ name, peerAddress }) => `${name}=http://${peerAddress}`).join(",")
+  for (const voter of voters) {
+    const command = `etcd --name=${voter.name} --initial-cluster=${cluster}
+      --listen-client-urls=${voter.url} --listen-peer-urls=http://${voter.peerAddress}
+      --advertise-client-urls=${voter.url} --initial-advertise-peer-urls=http://${voter.peerAddress}`
+    await hostOf(voter.name).save({ ...voter, command: command.split(/\s+/) }) // It starts at the next boot.
+  }
+  await write("tenants.json", [...(read("tenants.json") ?? []), { group, replicas: nodes.length }])
+}
+
+// Files stand in for your database, and for your process supervisor.
+
+function read(file: string) {
+  return fs.existsSync(file) ? JSON.parse(fs.readFileSync(file, "utf8")) : undefined
+}
+
+async function write(file: string, value: unknown) {
+  await fs.promises.writeFile(`${file}.new`, JSON.stringify(value, undefined, 2))
+  await fs.promises.rename(`${file}.new`, file)
+}
+
+/** Whether the process in the file was there to get the signal. */
+function signal(pidFile: string, name: "SIGTERM" | 0) {
+  const pid: number | undefined = read(pidFile)
+  try {
+    return pid !== undefined && process.kill(pid, name)
+  } catch {
+    return false
+  }
+}
+
+if (import.meta.main) agent.main({ name: "platform" })
