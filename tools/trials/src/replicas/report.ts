@@ -1,0 +1,53 @@
+/** What the trial prints. */
+import { markdownTable } from "../harness/table.ts"
+import { type History, necessaryMoves, pausesOf } from "./core/brokenPromises.ts"
+import type { Round } from "./core/planSeed.ts"
+import type { SeedResult } from "./runSeeds.ts"
+
+const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
+
+const describeRound = ({ change, faults }: Round): string => {
+  const named = faults.map((fault) => `${fault.kind} of ${"node" in fault ? fault.node : "the coordinator"}`)
+  return `${change.kind} of ${change.node} with ${named.join(" and ")}`
+}
+
+/** The seed's rounds and verdict. A failure also says where the logs are. */
+export const describeSeed = ({ failures, folder, plan, seconds: took }: SeedResult): string =>
+  [
+    `${plan.engine} ${plan.seed}: ${failures.length === 0 ? "passed" : "FAILED"} in ${Math.round(took)} s: ${plan.rounds.map(describeRound).join("; ")}`,
+    ...failures.map((failure) => `  ${failure}`),
+    ...(failures.length === 0 ? [] : [`  see ${folder}/timeline.log`])
+  ].join("\n")
+
+const joinCells = ({ join }: History): ReadonlyArray<string> =>
+  join === undefined
+    ? ["", "", "", "", ""]
+    : [
+        seconds(join.firstMoveMs),
+        seconds(join.settledMs),
+        join.counts.join("/"),
+        `${join.moves} (${necessaryMoves(join)} needed)`,
+        seconds(join.longestPauseMs)
+      ]
+
+const seedCells = ({ groups, moves, outages }: History): ReadonlyArray<string> => [
+  String(moves),
+  String(groups.reduce((sum, { acknowledgedMs }) => sum + acknowledgedMs.length - 1, 0)),
+  String(groups.reduce((sum, { lost }) => sum + lost, 0)),
+  seconds(groups.flatMap((group) => pausesOf(group, outages)).reduce((most, { ms }) => Math.max(most, ms), 0))
+]
+
+/** Two tables: the join of the fifth node, and the whole seed. */
+export const tablesOf = (results: ReadonlyArray<SeedResult>): string => {
+  const table = (header: ReadonlyArray<string>, cells: typeof joinCells) =>
+    markdownTable(
+      header,
+      results.flatMap(({ history, plan }) =>
+        history ? [[`${plan.engine} ${plan.seed}`, ...cells(history)]] : []
+      )
+    )
+  return [
+    table(["fifth node", "first move", "at rest", "replicas", "moves", "longest pause"], joinCells),
+    table(["whole seed", "moves", "writes", "lost", "longest pause"], seedCells)
+  ].join("\n\n")
+}

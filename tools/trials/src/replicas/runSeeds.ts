@@ -1,0 +1,72 @@
+/** Runs plans, each in namespaces of its own. */
+import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join, resolve } from "node:path"
+
+import { engines, locate } from "@coterie/tools-engines"
+import { Effect } from "effect"
+
+import { bundleProgram } from "../harness/bundleProgram.ts"
+import { runIsolated } from "../harness/runIsolated.ts"
+import { brokenPromises, type History } from "./core/brokenPromises.ts"
+import type { Plan } from "./core/planSeed.ts"
+
+/** What the process of one seed is told. */
+export interface SeedJob {
+  readonly plan: Plan
+  /** The path of the example's bundle. */
+  readonly program: string
+  readonly folder: string
+}
+
+/** How a seed ended. */
+export interface SeedResult {
+  readonly plan: Plan
+  /** Absent if the trial itself could not go on. */
+  readonly history: History | undefined
+  /** The broken promises, or why there is no history. The seed has passed if this is empty. */
+  readonly failures: ReadonlyArray<string>
+  readonly seconds: number
+  /** Holds the logs. It is removed if the seed passes, unless `keeps` is set. */
+  readonly folder: string
+}
+
+/** What to run. */
+export interface TrialOptions {
+  readonly plans: ReadonlyArray<Plan>
+  readonly parallel: number
+  readonly keeps?: boolean
+  readonly onResult?: (result: SeedResult) => void
+}
+
+const root = resolve(import.meta.dirname, "../../../..")
+
+/** As the first process of its namespace, a shell reaps the replicas that outlive their agent. Node would leave zombies. */
+const underShell = ["sh", "-c", '"$@"; exit', "sh"]
+
+/** Gives the results in the order of the plans. */
+export const runSeeds = Effect.fnUntraced(function* ({ keeps, onResult, parallel, plans }: TrialOptions) {
+  const program = yield* bundleProgram(new URL("../../../../examples/platform.ts", import.meta.url))
+  const seedProcess = yield* bundleProgram(new URL("seedProcess.ts", import.meta.url))
+
+  const run = Effect.fnUntraced(function* (plan: Plan): Effect.fn.Return<SeedResult> {
+    const start = performance.now()
+    const folder = mkdtempSync(join(tmpdir(), `coterie-replicas-${plan.engine}-${plan.seed}-`))
+    // The host finds the engine on its PATH, and the bundled agent finds its version by NODE_PATH.
+    symlinkSync(locate(plan.engine) ?? "missing", join(folder, engines[plan.engine].binary))
+    const environment = [`PATH=${folder}:${process.env["PATH"]}`, `NODE_PATH=${join(root, "node_modules")}`]
+    const job: SeedJob = { plan, program, folder }
+    const command = [...underShell, process.execPath, seedProcess, JSON.stringify(job)]
+    const log = yield* runIsolated([...environment, ...command], folder)
+    const file = join(folder, "history.json")
+    const history = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as History) : undefined
+    const failures =
+      history === undefined ? [`the trial did not finish: ${log || "it timed out"}`] : brokenPromises(history)
+    if (failures.length === 0 && keeps !== true) rmSync(folder, { recursive: true })
+    const result = { plan, history, failures, folder, seconds: (performance.now() - start) / 1000 }
+    onResult?.(result)
+    return result
+  })
+
+  return yield* Effect.forEach(plans, run, { concurrency: parallel })
+}, Effect.scoped)

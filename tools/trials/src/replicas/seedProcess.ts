@@ -1,0 +1,69 @@
+/** The process of one seed, inside its namespaces. Its argument is a `SeedJob` as JSON. It writes `history.json` into the job's folder. */
+import { execFileSync } from "node:child_process"
+import { chmodSync, cpSync, globSync, mkdirSync, writeFileSync } from "node:fs"
+import { basename, dirname, join } from "node:path"
+
+import { Timeline } from "../valkey/chaos/Timeline.ts"
+import { type History, type Join, pausesOf } from "./core/brokenPromises.ts"
+import { Platform, Unsettled } from "./Platform.ts"
+import type { SeedJob } from "./runSeeds.ts"
+
+const { folder, plan, program } = JSON.parse(process.argv[2] ?? "") as SeedJob
+const timeline = new Timeline(join(folder, "timeline.log"))
+const data = join(folder, "data")
+
+const measureJoin = async (platform: Platform): Promise<Join> => {
+  const [startMs, movesBefore] = [timeline.now(), platform.moves]
+  const { firstMoveMs } = await platform.change({ kind: "join", node: "n5" })
+  await platform.settle()
+  const endMs = timeline.now()
+  const pauses = platform.tenants.flatMap(({ acknowledgedMs }) =>
+    pausesOf({ acknowledgedMs: [startMs, ...acknowledgedMs.filter((atMs) => atMs > startMs), endMs] }, [])
+  )
+  return {
+    firstMoveMs,
+    settledMs: endMs - startMs,
+    counts: platform.nodes.map(({ replicas }) => replicas.length),
+    moves: platform.moves - movesBefore,
+    longestPauseMs: pauses.reduce((longest, { ms }) => Math.max(longest, ms), 0)
+  }
+}
+
+const runSeed = async (platform: Platform): Promise<History> => {
+  let [measured, unsettled]: [Join?, string?] = []
+  try {
+    await Promise.all(platform.nodes.map((node) => node.start()))
+    await platform.settle()
+    measured = await measureJoin(platform)
+    for (const { change, faults } of plan.rounds) {
+      await platform.change(change)
+      for (const fault of faults) await platform.strike(fault)
+      await platform.settle()
+    }
+    // A dead node returns with replicas that have been replaced. They must not rejoin, and must be deleted.
+    for (const { id } of platform.nodes.filter(({ isOn }) => !isOn))
+      await platform.change({ kind: "return", node: id })
+    await platform.settle()
+    await platform.stayAtRest(5000)
+  } catch (error) {
+    if (!(error instanceof Unsettled)) throw error
+    unsettled = error.message
+  }
+  const groups = await Promise.all(platform.tenants.map((tenant) => tenant.finish()))
+  return { groups, outages: platform.outages, join: measured, moves: platform.moves, unsettled }
+}
+
+try {
+  // Each node runs as a user of its own.
+  chmodSync(folder, 0o755)
+  // Unlike tmpfs, ramfs takes no memory for the 128 MB that each etcd preallocates.
+  mkdirSync(data)
+  execFileSync("mount", ["-t", "ramfs", "ramfs", data])
+  const platform = new Platform({ engine: plan.engine, program, data, logs: folder }, plan.groups, timeline)
+  writeFileSync(join(folder, "history.json"), JSON.stringify(await runSeed(platform)))
+} catch (error) {
+  console.error(String(error))
+}
+for (const log of globSync(join(data, "*/*/log"))) cpSync(log, join(folder, `${basename(dirname(log))}.log`))
+// The kernel ends every other process of the namespace with this one.
+process.exit()
