@@ -10,7 +10,14 @@ import { NodeDrainReport } from "../drain/responses.ts"
 import { PlacementRefused } from "./api.ts"
 import { makePlacer } from "./coordinator/makePlanner.ts"
 import { balancingHolds } from "./core/agenda.ts"
-import { explainGroup, overviewOf, replicasOn, type Round, runningMoves } from "./core/overview.ts"
+import {
+  explainGroup,
+  overviewOf,
+  plannedMoves,
+  replicasOn,
+  type Round,
+  runningMoves
+} from "./core/overview.ts"
 import { responds } from "./core/picture.ts"
 import { replicasRules } from "./core/rules.ts"
 import { Overview, Places } from "./responses.ts"
@@ -112,7 +119,7 @@ const summaryOf = (round: Round): typeof ReplicasSummary.Type => {
     groups: picture.groups.size,
     nodes: [...picture.nodes.values()].filter(responds).length,
     moves: runningMoves(round),
-    planned: plan.moves.size + plan.drops.size,
+    planned: plannedMoves(round).length + plan.drops.size,
     holds: balancingHolds(picture, policy)
   }
 }

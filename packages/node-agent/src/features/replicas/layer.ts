@@ -46,11 +46,12 @@ export const replicasLayer = (config: ReplicasConfig) =>
       const engine = yield* hostedEngine
       const host = checkedHost(yield* ReplicaHost, settings)
       const ledger = yield* openLedger(join(yield* openStateFolder(config), "replicas.json"))
-      const nodes = yield* serveNode({ host, ledger, engine, settings })
-      yield* Ref.set((yield* Groups).locateLeaders, yield* makeLocateLeaders(nodes, settings))
+      const { locateLeaders, observer } = yield* Groups
+      const nodes = yield* serveNode({ host, ledger, engine, observer, settings })
+      yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, settings))
 
       let state: ReturnType<Latest>
-      const coordinator = yield* askCoordinator(() => state ?? `${config.node.id} is not the coordinator`)
+      const coordinator = yield* askCoordinator(() => state ?? "the agents are changing their leader")
       yield* serveRoutes(coordinator)
       yield* showStatus(coordinator, () => state)
       yield* holdDrains(coordinator)
@@ -162,7 +163,7 @@ const holdDrains = (coordinator: Coordinator) =>
               .drain({ node, drained })
               .pipe(
                 Effect.catch(({ message }) =>
-                  Effect.succeed([{ kind: "replicas", name: "its", waitsFor: message }])
+                  Effect.succeed([{ kind: "replicas", name: "its replicas", waitsFor: message }])
                 )
               )
           : Effect.succeed([])

@@ -83,6 +83,7 @@ const HostOrder = Schema.TaggedUnion({
   Prepare: { name: Schema.String, replaces: Text, cause: MoveCause },
   Start: { name: Schema.String, role: Schema.Literals(["learner", "voter"]) },
   StopLearner: { name: Schema.String },
+  NoteVote: { name: Schema.String },
   Finish: { name: Schema.String },
   Cancel: { name: Schema.String },
   Retire: { name: Schema.String },

@@ -132,10 +132,10 @@ const complete = Effect.fnUntraced(function* (chosen: ChosenReading, { ask, livi
 
 const keyOf = (engine: string, finding: Finding) => engine + findingKey(finding)
 
-/** `replace` adds no member to an engine that takes members out by itself. An engine whose members are fixed has no such command. */
+/** `replace` adds no member to an engine that takes members out by itself. Fixed members, and those that `replicas` replaces, have no such command. */
 const ifGone = (engine: OpenEngine | undefined) => (member: string) => {
   if (engine?.session().removal !== undefined) return shellLine(["coterie", "decommission", member, "--dead"])
-  return engine?.canChangeMembers === true
+  return engine?.canChangeMembers === true && !engine.isHosted()
     ? shellLine(["coterie", "replace", member, "--with", "NEW", "--host", "HOST", "--dead"])
     : undefined
 }

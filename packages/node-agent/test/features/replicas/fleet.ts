@@ -9,8 +9,10 @@ import { ApiServer, makeAgent } from "../../../src/compose.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { decommission } from "../../../src/features/decommission/feature.ts"
 import { drain } from "../../../src/features/drain/feature.ts"
+import { Turns } from "../../../src/features/drain/Turns.ts"
 import { groups } from "../../../src/features/groups/feature.ts"
 import { Replicas, replicas } from "../../../src/features/replicas/feature.ts"
+import { restart } from "../../../src/features/restart/feature.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
 import { stopTogether } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
@@ -43,7 +45,7 @@ export const makeFleet = Effect.fnUntraced(function* (joinsAs: "learner" | "vote
   const platform = makeMemoryPlatform(joinsAs)
   const agents = new Map()
   const start = Effect.fnUntraced(function* (id: string, node = {}) {
-    const program = makeAgent([drain, groups, platform.featureFor(id), replicas, decommission])
+    const program = makeAgent([drain, groups, platform.featureFor(id), replicas, decommission, restart])
     const config = yield* program.configFrom({
       cluster: "test",
       node: { id, stateFolder, ...node },
@@ -59,6 +61,15 @@ export const makeFleet = Effect.fnUntraced(function* (joinsAs: "learner" | "vote
     agents.set(id, yield* together(Effect.all({ services: Layer.build(layer), scope: Effect.scope })))
   })
   const urlOf = (id: string) => Context.get(agents.get(id).services, ApiServer).url
+  const send = (method: string, body: object) =>
+    Effect.promise(async () => {
+      const response = await fetch(`${urlOf("n1")}/v1/restart`, {
+        method,
+        headers: { "content-type": "application/json" },
+        body: JSON.stringify({ runner: "test", ...body })
+      })
+      assert.isTrue(response.ok, await response.text())
+    })
   /** Runs a command; returns its exit code, and all that it printed. */
   const run = (line: string, at = "n2") =>
     Effect.suspend(() => runCommand([...line.split(" "), "--endpoint", urlOf(at)], [], root)).pipe(
@@ -75,6 +86,14 @@ export const makeFleet = Effect.fnUntraced(function* (joinsAs: "learner" | "vote
     start: (...ids: string[]) => Effect.forEach(ids, (id) => start(id), { concurrency: 5 }),
     startIn: (id: string, zone: string) => start(id, { zone }),
     stop: (id: string) => Scope.close(agents.get(id).scope, Exit.void),
+    /** Gives a node its turn as `coterie restart` does, until the scope closes. Returns what the restart would wait for. */
+    giveTurn: Effect.fnUntraced(function* (id: string) {
+      const renew = send("PUT", { progress: { done: [], left: [id], drain: id, inTurn: [id] } })
+      yield* Effect.andThen(send("POST", { nodes: [id] }), renew)
+      yield* Effect.addFinalizer(() => send("PUT", { stops: true }))
+      yield* Effect.forkScoped(Effect.forever(Effect.delay(renew, "5 seconds")))
+      return Context.get(agents.get("n2").services, Turns).obstacle
+    }),
     place: (group: string) => Context.get(agents.get("n2").services, Replicas).place(group, 3),
     /** Repeats a command until it says this. */
     says: (line: string, pattern: RegExp, at?: string) => until(run(line, at), (said) => pattern.test(said)),

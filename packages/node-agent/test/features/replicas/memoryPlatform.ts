@@ -164,6 +164,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
   return {
     state,
     featureFor,
+    hostOf,
     /** Bootstraps a group, whose members are named as their nodes. */
     create: (group: string, nodes: string[]) => {
       groups.set(group, { leader: nodes[0], term: 1, voters: [...nodes], learners: [] })

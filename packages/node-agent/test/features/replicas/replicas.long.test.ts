@@ -34,6 +34,7 @@ it.effect("a drain moves a leading replica through a learner, and ends when its 
       yield* run("events", "n1"),
       /t1: n3 -> n4 began, because the node is drained[^]*t1: n3 -> n4 is done/
     )
+    yield* says("history", /t1 +n4\.\w+ +n3 .*the old leader's replica is being removed/)
     yield* says("leader t1 --json", /"leaderNode": ?"n4",\s*"leaderUrl": ?"http:\/\/n4-\w+\.t1:1"/)
 
     yield* Effect.sleep("10 seconds")
@@ -175,7 +176,8 @@ it.effect("hosts that hang or return nonsense are reported, and nothing is chang
     yield* says("status", /n2 gets no replicas for now: list\(\) returned an invalid result/)
     yield* says("status", /n3 gets no replicas for now: list\(\) did not return within 2s/)
     state.faults = { n2: { list: async () => [] } }
-    yield* Effect.sleep("30 seconds")
+    yield* says("status", /a host's list\(\) omits a running voter of group t1 \(t1: n2\)/)
+    yield* Effect.sleep("15 seconds")
     assert.deepStrictEqual(steps(), [])
   }).pipe(quickly)
 )
@@ -191,4 +193,34 @@ it.effect("by default the agents only advise, here to spread a group over the zo
     assert.match(yield* run("drain n3 --wait"), /^[^0].*the agents only advise/)
     assert.deepStrictEqual(steps(), [])
   }).pipe(quickly)
+)
+
+it.effect(
+  "a node in its turn is neither emptied nor replaced, and the restart waits for a running move",
+  () =>
+    Effect.gen(function* () {
+      const { cutOff, giveTurn, reaches, reconnect, run, says, state, steps } = yield* oneGroup("learner", {
+        replaceAfter: "5s"
+      })
+      yield* Effect.gen(function* () {
+        yield* giveTurn("n3")
+        yield* says("replicas", /n3 +restarting/)
+        cutOff("n3")
+        state.down.add("n3")
+        yield* Effect.sleep("25 seconds")
+        state.down.clear()
+        reconnect()
+        yield* says("why replicas t1", /3 respond/)
+      }).pipe(Effect.scoped)
+      assert.deepStrictEqual(steps(), [])
+
+      state.isCopying = true
+      yield* run("drain n2")
+      yield* says("status", /waiting for n4\.\w+ to catch up/)
+      const obstacle = yield* giveTurn("n1")
+      assert.strictEqual(yield* obstacle, "a replica is moving (t1: n2 -> n4)")
+      state.isCopying = false
+      yield* reaches({ t1: "n1 n3 n4" })
+      assert.isUndefined(yield* obstacle)
+    }).pipe(quickly)
 )

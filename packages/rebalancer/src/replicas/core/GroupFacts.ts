@@ -34,7 +34,7 @@ export interface ReplicaIntent {
   /** The member that leaves, if any. */
   readonly replaces?: string | undefined
   readonly cause: ReplicaMoveCause
-  /** `learner` and `voter`: it was started in that role. `caughtUp`: it was stopped, to join again as a voter. */
+  /** `learner` and `voter`: it was started in that role, or promoted to it. `caughtUp`: it was stopped, to join again as a voter. */
   readonly stage: "prepared" | "learner" | "caughtUp" | "voter"
 }
 

@@ -15,6 +15,8 @@ export type HostOrder =
   | { readonly _tag: "Start"; readonly name: string; readonly role: "learner" | "voter" }
   /** Stops a learner that has caught up, in an engine that cannot promote it. */
   | { readonly _tag: "StopLearner"; readonly name: string }
+  /** Records that the engine has promoted the learner. */
+  | { readonly _tag: "NoteVote"; readonly name: string }
   /** `Finish` and `Cancel` delete the intent. `Retire` stops a replica that is no member, and `Destroy` deletes its data. */
   | { readonly _tag: "Finish" | "Cancel" | "Retire" | "Destroy"; readonly name: string }
 

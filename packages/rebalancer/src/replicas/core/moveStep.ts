@@ -4,17 +4,11 @@ import { nextRemovalStep } from "@coterie/election/rules"
 import type { HostedReplica } from "./GroupFacts.ts"
 import { asReplicaStep, removeVoter } from "./removeVoter.ts"
 import { atHost, change, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
-import type { Move, Standing } from "./Standing.ts"
+import type { Move, PlacedMember, Standing } from "./Standing.ts"
 
 export const moveStep = (move: Move, group: Standing): ReplicaStep => {
-  const { cause, member, name, node, old, replaces, replica, stage } = move
-  if (member?.isVoter === true) {
-    if (!member.answers && replica?.isRunning === false) return start(replica, "voter")
-    // After another voter has died, the old one is still needed.
-    if (old === undefined || group.voters.length <= group.facts.wanted)
-      return atHost(node, { _tag: "Finish", name }, `finish the move of ${name}`)
-    return member.isCaughtUp ? removeVoter(old, group, member) : waitFor(`${name} to catch up`)
-  }
+  const { cause, member, name, node, replaces, replica, stage } = move
+  if (member?.isVoter === true) return takeOver(member, move, group)
   if (replica === undefined) {
     return stage === "prepared"
       ? atHost(node, { _tag: "Prepare", name, replaces, cause }, `prepare ${name}`)
@@ -26,6 +20,20 @@ export const moveStep = (move: Move, group: Standing): ReplicaStep => {
   return stage === "caughtUp" || stage === "voter"
     ? rejoinAsVoter(replica, move, group)
     : bringInLearner(replica, move, group)
+}
+
+const takeOver = (
+  voter: PlacedMember,
+  { name, node, old, replica, stage }: Move,
+  group: Standing
+): ReplicaStep => {
+  if (stage === "learner" && voter.node?.state === "up")
+    return atHost(node, { _tag: "NoteVote", name }, `record the vote of ${name}`)
+  if (!voter.answers && replica?.isRunning === false) return start(replica, "voter")
+  // After another voter has died, the old one is still needed.
+  if (old === undefined || group.voters.length <= group.facts.wanted)
+    return atHost(node, { _tag: "Finish", name }, `finish the move of ${name}`)
+  return voter.isCaughtUp ? removeVoter(old, group, voter) : waitFor(`${name} to catch up`)
 }
 
 /** A newcomer is always a learner first, also where the engine has no such step: an empty voter would weaken the quorum. */

@@ -49,6 +49,8 @@ export const describeWorkloads = (holds: ReadonlyArray<Workload>): string =>
           return "the agents' leadership"
         case "group":
           return `group ${name}`
+        case "replicas":
+          return name
         case "shards":
           return `shards (${name})`
         default:

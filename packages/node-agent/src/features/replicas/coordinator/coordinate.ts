@@ -5,6 +5,7 @@ import { Duration, Effect, Option, Queue, Stream } from "effect"
 
 import { voterIds } from "../../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
+import { Status } from "../../../runtime/status/Status.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Settings } from "../config.ts"
 import { agendaOf, type Task } from "../core/agenda.ts"
@@ -85,9 +86,10 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
     const sources = sourcesOf({ memory, reports, orders, settings }, known.groups)
     const [from, now] = [yield* sources, yield* monotonicMillis]
     const picture = { ...from, groups: pictureGroups(from), beginning: memory.beginning }
+    const retired = yield* (yield* Status).retiredMembers
     const round: Round = {
       coordinator: self,
-      agentVoters: voterIds(agents.current().list),
+      agentVoters: voterIds(agents.current().list).filter((id) => !retired.includes(id)),
       picture,
       plan: plan(picture),
       policy: { ...settings(), isPaused: orders.isPaused },

@@ -1,4 +1,5 @@
 /** What operators have decided, as the agents' leader has stored it. */
+import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Effect, Schema } from "effect"
 
 import { Overrides } from "../../drain/Overrides.ts"
@@ -39,7 +40,8 @@ export const readOrders = Effect.gen(function* () {
   const intent = (name: string) => decisions?.changeIntent?.(name, (same) => same) ?? Effect.succeed(null)
   const [stored, restart] = [yield* intent("decommission"), yield* intent("restart")]
   const forRestart = isRestart(restart) ? [restart.drained ?? [], restart.alsoDrained ?? []].flat() : []
-  const inTurn = new Set([...(yield* (yield* Turns).nodes), ...forRestart])
+  const names = [...(yield* (yield* Turns).nodes), ...forRestart]
+  const inTurn = new Set(names.map((name) => nodeOfReplica(name, new Set()) ?? name))
   const writtenOff = (isOperations(stored) ? stored : [])
     .filter(({ consent, state }) => state === "running" && consent.isDead === true)
     .map(({ node }) => node)

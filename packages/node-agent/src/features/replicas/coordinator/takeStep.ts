@@ -85,10 +85,13 @@ const factsOf = (task: Task, picture: GroupPicture, { nodes }: Sources, suffix: 
 }
 
 /** The leader's agent first, then those of the other voters. */
-const delegatesOf = ({ leader, replicas, voters, wanted }: GroupPicture, { nodes }: Sources) => {
+const delegatesOf = ({ intents, leader, replicas, voters, wanted }: GroupPicture, { nodes }: Sources) => {
   const rank = ({ name }: { readonly name: string }) =>
     name === leader ? 0 : voters.some((voter) => voter.name === name && voter.isUp) ? 1 : 2
-  const able = replicas.filter(({ isRunning, node }) => isRunning && responds(nodes.get(node)))
+  const learners = new Set(intents.filter(({ stage }) => stage !== "voter").map(({ name }) => name))
+  const able = replicas.filter(
+    ({ isRunning, name, node }) => isRunning && !learners.has(name) && responds(nodes.get(node))
+  )
   const ranked = wanted === undefined ? [] : able.toSorted((one, other) => rank(one) - rank(other))
   return [...new Set(ranked.map(({ node }) => node))].slice(0, delegatesMax)
 }

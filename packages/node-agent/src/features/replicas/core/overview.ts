@@ -12,7 +12,7 @@ import type { Picture, ReplicaPlan } from "./planning.ts"
 /** The result of the coordinator's last round. */
 export interface Round {
   readonly coordinator: string
-  /** The voters of the agents' own election. */
+  /** The voters of the agents' own election, without those that have left for good. */
   readonly agentVoters: ReadonlyArray<string>
   readonly picture: Picture
   readonly plan: ReplicaPlan
@@ -53,7 +53,7 @@ export const overviewOf = (round: Round): Overview => {
     nodes,
     groups,
     moves: runningMoves(round),
-    planned: [...plan.moves.values()],
+    planned: plannedMoves(round),
     drops: [...plan.drops].map(([group, node]) => ({ group, node }))
   }
 }
@@ -63,16 +63,20 @@ const stateOf = ({ hasTurn, isDrained, state }: NodePicture): Overview["nodes"][
   return isDrained && state === "up" ? "draining" : state
 }
 
+/** The plan is older than the steps that its round has started. */
+export const plannedMoves = ({ picture, plan }: Round): Overview["planned"] =>
+  [...plan.moves.values()].filter(({ group }) => !picture.beginning.has(group))
+
 export const runningMoves = ({ now, picture }: Round): Overview["moves"] =>
   [...picture.groups.values()].flatMap(({ group, moves: [move], track }) => {
     const beginning = picture.beginning.get(group)
-    if (move === undefined) return beginning ? [{ ...beginning, step: "read the group", ageMs: 0 }] : []
+    if (move === undefined) return beginning ? [{ ...beginning, step: "beginning", ageMs: 0 }] : []
     return {
       group,
       from: sourceOf(move, picture),
       to: move.node,
       cause: move.cause,
-      step: track?.summary ?? "read the group",
+      step: track?.summary ?? "beginning",
       ageMs: Math.round(now - (track?.move?.beganAt ?? now))
     }
   })
@@ -153,7 +157,7 @@ const explainSilence = (
 const explainMoves = (group: GroupPicture, round: Round): ReadonlyArray<string> => {
   const { picture, plan, policy } = round
   const running = runningMoves(round).find((move) => move.group === group.group)
-  const [planned, drop] = [plan.moves.get(group.group), plan.drops.get(group.group)]
+  const [planned, drop] = [running ? undefined : plan.moves.get(group.group), plan.drops.get(group.group)]
   const isWaiting = planned !== undefined || drop !== undefined
   const sentences = [
     running &&
@@ -200,6 +204,6 @@ export const replicasOn = (
     const obstacles = groups.map(obstacleOf)
     const isStuck = stays === undefined && !obstacles.includes(undefined)
     const waitsFor = isStuck ? `${groups[0]?.group}: ${obstacles[0]}` : undefined
-    return { kind: "replicas", name: String(groups.length), count: groups.length, stays, waitsFor }
+    return { kind: "replicas", name: plural(groups.length, "replica"), count: groups.length, stays, waitsFor }
   })
 }

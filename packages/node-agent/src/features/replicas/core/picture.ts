@@ -86,12 +86,14 @@ export const holdingsOf = (node: string, report: NodeReport): ReadonlyMap<string
   return holdings
 }
 
-/** Every group that is wanted, or of which a node has anything. */
+/** Every group that is wanted, or of which a node has a replica. */
 export const pictureGroups = (sources: Sources): ReadonlyMap<string, GroupPicture> => {
   const byGroup = new Map<string, Array<Holding>>([...sources.wanted.keys()].map((group) => [group, []]))
   for (const { holdings } of sources.nodes.values())
     for (const [group, holding] of holdings) byGroup.set(group, [...(byGroup.get(group) ?? []), holding])
-  return new Map([...byGroup].map(([group, holdings]) => [group, combine(group, holdings, sources)]))
+  const groups = [...byGroup].map(([group, holdings]) => combine(group, holdings, sources))
+  const existing = groups.filter(({ replicas, wanted }) => wanted !== undefined || replicas.length > 0)
+  return new Map(existing.map((picture) => [picture.group, picture]))
 }
 
 export const pictureGroup = (group: string, sources: Sources): GroupPicture =>
@@ -119,10 +121,13 @@ const combine = (group: string, holdings: ReadonlyArray<Holding>, sources: Sourc
   })
   const voters = members.filter(({ isVoter }) => isVoter)
   const strays = replicas.filter(({ name }) => ![...members, ...intents].some((one) => one.name === name))
-  const isSteady = ({ answers, isVoter, name }: (typeof reported)[number]) =>
-    isVoter
-      ? answers && voters.some((voter) => voter.name === name)
-      : (nodeOfReplica(name, nodes) ?? name) === name
+  const admitted = holdings.flatMap((holding) => holding.admitted)
+  const isSteady = ({ answers, isVoter, name }: (typeof reported)[number]) => {
+    if (isVoter) return answers && voters.some((voter) => voter.name === name)
+    // A learner that we admitted has no name until it starts. Only a reading shows its address.
+    const node = nodeOfReplica(name, nodes)
+    return node === undefined ? admitted.length === 0 : node === name
+  }
   const hasWanted = view?.voters.length === wanted && voters.length === wanted
   return {
     group,
@@ -132,7 +137,7 @@ const combine = (group: string, holdings: ReadonlyArray<Holding>, sources: Sourc
     voters,
     replicas,
     intents,
-    admitted: holdings.flatMap((holding) => holding.admitted),
+    admitted,
     moves: intents.filter(({ name }) => track?.givenUp.includes(name) !== true),
     strays,
     isSettled: hasWanted && intents.length + strays.length === 0 && reported.every(isSteady),

@@ -43,7 +43,7 @@ const hostFailing = rule({
   level: "problem",
   detect: ({ picture }: Round) =>
     [...picture.nodes.values()].flatMap(({ id, problem }) =>
-      problem === undefined ? [] : [{ members: [], subject: id, problem }]
+      problem === undefined ? [] : [{ ...about(id), problem }]
     ),
   summary: ({ problem, subject }) => `${subject} gets no replicas for now: ${problem}`,
   page: {
@@ -52,6 +52,28 @@ const hostFailing = rule({
     seen: "A method of its `ReplicaHost` threw, timed out or returned an invalid result, its agent cannot write to its disk, or a move to it was given up.",
     remedy:
       "Fix the error that the finding names. The coordinator tries again after 10 s, and then at longer intervals."
+  }
+})
+
+/** A voter that responds, on a node whose host has just listed its replicas without it. */
+const omittedVoter = ({ replicas, track, voters }: GroupPicture, { picture }: Round) =>
+  track?.reading &&
+  voters.find(
+    ({ isUp, name, node = "" }) =>
+      isUp && picture.nodes.get(node)?.state === "up" && !replicas.some((replica) => replica.name === name)
+  )
+
+const notListed = rule({
+  code: "replicas.notListed",
+  level: "problem",
+  detect: groupsThat((group, round) => omittedVoter(group, round) !== undefined && hasLasted(group, round)),
+  summary: ({ first, named }, round) =>
+    `a host's list() omits a running voter of ${named} (${first.group}: ${omittedVoter(first, round)?.name})`,
+  page: {
+    meaning:
+      "A replica is running, and its own host does not know it. Its agent cannot watch it, stop it or delete it.",
+    seen: "A voter that is named after a node responds, and `list` of that node's `ReplicaHost` omits it.",
+    remedy: "Make `list` return every replica on the node, with its name in the engine."
   }
 })
 
@@ -150,7 +172,7 @@ const stuck = rule({
 const deadAgentVoter = rule({
   code: "replicas.deadAgentVoter",
   level: "problem",
-  explains: [agentDown.code],
+  explains: [agentDown.code, "agent.missing"],
   detect: ({ agentVoters, picture }: Round) =>
     agentVoters.filter((id) => (picture.nodes.get(id)?.state ?? "dead") === "dead").map(about),
   summary: ({ subject }) => `agent ${subject} is down, and votes in the agents' own election`,
@@ -194,6 +216,7 @@ const foreignMember = rule({
 
 export const replicasRules: ReadonlyArray<Rule<Round>> = [
   hostFailing,
+  notListed,
   wantedFailing,
   unavailable,
   tooFew,

@@ -4,6 +4,7 @@ import { Deferred, Effect, Random, Result } from "effect"
 
 import { engineTimeout } from "../../../runtime/engines/groups/readGroups.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
+import type { GroupObserver } from "../../groups/observe/GroupObserver.ts"
 import type { Settings } from "../config.ts"
 import { type SteadyLoad, steadyLoad } from "../core/steadyLoad.ts"
 import type { LocalView, NodeReport, ReportReply, ReportRequest } from "../messages.ts"
@@ -15,6 +16,7 @@ export interface LocalNode {
   readonly host: CheckedHost
   readonly ledger: Ledger
   readonly engine: OpenEngine
+  readonly observer: Pick<GroupObserver, "noteHandOver">
   readonly settings: Settings
 }
 
@@ -103,16 +105,18 @@ const makeListing = ({ engine, host, ledger }: LocalNode) => {
     const result = yield* Effect.result(host.list)
     if (ticket > answered) {
       ;[answered, problem, last] = [ticket, failureOf(result), Result.getOrElse(result, () => last)]
-      // A stray that is running must not hide a member of its group.
-      const { intents } = ledger.records()
-      const isNew = (replica: Named) => intents.some((intent) => keyOf(intent) === keyOf(replica))
-      const running = last.filter(({ isRunning }) => isRunning)
-      const urls = new Map([...running, ...running.filter(isNew)].map(({ group, url }) => [group, url]))
-      engine.setLocalGroups([...urls].map(([name, url]) => ({ name, url })))
+      engine.setLocalGroups(localGroups(last, ledger.records().intents))
     }
     return yield* Effect.fromResult(result)
   })
   return { list, last: () => last, problem: () => problem }
+}
+
+/** The drivers read a group through one running replica. A learner is left out until it votes: etcd's refuses most requests. */
+const localGroups = (replicas: Listed, intents: NodeReport["intents"]) => {
+  const learners = new Set(intents.filter(({ stage }) => stage !== "voter").map(keyOf))
+  const usable = replicas.filter((replica) => replica.isRunning && !learners.has(keyOf(replica)))
+  return [...new Map(usable.map(({ group, url }) => [group, { name: group, url }])).values()]
 }
 
 /** What each group's local replica says about it. That asks no other node. */

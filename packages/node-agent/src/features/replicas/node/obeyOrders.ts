@@ -34,6 +34,7 @@ const methods: Readonly<Record<HostOrder["_tag"], string>> = {
   Prepare: "prepare()",
   Start: "start()",
   StopLearner: "stop()",
+  NoteVote: "the disk",
   Finish: "the disk",
   Cancel: "the disk",
   Retire: "stop()",
@@ -63,8 +64,9 @@ const obey = Effect.fnUntraced(function* (
   const job: Job = { ...request, own, host, local, record: (change) => ledger.admit(token, change) }
   yield* job.record()
   const { intents, retired } = ledger.records()
+  const standing = intents.find(isSame(own))?.stage ?? (retired.some(isSame(own)) ? "retired" : "plain")
   // The next report tells the coordinator what holds.
-  if (!isInOrder(order, intents.find(isSame(own))?.stage, retired.some(isSame(own)))) return
+  if (!standingsFor(order).includes(standing)) return
   const retire = (now: Records) => ({
     intents: without(now.intents, own),
     retired: [...without(now.retired, own), own]
@@ -76,6 +78,8 @@ const obey = Effect.fnUntraced(function* (
       return yield* start(job, order.role)
     case "StopLearner":
       return yield* stop(job, atStage(own, "caughtUp"))
+    case "NoteVote":
+      return yield* job.record(atStage(own, "voter"))
     case "Finish":
       return yield* job.record((now) => ({ intents: without(now.intents, own) }))
     case "Cancel":
@@ -152,23 +156,27 @@ const destroy = Effect.fnUntraced(function* (job: Job) {
   }))
 })
 
+/** Where a replica stands in this node's records. `plain`: it has none, like any voter. */
+type Standing = ReplicaIntent["stage"] | "retired" | "plain"
+
+const moving: ReadonlyArray<Standing> = ["prepared", "learner", "caughtUp", "voter"]
+
 /** A move's stages only go forward, and only a replica without a move may be stopped for good. */
-const isInOrder = (order: HostOrder, stage: ReplicaIntent["stage"] | undefined, isRetired: boolean) => {
+const standingsFor = (order: HostOrder): ReadonlyArray<Standing> => {
   switch (order._tag) {
     case "Prepare":
-      return stage === "prepared" || (stage === undefined && !isRetired)
+      return ["plain", "prepared"]
     case "Start":
-      return order.role === "learner"
-        ? stage === "prepared" || stage === "learner"
-        : stage !== "prepared" && (stage !== undefined || isRetired)
+      return order.role === "learner" ? ["prepared", "learner"] : ["learner", "caughtUp", "voter", "retired"]
     case "StopLearner":
-      return stage === "learner"
+    case "NoteVote":
+      return ["learner"]
     case "Finish":
     case "Cancel":
-      return stage !== undefined
+      return moving
     case "Retire":
-      return stage === undefined
+      return ["plain", "retired"]
     case "Destroy":
-      return stage === undefined && isRetired
+      return ["retired"]
   }
 }

@@ -1,5 +1,5 @@
 /** One step in one group, at an agent that holds a replica. Reading, choice and change happen in one process, with nothing in between. */
-import type { MembersView } from "@coterie/election"
+import type { MemberChange, MembersView } from "@coterie/election"
 import { type GroupFacts, type HostOrder, nextReplicaStep } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
@@ -9,8 +9,9 @@ import type { LocalNode } from "./localReplicas.ts"
 /** Fails with a sentence if the group cannot be read, or the coordinator was deposed. */
 export const stepInGroup = Effect.fnUntraced(function* (
   { facts, group, token }: StepRequest,
-  { engine, ledger }: LocalNode
+  node: LocalNode
 ): Effect.fn.Return<StepReply, string> {
+  const { engine, ledger } = node
   const driver = yield* Effect.mapError(engine.members, ({ message }) => message)
   if (driver === undefined) return yield* Effect.fail("its engine cannot change members")
   const view = yield* Effect.mapError(driver.read(group), ({ reason }) => reason.message)
@@ -31,8 +32,25 @@ export const stepInGroup = Effect.fnUntraced(function* (
     const { name, peerAddress } = change.newcomer
     return { admitted: [...admitted.filter((one) => one.group !== group), { group, name, peerAddress }] }
   })
-  const { _tag: outcome, ...said } = yield* view.send(change)
+  const { _tag: outcome, ...said } = yield* change._tag === "TransferLeadership"
+    ? handOver(change, view, node)
+    : view.send(change)
   return { ...reply, sent: { change: change._tag, outcome, ...said } }
+})
+
+/** Tells the other agents the cause, so that the history does not show an election. */
+const handOver = Effect.fnUntraced(function* (
+  change: Extract<MemberChange, { _tag: "TransferLeadership" }>,
+  view: MembersView,
+  { observer }: LocalNode
+) {
+  const { group, members } = view.reading
+  const to = members.find(({ id }) => id === change.member)?.name ?? change.member
+  const cause = { kind: "replicas", reason: "the old leader's replica is being removed" }
+  const end = yield* observer.noteHandOver({ group, to, cause })
+  const outcome = yield* view.send(change)
+  if (outcome._tag === "NotYet" || outcome._tag === "Refused") yield* end(undefined)
+  return outcome
 })
 
 const commandFor = (order: HostOrder, { replicas }: GroupFacts, view: MembersView): ReadonlyArray<string> => {
