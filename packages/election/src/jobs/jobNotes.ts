@@ -39,13 +39,12 @@ type Opened<A> = A & {
 }
 
 const reader =
-  <A extends object>(note: string, schema: Schema.Codec<A, unknown>, empty: A) =>
+  <A extends object>(note: string, json: Schema.Codec<A, string>, empty: A) =>
   (name: string): Effect.Effect<Opened<A>, LeaseStoreError, LeaseStore> =>
     Effect.gen(function* () {
       const { notes, system } = yield* LeaseStore
       if (notes === undefined)
         return yield* Effect.die(new Error(`jobs need notes, and ${system} keeps none`))
-      const json = Schema.fromJsonString(schema)
       const found = yield* notes.read(name, note)
       const unreadable = Effect.logWarning(
         "the record of scheduled jobs cannot be read, and will be replaced",
@@ -63,7 +62,11 @@ const reader =
     })
 
 /** Reads the last tick of each job beside the lease of this name. */
-export const readTicks = reader<{ readonly ticks: ReadonlyArray<Tick> }>("jobs", TicksNote, { ticks: [] })
+export const readTicks = reader<{ readonly ticks: ReadonlyArray<Tick> }>(
+  "jobs",
+  Schema.fromJsonString(TicksNote),
+  { ticks: [] }
+)
 
 /** Reads the last runs of the job whose lease has this name. */
-export const readRuns = reader<Runs>("outcomes", OutcomesNote, { recent: [] })
+export const readRuns = reader<Runs>("outcomes", Schema.fromJsonString(OutcomesNote), { recent: [] })

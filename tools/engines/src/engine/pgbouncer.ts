@@ -14,11 +14,13 @@ import { type Postgres, unprivilegedUser } from "./postgres.ts"
 export interface PgBouncerOptions extends LaunchOptions {
   /** When a connection to the server goes to another client. Default `transaction`. */
   readonly poolMode?: "session" | "transaction" | "statement"
+  /** Replaces the databases and the pools' settings. It must end in the section `[pgbouncer]`. */
+  readonly settings?: string
 }
 
 /**
  * Starts a pooler that lets the server's superuser through from loopback, waits until it listens, and answers the server's URL by way of it.
- * It has two connections to the server. Ends with the scope.
+ * By default it has two connections to the server. Ends with the scope.
  */
 export const startPgBouncer = (
   { node }: Postgres,
@@ -46,15 +48,19 @@ export const startPgBouncer = (
     return nodes[0]?.node.url ?? ""
   })
 
-const settingsText = (port: number, serverPort: number, { poolMode = "transaction" }: PgBouncerOptions) => `
-[databases]
-* = host=127.0.0.1 port=${serverPort}
-[pgbouncer]
+const settingsText = (port: number, serverPort: number, options: PgBouncerOptions) => `
+${options.settings ?? defaultSettings(serverPort, options)}
 listen_addr = 127.0.0.1
 listen_port = ${port}
 unix_socket_dir =
 auth_type = trust
 auth_file = users.txt
+`
+
+const defaultSettings = (serverPort: number, { poolMode = "transaction" }: PgBouncerOptions) => `
+[databases]
+* = host=127.0.0.1 port=${serverPort}
+[pgbouncer]
 pool_mode = ${poolMode}
 default_pool_size = 2
 `
