@@ -16,7 +16,7 @@ import { onReload } from "../../runtime/reload/Reloader.ts"
 import { openStateFolder } from "../../runtime/stateFolder.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { Overrides } from "../drain/Overrides.ts"
-import { Turns } from "../drain/Turns.ts"
+import { type RunningMove, Turns } from "../drain/Turns.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { Groups } from "../groups/Groups.ts"
 import { ReplicasApi } from "./api.ts"
@@ -171,16 +171,14 @@ const holdDrains = (coordinator: Coordinator) =>
   )
 
 /** What a restart waits for. A move that cannot go on, as in a pause, holds no restart back. */
-const unfinishedMoves = (state: ReturnType<Latest>) =>
-  typeof state !== "object"
-    ? []
-    : runningMoves(state).flatMap((move) => {
-        const group = state.picture.groups.get(move.group)
-        if (group === undefined || !mayActIn(group, state.picture, state.policy)) return []
-        return [
-          {
-            nodes: [move.to, ...group.members.flatMap(({ name, node = name }) => [name, node])],
-            what: movingReplica(move)
-          }
-        ]
-      })
+const unfinishedMoves = (state: ReturnType<Latest>): ReadonlyArray<RunningMove> => {
+  // A restart's own drain may just have changed the coordinator, and the new one knows no moves yet.
+  if (typeof state !== "object") return state === undefined ? [] : [{ what: state }]
+  const { picture, policy } = state
+  return runningMoves(state).flatMap((move) => {
+    const group = picture.groups.get(move.group)
+    if (group?.wanted === undefined || !mayActIn(group, picture, policy)) return []
+    const nodes = [move.to, ...group.members.flatMap(({ name, node = name }) => [name, node])]
+    return [{ nodes, what: movingReplica(move) }]
+  })
+}

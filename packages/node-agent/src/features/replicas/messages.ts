@@ -85,7 +85,7 @@ const HostOrder = Schema.TaggedUnion({
   StopLearner: { name: Schema.String },
   NoteVote: { name: Schema.String },
   Finish: { name: Schema.String },
-  Cancel: { name: Schema.String },
+  Cancel: { name: Schema.String, hostFault: Text },
   Retire: { name: Schema.String },
   Destroy: { name: Schema.String }
 })

@@ -165,6 +165,8 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     state,
     featureFor,
     hostOf,
+    /** The replicas of all nodes. */
+    replicas,
     /** Bootstraps a group, whose members are named as their nodes. */
     create: (group: string, nodes: string[]) => {
       groups.set(group, { leader: nodes[0], term: 1, voters: [...nodes], learners: [] })

@@ -224,3 +224,19 @@ it.effect(
       assert.isUndefined(yield* obstacle)
     }).pipe(quickly)
 )
+
+it.effect("a host that hands out a member's address is avoided, and that member's data is kept", () =>
+  Effect.gen(function* () {
+    const { replicas, run, says, state, steps } = yield* oneGroup("learner")
+    state.faults.n4 = {
+      list: async () =>
+        replicas
+          .filter(({ node }) => node === "n4")
+          .map((one) => Object.assign(one, { peerAddress: "n2.t1:2" }))
+    }
+    yield* run("drain n3")
+    yield* says("status", /n4 gets no replicas for now: prepare\(\) returned the address of the member n2/)
+    yield* Effect.sleep("5 seconds")
+    assert.deepStrictEqual(steps(), ["t1: prepare n4'"])
+  }).pipe(quickly)
+)

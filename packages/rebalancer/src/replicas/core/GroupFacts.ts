@@ -53,6 +53,7 @@ export interface HostState {
 export interface GroupFacts {
   /** How many voters the group should have; at least 3. */
   readonly wanted: number
+  /** At least the nodes that have a part in the group. Any other counts as dead. */
   readonly nodes: ReadonlyArray<HostState>
   readonly replicas: ReadonlyArray<HostedReplica>
   readonly intents: ReadonlyArray<ReplicaIntent>

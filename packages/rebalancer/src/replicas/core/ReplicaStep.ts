@@ -17,8 +17,10 @@ export type HostOrder =
   | { readonly _tag: "StopLearner"; readonly name: string }
   /** Records that the engine has promoted the learner. */
   | { readonly _tag: "NoteVote"; readonly name: string }
-  /** `Finish` and `Cancel` delete the intent. `Retire` stops a replica that is no member, and `Destroy` deletes its data. */
-  | { readonly _tag: "Finish" | "Cancel" | "Retire" | "Destroy"; readonly name: string }
+  /** Deletes the intent, and marks the replica for deletion. With `hostFault`, another move to this node would end the same way. */
+  | { readonly _tag: "Cancel"; readonly name: string; readonly hostFault?: string | undefined }
+  /** `Finish` deletes the intent. `Retire` stops a replica that is no member, and `Destroy` deletes its data. */
+  | { readonly _tag: "Finish" | "Retire" | "Destroy"; readonly name: string }
 
 /** What to do now for one group. `summary` says it in a few words, such as "promote n4.3fa2c01b". */
 export type ReplicaStep =

@@ -15,8 +15,14 @@ export const moveStep = (move: Move, group: Standing): ReplicaStep => {
       : waitFor(`${node} to list its replicas`)
   }
   const owner = group.members.find((other) => other !== member && other.peerAddress === replica.peerAddress)
-  if (owner !== undefined)
-    return atHost(node, { _tag: "Cancel", name }, `cancel ${name}: it has the address of ${owner.name}`)
+  if (owner !== undefined) {
+    const hostFault = `prepare() returned the address of the member ${owner.name}`
+    return atHost(
+      node,
+      { _tag: "Cancel", name, hostFault },
+      `cancel ${name}: it has the address of ${owner.name}`
+    )
+  }
   return stage === "caughtUp" || stage === "voter"
     ? rejoinAsVoter(replica, move, group)
     : bringInLearner(replica, move, group)

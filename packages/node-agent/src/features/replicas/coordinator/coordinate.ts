@@ -1,6 +1,7 @@
 /** The loop of the agents' leader. Each round draws the picture, plans, and starts the steps that are due. */
 import { LeaderLease } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
+import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Duration, Effect, Option, Queue, Stream } from "effect"
 
 import { voterIds } from "../../../runtime/agents/core/ownList.ts"
@@ -83,10 +84,12 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
     if (!hasHeardAll || known === undefined)
       return yield* Effect.fail(hasHeardAll ? "its host's wanted()" : "the nodes' reports")
     const orders = yield* Effect.mapError(readOrders, ({ message }) => `the drains and pauses (${message})`)
-    const sources = sourcesOf({ memory, reports, orders, settings }, known.groups)
-    const [from, now] = [yield* sources, yield* monotonicMillis]
-    const picture = { ...from, groups: pictureGroups(from), beginning: memory.beginning }
     const retired = yield* (yield* Status).retiredMembers
+    const sources = sourcesOf({ memory, reports, orders, settings }, known.groups)
+    const [now, from] = [yield* monotonicMillis, yield* sources]
+    // A copy, so that a move stays visible between the end of its first step and the next round.
+    const beginning = new Map(memory.beginning)
+    const picture = { ...from, groups: pictureGroups(from), beginning }
     const round: Round = {
       coordinator: self,
       agentVoters: voterIds(agents.current().list).filter((id) => !retired.includes(id)),
@@ -102,7 +105,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
     )
     for (const { group, planned } of tasks) {
       memory.busy.add(group)
-      if (planned !== undefined) memory.beginning.set(group, planned)
+      if (planned !== undefined) for (const moves of [beginning, memory.beginning]) moves.set(group, planned)
     }
     publish(round)
     const tools = { nodes, reports, token, sources }
@@ -180,9 +183,11 @@ const runTask = Effect.fnUntraced(function* (
   const track = afterStep(before, result, yield* limits)
   tracks.set(group, track)
   if (result.failure !== undefined) yield* loopMetrics.failed("step")
-  for (const name of track.givenUp.filter((one) => before?.givenUp.includes(one) !== true))
+  // A group that cannot be read says nothing about the target.
+  const hasGivenUp = track.givenUp.length > (before?.givenUp.length ?? 0) && result.kind !== "Unreadable"
+  for (const name of hasGivenUp ? track.givenUp : [])
     yield* avoid(
-      name.slice(0, name.lastIndexOf(".")),
+      nodeOfReplica(name, new Set()) ?? name,
       `the move of ${group} was given up at "${result.summary}"`
     )
   busy.delete(group)

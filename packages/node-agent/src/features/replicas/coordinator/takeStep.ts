@@ -61,16 +61,19 @@ const changingNodes = ({ picture, sources }: { picture: GroupPicture; sources: S
   )
 
 const factsOf = (task: Task, picture: GroupPicture, { nodes }: Sources, suffix: number): GroupFacts => {
-  const { admitted, intents, replicas, track, voters, wanted = Infinity } = picture
+  const { admitted, intents, members, replicas, track, voters } = picture
   const { cause, from, to } = task.planned ?? {}
+  const concerned = new Set([to, ...[...members, ...replicas, ...intents].map(({ node }) => node)])
   return {
-    wanted,
-    nodes: [...nodes.values()].map(({ hasTurn, id, isDrained, state }) => ({
-      id,
-      state,
-      isDrained,
-      hasTurn
-    })),
+    wanted: task.wanted,
+    nodes: [...nodes.values()]
+      .filter(({ hasTurn, id }) => hasTurn || concerned.has(id))
+      .map(({ hasTurn, id, isDrained, state }) => ({
+        id,
+        state,
+        isDrained,
+        hasTurn
+      })),
     replicas,
     intents,
     admitted,
@@ -85,14 +88,14 @@ const factsOf = (task: Task, picture: GroupPicture, { nodes }: Sources, suffix: 
 }
 
 /** The leader's agent first, then those of the other voters. */
-const delegatesOf = ({ intents, leader, replicas, voters, wanted }: GroupPicture, { nodes }: Sources) => {
+const delegatesOf = ({ intents, leader, replicas, voters }: GroupPicture, { nodes }: Sources) => {
   const rank = ({ name }: { readonly name: string }) =>
     name === leader ? 0 : voters.some((voter) => voter.name === name && voter.isUp) ? 1 : 2
   const learners = new Set(intents.filter(({ stage }) => stage !== "voter").map(({ name }) => name))
   const able = replicas.filter(
     ({ isRunning, name, node }) => isRunning && !learners.has(name) && responds(nodes.get(node))
   )
-  const ranked = wanted === undefined ? [] : able.toSorted((one, other) => rank(one) - rank(other))
+  const ranked = able.toSorted((one, other) => rank(one) - rank(other))
   return [...new Set(ranked.map(({ node }) => node))].slice(0, delegatesMax)
 }
 
@@ -134,6 +137,7 @@ const carryOut = Effect.fnUntraced(function* (
       : call
   )
   yield* reports.refresh(node, group)
+  if (order._tag === "Cancel" && order.hostFault !== undefined) yield* onHostFailure(node, order.hostFault)
   if (Result.isSuccess(result)) return { isDone: true, failure: undefined }
   const { failure } = result
   if (typeof failure !== "string")

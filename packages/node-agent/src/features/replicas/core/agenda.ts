@@ -14,6 +14,7 @@ export interface Policy {
 /** One step to take. Without `mayAct`, it only reads the group. */
 export interface Task {
   readonly group: string
+  readonly wanted: number
   readonly mayAct: boolean
   readonly planned?: PlannedMove | undefined
   readonly drop?: string | undefined
@@ -34,20 +35,21 @@ export const agendaOf = (
   const urgency = (group: GroupPicture) =>
     workingVoters(group) - (group.wanted ?? 0) + (isOptional(plan.moves.get(group.group)) ? 0.5 : 0)
   const candidates = [...picture.groups.values()]
-    .filter(({ group, wanted }) => wanted !== undefined && !busy.has(group))
+    .filter(({ group }) => !busy.has(group))
     .filter(({ replicas, track }) => replicas.length > 0 || track !== undefined)
     .filter(({ group, isSettled, track }) => !isSettled || track !== undefined || plan.moves.has(group))
     .toSorted((one, other) => urgency(one) - urgency(other))
+  const admit = (move: PlannedMove | undefined) =>
+    move !== undefined && !(isOptional(move) && isBalancingHeld) && slots.take(move) ? move : undefined
   const taskFor = (candidate: GroupPicture): Task | undefined => {
-    const { group, isSettled, track } = candidate
+    const { group, isSettled, track, wanted } = candidate
+    if (wanted === undefined) return undefined
     const mayAct = mayActIn(candidate, picture, policy)
     const isDue = track === undefined ? !isSettled : now >= track.dueAt
     if (!mayAct || isRestarting(candidate, picture) || (!isDue && track?.hadPlan === true))
-      return isDue ? { group, mayAct } : undefined
-    const [move, drop] = [plan.moves.get(group), plan.drops.get(group)]
-    const isHeld = move === undefined || (isOptional(move) && isBalancingHeld)
-    const planned = !isHeld && slots.take(move) ? move : undefined
-    return isDue || (planned ?? drop) !== undefined ? { group, mayAct, planned, drop } : undefined
+      return isDue ? { group, wanted, mayAct } : undefined
+    const [planned, drop] = [admit(plan.moves.get(group)), plan.drops.get(group)]
+    return isDue || (planned ?? drop) !== undefined ? { group, wanted, mayAct, planned, drop } : undefined
   }
   const tasks: Array<Task> = []
   for (const candidate of candidates) {

@@ -188,6 +188,7 @@ export const replicasOn = (
   const held = [...picture.groups.values()].filter(
     (group) =>
       [...group.members, ...group.replicas, ...group.intents].some((one) => one.node === node) ||
+      picture.beginning.get(group.group)?.to === node ||
       // Only a node that reports can show that it has no part in a group that cannot be read.
       (group.members.length === 0 && group.replicas.length > 0 && !responds(own))
   )

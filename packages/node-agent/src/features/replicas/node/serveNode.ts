@@ -30,11 +30,19 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     host: yield* serve(hostCall, yield* makeOrderHandler(node, local), () => ({
       timeout: Duration.sum(node.settings().hostTimeout, Duration.seconds(3))
     })),
-    step: yield* serve(stepCall, (request) =>
-      Effect.catchDefect(stepInGroup(request, node), (defect) => Effect.fail(String(defect)))
-    )
+    step: yield* serve(stepCall, (request) => bounded(stepInGroup(request, node)))
   }
 })
+
+/** A custom engine's driver may throw or hang, and a call to this node itself has no timeout. */
+const bounded = <A>(step: Effect.Effect<A, string>) =>
+  step.pipe(
+    Effect.catchDefect((defect) => Effect.fail(String(defect))),
+    Effect.timeoutOrElse({
+      duration: "40 seconds",
+      orElse: () => Effect.fail("the engine did not respond within 40 s")
+    })
+  )
 
 /** A call to an agent that was killed gets no response, and its timeout is too long to wait for. */
 const untilGone = ({ changes }: Membership["Service"], peer: string, name: string) =>
