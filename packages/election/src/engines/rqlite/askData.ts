@@ -22,9 +22,9 @@ export interface DataSource {
   readonly status: (origin: string, timeout: Duration.Duration) => Effect.Effect<StatusReading, Reason>
 }
 
-/** Each column, with its default and the triggers that name it. */
+/** Each column, with its default and the triggers that name its table. */
 const columnsQuery = `SELECT t.name, c.name, c.dflt_value, (SELECT group_concat(g.sql, ' ') FROM sqlite_master g
-    WHERE g.type = 'trigger' AND instr(lower(g.sql), lower(t.name)) AND instr(lower(g.sql), lower(c.name)))
+    WHERE g.type = 'trigger' AND instr(lower(g.sql), lower(t.name)))
   FROM sqlite_master t, pragma_table_info(t.name) c
   WHERE t.type = 'table' AND t.rootpage > 0 AND t.name NOT GLOB 'sqlite_*' ORDER BY 1, 2`
 
@@ -59,6 +59,19 @@ const checksumsOf = (columns: Rows, rows: Digests): ReadonlyMap<string, string> 
     ])
   )
 }
+
+/** An expression for each `table.column`, which is 1 if one of its first values has the form of `CURRENT_TIMESTAMP`. */
+const timestampsOf = (columns: Rows): ReadonlyMap<string, string> =>
+  new Map(
+    columns.map(([table = "", column = ""]) => [
+      nameOf([table, column]),
+      `(SELECT max(v GLOB '[0-9][0-9][0-9][0-9]-??-?? ??:??:??') FROM (SELECT ${quoted(column)} v FROM ${quoted(table)} LIMIT 1000))`
+    ])
+  )
+
+/** The columns for which some nodes have different checksums. */
+const differing = (columns: Rows, checksums: ReadonlyArray<Digests>): Rows =>
+  columns.filter((column) => new Set(checksums.map((ofNode) => ofNode.get(nameOf(column)))).size > 1)
 
 const decodeRows = Schema.decodeUnknownEffect(
   Schema.fromJsonString(
@@ -116,11 +129,14 @@ export const askData = Effect.fnUntraced(function* (
         return Effect.map(compute(node, countsOf(columns)), (rows) => ({ columns, rows }))
       })
     )
-    const [first] = counted.values()
-    if (first !== undefined)
-      summed = yield* atOnePosition(sound, status, (node) =>
-        compute(node, checksumsOf(first.columns, first.rows))
-      )
+    const [first] = counted
+    if (first === undefined) return
+    const [asked, { columns, rows }] = first
+    const sums = yield* atOnePosition(sound, status, (node) => compute(node, checksumsOf(columns, rows)))
+    summed = sums
+    // The schema does not show a client that sends `CURRENT_TIMESTAMP` in its statements.
+    const timestamps = yield* compute(asked, timestampsOf(differing(columns, [...sums.values()])))
+    computed = [...(computed ?? []), ...[...timestamps].flatMap(([name, is]) => (is === "1" ? [name] : []))]
   })
   yield* Effect.ignore(Effect.timeout(read, timeout))
   const key = randomBytes(16)

@@ -5,19 +5,20 @@ const varying =
 
 /** Whether the column's default computes such a value, or a trigger may write one to it. */
 export const isComputedByNode = ([
-  ,
+  table = "",
   column = "",
   fallback = "",
   triggers = ""
 ]: ReadonlyArray<string>): boolean =>
   varying.test(fallback) ||
-  triggers.split(";").some((statement) => varying.test(statement) && writes(statement, column))
+  triggers.split(";").some((statement) => varying.test(statement) && writes(statement, table, column))
 
-/** An `INSERT` without a list of columns writes them all, but the trigger then does not name the column. */
-const writes = (statement: string, column: string): boolean => {
-  const [, targets = ""] = /\b(?:set|into)\b(.*?)(?:\b(?:where|values|select)\b|$)/is.exec(statement) ?? []
-  return targets
-    .toLowerCase()
-    .split(/[^\p{L}\d_]+/u)
-    .includes(column.toLowerCase())
+const wordsIn = (sql: string): ReadonlyArray<string> => sql.toLowerCase().match(/[\p{L}\d_]+/gu) ?? []
+
+/** An `INSERT` without a list of columns writes them all. */
+const writes = (statement: string, table: string, column: string): boolean => {
+  const body = statement.replace(/^.*?\bbegin\b/is, "")
+  const [, target = ""] = /\b(?:update|into)\b(.*?)(?:\b(?:where|values|select)\b|$)/is.exec(body) ?? []
+  const [name, ...columns] = wordsIn(target)
+  return name === table.toLowerCase() && (columns.length === 0 || columns.includes(column.toLowerCase()))
 }

@@ -98,7 +98,7 @@ export const uncompared = (facts: RqliteFacts): ReadonlyArray<Unchecked> => {
   const computed = computedColumns(facts)
   const drift = {
     what: `whether the values of ${fewOf(computed)} stay equal: each node computes them by itself, so a restart can make them differ`,
-    needs: "values from your client, instead of a default or a trigger"
+    needs: "values from your client, instead of ones that SQLite computes"
   }
   return [
     ...(unread.length === 0 ? [] : [files]),

@@ -21,3 +21,10 @@ it("a trigger that reads the clock concerns the columns that it sets, and not th
   assert.isTrue(isComputedByNode(["orders", "updated", "null", trigger]))
   assert.isFalse(isComputedByNode(["orders", "id", "null", trigger]))
 })
+
+it("a trigger that inserts a whole row concerns every column of that table, and no other table", () => {
+  const trigger =
+    "CREATE TRIGGER log AFTER UPDATE ON orders BEGIN INSERT INTO audit VALUES (NEW.id, datetime('now')); END"
+  assert.isTrue(isComputedByNode(["audit", "at", "null", trigger]))
+  assert.isFalse(isComputedByNode(["orders", "id", "null", trigger]))
+})

@@ -4,7 +4,7 @@ import { fewOf } from "@coterie/election/rules"
 
 import { unresolvedHosts } from "../../../runtime/engines/core/hosts.ts"
 import { ranksFirst, titleOf } from "../../../runtime/engines/core/leadership.ts"
-import { lostFollowers, whyMayNotLead } from "../../../runtime/engines/core/mayLead.ts"
+import { lostFollowers, settled, whyMayNotLead } from "../../../runtime/engines/core/mayLead.ts"
 import { groupName } from "../../../runtime/engines/core/survival.ts"
 import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
@@ -181,7 +181,9 @@ export const displaced = (
     const chooser = chooserOf(group)
     const wouldReturn = chooser === "we" || (chooser === "engine" && ranksFirst(group, to ?? ""))
     const isMovable = wouldReturn && !unmovable.includes(titleOf(group))
-    const canReturn = isMovable && group.copies.some(({ canLead, member }) => canLead && member === to)
+    // A full cache with a smaller limit than its successor's would evict keys if it led again.
+    const copy = settled(group).copies.find(({ member }) => member === to)
+    const canReturn = isMovable && copy?.canLead === true && copy.unfit === undefined
     return to === undefined || to === group.leader || !canReturn ? [] : [{ reading, group, to }]
   })
 

@@ -317,3 +317,9 @@ it("calls a refused connection no fault until the node is overdue, and then says
   assert.deepStrictEqual(reasonsAfter(2000), ["r is not accepting connections yet"])
   assert.match(reasonsAfter(20_000)[1], /refuses connections.*; start r \(if it exits, read its log\)/)
 })
+
+it("ends without moving a group back to a leader that its successor has made unfit", () => {
+  const view = viewWith([led("main", copy("r"), copy("p", { unfit: { reason: "has a smaller maxmemory" } }))])
+  const request = requestOf(plainTerms, { done: ["p"], left: [], homes: { "group main": "p" } }, view)
+  assert.strictEqual(nextStep(request, { ...view, chooserOf: () => "we" })._tag, "Done")
+})

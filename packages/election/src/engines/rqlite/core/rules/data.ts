@@ -118,7 +118,7 @@ const byComputedValues = (facts: RqliteFacts): ReadonlyArray<Divergence> =>
     others,
     impairs: undefined,
     sign: `each node has computed its own values for the column ${key}`,
-    hint: "send fixed values instead of those of its default or trigger, and overwrite the old ones with an UPDATE; or else "
+    hint: "send fixed values instead of CURRENT_TIMESTAMP or the like, and overwrite the old ones with an UPDATE; or else "
   }))
 
 const diverged = rule({
