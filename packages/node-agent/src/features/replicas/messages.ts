@@ -174,12 +174,12 @@ const StepReply = Schema.Struct({
 })
 export type StepReply = typeof StepReply.Type
 
-/** The timeout is longer than a reading with silent members and one change, by the drivers' deadlines. */
+/** The timeout covers a reading with unreachable members and one change. It is also how long a lost message holds a group up. */
 export const stepCall = PeerCall.make({
   name: "replicas.step",
   request: StepRequest,
   reply: StepReply,
   error: Schema.String,
-  timeout: "45 seconds",
+  timeout: "20 seconds",
   isSlow: true
 })

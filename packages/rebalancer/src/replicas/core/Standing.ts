@@ -34,7 +34,7 @@ export interface Standing {
   readonly hostOf: (node: string) => HostState
 }
 
-export const standingOf = (facts: GroupFacts, reading: MembersReading): Standing => {
+export const assessGroup = (facts: GroupFacts, reading: MembersReading): Standing => {
   const nodes = new Map(facts.nodes.map((node) => [node.id, node]))
   const hostOf = (id: string): HostState =>
     nodes.get(id) ?? { id, state: "dead", isDrained: false, hasTurn: false }

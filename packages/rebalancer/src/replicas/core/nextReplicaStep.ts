@@ -9,12 +9,12 @@ import type { GroupFacts } from "./GroupFacts.ts"
 import { moveStep } from "./moveStep.ts"
 import { removeVoter } from "./removeVoter.ts"
 import { atHost, blocked, change, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
-import { type Standing, standingOf } from "./Standing.ts"
+import { assessGroup, type Standing } from "./Standing.ts"
 import { createdTwice, restartRetiredVoter, retire, strayStep } from "./strayStep.ts"
 
 /** The one step that the facts and the reading allow. A majority must have confirmed the reading, and it must be newer than the facts. */
 export const nextReplicaStep = (facts: GroupFacts, reading: MembersReading): ReplicaStep => {
-  const group = standingOf(facts, reading)
+  const group = assessGroup(facts, reading)
   return (
     createdTwice(group) ??
     missingPermission(group) ??

@@ -34,13 +34,13 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   }
 })
 
-/** A custom engine's driver may throw or hang, and a call to this node itself has no timeout. */
+/** A step ends before its caller's timeout, so that it sends no change after another agent has taken over. A custom driver may also throw. */
 const bounded = <A>(step: Effect.Effect<A, string>) =>
   step.pipe(
     Effect.catchDefect((defect) => Effect.fail(String(defect))),
     Effect.timeoutOrElse({
-      duration: "40 seconds",
-      orElse: () => Effect.fail("the engine did not respond within 40 s")
+      duration: "18 seconds",
+      orElse: () => Effect.fail("the engine did not respond within 18 s")
     })
   )
 
