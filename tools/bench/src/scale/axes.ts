@@ -3,6 +3,7 @@ import { CommandError } from "@coterie/tools-trials/harness/CommandError"
 import { groups } from "./axes/groups.ts"
 import { memberCores } from "./axes/memberCores.ts"
 import { members } from "./axes/members.ts"
+import { nats } from "./axes/nats.ts"
 import { planner } from "./axes/planner.ts"
 import { shards } from "./axes/shards.ts"
 import type { Axis } from "./Axis.ts"
@@ -11,6 +12,7 @@ import type { Axis } from "./Axis.ts"
 export const axes: Readonly<Record<string, Axis>> = {
   shards,
   groups,
+  nats,
   planner,
   members,
   "member-cores": memberCores

@@ -1,0 +1,98 @@
+/** Agents beside NATS servers with many idle streams. */
+import { startNatsCluster } from "@coterie/tools-engines"
+import { Duration, Effect, Schedule } from "effect"
+
+import type { Axis, AxisRun, Phase } from "../Axis.ts"
+import { type Agent, createStreams, metricOf, startAgents, until } from "./natsFleet.ts"
+
+const requestsPerSecondMax = 10
+/** 3 % of a core for 300 streams. */
+const coreShareMax = (streams: number): number => Math.max(0.03, streams / 10_000)
+/** 30 s for 100 leaders. */
+const drainSecondsMax = (leaders: number): number => Math.max(30, 0.3 * leaders)
+
+const whileElecting = { schedule: Schedule.spaced("1 second"), times: 30 }
+
+const costOf = (name: string, agents: ReadonlyArray<Agent>): Effect.Effect<Phase> =>
+  Effect.promise(async () => {
+    const costs = await Promise.all(agents.map(({ cost }) => cost()))
+    return {
+      name,
+      seconds: Math.max(...costs.map(({ seconds }) => seconds)),
+      cpuMillis: costs.reduce((sum, { cpuMillis }) => sum + cpuMillis, 0),
+      memoryBytes: Math.max(...costs.map(({ memoryBytes }) => memoryBytes)),
+      stallMillis: Math.max(...costs.map(({ stallMillis }) => stallMillis))
+    }
+  })
+
+const metrics = (agents: ReadonlyArray<Agent>, name: string) =>
+  Effect.promise(() => Promise.all(agents.map((agent) => metricOf(agent, name))))
+
+const rest = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, { restSeconds, size }: AxisRun) {
+  const before = yield* metrics(agents, "nats_requests_total")
+  yield* Effect.sleep(Duration.seconds(restSeconds))
+  const after = yield* metrics(agents, "nats_requests_total")
+  const phase = yield* costOf("rest", agents)
+  const requests = Math.max(...after.map((count, index) => count - (before[index] ?? 0))) / phase.seconds
+  const share = phase.cpuMillis / agents.length / (1000 * phase.seconds)
+  return {
+    ...phase,
+    note: `${(100 * share).toFixed(1)} % of a core and ${requests.toFixed(1)} requests/s for each agent`,
+    missed: [
+      ...(requests > requestsPerSecondMax ? [`the target is ${requestsPerSecondMax} requests/s`] : []),
+      ...(share > coreShareMax(size) ? [`the target is ${100 * coreShareMax(size)} % of a core`] : [])
+    ]
+  }
+})
+
+/** How many groups a drain's report lists, unread ones included. */
+const holds = (report: string): number => report.split('"kind":"group').length - 1
+
+const drain = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, first: Agent) {
+  const path = "/v1/members/n3/drain"
+  const leaders = holds(
+    yield* Effect.retry(
+      Effect.tryPromise(() => first.post(path)),
+      whileElecting
+    )
+  )
+  yield* until(async () => (holds(await first.get(path)) === 0 ? undefined : "n3 still leads"), 300_000)
+  const phase = yield* costOf("drain", agents)
+  const secondsMax = drainSecondsMax(leaders)
+  return {
+    ...phase,
+    note: `${leaders} leaders`,
+    missed: phase.seconds > secondsMax ? [`the target is ${secondsMax.toFixed(0)} s`] : []
+  }
+})
+
+export const nats: Axis = {
+  unit: "streams",
+  sizes: [10, 100, 1000],
+  runsOn:
+    "three real NATS servers with the system account, and their agents; streams have three replicas in memory",
+  run: Effect.fnUntraced(function* (run) {
+    const cluster = yield* startNatsCluster()
+    yield* createStreams(cluster, run.size)
+    const agents = yield* startAgents(cluster, { mode: "act" })
+    const [first] = agents
+    if (first === undefined) return []
+    // Loading the sources costs the same at every size.
+    yield* costOf("load", agents)
+    for (const agent of agents)
+      yield* until(async () =>
+        (await metricOf(agent, "locality_decisions_total")) > run.size ? undefined : "no pass yet"
+      )
+    const phases = [yield* costOf("start", agents), yield* rest(agents, run)]
+    yield* Effect.tryPromise(() => first.get("/v1/status"))
+    phases.push(yield* costOf("status", agents))
+    yield* Effect.tryPromise(() => first.get("/v1/groups"))
+    phases.push(yield* costOf("groups", agents), yield* drain(agents, first))
+    agents[2]?.kill()
+    yield* cluster.nodes[2]?.kill ?? Effect.void
+    yield* until(async () =>
+      (await metricOf(first, "store_groups_at_risk")) > run.size ? undefined : "not noticed"
+    )
+    return [...phases, yield* costOf("crash", agents.slice(0, 2))]
+  })
+}

@@ -1,0 +1,92 @@
+/** Three NATS servers with many replicated streams, and an agent beside each. */
+import { fork } from "node:child_process"
+import { randomBytes } from "node:crypto"
+import { once } from "node:events"
+import { writeFileSync } from "node:fs"
+import { join } from "node:path"
+
+import { freePorts, httpAnswer, type NatsCluster, natsRequest, pollUntil } from "@coterie/tools-engines"
+import { Effect } from "effect"
+
+import type { Cost } from "../costMeter.ts"
+
+/** Polls until the check returns undefined. */
+export const until = (check: () => Promise<string | undefined>, timeoutMillis = 120_000) =>
+  Effect.tryPromise(() => pollUntil(check, { timeoutMillis, intervalMillis: 1000 }))
+
+/** Creates streams of three replicas. They are in memory, so that the disk does not set the pace. */
+export const createStreams = ({ nodes }: NatsCluster, count: number) =>
+  Effect.forEach(
+    Array.from({ length: count }, (_, index) => `S${index}`),
+    (name) =>
+      until(async () => {
+        const body = { name, num_replicas: 3, storage: "memory" }
+        await natsRequest(nodes[0]?.url ?? "", `$JS.API.STREAM.CREATE.${name}`, {
+          body,
+          timeoutMillis: 10_000
+        })
+        return undefined
+      }),
+    { concurrency: 16, discard: true }
+  )
+
+/** Starts the agents, and waits until each one answers. They end with the scope. */
+export const startAgents = Effect.fnUntraced(function* (cluster: NatsCluster, locality: object) {
+  const { directory, nodes, systemUser } = cluster
+  const ports = yield* Effect.promise(() => freePorts(2 * nodes.length))
+  const peers = nodes.map(({ id }, index) => ({ id, address: `http://127.0.0.1:${ports[index]}` }))
+  const keys = [randomBytes(32).toString("base64")]
+  const agents = yield* Effect.forEach(nodes, ({ id, url }, index) => {
+    const endpoint = `127.0.0.1:${ports[nodes.length + index]}`
+    const file = join(directory, `coterie-${id}.yaml`)
+    const config = {
+      cluster: "scale",
+      node: { id, stateFolder: join(directory, `state-${id}`) },
+      api: { ops: endpoint },
+      peer: { listen: `127.0.0.1:${ports[index]}` },
+      membership: { keys, peers },
+      backend: { kind: "nats", url, system: systemUser },
+      locality
+    }
+    writeFileSync(file, JSON.stringify(config), { mode: 0o600 })
+    return startAgent(file, endpoint)
+  })
+  for (const { get } of agents) yield* until(() => get("/v1/steering").then(() => undefined))
+  return agents
+})
+
+/** An agent that is running. */
+export type Agent = Effect.Success<ReturnType<typeof startAgent>>
+
+const startAgent = Effect.fnUntraced(function* (file: string, endpoint: string) {
+  const child = yield* Effect.acquireRelease(
+    Effect.sync(() =>
+      fork(new URL("natsAgent.ts", import.meta.url), ["agent", "-c", file], {
+        stdio: ["ignore", "ignore", "ignore", "ipc"]
+      })
+    ),
+    (started) => Effect.sync(() => started.kill("SIGKILL"))
+  )
+  const ask = async (method: "GET" | "POST", path: string) => {
+    const { body, status } = await httpAnswer(`http://${endpoint}${path}`, { method, timeoutMillis: 30_000 })
+    if (status >= 300) throw new Error(`${path} answered ${status} ${body}`)
+    return body
+  }
+  return {
+    endpoint,
+    get: (path: string) => ask("GET", path),
+    post: (path: string) => ask("POST", path),
+    kill: () => child.kill("SIGKILL"),
+    cost: async () => {
+      child.send("cost")
+      return (await once(child, "message", { signal: AbortSignal.timeout(30_000) }))[0] as Cost
+    }
+  }
+})
+
+/** The sum of all series of an agent's metric. */
+export const metricOf = async ({ get }: Agent, name: string): Promise<number> =>
+  [...(await get("/metrics")).matchAll(new RegExp(`^coterie_${name}(?:\\{.*\\})? (\\S+)$`, "gm"))].reduce(
+    (sum, [, value]) => sum + Number(value),
+    0
+  )
