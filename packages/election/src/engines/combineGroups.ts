@@ -161,10 +161,7 @@ const makeEngine = (name: string, groups: Groups, scope: Scope.Scope): Groups =>
       Effect.forkIn(scope),
       Effect.flatMap(Fiber.join),
       Effect.map(Option.getOrElse(lastKnown)),
-      Effect.timeoutOrElse({
-        duration: listTimeout,
-        orElse: () => failed(new TimedOut({ afterMillis: Duration.toMillis(listTimeout) }))
-      })
+      Effect.timeoutOrElse({ duration: listTimeout, orElse: () => failed(listTimedOut()) })
     )
   return ConsensusGroups.of({
     engine: groups.engine,
@@ -187,6 +184,8 @@ const makeEngine = (name: string, groups: Groups, scope: Scope.Scope): Groups =>
     readsAnyReplica
   })
 }
+
+const listTimedOut = () => new TimedOut({ afterMillis: Duration.toMillis(listTimeout) })
 
 const renamedStatuses = (statuses: Statuses, rename: (group: string) => string): Statuses =>
   new Map(Array.from(statuses, ([own, status]) => [rename(own), status && { ...status, group: rename(own) }]))

@@ -12,11 +12,12 @@ const startFollower = Effect.gen(function* () {
   const leadership = yield* SubscriptionRef.make<Pick<Leadership, "leader">>({ leader: "n2" })
   const plan = {
     wanted: { g: "r2" },
+    isLate: false,
     version: (yield* decisions.decide({ _tag: "drain", node: "n1" })).version
   }
   let wanted: string | undefined
   yield* spreadLeaders({
-    calls: { answer: () => Effect.void, call: () => Effect.succeed(plan) },
+    calls: { answer: () => Effect.void, call: () => Effect.sync(() => (plan.isLate ? null : plan)) },
     config: { locality: { maxDetour: Duration.millis(5) } },
     decisions,
     election: {
@@ -60,3 +61,14 @@ describe("a plan for leaders moves nothing more", () => {
     }).pipe(Effect.provide(Decisions.layerMemory))
   )
 })
+
+it.effect("a plan stays in force if only one request for it fails", () =>
+  Effect.gen(function* () {
+    const { plan, wanted } = yield* startFollower
+    plan.isLate = true
+    yield* TestClock.adjust("35 seconds")
+    assert.strictEqual(wanted(), "r2")
+    yield* TestClock.adjust("15 seconds")
+    assert.strictEqual(wanted(), "r1")
+  }).pipe(Effect.provide(Decisions.layerMemory))
+)

@@ -2,7 +2,7 @@
 import { ConsensusError, ConsensusGroups, NotEligible } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
-import { Effect } from "effect"
+import { Effect, Schedule } from "effect"
 
 import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
 import type { NamedReading } from "../../../runtime/engines/core/chooseReadings.ts"
@@ -16,6 +16,9 @@ const readingMaxAge = "10 seconds"
 
 /** For how long placement leaves a target out after a refusal. */
 const passOverMillis = 120_000
+
+/** A drain also moves the agents' leadership, and meanwhile nobody knows whose turn it is. That is no reason to pass a target over. */
+const whileUnknown = { schedule: Schedule.spaced("500 millis"), times: 8 }
 
 /** Returns the engine with a check before each transfer, and the replicas that have failed it lately. */
 export const checkTargets = Effect.fnUntraced(function* (engine: ConsensusGroups["Service"]) {
@@ -35,10 +38,9 @@ export const checkTargets = Effect.fnUntraced(function* (engine: ConsensusGroups
       const fault = lastingFault(yield* readings, group, target)
       if (fault !== undefined) return yield* refuse(group, target, fault)
       const move = { nodes: [target], what: `group ${group} is moving to ${target}` }
-      return yield* Effect.catchTag(
-        turns.guard(move, engine.transferLeadership(group, target, options)),
-        "InTurn",
-        ({ detail }) => refuse(group, target, detail)
+      return yield* turns.guard(move, engine.transferLeadership(group, target, options)).pipe(
+        Effect.retry({ ...whileUnknown, while: ({ _tag }) => _tag === "InTurn" }),
+        Effect.catchTag("InTurn", ({ detail }) => refuse(group, target, detail))
       )
     }
   )

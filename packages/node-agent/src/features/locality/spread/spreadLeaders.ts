@@ -28,6 +28,9 @@ export interface Surroundings {
 /** Time between two plans, and between two questions for the plan. */
 const interval = Duration.seconds(30)
 
+/** Without a plan, every waiting group begins its persistence anew. So a request that brings no plan is repeated soon. */
+const soon = { schedule: Schedule.exponential("1 second"), times: 4 }
+
 /** The replica that should lead, by group; null from an agent that plans nothing. A later version may only add fields, and they must be optional. */
 const Plan = Schema.NullOr(
   Schema.Struct({
@@ -92,8 +95,12 @@ const followPlans = Effect.fnUntraced(function* (
     yield* wantedLeaders.plan(new Map(places), maxDetour)
   })
   const followPlan = Effect.fnUntraced(function* (version: number) {
-    const plan = yield* Effect.orElseSucceed(askForPlan(), () => null)
-    if (plan === null || (plan.version ?? version) < version) return yield* suspendPlan
+    const plan = yield* askForPlan().pipe(
+      Effect.filterOrFail((found) => found !== null && (found.version ?? version) >= version),
+      Effect.retry(soon),
+      Effect.orElseSucceed(() => null)
+    )
+    if (plan === null) return yield* suspendPlan
     hasPlan = true
     yield* wantedLeaders.plan(new Map(Object.entries(plan.wanted)), maxDetour)
   })
