@@ -5,7 +5,7 @@ import {
   appendFileSync,
   chownSync,
   existsSync,
-  globSync,
+  readdirSync,
   mkdirSync,
   readFileSync,
   rmSync,
@@ -46,7 +46,7 @@ const configOf = (id: string, engine: EngineName) => ({
     peers: agentVoters.map((voter) => ({ id: voter, address: `${ipOf(voter)}:${peerPort}` }))
   },
   backend: { kind: engine },
-  replicas: { mode: "act", interval: "1s", replaceAfter: `${replaceAfterMs}ms`, giveUpAfter: "1m" },
+  replicas: { mode: "act", interval: "2s", replaceAfter: `${replaceAfterMs}ms`, giveUpAfter: "1m" },
   locality: { mode: "act" }
 })
 
@@ -61,6 +61,8 @@ export class Node {
   readonly #user: number
   /** Each start of the agent begins a process group, which the replicas that it starts belong to. */
   #processGroups: Array<number> = []
+  /** By file. A replica's name and addresses never change. */
+  readonly #records = new Map<string, Replica>()
   #lastPort = apiPort + 2
 
   constructor(id: string, site: Site) {
@@ -87,9 +89,11 @@ export class Node {
 
   /** The replicas that its host has recorded. */
   get replicas(): ReadonlyArray<Replica> {
-    return this.#files("*.replica").flatMap((file) => {
+    return this.#files(".replica").flatMap((file) => {
       try {
-        return JSON.parse(readFileSync(file, "utf8")) as Replica
+        const replica = this.#records.get(file) ?? (JSON.parse(readFileSync(file, "utf8")) as Replica)
+        this.#records.set(file, replica)
+        return replica
       } catch {
         return [] // The host has just deleted it.
       }
@@ -121,7 +125,7 @@ export class Node {
     if (this.#agent.pid !== undefined) this.#processGroups.push(this.#agent.pid)
     const hasStartedOrEnded = async () =>
       this.#agent.exit === undefined ? ask(`${this.url}/health/startup`).then(() => undefined) : undefined
-    await pollUntil(hasStartedOrEnded, { timeoutMillis: 90_000, intervalMillis: 100 })
+    await pollUntil(hasStartedOrEnded, { timeoutMillis: 90_000, intervalMillis: 200 })
     if (this.#agent.exit !== undefined)
       throw new Error(`${this.id} did not start:\n${this.#agent.logTail(5)}`)
   }
@@ -141,7 +145,7 @@ export class Node {
       }
     }
     await this.#agent.kill()
-    for (const file of this.#files("*.pid")) rmSync(file)
+    for (const file of this.#files(".pid")) rmSync(file)
   }
 
   /** Drops the packets between it and the other nodes, while clients reach both sides. Returns the repair. */
@@ -164,7 +168,8 @@ export class Node {
     return join(this.#site.data, this.id, `${group}@${name}`)
   }
 
-  #files(pattern: string): ReadonlyArray<string> {
-    return globSync(join(this.#site.data, this.id, pattern))
+  #files(ending: string): ReadonlyArray<string> {
+    const directory = join(this.#site.data, this.id)
+    return readdirSync(directory).flatMap((name) => (name.endsWith(ending) ? `${directory}/${name}` : []))
   }
 }

@@ -46,7 +46,7 @@ export class Platform {
     })
     const wanted = this.tenants.map(({ group }) => ({ group, replicas: wantedVoters }))
     writeFileSync(join(site.data, "tenants.json"), JSON.stringify(wanted))
-    setInterval(() => this.#observeDisks(), 200)
+    setInterval(() => this.#observeDisks(), 250)
   }
 
   get nodes(): ReadonlyArray<Node> {

@@ -82,16 +82,21 @@ export class Tenant {
     return this.members?.voters.flatMap((name) => this.#replicas.get(name)?.url ?? []) ?? []
   }
 
-  /** No write waits for the one before it, so a pause is the group's and not a client's timeout. The voters take turns. */
+  /** The voters take turns. A write that hangs at one of them holds no other back, so a pause is the group's and not a client's timeout. */
   async #keepWriting(): Promise<void> {
+    const busy = new Set<string>()
     for (let value = 0; !this.#stop.signal.aborted; value++, await pause(writeEveryMs)) {
-      const urls = this.#voterUrls()
+      const urls = this.#voterUrls().filter((url) => !busy.has(url))
       const url = urls[value % urls.length]
       if (url === undefined) continue
-      this.#engine.write(url, value).then(
-        () => (this.#acknowledged.push(value), this.acknowledgedMs.push(this.#timeline.now())),
-        () => undefined
-      )
+      busy.add(url)
+      void this.#engine
+        .write(url, value)
+        .then(
+          () => (this.#acknowledged.push(value), this.acknowledgedMs.push(this.#timeline.now())),
+          () => undefined
+        )
+        .finally(() => busy.delete(url))
     }
   }
 

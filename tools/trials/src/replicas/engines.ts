@@ -1,4 +1,6 @@
 /** What the trial asks of each engine. It uses none of Coterie's drivers. */
+import { Agent, type IncomingMessage, request } from "node:http"
+
 import type { Replica } from "@coterie/rebalancer"
 
 import type { MembersReading } from "./core/brokenPromises.ts"
@@ -15,16 +17,21 @@ export interface Engine {
   readonly members: (url: string) => Promise<Omit<MembersReading, "askedMs">>
 }
 
+/** `fetch` costs several times as much, and the judge must keep up on a busy machine. */
+const agent = new Agent({ keepAlive: true })
+
 /** Sends JSON if there is a body, and parses the response. A redirection is a failure. */
 export const ask = async <Answer>(url: string, body?: unknown): Promise<Answer> => {
-  const response = await fetch(url, {
-    ...(body !== undefined && { method: "POST", body: JSON.stringify(body) }),
-    headers: { "content-type": "application/json" },
-    redirect: "manual",
-    signal: AbortSignal.timeout(5000)
+  const method = body === undefined ? "GET" : "POST"
+  const headers = { "content-type": "application/json" }
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const sent = request(url, { agent, method, headers, timeout: 5000 }, resolve)
+    sent.on("error", reject).on("timeout", () => sent.destroy(new Error(`${url}: no response within 5 s`)))
+    sent.end(JSON.stringify(body))
   })
-  const text = await response.text()
-  if (!response.ok) throw new Error(`${url}: ${response.status} ${text}`)
+  let text = ""
+  for await (const chunk of response) text += String(chunk)
+  if (response.statusCode !== 200) throw new Error(`${url}: ${response.statusCode} ${text}`)
   return JSON.parse(text) as Answer
 }
 
