@@ -37,7 +37,7 @@ const takePicture = Effect.gen(function* () {
     await page.getByText("6 groups on 4 nodes").waitFor()
     await page.getByText("The cluster is healthy").waitFor()
     stdin.write("add\n")
-    await page.waitForFunction(`/is moving[^]*learner/.test(document.body.innerText)`)
+    await page.locator("main", { hasText: /is moving.*learner/ }).waitFor()
     await page.screenshot({ path })
   })
   console.log(path)
