@@ -221,6 +221,7 @@ const factsOf = ({
   locality,
   membership: { alive, dead, suspect },
   node,
+  replicas,
   valkey,
   version
 }: Status): string =>
@@ -230,7 +231,7 @@ const factsOf = ({
       (election.leader === undefined
         ? "the agents have no leader"
         : `node ${election.leader} leads the agents`),
-    backend && counted(backend.groups, `${backend.engine} group`),
+    backend && counted(replicas?.groups ?? backend.groups, `${backend.engine} group`),
     valkey && `${counted(valkey.slots, "slot")} on ${counted(valkey.primaries, "primary", "primaries")}`,
     locality?.mode === "advise" && "mode advise: no leader moves by itself",
     `seen from node ${node}`,

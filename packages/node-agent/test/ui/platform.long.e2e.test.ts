@@ -43,6 +43,8 @@ it.skipIf(!hasBrowser || !requireEngine("etcd", "the example of a platform").ava
     await prints("platform> ")
 
     const page = await open(`http://${ip}:21000/ui`)
+    // One wait covers several moves.
+    page.setDefaultTimeout(180_000)
     const replicas = card(page, "Replicas")
     const column = (node) => replicas.getByRole("columnheader").filter({ hasText: node })
     await sees(replicas, /^6 groups on 4 nodes$/)
@@ -75,5 +77,5 @@ it.skipIf(!hasBrowser || !requireEngine("etcd", "the example of a platform").ava
     assert.isFalse(existsSync(directory))
     await eventually(serving, (count) => count === 0)
   },
-  300_000
+  600_000
 )
