@@ -7,7 +7,7 @@ import { type Assumption, parseAssumption, type PlanNode } from "./core/policy/a
 import { accountOf } from "./core/policy/groupAccount.ts"
 import { planGroup } from "./core/policy/groupPlan.ts"
 import { policies, policyLimits } from "./core/policy/policies.ts"
-import { asOfNow } from "./core/transfer/overtaken.ts"
+import { asOfNow } from "./core/transfer/currentDecision.ts"
 import { explainGroup } from "./explainGroup.ts"
 import type { GroupExplanation } from "./GroupExplanation.ts"
 import { AssumptionInvalid, type GroupPlanReport } from "./LocalityPlan.ts"

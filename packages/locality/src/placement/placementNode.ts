@@ -13,9 +13,9 @@ import {
   type PlacementQuestion,
   type PlacementState,
   startPlacement,
-  type Step
+  type PlacementStep
 } from "./core/placementState.ts"
-import { wakeMillis } from "./core/schedule/passes.ts"
+import { wakeMillis } from "./core/schedule/passSchedule.ts"
 import { advancePass, applyEvent } from "./core/steps.ts"
 import type { DecisionLog } from "./DecisionLog.ts"
 import { followAll } from "./followAll.ts"
@@ -50,7 +50,7 @@ export const makePlacementNode = Effect.fnUntraced(function* (
     Effect.gen(function* () {
       const nowMillis = yield* monotonicMillis
       const questions: Array<PlacementQuestion> = []
-      let next: Step | undefined = applyEvent(state, { ...event, nowMillis })
+      let next: PlacementStep | undefined = applyEvent(state, { ...event, nowMillis })
       for (; next !== undefined; next = advancePass(state, nowMillis)) {
         state = next[0]
         for (const effect of next[1]) {

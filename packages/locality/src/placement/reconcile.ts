@@ -66,13 +66,13 @@ export const makeReconciler = Effect.fnUntraced(function* (
         Effect.withSpan("LeaderLocality.plan")
       ),
     evaluateNow,
-    setStance: (stance: LocalityStance) => apply({ _tag: "Told", stance }),
+    setStance: (stance: LocalityStance) => apply({ _tag: "StanceSet", stance }),
     wantLeaders: (
       wanted: ReadonlyMap<string, string>,
       maxDetour: Duration.Input,
       pinned?: ReadonlySet<string>
     ) => apply({ _tag: "Assigned", wanted, maxDetourMillis: Duration.toMillis(maxDetour), kept: pinned }),
-    forgetAttempts: (group: string) => apply({ _tag: "Forgiven", group })
+    forgetAttempts: (group: string) => apply({ _tag: "AttemptsCleared", group })
   }
 })
 

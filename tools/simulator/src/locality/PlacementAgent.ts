@@ -7,7 +7,7 @@ import {
   type PlacementState,
   startPlacement
 } from "@coterie/locality/src/placement/core/placementState.ts"
-import { wakeMillis } from "@coterie/locality/src/placement/core/schedule/passes.ts"
+import { wakeMillis } from "@coterie/locality/src/placement/core/schedule/passSchedule.ts"
 
 import type { NodeContext, SimulatedNode } from "../World.ts"
 import { answerQuestion, type UndatedEvent } from "./answerQuestion.ts"
@@ -15,7 +15,7 @@ import type { EngineGroup } from "./EngineGroup.ts"
 import { shifted } from "./shifted.ts"
 
 /** What an agent says to the others, and when by its own clock. */
-export interface Told {
+export interface SentReport {
   readonly atMillis: number
   readonly report: RowReport
 }
@@ -41,8 +41,8 @@ const beatMillis = 5000
 const detourMillisMax = 10
 
 /** An agent that lives until its node crashes. */
-export class PlacementAgent implements SimulatedNode<Told> {
-  readonly #context: NodeContext<Told>
+export class PlacementAgent implements SimulatedNode<SentReport> {
+  readonly #context: NodeContext<SentReport>
   readonly #grounds: Grounds
   readonly #heard = new Map<string, { readonly told: RowReport; readonly heard: HeardReport }>()
   readonly #answers = new Map<string, (nowMillis: number) => UndatedEvent>()
@@ -53,7 +53,7 @@ export class PlacementAgent implements SimulatedNode<Told> {
   #timers = 0
   #wake = { name: "", atMillis: Number.POSITIVE_INFINITY }
 
-  constructor(context: NodeContext<Told>, nowMillis: number, grounds: Grounds) {
+  constructor(context: NodeContext<SentReport>, nowMillis: number, grounds: Grounds) {
     this.#context = context
     this.#grounds = grounds
     this.#state = startPlacement(grounds.limits, { nowMillis, random: context.random.next() })
@@ -63,7 +63,7 @@ export class PlacementAgent implements SimulatedNode<Told> {
 
   /** The operator drains the node, or ends that. */
   drain(nowMillis: number, isDraining: boolean): void {
-    this.#apply({ _tag: "Told", stance: isDraining ? "draining" : "normal" }, nowMillis)
+    this.#apply({ _tag: "StanceSet", stance: isDraining ? "draining" : "normal" }, nowMillis)
   }
 
   /** A balancer tells from where it wants the group to be led, if from anywhere. */
@@ -72,7 +72,7 @@ export class PlacementAgent implements SimulatedNode<Told> {
     this.#apply({ _tag: "Assigned", wanted, maxDetourMillis: detourMillisMax }, nowMillis)
   }
 
-  receive(nowMillis: number, from: string, { atMillis, report }: Told): void {
+  receive(nowMillis: number, from: string, { atMillis, report }: SentReport): void {
     if (this.#heard.get(from)?.told === report) return
     this.#heard.set(from, { told: report, heard: { agent: from, ...shifted(report, nowMillis - atMillis) } })
   }

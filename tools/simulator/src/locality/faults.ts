@@ -1,12 +1,12 @@
 /** What goes wrong around agents: they die, also in the middle of a handover, cannot hear each other, and their engine elects whom it likes. */
 import type { World } from "../World.ts"
 import type { EngineGroup } from "./EngineGroup.ts"
-import type { PlacementAgent, Told } from "./PlacementAgent.ts"
+import type { PlacementAgent, SentReport } from "./PlacementAgent.ts"
 import type { Watch } from "./Watch.ts"
 
 /** Where faults happen. */
 export interface FaultyGrounds {
-  readonly world: World<Told, PlacementAgent>
+  readonly world: World<SentReport, PlacementAgent>
   readonly group: EngineGroup
   readonly watch: Watch
   /** Moves a node to another place, so that its distances change. */

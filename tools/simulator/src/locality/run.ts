@@ -5,7 +5,7 @@ import type { PlacementLimits } from "@coterie/locality/src/placement/core/place
 import { World } from "../World.ts"
 import { EngineGroup } from "./EngineGroup.ts"
 import { injectFaults } from "./faults.ts"
-import { PlacementAgent, type Told } from "./PlacementAgent.ts"
+import { PlacementAgent, type SentReport } from "./PlacementAgent.ts"
 import { Watch } from "./Watch.ts"
 
 /** The defaults, with the policy that agents use. */
@@ -45,7 +45,7 @@ export const runPlacement = ({ limits: changed, nodes, seed }: PlacementRun): Pl
   let onNextCall: ((from: string) => void) | undefined
   const group = new EngineGroup(members, members[0] ?? "", (handOver) => watch.handedOver(handOver))
   const watch = new Watch(group, defaultLimits.cooldownMillis)
-  const world: World<Told, PlacementAgent> = new World({
+  const world: World<SentReport, PlacementAgent> = new World({
     seed,
     members,
     link: { delayMillisMin: 1, delayMillisMax: 250, loss: 0.01, duplication: 0 },

@@ -45,14 +45,14 @@ const Attempt = Schema.Struct({
   age: Millis
 })
 
-const Wanted = Schema.Struct({ from: Name, to: Name, age: Millis })
+const WantedLinkMessage = Schema.Struct({ from: Name, to: Name, age: Millis })
 
 const Part = Schema.Struct({
   links: Schema.Array(Link).check(Schema.isMaxLength(linksPerPart)),
   draining: Schema.Boolean,
   attempts: Schema.Array(Attempt).check(Schema.isMaxLength(attemptsMax)),
   /** Absent means none. Earlier releases never send it. */
-  wanted: Schema.optionalKey(Schema.Array(Wanted).check(Schema.isMaxLength(wantedMax)))
+  wanted: Schema.optionalKey(Schema.Array(WantedLinkMessage).check(Schema.isMaxLength(wantedMax)))
 })
 /** One part of a report; the attempts and the wanted links are in the first. */
 export type Part = typeof Part.Type
@@ -159,7 +159,10 @@ const heardAttempt = (
   atMillis: nowMillis - age
 })
 
-const wantedOf = (wanted: ReadonlyArray<WantedLink>, nowMillis: number): ReadonlyArray<typeof Wanted.Type> =>
+const wantedOf = (
+  wanted: ReadonlyArray<WantedLink>,
+  nowMillis: number
+): ReadonlyArray<typeof WantedLinkMessage.Type> =>
   wanted
     .slice(0, wantedMax)
     .map(({ askedAtMillis, from, to }) => ({ from, to, age: rounded(nowMillis - askedAtMillis) }))

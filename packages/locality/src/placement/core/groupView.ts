@@ -5,7 +5,7 @@ import { type GroupStatus, placeOf, type Reachability, type Reading } from "./en
 import type { PlacementLimits, PlacementState } from "./placementState.ts"
 import { distancesBetween, distancesFrom } from "./policy/quorumDistances.ts"
 import type { QuorumView } from "./policy/QuorumView.ts"
-import { agentRestMillis } from "./transfer/attempts.ts"
+import { agentCooldownMillis } from "./transfer/attempts.ts"
 
 /** When a measurement counts: for 5 minutes, or three passes when those take longer. */
 export const freshnessAt = (
@@ -58,7 +58,7 @@ export const groupView = (
     draining: stance === "draining",
     targeted: abilities.targeted,
     assigned: assignment(state, status.group),
-    agentRestMillis: agentRestMillis(state, nowMillis)
+    agentRestMillis: agentCooldownMillis(state, nowMillis)
   }
 }
 

@@ -4,7 +4,7 @@ import {
   nothing,
   type PlacementEvent,
   type PlacementState,
-  type Step,
+  type PlacementStep,
   withGroup
 } from "./placementState.ts"
 import { publish } from "./reports.ts"
@@ -13,29 +13,37 @@ import { forgive } from "./transfer/transferGuards.ts"
 type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { readonly _tag: Tag }>
 
 /** An input from outside the evaluation loop. */
-export type PlacementInput = Happened<"Seen" | "Told" | "Configured" | "Assigned" | "Forgiven">
+export type PlacementInput = Happened<(typeof inputTags)[number]>
+
+const inputTags = [
+  "Seen",
+  "StanceSet",
+  "Configured",
+  "Assigned",
+  "AttemptsCleared",
+  "Told",
+  "Forgiven"
+] as const
 
 /** Whether the event is such an input. */
 export const isInput = (event: PlacementEvent): event is PlacementInput =>
-  event._tag === "Seen" ||
-  event._tag === "Told" ||
-  event._tag === "Configured" ||
-  event._tag === "Assigned" ||
-  event._tag === "Forgiven"
+  inputTags.some((tag) => tag === event._tag)
 
 /** Applies an input. */
-export const applyInput = (state: PlacementState, event: PlacementInput): Step => {
+export const applyInput = (state: PlacementState, event: PlacementInput): PlacementStep => {
   switch (event._tag) {
     case "Seen":
       return [seen(state, event), nothing]
+    case "StanceSet":
     case "Told":
       return publish({ ...state, stance: event.stance })
     case "Configured":
       return [configured(state, event), nothing]
     case "Assigned":
-      return [assigned(state, event), nothing]
+      return [setAssignments(state, event), nothing]
+    case "AttemptsCleared":
     case "Forgiven":
-      return [forgiven(state, event), nothing]
+      return [clearAttempts(state, event), nothing]
   }
 }
 
@@ -60,7 +68,7 @@ const configured = (state: PlacementState, { limits, nowMillis }: Happened<"Conf
 }
 
 /** A group whose assigned leader changed is evaluated soon. */
-const assigned = (
+const setAssignments = (
   state: PlacementState,
   { kept, maxDetourMillis, nowMillis, wanted }: Happened<"Assigned">
 ): PlacementState => {
@@ -75,7 +83,10 @@ const assigned = (
   return { ...state, groups, assignments: { wanted, maxDetourMillis, kept } }
 }
 
-const forgiven = (state: PlacementState, { group, nowMillis }: Happened<"Forgiven">): PlacementState =>
+const clearAttempts = (
+  state: PlacementState,
+  { group, nowMillis }: Happened<"AttemptsCleared" | "Forgiven">
+): PlacementState =>
   withGroup(
     { ...state, ownAttempts: state.ownAttempts.filter((attempt) => attempt.group !== group) },
     group,

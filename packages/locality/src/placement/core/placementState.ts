@@ -27,7 +27,7 @@ export interface PlacementLimits extends MatrixPolicyLimits {
   readonly intervalMillis: number
   /** Rounds of a link before its round trip counts. */
   readonly minRounds: number
-  /** Least rest of a group after an attempt that did not reach its target. */
+  /** The minimum cooldown of a group after an attempt that did not reach its target. */
   readonly failureFreezeMillis: number
   /** How soon a transfer must win back what it cost. */
   readonly paybackMillis: number
@@ -212,13 +212,14 @@ export type PlacementEvent =
     }
   /** Somebody read the group for an answer. */
   | { readonly _tag: "Seen"; readonly nowMillis: number; readonly status: GroupStatus }
-  | { readonly _tag: "Told"; readonly nowMillis: number; readonly stance: LocalityStance }
+  /** The agent is to pause, drain, or work normally. `Told` is the deprecated name. */
+  | { readonly _tag: "StanceSet" | "Told"; readonly nowMillis: number; readonly stance: LocalityStance }
   /** An operator has changed the options; the policy stays the same. */
   | { readonly _tag: "Configured"; readonly nowMillis: number; readonly limits: PlacementLimits }
   /** A balancer says where it wants leaders; this takes the place of what it said before. */
   | ({ readonly _tag: "Assigned"; readonly nowMillis: number } & Assignments)
-  /** An operator knows why the group's attempts happened: they count no more. */
-  | { readonly _tag: "Forgiven"; readonly nowMillis: number; readonly group: string }
+  /** An operator has cleared the group's attempts. `Forgiven` is the deprecated name. */
+  | { readonly _tag: "AttemptsCleared" | "Forgiven"; readonly nowMillis: number; readonly group: string }
 
 /** What an engine did instead of answering. */
 export type EngineError = Extract<StayReason, { readonly _tag: "engineError" }>
@@ -265,13 +266,16 @@ export type PlacementEffect =
     }
 
 /** A state, and what is to be done. */
-export type Step = readonly [PlacementState, ReadonlyArray<PlacementEffect>]
+export type PlacementStep = readonly [PlacementState, ReadonlyArray<PlacementEffect>]
 
 /** Nothing is to be done. */
 export const nothing: ReadonlyArray<PlacementEffect> = []
 
 /** Goes on from a step; the effects of both are to be done in their order. */
-export const andThen = ([state, effects]: Step, next: (state: PlacementState) => Step): Step => {
+export const andThen = (
+  [state, effects]: PlacementStep,
+  next: (state: PlacementState) => PlacementStep
+): PlacementStep => {
   const [after, more] = next(state)
   return [after, effects.length === 0 ? more : [...effects, ...more]]
 }
@@ -317,3 +321,6 @@ export const withGroup = (
   ...state,
   groups: mapWith(state.groups, group, { ...groupOf(state, group), ...change })
 })
+
+/** @deprecated Renamed to `PlacementStep`. */
+export type Step = PlacementStep

@@ -2,14 +2,14 @@
 import { acceptClaim, ownRows } from "../../latency/core/latencyMatrix.ts"
 import type { HeardReport, RowReport } from "../../latency/exchange/RowExchange.ts"
 import { mapWith } from "./persistent.ts"
-import type { PlacementState, Step } from "./placementState.ts"
+import type { PlacementState, PlacementStep } from "./placementState.ts"
 import { recordAttempt } from "./transfer/transferGuards.ts"
 
 /** For so long a link that is no longer probed is remembered, in ms. */
 const keepMillis = 86_400_000
 
 /** Tells the others what this agent knows. */
-export const publish = (state: PlacementState): Step => [
+export const publish = (state: PlacementState): PlacementStep => [
   state,
   [{ _tag: "Publish", report: reportOf(state) }]
 ]

@@ -1,19 +1,19 @@
 /** The two halves of `stepPlacement`. A shell that calls them itself can yield between the decisions of a long pass. */
 import { applyInput, isInput, type PlacementInput } from "./inputs.ts"
-import { nothing, type PlacementEvent, type PlacementState, type Step } from "./placementState.ts"
+import { nothing, type PlacementEvent, type PlacementState, type PlacementStep } from "./placementState.ts"
 import { hear, isNews } from "./reports.ts"
 import { judge, lookFailed, read, startLook } from "./schedule/evaluations.ts"
 import { engineMeasured, probed, probeUrgentLinks } from "./schedule/measuring.ts"
-import { begin, end, recordGroups, recordListFailure } from "./schedule/passes.ts"
-import { close, reachabilityKey } from "./schedule/questions.ts"
+import { begin, end, recordGroups, recordListFailure } from "./schedule/passSchedule.ts"
+import { close, reachabilityKey } from "./schedule/pendingRequests.ts"
 import { carryOutNext, confirmed, notConfirmed, transferred } from "./transfer/transfers.ts"
 
 /** Takes in one event. Call `advancePass` afterwards, until it returns undefined. */
-export const applyEvent = (state: PlacementState, event: PlacementEvent): Step =>
+export const applyEvent = (state: PlacementState, event: PlacementEvent): PlacementStep =>
   isInput(event) ? applyInput(state, event) : react(state, event)
 
 /** Takes in what time and answers bring. */
-const react = (state: PlacementState, event: Exclude<PlacementEvent, PlacementInput>): Step => {
+const react = (state: PlacementState, event: Exclude<PlacementEvent, PlacementInput>): PlacementStep => {
   switch (event._tag) {
     case "Woke":
       return wake(state, event)
@@ -41,7 +41,7 @@ const react = (state: PlacementState, event: Exclude<PlacementEvent, PlacementIn
 }
 
 /** Begins a pass when one is due or asked for, else goes on measuring. */
-const wake = (before: PlacementState, event: Happened<"Woke">): Step => {
+const wake = (before: PlacementState, event: Happened<"Woke">): PlacementStep => {
   const { asked, draining, heard, nowMillis } = event
   const state = { ...before, drainingReplicas: draining }
   const isBeat = state.beat.atMillis <= nowMillis
@@ -50,7 +50,7 @@ const wake = (before: PlacementState, event: Happened<"Woke">): Step => {
 }
 
 /** The next thing that a pass can do without a further answer; undefined when there is none. */
-export const advancePass = (state: PlacementState, nowMillis: number): Step | undefined => {
+export const advancePass = (state: PlacementState, nowMillis: number): PlacementStep | undefined => {
   const { pass } = state
   if (pass === undefined || pass.isListing || pass.handOver !== undefined) return undefined
   for (const [group, { awaiting }] of pass.looks)

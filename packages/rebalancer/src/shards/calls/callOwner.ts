@@ -21,7 +21,7 @@ import { ShardCallFailed } from "./ShardCallFailed.ts"
 import { Slab } from "./Slab.ts"
 import { decodeThrown, decodeValue, describeThrown, type Encoded, encodeValue } from "./values.ts"
 
-/** The way to the owners of some shards. */
+/** Routes calls to the shards' owners. */
 export interface Route {
   readonly name: string
   readonly count: number

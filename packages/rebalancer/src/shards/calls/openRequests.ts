@@ -6,7 +6,7 @@ import { shardOfKey } from "../core/shardOfKey.ts"
 import { describeThrown } from "./values.ts"
 
 /** Why a request is not sent. */
-export interface Refusal {
+export interface RequestRefusal {
   readonly code: "invalidQuestion" | "overloaded" | "stopped" | "aborted"
   readonly detail: string
 }
@@ -17,10 +17,10 @@ export const defaultTimeoutMillis = 5000
 const openMax = 100_000
 const keyLengthMax = 1024 * 1024
 
-export const hasStopped: Refusal = { code: "stopped", detail: "this process has stopped taking part" }
+export const hasStopped: RequestRefusal = { code: "stopped", detail: "this process has stopped taking part" }
 
 /** The question cannot be encoded. */
-export const unsendableQuestion = (thrown: unknown): Refusal => ({
+export const unsendableQuestion = (thrown: unknown): RequestRefusal => ({
   code: "invalidQuestion",
   detail: `the request cannot be sent: ${describeThrown(thrown)}`
 })
@@ -32,7 +32,10 @@ export const locateKey = (key: string, count: number): { readonly key: string; r
   isKey(key) ? { key, shard: shardOfKey(key, count) } : { key: describeThrown(key), shard: -1 }
 
 /** The timeout in ms, or what is wrong with the request. Callers in plain JavaScript can pass anything. */
-export const checkRequest = (key: string, timeout: TimeInput = defaultTimeoutMillis): number | Refusal => {
+export const checkRequest = (
+  key: string,
+  timeout: TimeInput = defaultTimeoutMillis
+): number | RequestRefusal => {
   if (!isKey(key))
     return { code: "invalidQuestion", detail: `a key is a string of at most ${keyLengthMax} characters` }
   const millis =
@@ -57,7 +60,10 @@ export interface Finishing {
 
 /** Counts the open requests of one kind, such as `calls`. */
 export const makeOpenRequests = (kind: string) => {
-  const overloaded: Refusal = { code: "overloaded", detail: `this process has ${openMax} ${kind} open` }
+  const overloaded: RequestRefusal = {
+    code: "overloaded",
+    detail: `this process has ${openMax} ${kind} open`
+  }
   const isIdle = Latch.makeUnsafe(true)
   let [open, begun, isStopped] = [0, 0, false]
   const stop = (): void => {
@@ -82,7 +88,8 @@ export const makeOpenRequests = (kind: string) => {
   }
   return {
     /** Why no request may begin now, if so. */
-    refusal: (): Refusal | undefined => (isStopped ? hasStopped : open >= openMax ? overloaded : undefined),
+    refusal: (): RequestRefusal | undefined =>
+      isStopped ? hasStopped : open >= openMax ? overloaded : undefined,
     begin,
     end,
     /** Counts as a request until the returned function is first called. */

@@ -214,7 +214,7 @@ export type RefusalReason =
   { readonly _tag: "OtherCount"; readonly shards: number; readonly expected: number }
 
 /** The coordinator does not serve this host; it asks again every interval. */
-export interface Refusal {
+export interface RenewalRefusal {
   readonly _tag: "Refusal"
   readonly term: number
   /** See `Ask`. */
@@ -225,7 +225,7 @@ export interface Refusal {
 }
 
 /** What the coordinator answers to a renewal. */
-export type Answer = Leases | Refusal
+export type Answer = Leases | RenewalRefusal
 
 /** The coordinator wants a process to renew all its spaces at once; it also tells who coordinates. */
 export interface Ask {
@@ -233,3 +233,6 @@ export interface Ask {
   /** Names the coordinator, because a store that forgets gives a term out twice. Undefined from coordinators of earlier releases. */
   readonly by?: string
 }
+
+/** @deprecated Renamed to `RenewalRefusal`. */
+export type Refusal = RenewalRefusal

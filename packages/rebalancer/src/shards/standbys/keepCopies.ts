@@ -144,9 +144,9 @@ const perform = <State>(keeper: Keeper<State>, effect: CopiesEffect): Effect.Eff
   }
 }
 
-type Step = { readonly shard: number; readonly step: number }
+type CopyStep = { readonly shard: number; readonly step: number }
 
-const open = Effect.fnUntraced(function* <State>(keeper: Keeper<State>, step: Step) {
+const open = Effect.fnUntraced(function* <State>(keeper: Keeper<State>, step: CopyStep) {
   const { shard } = step
   const held: Held<State> = {
     scope: yield* Scope.make(),
@@ -175,7 +175,7 @@ const open = Effect.fnUntraced(function* <State>(keeper: Keeper<State>, step: St
   yield* runStep(keeper, held, step, opening)
 })
 
-const catchUp = <State>(keeper: Keeper<State>, held: Held<State>, state: State, step: Step) => {
+const catchUp = <State>(keeper: Keeper<State>, held: Held<State>, state: State, step: CopyStep) => {
   held.current = held.next
   held.next = undefined
   held.cause = undefined
@@ -196,7 +196,7 @@ const resultOf = (position: unknown): StepResult =>
 const runStep = <State>(
   { apply }: Keeper<State>,
   held: Held<State>,
-  { shard, step }: Step,
+  { shard, step }: CopyStep,
   running: Effect.Effect<StepResult, unknown>
 ) =>
   running.pipe(

@@ -13,7 +13,7 @@ export interface GroupView {
   readonly rowMillis: ReadonlyMap<string, number>
   /** Voters that did not answer the engine or no probe. */
   readonly unreachable: ReadonlyArray<UnreachableVoter>
-  /** What is left of the group's rest after its last attempt; 0 when it is over. */
+  /** What is left of the group's cooldown after its last attempt; 0 when it is over. */
   readonly cooldownRemainingMillis: number
   readonly rttThresholdMillis: number
 }

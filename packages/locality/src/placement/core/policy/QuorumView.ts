@@ -67,7 +67,7 @@ export interface QuorumView {
   readonly assigned?:
     | { readonly id: string; readonly maxDetourMillis: number; readonly isKept?: true }
     | undefined
-  /** What is left until this agent may transfer again after others of its groups; 0 when it may. */
+  /** What is left of this agent's cooldown after it has moved other groups; 0 when it may transfer. */
   readonly agentRestMillis: number
 }
 

@@ -3,7 +3,7 @@
  * the policy. The guards decide when a wanted transfer may start.
  */
 import {
-  evacuationRestMillis,
+  evacuationCooldownMillis,
   type GuardLimits,
   type GuardState,
   isBackedOff,
@@ -11,7 +11,7 @@ import {
   seeLeadership,
   whyWait
 } from "../transfer/transferGuards.ts"
-import { assignedVoter, detourMillis } from "./assigned.ts"
+import { assignedVoter, detourMillis } from "./assignedLeader.ts"
 import { cheapest, scoreNow } from "./cheapest.ts"
 import { remoteAcks } from "./quorumCost.ts"
 import {
@@ -196,7 +196,7 @@ const evacuate = (
   const best = cheapest(view, isNear ? [assigned] : others, rho)
   if (best === undefined) return stay({ _tag: "noTarget", detail: nobodyElse })
   if (!view.targeted && !limits.allowUntargeted) return stay({ _tag: "noTarget", detail: noChoice })
-  const remainingMillis = evacuationRestMillis(state, limits, view.nowMillis)
+  const remainingMillis = evacuationCooldownMillis(state, limits, view.nowMillis)
   if (remainingMillis > 0) return stay({ _tag: "draining", remainingMillis })
   const gainMillis = boundedMillis(scoreNow(view, current, rho) - best.score)
   return transfer(view, { target: best.id, gainMillis }, true)

@@ -5,7 +5,7 @@
  * Then at most one transfer succeeds while nothing changes, whoever decides and however stale the shared rows are: if leadership moves to t,
  * then S(t) <= S(x) + 2 delta + epsilon for every x, and a second move from t to x would need S(t) - S(x) >= g - 2 delta.
  */
-import { assignedVoter, detourMillis } from "./assigned.ts"
+import { assignedVoter, detourMillis } from "./assignedLeader.ts"
 import { cheapest, indifferenceMillis, scoreNow, type ScoredVoter } from "./cheapest.ts"
 import {
   type Assessment,

@@ -11,7 +11,7 @@ import {
   type PlacementEvent,
   type PlacementState,
   type Sight,
-  type Step,
+  type PlacementStep,
   withGroup
 } from "../placementState.ts"
 import { policies, policyLimits } from "../policy/policies.ts"
@@ -20,10 +20,10 @@ import type { QuorumView } from "../policy/QuorumView.ts"
 import { reportedScore } from "../policy/reportedScore.ts"
 import { linkQuestions, nameLacking } from "./measuring.ts"
 import { lookAgainMillis } from "./nextEvaluation.ts"
-import { ask, engineRttsKey, type Question, reachabilityKey } from "./questions.ts"
+import { ask, engineRttsKey, type Question, reachabilityKey } from "./pendingRequests.ts"
 
 /** Reads the next group. */
-export const startLook = (state: PlacementState, pass: Pass): Step => {
+export const startLook = (state: PlacementState, pass: Pass): PlacementStep => {
   if (pass.waiting === undefined) return [state, nothing]
   const { first: group, rest: waiting } = pass.waiting
   const look: Look = { reachability: new Map(), awaiting: new Set([readingKey]) }
@@ -36,7 +36,7 @@ export const startLook = (state: PlacementState, pass: Pass): Step => {
 const readingKey = "reading"
 
 /** Takes in what the engine says of the group, and asks for the rest that a decision needs. */
-export const read = (state: PlacementState, reading: Reading, nowMillis: number): Step => {
+export const read = (state: PlacementState, reading: Reading, nowMillis: number): PlacementStep => {
   const { group } = reading.status
   const known = withGroup(state, group, { reading })
   const look = known.pass?.looks.get(group)
@@ -58,7 +58,7 @@ const leaderQuestions = (reading: Reading): ReadonlyArray<Question> => {
 }
 
 /** Runs the policy once all answers are in. A wanted transfer waits until all groups are evaluated; any other verdict is final at once. */
-export const judge = (state: PlacementState, group: string, nowMillis: number): Step => {
+export const judge = (state: PlacementState, group: string, nowMillis: number): PlacementStep => {
   const { guards, reading } = groupOf(state, group)
   const { pass } = state
   const look = pass?.looks.get(group)
@@ -119,7 +119,7 @@ const endEvaluation = (state: PlacementState, group: string): PlacementState =>
 export const lookFailed = (
   state: PlacementState,
   { group, nowMillis, reason }: Extract<PlacementEvent, { readonly _tag: "LookFailed" }>
-): Step => {
+): PlacementStep => {
   if (state.pass?.looks.has(group) !== true) return [state, nothing]
   const open = new Set([...state.open].filter((key) => key !== reachabilityKey(group)))
   const sight = { self: undefined, leader: undefined, term: undefined, row: {} }
@@ -137,7 +137,7 @@ export const conclude = (
   { group, sight }: { readonly group: string; readonly sight: Sight },
   action: LocalityAction,
   nowMillis: number
-): Step => {
+): PlacementStep => {
   const { decided, guards, reading } = groupOf(state, group)
   const rule = action._tag === "Stay" ? action.reason._tag : action.outcome._tag
   const sinceMillis = decided?.rule === rule ? decided.sinceMillis : nowMillis

@@ -19,10 +19,10 @@ import {
   type PlacementEffect,
   type PlacementEvent,
   type PlacementState,
-  type Step
+  type PlacementStep
 } from "../placementState.ts"
 import { publish } from "../reports.ts"
-import { close, engineRttsKey, linkKey, type Question } from "./questions.ts"
+import { close, engineRttsKey, linkKey, type Question } from "./pendingRequests.ts"
 
 type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { readonly _tag: Tag }>
 
@@ -58,7 +58,10 @@ export const linkQuestions = (
     .map((effect) => ({ key: linkKey(effect.link), effect }))
 
 /** Between passes: more rounds on links that have few, and on those that this agent or another lacks to decide. */
-export const probeUrgentLinks = (state: PlacementState, { nowMillis, random }: Happened<"Woke">): Step => {
+export const probeUrgentLinks = (
+  state: PlacementState,
+  { nowMillis, random }: Happened<"Woke">
+): PlacementStep => {
   const readings = [...state.groups.values()].flatMap(({ reading }) => reading ?? [])
   const lacking = [...state.groups.values()].flatMap((group) => group.lacking)
   const asked = [...lacking, ...state.heard.flatMap((report) => report.wanted)]
@@ -96,7 +99,7 @@ export const considerProbes = (state: PlacementState, nowMillis: number, random:
 }
 
 /** Enters a round that this node made; between passes the other agents are told at once. */
-export const probed = (state: PlacementState, { link, round }: Happened<"Probed">): Step => {
+export const probed = (state: PlacementState, { link, round }: Happened<"Probed">): PlacementStep => {
   const entered = close({ ...state, matrix: recordRound(state.matrix, link, round) }, linkKey(link))
   return entered.pass === undefined && entered.open.size === 0 ? publish(entered) : [entered, []]
 }

@@ -23,9 +23,15 @@ export const addAttempt = (
   )
 
 /** What is left until this agent may move another group; 0 when it may. */
-export const agentRestMillis = ({ groups, ownAttempts }: PlacementState, nowMillis: number): number => {
+export const agentCooldownMillis = ({ groups, ownAttempts }: PlacementState, nowMillis: number): number => {
   const lastOld = ownAttempts.findLastIndex(({ atMillis }) => atMillis <= nowMillis - minuteMillis)
   const recent = ownAttempts.slice(lastOld + 1).filter(({ voluntary }) => voluntary)
   const earliest = recent.at(-attemptsPerMinute(groups.size))
   return earliest === undefined ? 0 : earliest.atMillis + minuteMillis - nowMillis
 }
+
+/**
+ * @deprecated Renamed to `agentCooldownMillis`.
+ * @alias
+ */
+export const agentRestMillis = agentCooldownMillis

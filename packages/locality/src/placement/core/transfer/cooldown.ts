@@ -6,7 +6,7 @@
 /** The last attempt of one group. */
 interface Attempt {
   readonly atMillis: number
-  /** End of the extra rest after a failure; 0 when there was none. */
+  /** End of the extra cooldown after a failure; 0 when there was none. */
   readonly frozenUntilMillis: number
 }
 
@@ -20,7 +20,7 @@ export const noAttempts: Attempts = new Map()
 export const recordAttempt = (attempts: Attempts, group: string, nowMillis: number): Attempts =>
   new Map(attempts).set(group, { atMillis: nowMillis, frozenUntilMillis: 0 })
 
-/** Has the attempted group rest at least until then: an engine may refuse writes for a while after a failed attempt. */
+/** Extends the group's cooldown at least until then: an engine may refuse writes for a while after a failed attempt. */
 export const freezeUntil = (attempts: Attempts, group: string, untilMillis: number): Attempts => {
   const attempt = attempts.get(group)
   return attempt === undefined
@@ -28,8 +28,8 @@ export const freezeUntil = (attempts: Attempts, group: string, untilMillis: numb
     : new Map(attempts).set(group, { ...attempt, frozenUntilMillis: untilMillis })
 }
 
-/** What is left of the group's rest; 0 when it is over, at exactly one cooldown after the attempt too. */
-export const restMillis = (
+/** What is left of the group's cooldown; 0 when it is over, at exactly one cooldown after the attempt too. */
+export const cooldownLeftMillis = (
   attempts: Attempts,
   group: string,
   nowMillis: number,
@@ -42,4 +42,12 @@ export const restMillis = (
 
 /** Drops attempts that no longer matter, so that groups that went away leave nothing behind. */
 export const forgetElapsed = (attempts: Attempts, nowMillis: number, cooldownMillis: number): Attempts =>
-  new Map([...attempts].filter(([group]) => restMillis(attempts, group, nowMillis, cooldownMillis) > 0))
+  new Map(
+    [...attempts].filter(([group]) => cooldownLeftMillis(attempts, group, nowMillis, cooldownMillis) > 0)
+  )
+
+/**
+ * @deprecated Renamed to `cooldownLeftMillis`.
+ * @alias
+ */
+export const restMillis = cooldownLeftMillis

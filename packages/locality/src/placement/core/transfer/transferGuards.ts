@@ -13,7 +13,7 @@ export interface GuardLimits {
   readonly persistenceMillis: number
   /** No transfer for so long after leadership changed, whatever the cause, or was first seen. */
   readonly settleMillis: number
-  /** Rest of the group after an attempt by anybody. */
+  /** The cooldown of the group after an attempt by any agent. */
   readonly cooldownMillis: number
   /** Voluntary attempts in 24 h before the group is frozen. */
   readonly attemptsPerDay: number
@@ -48,7 +48,7 @@ export interface GuardState {
   readonly backoff: ReadonlyMap<string, { readonly failures: number; readonly untilMillis: number }>
   /** An engine may refuse writes for a while after a failed attempt. */
   readonly frozenUntilMillis: number
-  /** Attempts up to then were forgiven by an operator. */
+  /** An operator has cleared the attempts up to this time. */
   readonly forgivenUntilMillis: number
 }
 
@@ -140,7 +140,7 @@ export const recordEnd = (
   return { ...state, backoff, wish: undefined, frozenUntilMillis }
 }
 
-/** Forgets every attempt up to now, as an operator asks who knows why they happened. */
+/** Clears all attempts so far, at an operator's request. */
 export const forgive = (state: GuardState, nowMillis: number): GuardState => ({
   ...state,
   attempts: [],
@@ -154,7 +154,7 @@ export const isBackedOff = (state: GuardState, target: string, nowMillis: number
   (state.backoff.get(target)?.untilMillis ?? Number.NEGATIVE_INFINITY) > nowMillis
 
 /** What is left until the group may be evacuated again; 0 when it may. */
-export const evacuationRestMillis = (state: GuardState, limits: GuardLimits, nowMillis: number): number =>
+export const evacuationCooldownMillis = (state: GuardState, limits: GuardLimits, nowMillis: number): number =>
   Math.max(
     0,
     (state.attempts.at(-1)?.atMillis ?? Number.NEGATIVE_INFINITY) + limits.evacuationMillis - nowMillis,
@@ -178,12 +178,12 @@ export const whyWait = (
   if (oldest !== undefined) return { _tag: "frozen", cause: "budget", ...until(oldest.atMillis + dayMillis) }
 
   const lastAttemptMillis = state.attempts.at(-1)?.atMillis ?? Number.NEGATIVE_INFINITY
-  const restedMillis = Math.max(
+  const cooldownEndMillis = Math.max(
     lastAttemptMillis + limits.cooldownMillis,
     state.frozenUntilMillis,
     nowMillis + agentRestMillis
   )
-  if (restedMillis > nowMillis) return { _tag: "cooldown", ...until(restedMillis) }
+  if (cooldownEndMillis > nowMillis) return { _tag: "cooldown", ...until(cooldownEndMillis) }
 
   const settledMillis = (state.leadership?.sinceMillis ?? nowMillis) + limits.settleMillis
   if (settledMillis > nowMillis) return { _tag: "settling", ...until(settledMillis) }
@@ -194,3 +194,9 @@ export const whyWait = (
     ? { _tag: "notPersistent", evaluations, ...until(Math.max(persistedMillis, nowMillis)) }
     : undefined
 }
+
+/**
+ * @deprecated Renamed to `evacuationCooldownMillis`.
+ * @alias
+ */
+export const evacuationRestMillis = evacuationCooldownMillis

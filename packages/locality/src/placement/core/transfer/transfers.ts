@@ -15,7 +15,7 @@ import {
   type Pass,
   type PlacementEvent,
   type PlacementState,
-  type Step,
+  type PlacementStep,
   type Wish,
   withGroup
 } from "../placementState.ts"
@@ -23,7 +23,7 @@ import { policies, policyLimits } from "../policy/policies.ts"
 import { boundedMillis, type QuorumVerdict } from "../policy/QuorumVerdict.ts"
 import { hear, isNews, publish } from "../reports.ts"
 import { conclude, staying } from "../schedule/evaluations.ts"
-import { addAttempt, agentRestMillis } from "./attempts.ts"
+import { addAttempt, agentCooldownMillis } from "./attempts.ts"
 import { whyNoLonger } from "./ownership.ts"
 import { paybackMillis } from "./payback.ts"
 import { type GuardState, recordAttempt, recordEnd } from "./transferGuards.ts"
@@ -31,16 +31,16 @@ import { type GuardState, recordAttempt, recordEnd } from "./transferGuards.ts"
 type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { readonly _tag: Tag }>
 
 /** Takes the most urgent wanted transfer, and either has it confirmed or records why it must wait. */
-export const carryOutNext = (state: PlacementState, pass: Pass, nowMillis: number): Step => {
+export const carryOutNext = (state: PlacementState, pass: Pass, nowMillis: number): PlacementStep => {
   const ranked = pass.isRanked === true ? pass.wishes : rank(pass.wishes)
   if (ranked === undefined) return [state, nothing]
   const { first: wish, rest: wishes } = ranked
-  const rest = { ...state, pass: { ...pass, wishes, isRanked: true } }
+  const taken = { ...state, pass: { ...pass, wishes, isRanked: true } }
   const verdict = judgeAgain(state, pass, wish, nowMillis)
-  if (verdict._tag === "Stay") return conclude(rest, wish, verdict, nowMillis)
+  if (verdict._tag === "Stay") return conclude(taken, wish, verdict, nowMillis)
   const handOver = { ...wish, verdict, calledMillis: undefined }
   return [
-    { ...rest, pass: { ...rest.pass, handOver } },
+    { ...taken, pass: { ...taken.pass, handOver } },
     [{ _tag: "Confirm", group: wish.group, target: wish.verdict.target }]
   ]
 }
@@ -86,12 +86,12 @@ const whyNotNow = (
     return isEarly ? { _tag: "settling", target, gainMillis, remainingMillis } : undefined
   }
   // Other groups of this pass may have spent what this agent may do in a minute.
-  const remainingMillis = evacuation ? 0 : agentRestMillis(state, nowMillis)
+  const remainingMillis = evacuation ? 0 : agentCooldownMillis(state, nowMillis)
   return remainingMillis > 0 ? { _tag: "cooldown", target, gainMillis, remainingMillis } : undefined
 }
 
 /** Calls the engine, unless leadership changed since it was judged, the target's process does not answer, or the transfer is no longer wanted. */
-export const confirmed = (before: PlacementState, event: Happened<"Confirmed">): Step => {
+export const confirmed = (before: PlacementState, event: Happened<"Confirmed">): PlacementStep => {
   const {
     draining = before.drainingReplicas,
     group,
@@ -122,7 +122,7 @@ export const confirmed = (before: PlacementState, event: Happened<"Confirmed">):
 }
 
 /** Remembers the attempt, tells the others, and calls the engine. */
-const call = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: number): Step => {
+const call = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: number): PlacementStep => {
   const { group, reading, verdict } = wish
   const { evacuation, gainMillis, target, untargeted = false } = verdict
   const { self: from, term } = reading.status
@@ -142,12 +142,12 @@ const call = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: number):
 export const notConfirmed = (
   state: PlacementState,
   { group, nowMillis, reason }: Happened<"NotConfirmed">
-): Step => {
+): PlacementStep => {
   const { pass } = state
   return pass?.handOver?.group === group ? giveUp(state, pass, reason, nowMillis) : [state, nothing]
 }
 
-const giveUp = (state: PlacementState, pass: Pass, reason: StayReason, nowMillis: number): Step =>
+const giveUp = (state: PlacementState, pass: Pass, reason: StayReason, nowMillis: number): PlacementStep =>
   pass.handOver === undefined
     ? [state, nothing]
     : conclude(
@@ -161,7 +161,7 @@ const giveUp = (state: PlacementState, pass: Pass, reason: StayReason, nowMillis
 export const transferred = (
   state: PlacementState,
   { group, nowMillis, outcome }: Happened<"Transferred">
-): Step => {
+): PlacementStep => {
   const { pass } = state
   const wish = pass?.handOver
   if (pass === undefined || wish?.group !== group || wish.calledMillis === undefined) return [state, nothing]
@@ -179,7 +179,7 @@ export const transferred = (
       nowMillis
     )
   )
-  const told: Step =
+  const told: PlacementStep =
     payback !== undefined && payback > state.limits.paybackMillis
       ? publish(noteCostly(ended, group, nowMillis))
       : [ended, nothing]

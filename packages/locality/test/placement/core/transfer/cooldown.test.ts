@@ -6,33 +6,33 @@ import {
   freezeUntil,
   noAttempts,
   recordAttempt,
-  restMillis
+  cooldownLeftMillis
 } from "../../../../src/placement/core/transfer/cooldown.ts"
 
 const cooldown = 600_000
 
 describe("cooldown", () => {
   it("a fresh group has no rest", () => {
-    assert.strictEqual(restMillis(noAttempts, "g", 0, cooldown), 0)
+    assert.strictEqual(cooldownLeftMillis(noAttempts, "g", 0, cooldown), 0)
   })
   it("an attempt starts the rest of its group and of no other", () => {
     const attempts = recordAttempt(noAttempts, "g", 1000)
-    assert.strictEqual(restMillis(attempts, "g", 1000, cooldown), cooldown)
-    assert.strictEqual(restMillis(attempts, "other", 1000, cooldown), 0)
+    assert.strictEqual(cooldownLeftMillis(attempts, "g", 1000, cooldown), cooldown)
+    assert.strictEqual(cooldownLeftMillis(attempts, "other", 1000, cooldown), 0)
   })
   it("the rest is over at exactly 600 s, and not a moment earlier", () => {
     const attempts = recordAttempt(noAttempts, "g", 1000)
-    assert.isAbove(restMillis(attempts, "g", 1000 + 599_999, cooldown), 0)
-    assert.strictEqual(restMillis(attempts, "g", 1000 + 600_000, cooldown), 0)
+    assert.isAbove(cooldownLeftMillis(attempts, "g", 1000 + 599_999, cooldown), 0)
+    assert.strictEqual(cooldownLeftMillis(attempts, "g", 1000 + 600_000, cooldown), 0)
   })
   it("a freeze outlasts a short cooldown and never shortens a long one", () => {
     const attempts = freezeUntil(recordAttempt(noAttempts, "g", 0), "g", 15_000)
-    assert.strictEqual(restMillis(attempts, "g", 1000, 2000), 14_000)
-    assert.strictEqual(restMillis(attempts, "g", 1000, cooldown), cooldown - 1000)
+    assert.strictEqual(cooldownLeftMillis(attempts, "g", 1000, 2000), 14_000)
+    assert.strictEqual(cooldownLeftMillis(attempts, "g", 1000, cooldown), cooldown - 1000)
   })
   it("a new attempt ends an old freeze", () => {
     const frozen = freezeUntil(recordAttempt(noAttempts, "g", 0), "g", 15_000)
-    assert.strictEqual(restMillis(recordAttempt(frozen, "g", 10), "g", 20, 5), 0)
+    assert.strictEqual(cooldownLeftMillis(recordAttempt(frozen, "g", 10), "g", 20, 5), 0)
   })
   it("only an attempted group can freeze", () => {
     assert.strictEqual(freezeUntil(noAttempts, "g", 15_000), noAttempts)
@@ -49,9 +49,12 @@ describe("cooldown", () => {
         const kept = forgetElapsed(attempts, now, rest)
         for (const group of ["a", "b", "c"]) {
           const time = now + later
-          assert.strictEqual(restMillis(kept, group, time, rest), restMillis(attempts, group, time, rest))
+          assert.strictEqual(
+            cooldownLeftMillis(kept, group, time, rest),
+            cooldownLeftMillis(attempts, group, time, rest)
+          )
         }
-        for (const group of kept.keys()) assert.isAbove(restMillis(kept, group, now, rest), 0)
+        for (const group of kept.keys()) assert.isAbove(cooldownLeftMillis(kept, group, now, rest), 0)
       })
     )
   })

@@ -105,7 +105,7 @@ const loadMin = [200, 10_000, 10_000, 10e6]
  * The loads without the kinds of which no node has much: a cluster at rest is balanced, whoever serves the last client. Memory always counts
  * where it is scarce.
  */
-export const withoutTrifles = (
+export const withoutNegligibleLoads = (
   load: Float64Array,
   owners: ReadonlyArray<string | undefined>,
   isMemoryScarce = false

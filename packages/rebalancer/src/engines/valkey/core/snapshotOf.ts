@@ -4,7 +4,7 @@ import type { ClusterView } from "./clusterView.ts"
 import type { JobRules } from "./jobLimits.ts"
 import { firstJobKeys, slotKeysMax } from "./pause.ts"
 import type { SlotWait } from "./readiness.ts"
-import { keysIn, loadDimensions, slotsAbove, withoutTrifles } from "./slotLoads.ts"
+import { keysIn, loadDimensions, slotsAbove, withoutNegligibleLoads } from "./slotLoads.ts"
 import { slotCount } from "./slots.ts"
 import { roomOf } from "./usage.ts"
 
@@ -21,7 +21,7 @@ export const snapshotOf = (
   const indexes = new Map(primaries.map(({ shard }, index) => [shard, index]))
   const replicas = Int32Array.from(owners, (owner) => indexes.get(owner ?? "") ?? -1)
   const allData = primaries.reduce((sum, { usage }) => sum + usage.dataBytes, 0)
-  const counted = withoutTrifles(
+  const counted = withoutNegligibleLoads(
     load,
     owners,
     primaries.some(({ usage }) => roomOf(usage, rules) < allData)

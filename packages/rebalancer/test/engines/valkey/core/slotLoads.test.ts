@@ -7,7 +7,7 @@ import {
   readSlotStats,
   slotsAbove,
   spreadNodeStats,
-  withoutTrifles
+  withoutNegligibleLoads
 } from "../../../../src/engines/valkey/core/slotLoads.ts"
 import { slotCount } from "../../../../src/engines/valkey/core/slots.ts"
 import { redis7, valkey9 } from "../recorded.ts"
@@ -74,20 +74,23 @@ describe("loadsBetween", () => {
   })
 })
 
-describe("withoutTrifles", () => {
+describe("withoutNegligibleLoads", () => {
   const owners = ["a", "a", "b"]
 
   const load = Float64Array.from([120, 5000, 5000, 7, 90, 5000, 4000, 8, 199, 9999, 9999, 9])
 
   it("counts a kind of load as none while no node has much of it", () => {
     assert.deepStrictEqual(
-      Array.from(withoutTrifles(load, owners)),
+      Array.from(withoutNegligibleLoads(load, owners)),
       [120, 5000, 0, 0, 90, 5000, 0, 0, 199, 9999, 0, 0]
     )
   })
 
   it("counts any memory where memory is scarce", () => {
-    assert.deepStrictEqual(Array.from(withoutTrifles(load, owners, true).subarray(0, 4)), [120, 5000, 0, 7])
+    assert.deepStrictEqual(
+      Array.from(withoutNegligibleLoads(load, owners, true).subarray(0, 4)),
+      [120, 5000, 0, 7]
+    )
   })
 })
 

@@ -11,7 +11,7 @@ import {
   type Pass,
   type PlacementEvent,
   type PlacementState,
-  type Step,
+  type PlacementStep,
   unknownGroup
 } from "../placementState.ts"
 import { publish } from "../reports.ts"
@@ -37,7 +37,7 @@ export const wakeMillis = ({
 export const begin = (
   state: PlacementState,
   { asked, nowMillis, random }: Extract<PlacementEvent, { readonly _tag: "Woke" }>
-): Step | undefined => {
+): PlacementStep | undefined => {
   const isBeat = state.beat.atMillis <= nowMillis
   const isFull = asked || isBeat || state.listAgainMillis <= nowMillis
   const waiting = isFull ? [] : groupsDue(state, nowMillis)
@@ -114,7 +114,7 @@ export const recordListFailure = (
 }
 
 /** Ends the pass and tells the others what it brought. Regular passes that were due during one over all groups are dropped. */
-export const end = (state: PlacementState, pass: Pass, nowMillis: number): Step => {
+export const end = (state: PlacementState, pass: Pass, nowMillis: number): PlacementStep => {
   const { dueMillis } = state.beat
   const isLate = pass.listed !== undefined && dueMillis > pass.startedMillis && dueMillis <= nowMillis
   const next = nextTick(dueMillis, nowMillis, state.limits.intervalMillis)
