@@ -87,6 +87,7 @@ const AnswerMessage = Schema.NullOr(
       listing: Schema.optionalKey(
         Schema.Struct({ since: count, version: count, run: integers, stop: integers })
       ),
+      graceMillis: Schema.optionalKey(Schema.Finite),
       table: Schema.Struct({
         since: count,
         version: count,

@@ -121,6 +121,8 @@ const perform = (
       return Effect.when(requestRenewal(effect.to, effect.ask), holds(lease))
     case "Plan":
       return plan(effect.space, effect.snapshot).pipe(
+        // Receiving 100,000 moves and taking them in each take a long turn of the event loop.
+        Effect.tap(Effect.yieldNow),
         Effect.flatMap((made) => planned(state, effect.space, made)),
         Effect.forkIn(scope)
       )

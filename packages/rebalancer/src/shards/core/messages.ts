@@ -193,6 +193,11 @@ export interface Leases {
   readonly intervalMillis: number
   /** Undefined: nothing is leased, as this host has not heard the latest answers. The next renewal will be answered in full. */
   readonly listing?: Listing
+  /**
+   * From a new coordinator: the shards that the host has not reported yet go to no other host for this long, counted like `leaseMillis`.
+   * Undefined from coordinators of earlier releases.
+   */
+  readonly graceMillis?: number
   readonly table: TableChanges
   /** Whether another host may take shards now: a process that stops need not wait for one otherwise. */
   readonly hasOthers: boolean

@@ -9,11 +9,11 @@ import type { NodeId } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect, Latch, type Scope, Stream } from "effect"
 
-import { leaseLeftMillis } from "../coordinator/core/leaseShards.ts"
 import type { Answer, RefusalReason, Renewal } from "../core/messages.ts"
 import { countDropped } from "../shardMessages.ts"
 import { hostDeadlineMillis, startHost, stepHost } from "./core/host.ts"
 import type { HostEffect, HostEvent, HostOptions, HostState } from "./core/hostState.ts"
+import { leaseLeftMillis } from "./core/leaseShards.ts"
 import type { ShardWork } from "./shardWork.ts"
 
 export interface HostDependencies {

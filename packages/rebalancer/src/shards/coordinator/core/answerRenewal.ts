@@ -124,7 +124,7 @@ const answer = (
       sentAtMillis,
       leaseMillis,
       intervalMillis,
-      ...(listing === undefined ? {} : { listing }),
+      ...(listing === undefined ? {} : { listing, ...tellGrace(state, nowMillis) }),
       table,
       hasOthers: hasOthers(state, space, host, nowMillis),
       isSettled,
@@ -136,6 +136,15 @@ const answer = (
         : {})
     }
   })
+}
+
+/** Never longer than a lease, because the next coordinator waits no longer than that. */
+const tellGrace = (
+  { outageEndsAtMillis = Infinity, timing, unreportedAreFreeAtMillis }: CoordinatorState,
+  nowMillis: number
+): { graceMillis?: number } => {
+  const leftMillis = Math.min(unreportedAreFreeAtMillis, outageEndsAtMillis) - nowMillis
+  return leftMillis > 0 ? { graceMillis: Math.min(leftMillis, timing.leaseMillis) } : {}
 }
 
 const hasOthers = (state: CoordinatorState, space: Space, host: SpaceHost, nowMillis: number): boolean => {

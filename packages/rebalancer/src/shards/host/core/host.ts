@@ -4,10 +4,10 @@
  * A step takes one event and the time, changes the state in place, and returns effects. The shell sends `Tick` at `hostDeadlineMillis` and
  * performs the effects. It makes no decisions.
  */
-import { endLeases, takeLeases } from "../../coordinator/core/leaseShards.ts"
 import type { Answer, Ask } from "../../core/messages.ts"
 import { emptyOwnerTable } from "../../core/ownerTable.ts"
 import type { DropReason, HostEffect, HostEvent, HostOptions, HostState, HostTurn } from "./hostState.ts"
+import { endLeases, takeLeases } from "./leaseShards.ts"
 import { stopWork, workEnded, workInterrupted } from "./letGo.ts"
 import { obeys } from "./newestTerm.ts"
 import { renewSoon, renewWhenDue } from "./renewLeases.ts"

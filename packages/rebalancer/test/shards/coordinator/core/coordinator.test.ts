@@ -155,6 +155,26 @@ describe("the coordinator", () => {
     assert.isTrue(mayResign(cluster.coordinator))
   })
 
+  it("extends the leases of shards that are still to be reported, but not beyond the time when it may give them away", () => {
+    const cluster = makeCluster({ shards: 10_000, expect: 1 })
+    cluster.join("a")
+    cluster.pass(100)
+    const host = cluster.hosts.get("a")
+    const leaseEnds = () => [...host.shards.values()].map(({ leasedUntilMillis }) => leasedUntilMillis)
+    cluster.tell("a", { _tag: "LeaderKnown", node: undefined })
+    // The report takes 13 renewals, a millisecond apart.
+    cluster.pass(Math.floor(Math.min(...leaseEnds())) - cluster.nowMillis - 3)
+    cluster.replaceCoordinator(2)
+    cluster.pass(8)
+    const unreported = [...host.shards.values()].filter(({ isReported }) => !isReported)
+    assert.isNotEmpty(unreported)
+    const lastEnd = Math.max(...unreported.map(({ leasedUntilMillis }) => leasedUntilMillis))
+    assert.isBelow(lastEnd, cluster.coordinator.unreportedAreFreeAtMillis)
+    cluster.pass(100)
+    assert.deepStrictEqual(cluster.counts(), { a: 10_000 })
+    assert.isFalse(cluster.effects.some(({ _tag }) => _tag === "Stop"))
+  })
+
   it("gives shards to a host that it had forgotten, also when an old renewal of that host comes first", () => {
     const cluster = clusterOf(["a", "b"])
     const late = cluster.effects.find((effect) => effect._tag === "Renew" && effect.node === "b")

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "vitest"
 
-import { leaseLeftMillis } from "../../../../src/shards/coordinator/core/leaseShards.ts"
 import type { Leases, Renewal } from "../../../../src/shards/core/messages.ts"
 import { startHost, stepHost } from "../../../../src/shards/host/core/host.ts"
+import { leaseLeftMillis } from "../../../../src/shards/host/core/leaseShards.ts"
 
 const leaseMillis = 8200
 

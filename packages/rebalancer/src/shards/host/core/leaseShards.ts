@@ -1,14 +1,15 @@
 /**
- * A host runs a shard only under a lease. A response leases exactly the shards that it lists, for a time that starts when the host sent its
+ * A host runs a shard only under a lease. A response leases the shards that it lists, for a time that starts when the host sent its
  * request. When the lease expires, the shard stops, regardless of which nodes are reachable.
  */
 import type { Leases, Listing } from "../../core/messages.ts"
+import { tokensPerList } from "../../core/messageSize.ts"
 import { takeChanges } from "../../core/ownerTable.ts"
 import { leaseEndMillis } from "../../core/timing.ts"
 import { eachToken } from "../../core/tokenList.ts"
-import type { HostedShard, HostState, HostTurn } from "../../host/core/hostState.ts"
-import { giveBack, letGoOverdue, stopWork } from "../../host/core/letGo.ts"
-import { noteAnswered, renewSoon } from "../../host/core/renewLeases.ts"
+import type { HostedShard, HostState, HostTurn } from "./hostState.ts"
+import { giveBack, letGoOverdue, stopWork } from "./letGo.ts"
+import { noteAnswered, renewSoon } from "./renewLeases.ts"
 
 /** Takes in an answer of the newest coordinator. */
 export const takeLeases = (turn: HostTurn, answer: Leases): void => {
@@ -32,7 +33,19 @@ export const takeLeases = (turn: HostTurn, answer: Leases): void => {
     version: isNew ? listing.version : heard.version
   }
   if (isNew) takeListing(turn, listing, untilMillis)
+  takeGrace(state, answer)
   state.isReady = answer.isReady ?? (answer.isSettled && hasStarted(state))
+}
+
+/**
+ * Extends the running leases of shards that a new coordinator has not been told of. A report of thousands of shards takes many round trips,
+ * and the old lease leaves time for only a few.
+ */
+const takeGrace = ({ options, shards, term }: HostState, { graceMillis, sentAtMillis }: Leases): void => {
+  if (graceMillis === undefined || shards.size <= tokensPerList(options.space.shards, term) / 2) return
+  const untilMillis = leaseEndMillis(sentAtMillis, graceMillis, options.drift)
+  for (const hosted of shards.values())
+    if (!hosted.isReported) hosted.leasedUntilMillis = Math.max(hosted.leasedUntilMillis, untilMillis)
 }
 
 /** What a host knows by itself, under a coordinator of an earlier release. */
