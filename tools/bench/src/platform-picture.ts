@@ -35,7 +35,7 @@ const takePicture = Effect.gen(function* () {
     await page.goto(await pageUrlIn(stdout))
     stdout.resume()
     await page.getByText("6 groups on 4 nodes").waitFor()
-    await page.getByText("The cluster is healthy").waitFor()
+    await page.getByRole("heading", { name: /healthy/i }).waitFor()
     stdin.write("add\n")
     await page.locator("main", { hasText: /is moving.*learner/ }).waitFor()
     await page.screenshot({ path })

@@ -5,7 +5,7 @@ import { once } from "node:events"
 import { existsSync, globSync, readFileSync } from "node:fs"
 import { dirname, resolve } from "node:path"
 
-import { listens, locate, requireEngine } from "@coterie/tools-engines"
+import { listens, locate, pollUntil, requireEngine } from "@coterie/tools-engines"
 import { assert, it, onTestFinished } from "@effect/vitest"
 
 import { eventually } from "../e2e/AgentProcess.ts"
@@ -36,10 +36,7 @@ it.skipIf(!hasBrowser || !requireEngine("etcd", "the example of a platform").ava
     let output = ""
     for (const stream of [child.stdout, child.stderr]) stream.on("data", (chunk) => (output += chunk))
     const prints = (text) =>
-      eventually(
-        async () => output,
-        (all) => all.includes(text)
-      )
+      pollUntil(() => (output.includes(text) ? undefined : output), { timeoutMillis: 180_000 })
     await prints("platform> ")
 
     const page = await open(`http://${ip}:21000/ui`)
