@@ -96,6 +96,9 @@ const whyCancelled = (move: Move, group: Group): string | undefined => {
   // Its data belongs to a member id that never comes back.
   if (stage !== "prepared" && member === undefined && group.reading.joinsAs === "learner")
     return "its learner was removed"
+  // A late request may have begun this move after another has filled its node.
+  const twin = group.voters.find((voter) => voter.node?.id === node && !group.dead.includes(voter))
+  if (twin !== undefined && member?.isVoter !== true) return `${node} already has the voter ${twin.name}`
   return isNeeded(move, group) ? undefined : "it is no longer needed"
 }
 

@@ -10,7 +10,7 @@ import { moveStep } from "./moveStep.ts"
 import { removeVoter } from "./removeVoter.ts"
 import { atHost, blocked, change, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
 import { assessGroup, type Standing } from "./Standing.ts"
-import { createdTwice, restartRetiredVoter, retire, strayStep } from "./strayStep.ts"
+import { createdTwice, restartRetiredVoter, retire, retireNewStray, strayStep } from "./strayStep.ts"
 
 /** The one step that the facts and the reading allow. A majority must have confirmed the reading, and it must be newer than the facts. */
 export const nextReplicaStep = (facts: GroupFacts, reading: MembersReading): ReplicaStep => {
@@ -83,7 +83,8 @@ const trim: Rule = (group) => {
   const surplus = ours.find(({ answers }) => !answers) ?? ours.find(({ node }) => node?.id === facts.drop)
   if (surplus === undefined) return undefined
   const behind = voters.find((voter) => voter !== surplus && !voter.isCaughtUp)
-  return behind === undefined ? removeVoter(surplus, group) : waitFor(`${behind.name} to catch up`)
+  if (behind !== undefined) return waitFor(`${behind.name} to catch up`)
+  return retireNewStray(group) ?? removeVoter(surplus, group)
 }
 
 const cancelMove: Rule = ({ cancelled, hostOf }) => {

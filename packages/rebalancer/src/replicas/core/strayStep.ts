@@ -20,6 +20,13 @@ export const strayStep = ({ facts, hostOf, members, strays, voters }: Standing):
   return whyKept(stopped, members) ?? atHost(node, { _tag: "Destroy", name }, `delete the data of ${name}`)
 }
 
+/** Comes before each removal of a surplus voter: several strays that nobody has stopped would look like a second group. */
+export const retireNewStray = ({ hostOf, members, strays }: Standing): ReplicaStep | undefined =>
+  strays
+    .filter(({ isRetired, node }) => !isRetired && hostOf(node).state === "up" && !hostOf(node).hasTurn)
+    .map((stray) => retire(stray, members))
+    .find(({ _tag }) => _tag !== "Blocked")
+
 export const retire = (stray: HostedReplica, members: ReadonlyArray<PlacedMember>): ReplicaStep =>
   whyKept(stray, members) ?? atHost(stray.node, { _tag: "Retire", name: stray.name }, `stop ${stray.name}`)
 

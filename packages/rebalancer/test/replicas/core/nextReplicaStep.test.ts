@@ -252,3 +252,17 @@ cases("a replica that is no member", {
     /^it may exist twice/
   ]
 })
+
+it("stops the voter that it has removed before it removes the next", () => {
+  const removed = replica("n5")
+  assert.strictEqual(step([...three, "n4"], { drop: "n4", others: [replica("n4"), removed] }), "stop n5")
+  const others = [replica("n4"), { ...removed, ...stopped }]
+  assert.strictEqual(step([...three, "n4"], { drop: "n4", others }), "remove n4")
+})
+
+it("cancels a move to a node that has got a voter meanwhile", () => {
+  assert.strictEqual(
+    step(["n1", "n2", "n4"], moving("prepared", { cause: "missing", wanted: 4 })),
+    "cancel NEW: n4 already has the voter n4"
+  )
+})

@@ -61,7 +61,7 @@ export const makePlacer = () => {
       return yield* refuse(
         `only ${nodes.length} of ${count} replicas have a node; add a node, or undrain one`
       )
-    const suffix = yield* Random.nextInt
+    const suffix = yield* Random.nextIntBetween(0, 2 ** 32 - 1)
     const places = nodes.map((node) => ({ node, name: replicaName(node, suffix) }))
     reserved.set(group, { places, atMillis: now })
     return places

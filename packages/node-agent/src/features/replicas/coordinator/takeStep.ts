@@ -34,7 +34,7 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
   })
   const { picture, sources } = yield* look
   const token = mayAct ? tools.token : undefined
-  const facts = factsOf(task, picture, sources, yield* Random.nextInt)
+  const facts = factsOf(task, picture, sources, yield* Random.nextIntBetween(0, 2 ** 32 - 1))
   const reply = yield* Effect.result(
     askDelegates({ group, facts, token }, delegatesOf(picture, sources), tools)
   )
