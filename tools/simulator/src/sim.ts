@@ -1,5 +1,5 @@
 /**
- * `npm run sim -- election ...`, `locality ...`, `membership ...`, `reads ...`, `shards ...` and `system ...`; without a valid command it says how it is called.
+ * `npm run sim -- election ...`, `locality ...`, `membership ...`, `reads ...`, `replicas ...`, `shards ...` and `system ...`; without a valid command it says how it is called.
  *
  * Fails, and prints the command that replays it, when a strategy that promises so much had two leaders, broke an invariant or fooled a fenced
  * resource; when agents moved a leader as they must not; when the membership core broke an invariant or gave up who it must not; when a
@@ -42,6 +42,12 @@ import {
 import { shardReport } from "./shards/report.ts"
 import { runShards } from "./shards/run.ts"
 import { readCommand as readSystem, table as systemTable, usage as systemUsage } from "./system/cli.ts"
+import {
+  readCommand as readSize,
+  replicasAtSize,
+  table as sizeTable,
+  usage as sizeUsage
+} from "./system/replicasAtSize.ts"
 import { replay as replaySystem, searchSystem } from "./system/search.ts"
 
 /** Prints each row as it comes, for a run may be long, and the replay of the first failure in it. */
@@ -94,6 +100,15 @@ if (args[0] === "membership") {
   const command = readReads(args)
   if (typeof command === "string") refuse(command, readsUsage)
   else await print([readsReport(command)], { json: command.json, table: readsTable, replay: replayReads })
+} else if (args[0] === "replicas") {
+  const command = readSize(args)
+  if (typeof command === "string") refuse(command, sizeUsage)
+  else
+    await print(await replicasAtSize(command), {
+      json: command.json,
+      table: sizeTable,
+      replay: () => undefined
+    })
 } else if (args[0] === "shards") {
   const command = readShards(args)
   if (typeof command === "string") refuse(command, shardUsage)
@@ -110,7 +125,16 @@ if (args[0] === "membership") {
 } else {
   const command = readElection(args)
   if (typeof command === "string")
-    refuse(command, electionUsage, localityUsage, membershipUsage, readsUsage, shardUsage, systemUsage)
+    refuse(
+      command,
+      electionUsage,
+      localityUsage,
+      membershipUsage,
+      readsUsage,
+      sizeUsage,
+      shardUsage,
+      systemUsage
+    )
   else {
     const { json } = command
     await print(electionReport(command), { json, table: electionTable, replay: replayElection })

@@ -9,6 +9,7 @@ import { compileFunction } from "node:vm"
 
 import { build, type Plugin } from "rolldown"
 
+import type { Mistake } from "./mistakes.ts"
 import { builtinsOf } from "./node/builtins.ts"
 import { globalNames, globalsOf } from "./node/globals.ts"
 import type { Process } from "./world/Process.ts"
@@ -27,13 +28,31 @@ const models: Plugin = {
   }
 }
 
+const plant = ({ file, right, wrong }: Mistake): Plugin => {
+  let isPlanted = false
+  return {
+    name: "mistake",
+    transform: (code, id) => {
+      if (!id.endsWith(file) || !code.includes(right)) return undefined
+      isPlanted = true
+      return code.replace(right, wrong)
+    },
+    buildEnd: () => {
+      if (!isPlanted) throw new Error(`the bundle has no ${file} with ${right}; update mistakes.ts`)
+    }
+  }
+}
+
 /** Bundles a module of `entries/`. The result evaluates it in a process, and returns its exports. */
-export const bundle = async (entry: URL): Promise<(process: Process, world: World) => unknown> => {
+export const bundle = async (
+  entry: URL,
+  mistake?: Mistake
+): Promise<(process: Process, world: World) => unknown> => {
   const { output } = await build({
     input: fileURLToPath(entry),
     platform: "node",
     resolve: { conditionNames: ["@coterie/source", "node", "default"] },
-    plugins: [models],
+    plugins: mistake === undefined ? [models] : [models, plant(mistake)],
     external: ["pg", "ioredis"],
     transform: { define: { "Math.random": "mathRandom", "import.meta.url": '"file:///coterie.js"' } },
     logLevel: "silent",

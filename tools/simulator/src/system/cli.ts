@@ -3,13 +3,15 @@ import { randomInt } from "node:crypto"
 import { parseArgs } from "node:util"
 
 import { oneOf, whole } from "../flags.ts"
+import { mistakeNames } from "./mistakes.ts"
 import type { Search, SearchRow } from "./search.ts"
 import { workloadNames } from "./workloads/workloads.ts"
 
 /** How the command is called. */
-export const usage = `usage: npm run sim -- system [--workload ${workloadNames.join("|")}] [--seconds N | --runs N] [--seed S] [--stop-at STEP|each] [--trace] [--json]
+export const usage = `usage: npm run sim -- system [--workload ${workloadNames.join("|")}] [--seconds N | --runs N] [--seed S] [--stop-at STEP|each] [--mistake NAME] [--trace] [--json]
 Runs the real code under faults. Without --seed the seeds are fresh, and without --runs it takes 60 seconds.
---stop-at makes short runs without faults, in which one process is told to stop after that many steps.`
+--stop-at makes short runs without faults, in which one process is told to stop after that many steps.
+--mistake plants one in the workload replicas, which should then fail: ${mistakeNames.join(", ")}.`
 
 const flags = {
   workload: { type: "string" },
@@ -17,6 +19,7 @@ const flags = {
   runs: { type: "string" },
   seed: { type: "string" },
   "stop-at": { type: "string" },
+  mistake: { type: "string" },
   trace: { type: "boolean", default: false },
   json: { type: "boolean", default: false }
 } as const
@@ -29,9 +32,11 @@ export const readCommand = (args: ReadonlyArray<string>): (Search & { readonly j
   try {
     const { values } = parseArgs({ args: args.slice(1), options: flags })
     const runs = positive("runs", values.runs)
+    const mistake = values.mistake === undefined ? undefined : oneOf("mistake", mistakeNames, values.mistake)
+    const names = mistake === undefined ? workloadNames : (["replicas"] as const)
     return {
-      workloads:
-        values.workload === undefined ? workloadNames : [oneOf("workload", workloadNames, values.workload)],
+      workloads: values.workload === undefined ? names : [oneOf("workload", names, values.workload)],
+      mistake,
       firstSeed: positive("seed", values.seed) ?? randomInt(1, 2 ** 30),
       runs: runs ?? Infinity,
       seconds: positive("seconds", values.seconds) ?? (runs === undefined ? 60 : Infinity),

@@ -3,6 +3,7 @@ import { inspect } from "node:util"
 
 import { bundle } from "./bundle.ts"
 import { injectFaults } from "./faults.ts"
+import { type MistakeName, mistakes } from "./mistakes.ts"
 import { calmAtMillis, checkLeaseIsFree, checkLeftovers, checkStopping } from "./promises/ending.ts"
 import type { Violation } from "./promises/Violation.ts"
 import type { Entry, Scenario, Workload } from "./Workload.ts"
@@ -17,6 +18,8 @@ export interface SystemRun {
   readonly seed: number
   /** Makes it a short run without faults, in which the first process gets SIGTERM after this many of its callbacks. */
   readonly stopAt?: number | undefined
+  /** Plants a mistake in the product, to show that the checker finds it. */
+  readonly mistake?: MistakeName | undefined
 }
 
 /** What came of a run. */
@@ -35,16 +38,16 @@ const stormLeases = 15
 /** A run that takes more is in a busy loop, or waits for something that never happens. */
 const runMax = { steps: 2_000_000, millis: 600_000 }
 
-const bundles = new Map<WorkloadName, ReturnType<typeof bundle>>()
+const bundles = new Map<string, ReturnType<typeof bundle>>()
 
 /** Runs one seed. Only one run may be under way in a process, because it handles the uncaught errors. */
 export const runSystem = async (
-  { seed, stopAt, workload }: SystemRun,
+  { mistake, seed, stopAt, workload }: SystemRun,
   trace?: (line: string) => void
 ): Promise<Outcome> => {
   const { entry, setUp } = workloads[workload] as unknown as Workload<Entry>
-  const bundled = bundles.get(workload) ?? bundle(entry)
-  bundles.set(workload, bundled)
+  const bundled = bundles.get(`${workload} ${mistake}`) ?? bundle(entry, mistake && mistakes[mistake])
+  bundles.set(`${workload} ${mistake}`, bundled)
   const evaluate = await bundled
   const world = new World(seed, trace)
   const { timeline } = world

@@ -4,7 +4,7 @@ import { type Outcome, runSystem, type SystemRun } from "./run.ts"
 import type { WorkloadName } from "./workloads/workloads.ts"
 
 /** Which runs. */
-export interface Search {
+export interface Search extends Pick<SystemRun, "mistake"> {
   readonly workloads: ReadonlyArray<WorkloadName>
   readonly firstSeed: number
   /** Seeds for each workload. */
@@ -32,16 +32,19 @@ export async function* searchSystem(search: Search): AsyncGenerator<SearchRow> {
 }
 
 const searchWorkload = async (workload: WorkloadName, search: Search): Promise<SearchRow> => {
-  const { firstSeed, runs, seconds, trace, workloads } = search
+  const { firstSeed, mistake, runs, seconds, trace, workloads } = search
   const endMillis = performance.now() + (1000 * seconds) / workloads.length
   const row: SearchRow = { workload, firstSeed, lastSeed: firstSeed, runs: 0, simulatedHours: 0 }
   /** True if the search of this seed goes on. */
   const attempt = async (seed: number, stopAt?: number): Promise<boolean> => {
-    const { isPastStart, simulatedMillis, violations } = await runSystem({ workload, seed, stopAt }, trace)
+    const { isPastStart, simulatedMillis, violations } = await runSystem(
+      { workload, seed, stopAt, mistake },
+      trace
+    )
     row.lastSeed = seed
     row.runs++
     row.simulatedHours += simulatedMillis / 3_600_000
-    if (violations.length > 0) row.failure = { workload, seed, stopAt, violations }
+    if (violations.length > 0) row.failure = { workload, seed, stopAt, mistake, violations }
     return !isPastStart && goesOn()
   }
   const goesOn = (): boolean => row.failure === undefined && performance.now() < endMillis
@@ -59,12 +62,13 @@ const stopOf = (seed: number): number | undefined =>
 /** What the failed run broke, and the command that repeats it; undefined if none failed. */
 export const replay = ({ failure }: Pick<SearchRow, "failure">): string | undefined => {
   if (failure === undefined) return undefined
-  const { seed, stopAt, violations, workload } = failure
+  const { mistake, seed, stopAt, violations, workload } = failure
   const stop = stopAt === undefined ? "" : ` --stop-at ${stopAt}`
+  const planted = mistake === undefined ? "" : ` --mistake ${mistake}`
   return [
     ...violations
       .slice(0, 3)
       .map(({ at, detail, rule }) => `${rule} at ${(at / 1000).toFixed(3)} s: ${detail}`),
-    `npm run sim -- system --workload ${workload} --seed ${seed}${stop} --runs 1 --trace`
+    `npm run sim -- system --workload ${workload} --seed ${seed}${stop}${planted} --runs 1 --trace`
   ].join("\n")
 }

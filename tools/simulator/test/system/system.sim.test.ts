@@ -6,6 +6,9 @@ import { workloadNames } from "../../src/system/workloads/workloads.ts"
 
 const isLong = process.env["COTERIE_LONG"] === "1"
 
+/** One run of `replicas` takes seconds. */
+const names = workloadNames.filter((name) => isLong || name !== "replicas")
+
 /** Runs that once broke a promise. A change to a workload gives its seeds other meanings: find them anew by undoing each fix. */
 const onceFailed: Readonly<Record<string, SystemRun>> = {
   "a listener that never settles": { workload: "lead", seed: 5 },
@@ -31,7 +34,7 @@ const failuresOf = async (search: Search) => {
 }
 
 describe("the real code in the simulator", () => {
-  it.each(workloadNames)("gives the same trace for a seed of %s, whatever ran before", async (workload) => {
+  it.each(names)("gives the same trace for a seed of %s, whatever ran before", async (workload) => {
     const run = { workload, seed: freshSeed(), stopAt: isLong ? undefined : 50 }
     const { traceHash } = await runSystem(run)
     const other = await runSystem({ ...run, seed: run.seed + 1, stopAt: 1 })
@@ -46,7 +49,7 @@ describe("the real code in the simulator", () => {
   it("keeps its promises with fresh seeds", async () => {
     const seconds = isLong ? 120 : 3
     assert.strictEqual(
-      await failuresOf({ workloads: workloadNames, firstSeed: freshSeed(), runs: Infinity, seconds }),
+      await failuresOf({ workloads: names, firstSeed: freshSeed(), runs: Infinity, seconds }),
       ""
     )
   })

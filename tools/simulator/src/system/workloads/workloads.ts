@@ -2,10 +2,11 @@
 import { agents } from "./agents.ts"
 import { jobs } from "./jobs.ts"
 import { lead } from "./lead.ts"
+import { replicas } from "./replicas.ts"
 import { shards } from "./shards.ts"
 
 /** Every workload that `npm run sim -- system` and CI run. */
-export const workloads = { lead, jobs, shards, agents }
+export const workloads = { lead, jobs, shards, agents, replicas }
 
 /** The name of a workload. */
 export type WorkloadName = keyof typeof workloads

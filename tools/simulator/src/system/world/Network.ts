@@ -34,6 +34,12 @@ export class Network {
     this.#timeline.after(millis, () => this.#cuts.delete(isCut))
   }
 
+  /** Whether both machines are on, and no cut lies between them in either direction. */
+  connects(one: Host, other: Host): boolean {
+    const isCut = one !== other && [...this.#cuts].some((cuts) => cuts(one, other) || cuts(other, one))
+    return one.isOn && other.isOn && !isCut
+  }
+
   /** Carries a packet, as UDP does. */
   send(from: Host, to: Host, arrive: () => void): void {
     const copies = this.#random.chance(this.weather.duplication) ? 2 : 1

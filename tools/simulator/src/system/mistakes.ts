@@ -1,0 +1,35 @@
+/** Mistakes that the workload `replicas` must catch. Each is an edit of the bundle, so the product has no switch for it. */
+
+/** Replaces `right` with `wrong` in the file with this ending. */
+export interface Mistake {
+  readonly file: string
+  readonly right: string
+  readonly wrong: string
+}
+
+/** The mistakes by name. */
+export const mistakes = {
+  "no-fencing": {
+    file: "/replicas/node/ledger.ts",
+    right: "token < content.token",
+    wrong: "false"
+  },
+  "stale-deletion": {
+    file: "/replicas/node/stepInGroup.ts",
+    right: "nextReplicaStep(facts, view.reading)",
+    // Whether a replica is a stray is judged by the first reading that this agent took of the group.
+    wrong: `[nextReplicaStep(facts, ((ledger.first ??= {})[group] ??= view.reading))]
+      .find(({ order }) => order?._tag === "Retire" || order?._tag === "Destroy") ?? nextReplicaStep(facts, view.reading)`
+  },
+  "early-promotion": {
+    file: "/members/core/nextRemovalStep.ts",
+    right: "!newcomer.isCaughtUp",
+    wrong: "false"
+  }
+} satisfies Record<string, Mistake>
+
+/** The name of a mistake. */
+export type MistakeName = keyof typeof mistakes
+
+/** All names. */
+export const mistakeNames = Object.keys(mistakes) as ReadonlyArray<MistakeName>
