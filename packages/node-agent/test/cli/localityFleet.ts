@@ -151,7 +151,7 @@ export const startFleet = Effect.fnUntraced(
 export const runCommand = Effect.fnUntraced(function* (
   args: ReadonlyArray<string>,
   err: Array<string> = [],
-  root = coterie
+  root: typeof coterie = coterie
 ) {
   const out: Array<string> = []
   const exit = yield* Command.runWith(root, { version: "0.0.0", renderErrors: false })(args).pipe(
