@@ -156,6 +156,8 @@ export const ReplicaGroup = Schema.Struct({
   copiesMin: Schema.optional(Schema.Finite),
   /** It has no leader that serves, and the engine is about to choose one by itself. */
   isFailingOver: Schema.optional(Schema.Boolean),
+  /** With `isFailingOver`: the longest time that this takes, from the loss of the leader. Default 30 s. */
+  failOverMillis: Schema.optional(Schema.Finite),
   /** All its copies live only in memory, like a stream with memory storage. */
   isVolatile: Schema.optional(Schema.Boolean),
   /** The remedy while it has no quorum. */
@@ -220,6 +222,8 @@ export const Unchecked = Schema.Struct({
   needs: Schema.String,
   /** No reading checks it, or the user cannot change that. Only `--verbose` and JSON show it. */
   isLimit: Schema.optional(Schema.Boolean),
+  /** A failover depends on it, so `check` does not claim that the cluster survives a loss. */
+  isOfFailOver: Schema.optional(Schema.Boolean),
   /** The steps that depend on it, each with the members that it concerns. They are refused without `--accept-unchecked`. */
   blocks: Schema.optional(
     Schema.Struct({

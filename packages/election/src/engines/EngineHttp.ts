@@ -45,6 +45,8 @@ export interface HttpAnswer {
   readonly retryAfter?: string | undefined
   /** The `X-Etcd-Cluster-Id` header of etcd's peer port. */
   readonly clusterId?: string | undefined
+  /** The `Date` header: the time by the server's own clock. */
+  readonly date?: string | undefined
   /** What a gRPC server says; its `body` is empty. */
   readonly grpc?: GrpcAnswer
 }

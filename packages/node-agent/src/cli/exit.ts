@@ -42,7 +42,9 @@ export class CliFailure extends Schema.TaggedError<CliFailure>()("CliFailure", {
   code: Schema.Int,
   detail: Schema.String,
   /** The cause alone, if `detail` goes on with advice that a caller may want to replace. */
-  problem: Schema.optional(Schema.String)
+  problem: Schema.optional(Schema.String),
+  /** It says nothing about the engine, so monitoring must not raise an alarm for the engine. */
+  isInconclusive: Schema.optional(Schema.Boolean)
 }) {
   override readonly [Runtime.errorExitCode] = this.code
 

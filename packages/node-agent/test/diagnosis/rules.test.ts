@@ -10,6 +10,7 @@ import { allRules } from "../../src/features/check/explain/runExplain.ts"
 import { replicas } from "../../src/features/replicas/feature.ts"
 import { diagnose } from "../../src/runtime/engines/core/diagnose.ts"
 import { sharedRules } from "../../src/runtime/status/knownRules.ts"
+import { agentCases } from "./agentCases.ts"
 import { etcdSuite } from "./engines/etcd.ts"
 import { sharedCases } from "./sharedCases.ts"
 import { answerOf, casesOf, judge } from "./Suite.ts"
@@ -17,7 +18,6 @@ import { suites } from "./suites.ts"
 
 const rules = await Effect.runPromise(allRules([...builtInFeatures, replicas]))
 const codes = rules.map(({ code }) => code)
-/** Their tests are beside those of their features. */
 const ofAgents = (code) =>
   /^(agent|feature|discovery|reads|decommission|slots|primaries|shards|rebalancer|replicas)\./.test(code)
 const judged = await Promise.all([
@@ -47,10 +47,17 @@ it("gives each code one rule, with a whole page", async () => {
   assert.deepStrictEqual(unfinished, [])
 })
 
-it("has a recording in which each rule about an engine fires", () => {
+it.each(agentCases)("%s fires on its facts", (code, facts, words) => {
+  const [finding] = rules.find((rule) => rule.code === code).find(facts)
+  assert.include(finding?.summary ?? "it does not fire", words)
+})
+
+it("has a case for each rule: a recording, or for a rule about the agents a line in agentCases.ts", () => {
   const fired = judged.flatMap(({ diagnosis, reading }) => reading.findings.concat(diagnosis.findings))
   assert.deepStrictEqual(
-    codes.filter((code) => !ofAgents(code) && !fired.some((finding) => finding.code === code)),
+    codes.filter(
+      (code) => !fired.some((finding) => finding.code === code) && !agentCases.some(([own]) => own === code)
+    ),
     []
   )
 })

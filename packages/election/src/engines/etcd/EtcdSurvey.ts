@@ -53,6 +53,12 @@ const EtcdMetrics = Schema.Struct({
   /** Whether it is connected to a peer, by id. A peer that it has never reached is missing. */
   peers: Schema.ReadonlyMap(Text, Flag),
   ...PeerCounters.fields,
+  /** By the member's own clock. */
+  uptimeSeconds: optional(Figure),
+  /** How often it has recorded the result of its probes of each peer, by id. */
+  probes: optional(Schema.ReadonlyMap(Text, Figure)),
+  /** Of Raft's messages and the connections' heartbeats, by the id of the receiver. */
+  sentBytes: optional(Schema.ReadonlyMap(Text, Figure)),
   /** The ids of the members to which it is sending a snapshot. */
   sendsSnapshotTo: Schema.Array(Text)
 })

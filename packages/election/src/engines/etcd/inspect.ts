@@ -29,6 +29,7 @@ import type { EtcdOptions } from "./EtcdOptions.ts"
 import type { EtcdMetrics, EtcdState, EtcdStatus, EtcdSurvey } from "./EtcdSurvey.ts"
 import { askPeerPortOf, findPeerPort, get, readMetrics } from "./peerPort.ts"
 import { decodeMembers, decodePeerList, decodeRangeHeader, decodeStatus } from "./replies.ts"
+import { watchLinks } from "./watchLinks.ts"
 import { withGrpc } from "./withGrpc.ts"
 
 /** Makes `inspect`. Its reads may hang, so it has connections of its own. */
@@ -71,6 +72,7 @@ const makeSurvey = (
     askAgain: (origin, before: EtcdState, timeout) => askAgain(client, origin, before, timeout),
     askLeader: (leader, ids, timeout) => askLeader(cluster, leader, ids, timeout),
     askPeerPort: (member, timeout) => askPeerPortOf(cluster, member, timeout),
+    watchLinks: (view, timeout) => watchLinks(cluster, view, timeout),
     askData: (view, timeout) =>
       Effect.zipWith(
         askHashes(client, view, timeout),

@@ -26,7 +26,7 @@ export const get = ({ http, tls }: Caller, origin: string, path: string, timeout
 
 /** The metrics at a client URL. */
 export const readMetrics = (caller: Caller, origin: string, timeout: Duration.Duration) =>
-  Effect.map(get(caller, origin, "/metrics", timeout), ({ body }) => readEtcdMetrics(body))
+  Effect.map(get(caller, origin, "/metrics", timeout), ({ body, date }) => readEtcdMetrics(body, date))
 
 /** The command line of the member at a client URL. */
 export const readCommandLine = (caller: Caller, origin: string, timeout: Duration.Duration) =>

@@ -29,10 +29,12 @@ interface HttpRequest {
 }
 
 /** Sends one request. It sets no deadline: the caller interrupts, which closes the connection. */
-export type HttpChannel = (
-  request: HttpRequest
-) => Effect.Effect<
-  PooledAnswer & { readonly retryAfter: string | undefined; readonly clusterId?: string },
+export type HttpChannel = (request: HttpRequest) => Effect.Effect<
+  PooledAnswer & {
+    readonly retryAfter: string | undefined
+    readonly clusterId?: string
+    readonly date?: string
+  },
   HttpFailure
 >
 
@@ -88,13 +90,14 @@ const exchange = async (dispatcher: Dispatcher, request: Dispatcher.RequestOptio
   const [location, retryAfter] = [headers["location"], headers["retry-after"]].map((value) =>
     typeof value === "string" ? value : undefined
   )
-  const clusterId = headers["x-etcd-cluster-id"]
+  const { date, "x-etcd-cluster-id": clusterId } = headers
   return {
     status,
     body: await body.text(),
     location,
     retryAfter,
-    ...(typeof clusterId === "string" && { clusterId })
+    ...(typeof clusterId === "string" && { clusterId }),
+    ...(typeof date === "string" && { date })
   }
 }
 

@@ -4,7 +4,7 @@ import type { Duration, Effect } from "effect"
 import type { EngineTls } from "../optionFields.ts"
 import type { Reason } from "../transferLeadership.ts"
 import type { Answers, ClusterView, MemberView } from "./core/view/ClusterView.ts"
-import type { LeaderReport, ListedMember, NodeState, PeerPort } from "./RaftSurvey.ts"
+import type { LeaderReport, ListedMember, NodeState, PeerPort, WatchedLink } from "./RaftSurvey.ts"
 
 /** Asks the members that a node has listed; `self` is that node's id. */
 export type Follow = (members: ReadonlyArray<ListedMember>, self: string | undefined) => Effect.Effect<void>
@@ -37,6 +37,11 @@ export interface RaftReader<State extends NodeState, Data = unknown> {
     ids: ReadonlyArray<string>,
     timeout: Duration.Duration
   ) => Effect.Effect<LeaderReport | undefined>
+  /** Watches the links that the members report as up, but that may carry nothing. */
+  readonly watchLinks?: (
+    view: ClusterView<State>,
+    timeout: Duration.Duration
+  ) => Effect.Effect<ReadonlyArray<WatchedLink>>
   /** Whether one of the engine's rules needs another answer to be sure. */
   readonly isUnsure: (view: ClusterView<State>) => boolean
   /** The second look follows the first at once, because a healthy cluster needs it and gains nothing by a pause. */

@@ -87,6 +87,10 @@ export const LeaderReport = Schema.Struct({
 })
 export type LeaderReport = typeof LeaderReport.Type
 
+const WatchedLink = Schema.Struct({ ids: Schema.Tuple([Text, Text]), isUp: Flag })
+/** Whether anything has passed between two members. */
+export type WatchedLink = typeof WatchedLink.Type
+
 const Chain = Schema.Array(Validity)
 
 const Surroundings = Schema.Struct({
@@ -100,6 +104,8 @@ const Surroundings = Schema.Struct({
   peerPorts: optional(Schema.ReadonlyMap(Text, PeerPort)),
   /** The leader is asked only while a member is silent. */
   leaderReport: optional(LeaderReport),
+  /** The links between followers that were watched, because they have failed before. Those without a clear result are missing. */
+  watchedLinks: optional(Schema.Array(WatchedLink)),
   /** Why the address that the configured node announces to clients fails, if it was tried. */
   announcedSilence: optional(MemberSilence),
   /** The outcome of a new TLS handshake with each member that has answered, by origin. */

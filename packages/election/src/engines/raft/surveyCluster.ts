@@ -31,11 +31,8 @@ export const makeSurveyCluster = <State extends NodeState, Data>(
   const readPeerChains = makeReadPeerChains(reader.tls)
   return Effect.fnUntraced(function* ({ readsData = false, timeout }) {
     const due = (yield* monotonicMillis) + lastShare * Duration.toMillis(timeout)
-    const nodes = makeNodes(
-      reader,
-      memory,
-      Duration.millis(Math.round(firstShare * Duration.toMillis(timeout)))
-    )
+    const firstTimeout = Duration.millis(Math.round(firstShare * Duration.toMillis(timeout)))
+    const nodes = makeNodes(reader, memory, firstTimeout)
     const asking = yield* Effect.forkChild(nodes.askAll(due))
     const probing = yield* Effect.forkChild(
       Effect.gen(function* () {
@@ -55,6 +52,7 @@ export const makeSurveyCluster = <State extends NodeState, Data>(
     yield* Fiber.join(asking)
     const [first, left] = [nodes.view(), yield* until(due)]
     if (first.members.length === 0) return yield* nodes.failures.get(reader.local) ?? notJoined(reader, first)
+    const watching = yield* Effect.forkChild(reader.watchLinks?.(first, left) ?? Effect.undefined)
     const [handshakes, peers, announcedSilence, leaderReport] = yield* Effect.all(
       [
         readChains(
@@ -78,7 +76,9 @@ export const makeSurveyCluster = <State extends NodeState, Data>(
           Duration.min(yield* until(due), dataTimeoutMax)
         )
       : undefined
-    return { ...survey, data, ownChain: ownChain(reader.tls), atMillis: yield* Clock.currentTimeMillis }
+    const watchedLinks = yield* Fiber.join(watching)
+    const atMillis = yield* Clock.currentTimeMillis
+    return { ...survey, data, watchedLinks, ownChain: ownChain(reader.tls), atMillis }
   })
 }
 

@@ -29,11 +29,10 @@ export const pluginResult = (
 /** By the convention, a service that does not answer is critical, and a check that cannot be made is unknown. */
 export const nagiosFailure = ({
   code,
-  detail
-}: {
-  readonly code: number
-  readonly detail: string
-}): PluginResult => pluginResult(code === exitCode.unreachable ? "CRITICAL" : "UNKNOWN", detail.split("\n"))
+  detail,
+  isInconclusive = false
+}: Pick<CliFailure, "code" | "detail" | "isInconclusive">): PluginResult =>
+  pluginResult(code === exitCode.unreachable && !isInconclusive ? "CRITICAL" : "UNKNOWN", detail.split("\n"))
 
 /** Prints a plugin's output, and ends with its exit code. */
 export const printPluginResult = ({ code, lines }: PluginResult): Effect.Effect<void, CliFailure> =>

@@ -4,6 +4,7 @@ import { Effect, Result, Struct } from "effect"
 
 import { CliFailure, exitCode, refusedError } from "../../cli/exit.ts"
 import type { Access } from "../../runtime/engines/EngineAddress.ts"
+import { onRunningTime } from "../../runtime/engines/runningTime.ts"
 import { chooseLogin } from "./chooseLogin.ts"
 import type { Contact } from "./Contact.ts"
 import type { Server } from "./core/greeting.ts"
@@ -45,7 +46,7 @@ const contactAt = Effect.fnUntraced(function* (
 ) {
   const given = yield* readAccess(target, endpoints.flags)
   const server = yield* Effect.mapError(
-    findWithAnyTls(endpoints, target, { access: given, timeout: limits.timeout }),
+    onRunningTime(findWithAnyTls(endpoints, target, { access: given, timeout: limits.timeout })),
     ({ code, detail, problem }) => new CliFailure({ code, detail: detail + endpoints.unfindable, problem })
   )
   const wrong = whyUnfit(target, server, given)

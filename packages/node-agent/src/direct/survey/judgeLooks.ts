@@ -3,7 +3,7 @@ import type { EngineReading, Finding } from "@coterie/election"
 import { applyRules, findingKey } from "@coterie/election/rules"
 
 import { diagnose, type DiagnoseOptions, type EngineDiagnosis } from "../../runtime/engines/core/diagnose.ts"
-import { unreadable } from "../../runtime/engines/core/rules/reading.ts"
+import { unreadable, unreadableRule } from "../../runtime/engines/core/rules/reading.ts"
 import type { EngineProblem } from "../../runtime/engines/EngineSession.ts"
 import type { CheckedGroup } from "./CheckedGroup.ts"
 import { checkGroups, type Source } from "./checkGroups.ts"
@@ -53,6 +53,23 @@ export const needsSecondLook = ({ findings }: EngineDiagnosis): boolean => {
   return (
     (findings.some(isPending) || problems.some(mayPass)) &&
     problems.every((one) => mayPass(one) || one.code.endsWith(".badLayout"))
+  )
+}
+
+/** Whether polls by a process that was short of processor time show a problem that its own timeouts may have caused. */
+export const mayBeOurFault = (looks: readonly [Look, ...Array<Look>], options: JudgeOptions): boolean => {
+  const earlier = looks.length > 1 ? judgeLook(looks[0], options).diagnosis.findings.map(findingKey) : []
+  const isConfirmed = (finding: Finding) =>
+    earlier.includes(findingKey(finding)) &&
+    !mayPass(finding) &&
+    finding.problemAfterMillis === undefined &&
+    finding.code !== unreadableRule.code
+  return judgeLooks(looks, options).diagnosis.findings.some(
+    (finding) =>
+      finding.level !== "note" &&
+      finding.cause !== "refused" &&
+      !finding.code.endsWith(".badLayout") &&
+      !isConfirmed(finding)
   )
 }
 

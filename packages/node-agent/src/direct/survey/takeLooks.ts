@@ -4,27 +4,47 @@ import { Duration, Effect, Result, type Scope } from "effect"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { type EngineSession, usualInspectTimeout } from "../../runtime/engines/EngineSession.ts"
 import { unreachableReplicas } from "../../runtime/engines/groups/readGroups.ts"
+import { isStarved, withStalls } from "../../runtime/engines/runningTime.ts"
 import { type Contact, explainProblem, inTime, timeLeft } from "../contact/Contact.ts"
-import { judgeLook, type JudgeOptions, needsSecondLook } from "./judgeLooks.ts"
+import { tooSlow } from "../contact/tooSlow.ts"
+import { judgeLook, type JudgeOptions, mayBeOurFault, needsSecondLook } from "./judgeLooks.ts"
 import type { Look } from "./Recording.ts"
 import { surveyNodes } from "./surveyGroups.ts"
 
 /** Longer than most elections. */
 const secondLookDelay = Duration.seconds(2)
 
-/** Polls twice if the first poll finds only what may pass by itself, and there is time. Fails with one sentence if nothing can be read. */
+/**
+ * Polls twice if the first poll finds only what may pass by itself, and there is time. Fails with one sentence if nothing can be read, or if
+ * this process was too slow to tell whose fault a problem is.
+ */
 export const takeLooks = Effect.fnUntraced(function* (
   contact: Contact,
   session: EngineSession,
   options: JudgeOptions & { readonly keepsAnswers?: boolean | undefined }
 ): Effect.fn.Return<readonly [Look, ...Array<Look>], CliFailure, Scope.Scope> {
-  const look = takeLook(contact, session, options.keepsAnswers === true)
-  const [took, first] = yield* Effect.timed(look)
-  const { diagnosis } = judgeLook(first, options)
-  const needed = Duration.sum(secondLookDelay, Duration.times(took, diagnosis.verdict === "ok" ? 1 : 2))
-  if (!needsSecondLook(diagnosis) || Duration.isLessThan(yield* timeLeft(contact), needed)) return [first]
-  const second = yield* Effect.result(Effect.delay(look, secondLookDelay))
-  return Result.isSuccess(second) ? [first, second.success] : [first]
+  const look = withStalls((stalls) =>
+    Effect.map(takeLook(contact, session, options.keepsAnswers === true), (seen) => ({
+      seen,
+      stalls: stalls()
+    }))
+  )
+  const first = yield* look
+  const { diagnosis } = judgeLook(first.seen, options)
+  const isInDoubt = isStarved(first.stalls) && mayBeOurFault([first.seen], options)
+  const delay = needsSecondLook(diagnosis) ? secondLookDelay : Duration.zero
+  const neededMillis =
+    Duration.toMillis(delay) + first.stalls.elapsedMillis * (diagnosis.verdict === "ok" ? 1 : 2)
+  const looksAgain =
+    (needsSecondLook(diagnosis) || isInDoubt) && Duration.toMillis(yield* timeLeft(contact)) >= neededMillis
+  const again = looksAgain
+    ? Result.getOrUndefined(yield* Effect.result(Effect.delay(look, delay)))
+    : undefined
+  // The second poll has less time, so its failure proves nothing.
+  const second = again?.seen.problem === undefined ? again : undefined
+  const looks = second === undefined ? ([first.seen] as const) : ([first.seen, second.seen] as const)
+  const { stalls } = second ?? first
+  return isStarved(stalls) && mayBeOurFault(looks, options) ? yield* tooSlow(stalls) : looks
 })
 
 const takeLook = Effect.fnUntraced(function* (

@@ -1,6 +1,7 @@
 /** Asks a port whether it is a proxy of etcd, or a port that is not for clients. */
 import { Duration, Effect } from "effect"
 
+import { isWholeResponse } from "../../core/isWholeResponse.ts"
 import { askPort } from "../askPort.ts"
 import type { EtcdConfig } from "./config.ts"
 import { clientUrlsIn, explainResponses, responderOf, responderUrlOf } from "./core/recognize.ts"
@@ -9,7 +10,7 @@ import { clientUrlsIn, explainResponses, responderOf, responderUrlOf } from "./c
 const ask = ({ tls, url = "" }: EtcdConfig, timeout: Duration.Duration, line: string, body = "") => {
   const port = new URL(url)
   const request = `${line} HTTP/1.0\r\nHost: ${port.host}\r\nContent-Length: ${body.length}\r\n\r\n${body}`
-  return askPort(port, tls, { request, timeout })
+  return askPort(port, tls, { request, timeout, isEnough: isWholeResponse })
 }
 
 /** Undefined for any other server. */

@@ -1,6 +1,6 @@
 /** Formats the report of `coterie check` for the terminal. */
 import type { EngineReading } from "@coterie/election"
-import { listed, plural } from "@coterie/election/rules"
+import { plural } from "@coterie/election/rules"
 
 import { noteLines, problemLines, uncheckedLines } from "../../cli/print/describeProblems.ts"
 import { describeStop } from "../../cli/print/describeStop.ts"
@@ -8,9 +8,9 @@ import { type Paint, plain } from "../../cli/print/output.ts"
 import { printable } from "../../cli/print/table.ts"
 import { proseMillis } from "../../core/shortDuration.ts"
 import type { CheckedGroup } from "../../direct/survey/CheckedGroup.ts"
-import { placeOf } from "../../runtime/engines/core/survival.ts"
 import type { CheckSection } from "../../runtime/engines/EngineSession.ts"
 import type { CheckReport } from "./CheckReport.ts"
+import { describeSurvival } from "./describeSurvival.ts"
 import { describeTables } from "./describeTables.ts"
 
 export interface CheckView {
@@ -36,7 +36,7 @@ export const describeCheck = (report: CheckReport, view: CheckView, paint: Paint
   const gain = status === "ok" ? (section?.gain ?? leaderGain(report.groups)) : undefined
   return [
     verdict,
-    ...(found.length === 0 || isVerbose ? survivalLines(report, reading) : []),
+    ...(found.length === 0 || isVerbose ? describeSurvival(report, reading) : []),
     ...found,
     ...(problems.length === 0 ? [] : [""]),
     ...tablesOf(report, view, paint),
@@ -77,18 +77,6 @@ const verdictOf = ({ findings, muted = [], status }: CheckReport, { groups }: En
       : []),
     ...(muted.length === 0 ? [] : [`${plural(muted.length, "finding")} muted`])
   ].join("; ")
-
-/** Claimed only where the place of every member is known, and no finding is muted that could say otherwise. */
-const survivalLines = ({ losses, muted = [], status }: CheckReport, { groups, members }: EngineReading) => {
-  const survived = (["host", "zone"] as const).filter(
-    (kind) =>
-      members.every((member) => placeOf(kind, member) !== undefined) &&
-      losses.every((loss) => loss.kind !== kind || loss.stops.length === 0)
-  )
-  return status === "ok" && muted.length === 0 && groups.length > 0 && survived.length > 0
-    ? [`It survives the loss of any one ${listed(survived, "or")}.`]
-    : []
-}
 
 /** Names the group that would gain most from another leader, and counts the others. */
 const leaderGain = (groups: ReadonlyArray<CheckedGroup>): string | undefined => {

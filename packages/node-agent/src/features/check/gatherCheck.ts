@@ -7,12 +7,14 @@ import { printable } from "../../cli/print/table.ts"
 import { atAnyMember } from "../../direct/contact/atAnyMember.ts"
 import { type Contact, timeLeft } from "../../direct/contact/Contact.ts"
 import type { Endpoints } from "../../direct/contact/readEndpoints.ts"
+import { tooSlow } from "../../direct/contact/tooSlow.ts"
 import { checkEngine, type CheckOptions } from "../../direct/survey/checkEngine.ts"
 import type { Judgement } from "../../direct/survey/judgeLooks.ts"
 import { probeAddresses } from "../../direct/survey/probeAddresses.ts"
 import type { Recording } from "../../direct/survey/Recording.ts"
 import type { EngineKind } from "../../runtime/engines/EngineKind.ts"
 import type { CheckSection } from "../../runtime/engines/EngineSession.ts"
+import { isStarved, withStalls } from "../../runtime/engines/runningTime.ts"
 import { judgeRecording } from "./judgeRecording.ts"
 import { readRecording } from "./recordingFile.ts"
 
@@ -30,9 +32,15 @@ export interface Checked {
 export const checkLive = Effect.fnUntraced(function* (endpoints: Endpoints, options: CheckOptions) {
   const duration = yield* Timeout
   const detail = `the engine did not answer within ${Duration.format(duration)}; raise --timeout`
-  return yield* Effect.timeoutOrElse(
-    atAnyMember(endpoints, (contact) => checkAt(endpoints, contact, options)),
-    { duration, orElse: () => new CliFailure({ code: exitCode.unreachable, detail }) }
+  return yield* withStalls((stalls) =>
+    Effect.timeoutOrElse(
+      atAnyMember(endpoints, (contact) => checkAt(endpoints, contact, options)),
+      {
+        duration,
+        orElse: () =>
+          isStarved(stalls()) ? tooSlow(stalls()) : new CliFailure({ code: exitCode.unreachable, detail })
+      }
+    )
   )
 }, Effect.scoped)
 

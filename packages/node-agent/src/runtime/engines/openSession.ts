@@ -5,13 +5,16 @@ import { Context, Effect, Layer } from "effect"
 import type { EngineKind, OpenOptions } from "./EngineKind.ts"
 import { engineProblemOf, type EngineSession } from "./EngineSession.ts"
 import { resolvingHosts } from "./resolveHosts.ts"
+import { onRunningTime } from "./runningTime.ts"
 
 /** The session, with the `inspect` of its groups unless it has its own. Its readings have the addresses of the members' hosts. */
 export const withDefaults = (session: EngineSession): EngineSession => {
   const ofGroups = session.groups?.inspect
   const inspect: EngineSession["inspect"] =
     session.inspect ?? (ofGroups && ((options) => Effect.mapError(ofGroups(options), engineProblemOf)))
-  return inspect === undefined ? session : { ...session, inspect: resolvingHosts(inspect) }
+  if (inspect === undefined) return session
+  const withAddresses = resolvingHosts(inspect)
+  return { ...session, inspect: (options) => onRunningTime(withAddresses(options)) }
 }
 
 /** Opens an engine for the agent. It closes with the scope. */

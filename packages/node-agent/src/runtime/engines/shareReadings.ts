@@ -8,6 +8,7 @@ import { PeerNetwork } from "../cluster/PeerNetwork.ts"
 import { type OwnReading, successesOf } from "./core/chooseReadings.ts"
 import type { EngineReader } from "./EngineHealth.ts"
 import { type EngineProblem, type EngineSession, usualInspectTimeout } from "./EngineSession.ts"
+import { onRunningTime } from "./runningTime.ts"
 
 /** Asks an agent for its own readings, which may be `maxAgeMs` old. Earlier releases lack the call, or ignore `isThorough`. */
 const readingsCall = PeerCall.make({
@@ -31,7 +32,7 @@ export const readerOf = (session: () => EngineSession, label?: string): EngineRe
     Effect.timeoutOrElse(
       Effect.suspend(() => (session().inspect ?? inspect)({ timeout: inspectTimeout, readsData })),
       { duration: readerTimeout, orElse: () => Effect.fail<EngineProblem>({ kind: "TimedOut", detail }) }
-    )
+    ).pipe(onRunningTime)
   return { label, rearrange, read: read(false), readThoroughly: read(true) }
 }
 

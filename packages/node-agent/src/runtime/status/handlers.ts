@@ -15,6 +15,7 @@ import { AgentElection } from "../election/AgentElection.ts"
 import { noLeaderRule } from "../election/core/leaderless.ts"
 import { missingLeader } from "../election/missingLeader.ts"
 import { quorumNow } from "../election/quorumNow.ts"
+import { reportRivalLeaders } from "../election/rivalLeaders.ts"
 import type { LivenessCheck } from "../health/core/liveness.ts"
 import { isTaken, statusApi, statusSchema } from "./api.ts"
 import { agentDown, notListed, stalled } from "./core/rules.ts"
@@ -26,7 +27,11 @@ import { featureLines, type StatusField } from "./StatusField.ts"
 /** Serves the status with these fields of features. */
 export const serveStatus = Effect.fnUntraced(function* (fields: ReadonlyArray<StatusField>) {
   const services = yield* Effect.context<AgentElection | Membership | PeerNetwork | Status>()
-  yield* (yield* Status).reportFindings("agents", { read: Effect.provideContext(agentProblems, services) })
+  const status = yield* Status
+  // The feature `groups` replaces the first source, and only that.
+  yield* status.reportFindings("agents", { read: Effect.provideContext(agentProblems, services) })
+  yield* status.reportFindings("agents.list", { read: Effect.provideContext(waitForList, services) })
+  yield* reportRivalLeaders
   yield* serve(statusApi(statusSchema(fields)), {
     status: () =>
       Effect.map(reportWith(fields), (report) =>
@@ -37,24 +42,25 @@ export const serveStatus = Effect.fnUntraced(function* (fields: ReadonlyArray<St
   })
 })
 
-/** A missing leader, dead members, and a wait to be added. */
+/** A missing leader, and dead members. */
 const agentProblems = Effect.gen(function* () {
   const gone = (yield* (yield* Membership).members).filter(
     ({ state }) => state === "dead" || state === "left"
   )
   const noLeader = yield* missingLeader(gone)
   const retired = yield* (yield* Status).retiredMembers
+  const dead = gone.flatMap(({ id, state }) => (state === "dead" && !retired.includes(id) ? [id] : []))
+  return {
+    findings: [...noLeaderRule.find({ noLeader, running: [] }), ...agentDown.find(dead)]
+  }
+})
+
+const waitForList = Effect.gen(function* () {
+  const retired = yield* (yield* Status).retiredMembers
   const { agents, swim } = yield* PeerNetwork
   const { self } = agents.part
   const waits = needsChange(agents.part, agents.current(), swim === undefined) && !retired.includes(self)
-  const dead = gone.flatMap(({ id, state }) => (state === "dead" && !retired.includes(id) ? [id] : []))
-  return {
-    findings: [
-      ...notListed.find(waits ? [self] : []),
-      ...noLeaderRule.find({ noLeader, running: [] }),
-      ...agentDown.find(dead)
-    ]
-  }
+  return { findings: notListed.find(waits ? [self] : []) }
 })
 
 const reportWith = Effect.fnUntraced(function* (declared: ReadonlyArray<StatusField>) {

@@ -34,6 +34,17 @@ const atPeerPort = (state: string) =>
     survey.peerPorts = [[other.id, { state }]]
   })
 
+/** The followers' probes of each other have failed, and watching their link had this result. */
+const withFailedProbes = (isUp: boolean | undefined) =>
+  healthy(({ change, leader, members, survey }) => {
+    const followers = members.filter((member) => member !== leader)
+    const ids = followers.map(({ id }) => id)
+    change(followers, ({ metrics }) =>
+      Object.assign(metrics, { uptimeSeconds: 50, probes: ids.map((id) => [id, 9]) })
+    )
+    survey.watchedLinks = isUp === undefined ? [] : [{ ids, isUp }]
+  })
+
 export const etcdSuite: Suite = {
   kind: etcd,
   folders: ["etcd"],
@@ -62,6 +73,9 @@ export const etcdSuite: Suite = {
     ],
     "peer-port-with-tls": atPeerPort("otherScheme"),
     "waits-for-a-quorum": atPeerPort("answers"),
+    "followers-lost-their-link": withFailedProbes(false),
+    "followers-have-their-link-again": withFailedProbes(true),
+    "followers-link-was-not-watched": withFailedProbes(undefined),
     "near-the-quota": healthy(({ change, other }) =>
       change(other, ({ status }) => Object.assign(status, { sizeBytes: 8e6, usedBytes: 8e6 }))
     ),

@@ -24,6 +24,26 @@ const denying = (command: string, field: "settings" | "users") =>
 
 const healthy = (edit: Edit) => ["sentinel/healthy", inEach(edit)] as const
 
+const refusal = (command: string, fields = {}) => ({
+  user: "peer",
+  command,
+  permission: `+${command}`,
+  count: 9,
+  ageSeconds: 1,
+  ...fields
+})
+
+/** A field of a replica's `INFO` at two looks. */
+const counting = (field: string, before: string, after: string) =>
+  [
+    "sentinel/healthy",
+    (inspection) => {
+      inspection.earlier = structuredClone(inspection)
+      replicasIn(inspection.earlier)[0].fields[field] = before
+      replicasIn(inspection)[0].fields[field] = after
+    }
+  ] as const
+
 export const sentinelSuite: Suite = {
   kind: sentinel,
   folders: ["sentinel"],
@@ -49,6 +69,39 @@ export const sentinelSuite: Suite = {
     "sentinels-user-lacks-a-permission": healthy(({ servers }) => {
       for (const answer of answersOf(servers))
         answer.sentinelUser = { name: "sentinel", lacks: ["+config|rewrite"] }
+    }),
+    "sentinels-may-not-vote": healthy(({ sentinels }) => {
+      for (const answer of answersOf(sentinels)) answer.peerUsers = [{ name: "peer", mayVote: false }]
+    }),
+    "votes-are-being-refused": healthy(({ sentinels }) => {
+      for (const answer of answersOf(sentinels))
+        answer.refusals = [refusal("sentinel|is-master-down-by-addr")]
+    }),
+    "refusals-of-the-past": healthy(
+      (survey) => (primaryIn(survey).refusals = [refusal("publish", { ageSeconds: 60 })])
+    ),
+    "refusals-of-another-host": healthy(
+      (survey) => (primaryIn(survey).refusals = [refusal("psync", { host: "10.9.9.9" })])
+    ),
+    "rewrites-fail-now": counting(
+      "cmdstat_config|rewrite",
+      "calls=5,failed_calls=5",
+      "calls=6,failed_calls=6"
+    ),
+    "rewrites-failed-in-the-past": counting(
+      "cmdstat_config|rewrite",
+      "calls=5,failed_calls=5",
+      "calls=5,failed_calls=5"
+    ),
+    "one-rewrite-fails": counting(
+      "cmdstat_config|rewrite",
+      "calls=0,failed_calls=0",
+      "calls=1,failed_calls=1"
+    ),
+    "replica-fails-its-primarys-commands": counting("unexpected_error_replies", "3", "4"),
+    "replica-of-two-groups": healthy((survey) => {
+      const { address } = survey.servers.find(({ answer }) => answer === replicasIn(survey)[0])
+      survey.claims = [{ server: address, group: "other", primary: "10.9.9.9:6379" }]
     }),
     "min-replicas-and-a-replica-of-a-replica": healthy((survey) => {
       const [primary, [middle, last]] = [primaryIn(survey), replicasIn(survey)]

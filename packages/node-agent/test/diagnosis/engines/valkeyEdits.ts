@@ -65,6 +65,10 @@ const saveToOneFile = ({ survey }: Cluster, processId: (index: number) => number
 const changes: Record<string, (cluster: Cluster) => unknown> = {
   "shared-snapshot-file": (c) => saveToOneFile(c, (index) => 100 + index),
   "same-path-in-containers": (c) => saveToOneFile(c, () => 1),
+  "primary-refuses-its-replica": (c) =>
+    (c.server("a").answer.refusals = [
+      { user: "replica", command: "replconf", permission: "+replconf", count: 9, ageSeconds: 1 }
+    ]),
   "nearly-at-maxmemory": (c) => fill(c, ["a", "a2"], 0.96),
   "replica-too-small": (c) => fill(c, ["a2"], 2),
   "cache-that-evicts": (c) => fill(c, ["a", "a2"], 1, { maxmemory_policy: "allkeys-lru", evicted_keys: "7" }),

@@ -1,10 +1,13 @@
+import { monotonicMillis } from "@coterie/membership"
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 
-import { judgeLooks } from "../../../src/direct/survey/judgeLooks.ts"
+import { nagiosFailure } from "../../../src/cli/print/monitoringFormats.ts"
+import { judgeLooks, mayBeOurFault } from "../../../src/direct/survey/judgeLooks.ts"
 import { takeLooks } from "../../../src/direct/survey/takeLooks.ts"
 import { groupOf, membersOn, readingOf } from "../../support/engineReadings.ts"
+import { stall } from "../../support/stall.ts"
 
 const contact = { timeout: Duration.seconds(2), deadlineMillis: Infinity }
 const options = { kind: { title: "db" }, url: "db://a" }
@@ -88,6 +91,44 @@ it.effect.each([
     yield* TestClock.adjust("3 seconds")
     const { diagnosis } = yield* Fiber.join(looking)
     assert.deepStrictEqual([diagnosis.verdict, left], [verdict, []])
+  })
+)
+
+const withSilent = (cause: string) => {
+  const reading = withCopy("down")
+  return {
+    ...reading,
+    members: reading.members.with(2, { ...reading.members[2], silence: { cause, detail: "" } })
+  }
+}
+const full = {
+  ...withCopy("current"),
+  findings: [{ code: "db.full", level: "outage", members: [], summary: "" }]
+}
+
+it.each([
+  ["a healthy cluster", [withCopy("current")], false],
+  ["a refused connection", [withSilent("refused")], false],
+  ["a problem that two polls show", [full, full], false],
+  ["a problem that one poll shows", [full], true],
+  ["a copy that is behind twice", [withCopy("behind"), withCopy("behind")], true],
+  ["two timeouts", [withSilent("timedOut"), withSilent("timedOut")], true]
+])("a starved process knows whether to doubt %s", (_, readings, isDoubted) =>
+  assert.strictEqual(
+    mayBeOurFault(
+      readings.map((reading) => ({ reading })),
+      options
+    ),
+    isDoubted
+  )
+)
+
+it.live("a timeout while this process was stalled is unknown, also for Nagios", () =>
+  Effect.gen(function* () {
+    const session = { inspect: () => Effect.as(stall(600), withSilent("timedOut")) }
+    const deadlineMillis = (yield* monotonicMillis) + 2500
+    const failure = yield* Effect.flip(takeLook({ ...contact, deadlineMillis }, session))
+    assert.match(nagiosFailure(failure).lines[0], /^COTERIE UNKNOWN - .*Coterie itself was stalled/)
   })
 )
 

@@ -36,6 +36,19 @@ it("check says which losses are survived, who leads, and the state of the copies
   assert.notInclude(printed(onHosts("h1", "h1", "h1")), "survives")
 })
 
+it.each([
+  ["a fact that a failover needs is unread", { unchecked: [{ ...limit, isOfFailOver: true }] }],
+  ["an unread fact holds a stop back", { unchecked: [{ ...limit, blocks: { failover: ["n1"] } }] }],
+  [
+    "two survivors have no link",
+    { findings: [{ code: "e.link", level: "note", impairs: "link", members: ["n2", "n3"], summary: "" }] }
+  ]
+])("check says only how the members are spread when %s", (_, fields) => {
+  const text = printed({ ...healthy, ...fields }, { isVerbose: true })
+  assert.include(text, "Its members are spread over 3 hosts and 3 zones.")
+  assert.notInclude(text, "survives")
+})
+
 const replicas = ["n1", "n2", "n3"].map((id) => ({
   id,
   role: id === "n3" ? "leader" : "voter",

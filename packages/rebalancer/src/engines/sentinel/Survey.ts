@@ -2,7 +2,7 @@
 import { MemberSilence } from "@coterie/election"
 import { Schema } from "effect"
 
-import { ServerStatus } from "../valkey/ClusterSurvey.ts"
+import { Refusal, ServerStatus } from "../valkey/ClusterSurvey.ts"
 
 const Instance = Schema.Struct({
   address: Schema.String,
@@ -10,6 +10,8 @@ const Instance = Schema.Struct({
   id: Schema.String,
   /** Such as `s_down`, `o_down`, `disconnected` and `failover_in_progress`. */
   flags: Schema.Array(Schema.String),
+  /** With `s_down`: for how long it has had that flag. */
+  downMillis: Schema.optional(Schema.Finite),
   /** A replica's `replica-priority`. */
   priority: Schema.optional(Schema.Finite)
 })
@@ -38,7 +40,12 @@ const SentinelStatus = Schema.Struct({
   /** Its `availability-zone`. */
   zone: Schema.optional(Schema.String),
   isTilted: Schema.Boolean,
-  watches: Schema.Array(Watch)
+  watches: Schema.Array(Watch),
+  /** The users as which the other Sentinels log in here, and whether each may ask for a vote. Absent if that could not be read. */
+  peerUsers: Schema.optional(Schema.Array(Schema.Struct({ name: Schema.String, mayVote: Schema.Boolean }))),
+  refusals: Schema.optional(Schema.Array(Refusal)),
+  /** The optional commands that it refused for lack of a permission. */
+  denied: Schema.optional(Schema.Array(Schema.String))
 })
 /** What a Sentinel says. */
 export type SentinelStatus = typeof SentinelStatus.Type
@@ -62,9 +69,15 @@ const surveyed = <Answer extends Schema.Top>(answer: Answer) =>
     })
   )
 
+const Claim = Schema.Struct({ server: Schema.String, group: Schema.String, primary: Schema.String })
+/** Some Sentinel counts the server as a member of this group. */
+export type Claim = typeof Claim.Type
+
 const Survey = Schema.Struct({
   servers: surveyed(ServerStatus),
   sentinels: surveyed(SentinelStatus),
+  /** The groups that Sentinels have named at each server which has more listeners than known Sentinels. */
+  claims: Schema.optional(Schema.Array(Claim)),
   /** Sentinels may watch the servers, but none could be found: listening for them was `denied`, or they were `silent`. */
   unheard: Schema.optional(Schema.Literals(["denied", "silent"]))
 })

@@ -2,6 +2,7 @@
 import { Effect } from "effect"
 
 import type { ServerStatus } from "../valkey/ClusterSurvey.ts"
+import { hasRefused, readRefusals, sentinelClient, voteCommand } from "../valkey/core/aclLog.ts"
 import { readEquipment } from "../valkey/core/equipment.ts"
 import { failoverSettings, healthSettings, readHealthSettings } from "../valkey/core/healthSettings.ts"
 import { leanAnswer } from "../valkey/core/infoFields.ts"
@@ -24,8 +25,9 @@ export const askServer = Effect.fnUntraced(function* (send: Send, address: strin
     { concurrency: "unbounded" }
   )
   const fields = readFields(info)
-  const isWatched = isThorough && (yield* countListeners(send, address, { fields })) !== 0
-  const sentinelUser = isWatched ? yield* askAboutPromotion(ifGranted) : undefined
+  const listeners = isThorough ? yield* countListeners(send, address, { fields }) : undefined
+  const sentinelUser = isThorough && listeners !== 0 ? yield* askAboutPromotion(ifGranted) : undefined
+  const aclLog = isThorough && hasRefused(info) ? yield* ifGranted("ACL LOG", "128") : undefined
   return leanAnswer<ServerStatus>({
     summary: readServerInfo(info),
     fields,
@@ -34,6 +36,8 @@ export const askServer = Effect.fnUntraced(function* (send: Send, address: strin
     modules: [...readEquipment(info).modules.keys()],
     denied,
     ...(renamed.size > 0 && { renamed: [...renamed] }),
+    ...(aclLog !== undefined && { refusals: readRefusals(aclLog) }),
+    ...(listeners !== undefined && { listeners }),
     ...(sentinelUser && { sentinelUser })
   })
 })
@@ -86,13 +90,40 @@ export const countListeners = (
         onFailure: () => undefined
       })
 
-/** Asks about all the primaries that it watches. */
-export const askSentinel = Effect.fnUntraced(function* (send: Send, address: string) {
-  const [info, id, primaries] = yield* Effect.all(
+/** Finds the users of the other Sentinels, and tries a request for a vote for each without running it. */
+const askAboutPeers = Effect.fnUntraced(function* (send: Send, address: string) {
+  const { denied, ifGranted } = noteRefusals(send, address)
+  const [clients, aclLog] = yield* Effect.all(
+    [ifGranted("CLIENT LIST", "TYPE", "normal"), ifGranted("ACL LOG", "128")],
+    { concurrency: 2 }
+  )
+  const names = textOf(clients)
+    .split("\n")
+    .flatMap((client) => (sentinelClient.test(client) ? (/ user=(\S+)/.exec(client)?.[1] ?? []) : []))
+  const users = yield* Effect.forEach(new Set(names), (name) =>
+    Effect.map(ifGranted("ACL DRYRUN", name, ...voteCommand.split("|"), "0", "0", "0", "*"), (verdict) =>
+      verdict === undefined ? [] : [{ name, mayVote: verdict === "OK" }]
+    )
+  )
+  return {
+    ...(users.flat().length > 0 && { peerUsers: users.flat() }),
+    ...(aclLog !== undefined && { refusals: readRefusals(aclLog, true) }),
+    denied
+  }
+})
+
+/** Asks about all the primaries that it watches. With `isThorough`, it also reads what the other Sentinels may do there. */
+export const askSentinel = Effect.fnUntraced(function* (
+  send: Send,
+  address: string,
+  isThorough: boolean = false
+) {
+  const [info, id, primaries, peers] = yield* Effect.all(
     [
       Effect.map(send(address, "INFO"), textOf),
       send(address, "SENTINEL MYID"),
-      send(address, "SENTINEL MASTERS")
+      send(address, "SENTINEL MASTERS"),
+      isThorough ? askAboutPeers(send, address) : Effect.undefined
     ],
     { concurrency: "unbounded" }
   )
@@ -122,6 +153,7 @@ export const askSentinel = Effect.fnUntraced(function* (send: Send, address: str
     runId: readInfo(info, "run_id") ?? "",
     version,
     ...(zone !== undefined && { zone }),
+    ...peers,
     isTilted: readInfo(info, "sentinel_tilt") === "1",
     watches: yield* Effect.forEach(listOf(primaries), watchOf, { concurrency: "unbounded" })
   } satisfies SentinelStatus
@@ -135,6 +167,7 @@ export const readInstance = (entry: unknown): Instance => {
     address: formatAddress(textOf(fields.get("ip")), Number(fields.get("port"))),
     id: textOf(fields.get("runid")),
     flags: textOf(fields.get("flags")).split(","),
+    ...(fields.has("s-down-time") && { downMillis: Number(fields.get("s-down-time")) }),
     ...(priority !== undefined && { priority: Number(priority) })
   }
 }

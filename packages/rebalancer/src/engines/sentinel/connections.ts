@@ -53,7 +53,7 @@ const orElse =
       () => second(...request)
     )
 
-/** Passes on each greeting of a Sentinel at this server, until it is interrupted. It ends only if it cannot listen, with the reason. */
+/** Passes on each greeting of a Sentinel at this server, until it is interrupted. It ends only if it cannot listen any longer, with the reason. */
 export const listenForSentinels = Effect.fnUntraced(function* (
   options: ValkeyOptions,
   address: string,
@@ -68,6 +68,7 @@ export const listenForSentinels = Effect.fnUntraced(function* (
   return yield* Effect.callback<string>((resume) => {
     const end = (cause: unknown) => resume(Effect.succeed(describeRedisError(cause, settings.password)))
     client.on("error", end).on("message", (_, message: string) => onHello(message))
+    client.on("close", () => end("the server closed the connection"))
     client.subscribe(helloChannel).catch(end)
   })
 }, Effect.scoped)

@@ -1,13 +1,22 @@
 /** Finds the servers and Sentinels from any one of them, and asks each. One that is silent is a fact like any other. */
-import { Clock, Duration, Effect, FiberSet, Latch, Result } from "effect"
+import { monotonicMillis } from "@coterie/membership"
+import { Duration, Effect, FiberSet, Latch, Result, Schedule } from "effect"
 
 import type { ServerStatus } from "../valkey/ClusterSurvey.ts"
 import { causeOf, withGreeting } from "../valkey/readGreeting.ts"
 import { ValkeyCommandFailed } from "../valkey/ValkeyClient.ts"
 import { askSentinel, askServer, countListeners } from "./ask.ts"
 import { type Connections, listenForSentinels } from "./connections.ts"
-import { membersIn, neighboursOf, peersOf, senderOf, serversOf } from "./core/members.ts"
-import type { SentinelStatus, Survey, Surveyed } from "./Survey.ts"
+import {
+  claimIn,
+  membersIn,
+  neighboursOf,
+  peersOf,
+  senderOf,
+  serversOf,
+  withUnlistedListeners
+} from "./core/members.ts"
+import type { Claim, SentinelStatus, Survey, Surveyed } from "./Survey.ts"
 
 /** How long one member may take, so that one which hangs leaves time for those that are found later. */
 const answerMillis = 2500
@@ -93,7 +102,7 @@ const makeSearch = Effect.fnUntraced(function* (
 
   const visitSentinel: (address: string) => void = visitor(
     sentinels,
-    (address) => askSentinel(toSentinel, address),
+    (address) => askSentinel(toSentinel, address, isThorough),
     (answer) => {
       for (const server of serversOf(answer)) visitServer(server)
       for (const peer of peersOf(answer)) visitSentinel(peer)
@@ -101,20 +110,19 @@ const makeSearch = Effect.fnUntraced(function* (
     }
   )
 
-  /** Sentinels with the same id list neither each other nor, at any one moment, both. Then a server has more listeners than were found. */
-  const findUnlisted = Effect.gen(function* () {
-    const { address, answer } = [...servers.values()].find((server) => server.answer !== undefined) ?? {}
-    if (!isThorough || address === undefined || answer === undefined || sentinels.size === 0) return
-    const listeners = yield* inTime(address, countListeners(toServer, address, answer))
-    if ((listeners ?? 0) <= sentinels.size) return
-    const listen = listenForSentinels(options, address, onHello)
-    yield* Effect.timeoutOption(listen, yield* atMost(helloMillis))
-  }).pipe(Effect.ignore)
+  const findUnlisted = Effect.flatMap(atMost(helloMillis), (millis) => {
+    const found = withUnlistedListeners({
+      servers: [...servers.values()],
+      sentinels: [...sentinels.values()]
+    })
+    return listenForClaims(options, found, millis, onHello)
+  })
 
-  const finish = Effect.map(Effect.all([done, findUnlisted, done]), () => {
+  const finish = Effect.map(Effect.all([done, findUnlisted, done]), ([, claims]) => {
     const asked: Survey = {
       servers: [...servers.values()],
       sentinels: [...sentinels.values()],
+      ...(claims.length > 0 && { claims }),
       ...(sentinels.size === 0 && unheard !== undefined && { unheard })
     }
     return { asked, greeted, refusals }
@@ -122,11 +130,32 @@ const makeSearch = Effect.fnUntraced(function* (
   return { finish, inTime, visitSentinel, visitServer }
 })
 
+/** Listens at these servers for so many ms, and returns the groups that the Sentinels name there. */
+const listenForClaims = Effect.fnUntraced(function* (
+  options: Connections["options"],
+  addresses: ReadonlyArray<string>,
+  millis: number,
+  onHello: (message: string) => void
+) {
+  const claims = new Map<string, Claim>()
+  const listenAt = (address: string) =>
+    listenForSentinels(options, address, (hello) => {
+      const claim = claimIn(hello, address)
+      if (claim !== undefined) claims.set(`${address} ${claim.group}`, claim)
+      onHello(hello)
+    }).pipe(
+      // A Sentinel that reconfigures the server closes all connections to it.
+      Effect.repeat({ schedule: Schedule.spaced(100), until: (why) => why.includes("NOPERM") }),
+      Effect.timeoutOption(millis)
+    )
+  yield* Effect.forEach(addresses, listenAt, { concurrency: "unbounded" })
+  return [...claims.values()]
+})
+
 /** Asks each address once and in the background, all under one deadline. */
 const makeVisits = Effect.fnUntraced(function* (timeout: Duration.Duration) {
-  const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(timeout)
-  const atMost = (millis: number) =>
-    Effect.map(Clock.currentTimeMillis, (now) => Math.min(millis, deadline - now))
+  const deadline = (yield* monotonicMillis) + Duration.toMillis(timeout)
+  const atMost = (millis: number) => Effect.map(monotonicMillis, (now) => Math.min(millis, deadline - now))
   const visits = yield* FiberSet.make()
   const start = yield* FiberSet.runtime(visits)()
   const refusals: Array<ValkeyCommandFailed> = []

@@ -48,6 +48,22 @@ const ServerInfo = Schema.Struct({
 /** What a server says about itself. */
 export type ServerInfo = typeof ServerInfo.Type
 
+/** An entry of `ACL LOG` that may be about another member. */
+export const Refusal = Schema.Struct({
+  user: Schema.String,
+  /** As the server names it, such as `config|rewrite`. */
+  command: Schema.String,
+  /** What the user lacks, as `ACL SETUSER` grants it. */
+  permission: Schema.String,
+  count: Schema.Finite,
+  /** Since the last refusal. */
+  ageSeconds: Schema.Finite,
+  /** The client's host. Absent if the client has identified itself as a Sentinel or a replica. */
+  host: Schema.optional(Schema.String)
+})
+/** An entry of `ACL LOG` that may be about another member. */
+export type Refusal = typeof Refusal.Type
+
 /** What any server says, whether it is in a cluster or not. */
 export const ServerStatus = Schema.Struct({
   summary: ServerInfo,
@@ -63,6 +79,10 @@ export const ServerStatus = Schema.Struct({
   denied: Schema.optional(Names),
   /** Only outside a Cluster: the commands that it did not know, such as `CONFIG`. */
   renamed: Schema.optional(Names),
+  /** Only with `countsKeys` and `+acl|log`, and only from a server that has refused some command. */
+  refusals: Schema.optional(Schema.Array(Refusal)),
+  /** Only outside a Cluster: how many clients listen for Sentinels, as each Sentinel does. */
+  listeners: Schema.optional(Schema.Finite),
   /** Only under Sentinel: the Sentinels' user, and the permissions for a promotion that this user lacks. */
   sentinelUser: Schema.optional(Schema.Struct({ name: Schema.String, lacks: Names }))
 })

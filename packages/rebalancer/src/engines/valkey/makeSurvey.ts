@@ -1,7 +1,9 @@
 /** Reads a cluster for its health: every server is asked, and one that is silent is a fact like any other. */
-import { Clock, Duration, Effect } from "effect"
+import { monotonicMillis } from "@coterie/membership"
+import { Duration, Effect } from "effect"
 
 import type { ClusterSurvey, Follower, ServerAnswer, SurveyedServer } from "./ClusterSurvey.ts"
+import { hasRefused, readRefusals } from "./core/aclLog.ts"
 import { linkAgeField } from "./core/clientList.ts"
 import { ownNode } from "./core/clusterNodes.ts"
 import { readEquipment } from "./core/equipment.ts"
@@ -29,10 +31,10 @@ export const makeSurvey = (
 ): ValkeySurvey["Service"] => ({
   showsAgents: (addresses) => showsAgents(send, addresses),
   take: Effect.fnUntraced(function* (timeout, { countsKeys = false } = {}) {
-    const deadline = (yield* Clock.currentTimeMillis) + Duration.toMillis(timeout)
+    const deadline = (yield* monotonicMillis) + Duration.toMillis(timeout)
     const detail = `no answer within ${Duration.format(timeout)}`
     const inTime = <A, E>(effect: Effect.Effect<A, E>, late: () => E) =>
-      Effect.flatMap(Clock.currentTimeMillis, (now) =>
+      Effect.flatMap(monotonicMillis, (now) =>
         Effect.timeoutOrElse(effect, { duration: deadline - now, orElse: () => Effect.fail(late()) })
       )
     const ask = ({ address, id }: Listed & { readonly address: string }) =>
@@ -57,7 +59,7 @@ export const makeSurvey = (
     )
     for (const { answer, id } of asked) if (answer !== undefined) zones.set(id, answer.summary.zone)
     const found = [...asked, ...forgotten(entry, asked)].map((one) => surveyed(one, zones.get(one.id)))
-    const hasTime = deadline - (yield* Clock.currentTimeMillis) > secondMillis
+    const hasTime = deadline - (yield* monotonicMillis) > secondMillis
     const secondAddresses = secondAddressesIn([...found, entry].flatMap((one) => one?.answer ?? []))
     const askAt = (address: string) =>
       Effect.orElseSucceed(Effect.timeout(ask({ address, id: "" }), secondMillis), () => undefined)
@@ -160,6 +162,7 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
     ...view,
     ...(stats !== undefined && { hiddenKeys: Math.max(0, Math.min(before, after) - served) }),
     ...(users !== undefined && { users: listOf(users).map(textOf) }),
+    ...(yield* askRefusals(ifGranted, info, countsKeys)),
     linksFrom: links
       .filter((link) => link.get("direction") === "from")
       .map((link) => textOf(link.get("node"))),
@@ -170,3 +173,12 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
     denied
   } satisfies ServerAnswer
 })
+
+const askRefusals = <E>(
+  ifGranted: (command: string, count: string) => Effect.Effect<unknown, E>,
+  info: string,
+  isThorough: boolean
+) =>
+  Effect.map(isThorough && hasRefused(info) ? ifGranted("ACL LOG", "128") : Effect.undefined, (log) =>
+    log === undefined ? {} : { refusals: readRefusals(log) }
+  )

@@ -37,7 +37,7 @@ const serverArguments: Engine["serverArguments"] = (server, { data, password, po
     "appendonly yes",
     "repl-diskless-sync-delay 0",
     `replica-announce-ip ${server.host}`,
-    `user coterie on >${password} -@all +info +config|get +acl|users +acl|dryrun +client|list +pubsub|numsub +subscribe &__sentinel__:hello`,
+    `user coterie on >${password} -@all +info +config|get +acl|users +acl|dryrun +acl|log +client|list +pubsub|numsub +subscribe &__sentinel__:hello`,
     "user blind on >old -@all"
   ]
   const lines = [

@@ -1,8 +1,8 @@
 /** The facts in a member's `GET /metrics` that its status lacks. */
 import type { EtcdMetrics, Syncs } from "../EtcdSurvey.ts"
 
-/** Undefined if the text is not etcd's. */
-export const readEtcdMetrics = (text: string): EtcdMetrics | undefined => {
+/** Undefined if the text is not etcd's. `date` is the header of the response. */
+export const readEtcdMetrics = (text: string, date = ""): EtcdMetrics | undefined => {
   const id = /^etcd_server_id\{server_id="([\da-f]{1,16})"\}/m.exec(text)?.[1]
   if (id === undefined) return undefined
   const value = (series: string) => {
@@ -15,11 +15,17 @@ export const readEtcdMetrics = (text: string): EtcdMetrics | undefined => {
   const syncsOver = (seconds: string) =>
     count - (value(`etcd_disk_wal_fsync_duration_seconds_bucket{le="${seconds}"}`) ?? count)
   const peers = text.matchAll(/^etcd_network_active_peers\{Local="\w+",Remote="([\da-f]{1,16})"\} (\S+)$/gm)
-  const senders = text.matchAll(/^etcd_network_peer_received_bytes_total\{From="([\da-f]{1,16})"\} (\S+)$/gm)
+  const byPeer = (series: string) => {
+    const lines = text.matchAll(
+      new RegExp(`^etcd_network_${series}\\{\\w+="([\\da-f]{1,16})"\\} (\\S+)$`, "gm")
+    )
+    return new Map([...lines].map(([, peer = "", figure]) => [peer, Number(figure)]))
+  }
   const snapshots = text.matchAll(
     /^etcd_network_snapshot_send_inflights_total\{To="([\da-f]{1,16})"\} [1-9]/gm
   )
-  const failures = text.matchAll(/^etcd_network_snapshot_send_failures\{To="([\da-f]{1,16})"\} (\S+)$/gm)
+  // oxlint-disable-next-line no-restricted-globals -- It parses a text, and reads no clock.
+  const uptimeSeconds = Date.parse(date) / 1000 - (value("process_start_time_seconds") ?? NaN)
   return {
     id,
     startTime: /^process_start_time_seconds (\S+)$/m.exec(text)?.[1],
@@ -32,8 +38,11 @@ export const readEtcdMetrics = (text: string): EtcdMetrics | undefined => {
     descriptorShare: open === undefined || limit === undefined ? undefined : open / limit,
     syncs: { count, slow: syncsOver("0.256"), stalled: syncsOver("1.024") },
     peers: new Map([...peers].map(([, peer = "", active]) => [peer, Number(active) > 0])),
-    receivedBytes: new Map([...senders].map(([, peer = "", bytes]) => [peer, Number(bytes)])),
-    failedSnapshots: new Map([...failures].map(([, peer = "", times]) => [peer, Number(times)])),
+    receivedBytes: byPeer("peer_received_bytes_total"),
+    failedSnapshots: byPeer("snapshot_send_failures"),
+    uptimeSeconds: Number.isNaN(uptimeSeconds) ? undefined : uptimeSeconds,
+    probes: byPeer("peer_round_trip_time_seconds_count"),
+    sentBytes: byPeer("peer_sent_bytes_total"),
     sendsSnapshotTo: [...snapshots].map(([, peer = ""]) => peer)
   }
 }

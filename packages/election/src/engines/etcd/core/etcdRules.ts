@@ -29,6 +29,10 @@ export const etcdRules: ReadonlyArray<Rule<EtcdFacts>> = [
   ...certificateRules("etcd"),
   notMember("etcd", recovery),
   ...addressRules("etcd"),
-  linkDown("etcd", "/metrics"),
+  linkDown(
+    "etcd",
+    "/metrics",
+    "A connection that drops its packets may stay listed there. So if a follower's probes of another have failed, Coterie counts their heartbeats for 2 s. Failed probes show within 40 s."
+  ),
   mixedVersions("etcd", "minor")
 ]

@@ -8,13 +8,14 @@ import { recovery } from "./advice.ts"
 import { type EtcdFacts, etcdFacts, type EtcdView, quotaOf } from "./EtcdFacts.ts"
 import { etcdRules } from "./etcdRules.ts"
 import { uncompared } from "./hashes.ts"
+import { doubtfulLinks, joins, withSilentLinks } from "./silentLinks.ts"
 
 /** The reading of the cluster whose group has this name. */
 export const judgeEtcd = (group: string, survey: EtcdSurvey): EngineReading => {
-  const facts = etcdFacts(survey)
+  const facts = etcdFacts(withSilentLinks(survey))
   return raftReading(group, facts, {
     rules: etcdRules,
-    unchecked: unchecked(facts),
+    unchecked: [...unchecked(facts), ...unwatchedLinks(facts, survey)],
     recovery,
     storageOf,
     position
@@ -42,7 +43,8 @@ const unchecked = (facts: EtcdFacts): ReadonlyArray<Unchecked> => {
   const quota = blind.some(({ last }) => quotaOf(last) === undefined) ? "quota, " : ""
   const metrics = {
     what: `the ${quota}file descriptors and peer connections of ${listed(namesOf(blind))}`,
-    needs: "/metrics at the member's own client URL"
+    needs: "/metrics at the member's own client URL",
+    isOfFailOver: true
   }
   return [
     ...(facts.data === undefined ? [dataUnread] : uncompared(facts)),
@@ -54,3 +56,12 @@ const unchecked = (facts: EtcdFacts): ReadonlyArray<Unchecked> => {
     }
   ]
 }
+
+const unwatchedLinks = (view: EtcdView, { watchedLinks = [] }: EtcdSurvey): ReadonlyArray<Unchecked> =>
+  doubtfulLinks(view)
+    .filter((ends) => !watchedLinks.some((link) => joins(link, ...ends)))
+    .map((ends) => ({
+      what: `the link between ${listed(namesOf(ends).toSorted())}, which has failed before`,
+      needs: "2 s in which both answer at /metrics",
+      blocks: { stop: namesOf(view.running.filter((member) => !ends.includes(member))) }
+    }))

@@ -188,12 +188,14 @@ const ofNetwork = (facts: NatsFacts): Candidates => {
           reached.size < running
             ? "each server's address, and a connection to it"
             : needsOf(facts.denied, "STATZ", "$SYS.REQ.ACCOUNT.PING.STATZ"),
+        isOfFailOver: true,
         // After a reload, servers miss the roll call whatever the permissions.
         ...(heardBy?.size === running && { isLimit: true })
       },
     far.length > 0 && {
       what: "whether the gateways, and the routes of the other clusters, still carry messages",
       needs: "a check at a server of each cluster, and a message between them",
+      isOfFailOver: true,
       isLimit: true
     },
     unreadRoutes.length > 0 && {

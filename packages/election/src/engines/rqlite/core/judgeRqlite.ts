@@ -50,7 +50,18 @@ const storageOf = ({ health }: RqliteState): EngineMember["storage"] => {
 
 const unchecked = (facts: RqliteFacts): ReadonlyArray<Unchecked> => {
   const blind = namesOf(facts.running.filter(({ last }) => last.counters === undefined))
+  const unlinked = namesOf(
+    facts.running.filter(({ id, last }) =>
+      facts.members.some((other) => other.id !== id && !last.links.has(other.id))
+    )
+  )
   return [
+    unlinked.length > 0 && {
+      what: `the connections of ${listed(unlinked)} to the other nodes`,
+      needs: "a response to GET /nodes in time",
+      isLimit: true,
+      isOfFailOver: true
+    },
     ...(facts.data === undefined ? [dataUnread] : uncompared(facts)),
     blind.length > 0 && {
       what: `failed writes and backups of ${listed(blind)}`,

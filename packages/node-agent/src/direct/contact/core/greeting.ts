@@ -1,4 +1,5 @@
 /** Tells from a server's first words which kind it is. */
+import { isWholeResponse } from "../../../core/isWholeResponse.ts"
 import type { Recognized } from "../../../runtime/engines/EngineAddress.ts"
 import type { FindableKind } from "./target.ts"
 
@@ -11,8 +12,9 @@ export interface Server extends Recognized {
   readonly kind: FindableKind
 }
 
-/** Whether the server has said enough. An answer over HTTP ends when the server hangs up. */
-export const isEnough = (answer: string): boolean => !answer.startsWith("HTTP/") && answer.includes("\n")
+/** Whether the server has said enough. */
+export const isEnough = (answer: string): boolean =>
+  answer.startsWith("HTTP/") ? isWholeResponse(answer) : answer.includes("\n")
 
 /** The first of the kinds that recognizes the answer. `isSecure` says whether it came over TLS. */
 export const recognize = (

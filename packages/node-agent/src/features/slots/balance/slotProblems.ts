@@ -35,7 +35,7 @@ const problemCall = PeerCall.make({
 })
 const modeCall = PeerCall.make({ name: "slots.mode", reply: Schema.Literals(["advise", "act"]) })
 const SlotRanges = Schema.Array(Schema.Struct({ first: Schema.Natural, last: Schema.Natural }))
-const largeKeysCall = PeerCall.make({ name: "slots.largeKeys", reply: SlotRanges })
+const largeKeysCall = PeerCall.make({ name: "slots.large-keys", reply: SlotRanges })
 const retryCall = PeerCall.make({ name: "slots.retry" })
 
 /** Time between two checks of the leader. */

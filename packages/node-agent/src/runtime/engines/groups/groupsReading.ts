@@ -28,7 +28,13 @@ const uncheckedOf = (views: ReadonlyArray<GroupView>): ReadonlyArray<Unchecked> 
   return [
     ...(hidden.length === 0 ? [] : [{ what, needs: "a route to their addresses, or agents beside them" }]),
     ...(views.some(({ replicas }) => replicas.length > 1)
-      ? [{ what: "whether the replicas have caught up", needs: "a reading by the driver's inspect" }]
+      ? [
+          {
+            what: "whether the replicas have caught up",
+            needs: "a reading by the driver's inspect",
+            isOfFailOver: true
+          }
+        ]
       : [])
   ]
 }

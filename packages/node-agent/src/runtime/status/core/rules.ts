@@ -1,5 +1,5 @@
 /** The problems that every agent can have, whatever its features. */
-import { rule, type RuleInfo } from "@coterie/election/rules"
+import { listed, rule, type RuleInfo } from "@coterie/election/rules"
 
 import { noLeaderRule } from "../../election/core/leaderless.ts"
 import { lagMillisMax, type LivenessCheck } from "../../health/core/liveness.ts"
@@ -17,6 +17,25 @@ export const agentDown = rule({
     meaning: "An agent has stopped without leaving the cluster.",
     seen: "Membership has declared it dead. If the engine node beside it still runs, the finding is `agent.missing` instead. If that node is down too, only the node is reported.",
     remedy: "Start the agent. If its node is gone for good, run `coterie decommission NODE --dead`."
+  }
+})
+
+export const twoLeaders = rule({
+  code: "agent.twoLeaders",
+  level: "problem",
+  detect: ({ leaders }: { readonly leaders: ReadonlyArray<string>; readonly strategy: string }) =>
+    leaders.length < 2 ? [] : [about(listed(leaders.toSorted()))],
+  summary: ({ subject }) => `the agents ${subject} lead at the same time`,
+  remedy: (_, { strategy }) =>
+    strategy === "quorum"
+      ? "election.strategy quorum allows that during election.cooldown and under network faults; set it to leased on every agent"
+      : "run coterie why leader at each of them, and give all agents the same voters, election settings and lease store",
+  page: {
+    meaning:
+      "Several agents act as the leader, so they may make conflicting moves. The strategy `quorum` does not rule that out. Under the others, the agents' configurations differ, or a state directory or the lease store has lost data.",
+    seen: "`status` asks every voter whether it leads, and asks again if several do. A leader does the same every 30 s. Agents of release 1.1.0 and earlier don't respond.",
+    remedy:
+      "Use `election.strategy: leased`, or a lease store. Give all agents the same voters and election settings."
   }
 })
 
@@ -109,6 +128,7 @@ export const featureProblem = rule({
 /** In the order of the manual. */
 export const runtimeRules: ReadonlyArray<RuleInfo> = [
   noLeaderRule,
+  twoLeaders,
   agentDown,
   notListed,
   stalled,

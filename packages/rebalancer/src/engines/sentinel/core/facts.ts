@@ -8,7 +8,15 @@ import {
   withLinks
 } from "../../valkey/core/facts/serverFacts.ts"
 import { clientFor } from "../../valkey/core/valkeyCommands.ts"
-import type { Instance, SentinelInspection, SentinelStatus, Survey, Surveyed, Watch } from "../Survey.ts"
+import type {
+  Claim,
+  Instance,
+  SentinelInspection,
+  SentinelStatus,
+  Survey,
+  Surveyed,
+  Watch
+} from "../Survey.ts"
 import { followedBy } from "./members.ts"
 import { promotionCommands } from "./permissions.ts"
 
@@ -39,6 +47,7 @@ export interface SentinelFacts extends ServerFacts<WatchedServer> {
   readonly shards: ReadonlyArray<Group>
   readonly sentinels: ReadonlyArray<Sentinel>
   readonly unheard: Survey["unheard"]
+  readonly claims: ReadonlyArray<Claim>
   /** Only one address answers from here, and it reports all the others as up. */
   readonly isOutOfReach: boolean
 }
@@ -87,6 +96,7 @@ export const readFacts = (survey: SentinelInspection): SentinelFacts => {
     sentinels,
     client: clientFor(answering[0]?.answer.summary.version),
     unheard: survey.unheard,
+    claims: survey.claims ?? [],
     isOutOfReach: isOutOfReach(servers, sentinels, shards)
   }
 }

@@ -2,7 +2,7 @@
 import type { ServerStatus } from "../../valkey/ClusterSurvey.ts"
 import { readReplicaLinks } from "../../valkey/core/replicaLinks.ts"
 import { formatAddress } from "../../valkey/core/replies.ts"
-import type { SentinelStatus, Survey, Surveyed } from "../Survey.ts"
+import type { Claim, SentinelStatus, Survey, Surveyed } from "../Survey.ts"
 
 /** The address that a replica copies; undefined for a primary. */
 export const followedBy = (answer: ServerStatus | undefined): string | undefined => {
@@ -29,6 +29,30 @@ export const peersOf = ({ watches }: SentinelStatus): ReadonlyArray<string> =>
 export const senderOf = (hello: string): string | undefined => {
   const [host = "", port = "", ...rest] = hello.split(",")
   return rest.length === 6 && /^\d+$/.test(port) ? formatAddress(host, Number(port)) : undefined
+}
+
+/** The group that a greeting at this server names; undefined for any other message. */
+export const claimIn = (hello: string, server: string): Claim | undefined => {
+  const [group = "", host = "", port] = hello.split(",").slice(4)
+  return senderOf(hello) === undefined
+    ? undefined
+    : { server, group, primary: formatAddress(host, Number(port)) }
+}
+
+/** The servers with more listeners than known Sentinels. Sentinels of another group, or with a copied id, are missing from the others' lists. */
+export const withUnlistedListeners = ({ sentinels, servers }: Survey): ReadonlyArray<string> => {
+  const runIds = new Map(servers.map(({ address, answer }) => [address, answer?.fields["run_id"]]))
+  // A server may be listed under another address, and a Sentinel that is silent may watch any.
+  const watchersOf = (address: string) =>
+    sentinels.filter(
+      ({ answer }) =>
+        answer === undefined || serversOf(answer).some((one) => runIds.get(one) === runIds.get(address))
+    )
+  return servers
+    .filter(
+      ({ address, answer }) => sentinels.length > 0 && (answer?.listeners ?? 0) > watchersOf(address).length
+    )
+    .map(({ address }) => address)
 }
 
 /**

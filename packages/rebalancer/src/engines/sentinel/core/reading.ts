@@ -8,6 +8,7 @@ import { cannotWrite, replicasNeededBy, volatilityOf } from "../../valkey/core/f
 import { memoryUnfitness } from "../../valkey/core/facts/promotion.ts"
 import { offsetOf, replicaState } from "../../valkey/core/facts/replication.ts"
 import { answers, fieldOf, moment, refusalOf, silenceOf } from "../../valkey/core/facts/serverFacts.ts"
+import { hasCountedFailures } from "../../valkey/core/rules/peerFailures.ts"
 import { serverCommand } from "../../valkey/core/valkeyCommands.ts"
 import type { SentinelInspection, Survey } from "../Survey.ts"
 import {
@@ -27,7 +28,7 @@ import {
 import { followedBy } from "./members.ts"
 import { sentinelRules } from "./rules.ts"
 import { uncheckedIn } from "./unchecked.ts"
-import { hasQuorum, isUnreached, voterState, votesNeeded } from "./vote.ts"
+import { failOverMillis, hasQuorum, isOverdue, isUnreached, voterState, votesNeeded } from "./vote.ts"
 
 /** Each primary with its replicas is a group, and so is the vote of its Sentinels. */
 export const sentinelReading = (inspection: SentinelInspection): EngineReading => {
@@ -57,6 +58,7 @@ export const isInDoubt = (survey: Survey): boolean => {
   const facts = readFacts(survey)
   return (
     facts.shards.some(lags) ||
+    facts.servers.some(hasCountedFailures) ||
     applyRules(sentinelRules, facts).some(({ problemAfterMillis }) => problemAfterMillis === moment)
   )
 }
@@ -203,8 +205,21 @@ const replicaGroup = (facts: SentinelFacts, group: Group): ReplicaGroup => {
     term: views[0]?.epoch,
     copies,
     ...(needed > 0 && { copiesMin: needed + 1 }),
-    ...(isPrimaryLost && (hasSuccessor || views.some(isFailingOver)) && { isFailingOver: true })
+    ...(isPrimaryLost && outlookOf(group, hasSuccessor))
   }
+}
+
+/** What will become of a group whose primary does not serve. */
+const outlookOf = (group: Group, hasSuccessor: boolean): Partial<ReplicaGroup> => {
+  if (isOverdue(group))
+    return {
+      recovery: `the Sentinels have not failed it over in time, and their logs say why; bring it back with its data, or run SENTINEL FAILOVER ${shellWord(group.name)} on one Sentinel`
+    }
+  // The Sentinels take a primary that is loading for healthy.
+  const isLoading = silenceOf(group.primary)?.cause === "loading"
+  return (hasSuccessor && !isLoading) || group.views.some(isFailingOver)
+    ? { isFailingOver: true, failOverMillis: failOverMillis(group) }
+    : {}
 }
 
 const voteGroup = (facts: SentinelFacts, group: Group): ReplicaGroup => ({

@@ -1,11 +1,30 @@
 /** What keeps a failover from working, or makes one lose data. The rules about a server and about replication are those of a Cluster. */
-import { differences, fewOf, listed, plural, quorumSize, rule, type Rule } from "@coterie/election/rules"
+import {
+  type Detection,
+  differences,
+  fewOf,
+  listed,
+  plural,
+  quorumSize,
+  rule,
+  type Rule
+} from "@coterie/election/rules"
 
-import { answers, moment } from "../../valkey/core/facts/serverFacts.ts"
+import { voteCommand } from "../../valkey/core/aclLog.ts"
+import { answers, fieldOf, moment } from "../../valkey/core/facts/serverFacts.ts"
 import { serverRules } from "../../valkey/core/rules/allRules.ts"
+import { failsPeers } from "../../valkey/core/rules/peerFailures.ts"
 import { sharedFiles } from "../../valkey/core/rules/sharedFiles.ts"
-import { type Group, isAt, membersOf, priorityOf, renamedAt, type SentinelFacts } from "./facts.ts"
-import { isUnreached, missedBy, votesNeeded } from "./vote.ts"
+import {
+  type Group,
+  instanceIn,
+  isAt,
+  membersOf,
+  priorityOf,
+  renamedAt,
+  type SentinelFacts
+} from "./facts.ts"
+import { isUnreached, missedBy, refusedVoter, votesNeeded } from "./vote.ts"
 
 /** Sentinels hear of each other's news, and reconnect, within this many ms. */
 const gossip = 5000
@@ -22,9 +41,11 @@ const unwatched = rule({
   code: "sentinel.unwatched",
   level: "note",
   explains: ["host.singlePointOfFailure"],
-  detect: ({ shards, unheard }: SentinelFacts) =>
+  detect: ({ sentinels: found, shards, unheard }: SentinelFacts) =>
     shards
       .filter(({ sentinels }) => sentinels.length === 0 && unheard === undefined)
+      // Once some Sentinels are found, nobody listens for those of another primary.
+      .filter(({ primary }) => found.length === 0 || fieldOf(primary.answer, "pubsub_channels") === "0")
       .map((group) => ({ members: [group.primary.name], group })),
   summary: ({ group: { primary, replicas } }) =>
     replicas.length === 0
@@ -82,30 +103,49 @@ const noCandidate = rule({
   }
 })
 
+const closedServers = (group: Group) => {
+  const closed = membersOf(group).flatMap((server) => {
+    const user = server.answer?.sentinelUser
+    const isClosed = user !== undefined && user.lacks.length > 0 && priorityOf(group, server) !== 0
+    return isClosed ? [{ server: server.name, ...user }] : []
+  })
+  const permissions = [...new Set(closed.flatMap(({ lacks }) => lacks))].toSorted().join(" ")
+  const members = closed.map(({ server }) => server)
+  return closed
+    .slice(0, 1)
+    .map(({ name }) => ({ members, permissions, user: name, step: "promote", role: "server" }))
+}
+
+const closedVoters = ({ sentinels }: SentinelFacts) =>
+  [...Map.groupBy(sentinels, refusedVoter)].flatMap(([user, same]) =>
+    user === undefined
+      ? []
+      : {
+          members: same.map(({ address }) => address),
+          subject: user,
+          explainsAll: ["group.noQuorum"],
+          permissions: `+${voteCommand}`,
+          user,
+          step: "get the vote of",
+          role: "Sentinel"
+        }
+  )
+
 const cannotPromote = rule({
   code: "sentinel.cannotPromote",
   level: "problem",
   impairs: "copy",
-  detect: (facts: SentinelFacts) =>
-    inWatched(facts, (group) => {
-      const closed = membersOf(group).flatMap((server) => {
-        const user = server.answer?.sentinelUser
-        const isClosed = user !== undefined && user.lacks.length > 0 && priorityOf(group, server) !== 0
-        return isClosed ? [{ server: server.name, ...user }] : []
-      })
-      const permissions = [...new Set(closed.flatMap(({ lacks }) => lacks))].toSorted().join(" ")
-      const members = closed.map(({ server }) => server)
-      return closed.slice(0, 1).map(({ name }) => ({ members, permissions, user: name }))
-    }),
-  summary: ({ members, permissions, user }) =>
-    `the Sentinels could not promote ${fewOf(members)}: their user ${user} lacks ${permissions}`,
-  remedy: ({ permissions, user }) =>
-    `run ACL SETUSER ${user} ${permissions} on every server, and add it to their configuration`,
+  detect: (facts: SentinelFacts) => [...inWatched(facts, closedServers), ...closedVoters(facts)],
+  summary: ({ members, permissions, step, user }) =>
+    `the Sentinels could not ${step} ${fewOf(members)}: their user ${user} lacks ${permissions}`,
+  remedy: ({ permissions, role, user }) =>
+    `run ACL SETUSER ${user} ${permissions} on every ${role}, and add it to their configuration`,
   page: {
     meaning:
-      "The Sentinels' user lacks a permission that a promotion takes. A Sentinel promotes in one transaction, so a failover to that server times out.",
-    seen: "`coterie check` finds the user with `CLIENT LIST`, and tries the commands with `ACL DRYRUN`. That needs `+client|list +acl|dryrun`.",
-    remedy: "Grant the Sentinels' user `+multi +slaveof +config|rewrite +client|kill +exec` on every server."
+      "The Sentinels' user lacks a permission that a failover takes. On a server, the promotion then times out, because it is one transaction. On a Sentinel, the others cannot ask for its vote.",
+    seen: "`coterie check` finds the user with `CLIENT LIST`, and tries the commands with `ACL DRYRUN`. That needs `+client|list +acl|dryrun`, on the servers and on the Sentinels.",
+    remedy:
+      "Grant the Sentinels' user `+multi +slaveof +config|rewrite +client|kill +exec` on every server, and `+sentinel|is-master-down-by-addr` on every Sentinel."
   }
 })
 
@@ -133,26 +173,63 @@ const commandRenamed = rule({
   }
 })
 
+interface Disagreement extends Detection {
+  readonly fault: string
+  readonly remedy: string
+}
+
+const otherPrimaries = ({ name, primary, views }: Group): ReadonlyArray<Disagreement> => {
+  const stale = views.filter((view) => !isAt(primary, view.primary.address))
+  if (stale.length === 0) return []
+  const members = stale.map(({ of }) => of.address)
+  const named = [...new Set(stale.map((view) => view.primary.address))]
+  return [
+    {
+      members,
+      fault: `the primary of ${name}: ${listed(named)} at ${fewOf(members)}, and ${primary.name} elsewhere`,
+      remedy: `check the network between the Sentinels; to correct one, run SENTINEL REMOVE ${name} there, and monitor ${primary.name} again`
+    }
+  ]
+}
+
+/** Sentinels never forget a replica, so they take it back when its address is reused in another group. */
+const claimedTwice = ({ answering, claims, servers, shards }: SentinelFacts): ReadonlyArray<Disagreement> =>
+  answering.flatMap((server) => {
+    const primaries = new Map([
+      ...claims
+        .filter((claim) => isAt(server, claim.server))
+        .map(
+          ({ group, primary }) => [group, servers.find((one) => isAt(one, primary))?.name ?? primary] as const
+        ),
+      ...shards
+        .filter(({ views }) => views.some((view) => instanceIn(view, server) !== undefined))
+        .map(({ name, primary }) => [name, primary.name] as const)
+    ])
+    if (new Set(primaries.values()).size < 2) return []
+    return {
+      members: [server.name],
+      lasts: 0,
+      impairs: "copy" as const,
+      explains: ["copy.cutOff", "copy.behind", "valkey.replicaNotInSync"],
+      fault: `${server.name}: it belongs to ${listed([...primaries.keys()].toSorted())}, so it may be promoted with another group's data`,
+      remedy:
+        "make it a replica of the right primary; at once, run SENTINEL RESET for the other group on each of that group's Sentinels"
+    }
+  })
+
 const disagree = rule({
   code: "sentinel.disagree",
   level: "problem",
   lasts: gossip,
-  detect: (facts: SentinelFacts) =>
-    inWatched(facts, ({ primary, views }) => {
-      const stale = views.filter((view) => !isAt(primary, view.primary.address))
-      const named = [...new Set(stale.map((view) => view.primary.address))]
-      return stale.length === 0 ? [] : [{ members: stale.map(({ of }) => of.address), named }]
-    }),
-  summary: ({ group, members, named }) =>
-    `the Sentinels disagree on the primary of ${group.name}: ${listed(named)} at ${fewOf(members)}, and ${group.primary.name} elsewhere`,
-  remedy: ({ group }) =>
-    `check the network between the Sentinels; to correct one, run SENTINEL REMOVE ${group.name} there, and monitor ${group.primary.name} again`,
+  detect: (facts: SentinelFacts) => [...inWatched(facts, otherPrimaries), ...claimedTwice(facts)],
+  summary: ({ fault }) => `the Sentinels disagree on ${fault}`,
+  remedy: ({ remedy }) => remedy,
   page: {
     meaning:
-      "Sentinels name different primaries, so clients may write to a server whose data will be dropped. That is normal for a moment after a failover.",
-    seen: "`SENTINEL MASTERS` at each Sentinel. The primary with the highest `config-epoch` counts.",
+      "Sentinels name different primaries, so clients may write to a server whose data will be dropped. That is normal for a moment after a failover. Or two groups claim the same server, as when an address is reused, and their Sentinels keep taking it from each other.",
+    seen: "`SENTINEL MASTERS` at each Sentinel. The primary with the highest `config-epoch` counts. If a server has more listeners than known Sentinels, `coterie check` reads the groups' names from their hello messages.",
     remedy:
-      "Check the network between the Sentinels. To correct one, run `SENTINEL REMOVE` and `SENTINEL MONITOR` there, and repeat its other settings."
+      "Check the network between the Sentinels. To correct one, run `SENTINEL REMOVE` and `SENTINEL MONITOR` there, and repeat its other settings. To make a group forget a server, run `SENTINEL RESET` on each of its Sentinels while the server follows its right primary."
   }
 })
 
@@ -247,7 +324,7 @@ const tilt = rule({
   page: {
     meaning: "A Sentinel was stalled, or its clock jumped. It starts no failover for the next 30 s.",
     seen: "`INFO` shows `sentinel_tilt:1`.",
-    remedy: "Wait. If it persists, check the clock, the processor and the disk of its host."
+    remedy: "Wait. If it lasts more than a minute, check the clock, the processor and the disk of its host."
   }
 })
 
@@ -296,6 +373,7 @@ export const sentinelRules: ReadonlyArray<Rule<SentinelFacts>> = [
   cutOff,
   tilt,
   ...serverRules.map(inEachGroup),
+  failsPeers,
   sharedFiles,
   commandRenamed,
   settingsDiffer,

@@ -58,9 +58,28 @@ const unreadPermissions = (watched: ReadonlyArray<Group>): ReadonlyArray<Uncheck
         {
           what: "whether the Sentinels' user may promote a replica",
           needs: "+client|list and +acl|dryrun",
+          isOfFailOver: true,
           blocks: { handover: serversIn(groups) }
         }
       ]
+}
+
+/** An agent's regular reading does not ask, and a Sentinel without `+client|setname` cannot be told from a client. */
+const unreadVotes = (watched: ReadonlyArray<Group>): ReadonlyArray<Unchecked> => {
+  const unread = watched
+    .flatMap(({ sentinels }) => (sentinels.length > 1 ? sentinels : []))
+    .flatMap(({ answer }) => (answer === undefined || answer.peerUsers !== undefined ? [] : [answer]))
+  if (unread.length === 0) return []
+  const isDenied = unread.some(({ denied = [] }) => denied.some((command) => command !== "ACL LOG"))
+  return [
+    {
+      what: "whether the Sentinels may ask each other for votes",
+      isOfFailOver: true,
+      ...(isDenied
+        ? { needs: "+client|list and +acl|dryrun on the Sentinels" }
+        : { needs: "coterie check, and Sentinels that may name their connections", isLimit: true })
+    }
+  ]
 }
 
 /** All that is unchecked at the servers and their Sentinels. */
@@ -70,6 +89,7 @@ export const uncheckedIn = (facts: SentinelFacts): ReadonlyArray<Unchecked> => {
     ...unreadSentinels(facts),
     ...unreadNames(watched),
     ...unreadPermissions(watched),
+    ...unreadVotes(watched),
     ...uncheckedAtServers(facts, { settings: watched, users: watched })
   ]
 }

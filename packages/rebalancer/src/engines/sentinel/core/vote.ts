@@ -2,6 +2,7 @@
 import type { ReplicaCopy } from "@coterie/election"
 import { quorumSize } from "@coterie/election/rules"
 
+import { isOngoing, voteCommand } from "../../valkey/core/aclLog.ts"
 import {
   type Group,
   instanceIn,
@@ -40,6 +41,21 @@ export const missedBy = (group: Group, sentinel: Sentinel): ReadonlyArray<string
     .map(({ address }) => address)
 }
 
+/** The user to whom this Sentinel refuses its vote, if the other Sentinels log in as such a user. */
+export const refusedVoter = ({ answer }: Sentinel): string | undefined =>
+  answer?.peerUsers?.find(({ mayVote }) => !mayVote)?.name ??
+  answer?.refusals?.find((refusal) => refusal.command === voteCommand && isOngoing(refusal))?.user
+
+/** Once the Sentinels agree that a primary is down, the election takes at most 10 s, and the promotion a few more. */
+export const failOverMillis = ({ views }: Group): number =>
+  Math.max(0, ...views.map(({ downAfterMillis }) => downAfterMillis)) + 15_000
+
+/** Whether the Sentinels have had the time for a failover. They go on trying, but an operator should no longer wait. */
+export const isOverdue = (group: Group): boolean =>
+  group.views.some(
+    ({ downAfterMillis, primary: { downMillis = 0 } }) => downAfterMillis + downMillis > failOverMillis(group)
+  )
+
 /** A Sentinel that refuses us may still vote, and then its peers say so. */
 export const voterState = (group: Group, sentinel: Sentinel): ReplicaCopy["state"] => {
   const { answer, failure } = sentinel
@@ -56,7 +72,8 @@ export const voterState = (group: Group, sentinel: Sentinel): ReplicaCopy["state
     isUnreached(group, sentinel) || missedBy(group, sentinel).some((name) => name !== primary.name)
   // Sentinels with the same id have one vote.
   const isCopy = group.sentinels.find((other) => other.answer?.id === answer.id) !== sentinel
-  return answer.isTilted || !isInformed || isCutOff || isCopy ? "cutOff" : "current"
+  const obstacles = [answer.isTilted, !isInformed, isCutOff, isCopy, refusedVoter(sentinel) !== undefined]
+  return obstacles.includes(true) ? "cutOff" : "current"
 }
 
 /** Whether enough Sentinels are known to be ready for a failover. */

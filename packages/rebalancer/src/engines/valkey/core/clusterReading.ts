@@ -15,6 +15,7 @@ import { linkOf, replicaState } from "./facts/replication.ts"
 import { answers, fieldOf, moment, namesOf, refusalOf, silenceOf } from "./facts/serverFacts.ts"
 import { saysClusterDown } from "./facts/slotOwners.ts"
 import { clusterRules } from "./rules/allRules.ts"
+import { hasCountedFailures } from "./rules/peerFailures.ts"
 import { adviceFor } from "./silentAdvice.ts"
 import { uncheckedIn } from "./unchecked.ts"
 
@@ -53,7 +54,9 @@ export const isInDoubt = (survey: ClusterSurvey): boolean => {
       (shard) =>
         answers(shard.primary) &&
         shard.replicas.some((replica) => answers(replica) && replicaState(shard, replica) !== "current")
-    ) || applyRules(clusterRules, facts).some(({ problemAfterMillis }) => problemAfterMillis === moment)
+    ) ||
+    facts.servers.some(hasCountedFailures) ||
+    applyRules(clusterRules, facts).some(({ problemAfterMillis }) => problemAfterMillis === moment)
   )
 }
 
@@ -153,8 +156,7 @@ const shardGroup = (
     ...volatilityOf(replica.answer),
     ...keyCountsOf(replica.answer)
   })
-  const isFailingOver =
-    leading.state === "down" && !answers(primary) && failoverOf(facts, shard)?.isUnderWay === true
+  const failover = leading.state === "down" && !answers(primary) ? failoverOf(facts, shard) : undefined
   return {
     kind: "shard",
     name,
@@ -165,6 +167,6 @@ const shardGroup = (
       ...replicas.map(copyOf)
     ],
     ...(needed > 0 && { copiesMin: needed + 1 }),
-    ...(isFailingOver && { isFailingOver })
+    ...(failover?.isUnderWay === true && { isFailingOver: true, failOverMillis: failover.longestMillis })
   }
 }

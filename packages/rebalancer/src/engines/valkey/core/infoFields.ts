@@ -61,6 +61,7 @@ const names = [
   "tcp_port",
   "total_blocking_keys",
   "total_system_memory",
+  "unexpected_error_replies",
   "uptime_in_seconds",
   "used_memory",
   "used_memory_scripts"
@@ -71,8 +72,9 @@ export type InfoField = (typeof names)[number]
 
 const kept = new Set<string>(names)
 
-/** Databases, replicas, commands that block, and those of `CLUSTER` that change something. */
-const families = /^(db\d|slave\d|cmdstat_(b[lrz]|xread|wait|cluster\|(add|forget|meet|migration|set|sync)))/
+/** Databases, replicas, commands that block, those that members send each other, and those of `CLUSTER` that change something. */
+const families =
+  /^(db\d|slave\d|cmdstat_(b[lrz]|xread|wait|psync|repl|slaveof|config\|rewrite|cluster\|(add|forget|meet|migration|set|sync)))/
 
 /** The commands that can remove a key, if only by taking its last element. */
 export const removingCommands =

@@ -1,11 +1,18 @@
 /** What a reading has not checked. */
 import type { Unchecked } from "@coterie/election"
 
-import { isSuspected } from "./facts/bus.ts"
+import { hasRun, isSuspected } from "./facts/bus.ts"
 import type { ClusterFacts, ClusterServer } from "./facts/ClusterFacts.ts"
 import { replicasNeededBy } from "./facts/limits.ts"
 import { hasCampaigned } from "./facts/promotion.ts"
-import { type Answer, fieldOf, namesOf, type ServerFacts, type Shard } from "./facts/serverFacts.ts"
+import {
+  type Answer,
+  type Answering,
+  fieldOf,
+  namesOf,
+  type ServerFacts,
+  type Shard
+} from "./facts/serverFacts.ts"
 import { rightFor } from "./refusals.ts"
 
 const neverChecked: ReadonlyArray<Unchecked> = [
@@ -96,6 +103,13 @@ export const uncheckedAtServers = (facts: ServerFacts, dependents: Dependents): 
       isLimit: true
     },
     {
+      isMissing: !isGranted(facts, "ACL LOG"),
+      what: "whether the servers refuse commands of replicas or Sentinels",
+      needs: "the permission +acl|log",
+      // The failover itself is checked by other means, and most refusals are those of applications.
+      isLimit: true
+    },
+    {
       isMissing: facts.answering.some(({ answer }) => answer.users === undefined),
       what: "whether all servers have the same users",
       ...lacking(facts, "ACL USERS", "coterie check, and the command ACL USERS"),
@@ -104,6 +118,10 @@ export const uncheckedAtServers = (facts: ServerFacts, dependents: Dependents): 
   ]),
   ...neverChecked
 ]
+
+/** A migration that was broken off leaves keys behind. Redis 7 cannot count them, and only a restart opens their slot again. */
+const mayHideKeys = (server: Answering): boolean =>
+  server.answer.summary.version.startsWith("Redis 7.") && hasRun(server, "setslot")
 
 /** What is unchecked in a cluster. */
 export const uncheckedIn = (facts: ClusterFacts): ReadonlyArray<Unchecked> => [
@@ -136,7 +154,11 @@ export const uncheckedIn = (facts: ClusterFacts): ReadonlyArray<Unchecked> => [
           node.slots.length > 0 && answer.summary.keys > 0 && answer.hiddenKeys === undefined
       ),
       what: "keys in slots that their server does not own",
-      ...lacking(facts, "CLUSTER SLOT-STATS", "coterie check, and at least Valkey 8 or Redis 8.2")
+      ...lacking(facts, "CLUSTER SLOT-STATS", "coterie check, and at least Valkey 8 or Redis 8.2"),
+      ...(facts.answering.some(mayHideKeys) && {
+        needs: "Valkey 8 or Redis 8.2, or CLUSTER COUNTKEYSINSLOT for each slot that has been moved",
+        isLimit: false
+      })
     }
   ]),
   // In a Cluster, `+acl|users` is optional.

@@ -177,14 +177,14 @@ const awaitsSnapshot = rule({
       : `${listed(members)} serves no clients and is behind, and the leader has failed to send it a snapshot`,
   remedy: ({ cause }) =>
     cause === "loading"
-      ? "wait; if this persists, check the bandwidth from the leader, and the member's disk"
+      ? "wait up to a minute for each GB of data; after that, check the bandwidth from the leader, and the member's disk"
       : "the leader's log says why; check for proxies and firewalls that cut long transfers, and the member's free disk space",
   page: {
     meaning:
       "A member has fallen behind the leader's log. It serves no clients while the leader sends it a snapshot, or fails to.",
     seen: "The leader's `/debug/vars` have the member's progress. Snapshots count as failing only if their failures in the leader's `/metrics` rise during the reading.",
     remedy:
-      "Wait. If it persists, read the leader's log, and check the bandwidth, the member's disk, and proxies or firewalls that cut long transfers."
+      "Wait up to a minute for each GB of data. After that, read the leader's log, and check the bandwidth, the member's disk, and proxies or firewalls that cut long transfers."
   }
 })
 

@@ -21,12 +21,16 @@ const defragmenting = rule({
       })),
   summary: ({ leads, members }) =>
     `${listed(members)} is defragmenting its database, and serves no client until that ends${leads ? "; it leads, so leases may expire" : ""}`,
-  remedy: ({ leads }) => (leads ? "wait, and next time move the leadership away first" : undefined),
+  remedy: ({ leads }) =>
+    leads
+      ? "wait up to a minute for each GB of data, and then check its disk; next time, move the leadership away first"
+      : undefined,
   page: {
     meaning:
       "A member serves no client while it defragments its database. On a follower that is a note for the first 5 minutes. On the leader it is a problem, because only the leader renews leases.",
     seen: "The member gives no status, and its `/metrics` show the defragmentation.",
-    remedy: "Wait. Defragment one member at a time, and move the leadership away from it first."
+    remedy:
+      "Wait up to a minute for each GB of data, and then check the disk. Defragment one member at a time, and move the leadership away from it first."
   }
 })
 

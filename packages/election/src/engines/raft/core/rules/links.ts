@@ -17,6 +17,9 @@ interface Cut extends Detection {
 /** A member that has just started needs a moment to connect. */
 const linkMillisMax = 30_000
 
+/** The state of a link that the members report as up, but that was watched and carries nothing. It has failed for a while already. */
+export const silentLink = { cause: "unknown", detail: "its probes fail, and no heartbeats arrive" } as const
+
 /**
  * An etcd member whose peer port is closed still works, over the connections that it opens. Without that refusal, one end's word is not enough:
  * etcd 3.7 goes on counting a connection whose packets are dropped.
@@ -32,14 +35,17 @@ const betweenWorking = ({ leader, running }: View): ReadonlyArray<Cut> => {
       const link = last.links.get(other.id) ?? "up"
       return link === "up" || other.id === last.leader
         ? []
-        : [{ ...other, ...linkFault(link, other.peerAddress) }]
+        : [{ ...other, link, ...linkFault(link, other.peerAddress) }]
     })
     return [...Map.groupBy(cuts, ({ why }) => why)].map(([why, same]): Cut => ({
       members: [name, ...namesOf(same)],
       // Each end has a finding of its own.
       subject: name,
       impairs: same.every((other) => dialsOut(other, id)) ? undefined : "link",
-      lasts: leader === undefined && why !== "" ? 0 : linkMillisMax,
+      lasts:
+        (leader === undefined && why !== "") || same.some(({ link }) => link === silentLink)
+          ? 0
+          : linkMillisMax,
       fault: `has no connection to ${listed(same.map((one) => (why === "" ? one.name : `${one.name} at ${one.peerAddress}`)))}${why}`,
       remedy: same[0]?.remedy
     }))
@@ -81,8 +87,8 @@ const cutOff = ({ leader, running }: View): ReadonlyArray<Cut> =>
     leader !== undefined && member.state === "cutOff" ? fromLeader(member, leader) : []
   )
 
-/** The rule of the engine with this prefix. `source` is the path at which a member reports its connections. */
-export const linkDown = (engine: string, source: string): Rule<View> =>
+/** The rule of the engine with this prefix. `source` is the path at which a member reports its connections, and `more` is other evidence. */
+export const linkDown = (engine: string, source: string, more = ""): Rule<View> =>
   rule({
     code: `${engine}.linkDown`,
     level: "problem",
@@ -92,7 +98,7 @@ export const linkDown = (engine: string, source: string): Rule<View> =>
     page: {
       meaning:
         "A member has no connection to the leader, so it gets no writes. Or two members that both work have no connection to each other, which stops nothing until one of them leads. Agents allow that for 30 s.",
-      seen: `Each member reports its connections at \`${source}\`.`,
+      seen: `Each member reports its connections at \`${source}\`. ${more}`.trimEnd(),
       remedy:
         "Check the firewall, the network and DNS between the members, and then their peer addresses and peer certificates."
     }

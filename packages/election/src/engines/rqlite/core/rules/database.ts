@@ -23,7 +23,7 @@ const notReady = rule({
         level: id === view.leader?.id ? "outage" : "problem"
       })),
   summary: ({ members }) => `${listed(members)} has a leader, but is not ready for requests`,
-  remedy: "wait for its automatic restore to end, or check its log",
+  remedy: "an automatic restore may take a minute for each GB of data; after that, check its log",
   page: {
     meaning:
       "A node refuses requests although it has a leader, as during an automatic restore. On the leader, that is an outage.",

@@ -8,17 +8,27 @@ export const idRules = [
   rule({
     code: "rqlite.idChanged",
     level: "problem",
-    detect: ({ members }: RqliteView) =>
+    // The node has answered, so the cluster is not unread.
+    explainsAll: ["group.unknown"],
+    detect: ({ leader, members }: RqliteView) =>
       members.flatMap(({ id, movedTo, name, peerAddress, renamed }) =>
         renamed?.id === undefined || movedTo !== undefined
           ? []
-          : [{ members: [name], cause: "staleAddress" as const, id, peerAddress, newId: renamed.id }]
+          : {
+              members: [name],
+              level: (leader ?? renamed.leader) === undefined ? ("outage" as const) : ("problem" as const),
+              cause: "staleAddress" as const,
+              id,
+              peerAddress,
+              newId: renamed.id
+            }
       ),
     summary: ({ id, newId, peerAddress }) =>
       `the node at ${peerAddress} runs with the id ${newId}, but the cluster knows it as ${id}`,
     remedy: ({ id }) => `keep its data, and restart it with the id ${id}`,
     page: {
-      meaning: "The node at a member's peer address runs under an id that the cluster does not know.",
+      meaning:
+        "The node at a member's peer address runs under an id that the cluster does not know. That is an outage if there is no leader.",
       seen: "Coterie compares the id and the peer address in each node's status with the list of members.",
       remedy: "Keep the node's data, and restart it with its former id."
     }

@@ -64,7 +64,8 @@ const replaying = (view: RqliteView) =>
   watched(view, isReplaying).map(({ name }) => ({
     members: [name],
     fault: "leads, but is still applying older entries of its log, so writes wait and reads may be stale",
-    remedy: "after a start, wait; if it gains no ground, look for slow statements, and check its disk"
+    remedy:
+      "after a start, wait a minute; if it has gained no ground by then, look for slow statements, and check its disk"
   }))
 
 const busy = rule({

@@ -78,6 +78,9 @@ const noQuorum = rule({
   }
 })
 
+const failOverSeconds = ({ failOverMillis = 30_000 }: ReplicaGroup): number =>
+  Math.ceil(failOverMillis / 1000)
+
 const noLeader = rule({
   code: "group.noLeader",
   level: "outage",
@@ -92,7 +95,7 @@ const noLeader = rule({
   remedy: (found, { failing }) => {
     const voters = namesOf(votersOf(found.group))
     if (found.groups.every(({ isFailingOver }) => isFailingOver === true))
-      return "wait: the engine is about to fail over by itself"
+      return `wait up to ${failOverSeconds(found.group)} s: the engine is about to fail over by itself; if it does not, read the members' logs`
     if (found.group.rule === "promotion") return recoveryOf(found)
     return voters.some((name) => failing?.has(name) === true)
       ? "fix the problems reported for them"

@@ -11,6 +11,8 @@ export interface Failover {
   readonly obstacle: "tooFewVoters" | "primaryForgotten" | "replicaUnheard" | "disabled" | undefined
   /** Why the replica lacks more than the primary's last writes. */
   readonly staleness: "neverSynced" | "lostLinkEarlier" | undefined
+  /** How long the cluster may take, from the loss of the primary. */
+  readonly longestMillis: number
   /** Whether nothing stands in its way, and the cluster has not had the time yet. */
   readonly isUnderWay: boolean
 }
@@ -23,8 +25,15 @@ export const failoverOf = (facts: ClusterFacts, shard: ClusterShard): Failover |
   const [obstacle, staleness] = [obstacleTo(facts, shard, successor), stalenessOf(successor, silentMillis)]
   // After the node timeout, the news takes half as long again to spread, and the election about a second.
   const timeout = Number(successor.answer.settings?.["cluster-node-timeout"] ?? 15_000)
-  const isInTime = silentMillis === 0 ? !hasFailed(shard.primary) : silentMillis < 1.5 * timeout + 2000
-  return { successor, obstacle, staleness, isUnderWay: isInTime && (obstacle ?? staleness) === undefined }
+  const longestMillis = 1.5 * timeout + 2000
+  const isInTime = silentMillis === 0 ? !hasFailed(shard.primary) : silentMillis < longestMillis
+  return {
+    successor,
+    obstacle,
+    staleness,
+    longestMillis,
+    isUnderWay: isInTime && (obstacle ?? staleness) === undefined
+  }
 }
 
 const obstacleTo = (

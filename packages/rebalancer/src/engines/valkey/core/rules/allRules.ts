@@ -11,6 +11,7 @@ import { layoutRules } from "./layout.ts"
 import { likenessRules } from "./likeness.ts"
 import { memoryRules } from "./memory.ts"
 import { openSlots } from "./openSlots.ts"
+import { failsPeers } from "./peerFailures.ts"
 import { persistenceRules } from "./persistence.ts"
 import { replicationRules } from "./replication.ts"
 import { sharedFiles } from "./sharedFiles.ts"
@@ -31,6 +32,7 @@ export const clusterRules: ReadonlyArray<Rule<ClusterFacts>> = [
   ...addressRules,
   ...failoverRules,
   ...serverRules,
+  failsPeers,
   sharedFiles,
   ...layoutRules,
   ...busRules,

@@ -1,0 +1,117 @@
+/** For each rule about the agents: facts on which it fires, and what it then says. */
+
+const agents = { self: "n1", rejected: [], gone: [], unread: [], atOtherCluster: [], doubled: [] }
+const gone = (fields) => ({ ...agents, gone: [{ id: "n2", unwatched: [], ...fields }] })
+const operation = { node: "n2", command: "coterie decommission n2", blockers: [] }
+const reads = { behind: [], missing: [], surplus: [], groupsMax: 2 }
+const slots = { waits: [], largeKeySlots: [], lostPins: [] }
+const shards = { failedMoves: [], runningMoves: [] }
+const move = { shard: 7, source: "a", target: "b" }
+const planned = (plan) => ({
+  ...shards,
+  last: { snapshot: { shards: {} }, plan: { balance: {}, moves: [], ...plan } }
+})
+const held = (reason) => ({ ...shards, hold: { reason, sweeps: 2 } })
+
+const voter = { name: "a-1", node: "a", isVoter: true, isUp: true }
+const group = {
+  group: "g",
+  leader: "a-1",
+  wanted: 1,
+  intents: [],
+  strays: [],
+  members: [voter],
+  voters: [voter],
+  replicas: [voter]
+}
+const round = (ofGroup, fields = {}, ofNode = {}) => ({
+  now: 60_000,
+  policy: { mode: "act" },
+  plan: { stranded: new Set() },
+  agentVoters: [],
+  picture: {
+    groups: new Map([["g", { ...group, ...ofGroup }]]),
+    nodes: new Map([["a", { id: "a", state: "up", ...ofNode }]])
+  },
+  ...fields
+})
+const failover = { wanted: [{ group: { name: "g" }, to: "b", reason: "it is nearer", command: "promote b" }] }
+const ring = (node, keyId) => ({ node, keys: [{ keyId, primary: true }] })
+
+export const agentCases = [
+  ["agent.noLeader", { noLeader: { alive: 1, needed: 2, missing: ["n2"] }, running: [] }, "have no leader"],
+  ["agent.twoLeaders", { leaders: ["n2", "n1"], strategy: "quorum" }, "n1 and n2 lead at the same time"],
+  ["agent.down", ["n2"], "n2 is dead"],
+  ["agent.notListed", ["n4"], "n4 is waiting for its place"],
+  ["agent.stalled", [{ name: "event-loop", ok: false }], "did not run for 5 s"],
+  ["agent.reloadFailed", { agent: "n1", error: "bad key" }, "bad key"],
+  ["agent.rejected", { ...agents, rejected: [{ id: "n2", detail: "n2 has another key" }] }, "another key"],
+  ["agent.cannotRead", { ...agents, unread: [{ agent: "n2", cause: "other", detail: "500" }] }, "(500)"],
+  ["agent.otherCluster", { ...agents, atOtherCluster: [{ agent: "n2", replica: "r9" }] }, "n2 watches r9"],
+  [
+    "agent.sharedReplica",
+    { ...agents, doubled: [{ replica: "r1", decides: "n1", idle: ["n2"] }] },
+    "both watch r1"
+  ],
+  ["agent.wrongAddress", gone({ instead: "n3 lives there" }), "n2 is not at its address"],
+  ["agent.rejectsUs", gone({ refuses: true }), "n2 is running but rejects"],
+  ["agent.missing", gone({ unwatched: ["r2"] }), "r2 has no live agent"],
+  ["agent.mixedKeys", [ring("n1", "old"), ring("n2", "new"), { node: "n3" }], "(old on n1; new on n2)"],
+  ["feature.unreadable", { part: "backups", error: "boom" }, "backups cannot be read: boom"],
+  ["feature.problem", { level: "problem", sentences: ["the backup failed"] }, "the backup failed"],
+  ["discovery.skipped", [{ path: "a.json", detail: "no URL", isFault: true }], "a.json: no URL"],
+  [
+    "decommission.blocked",
+    { ...operation, blockers: [{ problem: "no quorum", remedy: "" }] },
+    "is blocked: no quorum"
+  ],
+  ["decommission.awaitsStart", { ...operation, newcomer: "n4" }, "n4 must be started"],
+  ["decommission.returned", { node: "n2", places: ["group a"] }, "is back in group a"],
+  ["decommission.stillVoter", ["n2"], "n2 is decommissioned and down, but still a listed voter"],
+  ["reads.stale", { ...reads, behind: [{ group: "a" }] }, "replica of a is not confirmed"],
+  ["reads.unknownGroup", { ...reads, missing: ["a"] }, "reads.groups names a"],
+  ["reads.untracked", { ...reads, surplus: ["c"] }, "2 groups at most, so not of c"],
+  ["reads.untracked", { ...reads, obstacle: "no engine" }, "reads.enabled has no effect: no engine"],
+  ["primaries.misplaced", failover, "b should be a primary"],
+  ["primaries.failoverFailed", { ...failover, failure: "no permission" }, "failed: no permission"],
+  ["slots.movesBlocked", { ...slots, blockedMoves: "a is down" }, "a is down"],
+  [
+    "slots.primaryNotReady",
+    { ...slots, waits: [{ sentence: "a is loading", primary: "a" }] },
+    "a is loading"
+  ],
+  ["slots.lostPin", { ...slots, lostPins: [{ node: "a", shard: 7 }] }, "slot 7 is pinned to a"],
+  ["slots.largeKey", { ...slots, largeKeySlots: [{ first: 7, last: 9 }] }, "among slots 7-9"],
+  ["shards.cannotPlan", { ...shards, failure: { step: "plan", detail: "boom" } }, "cannot plan: boom"],
+  ["shards.stranded", planned({ stranded: [{ shard: 7, node: "a" }] }), "no node can take shard 7 of a"],
+  [
+    "shards.waitForElection",
+    held({ _tag: "electing", group: "g", detail: "no leader" }),
+    "waiting for group g"
+  ],
+  [
+    "shards.backpressure",
+    held({ _tag: "backpressure", node: "a", cpu: 0.9, threshold: 0.8 }),
+    "a is at 90 % CPU"
+  ],
+  ["shards.moveSlow", { ...shards, runningMoves: [{ move, ageMillis: 600_000 }] }, "shard 7 from a to b"],
+  ["shards.loadUnreadable", planned({ unreadable: ["a"] }), "no shard moves to or from a"],
+  ["shards.cannotAddOrDrop", planned({ drops: [{ node: "a", shard: 7 }] }), "cannot drop shard 7 on a"],
+  ["replicas.noCoordinator", "no leader", "no leader"],
+  ["replicas.hostFailing", round({}, {}, { problem: "its disk is full" }), "its disk is full"],
+  ["replicas.notListed", round({ replicas: [], track: { reading: {}, stepSince: 0 } }), "(g: a-1)"],
+  ["replicas.wantedFailing", round({}, { coordinator: "a", wantedProblem: "it threw" }), "it threw"],
+  ["replicas.unavailable", round({ leader: undefined }), "group g cannot be read or repaired"],
+  ["replicas.tooFew", round({ wanted: 3 }), "fewer working voters"],
+  ["replicas.tooMany", round({ voters: [voter, voter] }), "more voters"],
+  ["replicas.stranded", round({}, { plan: { stranded: new Set(["g"]) } }), "new replica of group g"],
+  ["replicas.stuck", round({ track: { kind: "Blocked", summary: "no room", stepSince: 0 } }), "(g: no room)"],
+  ["replicas.deadAgentVoter", round({}, { agentVoters: ["b"] }), "agent b is down"],
+  ["replicas.unmanaged", round({ wanted: undefined }), "omits group g"],
+  ["replicas.foreignMember", round({ members: [{ name: "x" }] }), "(x)"],
+  [
+    "shards.moveFailed",
+    { ...shards, failedMoves: [{ move, detail: "full" }] },
+    "shard 7 did not move from a to b"
+  ]
+] as const
