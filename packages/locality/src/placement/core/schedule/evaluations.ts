@@ -157,6 +157,7 @@ export const conclude = (
       decided: { atMillis: nowMillis, rule, sinceMillis },
       lookAgainMillis: lookAgainMillis(named, guards, policyLimits(state.limits, reading?.abilities), {
         ...waited,
+        groups: state.groups.size,
         isStarting: isStarting(state, nowMillis)
       })
     }),

@@ -4,8 +4,8 @@ import type { GuardLimits, GuardState } from "../transfer/transferGuards.ts"
 
 /** Minimum time between two evaluations of a group, in ms. */
 const pauseMillisMin = 5000
-/** Time between evaluations right after the agent's start, while measurements are still noisy, in ms. */
-const noisyPauseMillis = 10_000
+/** Time between evaluations right after the agent's start, while measurements are still noisy, in ms. Each evaluation costs requests, so many groups wait longer. */
+const noisyPauseMillis = (groups: number): number => Math.max(10_000, 300 * groups)
 
 /**
  * The time of a group's next evaluation: when what it waits for may be over, or Infinity for the next pass. A wanted transfer is evaluated at even
@@ -16,14 +16,20 @@ export const lookAgainMillis = (
   guards: GuardState,
   limits: GuardLimits,
   {
+    groups = 1,
     isStarting = false,
     nowMillis,
     sinceMillis
-  }: { readonly nowMillis: number; readonly sinceMillis: number; readonly isStarting?: boolean }
+  }: {
+    readonly nowMillis: number
+    readonly sinceMillis: number
+    readonly isStarting?: boolean
+    readonly groups?: number
+  }
 ): number => {
   if (reason === undefined) return Number.POSITIVE_INFINITY
   if (isStarting && reason._tag === "gainTooSmall" && reason.gainMillis > 0)
-    return nowMillis + noisyPauseMillis
+    return nowMillis + noisyPauseMillis(groups)
   const pauseMillis =
     reason._tag === "engineError" || reason._tag === "electing"
       ? nowMillis - sinceMillis

@@ -51,3 +51,10 @@ describe("the next look at a group", () => {
       assert.strictEqual(lookAgainMillis(reason, unguarded, patient, at(0)), Infinity)
   })
 })
+
+it("after the start, a small gain is evaluated again the later, the more groups there are", () => {
+  const small = { _tag: "gainTooSmall", best: "b", gainMillis: 1, neededMillis: 5 }
+  const pauseWith = (groups) =>
+    lookAgainMillis(small, unguarded, patient, { ...at(0), isStarting: true, groups })
+  assert.deepStrictEqual([1, 30, 300].map(pauseWith), [10_000, 10_000, 90_000])
+})
