@@ -138,13 +138,16 @@ const watchOthers = (tick: Tick): Effect.Effect<NotRun, never, LeaseStore> =>
 /** Undefined if the job was started here. */
 const takePart = Effect.fnUntraced(function* (runner: Runner, call: Call) {
   const { lease, tick } = call
+  const store = yield* LeaseStore
+  // Now, so that it shares the round trip of the next read.
+  const firstRead = yield* Effect.forkChild(store.read(tick.job), { startImmediately: true })
   // A process whose clock is late needs no election.
   const recorded = yield* findRecorded(tick)
   if (recorded !== undefined) return recorded
 
   const ofJob = () => [...runner.calls].filter((other) => other.tick.job === tick.job)
   const pollMillis = Math.min(500, Duration.toMillis(lease.length) / 20)
-  const store = readingAt(runner.nextPoll(pollMillis), lease.wrap(yield* LeaseStore))
+  const polled = readingAt(Fiber.join(firstRead), runner.nextPoll(pollMillis), lease.wrap(store))
   const election = LeaseElection.layer({
     self: runner.self,
     name: tick.job,
@@ -152,7 +155,7 @@ const takePart = Effect.fnUntraced(function* (runner: Runner, call: Call) {
     // A little sooner, so that its read is waiting when the shared poll comes.
     poll: 0.8 * pollMillis
   }).pipe(
-    Layer.provide(Layer.succeed(LeaseStore, store)),
+    Layer.provide(Layer.succeed(LeaseStore, polled)),
     // Each run is logged, which says more than "this node leads".
     Layer.provide(Layer.succeed(References.MinimumLogLevel, "Warn"))
   )

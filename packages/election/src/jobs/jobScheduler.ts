@@ -7,7 +7,7 @@ import { setImmediate } from "node:timers"
 import { type Fiber, Scheduler } from "effect"
 
 /** How long jobs may compute in one turn of the event loop. */
-const sliceMillis = 20
+const sliceMillis = 50
 
 let sliceEndMillis: number | undefined
 

@@ -19,16 +19,22 @@ export const makeSharedPolls = (): NextPoll => {
     )
 }
 
-/** The store for one election. Each read of the lease but the first waits for `poll`. */
-export const readingAt = (poll: Effect.Effect<void>, store: LeaseStore["Service"]): LeaseStore["Service"] => {
+type Store = LeaseStore["Service"]
+
+/** The store for one election. Its first read of the lease is `first`, which has been sent already, and each later one waits for `poll`. */
+export const readingAt = (
+  first: ReturnType<Store["read"]>,
+  poll: Effect.Effect<void>,
+  store: Store
+): Store => {
   let hasRead = false
   return {
     ...store,
     read: (name) =>
       Effect.suspend(() => {
-        const pause = hasRead ? poll : Effect.void
+        if (hasRead) return Effect.andThen(poll, store.read(name))
         hasRead = true
-        return Effect.andThen(pause, store.read(name))
+        return first
       })
   }
 }

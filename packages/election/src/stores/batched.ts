@@ -16,10 +16,10 @@ interface Limits<Item> {
   readonly keyOf?: (item: Item) => string
 }
 
-/** After the promises of this turn, so that calls which begin together are sent together. Fake timers leave it alone. */
-const endOfTurn = Effect.callback<void>(
-  (resume) => void Promise.resolve().then(() => process.nextTick(resume, Effect.void))
-)
+/** Runs after the promises of this turn, so that calls which begin together are sent together. Fake timers leave it alone. */
+export const atEndOfTurn = (run: () => void): void => void Promise.resolve().then(() => process.nextTick(run))
+
+const endOfTurn = Effect.callback<void>((resume) => atEndOfTurn(() => resume(Effect.void)))
 
 /**
  * Runs one batch at a time; calls that come meanwhile form the next. `run` returns a result for each item, in their order. A batch is

@@ -1,8 +1,11 @@
 /** The store's connections, one for each server. A connection that has closed is replaced at its next use. */
+import type { Writable } from "node:stream"
+
 import { OptionInvalid } from "@coterie/membership/options"
 import { Effect } from "effect"
 
 import { Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
+import { atEndOfTurn } from "../batched.ts"
 import { connectToRedis } from "./redisConnection.ts"
 import type { RedisLogin, RedisPlace } from "./redisUrl.ts"
 
@@ -43,7 +46,10 @@ export const makeConnect = Effect.fnUntraced(function* ({ family, tls }: RedisPl
     const connection = connectToRedis(Redis, settings, () => open.delete(address))
     const { client, close } = connection
     const send: Send = (...words) =>
-      Effect.mapError(connection.send(...words), ({ detail }) => failure(address, detail))
+      Effect.suspend(() => {
+        if (client.status === "ready") gatherWrites(client.stream)
+        return Effect.mapError(connection.send(...words), ({ detail }) => failure(address, detail))
+      })
     // Every call has a timer. An idle connection must not keep a script alive.
     client.once("connect", () => client.stream.unref())
     open.set(address, { send, close })
@@ -51,6 +57,13 @@ export const makeConnect = Effect.fnUntraced(function* ({ family, tls }: RedisPl
   }
   return connect
 })
+
+/** The commands of one turn leave in one packet. */
+const gatherWrites = (socket: Writable): void => {
+  if (socket.writableCorked > 0) return
+  socket.cork()
+  atEndOfTurn(() => socket.uncork())
+}
 
 /** Whether the server does not offer a command to this user. Managed services each have their own words for that. */
 export const isRefusal = ({ detail }: Unauthorized | Unavailable): boolean =>

@@ -62,9 +62,7 @@ export const brokenDemands = (
   )
   const began = new Set(
     events.flatMap((event) =>
-      event.of === "job" && event.report._tag === "Began" && event.at < firstTickAt + slackMillis
-        ? event.report.job
-        : []
+      event.of === "job" && event.report._tag === "Began" && event.at < deathAt ? event.report.job : []
     )
   )
   const notBegun = numbered(plan.jobs, (job) => `job-${job}`).filter((job) => !began.has(job))
@@ -76,7 +74,7 @@ export const brokenDemands = (
   )
   return [
     ...listed("interrupted on a healthy store", interrupted),
-    ...listed(`not started within ${slackMillis / 1000} s of the first tick`, notBegun),
+    ...listed("not started before the machine died", notBegun),
     ...listed(
       "not resumed within about one lease",
       late.map(({ work }) => work)

@@ -27,7 +27,7 @@ it.each([
     /^interrupted on a healthy store/,
     [...good, { of: "interrupted", work: "the leader", process: "a", at: 9000 }]
   ],
-  [/^not started within/, good.slice(1)],
+  [/^not started before/, good.slice(1)],
   [/^not resumed .*: shard 5$/, good.slice(0, -1)],
   [/^not resumed .*: the leader$/, good.with(1, { ...good[1], at: 30_000 })],
   [/^ranTwice/, [...good, began("b", 200)]]
