@@ -50,13 +50,13 @@ export class Group {
   #term = 1
   #admitted = 0
 
-  /** Bootstraps it, with members that are named as their machines. */
+  /** Bootstraps it, with members that are named as `Replicas.place` names them. */
   constructor(world: World, { joinsAs, name }: Pick<Group, "joinsAs" | "name">, hosts: ReadonlyArray<Host>) {
     this.#world = world
     this.name = name
     this.joinsAs = joinsAs
     for (const host of hosts)
-      this.#add(Object.assign(this.prepare(host, host.name, 0), { isRunning: true }), true)
+      this.#add(Object.assign(this.prepare(host, `${host.name}.00000000`, 0), { isRunning: true }), true)
     this.#leader = this.voters[0]
   }
 
