@@ -23,14 +23,14 @@ describe("what users can import", () => {
   it.each(packages)("from %s is listed path by path, so that no file becomes public by its place", (name) => {
     const { exports } = JSON.parse(read(`packages/${name}/package.json`))
     const patterns = Object.fromEntries(Object.entries(exports).filter(([path]) => path.includes("*")))
-    const ofLibraries = { "./src/*": { "@coterie/source": "./src/*" }, "./*": "./dist/old/*.js" }
+    const ofLibraries = { "./-/*": { "@coterie/source": "./*" }, "./*": "./dist/old/*.js" }
     assert.deepStrictEqual(patterns, name === "node-agent" ? {} : ofLibraries)
   })
 
   it("is all that one package imports from another, because only the tools can import a source", () => {
     const sources = files.filter((path) => /^(examples|packages\/[^/]+\/(src|page))\//.test(path))
     assert.deepStrictEqual(
-      sources.filter((path) => /"@coterie\/[\w-]+\/src\//.test(read(path))),
+      sources.filter((path) => /"@coterie\/[\w-]+\/-\//.test(read(path))),
       []
     )
   })

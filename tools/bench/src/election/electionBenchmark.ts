@@ -1,10 +1,10 @@
 /** Steps of the election cores, five members, in steady state. */
-import { configOf } from "@coterie/election/core/leasedQuorumState"
 import {
   startLeasedQuorum,
   stepLeasedQuorum
-} from "@coterie/election/src/strategies/leasedQuorum/core/leasedQuorum.ts"
-import { initial, step } from "@coterie/election/src/strategies/quorum/core/quorumElection.ts"
+} from "@coterie/election/-/src/strategies/leasedQuorum/core/leasedQuorum.ts"
+import { initial, step } from "@coterie/election/-/src/strategies/quorum/core/quorumElection.ts"
+import { configOf } from "@coterie/election/core/leasedQuorumState"
 
 import { type BenchmarkRow, time } from "../harness/stopwatch.ts"
 

@@ -3,20 +3,20 @@ import {
   decodeCallMessage,
   encodeCallMessage,
   type CallMessage
-} from "@coterie/membership/src/swim/core/wire/callCodec.ts"
+} from "@coterie/membership/-/src/swim/core/wire/callCodec.ts"
 import {
   decodePacketBody,
   packetSizes,
   writePacketBody,
   type PacketBody
-} from "@coterie/membership/src/swim/core/wire/packetCodec.ts"
+} from "@coterie/membership/-/src/swim/core/wire/packetCodec.ts"
 import {
   decodeStreamMessage,
   encodeStreamMessage,
   type StreamMessage
-} from "@coterie/membership/src/swim/core/wire/streamCodec.ts"
-import type { Decoded, Malformed } from "@coterie/membership/src/swim/core/wire/wireReader.ts"
-import { written } from "@coterie/membership/src/swim/core/wire/wireWriter.ts"
+} from "@coterie/membership/-/src/swim/core/wire/streamCodec.ts"
+import type { Decoded, Malformed } from "@coterie/membership/-/src/swim/core/wire/wireReader.ts"
+import { written } from "@coterie/membership/-/src/swim/core/wire/wireWriter.ts"
 import { type Draw, drawFrom } from "@coterie/tools-trials/harness/randomNumbers"
 
 import { mutate, noise } from "./mutate.ts"

@@ -1,11 +1,11 @@
 /** Random messages as members send them, about few members, so that they meet each other in the state of a node. */
-import { generationMax } from "@coterie/membership/src/swim/core/memberKey.ts"
-import type { Accusation, Departure, MemberRecord } from "@coterie/membership/src/swim/core/memberRecord.ts"
-import type { GossipItem, PacketMessage, SyncEntry } from "@coterie/membership/src/swim/core/messages.ts"
-import { callRefusals, type CallMessage } from "@coterie/membership/src/swim/core/wire/callCodec.ts"
-import { wireLimits } from "@coterie/membership/src/swim/core/wire/limits.ts"
-import type { PacketBody } from "@coterie/membership/src/swim/core/wire/packetCodec.ts"
-import type { StreamMessage } from "@coterie/membership/src/swim/core/wire/streamCodec.ts"
+import { generationMax } from "@coterie/membership/-/src/swim/core/memberKey.ts"
+import type { Accusation, Departure, MemberRecord } from "@coterie/membership/-/src/swim/core/memberRecord.ts"
+import type { GossipItem, PacketMessage, SyncEntry } from "@coterie/membership/-/src/swim/core/messages.ts"
+import { callRefusals, type CallMessage } from "@coterie/membership/-/src/swim/core/wire/callCodec.ts"
+import { wireLimits } from "@coterie/membership/-/src/swim/core/wire/limits.ts"
+import type { PacketBody } from "@coterie/membership/-/src/swim/core/wire/packetCodec.ts"
+import type { StreamMessage } from "@coterie/membership/-/src/swim/core/wire/streamCodec.ts"
 import type { Draw } from "@coterie/tools-trials/harness/randomNumbers"
 
 const instances = [

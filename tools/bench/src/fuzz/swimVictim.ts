@@ -1,14 +1,14 @@
 /** A node of SWIM that everything decodable is told to; it must stay within its bounds and its packets within theirs. */
-import { swimProfiles, type SwimOptions } from "@coterie/membership/src/swim/core/options.ts"
-import { startSwim } from "@coterie/membership/src/swim/core/startSwim.ts"
-import { nextDeadlineMillis, step } from "@coterie/membership/src/swim/core/swim.ts"
-import type { SwimEffect, SwimEvent, SwimState } from "@coterie/membership/src/swim/core/swimState.ts"
+import { swimProfiles, type SwimOptions } from "@coterie/membership/-/src/swim/core/options.ts"
+import { startSwim } from "@coterie/membership/-/src/swim/core/startSwim.ts"
+import { nextDeadlineMillis, step } from "@coterie/membership/-/src/swim/core/swim.ts"
+import type { SwimEffect, SwimEvent, SwimState } from "@coterie/membership/-/src/swim/core/swimState.ts"
 import {
   isCallMessage,
   packetSizes,
   type PacketBody
-} from "@coterie/membership/src/swim/core/wire/packetCodec.ts"
-import type { StreamMessage } from "@coterie/membership/src/swim/core/wire/streamCodec.ts"
+} from "@coterie/membership/-/src/swim/core/wire/packetCodec.ts"
+import type { StreamMessage } from "@coterie/membership/-/src/swim/core/wire/streamCodec.ts"
 import type { Draw } from "@coterie/tools-trials/harness/randomNumbers"
 
 import { anyId, victim } from "./swimMessages.ts"

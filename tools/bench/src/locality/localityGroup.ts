@@ -1,7 +1,7 @@
 /** Where agents take the leader of a group: locality's own core on a virtual clock, in a healthy group whose engine answers at once. */
 import { LocalityOptions, placementLimits, type RowReport } from "@coterie/locality"
-import { nearestPeer } from "@coterie/locality/src/placement/core/policy/nearestPeer.ts"
-import type { Distance, QuorumView } from "@coterie/locality/src/placement/core/policy/QuorumView.ts"
+import { nearestPeer } from "@coterie/locality/-/src/placement/core/policy/nearestPeer.ts"
+import type { Distance, QuorumView } from "@coterie/locality/-/src/placement/core/policy/QuorumView.ts"
 import { CalmFleet } from "@coterie/tools-simulator/locality/CalmFleet"
 
 const options = LocalityOptions.make({ policy: "quorumLatency", mode: "act" })

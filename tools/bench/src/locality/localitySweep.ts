@@ -1,6 +1,6 @@
 /** Every start of every set of regions, without noise: where leadership ends up under each policy, and what a write costs there. */
+import { measuredDistance } from "@coterie/locality/-/src/placement/core/policy/QuorumView.ts"
 import { commitCost } from "@coterie/locality/core/quorumCost"
-import { measuredDistance } from "@coterie/locality/src/placement/core/policy/QuorumView.ts"
 import { percentile } from "@coterie/tools-trials/harness/latencies"
 import { seededRandom } from "@coterie/tools-wan/hub/seededRandom"
 

@@ -2,7 +2,7 @@
 import { setTimeout as delay } from "node:timers/promises"
 
 import { Membership, Swim, SwimMembership, type SwimOptionsInput } from "@coterie/membership"
-import { swimProfiles, withParity } from "@coterie/membership/src/swim/core/options.ts"
+import { swimProfiles, withParity } from "@coterie/membership/-/src/swim/core/options.ts"
 import { UdpTransport } from "@coterie/membership/transport/udp"
 import { Context, Effect, Exit, Layer, Logger, Redacted, Scope } from "effect"
 

@@ -1,16 +1,16 @@
 /** How fast SWIM is without sockets: bytes to messages, messages into a core that knows 300 members, and whole nodes with and without keys. */
-import type { MemberRecord } from "@coterie/membership/src/swim/core/memberRecord.ts"
-import { instanceHash, type PacketMessage } from "@coterie/membership/src/swim/core/messages.ts"
-import { swimProfiles } from "@coterie/membership/src/swim/core/options.ts"
-import { startSwim } from "@coterie/membership/src/swim/core/startSwim.ts"
-import { step } from "@coterie/membership/src/swim/core/swim.ts"
+import type { MemberRecord } from "@coterie/membership/-/src/swim/core/memberRecord.ts"
+import { instanceHash, type PacketMessage } from "@coterie/membership/-/src/swim/core/messages.ts"
+import { swimProfiles } from "@coterie/membership/-/src/swim/core/options.ts"
+import { startSwim } from "@coterie/membership/-/src/swim/core/startSwim.ts"
+import { step } from "@coterie/membership/-/src/swim/core/swim.ts"
 import {
   decodePacketBody,
   type PacketBody,
   packetSizes,
   writePacketBody
-} from "@coterie/membership/src/swim/core/wire/packetCodec.ts"
-import { written } from "@coterie/membership/src/swim/core/wire/wireWriter.ts"
+} from "@coterie/membership/-/src/swim/core/wire/packetCodec.ts"
+import { written } from "@coterie/membership/-/src/swim/core/wire/wireWriter.ts"
 
 import { type BenchmarkRow, time } from "../harness/stopwatch.ts"
 import { nodeThroughput } from "./nodeThroughput.ts"

@@ -1,6 +1,6 @@
 /** Other ways to decide which shards move, for comparison; each was written from its published rule. */
 import type { ClusterSnapshot, ShardMove } from "@coterie/rebalancer"
-import { planSnapshot } from "@coterie/rebalancer/src/compat/nodedb/core/planSnapshot.ts"
+import { planSnapshot } from "@coterie/rebalancer/-/src/compat/nodedb/core/planSnapshot.ts"
 
 import { fullnessOf } from "./clusterState.ts"
 

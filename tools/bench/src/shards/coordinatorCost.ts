@@ -1,17 +1,17 @@
 /** What a coordinator costs at rest: its core, with every message written and read as JSON, over simulated time. */
-import { planShards } from "@coterie/rebalancer/src/planner/core/planShards.ts"
+import { planShards } from "@coterie/rebalancer/-/src/planner/core/planShards.ts"
 import {
   coordinatorDeadlineMillis,
   startCoordinator,
   stepCoordinator
-} from "@coterie/rebalancer/src/shards/coordinator/core/coordinator.ts"
+} from "@coterie/rebalancer/-/src/shards/coordinator/core/coordinator.ts"
 import type {
   CoordinatorEvent,
   CoordinatorState
-} from "@coterie/rebalancer/src/shards/coordinator/core/coordinatorState.ts"
-import type { Answer, Renewal } from "@coterie/rebalancer/src/shards/core/messages.ts"
-import { hostDeadlineMillis, startHost, stepHost } from "@coterie/rebalancer/src/shards/host/core/host.ts"
-import type { HostEvent, HostState } from "@coterie/rebalancer/src/shards/host/core/hostState.ts"
+} from "@coterie/rebalancer/-/src/shards/coordinator/core/coordinatorState.ts"
+import type { Answer, Renewal } from "@coterie/rebalancer/-/src/shards/core/messages.ts"
+import { hostDeadlineMillis, startHost, stepHost } from "@coterie/rebalancer/-/src/shards/host/core/host.ts"
+import type { HostEvent, HostState } from "@coterie/rebalancer/-/src/shards/host/core/hostState.ts"
 
 const timing = { intervalMillis: 1000, leaseMillis: 7500, waitMillis: 7500 }
 const stepMillis = 10

@@ -1,6 +1,6 @@
 /** Shards beside Effect's own cluster: how soon they run elsewhere when a process goes, and what owners cost to find and to keep. */
 import { shardOfKey } from "@coterie/rebalancer"
-import { emptyOwnerTable, ownerOf, takeChanges } from "@coterie/rebalancer/src/shards/core/ownerTable.ts"
+import { emptyOwnerTable, ownerOf, takeChanges } from "@coterie/rebalancer/-/src/shards/core/ownerTable.ts"
 import { CommandError } from "@coterie/tools-trials/harness/CommandError"
 import { percentile } from "@coterie/tools-trials/harness/latencies"
 import { markdownTable } from "@coterie/tools-trials/harness/table"

@@ -4,15 +4,15 @@ import {
   type NoteLeader,
   startNoteLeader,
   writeNote
-} from "@coterie/election/src/note/core/noteLeader.ts"
+} from "@coterie/election/-/src/note/core/noteLeader.ts"
 import {
   answerLeader,
   type KeptNote,
   neverAsked,
   type NoteAnswer,
   type NoteQuestion
-} from "@coterie/election/src/note/core/noteVoter.ts"
-import type { LeaseMessage } from "@coterie/election/src/strategies/leasedQuorum/core/leaseMessages.ts"
+} from "@coterie/election/-/src/note/core/noteVoter.ts"
+import type { LeaseMessage } from "@coterie/election/-/src/strategies/leasedQuorum/core/leaseMessages.ts"
 
 import type { Contender } from "../election/Contender.ts"
 import { LeasedContender } from "../election/leasedContender.ts"

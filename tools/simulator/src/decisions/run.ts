@@ -1,5 +1,5 @@
 /** Runs one scenario with the leased election and a note that its leaders write. */
-import type { KeptNote } from "@coterie/election/src/note/core/noteVoter.ts"
+import type { KeptNote } from "@coterie/election/-/src/note/core/noteVoter.ts"
 
 import { timing } from "../election/run.ts"
 import type { Scenario } from "../election/scenarios.ts"

@@ -3,8 +3,8 @@ import type {
   Lease,
   LeaseAnswer,
   LeaseCall
-} from "@coterie/election/src/strategies/lease/core/leaseContenderState.ts"
-import { nodeOf } from "@coterie/election/src/strategies/lease/core/leaseContenderState.ts"
+} from "@coterie/election/-/src/strategies/lease/core/leaseContenderState.ts"
+import { nodeOf } from "@coterie/election/-/src/strategies/lease/core/leaseContenderState.ts"
 
 import type { Invariant, LeadingUntil } from "./invariants.ts"
 

@@ -1,4 +1,10 @@
 /** `LeasedQuorumElection`'s core in a simulated world. */
+import { runName } from "@coterie/election/-/src/strategies/leasedQuorum/core/incarnations.ts"
+import {
+  startLeasedQuorum,
+  stepLeasedQuorum
+} from "@coterie/election/-/src/strategies/leasedQuorum/core/leasedQuorum.ts"
+import type { LeaseMessage } from "@coterie/election/-/src/strategies/leasedQuorum/core/leaseMessages.ts"
 import {
   knownLeader,
   type LeasedQuorumEffect,
@@ -6,12 +12,6 @@ import {
   type LeasedQuorumState,
   type LeasedQuorumTiming
 } from "@coterie/election/core/leasedQuorumState"
-import { runName } from "@coterie/election/src/strategies/leasedQuorum/core/incarnations.ts"
-import {
-  startLeasedQuorum,
-  stepLeasedQuorum
-} from "@coterie/election/src/strategies/leasedQuorum/core/leasedQuorum.ts"
-import type { LeaseMessage } from "@coterie/election/src/strategies/leasedQuorum/core/leaseMessages.ts"
 
 import type { NodeContext } from "../World.ts"
 import type { Contender } from "./Contender.ts"

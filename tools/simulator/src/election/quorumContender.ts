@@ -4,7 +4,7 @@ import {
   isStandby,
   type QuorumElectionState,
   step
-} from "@coterie/election/src/strategies/quorum/core/quorumElection.ts"
+} from "@coterie/election/-/src/strategies/quorum/core/quorumElection.ts"
 
 import type { NodeContext } from "../World.ts"
 import type { Contender } from "./Contender.ts"

@@ -1,5 +1,8 @@
 /** `LeaseElection`'s core in a simulated world, and the store that its nodes call over the links of that world. */
-import { startContender, stepContender } from "@coterie/election/src/strategies/lease/core/leaseContender.ts"
+import {
+  startContender,
+  stepContender
+} from "@coterie/election/-/src/strategies/lease/core/leaseContender.ts"
 import {
   type ContenderEffect,
   type ContenderEvent,
@@ -8,7 +11,7 @@ import {
   dueAtMillis,
   holderName,
   type LeaseAnswer
-} from "@coterie/election/src/strategies/lease/core/leaseContenderState.ts"
+} from "@coterie/election/-/src/strategies/lease/core/leaseContenderState.ts"
 
 import type { NodeContext } from "../World.ts"
 import type { Contender } from "./Contender.ts"

@@ -3,14 +3,14 @@
  * thousands of groups. Every change of leadership is one that the agents wanted.
  */
 import type { RowReport } from "@coterie/locality"
-import { stepPlacement } from "@coterie/locality/src/placement/core/placement.ts"
+import { stepPlacement } from "@coterie/locality/-/src/placement/core/placement.ts"
 import {
   type PlacementEffect,
   type PlacementEvent,
   type PlacementLimits,
   type PlacementState,
   startPlacement
-} from "@coterie/locality/src/placement/core/placementState.ts"
+} from "@coterie/locality/-/src/placement/core/placementState.ts"
 
 import { answerQuestion } from "./answerQuestion.ts"
 import { EngineGroup } from "./EngineGroup.ts"

@@ -1,13 +1,13 @@
 /** Locality's core beside an engine node, in a world of faults. */
 import type { HeardReport, RowReport } from "@coterie/locality"
-import { stepPlacement } from "@coterie/locality/src/placement/core/placement.ts"
+import { stepPlacement } from "@coterie/locality/-/src/placement/core/placement.ts"
 import {
   type PlacementLimits,
   type PlacementQuestion,
   type PlacementState,
   startPlacement
-} from "@coterie/locality/src/placement/core/placementState.ts"
-import { wakeMillis } from "@coterie/locality/src/placement/core/schedule/passSchedule.ts"
+} from "@coterie/locality/-/src/placement/core/placementState.ts"
+import { wakeMillis } from "@coterie/locality/-/src/placement/core/schedule/passSchedule.ts"
 
 import type { NodeContext, SimulatedNode } from "../World.ts"
 import { answerQuestion, type UndatedEvent } from "./answerQuestion.ts"

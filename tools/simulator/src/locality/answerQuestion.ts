@@ -2,7 +2,7 @@
 import type {
   PlacementEvent,
   PlacementQuestion
-} from "@coterie/locality/src/placement/core/placementState.ts"
+} from "@coterie/locality/-/src/placement/core/placementState.ts"
 import type { Undated } from "@coterie/membership/Undated"
 
 import type { EngineGroup } from "./EngineGroup.ts"

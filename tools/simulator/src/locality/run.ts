@@ -1,6 +1,6 @@
 /** Runs agents under faults for some hours, and says what their group went through. */
 import { LocalityOptions, placementLimits } from "@coterie/locality"
-import type { PlacementLimits } from "@coterie/locality/src/placement/core/placementState.ts"
+import type { PlacementLimits } from "@coterie/locality/-/src/placement/core/placementState.ts"
 
 import { World } from "../World.ts"
 import { EngineGroup } from "./EngineGroup.ts"

@@ -1,5 +1,5 @@
 /** A member of a simulated SWIM cluster. */
-import type { SwimState } from "@coterie/membership/src/swim/core/swimState.ts"
+import type { SwimState } from "@coterie/membership/-/src/swim/core/swimState.ts"
 
 import type { Random } from "../Random.ts"
 

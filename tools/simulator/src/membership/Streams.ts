@@ -1,7 +1,7 @@
 /** Streams between members: pings and push/pulls. Nothing on them is lost, but they end without an answer when one side is gone or cut off. */
-import type { SyncEntry } from "@coterie/membership/src/swim/core/messages.ts"
-import { isMe } from "@coterie/membership/src/swim/core/probe.ts"
-import type { SwimEffect, SwimEvent } from "@coterie/membership/src/swim/core/swimState.ts"
+import type { SyncEntry } from "@coterie/membership/-/src/swim/core/messages.ts"
+import { isMe } from "@coterie/membership/-/src/swim/core/probe.ts"
+import type { SwimEffect, SwimEvent } from "@coterie/membership/-/src/swim/core/swimState.ts"
 
 import type { Links } from "./Links.ts"
 import type { Member } from "./Member.ts"

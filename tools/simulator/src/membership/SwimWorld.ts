@@ -4,14 +4,14 @@
  * Not the `World` of the elections, whose nodes are few and set named timers: here each member has one wake-up that moves with its core's next
  * deadline, a generator of its own split from the seed by its name, streams beside packets, and an inbox that its core asks for.
  */
-import type { SwimNews } from "@coterie/membership/src/swim/core/changes.ts"
-import type { MemberRecord } from "@coterie/membership/src/swim/core/memberRecord.ts"
-import type { PacketSizes } from "@coterie/membership/src/swim/core/messages.ts"
-import type { SwimOptions } from "@coterie/membership/src/swim/core/options.ts"
-import { makeRoster } from "@coterie/membership/src/swim/core/roster.ts"
-import { startSwim } from "@coterie/membership/src/swim/core/startSwim.ts"
-import { nextDeadlineMillis, step } from "@coterie/membership/src/swim/core/swim.ts"
-import type { SwimEffect, SwimEvent, SwimState } from "@coterie/membership/src/swim/core/swimState.ts"
+import type { SwimNews } from "@coterie/membership/-/src/swim/core/changes.ts"
+import type { MemberRecord } from "@coterie/membership/-/src/swim/core/memberRecord.ts"
+import type { PacketSizes } from "@coterie/membership/-/src/swim/core/messages.ts"
+import type { SwimOptions } from "@coterie/membership/-/src/swim/core/options.ts"
+import { makeRoster } from "@coterie/membership/-/src/swim/core/roster.ts"
+import { startSwim } from "@coterie/membership/-/src/swim/core/startSwim.ts"
+import { nextDeadlineMillis, step } from "@coterie/membership/-/src/swim/core/swim.ts"
+import type { SwimEffect, SwimEvent, SwimState } from "@coterie/membership/-/src/swim/core/swimState.ts"
 import { DelayQueue } from "@coterie/tools-wan/hub/DelayQueue"
 
 import { makeRandom, type Random } from "../Random.ts"

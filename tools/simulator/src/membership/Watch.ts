@@ -4,10 +4,10 @@
  * A view that did not change is the same object as before, so a step costs a comparison of pointers per view. Beyond `watchedMax` members
  * a sample is watched, evenly spread: the copies alone would be as large as the world.
  */
-import type { SwimNews } from "@coterie/membership/src/swim/core/changes.ts"
-import type { MemberFact, MemberRecord } from "@coterie/membership/src/swim/core/memberRecord.ts"
-import { shownAs } from "@coterie/membership/src/swim/core/memberTable.ts"
-import type { SwimState, Trouble } from "@coterie/membership/src/swim/core/swimState.ts"
+import type { SwimNews } from "@coterie/membership/-/src/swim/core/changes.ts"
+import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/memberRecord.ts"
+import { shownAs } from "@coterie/membership/-/src/swim/core/memberTable.ts"
+import type { SwimState, Trouble } from "@coterie/membership/-/src/swim/core/swimState.ts"
 
 import {
   Announcements,

@@ -1,5 +1,5 @@
 /** Runs one scenario with one seed. */
-import { type SwimOptions, swimProfiles, withParity } from "@coterie/membership/src/swim/core/options.ts"
+import { type SwimOptions, swimProfiles, withParity } from "@coterie/membership/-/src/swim/core/options.ts"
 
 import { disagreement } from "./agreement.ts"
 import type { Complaint } from "./invariants.ts"

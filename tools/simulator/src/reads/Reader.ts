@@ -8,7 +8,7 @@ import {
   observe,
   type Stamp,
   untracked
-} from "@coterie/locality/src/reads/core/closedTime.ts"
+} from "@coterie/locality/-/src/reads/core/closedTime.ts"
 
 import type { NodeContext, SimulatedNode } from "../World.ts"
 import type { Message, SendLocally } from "./messages.ts"

@@ -1,5 +1,5 @@
 /** What the reader, its replica and the majority send to each other. */
-import type { Observation } from "@coterie/locality/src/reads/core/closedTime.ts"
+import type { Observation } from "@coterie/locality/-/src/reads/core/closedTime.ts"
 
 /** A message. Answers carry the id of their question. */
 export type Message =

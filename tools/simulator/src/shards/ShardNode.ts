@@ -1,25 +1,25 @@
 /** A process that takes part in the election, runs shards, and coordinates them while it leads: the real cores in a simulated world. */
-import { planShards } from "@coterie/rebalancer/src/planner/core/planShards.ts"
+import { planShards } from "@coterie/rebalancer/-/src/planner/core/planShards.ts"
 import {
   coordinatorDeadlineMillis,
   mayResign,
   startCoordinator,
   stepCoordinator
-} from "@coterie/rebalancer/src/shards/coordinator/core/coordinator.ts"
+} from "@coterie/rebalancer/-/src/shards/coordinator/core/coordinator.ts"
 import type {
   CoordinatorEffect,
   CoordinatorEvent,
   CoordinatorState,
   ShardTiming
-} from "@coterie/rebalancer/src/shards/coordinator/core/coordinatorState.ts"
-import type { Answer, Ask, Renewal } from "@coterie/rebalancer/src/shards/core/messages.ts"
-import { hostDeadlineMillis, startHost, stepHost } from "@coterie/rebalancer/src/shards/host/core/host.ts"
+} from "@coterie/rebalancer/-/src/shards/coordinator/core/coordinatorState.ts"
+import type { Answer, Ask, Renewal } from "@coterie/rebalancer/-/src/shards/core/messages.ts"
+import { hostDeadlineMillis, startHost, stepHost } from "@coterie/rebalancer/-/src/shards/host/core/host.ts"
 import type {
   HostEffect,
   HostEvent,
   HostState,
   StopReason
-} from "@coterie/rebalancer/src/shards/host/core/hostState.ts"
+} from "@coterie/rebalancer/-/src/shards/host/core/hostState.ts"
 
 import type { Contender } from "../election/Contender.ts"
 import type { SimulatedTiming } from "../election/run.ts"

@@ -1,5 +1,5 @@
 /** Watches a simulated cluster: which process owns which shard, whether that breaks an invariant, and for how long shards had no owner. */
-import { ownedUntilMillis } from "@coterie/rebalancer/src/shards/host/core/leaseShards.ts"
+import { ownedUntilMillis } from "@coterie/rebalancer/-/src/shards/host/core/leaseShards.ts"
 
 import { realTimeOf, type World } from "../World.ts"
 import { staging } from "./Database.ts"

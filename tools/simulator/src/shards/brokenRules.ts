@@ -3,9 +3,9 @@ import {
   type ContenderEffect,
   type ContenderState,
   nodeOf
-} from "@coterie/election/src/strategies/lease/core/leaseContenderState.ts"
-import type { Answer } from "@coterie/rebalancer/src/shards/core/messages.ts"
-import type { HostState } from "@coterie/rebalancer/src/shards/host/core/hostState.ts"
+} from "@coterie/election/-/src/strategies/lease/core/leaseContenderState.ts"
+import type { Answer } from "@coterie/rebalancer/-/src/shards/core/messages.ts"
+import type { HostState } from "@coterie/rebalancer/-/src/shards/host/core/hostState.ts"
 
 import type { FailsafeMessage } from "../election/storeContender.ts"
 

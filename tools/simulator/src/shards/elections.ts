@@ -3,15 +3,15 @@ import {
   forgottenLeadsMillis,
   type RedisMemory,
   remember
-} from "@coterie/election/src/stores/redis/core/redisLease.ts"
+} from "@coterie/election/-/src/stores/redis/core/redisLease.ts"
 import {
   confirmedLeader,
   knownLeader,
   type LeaseAnswer,
   nodeOf,
   overlapLeftMillis
-} from "@coterie/election/src/strategies/lease/core/leaseContenderState.ts"
-import type { LeaseMessage } from "@coterie/election/src/strategies/leasedQuorum/core/leaseMessages.ts"
+} from "@coterie/election/-/src/strategies/lease/core/leaseContenderState.ts"
+import type { LeaseMessage } from "@coterie/election/-/src/strategies/leasedQuorum/core/leaseMessages.ts"
 
 import type { Contender } from "../election/Contender.ts"
 import { LeasedContender } from "../election/leasedContender.ts"

@@ -1,5 +1,5 @@
 /** Runs one scenario of shards with one seed. */
-import { shardTiming } from "@coterie/rebalancer/src/shards/core/timing.ts"
+import { shardTiming } from "@coterie/rebalancer/-/src/shards/core/timing.ts"
 
 import { timing as voting } from "../election/run.ts"
 import { calm } from "../faults.ts"

@@ -1,19 +1,19 @@
 /** An agent whose list of voters changes: it votes and keeps the note while its list says so. As the leader it writes overrides and lists. */
-import { configOf } from "@coterie/election/core/leasedQuorumState"
-import { holdsVote, nextVoters, type VoterList, type VoterReport } from "@coterie/election/core/voterList"
 import {
   hearVoter,
   type NoteLeader,
   startNoteLeader,
   writeNote
-} from "@coterie/election/src/note/core/noteLeader.ts"
+} from "@coterie/election/-/src/note/core/noteLeader.ts"
 import {
   answerLeader,
   neverAsked,
   type NoteAnswer,
   type NoteQuestion
-} from "@coterie/election/src/note/core/noteVoter.ts"
-import type { LeaseMessage } from "@coterie/election/src/strategies/leasedQuorum/core/leaseMessages.ts"
+} from "@coterie/election/-/src/note/core/noteVoter.ts"
+import type { LeaseMessage } from "@coterie/election/-/src/strategies/leasedQuorum/core/leaseMessages.ts"
+import { configOf } from "@coterie/election/core/leasedQuorumState"
+import { holdsVote, nextVoters, type VoterList, type VoterReport } from "@coterie/election/core/voterList"
 
 import type { Contender } from "../election/Contender.ts"
 import { LeasedContender } from "../election/leasedContender.ts"

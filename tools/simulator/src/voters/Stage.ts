@@ -1,6 +1,6 @@
 /** What the nodes of a run with changing voters share: the operator's wishes, the contents of their disks, and what must never happen. */
+import type { KeptNote } from "@coterie/election/-/src/note/core/noteVoter.ts"
 import type { VoterChanges, VoterList } from "@coterie/election/core/voterList"
-import type { KeptNote } from "@coterie/election/src/note/core/noteVoter.ts"
 
 import { NoteHistory } from "../decisions/NoteHistory.ts"
 

@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto"
 import { join } from "node:path"
 
-import { shardOfKey } from "@coterie/rebalancer/src/shards/core/shardOfKey.ts"
+import { shardOfKey } from "@coterie/rebalancer/-/src/shards/core/shardOfKey.ts"
 import { pollUntil, PollTimeout, type Postgres, startPostgres } from "@coterie/tools-engines"
 import { missingService, recoveryMillis } from "@coterie/tools-simulator/promises/shards/missingService"
 import { startWan, type Wan } from "@coterie/tools-wan"

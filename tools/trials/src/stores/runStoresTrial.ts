@@ -1,7 +1,7 @@
 /** One seed of `trial:stores`: three replicas, two ticks, and between those the death of the machine that runs the most jobs. */
 import { spawn } from "node:child_process"
 
-import { shardOfKey } from "@coterie/rebalancer/src/shards/core/shardOfKey.ts"
+import { shardOfKey } from "@coterie/rebalancer/-/src/shards/core/shardOfKey.ts"
 import { Effect } from "effect"
 
 import { boundToUs } from "../harness/boundToUs.ts"

@@ -4,7 +4,7 @@ import {
   type RedisMemory,
   type RedisReading,
   remember
-} from "@coterie/election/src/stores/redis/core/redisLease.ts"
+} from "@coterie/election/-/src/stores/redis/core/redisLease.ts"
 
 import type { NodeContext } from "../../World.ts"
 import type { Contender } from "../Contender.ts"

@@ -4,8 +4,8 @@ import {
   majorityOf,
   type RedisReading,
   witnessesOfNewServer
-} from "@coterie/election/src/stores/redis/core/redisLease.ts"
-import type { LeaseAnswer } from "@coterie/election/src/strategies/lease/core/leaseContenderState.ts"
+} from "@coterie/election/-/src/stores/redis/core/redisLease.ts"
+import type { LeaseAnswer } from "@coterie/election/-/src/strategies/lease/core/leaseContenderState.ts"
 
 import type { Random } from "../../Random.ts"
 import { LeaseRecord, type LeaseRequest } from "../leaseRecord.ts"

@@ -1,7 +1,7 @@
 /** The copies of one simulated process: the real core and the real gate, with a program that raises a counter in each shard and reads at every level. */
 import { mayServeRead, replicaAgeMillis } from "@coterie/election"
-import type { ShardTiming } from "@coterie/rebalancer/src/shards/coordinator/core/coordinatorState.ts"
-import type { HostCopies } from "@coterie/rebalancer/src/shards/core/copyMessages.ts"
+import type { ShardTiming } from "@coterie/rebalancer/-/src/shards/coordinator/core/coordinatorState.ts"
+import type { HostCopies } from "@coterie/rebalancer/-/src/shards/core/copyMessages.ts"
 import {
   type CopiesEffect,
   type CopiesEvent,
@@ -11,7 +11,7 @@ import {
   stepCopies,
   type StepResult,
   writeStates
-} from "@coterie/rebalancer/src/shards/host/core/hostCopies.ts"
+} from "@coterie/rebalancer/-/src/shards/host/core/hostCopies.ts"
 
 import type { BrokenRule } from "../brokenRules.ts"
 import type { StateWorld } from "./StateWorld.ts"

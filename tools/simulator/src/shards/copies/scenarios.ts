@@ -1,5 +1,5 @@
 /** What can happen to shards that have state, and what it may cost them. */
-import type { HostState } from "@coterie/rebalancer/src/shards/host/core/hostState.ts"
+import type { HostState } from "@coterie/rebalancer/-/src/shards/host/core/hostState.ts"
 
 import { startAll } from "../../faults.ts"
 import { chaos } from "../chaos.ts"

@@ -1,0 +1,69 @@
+import { oldPaths } from "./tools/repository/src/publicExports.ts"
+import { read } from "./tools/repository/src/Sources.ts"
+
+/** The public files that only an old import path leads to. knip finds the others in the manifest. */
+const oldSources = (name: string) => {
+  const manifest = read(`packages/${name}/package.json`)
+  return oldPaths(`packages/${name}`).flatMap(([, source]) => (manifest.includes(source) ? [] : source))
+}
+
+export default {
+  ignoreExportsUsedInFile: { interface: true, type: true },
+  workspaces: {
+    ".": {
+      entry: ["*.config.ts", "examples/*.ts"],
+      project: ["*.ts", "examples/*.ts"],
+      ignoreDependencies: ["@effect/language-service", "etcd3", "socket.io"],
+      ignoreBinaries: ["etcd", "openssl"]
+    },
+    "packages/membership": {
+      entry: ["test/support/*.program.ts", ...oldSources("membership")],
+      project: ["src/**/*.ts", "test/**/*.ts"]
+    },
+    "packages/election": {
+      entry: ["test/support/*.program.ts", ...oldSources("election")],
+      project: ["src/**/*.ts", "test/**/*.ts"],
+      ignoreBinaries: ["unshare"]
+    },
+    "packages/rebalancer": {
+      entry: ["page/main.tsx", "test/support/*.program.ts", ...oldSources("rebalancer")],
+      project: ["page/**/*.{ts,tsx}", "src/**/*.ts", "test/**/*.ts"]
+    },
+    "packages/node-agent": {
+      entry: ["page/main.tsx", "src/executable/start.ts", "test/*.example.ts", "test/support/*.program.ts"],
+      project: ["page/**/*.{ts,tsx}", "src/**/*.ts", "test/**/*.ts"],
+      ignoreDependencies: ["postject"],
+      ignoreBinaries: ["script", "ip", "ldd", "nsenter", "prlimit"]
+    },
+    "packages/locality": { entry: [...oldSources("locality")], project: ["src/**/*.ts", "test/**/*.ts"] },
+    "tools/*": { entry: ["src/*.ts"], project: ["**/*.ts"] },
+    "tools/bench": {
+      entry: [
+        "src/*.ts",
+        "src/cron/cronReplica.ts",
+        "src/deploy/{coterieService,effectService}.ts",
+        "src/rest/peers.ts",
+        "src/shards/{effectRunner,shardHost}.ts"
+      ],
+      ignoreDependencies: ["@nestjs/common", "@nestjs/core", "@nestjs/schedule", "node-cron", "redlock"],
+      project: ["**/*.ts"]
+    },
+    "tools/simulator": { entry: ["src/*.ts", "src/system/entries/*.ts"], project: ["**/*.ts"] },
+    "tools/trials": {
+      entry: [
+        "src/*.ts",
+        "src/alerts/shardHost.ts",
+        "src/deployments/seedProcess.ts",
+        "src/diagnosis/seedProcess.ts",
+        "src/election/redis/contender.ts",
+        "src/replicas/seedProcess.ts",
+        "src/shards/host.ts",
+        "src/stores/replica.ts",
+        "src/valkey/agent.ts"
+      ],
+      ignoreDependencies: ["redlock"],
+      ignoreBinaries: ["ip", "mount"],
+      project: ["**/*.ts"]
+    }
+  }
+}
