@@ -245,7 +245,9 @@ const dataIsLeft: Rule = ({ held, reading, removal }) => {
   )
 }
 
-const namesOf = (sets: ReadonlyArray<ReplicaSet>): string => someNames(sets.map(({ name }) => name))
+/** Sets come in the order of their sizes, and a sentence must stay the same while they grow. */
+const namesOf = (sets: ReadonlyArray<ReplicaSet>): string =>
+  someNames(sets.map(({ name }) => name).toSorted())
 
 const rules: ReadonlyArray<Rule> = [
   permissionIsMissing,

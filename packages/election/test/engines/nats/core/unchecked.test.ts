@@ -42,6 +42,14 @@ it("without the system account no server may stop, unless the credentials are of
   )
 })
 
+it("in the only account, no server may stop while the streams or their consumers are not listed", () => {
+  const alone = { ...healthy, system: undefined, hasSystemLogin: false, account: "$G" }
+  for (const failure of ["forbidden", "noAnswer", "noMetaLeader"])
+    assert.match(marksOf({ ...alone, streams: { failure, detail: "" } }).join(), /,n1,n2,n3$/)
+  const consumers = new Map([["S", { failure: "forbidden", detail: "" }]])
+  assert.deepStrictEqual(marksOf({ ...alone, consumers }), [["$JS.API.CONSUMER.LIST.*", "n1,n2,n3"]])
+})
+
 it("the servers of another cluster are no sign of a missing permission", () => {
   const supercluster = surveyOf(({ infos, JSZ }) => {
     n2(infos).cluster = "west"

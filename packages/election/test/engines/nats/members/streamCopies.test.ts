@@ -60,6 +60,11 @@ it("the largest stream moves first, to the server with most room", () => {
   assert.strictEqual(step(cluster(streams, { n4: { max: 200 } })), "APP/S to n4")
 })
 
+it("a refusal names the streams in the same order, whichever is larger", () => {
+  const streams = [replicated(1), stream("T", ["n2", "n1", "n3"], 2)]
+  assert.include(step(cluster(streams, { n4: fenced, n5: fenced })), "the replica of APP/S, APP/T")
+})
+
 it.each([
   [
     "its size",
