@@ -155,6 +155,15 @@ describe.skipIf(!requireEngine("etcd", "leases in etcd with users").available)("
     })
   )
 
+  it.live("writes nothing beyond etcd's quota", () =>
+    Effect.gen(function* () {
+      const { nodes } = yield* startEtcdCluster({ nodes: 1, extraArguments: ["--quota-backend-bytes=1"] })
+      const store = yield* open(layerEtcd({ urls: urlsOf(nodes), timeout: Duration.seconds(20) }))
+      assert.include((yield* Effect.flip(store.takeOver("x", claim))).message, "database space exceeded")
+      assert.isUndefined(yield* store.read("x"))
+    })
+  )
+
   it.live("etcd has no lease of its own that it could end while a leader lives", () =>
     Effect.gen(function* () {
       const { nodes } = yield* startEtcdCluster({ nodes: 1 })

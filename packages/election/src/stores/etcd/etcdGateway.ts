@@ -95,10 +95,11 @@ const inBatches = (
 ) => {
   const all = <A extends { readonly responses: ReadonlyArray<unknown> }>(
     success: ReadonlyArray<object>,
-    read: (body: string) => Effect.Effect<A, Failure>
+    read: (body: string) => Effect.Effect<A, Failure>,
+    failure: ReadonlyArray<object> = []
   ) =>
     Effect.filterOrFail(
-      Effect.flatMap(ask("/v3/kv/txn", { success }), read),
+      Effect.flatMap(ask("/v3/kv/txn", { success, failure }), read),
       ({ responses }) => responses.length === success.length,
       () => new ProtocolViolation({ detail: "/v3/kv/txn: it did not answer every operation" })
     )
@@ -119,7 +120,8 @@ const inBatches = (
     Effect.map(
       all(
         changes.map(({ compare, operation }) => ({ request_txn: { compare, success: [operation] } })),
-        readTransactions
+        readTransactions,
+        countedPut(changes)
       ),
       ({ header, responses }) =>
         responses.map(({ response_txn }) => (response_txn.succeeded === true ? header.revision : undefined))
@@ -130,6 +132,15 @@ const inBatches = (
     // etcd checks all conditions before the first write, so two changes of one key would both succeed.
     makeChange: () => batched(changeKeys, { sizeMax, keyOf: ({ key }) => key })
   }
+}
+
+/**
+ * etcd's quota overlooks the puts of nested transactions, so they would grow a full database without an alarm. It does count a put in the
+ * branch that never runs.
+ */
+const countedPut = (changes: ReadonlyArray<Change>): ReadonlyArray<object> => {
+  const put = changes.find(({ operation }) => "request_put" in operation)
+  return put === undefined ? [] : [{ request_put: { key: put.key } }]
 }
 
 const failureOf = (error: EtcdRefused | Silence): Failure => {
