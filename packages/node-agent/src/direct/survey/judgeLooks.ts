@@ -1,5 +1,5 @@
 /** Diagnoses one or two polls, and decides whether a second one is needed. It is pure, so a recording gets the same verdict as the live cluster. */
-import type { EngineReading, Finding } from "@coterie/election"
+import { type EngineReading, type Finding, silenceOf } from "@coterie/election"
 import { applyRules, findingKey } from "@coterie/election/rules"
 
 import { diagnose, type DiagnoseOptions, type EngineDiagnosis } from "../../runtime/engines/core/diagnose.ts"
@@ -70,6 +70,21 @@ export const mayBeOurFault = (looks: readonly [Look, ...Array<Look>], options: J
       finding.cause !== "refused" &&
       !finding.code.endsWith(".badLayout") &&
       !isConfirmed(finding)
+  )
+}
+
+/** Whether a request of this poll has timed out, or its verdict depends on how quickly the members were asked one after another. */
+export const dependsOnSpeed = (look: Look, options: JudgeOptions): boolean => {
+  const { diagnosis, reading } = judgeLook(look, options)
+  const { nodes = [], nodesProblem, problem } = look
+  return (
+    silenceOf(nodesProblem).cause === "timedOut" ||
+    [problem, ...nodes.map((node) => node.problem)].some((one) => one?.kind === "TimedOut") ||
+    reading.members.some(({ silence }) => silence?.cause === "timedOut") ||
+    diagnosis.findings.some(
+      ({ cause, code, summary }) =>
+        cause === "timedOut" || code === "copy.behind" || /\bin time\b/.test(summary)
+    )
   )
 }
 

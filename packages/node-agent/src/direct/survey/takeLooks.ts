@@ -7,7 +7,7 @@ import { unreachableReplicas } from "../../runtime/engines/groups/readGroups.ts"
 import { isStarved, withStalls } from "../../runtime/engines/runningTime.ts"
 import { type Contact, explainProblem, inTime, timeLeft } from "../contact/Contact.ts"
 import { tooSlow } from "../contact/tooSlow.ts"
-import { judgeLook, type JudgeOptions, mayBeOurFault, needsSecondLook } from "./judgeLooks.ts"
+import { dependsOnSpeed, judgeLook, type JudgeOptions, mayBeOurFault, needsSecondLook } from "./judgeLooks.ts"
 import type { Look } from "./Recording.ts"
 import { surveyNodes } from "./surveyGroups.ts"
 
@@ -43,8 +43,14 @@ export const takeLooks = Effect.fnUntraced(function* (
   // The second poll has less time, so its failure proves nothing.
   const second = again?.seen.problem === undefined ? again : undefined
   const looks = second === undefined ? ([first.seen] as const) : ([first.seen, second.seen] as const)
-  const { stalls } = second ?? first
-  return isStarved(stalls) && mayBeOurFault(looks, options) ? yield* tooSlow(stalls) : looks
+  const { seen, stalls } = second ?? first
+  const isUnsettled =
+    isStarved(stalls) &&
+    dependsOnSpeed(seen, options) &&
+    mayBeOurFault(looks, options) &&
+    // A timeout that the first poll has met without a stall is not ours.
+    (isStarved(first.stalls) || !dependsOnSpeed(first.seen, options))
+  return isUnsettled ? yield* tooSlow(stalls) : looks
 })
 
 const takeLook = Effect.fnUntraced(function* (

@@ -132,6 +132,31 @@ it.live("a timeout while this process was stalled is unknown, also for Nagios", 
   })
 )
 
+it.live.each([
+  { when: "nothing has timed out", polls: [[600, full]], millis: 1500 },
+  {
+    when: "a poll without a stall has shown the timeout",
+    polls: [
+      [0, withSilent("timedOut")],
+      [600, withSilent("timedOut")]
+    ],
+    millis: Infinity
+  }
+])("a stall leaves the verdict alone if $when", ({ millis, polls }) =>
+  Effect.gen(function* () {
+    const left = [...polls]
+    const inspect = () =>
+      Effect.suspend(() => {
+        const [stalledMillis, reading] = left.shift()
+        return Effect.as(stall(stalledMillis), reading)
+      })
+    const deadlineMillis = (yield* monotonicMillis) + millis
+    const { diagnosis } = yield* takeLook({ ...contact, deadlineMillis }, { inspect })
+    assert.notStrictEqual(diagnosis.verdict, "ok")
+    assert.isEmpty(left)
+  })
+)
+
 it("names the member that is down before it counts the members", () => {
   const [n1, n2, n3] = membersOn("a", "b", "c")
   const reading = readingOf(
