@@ -42,7 +42,7 @@ export class Groups extends Context.Service<
     /** Holds undefined unless this agent has an engine that promotes replicas. */
     readonly primaries: Ref.Ref<Primaries | undefined>
     /** Changes nothing unless a feature of this agent knows the replicas' nodes. */
-    readonly locateLeaders: Ref.Ref<LocateLeaders>
+    readonly locateLeaders?: Ref.Ref<LocateLeaders>
     readonly storeFields: Ref.Ref<StoreFields>
   }
 >()("@coterie/node-agent/features/groups/Groups") {}

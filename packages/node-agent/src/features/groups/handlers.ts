@@ -28,7 +28,7 @@ import {
   storeApi
 } from "./api.ts"
 import type { Neighbour } from "./core/target.ts"
-import { Groups } from "./Groups.ts"
+import { Groups, type LocateLeaders } from "./Groups.ts"
 import { groupLeaderReport } from "./reports/groupReports.ts"
 import { mergeGroups, withDiagnosis } from "./reports/mergedReports.ts"
 import { othersAnswers } from "./reports/peerAnswers.ts"
@@ -46,6 +46,10 @@ const mergedMaxAge = Duration.seconds(1)
 /** Serves the routes of `api.ts`. */
 export const serveGroups = Effect.gen(function* () {
   const { locateLeaders, observer, report } = yield* Groups
+  const locate: LocateLeaders = (rows) =>
+    locateLeaders === undefined
+      ? Effect.succeed(rows)
+      : Effect.flatMap(Ref.get(locateLeaders), (current) => current(rows))
   const others = othersAnswers({ schema: GroupsReport, url: "/v1/groups" })
   const { mutedCodes } = yield* Status
   const merge = Effect.map(
@@ -72,7 +76,7 @@ export const serveGroups = Effect.gen(function* () {
     groups: Effect.fnUntraced(function* () {
       if ((yield* Caller).via !== undefined) return jsonAnswer(yield* report)
       const all = yield* ofAllAgents
-      return jsonAnswer({ ...all, groups: yield* (yield* Ref.get(locateLeaders))(all.groups) })
+      return jsonAnswer({ ...all, groups: yield* locate(all.groups) })
     })
   })
   yield* serve(GroupTransferApi, {
@@ -88,7 +92,7 @@ export const serveGroups = Effect.gen(function* () {
   yield* serveLeader(
     Effect.fnUntraced(function* (group: string) {
       const found = (yield* primaryReport(group)) ?? (yield* groupLeaderReport(group))
-      const [located = found] = yield* (yield* Ref.get(locateLeaders))([found])
+      const [located = found] = yield* locate([found])
       return located
     })
   )

@@ -48,7 +48,8 @@ export const replicasLayer = (config: ReplicasConfig) =>
       const ledger = yield* openLedger(join(yield* openStateFolder(config), "replicas.json"))
       const { locateLeaders, observer } = yield* Groups
       const nodes = yield* serveNode({ host, ledger, engine, observer, settings })
-      yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, settings))
+      if (locateLeaders !== undefined)
+        yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, settings))
 
       let state: ReturnType<Latest>
       const coordinator = yield* askCoordinator(() => state ?? "the agents are changing their leader")

@@ -1,4 +1,5 @@
 /** Agents with the feature `replicas` in this process, on a platform in memory. `n1` alone votes among the agents, so it coordinates. */
+import { PeerCalls } from "@coterie/membership"
 import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { withVirtualTime } from "@coterie/tools-engines"
 import { assert } from "@effect/vitest"
@@ -37,11 +38,15 @@ export const until = Effect.fnUntraced(function* (look, satisfies) {
   return last
 })
 
-export const makeFleet = Effect.fnUntraced(function* (joinsAs: "learner" | "voter", settings = {}) {
+export const makeFleet = Effect.fnUntraced(function* (
+  joinsAs: "learner" | "voter",
+  settings = {},
+  hasKeys = true
+) {
   const network = yield* makeSwimMemoryNetwork
   const stateFolder = yield* temporaryFolder
   const together = yield* stopTogether
-  const keys = [newSwimKey()]
+  const trust = hasKeys ? { keys: [newSwimKey()] } : { plaintext: true }
   const platform = makeMemoryPlatform(joinsAs)
   const agents = new Map()
   const start = Effect.fnUntraced(function* (id: string, node = {}) {
@@ -51,10 +56,10 @@ export const makeFleet = Effect.fnUntraced(function* (joinsAs: "learner" | "vote
       node: { id, stateFolder, ...node },
       api: { ops: "127.0.0.1:0" },
       peer: { listen: "127.0.0.1:0" },
-      membership: { mode: "swim", seeds: [addressOf("n1"), addressOf("n2")], keys, deadAfter: "5s" },
+      membership: { mode: "swim", seeds: [addressOf("n1"), addressOf("n2")], ...trust, deadAfter: "5s" },
       election: { voters: ["n1"] },
       backend: { kind: "memory" },
-      decommission: { enabled: true },
+      decommission: { enabled: hasKeys },
       replicas: { mode: "act", interval: "2s", replaceAfter: "20s", hostTimeout: "2s", ...settings }
     })
     const layer = program.layer(config, { swimTransport: network.layer(addressOf(id)) })
@@ -94,6 +99,8 @@ export const makeFleet = Effect.fnUntraced(function* (joinsAs: "learner" | "vote
       yield* Effect.forkScoped(Effect.forever(Effect.delay(renew, "5 seconds")))
       return Context.get(agents.get("n2").services, Turns).obstacle
     }),
+    /** The calls of `n2` to the other agents. */
+    calls: () => Context.get(agents.get("n2").services, PeerCalls),
     place: (group: string) => Context.get(agents.get("n2").services, Replicas).place(group, 3),
     /** Repeats a command until it says this. */
     says: (line: string, pattern: RegExp, at?: string) => until(run(line, at), (said) => pattern.test(said)),

@@ -12,6 +12,7 @@ import { ReplicaHost } from "@coterie/rebalancer"
 import { Effect, Layer } from "effect"
 
 import { defineEngine, defineFeature } from "../../../src/compose.ts"
+import { groupOf } from "../../support/engineReadings.ts"
 
 const addressesOf = (group: string, name: string) => ({
   group,
@@ -35,6 +36,8 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     /** No learner catches up. */
     isCopying: false,
     cpu: 0,
+    /** If set before the agents start, the engine has a diagnosis, which finds these members damaged. */
+    damaged: undefined as string[] | undefined,
     /** By node: methods that replace those of its host. */
     faults: {} as Record<string, object>,
     /** Every change of members and every call that changes a host. */
@@ -102,6 +105,23 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     )
     return Effect.succeed({ group: name, self, leader, term: group.term, voters, nonVoters, electing: false })
   }
+  const inspect = () =>
+    Effect.sync(() => ({
+      members: replicas.map(({ name, peerAddress }) => ({ name, address: peerAddress })),
+      groups: [...groups].map(([name, { leader, voters }]) =>
+        groupOf(name, Object.fromEntries(voters.map((voter) => [voter, "current"])), { leader })
+      ),
+      findings: [
+        {
+          code: "memory.damaged",
+          level: "problem",
+          members: state.damaged,
+          summary: "its data is damaged",
+          impairs: "copy"
+        }
+      ],
+      unchecked: []
+    }))
   const act = (verb: string, { group, name }) => {
     state.log.push(`${group}: ${verb} ${name}`)
     return find(group, name)
@@ -144,6 +164,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
           capabilities: { targeted: true, waits: true, ownRtt: "none", term: true },
           list,
           status: (group) => Effect.suspend(() => status(node, group)),
+          inspect: state.damaged && inspect,
           reachability: unsupported,
           probe: unsupported,
           transferLeadership: unsupported

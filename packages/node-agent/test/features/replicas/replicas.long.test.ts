@@ -2,6 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
+import { hostCall, stepCall } from "../../../src/features/replicas/messages.ts"
 import { makeFleet, quickly, until } from "./fleet.ts"
 
 const three = ["n1", "n2", "n3"]
@@ -208,6 +209,7 @@ it.effect(
         cutOff("n3")
         state.down.add("n3")
         yield* Effect.sleep("25 seconds")
+        yield* says("why replicas t1", /n3 has been unreachable .* coterie restart --cancel/)
         state.down.clear()
         reconnect()
         yield* says("why replicas t1", /3 respond/)
@@ -238,5 +240,42 @@ it.effect("a host that hands out a member's address is avoided, and that member'
     yield* says("status", /n4 gets no replicas for now: prepare\(\) returned the address of the member n2/)
     yield* Effect.sleep("5 seconds")
     assert.deepStrictEqual(steps(), ["t1: prepare n4'"])
+  }).pipe(quickly)
+)
+
+it.effect("a surplus leader hands over to no damaged voter", () =>
+  Effect.gen(function* () {
+    const { create, reaches, run, says, start, state, steps } = yield* makeFleet("learner")
+    create("t1", ["n4", ...three])
+    state.wanted.set("t1", 4)
+    state.damaged = three
+    yield* start(...three, "n4")
+    yield* says("status", /1 group on 4 nodes/)
+    yield* run("pause --for 1h")
+    state.wanted.set("t1", 3)
+    yield* says("status", /more voters than wanted/)
+    yield* run("drain n4")
+    yield* says("why replicas t1", /n1 cannot stand in: its data is damaged/)
+    state.damaged = ["n1", "n2"]
+    yield* reaches({ t1: "n1 n2 n3" })
+    assert.deepStrictEqual(steps().slice(0, 2), ["t1: TransferLeadership n3", "t1: Remove n4"])
+  }).pipe(quickly)
+)
+
+it.effect("agents without keys advise, and accept no change from a peer", () =>
+  Effect.gen(function* () {
+    const { calls, create, says, start, steps } = yield* makeFleet("learner", { mode: "advise" }, false)
+    create("t1", [...three, "n4"])
+    yield* start(...three, "n4")
+    yield* says("status", /1 group on 4 nodes/)
+    const asked = { token: 1000, group: "t1" }
+    const nodes = [...three, "n4"].map((id) => ({ id, state: "up", isDrained: false, hasTurn: false }))
+    const none = { replicas: [], intents: [], admitted: [], dead: [], givenUp: [] }
+    for (const call of [
+      hostCall.call(calls(), "n3", { ...asked, order: { _tag: "Retire", name: "n3" }, command: [] }),
+      stepCall.call(calls(), "n3", { ...asked, facts: { ...none, wanted: 3, nodes, drop: "n4" } })
+    ])
+      assert.match(yield* Effect.flip(call), /agents without keys do not accept commands/)
+    assert.deepStrictEqual(steps(), [])
   }).pipe(quickly)
 )

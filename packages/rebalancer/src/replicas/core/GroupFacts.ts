@@ -74,4 +74,6 @@ export interface GroupFacts {
     | undefined
   /** The node that should lose its voter if the group has too many. */
   readonly drop?: string | undefined
+  /** The voters that must not take over as leader, each with the reason. */
+  readonly mayNotLead?: ReadonlyArray<{ readonly name: string; readonly why: string }> | undefined
 }

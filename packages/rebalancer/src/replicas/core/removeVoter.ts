@@ -8,9 +8,12 @@ import type { PlacedMember, Standing } from "./Standing.ts"
 /** If the voter leads, it first hands over: to `heir` where that may lead. */
 export const removeVoter = (old: PlacedMember, group: Standing, heir?: PlacedMember): ReplicaStep => {
   const others = group.voters.filter((voter) => voter !== old)
-  const fit = [...(heir === undefined ? [] : [heir]), ...others].filter(
-    ({ isCaughtUp, node }) => isCaughtUp && node?.hasTurn !== true
+  const faults = group.reading.leader === old.id ? (group.facts.mayNotLead ?? []) : []
+  const sound = [...(heir === undefined ? [] : [heir]), ...others].filter(
+    ({ name }) => !faults.some((fault) => fault.name === name)
   )
+  if (sound.length === 0 && faults.length > 0) return blocked(faults.map(({ why }) => why).join("; "))
+  const fit = sound.filter(({ isCaughtUp, node }) => isCaughtUp && node?.hasTurn !== true)
   const successor = fit.find(({ node }) => node?.isDrained === false) ?? fit[0]
   if (successor === undefined) return waitFor("another voter to catch up")
   const removal = { old, replacement: { ...successor, wasListed: true }, isDead: !old.answers }

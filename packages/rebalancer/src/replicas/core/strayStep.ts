@@ -40,6 +40,12 @@ const whyKept = (
   const owner = members.find((member) => member.peerAddress === peerAddress)
   if (owner !== undefined)
     return blocked(`${node} lists ${name} at the address of the member ${owner.name}; correct its host`)
+  // Coterie did not choose this name, so the engine may know the replica by another one.
+  const stranger = members.find((member) => member.isVoter && member.answers && member.node === undefined)
+  if (isRunning && name === node && stranger !== undefined)
+    return blocked(
+      `${node} lists ${name}, which may be the voter ${stranger.name}; correct its host, or stop it by hand`
+    )
   return isRunning && follows !== undefined ? waitFor(`${name} to notice its removal`) : undefined
 }
 

@@ -74,6 +74,9 @@ const stopped = { isRunning: false, isRetired: true }
 
 const at = (stage: string, more = {}) => moving(stage, { joinsAs: "voter", ...more })
 const repair = (more = {}) => moving("prepared", { cause: "dead", dead: ["n3"], ...more })
+const damaged = (...names: string[]) => ({
+  mayNotLead: names.map((name) => ({ name, why: `${name} is damaged` }))
+})
 const down = ["n1", "n2", "n3 down"]
 const withStray = (more = {}, members = three) => step(members, { others: [replica("n4", more)] })
 
@@ -122,6 +125,14 @@ cases("a move", {
   "hands leadership over before a removal": [
     step(["n3", "n1", "n2", fresh], moving("voter")),
     "hand leadership to NEW"
+  ],
+  "hands leadership to another voter if the new one may not lead": [
+    step(["n3", "n1", "n2", fresh], moving("voter", damaged(fresh, "n1"))),
+    "hand leadership to n2"
+  ],
+  "keeps the old leader while no other voter may lead": [
+    step(["n3", "n1", "n2", fresh], moving("voter", damaged(fresh, "n1", "n2"))),
+    "NEW is damaged; n1 is damaged; n2 is damaged"
   ],
   "keeps the old voter while the new one is down": [
     step([...three, `${fresh} down`], moving("voter")),
@@ -244,6 +255,10 @@ cases("a replica that is no member", {
   "is kept if it has a member's address": [
     withStray({ ...stopped, peerAddress: addressOf("n2") }),
     /correct its host$/
+  ],
+  "keeps running if it may be a voter under another name": [
+    withStray({}, ["n1", "n2", "etcd-0"]),
+    /^n4 lists n4, which may be the voter etcd-0/
   ],
   "is kept if it is named after another node": [withStray({ ...stopped, node: "n5" }), /delete it by hand$/],
   "stops all changes if it follows another leader": [withStray({ follows: "n4" }), /^it may exist twice/],

@@ -4,10 +4,7 @@ import { monotonicMillis } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Effect, Schedule } from "effect"
 
-import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
-import type { NamedReading } from "../../../runtime/engines/core/chooseReadings.ts"
-import { driverIdOf } from "../../../runtime/engines/core/leadership.ts"
-import { possibleSuccessors, settled, whyMayNotLead } from "../../../runtime/engines/core/mayLead.ts"
+import { lastingFault } from "../../../runtime/engines/core/lastingFault.ts"
 import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import { Turns } from "../../drain/Turns.ts"
 
@@ -59,12 +56,3 @@ export const checkTargets = Effect.fnUntraced(function* (engine: ConsensusGroups
     )
   }
 })
-
-/** Placement itself has just seen that the target answers and keeps up, and the reading is older than that. */
-const lastingFault = (engines: ReadonlyArray<NamedReading>, id: string, target: string): string | undefined =>
-  engines.flatMap(({ name, reading }) => {
-    const group = reading.groups.find((one) => [driverIdOf(one), `${name}/${driverIdOf(one)}`].includes(id))
-    const member = reading.members.find((one) => isCalled(one, target))?.name ?? target
-    const isJudged = group !== undefined && possibleSuccessors(group).includes(member)
-    return (isJudged ? whyMayNotLead(reading, settled(group), member) : undefined) ?? []
-  })[0]

@@ -144,11 +144,13 @@ export const explainGroup = (group: GroupPicture, round: Round): ReadonlyArray<s
 }
 
 const explainSilence = (
-  { isDead, name }: GroupPicture["voters"][number],
+  { isDead, name, node = name }: GroupPicture["voters"][number],
   { track }: GroupPicture,
   { now, picture }: Round
 ): string => {
   const silence = `${name} has been unreachable for ${shortDuration(now - (track?.silentSince.get(name) ?? now))}`
+  if (picture.nodes.get(node)?.hasTurn === true)
+    return `${silence}, and is not replaced during its restart; if that has stopped, run coterie restart --cancel`
   return isDead
     ? `${silence}, and counts as dead`
     : `${silence}; it is replaced after ${shortDuration(picture.replaceMillis)} if its node is dead or drained`

@@ -1,7 +1,10 @@
 /** Serves the coordinator's calls on this node, and makes them to any node. */
 import { CallFailed, Membership, type PeerCall, PeerCalls } from "@coterie/membership"
+import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Duration, Effect, Stream } from "effect"
 
+import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
+import { Overrides } from "../../drain/Overrides.ts"
 import { hostCall, reportCall, stepCall } from "../messages.ts"
 import { type LocalNode, watchLocalReplicas } from "./localReplicas.ts"
 import { makeOrderHandler } from "./obeyOrders.ts"
@@ -25,12 +28,27 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
         ? handler(request)
         : Effect.raceFirst(untilGone(membership, peer, name), call(calls, peer, request, limits?.()))
   })
+  const obey = yield* makeOrderHandler(node, local)
+  // Without keys anyone could send these calls, so no change is accepted where `mode: act` is refused.
+  const mayAct = Effect.asVoid((yield* Overrides).required)
+  // One diagnosis serves all the handovers of a drain. An engine without `inspect` has none.
+  const { get: diagnosed } = yield* makeSteadyCache((yield* EngineHealth).thorough, "10 seconds")
+  const readEngines = node.engine.session().inspect === undefined ? Effect.succeed([]) : diagnosed
   return {
     report: yield* serve(reportCall, local.report),
-    host: yield* serve(hostCall, yield* makeOrderHandler(node, local), () => ({
-      timeout: Duration.sum(node.settings().hostTimeout, Duration.seconds(3))
-    })),
-    step: yield* serve(stepCall, (request) => bounded(stepInGroup(request, node)))
+    host: yield* serve(
+      hostCall,
+      (request) => Effect.andThen(mayAct, obey(request)),
+      () => ({
+        timeout: Duration.sum(node.settings().hostTimeout, Duration.seconds(3))
+      })
+    ),
+    step: yield* serve(stepCall, (request) =>
+      Effect.andThen(
+        request.token === undefined ? Effect.void : mayAct,
+        bounded(stepInGroup(request, node, readEngines))
+      )
+    )
   }
 })
 

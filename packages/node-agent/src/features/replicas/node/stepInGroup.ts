@@ -1,22 +1,30 @@
 /** One step in one group, at an agent that holds a replica. Reading, choice and change happen in one process, with nothing in between. */
-import type { MemberChange, MembersView } from "@coterie/election"
+import type { MemberChange, MembersReading, MembersView } from "@coterie/election"
 import { type GroupFacts, type HostOrder, nextReplicaStep } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
+import type { NamedReading } from "../../../runtime/engines/core/chooseReadings.ts"
+import { lastingFault } from "../../../runtime/engines/core/lastingFault.ts"
 import type { StepReply, StepRequest } from "../messages.ts"
 import type { LocalNode } from "./localReplicas.ts"
 
 /** Fails with a sentence if the group cannot be read, or the coordinator was deposed. */
 export const stepInGroup = Effect.fnUntraced(function* (
   { facts, group, token }: StepRequest,
-  node: LocalNode
+  node: LocalNode,
+  readEngines: Effect.Effect<ReadonlyArray<NamedReading>>
 ): Effect.fn.Return<StepReply, string> {
   const { engine, ledger } = node
   const driver = yield* Effect.mapError(engine.members, ({ message }) => message)
   if (driver === undefined) return yield* Effect.fail("its engine cannot change members")
   const view = yield* Effect.mapError(driver.read(group), ({ reason }) => reason.message)
   const { leader, members } = view.reading
-  const step = nextReplicaStep(facts, view.reading)
+  let step = nextReplicaStep(facts, view.reading)
+  // The engine's diagnosis loads the members, so only a handover asks for it.
+  if (token !== undefined && step._tag === "Change" && step.change._tag === "TransferLeadership") {
+    const mayNotLead = unfitVoters(view.reading, yield* readEngines)
+    step = nextReplicaStep({ ...facts, mayNotLead }, view.reading)
+  }
   const reply = {
     reading: { leader: members.find(({ id }) => id === leader)?.name, members },
     kind: step._tag,
@@ -37,6 +45,12 @@ export const stepInGroup = Effect.fnUntraced(function* (
     : view.send(change)
   return { ...reply, sent: { change: change._tag, outcome, ...said } }
 })
+
+const unfitVoters = ({ group, members }: MembersReading, engines: ReadonlyArray<NamedReading>) =>
+  members.flatMap(({ name }) => {
+    const why = lastingFault(engines, group, name)
+    return why === undefined ? [] : [{ name, why }]
+  })
 
 /** Tells the other agents the cause, so that the history does not show an election. */
 const handOver = Effect.fnUntraced(function* (

@@ -1,0 +1,17 @@
+import { isCalled } from "./answerStop.ts"
+import type { NamedReading } from "./chooseReadings.ts"
+import { driverIdOf } from "./leadership.ts"
+import { possibleSuccessors, settled, whyMayNotLead } from "./mayLead.ts"
+
+/** Why the target may not lead the group with this id. The caller has just seen that it responds and keeps up, and the readings are older. */
+export const lastingFault = (
+  engines: ReadonlyArray<NamedReading>,
+  id: string,
+  target: string
+): string | undefined =>
+  engines.flatMap(({ name, reading }) => {
+    const group = reading.groups.find((one) => [driverIdOf(one), `${name}/${driverIdOf(one)}`].includes(id))
+    const member = reading.members.find((one) => isCalled(one, target))?.name ?? target
+    const isJudged = group !== undefined && possibleSuccessors(group).includes(member)
+    return (isJudged ? whyMayNotLead(reading, settled(group), member) : undefined) ?? []
+  })[0]
