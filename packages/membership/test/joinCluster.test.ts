@@ -46,18 +46,20 @@ describe.concurrent("joinCluster", () => {
   })
 
   it.for([
-    ["another key", { keys: [newKey()] }, "refused"],
-    ["another cluster's name", { cluster: "other" }, "refused"],
-    ["the id of a live member", { self: "a" }, "name_conflict"]
+    ["another key", { keys: [newKey()] }, "refused", "the same keys"],
+    ["no key", { keys: undefined, plaintext: true }, "refused", "set keys on all members"],
+    ["another cluster's name", { cluster: "other" }, "refused", "the same cluster name"],
+    ["the id of a live member", { self: "a" }, "name_conflict", "its own self"]
   ])(
     "rejects a process with %s, and frees its port",
-    async ([, options, reason], { expect, onTestFinished }) => {
+    async ([, options, reason, remedy], { expect, onTestFinished }) => {
       const join = joiner(onTestFinished)
       const a = await join("a")
       const [port] = await freePorts(1)
       const error = await join("b", { seeds: [a.address], port, ...options }).catch((thrown) => thrown)
       expect(error).toBeInstanceOf(MemberRefused)
       expect(error.reason).toBe(reason)
+      expect(error.message).toContain(remedy)
       expect(states(a)).toEqual(["a alive"])
       await join("c", { port })
     }

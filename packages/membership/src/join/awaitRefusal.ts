@@ -15,6 +15,13 @@ export class MemberRefused extends Schema.TaggedError<MemberRefused>()("MemberRe
   }
 }
 
+/** What to change, by the code with which a seed refuses. */
+const remedies = new Map([
+  ["unknown_key", "give all members the same keys"],
+  ["mode", "set keys on all members, or plaintext on all"],
+  ["label", "give all members the same cluster name"]
+])
+
 /** Fails once this member is refused. A seed's refusal counts only while this member knows no other, because that seed may be the one at fault. */
 export const awaitRefusal: Effect.Effect<void, MemberRefused, Membership | Swim> = Effect.gen(function* () {
   const { members, self } = yield* Membership
@@ -26,8 +33,11 @@ export const awaitRefusal: Effect.Effect<void, MemberRefused, Membership | Swim>
         const detail = `another process has the id ${self}; give each process its own self`
         return yield* new MemberRefused({ reason: "name_conflict", detail })
       }
-      if (notice._tag === "JoinFailed" && reason === "refused" && (yield* members).length === 1)
-        return yield* new MemberRefused({ reason, detail: notice.detail })
+      if (notice._tag === "JoinFailed" && reason === "refused" && (yield* members).length === 1) {
+        const remedy = remedies.get(notice.refusal ?? "")
+        const detail = remedy === undefined ? notice.detail : `${notice.detail}; ${remedy}`
+        return yield* new MemberRefused({ reason, detail })
+      }
     })
   )
 })
