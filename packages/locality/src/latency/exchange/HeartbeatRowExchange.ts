@@ -19,7 +19,15 @@ import {
   receive
 } from "./core/rowRelay.ts"
 import { type HeardReport, RowExchange, type RowReport } from "./RowExchange.ts"
-import { decodeRowAnswer, decodeRowMessage, linksMax, type Part, partsOf, reportOf } from "./rowMessage.ts"
+import {
+  decodeRowAnswer,
+  decodeRowMessage,
+  linksMax,
+  type Part,
+  partsOf,
+  reportOf,
+  withEarlierAttempts
+} from "./rowMessage.ts"
 
 /** Exchanges the agents' measurements over heartbeats. */
 export const HeartbeatRowExchange = {
@@ -58,7 +66,8 @@ const make = Effect.fnUntraced(function* () {
     const [after, answer] = receive(before, message.value)
     keep(inboxes, from, after)
     if (after.complete !== undefined && after.complete !== before.complete) {
-      keep(heard, from, { agent: from, ...reportOf(after.complete, yield* monotonicMillis) })
+      const report = reportOf(after.complete, yield* monotonicMillis)
+      keep(heard, from, { agent: from, ...withEarlierAttempts(report, heard.get(from)) })
     }
     return { ...answer }
   })

@@ -121,6 +121,17 @@ export const reportOf = (parts: ReadonlyArray<Part>, nowMillis: number): RowRepo
   }
 }
 
+/** Attempts that a receiver remembers of one agent: four minutes of its fastest pace. */
+const attemptsHeardMax = 4 * attemptsMax
+
+/** Adds the attempts that a full report had no room for. A busy agent makes more of them between two passes of its peer than a report holds. */
+export const withEarlierAttempts = (report: RowReport, before: RowReport | undefined): RowReport => {
+  if (before === undefined || report.attempts.length < attemptsMax) return report
+  const named = new Set(report.attempts.map(({ group }) => group))
+  const earlier = before.attempts.filter(({ group }) => !named.has(group))
+  return { ...report, attempts: [...earlier, ...report.attempts].slice(-attemptsHeardMax) }
+}
+
 const linkOf = (from: string, to: string, estimate: LinkEstimate, nowMillis: number): typeof Link.Type => ({
   from,
   to,

@@ -65,6 +65,26 @@ describe("HeartbeatRowExchange", () => {
     }).pipe(Effect.scoped, Effect.provide(registry))
   )
 
+  it.effect("a peer that looks only every 90 s learns of all attempts of a busy agent", () =>
+    Effect.gen(function* () {
+      const network = yield* makeMemoryNetwork
+      const [a, b] = [yield* start("a", network), yield* start("b", network)]
+      const attempts = Array.from({ length: 120 }, (_, index) => ({
+        group: `g${index}`,
+        from: "x",
+        to: "y",
+        term: 3,
+        atMillis: index < 60 ? 0 : 60_000,
+        voluntary: true
+      }))
+      yield* a.publish({ ...report(1), attempts: attempts.slice(0, 60) })
+      yield* TestClock.adjust("60 seconds")
+      yield* a.publish({ ...report(1), attempts })
+      yield* TestClock.adjust("30 seconds")
+      assert.deepStrictEqual((yield* b.heard)[0]?.attempts, attempts)
+    }).pipe(Effect.scoped, Effect.provide(registry))
+  )
+
   it.effect("links that are wanted arrive with the time of asking, 64 at most", () =>
     Effect.gen(function* () {
       const network = yield* makeMemoryNetwork
