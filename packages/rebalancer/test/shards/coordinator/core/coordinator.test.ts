@@ -6,6 +6,8 @@ import { mayResign, stepCoordinator } from "../../../../src/shards/coordinator/c
 import { describeSpace, listShards } from "../../../../src/shards/coordinator/core/describeSpace.ts"
 import { explainShard } from "../../../../src/shards/coordinator/core/explainShard.ts"
 import { ownerOf } from "../../../../src/shards/core/ownerTable.ts"
+import { stepHost } from "../../../../src/shards/host/core/host.ts"
+import { leaseLeftMillis } from "../../../../src/shards/host/core/leaseShards.ts"
 import { seededRandom } from "../../../support/seededNoise.ts"
 import { makeCluster } from "../../../support/shardCluster.ts"
 
@@ -173,6 +175,34 @@ describe("the coordinator", () => {
     cluster.pass(100)
     assert.deepStrictEqual(cluster.counts(), { a: 10_000 })
     assert.isFalse(cluster.effects.some(({ _tag }) => _tag === "Stop"))
+  })
+
+  it.each([
+    ["arrives at once", { delayMillis: 0, isDeposed: false, isExtended: true }],
+    ["arrives after its sender was deposed", { delayMillis: 1500, isDeposed: true, isExtended: true }],
+    ["arrives after the old lease has ended", { delayMillis: 2200, isDeposed: false, isExtended: false }]
+  ])("gives no shard two owners if an extension %s, and the host is then cut off", (_, happens) => {
+    const cluster = makeCluster({ shards: 2000, expect: 1 })
+    cluster.join("a")
+    cluster.pass(100)
+    const host = cluster.hosts.get("a")
+    const { token } = host.shards.get(0)
+    const leftMillis = () => leaseLeftMillis(host, { shard: 0, token, nowMillis: cluster.nowMillis })
+    // From here on, the test carries this host's messages.
+    cluster.crash("a")
+    cluster.join("b")
+    cluster.replaceCoordinator(2)
+    cluster.pass(5000)
+    const [{ renewal }] = stepHost(host, { _tag: "Tick" }, cluster.nowMillis)
+    const answer = cluster.coordinate({ _tag: "Renewed", from: "a", renewal })
+    if (happens.isDeposed) cluster.replaceCoordinator(3)
+    cluster.pass(happens.delayMillis)
+    const before = leftMillis()
+    stepHost(host, { _tag: "Answered", answer }, cluster.nowMillis)
+    assert.strictEqual(leftMillis() > before, happens.isExtended)
+    while (cluster.counts().b === 0 && cluster.nowMillis < 20_000) cluster.pass(10)
+    assert.isAbove(cluster.counts().b, 0)
+    assert.strictEqual(leftMillis(), 0)
   })
 
   it("gives shards to a host that it had forgotten, also when an old renewal of that host comes first", () => {
