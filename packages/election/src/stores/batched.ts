@@ -1,7 +1,7 @@
 /** Lets the calls of many leases share a round trip, so that none of them waits in a queue that grows with their number. */
 import process from "node:process"
 
-import { Deferred, Effect, Exit } from "effect"
+import { Array as Arr, Deferred, Effect, Exit } from "effect"
 
 interface Call<Item, Result, E> {
   readonly item: Item
@@ -46,15 +46,15 @@ export const batched = <Item, Result, E>(
 
   const send = Effect.suspend(() => {
     const calls = take()
-    const [first, ...rest] = calls.map(({ item }) => item)
-    if (calls.length === 0) return Effect.void
-    const answered = Effect.exit(Effect.suspend(() => run([first!, ...rest])))
+    const [first, ...rest] = calls
+    if (first === undefined) return Effect.void
+    const answered = Effect.exit(Effect.suspend(() => run([first.item, ...rest.map(({ item }) => item)])))
     const abandoned = Effect.forEach(calls, ({ result }) => Effect.exit(Deferred.await(result)))
     return Effect.flatMap(Effect.raceFirst(answered, Effect.as(abandoned, Exit.interrupt())), (exit) =>
       Effect.forEach(calls, ({ result }, index) =>
         Deferred.done(
           result,
-          Exit.map(exit, (results) => results[index]!)
+          Exit.map(exit, (results) => Arr.getUnsafe(results, index))
         )
       )
     )

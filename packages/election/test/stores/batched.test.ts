@@ -9,11 +9,11 @@ const makeLine = Effect.fnUntraced(function* (limits = {}) {
     items: unknown
     answer: Deferred.Deferred<ReadonlyArray<string>, string>
   }>()
-  const call = batched((items) => {
+  const call = batched((items: ReadonlyArray<string>) => {
     const answer = Deferred.makeUnsafe<ReadonlyArray<string>, string>()
     return Effect.andThen(Queue.offer(sent, { items, answer }), Deferred.await(answer))
   }, limits)
-  const start = (...items) =>
+  const start = (...items: Array<string>) =>
     Effect.forEach(items, (item) => Effect.forkChild(call(item), { startImmediately: true }))
   return { next: Queue.take(sent), start }
 })
@@ -68,7 +68,7 @@ it.effect(
       const hanging = yield* start("a")
       yield* next
       const [gone] = yield* start("b", "c")
-      yield* Effect.forEach([gone, ...hanging], Fiber.interrupt)
+      yield* Fiber.interruptAll([gone, ...hanging])
       assert.deepStrictEqual((yield* next).items, ["c"])
     })
 )

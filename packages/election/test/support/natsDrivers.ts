@@ -15,8 +15,14 @@ const impatient = {
   verifyInterval: Duration.millis(10)
 } satisfies Partial<Options>
 
+/** The driver of NATS has every optional member of the port. */
+type NatsDriver = {
+  readonly [K in keyof ConsensusGroups["Service"]]-?: NonNullable<ConsensusGroups["Service"][K]>
+}
+
 /** A driver beside one server; it ends with the scope. */
 export const driverAt = (url: string, options: Partial<Options> = {}, hooks?: NatsHooks) =>
-  Effect.map(Layer.build(layerNats({ ...impatient, ...options, url }, hooks)), (context) =>
-    Context.get(context, ConsensusGroups)
+  Effect.map(
+    Layer.build(layerNats({ ...impatient, ...options, url }, hooks)),
+    (context) => Context.get(context, ConsensusGroups) as NatsDriver
   )

@@ -2,7 +2,7 @@
  * Statements to PostgreSQL, each sent whole with the settings that it needs: nothing is left in the session, so that a pooler may stand in
  * between in any mode.
  */
-import { Data, Duration, Effect, Redacted, type Scope } from "effect"
+import { Array as Arr, Data, Duration, Effect, Redacted, type Scope } from "effect"
 import type { Pool, PoolConfig, QueryConfig, QueryResult } from "pg"
 
 import { hidePasswords } from "../../engines/core/hidePasswords.ts"
@@ -76,7 +76,7 @@ export const makePostgresClient = Effect.fnUntraced(function* (pg: Pg, target: P
     batched((statements: ReadonlyArray<SqlStatement>) => {
       const ordered = statements.toSorted(byRow)
       return Effect.map(inOneTransaction(pool)(ordered), (results) =>
-        statements.map((statement) => results[ordered.indexOf(statement)]!)
+        statements.map((statement) => Arr.getUnsafe(results, ordered.indexOf(statement)))
       )
     })
 

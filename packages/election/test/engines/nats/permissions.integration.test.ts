@@ -4,6 +4,7 @@ import { requireVersions, startNatsCluster } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect, Schedule } from "effect"
 
+import type { ConsensusError } from "../../../src/ConsensusGroups.ts"
 import { membersAt, userOf } from "../../support/membersDrivers.ts"
 import { driverAt } from "../../support/natsDrivers.ts"
 import { askUntilDone, connection } from "../../support/natsRequests.ts"
@@ -17,7 +18,8 @@ accounts {
   APP { jetstream: enabled, users: [{ user: app, password: app }, { user: own, password: own, ${own} }] }
 }`
 
-const eventually = Effect.retry({ schedule: Schedule.spaced("200 millis"), times: 60 })
+const eventually = <A, E>(check: Effect.Effect<A, E>) =>
+  Effect.retry(check, { schedule: Schedule.spaced("200 millis"), times: 60 })
 
 for (const { available, name, program } of requireVersions("nats", "the manual's permissions"))
   it.live.skipIf(!available)(`the manual's permissions suffice for every check on ${name}`, () =>
@@ -49,7 +51,7 @@ for (const { available, name, program } of requireVersions("nats", "the manual's
         yield* driver.rttRows(group)
         yield* Effect.flatMap(
           driver.status(group),
-          ({ leader }) =>
+          ({ leader }): Effect.Effect<unknown, ConsensusError | string> =>
             drivers[nodes.findIndex(({ id }) => id === leader)]?.stepDown(group) ?? Effect.fail("no leader")
         ).pipe(eventually)
       }

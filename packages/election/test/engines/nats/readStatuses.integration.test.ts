@@ -6,10 +6,11 @@ import { userOf } from "../../support/membersDrivers.ts"
 import { driverAt } from "../../support/natsDrivers.ts"
 import { askUntilDone, connection } from "../../support/natsRequests.ts"
 
-const eventually = Effect.retry({ schedule: Schedule.spaced("200 millis"), times: 60 })
+const eventually = <A, E>(check: Effect.Effect<A, E>) =>
+  Effect.retry(check, { schedule: Schedule.spaced("200 millis"), times: 60 })
 
 /** Reads all groups at once, until that agrees with a reading of each. Returns their number, and the requests that it took. */
-const readAll = Effect.fnUntraced(function* (url, options) {
+const readAll = Effect.fnUntraced(function* (url: string, options: object) {
   let requests = 0
   const driver = yield* driverAt(url, options, { onRequest: () => requests++ })
   yield* eventually(driver.statuses)

@@ -34,9 +34,11 @@ const countOrders = (path) => {
 const claim = { from: undefined, holder: "a#1", ttlMillis: 1000, epochMin: 1 }
 const remedy = "give Coterie a file of its own"
 
-it.live.each([
+type Opening = [string, (path: string) => Effect.Effect<unknown, Error, Scope.Scope>]
+
+it.live.each<Opening>([
   ["the store", openStore],
-  ["the fence", (path) => sqliteFence({ path })],
+  ["the fence", (path: string) => sqliteFence({ path })],
   ["the promise store", (path) => Layer.build(SqlitePromiseStore.layer({ path, node: "a" }))]
 ])("%s refuses a file that the other driver has open, and loses none of its commits", ([, open]) =>
   Effect.gen(function* () {
@@ -48,7 +50,7 @@ it.live.each([
   })
 )
 
-it.live.each([
+it.live.each<Opening>([
   ["keeps the file open", (path) => openApplication(path)],
   ["closes the file again", (path) => Effect.scoped(openApplication(path))]
 ])("renews no lease once the other driver has come later and %s", ([, come]) =>

@@ -1,4 +1,6 @@
 /** SIGTERM and SIGINT of this process. */
+import { performance } from "node:perf_hooks"
+
 import { Effect } from "effect"
 
 import { exitCode } from "../exit.ts"

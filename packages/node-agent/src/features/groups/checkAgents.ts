@@ -51,21 +51,14 @@ export const checkAgents = (
       const isHostDown = own.some(({ answers, id }) => answers === false && !mutedSilent.has(id))
       return Object.assign({ unwatched: unwatched.map(({ id }) => id), isHostDown }, agent)
     })
-  const dead = gone.filter(
-    (agent) =>
-      agent.state === "dead" && !isRunning(agent) && agent.unwatched.length === 0 && !agent.isHostDown
-  )
+  const dead = gone.filter((one) => one.state === "dead" && !isRunning(one) && one.unwatched.length === 0)
   const unread = observations
     .filter(({ agent }) => isWanted(agent))
     .flatMap((observation) => {
-      const own = replicasOf(
-        observation.agent,
-        observation.groups.map((group) => group.self)
-      )
-      return unreadBy(observation, {
-        isFailing,
-        isSilent: own.some(({ id }) => silent.has(id) && !mutedSilent.has(id))
-      })
+      const known = observation.groups.map((group) => group.self)
+      const own = replicasOf(observation.agent, known)
+      const isSilent = own.some(({ id }) => silent.has(id) && !mutedSilent.has(id))
+      return unreadBy(observation, { isFailing, isSilent })
     })
   const atOtherCluster = groups.flatMap((group) => group.strangers)
   const findings = [
@@ -78,7 +71,7 @@ export const checkAgents = (
       atOtherCluster,
       doubled: doubledIn(observations)
     }),
-    ...agentDown.find(dead.map(({ id }) => id))
+    ...agentDown.find(dead.flatMap(({ id, isHostDown }) => (isHostDown ? [] : id)))
   ]
 
   const absent = new Set([...gone, ...rejected].map(({ id }) => id))

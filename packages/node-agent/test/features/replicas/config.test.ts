@@ -11,7 +11,7 @@ import { quickly } from "./fleet.ts"
 
 const host = defineFeature({ name: "host", layer: () => Layer.succeed(ReplicaHost, {}) })
 const platform = makeAgent([drain, groups, host, replicas])
-const problemOf = (agent, config) =>
+const problemOf = (agent: Pick<typeof platform, "configFrom">, config: object) =>
   Effect.map(Effect.flip(agent.configFrom({ cluster: "test", ...config })), String)
 
 it.effect("an engine needs no url only where the feature finds the groups", () =>

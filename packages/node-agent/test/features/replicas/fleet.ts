@@ -27,13 +27,14 @@ export const quickly = <A, E>(test: Effect.Effect<A, E, Scope.Scope>) =>
   withVirtualTime(test).pipe(Effect.provideService(References.MinimumLogLevel, "None"))
 
 /** Polls for two minutes of virtual time, and then fails with the last value. */
-export const until = Effect.fnUntraced(function* (look, satisfies) {
+export const until = Effect.fnUntraced(function* <A>(
+  look: Effect.Effect<A>,
+  satisfies: (value: A) => boolean
+) {
   const schedule = Schedule.upTo(Schedule.spaced("500 millis"), { duration: "2 minutes" })
-  let last
-  yield* Effect.repeat(
-    Effect.map(look, (value) => (last = value)),
-    { schedule, until: satisfies }
-  )
+  let last = yield* look
+  const again = Effect.map(look, (value) => satisfies((last = value)))
+  if (!satisfies(last)) yield* Effect.repeat(again, { schedule, until: (isSatisfied) => isSatisfied })
   assert.isTrue(satisfies(last), typeof last === "string" ? last : JSON.stringify(last))
   return last
 })
@@ -48,7 +49,10 @@ export const makeFleet = Effect.fnUntraced(function* (
   const together = yield* stopTogether
   const trust = hasKeys ? { keys: [newSwimKey()] } : { plaintext: true }
   const platform = makeMemoryPlatform(joinsAs)
-  const agents = new Map()
+  const agents = new Map<
+    string,
+    { services: Context.Context<ApiServer | PeerCalls | Replicas | Turns>; scope: Scope.Scope }
+  >()
   const start = Effect.fnUntraced(function* (id: string, node = {}) {
     const program = makeAgent([drain, groups, platform.featureFor(id), replicas, decommission, restart])
     const config = yield* program.configFrom({

@@ -204,7 +204,7 @@ it.effect(
         replaceAfter: "5s"
       })
       yield* Effect.gen(function* () {
-        yield* giveTurn("n3")
+        yield* Effect.asVoid(giveTurn("n3"))
         yield* says("replicas", /n3 +restarting/)
         cutOff("n3")
         state.down.add("n3")

@@ -1,5 +1,5 @@
 import { assert, it } from "@effect/vitest"
-import { Effect, Exit, Fiber } from "effect"
+import { Context, Effect, Exit, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 
 import { InTurn, Turns } from "../../../../src/features/drain/Turns.ts"
@@ -7,17 +7,17 @@ import { checkTargets } from "../../../../src/features/locality/placer/checkTarg
 import { EngineHealth } from "../../../../src/runtime/engines/EngineHealth.ts"
 
 /** Transfers a group to n2, which `Turns` refuses so many times. */
-const transferAfter = Effect.fnUntraced(function* (refusals) {
-  const guard = (_, step) =>
+const transferAfter = Effect.fnUntraced(function* (refusals: number) {
+  const guard = (_, step: Effect.Effect<void>) =>
     Effect.suspend(() => (refusals-- > 0 ? Effect.fail(new InTurn({ detail: "unknown" })) : step))
   const statuses = Effect.succeed(new Map())
   const driver = Object.defineProperty({ transferLeadership: () => Effect.void }, "statuses", {
     value: statuses
   })
-  const { engine, passedOver } = yield* checkTargets(driver).pipe(
-    Effect.provideService(Turns, { guard }),
-    Effect.provideService(EngineHealth, { thorough: Effect.succeed([]) })
+  const services = Context.make(Turns, { guard } as never).pipe(
+    Context.add(EngineHealth, { thorough: Effect.succeed([]) } as never)
   )
+  const { engine, passedOver } = yield* Effect.provideContext(checkTargets(driver as never), services)
   assert.strictEqual(engine.statuses, statuses)
   const transfer = yield* Effect.forkChild(engine.transferLeadership("g", "n2"))
   yield* TestClock.adjust("10 seconds")
