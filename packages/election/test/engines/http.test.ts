@@ -138,8 +138,11 @@ describe("a kept connection that was reset", () => {
         seen.length = 0
         assert.isUndefined(yield* store.read("x"))
         assert.isAbove(seen.length, 1)
+        // Renewals keep a connection of their own, which this first one opens.
+        const renew = store.renew("x", { holder: "a", epoch: 1 })
+        yield* Effect.ignore(renew)
         yield* forget
-        const { reason } = yield* Effect.flip(store.renew("x", { holder: "a", epoch: 1 }))
+        const { reason } = yield* Effect.flip(renew)
         assert.strictEqual(reason._tag, "Unavailable")
       })
     )

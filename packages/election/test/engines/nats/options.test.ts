@@ -12,7 +12,7 @@ it("a URL is required, and the defaults are those of the documentation", () => {
   assert.deepStrictEqual(options, NatsOptions.make({ url }))
   assert.deepStrictEqual(options.servers, [])
   assert.isTrue(options.consumers)
-  assert.strictEqual(options.groupsMax, 1000)
+  assert.strictEqual(options.groupsMax, 5000)
   const millis = [options.statusTimeout, options.probeTimeout, options.transferTimeout, options.verifyWindow]
   assert.deepStrictEqual(millis.map(Duration.toMillis), [5000, 3000, 5000, 15_000])
   assert.strictEqual(options.responseBytesMax, 1_048_576)

@@ -17,7 +17,7 @@ const literals = (source: string): ReadonlyArray<string> =>
     ([, quoted, template]) => (quoted ?? template ?? "").replaceAll(/\$\{[^}]*\}/g, "*")
   )
 
-it("the driver knows fifteen subjects of NATS: none changes a group's members", () => {
+it("the driver knows sixteen subjects of NATS: none changes a group's members", () => {
   const subjects = new Set(
     sources()
       .flatMap(literals)
@@ -38,6 +38,7 @@ it("the driver knows fifteen subjects of NATS: none changes a group's members", 
     "$SYS.REQ.SERVER.*.ROUTEZ",
     "$SYS.REQ.SERVER.PING.*",
     "$SYS.REQ.SERVER.PING.HEALTHZ",
+    "$SYS.REQ.SERVER.PING.JSZ",
     "$SYS.REQ.SERVER.PING.VARZ",
     "$SYS.REQ.USER.INFO"
   ])

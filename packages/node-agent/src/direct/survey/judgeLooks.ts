@@ -81,12 +81,12 @@ export const dependsOnSpeed = (look: Look, options: JudgeOptions): boolean => {
     silenceOf(nodesProblem).cause === "timedOut" ||
     [problem, ...nodes.map((node) => node.problem)].some((one) => one?.kind === "TimedOut") ||
     reading.members.some(({ silence }) => silence?.cause === "timedOut") ||
-    diagnosis.findings.some(
-      ({ cause, code, summary }) =>
-        cause === "timedOut" || code === "copy.behind" || /\bin time\b/.test(summary)
-    )
+    diagnosis.findings.some(({ cause, code }) => cause === "timedOut" || codesOfSlowness.test(code))
   )
 }
+
+/** Findings that a late response can cause, although they name no timeout as their cause. */
+const codesOfSlowness = /^(copy\.behind|nats\.noList|\w+\.(linkDown|wrongAddress))$/
 
 /** What an election or a transfer looks like while it lasts. */
 const passingCodes = new Set(["group.noLeader", "group.twoLeaders", "group.unknown", "copy.cutOff"])

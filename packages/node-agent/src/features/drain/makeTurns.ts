@@ -5,7 +5,7 @@
 import { askLeader } from "@coterie/election"
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
-import { Effect, Result, Schema } from "effect"
+import { Effect, Result, Schedule, Schema } from "effect"
 
 import { gather, livingAgents } from "../../runtime/peers/gather.ts"
 import { openIntents } from "./intents.ts"
@@ -58,8 +58,13 @@ export const makeTurns = Effect.gen(function* () {
     Effect.match(read, { onSuccess: (turn) => (known = new Set(turn)), onFailure: () => known }),
     "1 second"
   )
+  // A leader that has just been elected needs a moment to read what is stored.
+  const patiently = Effect.retry(
+    read,
+    Schedule.upTo(Schedule.spaced("100 millis"), { duration: "2 seconds" })
+  )
   const whyNotNow: Turns["Service"]["whyNotNow"] = (names) =>
-    Effect.match(read, {
+    Effect.match(patiently, {
       onSuccess: (turn) => {
         const node = firstIn(turn, names)
         return node === undefined

@@ -32,7 +32,11 @@ export const withFitSuccessor = Effect.fnUntraced(function* (
     .toSorted((a, b) => Number(b.id === chosen) - Number(a.id === chosen))
     .map(({ id, name }) => {
       const member = reading.members.find((one) => isCalled(one, name))?.name ?? name
-      return { id, name, problem: whyMayNotLead(reading, group, member) }
+      // The reading may be older than the replacement's vote. Its data has just been copied.
+      const isNew =
+        name === intent.replacement?.name &&
+        !group.copies.some((copy) => copy.member === member && copy.canLead)
+      return { id, name, problem: isNew ? undefined : whyMayNotLead(reading, group, member) }
     })
   const fit = candidates.find(({ problem }) => problem === undefined)
   return fit === undefined
