@@ -288,9 +288,12 @@ describe("coterie lead", () => {
     const late = job("echo ran")
     assert.deepStrictEqual([await late.code, late.output()], [0, ""])
     using database = new DatabaseSync(store.slice("sqlite:".length))
-    database.exec(
-      "UPDATE coterie_lease SET holder = json_set(holder, '$.ticks[0].atMillis', (holder ->> '$.ticks[0].atMillis') - 3600000) WHERE name = 'backup#jobs'"
-    )
+    // An hour passes for both records: that of the ticks, and that of the runs.
+    for (const name of ["backup#jobs", "backup#outcomes"]) {
+      const { holder } = database.prepare("SELECT holder FROM coterie_lease WHERE name = ?").get(name)
+      const aged = holder.replaceAll(/(?<="atMillis":)\d+/g, (millis) => Number(millis) - 3_600_000)
+      database.prepare("UPDATE coterie_lease SET holder = ? WHERE name = ?").run(aged, name)
+    }
     const next = job("echo ran")
     assert.deepStrictEqual([await next.code, next.output()], [0, "ran\n"])
   })

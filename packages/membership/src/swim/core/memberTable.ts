@@ -41,7 +41,7 @@ export const shownAs = (table: MemberTable, slot: number): MemberStanding | unde
 export const troubleShownAs = ({ fact, hidden, shown }: Trouble): MemberStanding | undefined =>
   hidden ? shown : fact.kind
 
-/** The announcement of the process that the view is about; undefined while only rumour names it. */
+/** The announcement of the process that the view is about; undefined until we have heard from the process itself. */
 export const recordAt = (table: MemberTable, slot: number): MemberRecord | undefined => {
   const record = table.records[slot]
   const trouble = table.troubles.get(slot)

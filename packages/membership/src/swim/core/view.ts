@@ -9,7 +9,7 @@ import { heldSlots } from "./syncEntries.ts"
 export interface MemberView {
   readonly id: string
   readonly standing: MemberStanding
-  /** Undefined while only rumour names its process. */
+  /** Undefined until we have heard from the process itself. */
   readonly record: MemberRecord | undefined
   /** Its key, and who says so when it is not alive. */
   readonly fact: MemberFact

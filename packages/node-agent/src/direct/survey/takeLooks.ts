@@ -44,12 +44,10 @@ export const takeLooks = Effect.fnUntraced(function* (
   const second = again?.seen.problem === undefined ? again : undefined
   const looks = second === undefined ? ([first.seen] as const) : ([first.seen, second.seen] as const)
   const { seen, stalls } = second ?? first
+  // A timeout that the first poll has met without a stall is not ours.
+  const isEnginesTimeout = () => !isStarved(first.stalls) && dependsOnSpeed(first.seen, options)
   const isUnsettled =
-    isStarved(stalls) &&
-    dependsOnSpeed(seen, options) &&
-    mayBeOurFault(looks, options) &&
-    // A timeout that the first poll has met without a stall is not ours.
-    (isStarved(first.stalls) || !dependsOnSpeed(first.seen, options))
+    isStarved(stalls) && dependsOnSpeed(seen, options) && mayBeOurFault(looks, options) && !isEnginesTimeout()
   return isUnsettled ? yield* tooSlow(stalls) : looks
 })
 
