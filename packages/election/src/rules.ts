@@ -20,4 +20,5 @@ export {
   type RulePage
 } from "./engines/diagnosis/core/rule.ts"
 export { shellLine, shellWord } from "./engines/diagnosis/core/shellLine.ts"
+export { nodeOfReplica, replicaName } from "./engines/members/core/replicaNames.ts"
 export { nextRemovalStep } from "./engines/members/core/nextRemovalStep.ts"

@@ -7,5 +7,5 @@ export type {
   ReplicaMoveCause
 } from "./replicas/core/GroupFacts.ts"
 export { nextReplicaStep } from "./replicas/core/nextReplicaStep.ts"
-export { nodeOfReplica, replicaName } from "./replicas/core/replicaNames.ts"
+export { nodeOfReplica, replicaName } from "@coterie/election/rules"
 export type { HostOrder, ReplicaStep } from "./replicas/core/ReplicaStep.ts"

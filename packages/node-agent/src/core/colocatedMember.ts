@@ -1,5 +1,5 @@
 /** Which agent runs on the node of a replica, as far as names and addresses tell. */
-import { nodeOfReplica } from "@coterie/rebalancer/replicas"
+import { nodeOfReplica } from "@coterie/election/rules"
 
 import { hostOf } from "./hostOf.ts"
 

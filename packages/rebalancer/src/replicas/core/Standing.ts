@@ -1,8 +1,8 @@
 /** Joins the nodes' reports with the engine's reading: which member is on which node, and which move is still wanted. */
 import type { GroupMember, MembersReading } from "@coterie/election"
+import { nodeOfReplica } from "@coterie/election/rules"
 
 import type { GroupFacts, HostedReplica, HostState, Replica, ReplicaIntent } from "./GroupFacts.ts"
-import { nodeOfReplica } from "./replicaNames.ts"
 
 /** A member with its node. Without a node it is not ours, and is never changed. */
 export interface PlacedMember extends GroupMember {

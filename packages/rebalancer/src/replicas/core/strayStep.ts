@@ -2,10 +2,9 @@
  * Replicas that are no members of their group. Deleting data cannot be undone, so it takes two steps with a reading before each: stop, then
  * destroy. A stopped replica cannot join, so the second reading cannot be out of date.
  */
-import { fewOf } from "@coterie/election/rules"
+import { fewOf, nodeOfReplica } from "@coterie/election/rules"
 
 import type { HostedReplica } from "./GroupFacts.ts"
-import { nodeOfReplica } from "./replicaNames.ts"
 import { atHost, blocked, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
 import type { PlacedMember, Standing } from "./Standing.ts"
 
