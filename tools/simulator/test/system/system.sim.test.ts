@@ -46,12 +46,16 @@ describe("the real code in the simulator", () => {
     assert.deepStrictEqual((await runSystem(run)).violations, [])
   })
 
+  it("keeps its promises with a seed of replicas", async ({ skip }) => {
+    skip(!isLong, "it runs only with COTERIE_LONG=1")
+    assert.deepStrictEqual((await runSystem({ workload: "replicas", seed: 10 })).violations, [])
+  })
+
   it("keeps its promises with fresh seeds", async () => {
     const seconds = isLong ? 120 : 3
-    assert.strictEqual(
-      await failuresOf({ workloads: names, firstSeed: freshSeed(), runs: Infinity, seconds }),
-      ""
-    )
+    // A few runs of `replicas` would use up this time. Search it with `npm run sim`.
+    const workloads = workloadNames.filter((name) => name !== "replicas")
+    assert.strictEqual(await failuresOf({ workloads, firstSeed: freshSeed(), runs: Infinity, seconds }), "")
   })
 
   it("stops in order at each step of a start", async () => {
