@@ -50,6 +50,8 @@ export const rqliteEngine: TrialEngine = {
     "GET /nodes",
     "GET /debug/vars",
     "GET /readyz",
+    // Before a handover, the agent compares the replicas, so that none with other data leads.
+    "GET /db/query",
     "GET /leader",
     "POST /leader"
   ]),
