@@ -17,8 +17,11 @@ export const mistakes = {
   "stale-deletion": {
     file: "/replicas/node/stepInGroup.ts",
     right: "nextReplicaStep(facts, view.reading)",
-    // Whether a replica is a stray is judged by the first reading that this agent took of the group.
-    wrong: `[nextReplicaStep(facts, ((ledger.first ??= {})[group] ??= view.reading))]
+    // Whether a replica is a stray is judged by the first reading that this agent took of the group, and not by the leader that it follows now.
+    wrong: `[nextReplicaStep(
+        { ...facts, replicas: facts.replicas.map((replica) => ({ ...replica, follows: undefined })) },
+        ((ledger.first ??= {})[group] ??= view.reading)
+      )]
       .find(({ order }) => order?._tag === "Retire" || order?._tag === "Destroy") ?? nextReplicaStep(facts, view.reading)`
   },
   "early-promotion": {

@@ -22,7 +22,9 @@ export const Records = Schema.Struct({
   /** Replicas that were stopped or cancelled, and may be destroyed. */
   retired: Schema.Array(Schema.Struct(named)),
   /** For each group, the last learner that this agent added. */
-  admitted: Schema.Array(Schema.Struct({ ...named, peerAddress: Schema.String }))
+  admitted: Schema.Array(Schema.Struct({ ...named, peerAddress: Schema.String })),
+  /** The nodes after which voters of its groups are named. Membership forgets a dead node, and its voters would then look like strangers. */
+  namesakes: Schema.optional(Names)
 })
 export type Records = typeof Records.Type
 

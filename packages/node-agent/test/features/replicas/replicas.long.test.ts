@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { hostCall, stepCall } from "../../../src/features/replicas/messages.ts"
+import { hostCall, reportCall, stepCall } from "../../../src/features/replicas/messages.ts"
 import { makeFleet, quickly, until } from "./fleet.ts"
 
 const three = ["n1", "n2", "n3"]
@@ -116,6 +116,17 @@ it.effect(
       reconnect()
       yield* reaches({ t1: "n1 n2 n4" })
     }).pipe(quickly)
+)
+
+it.effect("a voter is replaced although its node died before any of the running agents started", () =>
+  Effect.gen(function* () {
+    const { reaches, start, state, stop } = yield* oneGroup("learner")
+    yield* Effect.sleep("3 seconds")
+    yield* Effect.forEach([...three, "n4"], stop, { concurrency: 4 })
+    state.down.add("n3")
+    yield* start("n1", "n2", "n4")
+    yield* reaches({ t1: "n1 n2 n4 (n3)" })
+  }).pipe(quickly)
 )
 
 it.effect("decommission --dead does not wait for replaceAfter, and goes on during a pause", () =>
@@ -277,5 +288,9 @@ it.effect("agents without keys advise, and accept no change from a peer", () =>
     ])
       assert.match(yield* Effect.flip(call), /agents without keys do not accept commands/)
     assert.deepStrictEqual(steps(), [])
+
+    yield* reportCall.call(calls(), "n3", { token: 1000 })
+    const { report } = yield* reportCall.call(calls(), "n3", { token: 1 })
+    assert.isUndefined(report.problem, "a peer has raised the fencing token")
   }).pipe(quickly)
 )

@@ -14,6 +14,7 @@ export interface Contact {
   /** Undefined until it has reported. */
   readonly version?: Version | undefined
   readonly holdings?: ReadonlyMap<string, Holding> | undefined
+  readonly namesakes?: ReadonlyArray<string> | undefined
   readonly cpu?: number | undefined
   readonly problem?: string | undefined
 }
@@ -79,7 +80,7 @@ export const collectReports = Effect.fnUntraced(function* ({ nodes, onChange, se
 /** Calls overlap, so a reply may be older than the report that is kept. */
 const heard = (node: string, before: Contact | undefined, { cpu, report, version }: ReportReply): Contact => {
   const isOlder = before?.version?.run === version.run && before.version.sequence >= version.sequence
-  return report === undefined || isOlder
-    ? { ...before, state: "responds", cpu }
-    : { state: "responds", cpu, version, holdings: holdingsOf(node, report), problem: report.problem }
+  if (report === undefined || isOlder) return { ...before, state: "responds", cpu }
+  const { namesakes, problem } = report
+  return { state: "responds", cpu, version, holdings: holdingsOf(node, report), namesakes, problem }
 }

@@ -36,7 +36,7 @@ export interface CoordinatorOptions {
 interface Memory {
   readonly tracks: Map<string, Track>
   readonly backoffs: Map<string, Backoff>
-  /** Every node that membership has listed. */
+  /** Every node that membership has listed, here or at another agent. */
   readonly earlier: Set<string>
   /** The groups whose step is running, and the moves that those steps begin. */
   readonly busy: Set<string>
@@ -138,6 +138,7 @@ const sourcesOf = Effect.fnUntraced(function* (
   const { backoffs, earlier, tracks } = memory
   const members = yield* (yield* Membership).members
   for (const { id } of members) earlier.add(id)
+  for (const { namesakes = [] } of contacts.values()) for (const id of namesakes) earlier.add(id)
   return {
     nodes: pictureNodes({ members, earlier, contacts, backoffs, orders, now: yield* monotonicMillis }),
     wanted,

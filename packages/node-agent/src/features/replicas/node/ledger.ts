@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises"
 
 import { replaceFile } from "@coterie/membership/replaceFile"
-import { Effect, Schema, Semaphore } from "effect"
+import { Effect, Schema, Semaphore, Struct } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
 import { Records } from "../messages.ts"
@@ -29,6 +29,8 @@ export interface Ledger {
    * when it returns.
    */
   admit(token: number, change?: (records: Records) => Partial<Records>): Effect.Effect<void, string>
+  /** Adds to `namesakes`. Fails with a sentence if the disk does. */
+  addNamesakes(nodes: ReadonlyArray<string>): Effect.Effect<void, string>
 }
 
 /** Fails if the file is unreadable: without its token, a deposed coordinator could delete data. */
@@ -58,9 +60,13 @@ export const openLedger = Effect.fnUntraced(function* (path: string) {
     })
     content = next
   })
+  const alone = <E>(write: () => Effect.Effect<void, E>) =>
+    lock.withPermit(Effect.uninterruptible(Effect.suspend(write)))
   return {
-    records: () => ({ intents: content.intents, retired: content.retired, admitted: content.admitted }),
-    admit: (token, change) => lock.withPermit(Effect.uninterruptible(admit(token, change)))
+    records: () => Struct.omit(content, ["schema", "token"]),
+    admit: (token, change) => alone(() => admit(token, change)),
+    addNamesakes: (nodes) =>
+      alone(() => admit(content.token, ({ namesakes = [] }) => ({ namesakes: [...namesakes, ...nodes] })))
   } satisfies Ledger
 })
 

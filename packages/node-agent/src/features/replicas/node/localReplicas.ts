@@ -1,5 +1,5 @@
 /** Watches the replicas on this node, and reports them. It also tells the engine's drivers which groups they have. */
-import { monotonicMillis } from "@coterie/membership"
+import { Membership, monotonicMillis } from "@coterie/membership"
 import { Deferred, Effect, Random, Result } from "effect"
 
 import { engineTimeout } from "../../../runtime/engines/groups/readGroups.ts"
@@ -55,6 +55,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode) 
       })
     )
     yield* views.readAll(listing.last())
+    yield* noteNamesakes(views.voters(), ledger)
     cpu = yield* Effect.result(host.cpu)
     yield* Deferred.succeed(polled, undefined)
     yield* Effect.sleep(settings().interval)
@@ -91,6 +92,14 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode) 
     noteStart: (replica) => Effect.map(monotonicMillis, (now) => void startedAt.set(keyOf(replica), now)),
     report
   } satisfies LocalReplicas
+})
+
+/** If the disk fails, the next poll tries again. */
+const noteNamesakes = Effect.fnUntraced(function* (voters: ReadonlySet<string>, ledger: Ledger) {
+  const known = new Set(ledger.records().namesakes)
+  const members = yield* (yield* Membership).members
+  const nodes = members.map(({ id }) => id).filter((id) => voters.has(id) && !known.has(id))
+  if (nodes.length > 0) yield* Effect.ignore(ledger.addNamesakes(nodes))
 })
 
 const failureOf = (result: Result.Result<unknown, string>) =>
@@ -139,6 +148,7 @@ const makeViews = (engine: OpenEngine) => {
       for (const group of views.keys()) if (!running.has(group)) views.delete(group)
       return Effect.forEach(running, read, { concurrency: 16, discard: true })
     },
+    voters: () => new Set([...views.values()].flatMap(({ voters }) => voters)),
     of: ({ group, name }: Named): LocalView | undefined => {
       const view = views.get(group)
       return view?.self === name ? view : undefined

@@ -35,7 +35,11 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   const { get: diagnosed } = yield* makeSteadyCache((yield* EngineHealth).thorough, "10 seconds")
   const readEngines = node.engine.session().inspect === undefined ? Effect.succeed([]) : diagnosed
   return {
-    report: yield* serve(reportCall, local.report),
+    report: yield* serve(reportCall, (request) =>
+      Effect.flatMap(Effect.isSuccess(mayAct), (may) =>
+        local.report(may ? request : { ...request, token: undefined })
+      )
+    ),
     host: yield* serve(
       hostCall,
       (request) => Effect.andThen(mayAct, obey(request)),

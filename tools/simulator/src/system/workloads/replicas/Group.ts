@@ -50,13 +50,15 @@ export class Group {
   #term = 1
   #admitted = 0
 
-  /** Bootstraps it, with members that are named as `Replicas.place` names them. */
+  /** Bootstraps it. On the first three machines, members are named as their nodes, and elsewhere as `Replicas.place` names them. */
   constructor(world: World, { joinsAs, name }: Pick<Group, "joinsAs" | "name">, hosts: ReadonlyArray<Host>) {
     this.#world = world
     this.name = name
     this.joinsAs = joinsAs
-    for (const host of hosts)
-      this.#add(Object.assign(this.prepare(host, `${host.name}.00000000`, 0), { isRunning: true }), true)
+    for (const host of hosts) {
+      const member = world.hosts.indexOf(host) < 3 ? host.name : `${host.name}.00000000`
+      this.#add(Object.assign(this.prepare(host, member, 0), { isRunning: true }), true)
+    }
     this.#leader = this.voters[0]
   }
 
