@@ -44,6 +44,9 @@ const root = resolve(import.meta.dirname, "../../../..")
 /** As the first process of its namespace, a shell reaps the replicas that outlive their agent. Node would leave zombies. */
 const underShell = ["sh", "-c", '"$@"; exit', "sh"]
 
+/** Dozens of servers share the machine, and Go's spare threads would spin in each of them. */
+const oneThread = "GOMAXPROCS=1"
+
 /** Gives the results in the order of the plans. */
 export const runSeeds = Effect.fnUntraced(function* ({ keeps, onResult, parallel, plans }: TrialOptions) {
   const program = yield* bundleProgram(new URL("../../../../examples/platform.ts", import.meta.url))
@@ -54,10 +57,10 @@ export const runSeeds = Effect.fnUntraced(function* ({ keeps, onResult, parallel
     const folder = mkdtempSync(join(tmpdir(), `coterie-replicas-${plan.engine}-${plan.seed}-`))
     // The host finds the engine on its PATH, and the bundled agent finds its version by NODE_PATH.
     symlinkSync(locate(plan.engine) ?? "missing", join(folder, engines[plan.engine].binary))
-    const environment = [`PATH=${folder}:${process.env["PATH"]}`, `NODE_PATH=${join(root, "node_modules")}`]
+    const paths = [`PATH=${folder}:${process.env["PATH"]}`, `NODE_PATH=${join(root, "node_modules")}`]
     const job: SeedJob = { plan, program, folder }
     const command = [...underShell, process.execPath, seedProcess, JSON.stringify(job)]
-    const log = yield* runIsolated([...environment, ...command], folder)
+    const log = yield* runIsolated([...paths, oneThread, ...command], folder)
     const file = join(folder, "history.json")
     const history = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as History) : undefined
     const failures =
