@@ -27,7 +27,7 @@ export interface CustomAgent<F> {
   ): Layer.Layer<ApiServer | Runtime | TypesOf<F>["provides"], AgentFailed>
   /**
    * Runs the command line, with `agent` as the daemon, and then ends the process. It has the flags and exit codes of `coterie`. Pass `{ name,
-   * description, version }` for `--help` and `version`.
+   * description, version }` for `--help`, `version` and `status`.
    */
   main(program?: Program): void
 }

@@ -13,7 +13,7 @@ import { globalOptions } from "./options.ts"
 import type { StopSignal } from "./StopSignal.ts"
 import { token } from "./tokenCommand.ts"
 
-/** How `--help`, `version` and the completions present the program. */
+/** How `--help`, `version`, `status` and the completions present the program. */
 export interface Program {
   readonly name?: string
   readonly description?: string
@@ -37,7 +37,7 @@ export const commandLine = (
   const self = (): Command.Command.Any => root
   const about = [helpCommand(self), versionCommand(program, version), completionCommand(self, features)]
   const first = [
-    agentCommand(features),
+    agentCommand(features, version),
     statusCommand(features),
     eventsCommand(features),
     leaderCommand,

@@ -40,10 +40,10 @@ const loadAgent = () => {
 }
 
 /** `coterie agent` */
-export const agentCommand = (features: ReadonlyArray<Feature>) =>
+export const agentCommand = (features: ReadonlyArray<Feature>, version: string) =>
   Command.make("agent", fileFlags, (flags) =>
     Effect.flatMap(Effect.zip(sourcesOf(flags), Effect.promise(loadAgent)), ([sources, { runAgent }]) =>
-      runAgent(features, sources)
+      runAgent(features, sources, version)
     )
   ).pipe(
     withHelp({

@@ -11,7 +11,7 @@ import type { RuntimeConfig } from "../config/runtimeConfig.ts"
 import { hasVote } from "../config/voters.ts"
 import type { Feature } from "../Feature.ts"
 import { Health } from "../Health.ts"
-import { version } from "../version.ts"
+import { ProgramVersion } from "../version.ts"
 import { awaitBreakdown } from "./awaitBreakdown.ts"
 import { PeerNetwork } from "./cluster/PeerNetwork.ts"
 import { drain } from "./drain.ts"
@@ -28,7 +28,8 @@ import { Status } from "./status/Status.ts"
 /** Runs an agent. Fails with exit code 9 for a wrong configuration, and with 1 when it cannot start or loses one of its loops. */
 export const runAgent = Effect.fnUntraced(function* (
   features: ReadonlyArray<Feature>,
-  sources: ConfigSources
+  sources: ConfigSources,
+  version: string
 ) {
   const nextHangUp = yield* listenForHangUps
   const { config, reloader } = yield* makeReloader(features, sources).pipe(
@@ -38,6 +39,7 @@ export const runAgent = Effect.fnUntraced(function* (
   yield* run(features, config, reloadOnHangUps).pipe(
     Effect.provide(jsonLogs(config)),
     Effect.provideService(Reloader, reloader),
+    Effect.provideService(ProgramVersion, version),
     // The daemon exports no traces.
     Effect.withTracerEnabled(false)
   )
@@ -69,7 +71,7 @@ const run = Effect.fnUntraced(function* (
   )
   yield* stop.endWithin(Duration.toMillis(config.drain.deadline), exitCode.internal)
   if (Result.isFailure(end)) {
-    // No drain: it needs the loops, and the store is well.
+    // No drain: it needs the loops, and the engine is not at fault.
     const detail = `the agent is stopping and must be restarted: ${end.failure}`
     yield* Effect.logError(detail, { event: "agent.failed" })
     yield* close
@@ -87,7 +89,7 @@ const sayStarted = Effect.gen(function* () {
   const { url } = yield* ApiServer
   yield* Effect.logInfo("started", {
     event: "agent.started",
-    version,
+    version: yield* ProgramVersion,
     api: url,
     membership: config.membership.mode,
     peers: config.membership.peers.length,

@@ -24,7 +24,7 @@ export const StoreReplica = Schema.Struct({
 })
 export type StoreReplica = typeof StoreReplica.Type
 
-/** The store combined from all agents' observations, the same at every node. */
+/** The engine's replicas, combined from all agents' observations. Every node gives the same report. */
 export const StoreReport = Schema.Struct({
   schema: Schema.Literal("store/v1"),
   /** The node that answers. */

@@ -7,7 +7,7 @@ import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { asOf } from "../../api/responses.ts"
 import { serve } from "../../api/Routes.ts"
 import { Health } from "../../Health.ts"
-import { version } from "../../version.ts"
+import { ProgramVersion } from "../../version.ts"
 import { needsChange } from "../agents/core/ownList.ts"
 import { PeerNetwork } from "../cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../CurrentConfig.ts"
@@ -82,7 +82,7 @@ const reportWith = Effect.fnUntraced(function* (declared: ReadonlyArray<StatusFi
     status: yield* overall(health, checks, problems),
     cluster: config.cluster,
     node: config.node.id,
-    version,
+    version: yield* ProgramVersion,
     asOf: reports.flatMap((report) => report.asOf ?? []).toSorted()[0] ?? (yield* asOf),
     uptimeMs: Duration.toMillis(yield* health.uptime),
     problems,

@@ -11,6 +11,7 @@ export const StatusReport = Schema.Struct({
   status: Schema.Literals(["ok", "starting", "draining", "degraded", "failed"]),
   cluster: Schema.String,
   node: Schema.String,
+  /** The program's version. That of a custom agent may differ from Coterie's, which `/v1/members` has. */
   version: Schema.String,
   asOf: Schema.String,
   uptimeMs: Schema.Finite,
