@@ -40,7 +40,7 @@ export const placeOptions = {
   self: Schema.optionalKey(NodeId),
   /** Required with `peers`: the file in which this process keeps its votes. If the file is lost, two processes can lead. */
   stateFile: Schema.optionalKey(Schema.NonEmptyString),
-  /** How long the others wait for a silent leader, 500 ms to 1 day. Default 10 s, 15 s with `kubernetes:`, and 4 s with `peers`. */
+  /** How long the others wait for an unreachable leader, 500 ms to 1 day. Default 10 s, 15 s with `kubernetes:`, and 4 s with `peers`. */
   lease: Schema.optionalKey(Time)
 }
 
