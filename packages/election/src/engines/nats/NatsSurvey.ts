@@ -90,7 +90,7 @@ export const NatsSurvey = Schema.Struct({
   look: NatsLook,
   /** Only while servers or routes are missing, or to read the routes' certificates. */
   search: Schema.optional(PortSearch),
-  /** A look one second later, if the first cannot tell a fault from a change that is in progress. */
+  /** A second reading one second later, if the first cannot tell a fault from a change that is in progress. */
   later: Schema.optional(NatsLook)
 })
 export type NatsSurvey = typeof NatsSurvey.Type

@@ -24,7 +24,7 @@ export interface AccessOptions {
 export interface KubernetesAccess {
   readonly origin: string
   readonly namespace: string
-  /** The token and the authority as their files have them now, because the kubelet rotates both. Undefined over plain HTTP. */
+  /** The token and the CA as their files have them now, because the kubelet rotates both. Undefined over plain HTTP. */
   readonly credentials: Effect.Effect<
     { readonly token: string; readonly ca: string } | undefined,
     Unauthorized

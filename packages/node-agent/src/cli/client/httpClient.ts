@@ -27,7 +27,7 @@ const plainConnections = NodeHttpClient.layerNodeHttpNoAgent.pipe(
   )
 )
 
-/** Trusts the authority that `--ca-file` or `COTERIE_CA_FILE` names. */
+/** Trusts the CA that `--ca-file` or `COTERIE_CA_FILE` names. */
 const connections = Layer.unwrap(
   Effect.gen(function* () {
     const file = Option.orElse(yield* CaFile, () =>

@@ -33,7 +33,7 @@ export const BalanceReport = Schema.Struct({
     Schema.Struct({ load: Schema.String, before: Schema.Finite, after: Schema.Finite, bound: Schema.Finite })
   ),
   moves: Schema.Array(SlotMove),
-  /** What no move mends, a sentence each: nodes that stay hot or full, and moves that were given up. */
+  /** What no move fixes, a sentence each: nodes that stay hot or full, and moves that were given up. */
   hot: Schema.Array(Schema.String),
   /** What else to know before slots move, a sentence each. Absent for shards. */
   notes: Schema.optional(Schema.Array(Schema.String)),

@@ -77,7 +77,7 @@ export interface EngineAddress<Values = object> {
   explainSilence?(engine: Values, timeout: Duration.Duration): Effect.Effect<string | undefined>
   /** The values that `check` opens and `init` writes. Secrets are not written; the files that hold them are. `given` are the URLs of all addresses on the command line. */
   configFor(url: string, access: Access, given?: ReadonlyArray<string>): Values
-  /** One sentence for a failure that trying again will not mend; undefined for any other. `address` is host:port. */
+  /** One sentence for a failure that trying again will not fix; undefined for any other. `address` is host:port. */
   explain?(problem: EngineProblem, address: string): string | undefined
   /** Ends the sentence about a refused login, such as "the permission status". */
   readonly rights?: string

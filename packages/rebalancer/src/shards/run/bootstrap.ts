@@ -65,7 +65,7 @@ const isOutageTime = (time: Duration.Duration, lease: Duration.Duration): boolea
 export const RunOptions = Schema.Struct({
   ...placeOptions,
   /**
-   * How long the coordinator may be silent, 500 ms to 1 day. It must be the same in every process. A dead process's shards start elsewhere after
+   * How long the coordinator may be unreachable, 500 ms to 1 day. It must be the same in every process. A dead process's shards start elsewhere after
    * about twice this time. Default 4 s, and 15 s with `kubernetes:`.
    */
   lease: Schema.optionalKey(Time),

@@ -42,7 +42,7 @@ export const etcdFailure = (path: string, answer: EtcdAnswer): EtcdFailure | und
 export const isRefusedUnread = ({ body, status }: EtcdAnswer): boolean =>
   status >= 400 && status < 500 && readError(body) === undefined
 
-/** Whether a failure leaves open what happened to leadership, so that only a look at who leads can tell. */
+/** Whether a failure leaves open what happened to leadership, so that only reading who leads can tell. */
 export const isUncertain = ({ _tag }: EtcdFailure): boolean =>
   _tag === "TransferTimeout" || _tag === "ProtocolViolation" || _tag === "Unavailable"
 

@@ -58,7 +58,7 @@ const tagOfCode: Readonly<Record<number, NatsFailure["_tag"]>> = {
   10_076: "Unsupported"
 }
 
-/** Whether a failure leaves open what happened to leadership, so that only a look at who leads can tell. */
+/** Whether a failure leaves open what happened to leadership, so that only reading who leads can tell. */
 export const isUncertain = ({ _tag }: NatsFailure): boolean =>
   _tag === "Unavailable" || _tag === "ProtocolViolation"
 

@@ -66,7 +66,7 @@ const transferMessages: ReadonlyArray<
   [/not (the )?leader/, "NotLeader"]
 ]
 
-/** Whether a failure leaves open what happened to leadership, so that only a look at who leads can tell. */
+/** Whether a failure leaves open what happened to leadership, so that only reading who leads can tell. */
 export const isUncertain = ({ _tag }: RqliteTransferFailure): boolean =>
   _tag === "TransferTimeout" || _tag === "ProtocolViolation"
 

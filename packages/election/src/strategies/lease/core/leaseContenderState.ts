@@ -249,7 +249,7 @@ export const expiresAtMillis = ({ following, sighting, timing }: ContenderState)
   )
 }
 
-/** When something is due next: a renewal, a look, or the end of somebody's lease; undefined while only an answer is waited for. */
+/** When something is due next: a renewal, a poll, or the end of another node's lease; undefined while only an answer is waited for. */
 export const dueAtMillis = (state: ContenderState, nowMillis: number): number | undefined => {
   const { pending, role } = state
   const moments =

@@ -8,7 +8,7 @@ import { tableLines } from "../../../cli/print/table.ts"
 import { shortenSlots } from "../core/shortenSlots.ts"
 import type { BalanceReport, BalanceRunReport } from "../responses.ts"
 
-/** How full the busiest node is, the moves, and what no move can mend. */
+/** How full the busiest node is, the moves, and what no move can fix. */
 export const describeBalance = (
   {
     balance,

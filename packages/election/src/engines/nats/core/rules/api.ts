@@ -199,7 +199,7 @@ const noAnswer = rule({
   },
   page: {
     meaning:
-      "No server answers for a stream or a durable consumer. Usually its only copy is on a server that is down.",
+      "No server answers for a stream or a durable consumer. Usually its only replica is on a server that is down.",
     seen: "JetStream lists it as `missing`, or without a server. Where a stream's consumers cannot be listed, the stream counts more consumers than the servers report.",
     remedy:
       "Bring the missing servers back with their data. Only if that is impossible, recreate it or restore a backup."

@@ -10,7 +10,7 @@ import type { Replica, Role, ShardRoles } from "./shardRoles.ts"
 export interface Promotion {
   readonly shard: ShardRoles
   readonly replica: Replica
-  /** What it mends, or helps a later one to mend. */
+  /** What it fixes, or helps a later one to fix. */
   readonly reason: string
 }
 

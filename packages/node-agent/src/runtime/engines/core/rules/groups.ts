@@ -50,8 +50,8 @@ const noCopy = rule({
   remedy: recoveryOf,
   page: {
     meaning:
-      "Every copy of a group is down, such as the only copy of a stream. A group is a Raft group, a stream, a durable consumer or a shard.",
-    seen: "No member that holds a copy takes part in the group.",
+      "Every replica of a group is down, such as the only replica of a stream. A group is a Raft group, a stream, a durable consumer or a shard.",
+    seen: "No member that holds a replica takes part in the group.",
     remedy: "Start one of these members, with its data."
   }
 })
