@@ -1,5 +1,8 @@
 /** Scheduled jobs for programs that do not use Effect: every replica calls `runOnce` at each tick of its scheduler, and one of them runs the job. */
+import { setImmediate } from "node:timers/promises"
+
 import { OptionInvalid } from "@coterie/membership/options"
+import { checkLogger, layerLogger } from "@coterie/membership/programLogger"
 import { Context, Duration, Effect, Exit, Layer, Predicate, Scope } from "effect"
 
 import {
@@ -14,7 +17,6 @@ import { scheduler } from "./jobs/jobScheduler.ts"
 import { type JobStatus, readJobStatus } from "./jobs/jobStatus.ts"
 import { checkSignal } from "./lead/checkSignal.ts"
 import { openStore } from "./lead/openStore.ts"
-import { checkLogger, layerLogger } from "./lead/programLogger.ts"
 import type { Leading } from "./lead/promiseWork.ts"
 import { untilProcessStops } from "./lead/untilProcessStops.ts"
 import { layerSuspendClock } from "./leadership/SuspendClock.ts"
@@ -57,10 +59,12 @@ export const openJobs = async (options: OpenJobsOptions): Promise<Jobs> => {
     options.signal === undefined
       ? untilProcessStops(2 * Duration.toMillis(settings.handOver) + lastWordsMillis)
       : { signal: options.signal, ended: () => {} }
+  // After SIGTERM or SIGINT, `ended` may end the process. The callers of `runOnce` get their results first.
+  const letCallersRun = () => (options.signal === undefined && signal.aborted ? setImmediate() : undefined)
   let stopped: Promise<void> | undefined
   const stop = (): Promise<void> => {
     signal.removeEventListener("abort", onAbort)
-    return (stopped ??= run(Effect.andThen(runner.stop, close)).finally(ended))
+    return (stopped ??= run(Effect.andThen(runner.stop, close)).then(letCallersRun).finally(ended))
   }
   const onAbort = () => void stop()
   if (signal.aborted) onAbort()

@@ -3,6 +3,7 @@
  *
  * Options name the place where the processes meet, and nothing else is to be assembled; the election is the same as that of the layers.
  */
+import { checkLogger, layerLogger } from "@coterie/membership/programLogger"
 import { Cause, Duration, Effect, Exit, Fiber, Layer } from "effect"
 
 import { Election } from "./Election.ts"
@@ -11,7 +12,6 @@ import { checkSignal } from "./lead/checkSignal.ts"
 import { checkLeadOptions, electionAt, type LeadOptions } from "./lead/electionAt.ts"
 import { refuseShards } from "./lead/holderAddress.ts"
 import { makeLeadWork, type Patience, WorkFailed } from "./lead/leadWork.ts"
-import { checkLogger, layerLogger } from "./lead/programLogger.ts"
 import type { Leading } from "./lead/promiseWork.ts"
 import { untilAborted } from "./lead/untilAborted.ts"
 import { untilProcessStops } from "./lead/untilProcessStops.ts"
@@ -20,7 +20,7 @@ import type { LeaseStore } from "./stores/LeaseStore.ts"
 
 export { type JobOptions } from "./jobs/scheduledJobs.ts"
 export { type LeadOptions } from "./lead/electionAt.ts"
-export { type ProgramLogger } from "./lead/programLogger.ts"
+export { type ProgramLogger } from "@coterie/membership/programLogger"
 export { type Leading } from "./lead/promiseWork.ts"
 export { type LeaderHandle, type LeaderState } from "./leadership/leaderHandle.ts"
 

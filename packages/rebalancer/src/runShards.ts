@@ -3,10 +3,10 @@
  *
  * The options say how the processes find each other, and nothing else needs to be set up. It is built on `Shards.layer`.
  */
-import { layerLogger } from "@coterie/election/lead/programLogger"
 import { untilProcessStops } from "@coterie/election/lead/untilProcessStops"
 import { untilAborted } from "@coterie/election/untilAborted"
 import type { OptionsInput } from "@coterie/membership/options"
+import { layerLogger } from "@coterie/membership/programLogger"
 import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, type Schema } from "effect"
 
 import { checkProgramOptions, type ProgramOptions } from "./shards/calls/programOptions.ts"
@@ -22,7 +22,7 @@ import { asyncAdapter, type RunFunction } from "./shards/standbys/asyncAdapter.t
 import { promiseReads, type PromiseReads, type StateOptions } from "./shards/standbys/promiseState.ts"
 
 export type { CallOptions, OwnedShard, ShardCallResult } from "./shards/calls/promiseApi.ts"
-export type { ProgramLogger as ShardsLogger } from "@coterie/election/lead/programLogger"
+export type { ProgramLogger as ShardsLogger } from "@coterie/membership/programLogger"
 export { shardOfKey } from "./shards/core/shardOfKey.ts"
 export { ShardCallFailed } from "./shards/calls/ShardCallFailed.ts"
 export type { ShardCall } from "./shards/ShardLease.ts"

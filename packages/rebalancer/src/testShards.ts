@@ -3,9 +3,9 @@
  *
  * Work, calls, values, limits and outcomes are those of `runShards`. Only the placement is simpler: shards are spread evenly, at once.
  */
-import { layerLogger } from "@coterie/election/lead/programLogger"
 import { NodeId } from "@coterie/membership"
 import { OptionInvalid, type OptionsInput, timeProblem, withDefault } from "@coterie/membership/options"
+import { layerLogger } from "@coterie/membership/programLogger"
 import { type Array as Arr, Effect, Predicate, Schema } from "effect"
 
 import { checkProgramOptions, type ProgramOptions } from "./shards/calls/programOptions.ts"

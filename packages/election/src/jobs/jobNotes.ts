@@ -31,7 +31,7 @@ const OutcomesNote = Schema.Struct({
 })
 
 /** A note as it was read. */
-type Opened<A> = A & {
+export type Opened<A> = A & {
   /** The note is there but cannot be decoded, so it counts as empty. */
   readonly isUnreadable: boolean
   /** False if the note has changed since, or `by` does not hold the lease. */

@@ -13,11 +13,11 @@ import {
   timeProblem,
   wrongOption
 } from "@coterie/membership/options"
+import type { LoggerOption } from "@coterie/membership/programLogger"
 import { Duration, Effect, Schema } from "effect"
 
 import { placeOptions, placeProblem } from "../lead/meetingPlace.ts"
 import { isKubernetes, kubernetesLease } from "../lead/openStore.ts"
-import type { LoggerOption } from "../lead/programLogger.ts"
 
 const Name = Schema.String.check(
   Schema.makeFilter(

@@ -218,7 +218,7 @@ const timeOut = Effect.fnUntraced(function* (call: Call, handOver: Duration.Dura
   const message = `the job did not end within its timeout of ${Duration.format(timeout)}`
   controller.abort((call.timedOut = new DOMException(message, "TimeoutError")))
   // At once, so that the status shows the failure while a job that hangs is waited for.
-  const record = recordOutcome(tick, lease, failed(call.timedOut), timeout)
+  const record = recordOutcome(tick, lease, { ending: failed(call.timedOut), took: timeout })
   yield* Effect.all([record, Effect.sleep(handOver)], { concurrency: 2 })
   return yield* Effect.logWarning(ignoresSignal, fieldsOf(tick))
 })

@@ -3,9 +3,9 @@ import { logSeldom } from "@coterie/membership/logSeldom"
 import { Clock, Duration, Effect, Schedule } from "effect"
 
 import type { LeaseStore, LeaseStoreError } from "../stores/LeaseStore.ts"
-import { type Ending, hasRun, type Run, shortError, withRun } from "./core/runs.ts"
+import { type Ending, hasRun, type Run, type Runs, shortError, withRun } from "./core/runs.ts"
 import { isManual, isOvertaken, judgeTick, manualEntryOf, type Tick } from "./core/ticks.ts"
-import { readRuns, readTicks } from "./jobNotes.ts"
+import { type Opened, readRuns, readTicks } from "./jobNotes.ts"
 import { fieldsOf } from "./tickFields.ts"
 import type { TickLease } from "./tickLease.ts"
 import { warnOfChangedPeriod, warnOfUnalignedTicks } from "./warnOfPeriod.ts"
@@ -62,13 +62,14 @@ export const recordTick = (
 const recordedInFuture =
   "the job's last tick is recorded in the future, so it may run twice; check the clocks of all machines"
 
-/** Tries for 10 s. Without the outcome, the run shows as interrupted. */
+/** Tries for 10 s. Without the outcome, the run shows as interrupted. `known` saves a read, unless the runs have changed since. */
 export const recordOutcome = Effect.fnUntraced(function* (
   tick: Tick,
   lease: TickLease,
-  { error, outcome }: Ending,
-  took: Duration.Duration
+  { ending, took }: { readonly ending: Ending; readonly took: Duration.Duration },
+  known?: Opened<Runs>
 ) {
+  const { error, outcome } = ending
   const run: Run = {
     id: tick.id,
     atMillis: tick.atMillis,
@@ -78,15 +79,20 @@ export const recordOutcome = Effect.fnUntraced(function* (
     outcome,
     ...(error !== undefined && { error: shortError(error) })
   }
-  const write = Effect.gen(function* () {
-    const { replace, ...runs } = yield* readRuns(tick.job)
+  const write = Effect.fnUntraced(function* ({ replace, ...runs }: Opened<Runs>) {
     const by = lease.holder()
     if (by === undefined || !(yield* replace(withRun(runs, run), by))) return false
     yield* warnOfUnalignedTicks(runs, tick)
     return true
   })
-  yield* Effect.orElseSucceed(write, () => false).pipe(
-    Effect.repeat({ until: (isWritten) => isWritten, schedule: Schedule.spaced("500 millis") }),
+  const readAndWrite = Effect.flatMap(readRuns(tick.job), write).pipe(
+    Effect.orElseSucceed(() => false),
+    Effect.repeat({ until: (isWritten) => isWritten, schedule: Schedule.spaced("500 millis") })
+  )
+  yield* Effect.gen(function* () {
+    const isWritten = known !== undefined && (yield* Effect.orElseSucceed(write(known), () => false))
+    if (!isWritten) yield* readAndWrite
+  }).pipe(
     Effect.timeoutOrElse({
       duration: "10 seconds",
       orElse: () =>

@@ -10,8 +10,9 @@ import { Election } from "../Election.ts"
 import { LeaderLease, LeadershipLost } from "../leadership/LeaderLease.ts"
 import { untilKnown } from "../leadership/untilKnown.ts"
 import type { LeaseStore } from "../stores/LeaseStore.ts"
-import type { Ending } from "./core/runs.ts"
+import type { Ending, Runs } from "./core/runs.ts"
 import { isManual, type Tick } from "./core/ticks.ts"
+import { type Opened, readRuns } from "./jobNotes.ts"
 import { findRecorded, type NotRun, recordOutcome, recordTick } from "./recordTick.ts"
 import type { NextPoll } from "./sharedPolls.ts"
 import type { TickLease } from "./tickLease.ts"
@@ -42,11 +43,16 @@ export const runTick = Effect.fnUntraced(function* <A extends Ending, E>(job: Ti
   // A tick that is being recorded must run, because no other process will run it. So nothing gives up during a claim.
   const claiming = yield* Semaphore.make(1)
   let hasStarted = false as boolean
+  let runs: Opened<Runs> | undefined
+  const rememberRuns = Effect.ignore(Effect.map(readRuns(job.tick.job), (read) => (runs = read)))
 
   const claim = Effect.gen(function* () {
     const { check } = yield* LeaderLease
     if (job.isRunningHere?.() === true) return undefined
-    const verdict = yield* Effect.andThen(check, recordTick(job.tick, job.lease))
+    yield* check
+    // Now, so that it shares the round trip in which the ticks are read.
+    yield* Effect.forkChild(rememberRuns, { startImmediately: true })
+    const verdict = yield* recordTick(job.tick, job.lease)
     if (verdict === "recorded") yield* Effect.map(check, () => (hasStarted = true))
     return verdict
   })
@@ -72,7 +78,7 @@ export const runTick = Effect.fnUntraced(function* <A extends Ending, E>(job: Ti
 
   const result = yield* Effect.raceFirst(contend, wait)
   // Outside the leadership: a job that blocks its process for a whole lease loses it, and the election then takes the lease again.
-  if (result._tag === "Ran") yield* recordOutcome(job.tick, job.lease, result.ending, result.took)
+  if (result._tag === "Ran") yield* recordOutcome(job.tick, job.lease, result, runs)
   return result
 })
 

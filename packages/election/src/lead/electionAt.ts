@@ -9,6 +9,7 @@ import {
   timeProblem,
   withDefault
 } from "@coterie/membership/options"
+import type { LoggerOption } from "@coterie/membership/programLogger"
 import { Effect, Layer, Schema } from "effect"
 
 import type { Election } from "../Election.ts"
@@ -18,7 +19,6 @@ import { LeaseElection } from "../strategies/lease/LeaseElection.ts"
 import type { electionAmong } from "./electionAmong.ts"
 import { placeOptions, placeProblem, warnOfStateFile } from "./meetingPlace.ts"
 import { isKubernetes, kubernetesLease, openStore } from "./openStore.ts"
-import type { LoggerOption } from "./programLogger.ts"
 
 const Options = Schema.Struct({
   ...placeOptions,

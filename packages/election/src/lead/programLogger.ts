@@ -1,4 +1,4 @@
-/** Other packages import these names from this path. */
+/** Only the old import path in `old-paths.json` leads here. */
 export {
   checkLogger,
   layerLogger,

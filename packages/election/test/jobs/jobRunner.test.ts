@@ -98,6 +98,19 @@ it.effect(
 )
 
 it.effect(
+  "a run takes six round trips to the store",
+  inWorld(function* ({ a, status }) {
+    const moments = new Set()
+    a.fault = (_, call) =>
+      Effect.flatMap(Clock.currentTimeMillis, (now) => (moments.add(now), Effect.delay(call, 10)))
+    const tick = yield* a.tick()
+    yield* Effect.repeat(TestClock.adjust(10), { times: 9 })
+    assert.deepStrictEqual([results(tick), moments.size], [["here"], 6])
+    assert.deepInclude(yield* status(), { outcome: "succeeded" })
+  })
+)
+
+it.effect(
   "a long job holds up its own next tick, and no other job",
   inWorld(function* ({ a, b, runs }) {
     yield* a.tick(takes(70))

@@ -1,6 +1,6 @@
 /** The options of `runShards` and `testShards` that hold the program's own objects, and checks for callers that have no compiler. */
-import { checkLogger, type LoggerOption } from "@coterie/election/lead/programLogger"
 import { checkOptions, OptionInvalid, type OptionsInput } from "@coterie/membership/options"
+import { checkLogger, type LoggerOption } from "@coterie/membership/programLogger"
 import { Effect, Predicate, type Schema } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
