@@ -23,7 +23,7 @@ import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
 
 const all = Object.keys(seedsPerRound) as ReadonlyArray<EngineName>
-const usage = `usage: npm run trial:deployments -- [--engine ${all.join("|")}]... [--seed N | --seed FIRST-LAST]... [--with SETTING,...] [--steps STEP,...] [--parallel N] [--program FILE] [--no-reduce] [--keep]`
+const usage = `usage: npm run trial:deployments -- [--engine ${all.join("|")}]... [--seed N | --seed FIRST-LAST]... [--with SETTING,...] [--steps STEP,...] [--throttle] [--parallel N] [--program FILE] [--no-reduce] [--keep]`
 
 const namesIn = <Name extends string>(flag: string, list: string, known: ReadonlyArray<Name>) =>
   list.split(",").map((given) => {
@@ -47,6 +47,7 @@ const readCommand = (): TrialOptions => {
       seed: { type: "string", multiple: true },
       with: { type: "string" },
       steps: { type: "string" },
+      throttle: { type: "boolean", default: false },
       parallel: { type: "string", default: "2" },
       program: { type: "string" },
       reduce: { type: "boolean", default: true },
@@ -62,7 +63,8 @@ const readCommand = (): TrialOptions => {
       throw new Error(`a version of ${engine} is missing; run npm run engines:install`)
     const chosen = {
       ...(values.with !== undefined && { settings: settingsIn(values.with, engine) }),
-      ...(values.steps !== undefined && { steps: namesIn("steps", values.steps, allSteps) })
+      ...(values.steps !== undefined && { steps: namesIn("steps", values.steps, allSteps) }),
+      isThrottled: values.throttle
     }
     const ranges = values.seed ?? [values.with === undefined ? `1-${seedsPerRound[engine]}` : "0"]
     return ranges

@@ -23,7 +23,7 @@ export interface Interruption {
 }
 
 /** How a command ended. */
-export type Ending = Pick<Outcome, "code" | "command" | "ledAtStop" | "said">
+export type Ending = Pick<Outcome, "code" | "command" | "isThrottled" | "ledAtStop" | "said">
 
 const cooldown = "3s"
 /** Several cooldowns, so that agents have time to interfere. */
@@ -44,6 +44,16 @@ const flagsOf = (prefix: string, keys: object = {}) =>
 const actingOn = (kind: string): object => {
   if (kind !== "valkey" && kind !== "sentinel") return { locality: { mode: "act" } }
   return { primaries: { mode: "act", cooldown }, ...(kind === "valkey" && { rebalancer: { mode: "act" } }) }
+}
+
+/** Lets it run for 10 ms in every 100 ms, as a container's CPU limit of 100m does. */
+const throttle = async (child: EngineProcess): Promise<void> => {
+  while (child.exit === undefined) {
+    child.signal("SIGSTOP")
+    await pause(90)
+    child.signal("SIGCONT")
+    await pause(10)
+  }
 }
 
 /** The `coterie` program, for one deployment. */
@@ -130,6 +140,8 @@ export class Coterie {
     this.#leaders = await Promise.all(groups.map((group) => leaderOf(group).catch(() => undefined)))
     this.#ledAtStop = []
     const child = this.#spawn(`${++this.#runs}-${name}`, [name, ...this.#accessFor(name), ...words])
+    const { isThrottled = false } = this.#site.job.plan
+    if (isThrottled) void throttle(child)
     const command = [name, ...words].join(" ")
     this.#timeline.note(`$ coterie ${command}`)
     const printed = () => readFileSync(child.spec.logPath, "utf8").trim()
@@ -144,7 +156,7 @@ export class Coterie {
     const how = child.exit.split(" ").at(-1) ?? ""
     const code = how in constants.signals ? 128 + constants.signals[how as NodeJS.Signals] : Number(how)
     this.#timeline.note(`${child.exit}\n${printed()}`)
-    return { command, code, said: printed(), ledAtStop: this.#ledAtStop.join("; ") || undefined }
+    return { command, code, isThrottled, said: printed(), ledAtStop: this.#ledAtStop.join("; ") || undefined }
   }
 
   async #restart(word: string): Promise<number> {

@@ -150,7 +150,10 @@ export class Operator {
   async #ask(words: ReadonlyArray<string>): Promise<Outcome> {
     const before = await this.#state()
     let ending = await this.#coterie.run(words)
-    for (let left = isSound(this.#plan.settings) ? 5 : 1; ending.code !== 0 && left > 0; left--)
+    // A throttled `check` that blames the cluster must not be hidden by a luckier one.
+    const isFinal = ending.isThrottled === true && words[0] === "check"
+    const retries = isSound(this.#plan.settings) ? 5 : 1
+    for (let left = isFinal ? 0 : retries; ending.code !== 0 && left > 0; left--)
       ending = await pause(2000).then(() => this.#coterie.run(words))
     return { kind: "question", ...ending, changed: await this.#changedSince(before) }
   }

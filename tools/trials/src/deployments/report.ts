@@ -15,8 +15,8 @@ const linesOf = (text: string): ReadonlyArray<string> =>
 
 const indented = (lines: ReadonlyArray<string>) => lines.map((line) => `    ${line}`)
 
-const flagsOf = ({ engine, seed, settings, steps }: Plan): string =>
-  `--engine ${engine} --seed ${seed} --with ${settings.join() || "stock"} --steps ${steps.join()}`
+const flagsOf = ({ engine, isThrottled, seed, settings, steps }: Plan): string =>
+  `--engine ${engine} --seed ${seed} --with ${settings.join() || "stock"} --steps ${steps.join()}${isThrottled === true ? " --throttle" : ""}`
 
 /** Several commands are often refused for one reason, which is printed once. */
 const describeFailures = (outcomes: ReadonlyArray<Outcome>): ReadonlyArray<string> => {

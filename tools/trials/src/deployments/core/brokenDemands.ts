@@ -10,6 +10,7 @@ export interface Outcome {
   readonly code: number
   readonly said: string
   readonly isInterrupted?: boolean
+  readonly isThrottled?: boolean
   readonly followsCleanDryRun?: boolean
   /** The processes, leaders and members before and after, if they differ. */
   readonly changed?: string | undefined
@@ -49,6 +50,10 @@ export const isRefusal = ({ changed, code, isInterrupted, kind }: Outcome): bool
 /** Output that admits to a broken group names the command that repairs it. */
 const namesRepair = (said: string): boolean => /REPLICAOF|CLIENT UNPAUSE/.test(said)
 
+/** A question that got too little processor time may go unanswered. */
+const blamesItself = ({ code, isThrottled, kind, said }: Outcome): boolean =>
+  isThrottled === true && kind === "question" && code === 3 && said.includes("unknown")
+
 const ending = ({ code }: Outcome): string => `exit code ${code}`
 
 /** Each gives how it is broken, or nothing. */
@@ -71,7 +76,11 @@ const demands = {
   longPause: ({ pausedMillis = 0 }) =>
     pausedMillis > mostPausedMillis && `writes paused for ${Math.round(pausedMillis / 1000)} s`,
   soundRefused: (outcome, settings) =>
-    isSound(settings) && outcome.isInterrupted !== true && !isDone(outcome.code) && ending(outcome),
+    isSound(settings) &&
+    outcome.isInterrupted !== true &&
+    !isDone(outcome.code) &&
+    !blamesItself(outcome) &&
+    ending(outcome),
   lacksPermission: ({ said }, settings) =>
     settings.includes("manual-permissions") && /^.*needs.*(permission|\+\w+\|).*$/m.exec(said)?.[0],
   leaderDisplaced: ({ code, displaced }) => code === 0 && displaced,

@@ -15,6 +15,8 @@ export interface Plan {
   readonly seed: number
   readonly settings: ReadonlyArray<Setting>
   readonly steps: ReadonlyArray<Step>
+  /** Commands get a tenth of a core. Agents run at full speed. */
+  readonly isThrottled?: boolean
 }
 
 const mostSettings = 3

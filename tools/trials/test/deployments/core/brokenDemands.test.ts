@@ -60,3 +60,10 @@ it("the manual's permissions must suffice for every check", () => {
   assert.deepStrictEqual(brokenBy(check, ["manual-permissions"]), ["lacksPermission"])
   assert.isEmpty(brokenBy(check, ["permission-withheld"]))
 })
+
+it("a throttled question may answer unknown, but must not blame the cluster", () => {
+  const unknown = { ...question, code: 3, said: "the state of the cluster is unknown" }
+  assert.isEmpty(brokenBy({ ...unknown, isThrottled: true }, []))
+  assert.deepStrictEqual(brokenBy(unknown, []), ["soundRefused"])
+  assert.deepStrictEqual(brokenBy({ ...unknown, code: 4, isThrottled: true }, []), ["soundRefused"])
+})
