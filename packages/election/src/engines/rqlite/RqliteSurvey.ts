@@ -51,6 +51,8 @@ const RqliteCounters = Schema.Struct({
   statementErrors: Figure,
   /** It has executed every entry of the log itself, and none came in a snapshot. */
   ranWholeLog: Flag,
+  /** Requests that it has forwarded to its leader. Some versions count a failure as `passed` too, unless the leader refused the credentials. */
+  forwarded: optional(Schema.Struct({ failed: Figure, passed: Figure })),
   snapshotsFailed: Figure,
   snapshotsTaken: Figure,
   /** It has removed an unreachable node. Only with `-raft-reap-node-timeout` may that have been a voter; the counter does not say. */

@@ -184,13 +184,17 @@ const databaseOf = ({
   isInTransaction: transaction?.rw === true
 })
 
+const Counters = Schema.Record(Schema.String, Schema.Unknown)
+
 const decodeVars = Schema.decodeUnknownResult(
   Schema.fromJsonString(
     Schema.Struct({
       cmdline: Schema.optionalKey(Schema.Array(Schema.String)),
       cluster: Schema.optionalKey(Schema.Struct({ num_remove_node_req: Count })),
       db: Schema.Struct({ execution_errors: Schema.Finite }),
-      store: Schema.Record(Schema.String, Schema.Unknown),
+      http: Schema.optionalKey(Counters),
+      proxy: Schema.optionalKey(Counters),
+      store: Counters,
       uploader: Schema.optionalKey(Schema.Struct({ num_uploads_ok: Count, num_uploads_fail: Count }))
     })
   )
@@ -212,15 +216,21 @@ const knownFlags = {
 export const decodeCounters = (body: string): Effect.Effect<RqliteCounters, ProtocolViolation> => {
   const reply = decodeVars(body)
   if (Result.isFailure(reply)) return Effect.fail(violation("/debug/vars", reply.failure.message))
-  const { cluster, cmdline = [], db, store, uploader } = reply.success
-  const total = (names: RegExp) =>
-    Object.entries(store).reduce((sum, [name, count]) => sum + (names.test(name) ? Number(count) : 0), 0)
+  const { cluster, cmdline = [], db, http, proxy, store, uploader } = reply.success
+  // Later versions count forwarded requests under `proxy`.
+  const forwarding = { ...http, ...proxy }
+  const total = (names: RegExp, counters = store) =>
+    Object.entries(counters).reduce((sum, [name, count]) => sum + (names.test(name) ? Number(count) : 0), 0)
   const flags = flagsIn(cmdline, knownFlags)
   const reapsVoters = "raft-reap-node-timeout" in flags
   return Effect.succeed({
     statementErrors: db.execution_errors,
     // By prefix: later versions count apart a start that keeps its database.
     ranWholeLog: total(/^num_(restores|recoveries)/) === 0,
+    forwarded: {
+      failed: total(/^remote_(executions|queries|requests)_failed$/, forwarding),
+      passed: total(/^remote_(executions|queries|requests)$/, forwarding)
+    },
     snapshotsFailed: total(/^num_(snapshots|snapshot_persists|wal_snapshots)_failed$/),
     snapshotsTaken: total(/^num_snapshots$/),
     reaped: total(/^nodes_reaped_ok$/) === 0 ? undefined : reapsVoters ? "anyNode" : "readOnly",

@@ -19,6 +19,15 @@ const healthy = (edit: Parameters<typeof inCluster>[0]) =>
     })
   ] as const
 const atOther = (edit: (state) => unknown) => healthy(({ change, other }) => change(other, edit))
+/** At the first response, 5 forwarded requests had failed and 500 had passed. */
+const forwarding = (later: object) =>
+  healthy(({ change, other, survey }) => {
+    change(
+      other,
+      ({ counters }, look) => (counters.forwarded = look === "first" ? { failed: 5, passed: 500 } : later)
+    )
+    survey.answers.find(({ origin }) => origin === other.origin).millisBetween = 1100
+  })
 const inData = (edit: (reading) => unknown) =>
   healthy(({ other, survey }) => edit(survey.data.find(({ name }) => name === other.name)))
 
@@ -50,6 +59,9 @@ export const rqliteSuite: Suite = {
       change(leader, ({ health }) => (health.database.extensions = ["vec"]))
     ),
     "cannot-reach-the-leader": healthy(({ cut, leader, other }) => cut(other, leader, "timedOut")),
+    "forwarded-requests-fail-now": forwarding({ failed: 9, passed: 501 }),
+    "forwarded-requests-failed-in-the-past": forwarding({ failed: 5, passed: 500 }),
+    "few-forwarded-requests-fail": forwarding({ failed: 8, passed: 520 }),
     "backups-fail": healthy(({ change, leader }) =>
       change(leader, ({ counters }) => (counters.backups.failed = 2))
     ),

@@ -71,7 +71,7 @@ export const whyWaiting = (
   const faults = [
     ...(self?.getsSnapshot === true
       ? [
-          "the leader is sending it a snapshot: wait, and if this persists, check the bandwidth between them, and its disk"
+          "the leader is sending it a snapshot: wait up to a minute for each GB of data, and then check the bandwidth between them, and its disk"
         ]
       : []),
     ...otherClusters(own, peers),

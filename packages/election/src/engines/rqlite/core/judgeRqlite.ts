@@ -5,6 +5,7 @@ import { choiceOfLeader, dataUnread, raftReading } from "../../raft/core/raftRea
 import { namesOf } from "../../raft/core/wording.ts"
 import type { RqliteState, RqliteSurvey } from "../RqliteSurvey.ts"
 import { mayDiverge, uncompared } from "./divergence.ts"
+import { mayFailToForward } from "./forwarding.ts"
 import { commitsNothing, isReplaying, storesNothing } from "./progress.ts"
 import {
   isCutFromLeader,
@@ -33,9 +34,11 @@ export const judgeRqlite = (group: string, survey: RqliteSurvey): EngineReading 
 /** Whether something looks wrong that may pass in a moment. */
 export const isUnsureOfRqlite = (view: RqliteView): boolean =>
   mayDiverge(view) ||
-  // Only further looks show whether a leader that no node can connect to still sends heartbeats.
+  // Only further looks show whether a leader that no node can connect to still sends heartbeats, and whether a count still rises.
   view.running.some((member) =>
-    [isCutFromLeader, commitsNothing, isReplaying, storesNothing].some((test) => test(member, view))
+    [isCutFromLeader, commitsNothing, isReplaying, storesNothing, mayFailToForward].some((test) =>
+      test(member, view)
+    )
   ) ||
   [...databaseRules, ...logRules].some(({ find }) =>
     find(view).some(({ problemAfterMillis }) => problemAfterMillis === momentMillis)

@@ -8,6 +8,7 @@ import { bySigns } from "../../../raft/core/rules/cases.ts"
 import type { ClusterView } from "../../../raft/core/view/ClusterView.ts"
 import { linkFault, namesOf } from "../../../raft/core/wording.ts"
 import type { NodeState } from "../../../raft/RaftSurvey.ts"
+import { failsToForward } from "../forwarding.ts"
 import { foreignLeaderOf, isCutFromLeader, momentMillis, type RqliteView } from "../RqliteFacts.ts"
 
 const peersFile = "a raft/peers.json that lists every node that still exists, at its present address"
@@ -163,37 +164,56 @@ const deadConnections = {
     "its pooled connections are dead, as after the leader's restart; each of them fails one request, so check again, or restart the node that has them"
 }
 
+interface NotForwarding extends Detection {
+  readonly summary: string
+  readonly remedy: string | undefined
+}
+
 /** The leader's own connections carry the log, so a cut in the other direction leaves a node up to date. */
+const cutFromLeader = ({ leader, running }: RqliteView): ReadonlyArray<NotForwarding> => {
+  const cut = running.filter((member) => member.last.leader === leader?.id && isCutFromLeader(member))
+  const link = leader && cut[0]?.last.links.get(leader.id)
+  if (leader === undefined || link === undefined || link === "up") return []
+  const { remedy, why } = link.detail.includes("broken pipe")
+    ? deadConnections
+    : linkFault(link, leader.peerAddress)
+  // Its heartbeats show that it runs, though no node can name its URL.
+  const isHeard = leader.isHeard === true && leader.silence?.isOfPeerPort === true
+  return [
+    {
+      members: namesOf(isHeard ? [...cut, leader] : cut),
+      cause: isHeard ? link.cause : undefined,
+      summary: `${listed(namesOf(cut))} cannot connect to the leader ${leader.name} at ${leader.peerAddress}${why}, so writes fail there`,
+      remedy
+    }
+  ]
+}
+
+const refusedByLeader = (view: RqliteView): ReadonlyArray<NotForwarding> =>
+  view.running
+    .filter((member) => !isCutFromLeader(member) && failsToForward(member, view))
+    .map(({ name }) => ({
+      members: [name],
+      subject: "requests",
+      lasts: 0,
+      summary: `most requests that ${name} forwards to the leader ${view.leader?.name} are failing`,
+      remedy:
+        "give every node the same users in its -auth file; if they have them, read the errors that its clients get"
+    }))
+
 const cannotForward = rule({
   code: "rqlite.cannotForward",
   level: "problem",
   lasts: momentMillis,
-  detect: ({ leader, running }: RqliteView) => {
-    const cut = running.filter((member) => member.last.leader === leader?.id && isCutFromLeader(member))
-    const link = leader && cut[0]?.last.links.get(leader.id)
-    if (leader === undefined || link === undefined || link === "up") return []
-    const fault = link.detail.includes("broken pipe") ? deadConnections : linkFault(link, leader.peerAddress)
-    // Its heartbeats show that it runs, though no node can name its URL.
-    const isHeard = leader.isHeard === true && leader.silence?.isOfPeerPort === true
-    return [
-      {
-        members: namesOf(isHeard ? [...cut, leader] : cut),
-        cause: isHeard ? link.cause : undefined,
-        cut,
-        leader,
-        ...fault
-      }
-    ]
-  },
-  summary: ({ cut, leader, why }) =>
-    `${listed(namesOf(cut))} cannot connect to the leader ${leader.name} at ${leader.peerAddress}${why}, so writes fail there`,
+  detect: (view: RqliteView) => [...cutFromLeader(view), ...refusedByLeader(view)],
+  summary: ({ summary }) => summary,
   remedy: ({ remedy }) => remedy,
   page: {
     meaning:
-      "A node is up to date, but cannot connect to the leader. Writes and default reads need forwarding, so they fail at that node.",
-    seen: "Its `/nodes` report the failed connection.",
+      "A node is up to date, but cannot connect to the leader, or the leader keeps refusing the requests that it forwards. Writes and default reads need forwarding, so they fail at that node.",
+    seen: "Its `/nodes` report the failed connection, or its count of failed forwarded requests in `/debug/vars` keeps rising. rqlite does not record their users.",
     remedy:
-      "Check the firewall, the network and DNS from that node to the leader's Raft address, and the peer certificates."
+      "Check the firewall, the network and DNS from that node to the leader's Raft address, and the peer certificates. If the node can connect, compare the users in the nodes' `-auth` files."
   }
 })
 

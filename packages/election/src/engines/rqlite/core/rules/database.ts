@@ -28,7 +28,7 @@ const notReady = rule({
     meaning:
       "A node refuses requests although it has a leader, as during an automatic restore. On the leader, that is an outage.",
     seen: "Its `/status` says that it is not ready.",
-    remedy: "Wait for the restore to end, or read the node's log."
+    remedy: "Wait up to a minute for each GB that it restores. After that, read the node's log."
   }
 })
 

@@ -80,7 +80,7 @@ const busy = rule({
       "A long write, read, `VACUUM` or replay of the log holds a node's database. rqlite applies one write at a time, so later writes wait. A long read does the same by holding up a snapshot.",
     seen: "The node's `/status` hangs while its `/nodes` answers, or the leader applies entries more slowly than they were committed.",
     remedy:
-      "After a start, wait. Otherwise find the statement, or the other process that locks the SQLite file, and check the node's disk and processor."
+      "After a start, wait a minute. Otherwise find the statement, or the other process that locks the SQLite file, and check the node's disk and processor."
   }
 })
 
