@@ -189,7 +189,9 @@ export class ConsensusError extends Schema.TaggedError<ConsensusError>()("Consen
   ])
 }) {
   override get message(): string {
-    return `${this.operation} of group ${this.group}: ${this.reason.message}`
+    // The only group of etcd or rqlite has this name, which means nothing to an operator.
+    const subject = this.group === "default" ? "the cluster" : `group ${this.group}`
+    return `${this.operation} of ${subject}: ${this.reason.message}`
   }
 }
 

@@ -22,7 +22,8 @@ export class MembersUnreadable extends Schema.TaggedError<MembersUnreadable>()("
   reason: Schema.Union([UnknownGroup, TimedOut, Unauthorized, Unsupported, Unavailable, ProtocolViolation])
 }) {
   override get message(): string {
-    return `the members of group ${this.group} cannot be read: ${this.reason.message}`
+    const subject = this.group === "default" ? "the cluster" : `group ${this.group}`
+    return `the members of ${subject} cannot be read: ${this.reason.message}`
   }
 }
 

@@ -1,6 +1,7 @@
 /** The changes that the page offers. */
 import { formatBytes, listed } from "@coterie/election/rules"
 
+import { groupPhrase } from "../../src/core/groupPhrase.ts"
 import type { NodeDrainReport, Workload } from "../../src/features/drain/responses.ts"
 import type { GroupTransferReport } from "../../src/features/groups/responses.ts"
 import type { BalanceReport } from "../../src/features/rebalancer/responses.ts"
@@ -21,7 +22,7 @@ const [unpinned, pinned] = ["Let the agents move it again", "Pin it there"]
 
 /** Hands a group's leadership to a replica. */
 export const handOver = (group: Group, to: Replica, agentsAct: boolean): Change => ({
-  title: `Hand group ${group.group} over to node ${nameOf(to)}`,
+  title: `Hand ${groupPhrase(group.group, "leadership")} over to node ${nameOf(to)}`,
   verb: "Hand over",
   ...(agentsAct && { choice: { label: "Afterwards", values: [unpinned, pinned] } }),
   preview: (chosen) => {
@@ -70,11 +71,14 @@ const describeTransfer = (
 ): Outcome => {
   const named = (id = "no node") => replicas.filter((replica) => replica.id === id).map(nameOf)[0] ?? id
   if (outcome === "unknown")
-    return { tone: "warn", text: `${group} has no known leader yet. The transfer may still succeed.` }
+    return {
+      tone: "warn",
+      text: `There is no known leader of ${groupPhrase(group)} yet. The transfer may still succeed.`
+    }
   if (outcome !== "moved")
-    return { tone: "warn", text: `${named(leader)} leads ${group} instead of ${named(to)}.` }
+    return { tone: "warn", text: `${named(leader)} leads ${groupPhrase(group)} instead of ${named(to)}.` }
   const later = next === undefined ? "" : ` ${named(next.leader)} takes over again in ${duration(next.inMs)}.`
-  return { tone: "good", text: `Node ${named(leader)} now leads ${group}.${later}` }
+  return { tone: "good", text: `Node ${named(leader)} now leads ${groupPhrase(group)}.${later}` }
 }
 
 /** Fails a shard over to one of these replicas. The request names the shard by its primary, because its slots may have moved. */
@@ -120,7 +124,7 @@ export const handOverAgents = (candidates: ReadonlyArray<string>): Change => ({
 /** "the agents' leadership", "the leader of group orders", "shards: 8 of rooms". */
 const describeWorkload = ({ count, kind, name }: Workload): string => {
   if (kind === "leadership") return "the agents' leadership"
-  if (kind === "group") return `the leader of group ${name}`
+  if (kind === "group") return `the leader of ${groupPhrase(name, "the engine")}`
   if (kind === "slots" && count !== undefined) return counted(count, "slot")
   return kind === "shards"
     ? name.replace(/^\d+/, (digits) => counted(Number(digits), "shard"))

@@ -1,6 +1,7 @@
-/** What the loss of each host and zone would do to the engine, as things are now. */
+/** Which replicas would remain after the loss of each host and zone. Whether a failover would work is for `ok-to-stop` to say. */
 import { fewOf } from "@coterie/election/rules"
 
+import { onlyGroup } from "../../src/core/groupPhrase.ts"
 import type { DomainLoss } from "../../src/runtime/engines/core/diagnose.ts"
 import type { useStore } from "../cluster/readings.ts"
 import { Card, Name, State, Table, whole } from "../kit.ts"
@@ -13,7 +14,7 @@ export const Failures = ({ store }: { readonly store: ReturnType<typeof useStore
   return (
     <Card
       title="If one host or zone fails"
-      about={`the engine survives ${whole(harmless)} of ${whole(losses.length)}`}
+      about={`enough replicas remain in ${whole(harmless)} of ${whole(losses.length)} cases`}
       from={store}
     >
       <Table
@@ -31,13 +32,16 @@ export const Failures = ({ store }: { readonly store: ReturnType<typeof useStore
   )
 }
 
+const named = (titles: ReadonlyArray<string>) =>
+  fewOf(titles.map((title) => (title === `group ${onlyGroup}` ? "the engine" : title)))
+
 const effectOf = ({ loses, stops }: DomainLoss) => {
-  if (stops.length === 0) return <State tone="good">everything goes on</State>
+  if (stops.length === 0) return <State tone="good">enough replicas remain</State>
   const lost = new Set(loses)
   const halted = stops.filter((group) => !lost.has(group))
   const effects = [
-    loses.length > 0 && `every replica of ${fewOf(loses)} is lost`,
-    halted.length > 0 && `${fewOf(halted)} ${halted.length === 1 ? "stops" : "stop"}`
+    loses.length > 0 && `every replica of ${named(loses)} is lost`,
+    halted.length > 0 && `${named(halted)} ${halted.length === 1 ? "stops" : "stop"}`
   ]
   return <State tone={loses.length > 0 ? "bad" : "warn"}>{effects.filter(Boolean).join("; ")}</State>
 }

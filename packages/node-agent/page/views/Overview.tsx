@@ -2,6 +2,7 @@
 import type { Finding, Unchecked } from "@coterie/election"
 import type { ComponentChildren } from "preact"
 
+import { groupPhrase, onlyGroup } from "../../src/core/groupPhrase.ts"
 import { bySentence } from "../../src/runtime/status/core/sentencesOf.ts"
 import { nameOf, placementOf } from "../cluster/placement.ts"
 import {
@@ -188,7 +189,10 @@ const alarmOf = (
       "warn",
       problems === 1 ? "1 problem needs attention" : `${whole(problems)} problems need attention`
     ]
-  const which = others.length === 0 ? `Group ${stopped.group} has` : `${whole(others.length + 1)} groups have`
+  const which =
+    others.length === 0
+      ? `${stopped.group === onlyGroup ? "The engine" : `Group ${stopped.group}`} has`
+      : `${whole(others.length + 1)} groups have`
   return ["bad", `${which} no quorum, so writes fail`]
 }
 
@@ -202,7 +206,10 @@ const calmVerdictOf = (
   const placed = groups.map((group) => Object.assign(placementOf(group), { name: group.group }))
   const held = placed.find(({ leader }) => leader?.draining === true)
   if (held?.leader !== undefined)
-    return ["warn", `Node ${nameOf(held.leader)} is draining, but still leads group ${held.name}`]
+    return [
+      "warn",
+      `Node ${nameOf(held.leader)} is draining, but still leads ${groupPhrase(held.name, "the engine")}`
+    ]
   if (status === "draining") return ["info", `Node ${node} is draining, and the cluster is healthy`]
   const [far, ...others] = placed.filter(({ isFar }) => isFar)
   if (far === undefined) return ["good", "The cluster is healthy"]
@@ -211,7 +218,7 @@ const calmVerdictOf = (
   const saving = millis((far.leader?.writeMs ?? 0) - (far.best?.writeMs ?? 0))
   return [
     "info",
-    `Healthy, but the leader of group ${far.name} is far away: moving it would save ${saving} per write`
+    `Healthy, but the leader of ${groupPhrase(far.name, "the engine")} is far away: moving it would save ${saving} per write`
   ]
 }
 

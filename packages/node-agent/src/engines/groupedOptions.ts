@@ -2,11 +2,9 @@
 import { Effect, type Schema } from "effect"
 
 import type { Login, tlsKeys } from "../config/sections/engineKeys.ts"
+import { onlyGroup } from "../core/groupPhrase.ts"
 import { readTls, userOf } from "../runtime/engines/credentials.ts"
 import type { groupedKeys } from "./groupedKeys.ts"
-
-/** The name of the group when `url` names the only one. */
-export const onlyGroup = "default"
 
 /** Fails with `AgentFailed` when a file cannot be read. */
 export const groupedOptions = Effect.fnUntraced(function* (

@@ -113,7 +113,7 @@ on(
     await Effect.runPromise(
       cluster.start(again, ["rqlited", ...flags, `-join=127.0.0.1:${seed.ports["raft"]}`, "data"])
     )
-    await fleet.untilStatusSays(third, new RegExp(`${old} was decommissioned, and is back in group default`))
+    await fleet.untilStatusSays(third, new RegExp(`${old} was decommissioned, and is back in the cluster`))
     assert.include(await fleet.coterie(third, `decommission ${old}`), `remove ${old}`)
 
     assert.strictEqual((await fleet.agent(old).ended).code, 0)

@@ -30,7 +30,7 @@ it.live.skipIf(!requireEngine("etcd", "ok-to-stop").available || !hasBrowser)(
 
         const page = await open(`${agent.url}/ui`)
         const failures = card(page, "If one host or zone fails")
-        await sees(failures, "the engine survives 3 of 3")
+        await sees(failures, "enough replicas remain in 3 of 3 cases")
         const askAbout = async ({ id }: typeof second) => await agent.text(`/v1/ok-to-stop?node=${id}`)
         assert.include(await askAbout(second), '"isOk":true')
         await runEffect(third.kill)
@@ -40,7 +40,7 @@ it.live.skipIf(!requireEngine("etcd", "ok-to-stop").available || !hasBrowser)(
           "the reading from before the kill is still kept"
         )
         await sees(page, "it refuses connections")
-        await sees(failures, "group default stops")
+        await sees(failures, "the engine stops")
         await assertAccessible(page)
 
         const waiting = start(command(second.id, "--wait=2m"))

@@ -3,9 +3,10 @@ import { ConsensusGroups } from "@coterie/election"
 import { explainWaitingEtcd, layerEtcd } from "@coterie/election/engine/etcd"
 import { Context, type Duration, Effect, Layer } from "effect"
 
+import { onlyGroup } from "../../core/groupPhrase.ts"
 import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
 import type { EngineSession } from "../../runtime/engines/EngineSession.ts"
-import { groupedOptions, onlyGroup } from "../groupedOptions.ts"
+import { groupedOptions } from "../groupedOptions.ts"
 import type { EtcdConfig } from "./config.ts"
 
 export { etcdDiagnosis as diagnosis } from "@coterie/election/engine/etcd"

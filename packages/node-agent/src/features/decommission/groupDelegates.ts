@@ -5,6 +5,7 @@
 import { type CallFailed, Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, Result, Schema, Stream } from "effect"
 
+import { groupPhrase } from "../../core/groupPhrase.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
 import { Consent, Mode, PartReport } from "../../runtime/engines/MemberRemover.ts"
 import { gather, livingAgents } from "../../runtime/peers/gather.ts"
@@ -162,5 +163,5 @@ const anyOf = Effect.fnUntraced(function* <A>(
     failures.push(`${agent}: ${typeof failure === "string" ? failure : failure.message}`)
   }
   const causes = failures.length === 0 ? "no live agent has it" : failures.slice(0, 3).join("; ")
-  return yield* Effect.fail(`group ${group} cannot be read (${causes})`)
+  return yield* Effect.fail(`${groupPhrase(group)} cannot be read (${causes})`)
 })

@@ -3,6 +3,7 @@ import { listed } from "@coterie/election/rules"
 import type { Member } from "@coterie/membership"
 import { Effect, Result } from "effect"
 
+import { groupPhrase } from "../../core/groupPhrase.ts"
 import { versionLabel } from "../../runtime/cluster/memberLabels.ts"
 import type { GroupView } from "../../runtime/engines/groups/core/groupView.ts"
 import type { Blocker } from "../../runtime/engines/MemberRemover.ts"
@@ -81,10 +82,10 @@ const findMember = (
   const sharing = called(node).length > 0 ? [] : (beside?.agents ?? []).filter((agent) => agent !== node)
   const remedy = "correct backend.url, or name the member by its id"
   if (sharing.length > 0)
-    return { problem: `${node} shares its member of group ${group} with ${listed(sharing)}`, remedy }
+    return { problem: `${node} shares its member of ${groupPhrase(group)} with ${listed(sharing)}`, remedy }
   const names = candidates.map(({ id, name }) => `${name} (id ${id})`)
   return candidates.length > 1
-    ? { problem: `${node} may mean ${listed(names, "or")} in group ${group}`, remedy }
+    ? { problem: `${node} may mean ${listed(names, "or")} in ${groupPhrase(group)}`, remedy }
     : candidates[0]
 }
 
@@ -97,7 +98,7 @@ const unknownMember = (node: string, { group, list, members, view }: Seen): Bloc
   return unclaimed.length === 0
     ? undefined
     : {
-        problem: `the agent ${node} reaches no member of group ${group}, and may belong to ${listed(unclaimed, "or")}`,
+        problem: `the agent ${node} reaches no member of ${groupPhrase(group)}, and may belong to ${listed(unclaimed, "or")}`,
         remedy: "name the member, or correct backend.url; to take out only the agent, stop it and add --dead"
       }
 }

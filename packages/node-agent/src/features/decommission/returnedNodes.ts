@@ -3,6 +3,7 @@ import type { Finding } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
+import { groupPhrase } from "../../core/groupPhrase.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { undrain } from "./advance.ts"
@@ -63,7 +64,7 @@ const returnOf = Effect.fnUntraced(function* (
   const places = [
     ...groups
       .filter(({ group, old }) => listed.get(group)?.includes(old.id) === true)
-      .map(({ group }) => `group ${group}`),
+      .map(({ group }) => groupPhrase(group)),
     ...engines.map(({ engine }) => `the ${engine} cluster`)
   ]
   return returned.find({ node, places })

@@ -4,6 +4,7 @@ import { Effect, Option } from "effect"
 import { ask, orCheck, orEngine } from "../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { printReport } from "../../cli/print/output.ts"
+import { groupPhrase } from "../../core/groupPhrase.ts"
 import { LeaderApi, LeadershipGroup } from "./api.ts"
 import { describeExplanation, describeLeader } from "./describeLeadership.ts"
 import { ExplainLeaderReport, LeaderReport } from "./responses.ts"
@@ -26,6 +27,6 @@ export const showLeader = Effect.fnUntraced(function* (group: Option.Option<stri
       detail:
         leader.group === undefined
           ? "the agents have no leader; coterie why leader says why"
-          : `group ${leader.group} has no leader; coterie status says why`
+          : `${groupPhrase(leader.group)} has no leader; coterie status says why`
     })
 })

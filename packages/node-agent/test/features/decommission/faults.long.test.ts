@@ -152,7 +152,7 @@ describe.concurrent("a replacement", () => {
       engine.state.hasQuorum = false
       assert.match(
         yield* n1.run("decommission n1 --dead"),
-        /^5: .*\nblocked: group default cannot be read .*if it has lost its quorum(?![^]*leave --dead out)/
+        /^5: .*\nblocked: the cluster cannot be read .*if it has lost its quorum(?![^]*leave --dead out)/
       )
     }).pipe(quietly)
   )
@@ -164,7 +164,7 @@ describe.concurrent("a replacement", () => {
       Object.assign(engine.state.members[1] ?? {}, { id: "m3", name: "m3" })
       yield* n1.until(
         "decommission n2 --dry-run",
-        /^5: .*n2 reaches no member of group default, and may belong to m3/
+        /^5: .*n2 reaches no member of the cluster, and may belong to m3/
       )
     }).pipe(quietly)
   )

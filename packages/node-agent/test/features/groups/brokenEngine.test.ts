@@ -24,7 +24,7 @@ const engines: Readonly<Record<string, readonly [RequestListener | undefined, Re
     },
     /unexpected response|larger|unavailable/i
   ],
-  "never answers": [() => undefined, /did not report group default within/],
+  "never answers": [() => undefined, /did not report its state within/],
   "rejects the credentials": [(_, response) => response.writeHead(401).end(), /credentials/]
 }
 

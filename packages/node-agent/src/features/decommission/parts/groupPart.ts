@@ -2,6 +2,7 @@
 import { checkRemoval, type MemberRemoval, type MembersView, nextRemovalStep } from "@coterie/election"
 import { Effect } from "effect"
 
+import { groupPhrase } from "../../../core/groupPhrase.ts"
 import type { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import type { Consent, Mode, PartReport } from "../../../runtime/engines/MemberRemover.ts"
 import type { GroupIntent } from "../Operation.ts"
@@ -23,7 +24,7 @@ export const stepInGroup = Effect.fnUntraced(function* (
   const isSameDomain = intent.domain === undefined || intent.domain === reading.domain
   if (!isSameDomain || !reading.members.some(({ peerAddress }) => intent.witnesses.includes(peerAddress)))
     return yield* Effect.fail(
-      `its group ${intent.group} has none of the members that the operation began with`
+      `${groupPhrase(intent.group)} has none of the members that the operation began with`
     )
   const removal: MemberRemoval = { ...intent, ...consent, isCancelled: mode === "undo" }
   const step = yield* withFitSuccessor(nextRemovalStep(removal, reading), reading, intent, readEngines)

@@ -4,6 +4,7 @@ import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
 import { makeProgressLine, toGo } from "../../../cli/print/progressLine.ts"
+import { groupPhrase } from "../../../core/groupPhrase.ts"
 import type { Workload, NodeDrainReport } from "../responses.ts"
 
 const pollInterval = Duration.millis(500)
@@ -48,7 +49,7 @@ export const describeWorkloads = (holds: ReadonlyArray<Workload>): string =>
         case "leadership":
           return "the agents' leadership"
         case "group":
-          return `group ${name}`
+          return groupPhrase(name, "the engine's leader")
         case "replicas":
           return name
         case "shards":

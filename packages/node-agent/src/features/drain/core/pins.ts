@@ -1,6 +1,8 @@
 /** The groups whose leaders operators have pinned. */
 import { hashText } from "@coterie/membership/core/hashText"
 
+import { groupPhrase } from "../../../core/groupPhrase.ts"
+
 /** A pin as the decisions have it. */
 export interface Pin {
   readonly space: string
@@ -44,7 +46,9 @@ export const slotOfPin = ({ shard, space }: Omit<Pin, "node">): number | undefin
 export const nameOfPin = (pin: Omit<Pin, "node">): string => {
   if (slotOfPin(pin) !== undefined) return `slot ${pin.shard}`
   const group = groupOfPin(pin)
-  return group === undefined ? `shard ${pin.shard} of ${pin.space}` : `group ${group}`
+  return group === undefined
+    ? `shard ${pin.shard} of ${pin.space}`
+    : groupPhrase(group, "the engine's leader")
 }
 
 /** The replica to which the group is pinned, if any. */

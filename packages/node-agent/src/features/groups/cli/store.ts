@@ -6,6 +6,7 @@ import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { problemLines } from "../../../cli/print/describeProblems.ts"
 import { note, type Paint, printReport } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"
+import { groupPhrase } from "../../../core/groupPhrase.ts"
 import { sizeOf } from "../../../core/shortBytes.ts"
 import { shortDuration, shortMillis } from "../../../core/shortDuration.ts"
 import { LeaderApi } from "../../../runtime/election/api.ts"
@@ -65,7 +66,7 @@ export const showHistory = Effect.fnUntraced(function* (wanted: {
   const group = wanted.group.value
   // The history outlives its groups, so an unknown name is no failure.
   if (!(yield* noteIfUnknown(LeaderApi, (agent) => agent.state.leader({ query: { group } }))))
-    yield* note(`no leader changes are recorded for group ${group}`)
+    yield* note(`no leader changes are recorded for ${groupPhrase(group)}`)
 })
 
 const none = "-"

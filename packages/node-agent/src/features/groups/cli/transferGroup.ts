@@ -6,6 +6,7 @@ import { despiteSignals } from "../../../cli/despiteSignals.ts"
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { printReport } from "../../../cli/print/output.ts"
 import { fieldLines } from "../../../cli/print/table.ts"
+import { groupPhrase } from "../../../core/groupPhrase.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
 import { elsewhere } from "../../../runtime/election/transferLeader.ts"
 import { askOverrides } from "../../drain/cli/drain.ts"
@@ -38,13 +39,13 @@ export const moveGroup = Effect.fnUntraced(function* ({
     transferTimeout
   )
   // Only agents keep a pin.
-  const report = yield* despiteSignals(`group ${group}`, stay ? transfer : orEngine(transfer), outcomeOf)
+  const report = yield* despiteSignals(groupPhrase(group), stay ? transfer : orEngine(transfer), outcomeOf)
   yield* reportTransfer(report)
 })
 
 const outcomeOf = ({ group, leader, note }: GroupTransferReport): string =>
-  [leader === undefined ? [] : `${leader} now leads group ${group}`, note ?? []].flat().join("; ") ||
-  `group ${group} has no known leader yet`
+  [leader === undefined ? [] : `${leader} now leads ${groupPhrase(group)}`, note ?? []].flat().join("; ") ||
+  `${groupPhrase(group)} has no known leader yet`
 
 /** Prints the outcome, and fails unless the wanted node leads. */
 export const reportTransfer = Effect.fnUntraced(function* (report: GroupTransferReport) {
@@ -55,13 +56,13 @@ export const reportTransfer = Effect.fnUntraced(function* (report: GroupTransfer
       return
     case "movedElsewhere":
     case "unchanged":
-      return yield* elsewhere(`${report.leader} leads group ${group} instead of ${to}`)
+      return yield* elsewhere(`${report.leader} leads ${groupPhrase(group)} instead of ${to}`)
     case "unknown":
       return yield* new CliFailure({
         code: exitCode.underWay,
         detail:
           report.note ??
-          `still in progress: group ${group} has no known leader yet; check with coterie leader ${group}`
+          `still in progress: ${groupPhrase(group)} has no known leader yet; check with coterie leader ${group}`
       })
   }
 })
@@ -88,5 +89,7 @@ export const unpinGroup = Effect.fnUntraced(function* (group: string) {
   const report = yield* askOverrides(GroupPinsApi, (agent) =>
     agent.steering.unpinGroup({ params: { group } })
   )
-  yield* printReport(OverridesReport, report, () => [`unpinned group ${group}; its leader may move again`])
+  yield* printReport(OverridesReport, report, () => [
+    `unpinned ${groupPhrase(group, "the engine")}; its leader may move again`
+  ])
 })

@@ -1,6 +1,7 @@
 /** Detects leader changes, and finds the transfer that caused each. A change that no agent requested is missed if it is undone between two observations. */
 import { fewOf } from "@coterie/election/rules"
 
+import { groupPhrase } from "../../../core/groupPhrase.ts"
 import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
 import type { HandOver, LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
@@ -94,7 +95,7 @@ export const leaderNews = (changes: ReadonlyArray<LeaderChange>): ReadonlyArray<
       const [first] = same
       if (first === undefined) return []
       const names = same.flatMap(({ group }) => group ?? [])
-      const groups = `${same.length === 1 ? "group" : "groups"} ${fewOf(names)}`
+      const groups = same.length === 1 ? groupPhrase(fewOf(names)) : `groups ${fewOf(names)}`
       return [`${first.to} leads ${groups}, which ${first.from} led before: ${explainCause(first)}`]
     }
   )

@@ -1,6 +1,7 @@
 /** Resolves the target of a transfer to a replica, and checks that it may lead. */
 import { listed } from "@coterie/election/rules"
 
+import { groupPhrase } from "../../../core/groupPhrase.ts"
 import type { GroupView, ReplicaView } from "../../../runtime/engines/groups/core/groupView.ts"
 import { nodesOfReplica } from "./planNodes.ts"
 
@@ -51,9 +52,9 @@ export const findTarget = (
           )}`
     return { _tag: "Unfit", reason, detail: `${detail}${choice}` }
   }
-  if (found === undefined) return unfit("unknownMember", `${name} has no replica of group ${group}`)
+  if (found === undefined) return unfit("unknownMember", `${name} has no replica of ${groupPhrase(group)}`)
   const { answers, id, role } = found
-  if (role === "nonVoter") return unfit("notEligible", `${id} has no vote in group ${group}`)
+  if (role === "nonVoter") return unfit("notEligible", `${id} has no vote in ${groupPhrase(group)}`)
   if (answers === false) return unfit("notAlive", `${id} does not answer: start it`)
   const draining = drains(found)
   return draining === undefined || role === "leader"

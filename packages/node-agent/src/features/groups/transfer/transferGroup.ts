@@ -8,6 +8,7 @@ import { Caller } from "../../../api/Caller.ts"
 import { forwardTo, mayAskAgain } from "../../../api/forward.ts"
 import { jsonAnswer } from "../../../api/jsonAnswer.ts"
 import { EngineUnavailable, NotThere, TargetUnfit, TransferConflict } from "../../../api/problems.ts"
+import { groupPhrase } from "../../../core/groupPhrase.ts"
 import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
 import { engineTimeout, silence } from "../../../runtime/engines/groups/readGroups.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
@@ -147,11 +148,13 @@ const targetIn = Effect.fnUntraced(function* (view: GroupView, to: string) {
 const handOn = Effect.fnUntraced(function* (view: GroupView, leader: string | undefined) {
   const { group } = view
   if (leader === undefined)
-    return yield* new EngineUnavailable({ detail: `group ${group} has no leader; coterie status says why` })
+    return yield* new EngineUnavailable({
+      detail: `${groupPhrase(group)} has no leader; coterie status says why`
+    })
   const agent = agentOfLeader(view, leader, (yield* Membership).self)
   if (agent === undefined)
     return yield* new TransferConflict({
-      detail: `${leader} leads group ${group} but has no live agent to transfer leadership: start its agent`,
+      detail: `${leader} leads ${groupPhrase(group)} but has no live agent to transfer leadership: start its agent`,
       reason: "notLeader"
     })
   return yield* forwardTo(agent)
@@ -185,7 +188,7 @@ const transferHere = Effect.fnUntraced(function* (
   yield* (yield* EventLog).record({
     _tag: "notice",
     notice: "GroupTransfer",
-    reason: `an operator requested a transfer of group ${group} to ${to}; its leader is now ${found.leader ?? "unknown"}`
+    reason: `an operator requested a transfer of ${groupPhrase(group)} to ${to}; its leader is now ${found.leader ?? "unknown"}`
   })
   return {
     schema: "group-transfer/v1",

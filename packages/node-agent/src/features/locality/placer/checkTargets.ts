@@ -4,6 +4,7 @@ import { monotonicMillis } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Effect, Schedule } from "effect"
 
+import { groupPhrase } from "../../../core/groupPhrase.ts"
 import { lastingFault } from "../../../runtime/engines/core/lastingFault.ts"
 import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import { Turns } from "../../drain/Turns.ts"
@@ -34,7 +35,10 @@ export const checkTargets = Effect.fnUntraced(function* (engine: ConsensusGroups
     function* (group, target, options) {
       const fault = lastingFault(yield* readings, group, target)
       if (fault !== undefined) return yield* refuse(group, target, fault)
-      const move = { nodes: [target], what: `group ${group} is moving to ${target}` }
+      const move = {
+        nodes: [target],
+        what: `${groupPhrase(group, "the engine's leader")} is moving to ${target}`
+      }
       return yield* turns.guard(move, engine.transferLeadership(group, target, options)).pipe(
         Effect.retry({ ...whileUnknown, while: ({ _tag }) => _tag === "InTurn" }),
         Effect.catchTag("InTurn", ({ detail }) => refuse(group, target, detail))

@@ -7,6 +7,7 @@ import { ask } from "../../../cli/client/askAgent.ts"
 import { despiteSignals } from "../../../cli/despiteSignals.ts"
 import { note } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
+import { groupPhrase } from "../../../core/groupPhrase.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import { groupName } from "../../../runtime/engines/core/survival.ts"
 import { HandOverFailed, type Move } from "../../../runtime/engines/HandOver.ts"
@@ -154,8 +155,8 @@ const confirmWithoutFacts = Effect.fnUntraced(function* (
     const choice = restarted.length > 0 ? restarted : staying
     const to = choice[Math.abs(Hash.string(group)) % choice.length]
     return to === undefined
-      ? Effect.succeed(`no other voter can lead group ${group}; start or undrain one`)
-      : Effect.as(transfer(group, to), `group ${group} is moving to ${to}`)
+      ? Effect.succeed(`no other voter can lead ${groupPhrase(group)}; start or undrain one`)
+      : Effect.as(transfer(group, to), `${groupPhrase(group, "the engine's leader")} is moving to ${to}`)
   }
   const [reason] = yield* Effect.forEach(transfers, handOver, { concurrency: 8 })
   if (reason !== undefined) return yield* new NotYet({ reason })

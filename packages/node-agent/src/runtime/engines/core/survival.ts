@@ -2,6 +2,7 @@
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 import { fewOf, quorumSize } from "@coterie/election/rules"
 
+import { groupPhrase } from "../../../core/groupPhrase.ts"
 import { advertisedHost } from "./hosts.ts"
 
 /** What the loss of some members would do. */
@@ -84,12 +85,9 @@ export const failureDomains = ({ members }: Pick<EngineReading, "members">): Rea
 /** An engine may list its groups in another order each time, and a sentence must stay the same. */
 const byName = (a: string, b: string): number => a.length - b.length || Number(a > b) - Number(a < b)
 
-/** The name that the drivers of etcd and rqlite give to their only group. Operators know it as the cluster. */
-const isWholeCluster = ({ kind, name }: ReplicaGroup): boolean => kind === "group" && name === "default"
-
 /** A group in a sentence, such as "the cluster" or "stream A". */
-export const groupName = (group: ReplicaGroup): string =>
-  isWholeCluster(group) ? "the cluster" : `${group.kind} ${group.name}`
+export const groupName = ({ kind, name }: ReplicaGroup): string =>
+  kind === "group" ? groupPhrase(name) : `${kind} ${name}`
 
 /** Such as "the cluster", "streams A, B and C", or "group meta and stream A". */
 export const groupNames = (groups: ReadonlyArray<ReplicaGroup>): string => {

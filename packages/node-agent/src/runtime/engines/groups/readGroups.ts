@@ -2,6 +2,7 @@
 import type { ConsensusError, ConsensusGroups, GroupStatus } from "@coterie/election"
 import { Duration, Effect, Result } from "effect"
 
+import { groupPhrase } from "../../../core/groupPhrase.ts"
 import type { EngineProblem } from "../EngineSession.ts"
 
 /** How long the local engine node may take to report one group. */
@@ -85,7 +86,7 @@ export const unreachableReplicas = (
 
 /** The error for a group that a hung engine did not report. */
 export const silence = (group: string): string =>
-  `the engine did not report group ${group} within ${Duration.format(engineTimeout)}`
+  `the engine did not report ${groupPhrase(group, "its state")} within ${Duration.format(engineTimeout)}`
 
 const problemOf = ({ message, reason }: ConsensusError): EngineProblem => ({
   kind: reason._tag,

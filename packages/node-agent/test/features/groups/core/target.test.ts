@@ -32,9 +32,9 @@ describe("the target of a handover", () => {
   it("that cannot lead is refused, and those that can are named", () => {
     assert.deepStrictEqual(refused("n9"), [
       "unknownMember",
-      "n9 has no replica of group default; choose n2 or n3"
+      "n9 has no replica of the cluster; choose n2 or n3"
     ])
-    assert.deepStrictEqual(refused("n4"), ["notEligible", "n4 has no vote in group default; choose n2 or n3"])
+    assert.deepStrictEqual(refused("n4"), ["notEligible", "n4 has no vote in the cluster; choose n2 or n3"])
     assert.deepStrictEqual(refused("a2", ["a2"]), [
       "draining",
       "a2 is draining and would give leadership up again; choose n3"
