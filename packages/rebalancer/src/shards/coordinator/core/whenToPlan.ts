@@ -92,5 +92,7 @@ const hasSettled = ({ timing }: CoordinatorState, space: Space, nowMillis: numbe
   const { expect } = space.settings
   const waited = (nowMillis - space.beganAtMillis) / timing.intervalMillis
   if (expect === undefined) return waited >= intervalsToSettle
+  // `expect` is for the first placement. A later coordinator may have taken over from a host that is dead.
+  if (space.isEstablished && waited >= intervalsToSettle) return true
   return waited >= intervalsToExpect || [...space.hosts.values()].filter(runsShards).length >= expect
 }

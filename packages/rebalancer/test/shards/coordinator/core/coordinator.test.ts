@@ -40,6 +40,18 @@ describe("placement", () => {
     assert.deepStrictEqual(cluster.counts(), { a: 6, b: 6 })
   })
 
+  it("does not wait for the expected number of hosts again after the coordinator has died", () => {
+    const millisToRecover = (settings) => {
+      const cluster = clusterOf(["a", "b", "c"], settings)
+      cluster.crash("c")
+      cluster.replaceCoordinator(2)
+      let millis = 0
+      for (; cluster.counts().a + cluster.counts().b < 12 && millis < 60_000; millis += 100) cluster.pass(100)
+      return millis
+    }
+    assert.strictEqual(millisToRecover({ expect: 3 }), millisToRecover({}))
+  })
+
   it("gives a host that joins its share, and moves no shard between the others", () => {
     const cluster = clusterOf(["a", "b", "c"])
     cluster.effects.length = 0
