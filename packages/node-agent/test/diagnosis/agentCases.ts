@@ -65,6 +65,7 @@ export const agentCases = [
     { ...operation, blockers: [{ problem: "no quorum", remedy: "" }] },
     "is blocked: no quorum"
   ],
+  ["restart.stopped", { inTurn: ["n2"], started: { node: "n2" } }, "has stopped at n2"],
   ["decommission.awaitsStart", { ...operation, newcomer: "n4" }, "n4 must be started"],
   ["decommission.returned", { node: "n2", places: ["group a"] }, "is back in group a"],
   ["decommission.stillVoter", ["n2"], "n2 is decommissioned and down, but still a listed voter"],

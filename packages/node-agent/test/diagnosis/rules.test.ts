@@ -19,7 +19,9 @@ import { suites } from "./suites.ts"
 const rules = await Effect.runPromise(allRules([...builtInFeatures, replicas]))
 const codes = rules.map(({ code }) => code)
 const ofAgents = (code) =>
-  /^(agent|feature|discovery|reads|decommission|slots|primaries|shards|rebalancer|replicas)\./.test(code)
+  /^(agent|feature|discovery|reads|decommission|restart|slots|primaries|shards|rebalancer|replicas)\./.test(
+    code
+  )
 const judged = await Promise.all([
   ...suites.flatMap((suite) => casesOf(suite).map(({ recording }) => judge(suite, recording))),
   ...sharedCases.map(({ recording }) => judge(etcdSuite, recording))

@@ -85,6 +85,10 @@ export const etcdEngine: TrialEngine = {
     "POST /v3/kv/range",
     "POST /etcdserverpb.KV/Range",
     "GET /members",
+    // Before a handover, the agent compares the members' keys and flags, so that none with other data leads.
+    "POST /v3/maintenance/hashkv",
+    "POST /etcdserverpb.Maintenance/HashKV",
+    "GET /debug/vars",
     "POST /v3/maintenance/status",
     "POST /v3/cluster/member/list",
     "POST /v3/maintenance/transfer-leadership",

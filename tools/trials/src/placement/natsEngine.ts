@@ -48,6 +48,8 @@ const requestSubjects: Readonly<Record<string, string>> = {
   Info: "$JS.API.STREAM.INFO.*",
   Account: "$JS.API.INFO",
   RollCall: "$SYS.REQ.ACCOUNT.PING.STATZ",
+  // Servers before 2.12 don't name the account when a client connects.
+  User: "$SYS.REQ.USER.INFO",
   StepDown: stepDown,
   Ping: "PING"
 }

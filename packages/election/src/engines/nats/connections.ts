@@ -35,6 +35,9 @@ export interface Connections {
   readonly use: <A>(key: LineKey, timeout: Duration.Duration, call: Call<A>) => Effect.Effect<A, NatsSilence>
 }
 
+/** How the servers list our connections. */
+export const clientName = "coterie"
+
 /** Servers connected to at a time; idle connections close after minutes, so only a flood of addresses reaches it. */
 const linesMax = 4096
 
@@ -151,7 +154,7 @@ const withRefusal = (address: string, error: Unavailable): Effect.Effect<Unavail
 
 const connectOptions = ({ account, address }: LineKey, options: NatsOptions): NodeConnectionOptions => ({
   servers: address,
-  name: "coterie",
+  name: clientName,
   // This address or none: another server would answer for itself.
   reconnect: false,
   ignoreClusterUpdates: true,

@@ -26,6 +26,7 @@ import { transfer } from "./transfer.ts"
 export { natsDiagnosis } from "./diagnosis.ts"
 export { type NatsHooks } from "./NatsClient.ts"
 export { NatsOptions } from "./NatsOptions.ts"
+export { natsShowsAgents } from "./showsAgents.ts"
 
 /** The `ConsensusGroups` driver for NATS, covering the groups of which one server is a replica. An invalid option is a defect (`OptionInvalid`). */
 export const layerNats = (

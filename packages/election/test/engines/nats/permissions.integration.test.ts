@@ -5,6 +5,7 @@ import { assert, it } from "@effect/vitest"
 import { Duration, Effect, Schedule } from "effect"
 
 import type { ConsensusError } from "../../../src/ConsensusGroups.ts"
+import { natsShowsAgents } from "../../../src/engines/nats/nats.ts"
 import { membersAt, userOf } from "../../support/membersDrivers.ts"
 import { driverAt } from "../../support/natsDrivers.ts"
 import { askUntilDone, connection } from "../../support/natsRequests.ts"
@@ -55,6 +56,10 @@ for (const { available, name, program } of requireVersions("nats", "the manual's
             drivers[nodes.findIndex(({ id }) => id === leader)]?.stepDown(group) ?? Effect.fail("no leader")
         ).pipe(eventually)
       }
+      // The drivers above stand for agents, unless the caller is older than they are.
+      const showsAgents = (ownAge) => natsShowsAgents({ url, ...logins }, ownAge)
+      assert.isFalse(yield* showsAgents(Duration.hours(1)))
+      yield* eventually(Effect.filterOrFail(showsAgents(Duration.seconds(1)), Boolean))
       for (const { logPath } of nodes) {
         const log = readFileSync(logPath, "utf8")
         assert.include(log, "Server is ready")

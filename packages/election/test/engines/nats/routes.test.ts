@@ -17,7 +17,7 @@ const literals = (source: string): ReadonlyArray<string> =>
     ([, quoted, template]) => (quoted ?? template ?? "").replaceAll(/\$\{[^}]*\}/g, "*")
   )
 
-it("the driver knows sixteen subjects of NATS: none changes a group's members", () => {
+it("the driver knows seventeen subjects of NATS: none changes a group's members", () => {
   const subjects = new Set(
     sources()
       .flatMap(literals)
@@ -33,6 +33,7 @@ it("the driver knows sixteen subjects of NATS: none changes a group's members", 
     "$JS.API.STREAM.INFO.*",
     "$JS.API.STREAM.LEADER.STEPDOWN.*",
     "$JS.API.STREAM.LIST",
+    "$SYS.REQ.ACCOUNT.PING.CONNZ",
     "$SYS.REQ.ACCOUNT.PING.STATZ",
     "$SYS.REQ.SERVER.*.RAFTZ",
     "$SYS.REQ.SERVER.*.ROUTEZ",

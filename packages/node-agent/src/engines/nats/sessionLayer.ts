@@ -1,6 +1,6 @@
 /** The drivers of NATS. */
 import { ConsensusGroups } from "@coterie/election"
-import { layerNats } from "@coterie/election/engine/nats"
+import { layerNats, natsShowsAgents } from "@coterie/election/engine/nats"
 import { plural } from "@coterie/election/rules"
 import { Context, Duration, Effect, Layer, Redacted } from "effect"
 
@@ -36,7 +36,8 @@ const loginOf = Effect.fnUntraced(function* (login: Login, key: string) {
 const serverId = /^N[A-Z2-7]{55}$/
 
 export const open = Effect.fnUntraced(function* (engine: NatsConfig, key: string) {
-  const groups = Context.get(yield* Layer.build(layerNats(yield* optionsOf(engine, key))), ConsensusGroups)
+  const options = yield* optionsOf(engine, key)
+  const groups = Context.get(yield* Layer.build(layerNats(options)), ConsensusGroups)
   // NATS lists its servers whatever the group, and also while JetStream has no quorum.
   const urls = Effect.suspend(() => groups.clientUrls?.("meta") ?? Effect.succeed(new Map<string, string>()))
   const nodes = Effect.mapBoth(urls, {
@@ -60,8 +61,16 @@ export const open = Effect.fnUntraced(function* (engine: NatsConfig, key: string
         : `the server at ${url} has no server_name, so it would return under another name; give it one`
     }
   )
+  // The connections of this process have the same name as an agent's.
+  const showsAgents = () => Effect.suspend(() => natsShowsAgents(options, Duration.seconds(process.uptime())))
   // JetStream takes 4 s to list its streams while one of them has no leader.
-  return { groups, nodes, restartObstacle, inspectTimeout: Duration.seconds(5) } satisfies EngineSession
+  return {
+    groups,
+    nodes,
+    restartObstacle,
+    showsAgents,
+    inspectTimeout: Duration.seconds(5)
+  } satisfies EngineSession
 })
 
 /** The driver that changes its members. */

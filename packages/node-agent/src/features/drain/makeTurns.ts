@@ -111,7 +111,8 @@ const openTurn = Effect.gen(function* () {
       onFailure: ({ message }) => message
     })
   yield* turnCall.serve(calls, here)
-  // Leaders must leave a stopping node even while the agents have no leader, or one of an earlier release. A turn's drain still holds then.
+  // Leaders must leave a stopping node even while the agents have no leader, or one of an earlier release. A turn's drain still holds then,
+  // and no loop starts a move without the leader.
   return Effect.catchTag(askLeader(turnCall, { election, calls, here })(), "NoLeader", () => none)
 })
 

@@ -51,7 +51,8 @@ export const makePlacer = Effect.fnUntraced(function* (parts: Parts) {
 
   const step = Effect.gen(function* () {
     const due = yield* firstDue(yield* (yield* engine.fresh).wanted)
-    // The requests took time, in which an operator may have paused, or the lease may have expired.
+    // The requests took time, in which an operator may have paused, or the lease may have expired. They have also waited until a new leader
+    // has loaded the drains and pauses.
     if (due === undefined || (yield* hold) !== undefined) return
     failures = yield* Effect.match(failovers.run(due, { kind: "locality", reason: due.reason }, false), {
       onSuccess: () => noFailures,

@@ -6,5 +6,6 @@ import { restartCommand } from "./commands.ts"
 export const restart = defineFeature({
   name: "restart",
   commandsFor: (features) => [restartCommand(features)],
+  rules: async () => (await import("./core/rules.ts")).restartRules,
   layer: async () => (await import("./layer.ts")).restartLayer
 })

@@ -3,7 +3,9 @@ import { Effect, Layer } from "effect"
 
 import { Caller } from "../../api/Caller.ts"
 import { serve } from "../../api/Routes.ts"
+import { Status } from "../../runtime/status/Status.ts"
 import { RestartApi } from "./api.ts"
+import { stopped } from "./core/rules.ts"
 import { handOverHere } from "./handOverHere.ts"
 import { readNodes } from "./readNodes.ts"
 import { openTurns, type TurnRequest } from "./turns.ts"
@@ -18,6 +20,15 @@ export const restartLayer = Layer.effectDiscard(
         schema: "restart/v1" as const,
         unfinished: found ?? undefined
       }))
+    yield* (yield* Status).reportFindings("restart", {
+      read: Effect.match(Effect.timeout(askLeader({ _tag: "show" }), "500 millis"), {
+        onSuccess: (unfinished) => ({ findings: stopped.find(unfinished ?? {}) }),
+        // A missing leader is a finding of its own.
+        onFailure: () => ({ findings: [] })
+      }),
+      // A note causes no event, so agents at rest need not ask.
+      watch: () => Effect.never
+    })
     yield* serve(RestartApi, {
       nodes: ({ query }) => readNodes(query.reading),
       handOver: ({ payload }) => handOverHere(payload),

@@ -24,6 +24,7 @@ const manualSubjects = [
   ),
   ...["LIST.*", "NAMES.*", "INFO.*.*", "LEADER.STEPDOWN.*.*"].map((end) => `$JS.API.CONSUMER.${end}`),
   "$SYS.REQ.ACCOUNT.PING.STATZ",
+  "$SYS.REQ.ACCOUNT.PING.CONNZ",
   "$SYS.REQ.USER.INFO"
 ]
 const systemSubjects = ["JSZ", "VARZ", "HEALTHZ"].map((end) => `$SYS.REQ.SERVER.PING.${end}`)

@@ -59,6 +59,8 @@ export type NatsRequest =
   | { readonly _tag: "Account" }
   /** A short reply from every server that the request reaches. */
   | { readonly _tag: "RollCall" }
+  /** The account's connections at every server. */
+  | { readonly _tag: "Connections" }
   /** What every server says about itself: its streams and consumers, its addresses and limits, or its health. */
   | { readonly _tag: "Report"; readonly report: "JSZ" | "VARZ" | "HEALTHZ" }
   /** The routes of one server, with their round trips. */
@@ -101,6 +103,8 @@ export const encodeRequest = (request: NatsRequest): NatsMessage => {
       return own("$JS.API.INFO")
     case "RollCall":
       return own("$SYS.REQ.ACCOUNT.PING.STATZ", { include_unused: true })
+    case "Connections":
+      return own("$SYS.REQ.ACCOUNT.PING.CONNZ")
     case "Report":
       return {
         ...own(`$SYS.REQ.SERVER.PING.${request.report}`, reportOptions[request.report]),

@@ -8,6 +8,23 @@ import { settled, whyMayNotLead } from "../../../runtime/engines/core/mayLead.ts
 import type { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import type { GroupIntent } from "../Operation.ts"
 
+/** Why no other voter could take over from the member that leaves, for a dry run. Other steps may come before that handover. */
+export const successorBlockers = Effect.fnUntraced(function* (
+  reading: MembersReading,
+  intent: GroupIntent,
+  readEngines: EngineHealth["Service"]["thorough"]
+) {
+  const { old, replacement } = intent
+  const awaitsReplacement =
+    replacement !== undefined &&
+    !reading.members.some(({ id, isVoter, name }) => isVoter && name === replacement.name && id !== old.id)
+  if (reading.leader !== old.id || awaitsReplacement) return []
+  const toAnyVoter = { _tag: "TransferLeadership", member: "" } as const
+  const handOver = { _tag: "Change", change: toAnyVoter, summary: "" } as const
+  const step = yield* withFitSuccessor(handOver, reading, intent, readEngines)
+  return step._tag === "Blocked" ? step.blockers : []
+})
+
 /** The same step, unless it is a handover to a member that may not lead. Then another voter takes over, or the removal is blocked. */
 export const withFitSuccessor = Effect.fnUntraced(function* (
   step: RemovalStep,
@@ -32,7 +49,7 @@ export const withFitSuccessor = Effect.fnUntraced(function* (
     .toSorted((a, b) => Number(b.id === chosen) - Number(a.id === chosen))
     .map(({ id, name }) => {
       const member = reading.members.find((one) => isCalled(one, name))?.name ?? name
-      // The reading may be older than the replacement's vote. Its data has just been copied.
+      // A reading that is made of the groups lags, and may not show the replacement's vote yet. Its data has just been copied.
       const isNew =
         name === intent.replacement?.name &&
         !group.copies.some((copy) => copy.member === member && copy.canLead)

@@ -6,7 +6,7 @@ import { groupPhrase } from "../../../core/groupPhrase.ts"
 import type { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import type { Consent, Mode, PartReport } from "../../../runtime/engines/MemberRemover.ts"
 import type { GroupIntent } from "../Operation.ts"
-import { withFitSuccessor } from "./fitSuccessor.ts"
+import { successorBlockers, withFitSuccessor } from "./fitSuccessor.ts"
 
 export interface GroupOrder {
   readonly intent: GroupIntent
@@ -27,7 +27,8 @@ export const stepInGroup = Effect.fnUntraced(function* (
       `${groupPhrase(intent.group)} has none of the members that the operation began with`
     )
   const removal: MemberRemoval = { ...intent, ...consent, isCancelled: mode === "undo" }
-  const step = yield* withFitSuccessor(nextRemovalStep(removal, reading), reading, intent, readEngines)
+  const next = nextRemovalStep(removal, reading)
+  const step = mode === "check" ? next : yield* withFitSuccessor(next, reading, intent, readEngines)
   const old = reading.members.find(({ id }) => id === intent.old.id)
   const check = checkRemoval(removal, reading)
   const report: PartReport = {
@@ -36,7 +37,11 @@ export const stepInGroup = Effect.fnUntraced(function* (
     isDone: step._tag === "Done",
     presence: old === undefined ? "removed" : old.answers ? "answers" : "silent"
   }
-  if (mode === "check") return report
+  if (mode === "check")
+    return {
+      ...report,
+      blockers: [...report.blockers, ...(yield* successorBlockers(reading, intent, readEngines))]
+    }
   switch (step._tag) {
     case "Change": {
       const { _tag: outcome, ...said } = yield* view.send(step.change)

@@ -2,15 +2,14 @@
 import { ConsensusError, ConsensusGroups, NotEligible } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
-import { Effect, Schedule } from "effect"
+import { Duration, Effect, Schedule } from "effect"
 
 import { groupPhrase } from "../../../core/groupPhrase.ts"
+import { Health } from "../../../Health.ts"
+import type { NamedReading } from "../../../runtime/engines/core/chooseReadings.ts"
 import { lastingFault } from "../../../runtime/engines/core/lastingFault.ts"
 import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import { Turns } from "../../drain/Turns.ts"
-
-/** One reading serves all the transfers of a drain. */
-const readingMaxAge = "10 seconds"
 
 /** For how long placement leaves a target out after a refusal. */
 const passOverMillis = 120_000
@@ -18,10 +17,25 @@ const passOverMillis = 120_000
 /** A drain also moves the agents' leadership, and meanwhile nobody knows whose turn it is. That is no reason to pass a target over. */
 const whileUnknown = { schedule: Schedule.spaced("500 millis"), times: 8 }
 
+/** The reading of `check` compares the replicas' data, so many transfers share one. */
+const makeReadings = Effect.fnUntraced(function* (stopDeadline: Duration.Duration) {
+  const [{ drainState }, { latest, thorough }] = [yield* Health, yield* EngineHealth]
+  // A node that stops without a handover costs an election, in which any replica may win.
+  const inTime: Effect.Effect<ReadonlyArray<NamedReading>> = Effect.timeoutOrElse(thorough, {
+    duration: Duration.divideUnsafe(stopDeadline, 5),
+    orElse: () => latest
+  })
+  const forDrain = yield* makeSteadyCache(inTime, "10 seconds")
+  const forPlacement = yield* makeSteadyCache(thorough, "1 minute")
+  return Effect.flatMap(drainState, ({ _tag }) => (_tag === "Serving" ? forPlacement : forDrain).get)
+})
+
 /** Returns the engine with a check before each transfer, and the replicas that have failed it lately. */
-export const checkTargets = Effect.fnUntraced(function* (engine: ConsensusGroups["Service"]) {
-  const [health, turns] = [yield* EngineHealth, yield* Turns]
-  const { get: readings } = yield* makeSteadyCache(health.thorough, readingMaxAge)
+export const checkTargets = Effect.fnUntraced(function* (
+  engine: ConsensusGroups["Service"],
+  stopDeadline: Duration.Duration
+) {
+  const [readings, turns] = [yield* makeReadings(stopDeadline), yield* Turns]
   const refusedAt = new Map<string, number>()
   const refuse = Effect.fnUntraced(function* (group: string, target: string, detail: string) {
     refusedAt.set(target, yield* monotonicMillis)

@@ -9,9 +9,6 @@ import {
 } from "@coterie/election"
 import { Effect } from "effect"
 
-import type { Health } from "../../../Health.ts"
-import { pinnedReplica } from "../../drain/core/pins.ts"
-import type { Overrides } from "../../drain/Overrides.ts"
 import type { HandOver, LeaderCause } from "../../groups/history/LeaderChange.ts"
 import type { GroupObserver } from "../../groups/observe/GroupObserver.ts"
 import { endingOf } from "../../groups/transfer/recentTransfers.ts"
@@ -23,18 +20,9 @@ const nowhere = ""
 export interface Decider {
   readonly store: GroupObserver
   readonly self: string
-  readonly cause: (wanted: Pick<HandOver, "group" | "to">) => Effect.Effect<LeaderCause>
+  /** Fails if the handover must not begin. */
+  readonly cause: (wanted: Pick<HandOver, "group" | "to">) => Effect.Effect<LeaderCause, ConsensusError>
 }
-
-/** Why this agent hands a group over by itself: its node is draining, the group returns to its pin, or the place is better. */
-export const transferCause = (health: Health["Service"], overrides: Overrides["Service"]): Decider["cause"] =>
-  Effect.fnUntraced(function* ({ group = "", to }) {
-    if ((yield* health.drainState)._tag !== "Serving") return { kind: "drain" }
-    const { pins } = yield* overrides.current
-    const isPinned = to !== undefined && pinnedReplica(pins, group) === to
-    // Earlier releases print the reason of a kind that they don't know.
-    return isPinned ? { kind: "pin", reason: `an operator pinned it to ${to}` } : { kind: "locality" }
-  })
 
 /**
  * The groups as this agent may decide about them: where another agent decides, this one sits beside no replica. So it measures nothing, and never

@@ -17,10 +17,11 @@ import { localityStatus } from "../status.ts"
 import { checkTargets } from "./checkTargets.ts"
 import { drainedPlaces } from "./drainedPlaces.ts"
 import { followDrainsAndPauses, transfersLeaders } from "./evacuation.ts"
-import { groupsDecidedHere, transferCause } from "./groupsDecidedHere.ts"
+import { groupsDecidedHere } from "./groupsDecidedHere.ts"
 import { leaderAfter } from "./leaderAfter.ts"
 import { rememberTransfer } from "./rememberTransfer.ts"
 import { swimRtt } from "./swimRtt.ts"
+import { makeTransferCause } from "./transferCause.ts"
 import { udpEcho } from "./udpEcho.ts"
 
 /** Places leaders until the scope closes. */
@@ -87,10 +88,10 @@ const buildLocality = Effect.fnUntraced(function* (
     udp: udpEcho(config),
     swim: swimRtt
   }
-  const checked = yield* checkTargets(engine)
+  const checked = yield* checkTargets(engine, config.drain.deadline)
   const decidedHere = groupsDecidedHere(checked.engine, {
     store: (yield* Groups).observer,
-    cause: transferCause(yield* Health, yield* Overrides),
+    cause: yield* makeTransferCause,
     self: config.node.id
   })
   const layer = LeaderLocality.layer(optionsOf(config, parts), yield* drainedPlaces(checked.passedOver)).pipe(

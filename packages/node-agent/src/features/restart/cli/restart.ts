@@ -15,10 +15,10 @@ import { progressFor, progressOfCommand, selectNodes } from "../core/progress.ts
 import { requestOf } from "../core/requestOf.ts"
 import type { View } from "../core/RestartRequest.ts"
 import { type RestartProgress, RestartReport } from "../responses.ts"
-import { makeAgentsBackend } from "./agentsBackend.ts"
+import { makeAgentsAccess } from "./agentsAccess.ts"
 import { askLeavingNode, askRestart } from "./askAgents.ts"
+import type { ClusterAccess } from "./ClusterAccess.ts"
 import { holdTurn } from "./holdTurn.ts"
-import type { RestartBackend } from "./RestartBackend.ts"
 import { checkPlan, showPlan } from "./showPlan.ts"
 import { type Run, takeSteps } from "./takeSteps.ts"
 
@@ -55,10 +55,10 @@ export const restart = Effect.fnUntraced(
         "the command is missing; for example: coterie restart -- ssh {host} systemctl restart etcd"
       )
     if (!wantsEngine(engine)) return yield* withAgents(wanted, template)
-    const { openEngineBackend } = yield* Effect.promise(() => import("./engineBackend.ts"))
-    const { backend, view } = yield* openEngineBackend(features, engine, template)
+    const { openEngineAccess } = yield* Effect.promise(() => import("./engineAccess.ts"))
+    const { access, view } = yield* openEngineAccess(features, engine, template)
     const { names, runFrom } = yield* prepare(wanted, template, view)
-    const run = runFrom(backend, { done: [], left: names })
+    const run = runFrom(access, { done: [], left: names })
     return yield* dryRun ? showPlan(run) : Effect.andThen(checkPlan(run), restartAll(run))
   },
   Effect.scoped,
@@ -72,23 +72,23 @@ const forget = Effect.flatMap(
 )
 
 const withAgents = Effect.fnUntraced(function* (wanted: RestartArguments, template: ReadonlyArray<string>) {
-  const backend = makeAgentsBackend()
-  const { names, runFrom } = yield* prepare(wanted, template, yield* orEngine(backend.read("thorough")))
+  const access = makeAgentsAccess()
+  const { names, runFrom } = yield* prepare(wanted, template, yield* orEngine(access.read("thorough")))
   const { unfinished } = yield* askRestart((routes) => routes.show())
   const expected = progressFor(names, unfinished)
   const isTaken = unfinished?.silentMs !== undefined
   if (wanted.dryRun) {
     if ("refusal" in expected) return yield* refusedError(expected.refusal)
-    yield* showPlan(runFrom(backend, expected))
+    yield* showPlan(runFrom(access, expected))
     const leaving = yield* askLeavingNode
     if (leaving !== undefined)
       return yield* refusedError(`${leaving} is being decommissioned or replaced; wait for that`)
     return yield* isTaken ? refusedError(`${unfinished.by} is restarting nodes`) : Effect.void
   }
   // The claim replaces an unfinished restart of other nodes, so a refusal must come before it.
-  if (!("refusal" in expected)) yield* checkPlan(runFrom(backend, expected))
+  if (!("refusal" in expected)) yield* checkPlan(runFrom(access, expected))
   const { progress, save } = yield* holdTurn(names, wanted.wait)
-  const run = runFrom({ ...backend, save }, progress)
+  const run = runFrom({ ...access, save }, progress)
   if (run.request.done.length > 0)
     yield* note(printable(`an earlier run has restarted ${fewOf(run.request.done)}; --cancel forgets that`))
   if (run.request.result !== undefined)
@@ -117,10 +117,10 @@ const prepare = Effect.fnUntraced(function* (
     .update(JSON.stringify([by, template]))
     .digest("hex")
     .slice(0, 16)
-  const runFrom = <R>(backend: RestartBackend<R>, stored: RestartProgress): Run<R> => {
+  const runFrom = <R>(access: ClusterAccess<R>, stored: RestartProgress): Run<R> => {
     const progress = progressOfCommand(stored, hash)
     return {
-      backend,
+      access,
       commands,
       limit,
       view,

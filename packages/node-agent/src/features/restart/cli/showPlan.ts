@@ -40,7 +40,7 @@ const missingPrograms = <R>({ commands, request }: Run<R>): ReadonlyArray<string
   request.left.flatMap((node) => whyNotRunnable(commands.get(node) ?? []) ?? [])
 
 /** Leaders restart last, so a missing right would otherwise show only after all others have restarted. */
-const checkHandOvers = Effect.fnUntraced(function* <R>({ request, backend, view }: Run<R>) {
+const checkHandOvers = Effect.fnUntraced(function* <R>({ request, access, view }: Run<R>) {
   const moves = planTurns({ ...request, acceptsUnchecked: true }, atBest(view)).flatMap((turn) => turn.moves)
   const firstMoves = Map.groupBy(moves, ({ group }) => titleOf(group))
   const results = yield* Effect.forEach(
@@ -50,7 +50,7 @@ const checkHandOvers = Effect.fnUntraced(function* <R>({ request, backend, view 
       return Effect.result(
         to === undefined || group.leader === undefined
           ? Effect.succeed([])
-          : backend.checkHandOver({
+          : access.checkHandOver({
               reading: view.reading,
               group,
               to,

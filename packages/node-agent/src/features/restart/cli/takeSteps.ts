@@ -17,13 +17,13 @@ import { countTurns, type PlannedTurn } from "../core/planTurns.ts"
 import { stoppedAt } from "../core/progress.ts"
 import type { RestartRequest, View } from "../core/RestartRequest.ts"
 import type { RestartProgress } from "../responses.ts"
-import type { RestartBackend } from "./RestartBackend.ts"
+import type { ClusterAccess } from "./ClusterAccess.ts"
 import { runProgram } from "./runProgram.ts"
 import { NotYet, patiently, timedOut } from "./waiting.ts"
 
 /** A restart while it runs. */
 export interface Run<R> {
-  readonly backend: RestartBackend<R>
+  readonly access: ClusterAccess<R>
   /** By node. */
   readonly commands: ReadonlyMap<string, ReadonlyArray<string>>
   /** Maximum time for each step. */
@@ -57,7 +57,7 @@ export const takeSteps = <R>(run: Run<R>) => {
     return [
       ...(done.length === 0 ? [] : [`restarted ${listed(done)}`]),
       ...forgottenLeaders(run),
-      ...(isOver ? [] : [where + run.backend.howToGoOn(run.request, run.view)])
+      ...(isOver ? [] : [where + run.access.howToGoOn(run.request, run.view)])
     ].join("\n")
   }
   return Effect.repeat(takeStep(run), { until: (isDone) => isDone }).pipe(
@@ -79,11 +79,11 @@ export const takeSteps = <R>(run: Run<R>) => {
   )
 }
 
-const forgottenLeaders = <R>({ backend, request, view }: Run<R>): ReadonlyArray<string> => {
+const forgottenLeaders = <R>({ access, request, view }: Run<R>): ReadonlyArray<string> => {
   const titles = leadersToRemember(request, view)
     .slice(storedLeadersMax)
     .map(([title]) => title)
-  return backend.save === undefined || titles.length === 0
+  return access.save === undefined || titles.length === 0
     ? []
     : [
         `the agents remember only ${storedLeadersMax} original leaders, so the next run will not move back ${fewOf(titles)}`
@@ -122,7 +122,7 @@ const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
       reason: failures.find((one) => one !== undefined) ?? "the new leaders are settling"
     })
   }
-  if (step._tag === "Run") yield* run.backend.confirm?.(step.turn, run.request, run.view) ?? Effect.void
+  if (step._tag === "Run") yield* run.access.confirm?.(step.turn, run.request, run.view) ?? Effect.void
   return step
 })
 
@@ -131,7 +131,7 @@ const look = Effect.fnUntraced(function* <R>(run: Run<R>, reading: "fresh" | "th
     runId === undefined ? [] : [[name, runId] as const]
   )
   run.runIds = { ...run.runIds, ...Object.fromEntries(known) }
-  const read = yield* Effect.result(run.backend.read(reading))
+  const read = yield* Effect.result(run.access.read(reading))
   const sample = sampleOf(Result.getOrUndefined(read), yield* monotonicMillis)
   run.request = { ...run.request, samples: [...(run.request.samples ?? []), sample] }
   run.view = yield* Effect.fromResult(read)
@@ -151,7 +151,7 @@ const save = Effect.fnUntraced(function* <R>(
   limit = run.limit
 ) {
   const progress = { ...run.progress, ...change }
-  yield* run.backend.save?.(progress, limit) ?? Effect.void
+  yield* run.access.save?.(progress, limit) ?? Effect.void
   run.progress = progress
 })
 
@@ -159,7 +159,7 @@ const save = Effect.fnUntraced(function* <R>(
 const handOver = Effect.fnUntraced(function* <R>(run: Run<R>, move: Move) {
   const [title, name] = [titleOf(move.group), groupName(move.group)]
   const result = yield* Effect.result(
-    run.backend.handOver({
+    run.access.handOver({
       ...move,
       acceptsUnchecked: run.request.acceptsUnchecked,
       warn: (sentence) => note(printable(`  note: ${sentence}`))

@@ -62,8 +62,9 @@ export const orderedPlacement = Effect.fnUntraced(function* (
     }),
     basis: Effect.match(present, { onSuccess: ({ basis }) => basis, onFailure: () => undefined }),
     stillWanted: (planned) =>
-      Effect.match(Effect.all([present, turns.whyNotNow(undefined)]), {
-        onSuccess: ([now, restart]) =>
+      // In this order: the first waits until a new leader has loaded what is stored, and the second would use an empty copy until then.
+      Effect.match(Effect.all([turns.whyNotNow(undefined), present]), {
+        onSuccess: ([restart, now]) =>
           restart === undefined ? stillWanted(planned, now.assumed) : () => false,
         // A move that cannot be checked is skipped. The next plan starts from what the servers show then.
         onFailure: () => () => false

@@ -27,7 +27,7 @@ const restart = (views, handOver: Effect.Effect<string, HandOverFailed> = Effect
   const [view] = views
   const progress = { done: [], left: ["n1"] }
   return takeSteps({
-    backend: {
+    access: {
       read: () => Effect.sync(() => (views.length > 1 ? views.shift() : views[0])),
       checkHandOver: () => Effect.succeed([]),
       handOver: () => handOver,
@@ -70,7 +70,7 @@ it.live("a restart by host counts turns, as its dry run does", () =>
     const progress = { done: ["a1", "a2"], left: ["b1", "b2", "c1", "c2"] }
     yield* Effect.ignore(
       takeSteps({
-        backend: { read: () => Effect.succeed(view), howToGoOn: () => "go on" },
+        access: { read: () => Effect.succeed(view), howToGoOn: () => "go on" },
         commands: new Map(members.map(({ name }) => [name, ["false"]])),
         limit: Duration.seconds(2),
         request: requestOf({ ...plainTerms, by: "host" }, progress, view),

@@ -8,7 +8,7 @@ import type { RestartProgress } from "../responses.ts"
 import type { NotYet } from "./waiting.ts"
 
 /** Reads the engine and moves its leaders. Only agents have the optional parts. */
-export interface RestartBackend<R> {
+export interface ClusterAccess<R> {
   /** `thorough` reads data and certificates too. */
   readonly read: (reading: "fresh" | "thorough") => Effect.Effect<View, CliFailure, R>
   /** Changes nothing. Returns what it could not check. */

@@ -15,7 +15,7 @@ import { GroupTransferApi, StepDownApi } from "../../groups/api.ts"
 import type { RestartRequest, Turn, View } from "../core/RestartRequest.ts"
 import type { RestartFacts, RestartNode } from "../responses.ts"
 import { askOkToStop, askRestart } from "./askAgents.ts"
-import type { RestartBackend } from "./RestartBackend.ts"
+import type { ClusterAccess } from "./ClusterAccess.ts"
 import { NotYet } from "./waiting.ts"
 
 export type Asking = Effect.Services<ReturnType<typeof askOkToStop>>
@@ -23,7 +23,7 @@ export type Asking = Effect.Services<ReturnType<typeof askOkToStop>>
 const transferTime = Duration.seconds(60)
 
 /** The agent that answers may be upgraded during the restart, so each answer says again whether it has the facts to plan with. */
-export const makeAgentsBackend = (): RestartBackend<Asking> => {
+export const makeAgentsAccess = (): ClusterAccess<Asking> => {
   let routes: ReadonlyMap<string, RestartFacts["routes"][number]> | undefined
   const routeOf = (group: ReplicaGroup) => routes?.get(titleOf(group))
   const chooserOf: View["chooserOf"] = (group) => {

@@ -14,13 +14,13 @@ import { HandOverFailed } from "../../../runtime/engines/HandOver.ts"
 import { displaced } from "../core/nextStep.ts"
 import { nodesOf } from "../core/nodesOf.ts"
 import type { RestartRequest, View } from "../core/RestartRequest.ts"
-import type { RestartBackend } from "./RestartBackend.ts"
+import type { ClusterAccess } from "./ClusterAccess.ts"
 
 /** Maximum number of handovers that a restart prints when it stops. */
 const printedMovesMax = 10
 
-/** The backend, and its first view. Refuses while slots move, since nothing here could hold the next move back. */
-export const openEngineBackend = Effect.fnUntraced(function* (
+/** Also returns the first view. Refuses while slots move, since nothing here could hold the next move back. */
+export const openEngineAccess = Effect.fnUntraced(function* (
   features: ReadonlyArray<Feature>,
   flags: EngineFlags,
   template: ReadonlyArray<string>
@@ -41,7 +41,7 @@ export const openEngineBackend = Effect.fnUntraced(function* (
     obstacle,
     chooserOf: () => chooser
   })
-  const backend: RestartBackend<never> = {
+  const access: ClusterAccess<never> = {
     read: (wanted) =>
       (wanted === "fresh"
         ? Effect.map(engine.fresh, (reading) => viewOf(reading))
@@ -56,7 +56,7 @@ export const openEngineBackend = Effect.fnUntraced(function* (
       Effect.fail(new HandOverFailed({ kind: "refused", detail: "the engine cannot hand over" })),
     howToGoOn: howToGoOn(contact, flags, template)
   }
-  return { backend, view: viewOf(engine.reading) }
+  return { access, view: viewOf(engine.reading) }
 })
 
 /** The commands for the remaining nodes, and for the leaders that have not returned. */
@@ -69,7 +69,7 @@ const howToGoOn =
     )
     // An engine that does not advertise its members needs every given address again.
     const given = new Set([contact.url, ...(contact.urls ?? [])])
-    const access = [
+    const engineWords = [
       "--engine",
       [...new Set([...given, ...others])].slice(0, Math.max(3, given.size)).join(","),
       ...loginWords(flags)
@@ -83,10 +83,12 @@ const howToGoOn =
     const commands = [
       ...(request.left.length === 0
         ? []
-        : [["restart", ...access, "--by", request.by, ...accepted, ...request.left, "--", ...template]]),
+        : [["restart", ...engineWords, "--by", request.by, ...accepted, ...request.left, "--", ...template]]),
       ...displaced(request, view)
         .slice(0, printedMovesMax)
-        .map(({ group, to }) => ["leader", driverIdOf(group), "--transfer", to].concat(access, unchecked))
+        .map(({ group, to }) =>
+          ["leader", driverIdOf(group), "--transfer", to].concat(engineWords, unchecked)
+        )
     ]
     const login = flags.addresses.some((address) => address.includes("@"))
       ? ", with the credentials that were in the address"
