@@ -1,15 +1,16 @@
 /** Looks for the connections of Coterie's agents. */
 import { checkOptions } from "@coterie/membership/options"
-import { Duration, Effect, Schema } from "effect"
+import { DateTime, Duration, Effect, Schema } from "effect"
 
 import { clientName } from "./connections.ts"
 import { makeNatsClient } from "./NatsClient.ts"
 import { NatsOptions } from "./NatsOptions.ts"
 import { decoderOf } from "./reports.ts"
 
-const Connection = Schema.Struct({ name: Schema.optional(Schema.String), start: Schema.String })
+const Time = Schema.DateTimeUtcFromString
+const Connection = Schema.Struct({ name: Schema.optional(Schema.String), start: Time })
 const decodeConnections = decoderOf(
-  Schema.Struct({ data: Schema.Struct({ now: Schema.String, connections: Schema.Array(Connection) }) })
+  Schema.Struct({ data: Schema.Struct({ now: Time, connections: Schema.Array(Connection) }) })
 )
 
 /** Nothing tells how many servers will respond. */
@@ -23,9 +24,12 @@ export const natsShowsAgents = Effect.fnUntraced(
   function* (options: (typeof NatsOptions)["~type.make.in"], ownAge: Duration.Duration) {
     const client = yield* makeNatsClient(yield* checkOptions("engine/nats", NatsOptions, options), {})
     const listsAgent = (reply = "") => {
-      const { connections = [], now = "" } = decodeConnections(reply)?.data ?? {}
-      const ownStartMillis = Date.parse(now) - Duration.toMillis(ownAge)
-      return connections.some(({ name, start }) => name === clientName && Date.parse(start) < ownStartMillis)
+      const listed = decodeConnections(reply)?.data
+      if (listed === undefined) return false
+      const ownStart = DateTime.subtractDuration(listed.now, ownAge)
+      return listed.connections.some(
+        ({ name, start }) => name === clientName && DateTime.isLessThan(start, ownStart)
+      )
     }
     const replies = yield* client.survey({ _tag: "Connections" }, wait, (found) => listsAgent(found.at(-1)))
     return listsAgent(replies.at(-1))
