@@ -4,6 +4,7 @@ import { join } from "node:path"
 
 import { defaultServerConditions } from "vite"
 import { configDefaults, defineConfig } from "vitest/config"
+import { BaseSequencer, type TestSpecification } from "vitest/node"
 
 import { makeReporter } from "./tools/repository/src/makeReporter.ts"
 import { runSeed } from "./tools/repository/src/runSeed.ts"
@@ -42,6 +43,16 @@ const busy = hasEngines
     ]
   : []
 
+/** Small files that run for minutes. Without durations from an earlier run, Vitest goes by size, and they would end long after the others. */
+const isSlow = ({ moduleId }: TestSpecification) => /\/(chaosTrial|storeFaults)\./.test(moduleId)
+
+class SlowFirst extends BaseSequencer {
+  override async sort(specifications: Array<TestSpecification>) {
+    // oxlint-disable-next-line unicorn/no-array-sort -- it is no array
+    return (await super.sort(specifications)).toSorted((a, b) => Number(isSlow(b)) - Number(isSlow(a)))
+  }
+}
+
 /** Bundles the programs that end-to-end tests start. */
 const globalSetup = "packages/node-agent/test/e2e/bundlePrograms.ts"
 
@@ -65,6 +76,7 @@ export default defineConfig({
     experimental: { viteModuleRunner: false, nodeLoader: false },
     // Most files wait for a part of their time. Projects start in the order of their names, so the short unit tests fill the end.
     maxWorkers: Math.ceil(1.5 * cores),
+    sequence: { sequencer: SlowFirst },
     projects: [
       {
         extends: true,

@@ -37,7 +37,8 @@ const compilerOptions = {
   exactOptionalPropertyTypes: true,
   outDir: "out",
   rootDir: "src",
-  skipLibCheck: true
+  skipLibCheck: true,
+  checkers: 1
 }
 
 /** A user's folder with these dependencies installed, by name and version or file. */

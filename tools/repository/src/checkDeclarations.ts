@@ -23,6 +23,7 @@ export const checkDeclarations = (names: ReadonlyArray<string>, folder: string):
   const compilerOptions = {
     strict: true,
     noEmit: true,
+    checkers: 1,
     target: "ESNext",
     module: "NodeNext",
     types: ["node"],

@@ -3,9 +3,9 @@ import { parseArgs } from "node:util"
 
 import { Effect } from "effect"
 
-import { bundleAgent } from "./alerts/Program.ts"
 import { clusters, runAlertsTrial } from "./alerts/runAlertsTrial.ts"
 import { alertNames, panelQueries } from "./alerts/shipped.ts"
+import { bundleAgent } from "./harness/bundleAgent.ts"
 
 const { job, only } = parseArgs({ options: { job: { type: "string" }, only: { type: "string" } } }).values
 const chosen = Object.entries(clusters).filter(([name]) => (job ?? name) === name)

@@ -29,6 +29,10 @@ export interface Running {
   readonly stderr: () => string
 }
 
+/** Without the garbage collector's threads, an agent needs less processor time but more memory. The variable `MEASURES_MEMORY` keeps them. */
+const nodeFlags = ([command]: ReadonlyArray<string>, environment: Readonly<Record<string, string>>) =>
+  command === "agent" && environment["MEASURES_MEMORY"] === undefined ? ["--single-threaded-gc"] : []
+
 /** Starts `coterie` with these arguments; `within` are words to put before the command, such as those that enter a network namespace. The variable `PROGRAM` names another program. */
 export const start = (
   args: ReadonlyArray<string>,
@@ -37,7 +41,13 @@ export const start = (
   within: ReadonlyArray<string> = []
 ): Running =>
   startProcess(
-    [...within, process.execPath, environment["PROGRAM"] ?? program, ...args],
+    [
+      ...within,
+      process.execPath,
+      ...nodeFlags(args, environment),
+      environment["PROGRAM"] ?? program,
+      ...args
+    ],
     {
       PATH: process.env["PATH"] ?? "",
       NO_COLOR: "1",

@@ -29,7 +29,7 @@ const memoryMiB = async (pid: number | undefined) =>
 
 it("10,000 idle connections cost an agent little memory, and it answers on both ports soon after", async () => {
   const [peerPort = 0] = await freePorts(1)
-  const agent = await startAgent(agentConfig("n1", "", peerPort))
+  const agent = await startAgent(agentConfig("n1", "", peerPort), { MEASURES_MEMORY: "1" })
   const before = await memoryMiB(agent.child.pid)
   await openIdle(Number(new URL(agent.url).port), 8000)
   await openIdle(peerPort, 2000)

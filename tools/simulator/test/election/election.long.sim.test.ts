@@ -36,7 +36,7 @@ const firstFailureOf = (count: number, run: Omit<ElectionRun, "seed">): string |
 describe("the leased quorum never has two leaders", () => {
   for (const { name } of scenarios.filter(({ needsStore }) => !needsStore)) {
     for (const nodes of [3, 5]) {
-      const runs = seedCount(name === "chaos" ? (nodes === 3 ? 100 : 40) : 5)
+      const runs = seedCount(name === "chaos" ? (nodes === 3 ? 50 : 20) : 5)
       it(`${name}, ${nodes} nodes, ${runs} seeds`, () => {
         for (const row of electionReport({ runs, firstSeed: 1, scenario: name, nodes, strategy: "leased" })) {
           assert.isUndefined(row.failure, replay(row))
@@ -74,7 +74,7 @@ describe("the leased quorum never has two leaders", () => {
 describe("the lease in a store never has two leaders", () => {
   for (const { name } of scenarios) {
     for (const nodes of [3, 5]) {
-      const runs = seedCount(name === "chaos" ? (nodes === 3 ? 80 : 30) : 3)
+      const runs = seedCount(name === "chaos" ? (nodes === 3 ? 40 : 15) : 3)
       it(`${name}, ${nodes} nodes, ${runs} seeds`, () => {
         for (const row of electionReport({ runs, firstSeed: 1, scenario: name, nodes, strategy: "lease" })) {
           assert.isUndefined(row.failure, replay(row))

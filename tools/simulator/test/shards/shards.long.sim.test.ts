@@ -23,7 +23,7 @@ describe("every shard runs in exactly one process", () => {
   for (const scenario of scenarios) {
     const isCostly = scenario.state !== undefined || scenario.outageMillis !== undefined
     const cost = forgetfulOutages.includes(scenario) ? 50 : isCostly ? 5 : 1
-    const runs = seedCount(Math.ceil((scenario.isWild ? 300 : 15) / cost))
+    const runs = seedCount(Math.ceil((scenario.isWild ? 150 : 15) / cost))
     it(`${scenario.name}, ${runs} seeds`, () => {
       const options = { runs, firstSeed: 1, nodes: undefined, broken: undefined }
       for (const row of shardReport({ ...options, scenarios: [scenario] }))

@@ -8,8 +8,10 @@ import { Effect, type Scope } from "effect"
 
 const nodeAgent = fileURLToPath(new URL("../../../../packages/node-agent", import.meta.url))
 
-/** Bundles the sources into a folder that goes with the scope, and returns the program's path. */
+/** Bundles the sources into a folder that goes with the scope, and returns the program's path. Tests share the bundle of their run. */
 export const bundleAgent: Effect.Effect<string, never, Scope.Scope> = Effect.gen(function* () {
+  const shared = process.env["COTERIE_PROGRAMS"]
+  if (shared !== undefined) return join(shared, "coterie.js")
   // Inside the package, where the program finds its version.
   mkdirSync(join(nodeAgent, ".cache"), { recursive: true })
   const folder = yield* Effect.acquireRelease(

@@ -14,10 +14,10 @@ import { Effect, Exit, Scope } from "effect"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
 
 import { type Monitor, startMonitor } from "../../src/alerts/Monitor.ts"
-import { bundleAgent } from "../../src/alerts/Program.ts"
 import { awaitAlerts, awaitQuiet, clusters } from "../../src/alerts/runAlertsTrial.ts"
 import type { Cluster } from "../../src/alerts/Scenario.ts"
 import { alertNames, panelQueries } from "../../src/alerts/shipped.ts"
+import { bundleAgent } from "../../src/harness/bundleAgent.ts"
 
 const suite = "the shipped alerts and dashboard"
 const folder = join(import.meta.dirname, "../../../../deploy/prometheus")
