@@ -3,7 +3,7 @@ import { CommandError } from "@coterie/tools-trials/harness/CommandError"
 import { groups } from "./axes/groups.ts"
 import { memberCores } from "./axes/memberCores.ts"
 import { members } from "./axes/members.ts"
-import { nats } from "./axes/nats.ts"
+import { nats, natsSpread } from "./axes/nats.ts"
 import { planner } from "./axes/planner.ts"
 import { shards } from "./axes/shards.ts"
 import type { Axis } from "./Axis.ts"
@@ -13,6 +13,7 @@ export const axes: Readonly<Record<string, Axis>> = {
   shards,
   groups,
   nats,
+  "nats-spread": natsSpread,
   planner,
   members,
   "member-cores": memberCores

@@ -11,6 +11,8 @@ const coreShareMax = (streams: number): number => Math.max(0.03, streams / 10_00
 /** 30 s for 100 leaders. */
 const drainSecondsMax = (leaders: number): number => Math.max(30, 0.3 * leaders)
 
+const spreadMillisMax = 300_000
+
 const whileElecting = { schedule: Schedule.spaced("1 second"), times: 30 }
 
 const costOf = (name: string, agents: ReadonlyArray<Agent>): Effect.Effect<Phase> =>
@@ -48,8 +50,9 @@ const rest = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, { restSe
 /** How many groups a drain's report lists, unread ones included. */
 const holds = (report: string): number => report.split('"kind":"group').length - 1
 
+const path = "/v1/members/n3/drain"
+
 const drain = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, first: Agent) {
-  const path = "/v1/members/n3/drain"
   const leaders = holds(
     yield* Effect.retry(
       Effect.tryPromise(() => first.post(path)),
@@ -66,24 +69,57 @@ const drain = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, first: 
   }
 })
 
+/** Undrains the node, and waits until it leads nine tenths of its share. */
+const spread = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, first: Agent, size: number) {
+  yield* Effect.tryPromise(() => first.delete(path))
+  let leaders = 0
+  const hasShare = async () => {
+    leaders = holds(await first.get(path))
+    return leaders >= (0.9 * size) / agents.length ? undefined : "n3 leads too few"
+  }
+  const isInTime = yield* Effect.isSuccess(until(hasShare, spreadMillisMax))
+  return {
+    ...(yield* costOf("spread", agents)),
+    note: `${leaders} leaders`,
+    missed: isInTime ? [] : [`the target is ${spreadMillisMax / 1000} s`]
+  }
+})
+
+/** Ends once every agent has evaluated every group. */
+const start = Effect.fnUntraced(function* (size: number, locality: object) {
+  const cluster = yield* startNatsCluster()
+  yield* createStreams(cluster, size)
+  const agents = yield* startAgents(cluster, locality)
+  const first = yield* Effect.fromNullishOr(agents[0])
+  // Loading the sources costs the same at every size.
+  yield* costOf("load", agents)
+  for (const agent of agents)
+    yield* until(async () =>
+      (await metricOf(agent, "locality_decisions_total")) > size ? undefined : "no pass yet"
+    )
+  return { cluster, agents, first, phase: yield* costOf("start", agents) }
+})
+
+const runsOn =
+  "three real NATS servers with the system account, and their agents; streams have three replicas in memory"
+
+export const natsSpread: Axis = {
+  unit: "streams",
+  sizes: [300],
+  runsOn,
+  run: Effect.fnUntraced(function* ({ size }) {
+    const { agents, first } = yield* start(size, { mode: "act", maxDetour: "50ms" })
+    return [yield* drain(agents, first), yield* spread(agents, first, size)]
+  })
+}
+
 export const nats: Axis = {
   unit: "streams",
-  sizes: [10, 100, 1000],
-  runsOn:
-    "three real NATS servers with the system account, and their agents; streams have three replicas in memory",
+  sizes: [30, 300, 1000],
+  runsOn,
   run: Effect.fnUntraced(function* (run) {
-    const cluster = yield* startNatsCluster()
-    yield* createStreams(cluster, run.size)
-    const agents = yield* startAgents(cluster, { mode: "act" })
-    const [first] = agents
-    if (first === undefined) return []
-    // Loading the sources costs the same at every size.
-    yield* costOf("load", agents)
-    for (const agent of agents)
-      yield* until(async () =>
-        (await metricOf(agent, "locality_decisions_total")) > run.size ? undefined : "no pass yet"
-      )
-    const phases = [yield* costOf("start", agents), yield* rest(agents, run)]
+    const { agents, cluster, first, phase } = yield* start(run.size, { mode: "act" })
+    const phases = [phase, yield* rest(agents, run)]
     yield* Effect.tryPromise(() => first.get("/v1/status"))
     phases.push(yield* costOf("status", agents))
     yield* Effect.tryPromise(() => first.get("/v1/groups"))

@@ -67,7 +67,7 @@ const startAgent = Effect.fnUntraced(function* (file: string, endpoint: string) 
     ),
     (started) => Effect.sync(() => started.kill("SIGKILL"))
   )
-  const ask = async (method: "GET" | "POST", path: string) => {
+  const ask = async (method: "DELETE" | "GET" | "POST", path: string) => {
     const { body, status } = await httpAnswer(`http://${endpoint}${path}`, { method, timeoutMillis: 30_000 })
     if (status >= 300) throw new Error(`${path} answered ${status} ${body}`)
     return body
@@ -76,6 +76,7 @@ const startAgent = Effect.fnUntraced(function* (file: string, endpoint: string) 
     endpoint,
     get: (path: string) => ask("GET", path),
     post: (path: string) => ask("POST", path),
+    delete: (path: string) => ask("DELETE", path),
     kill: () => child.kill("SIGKILL"),
     cost: async () => {
       child.send("cost")
