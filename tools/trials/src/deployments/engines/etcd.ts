@@ -22,9 +22,11 @@ const startProxy = ({ host, port }: Node): void => {
   const proxy = createServer((incoming, response) => {
     const { headers, method, url: path } = incoming
     if (path === "/metrics") return void response.writeHead(404).end()
-    const outgoing = request({ host: host.ip, port: port + 2, headers, method, path }, (answer) =>
-      pipeline(answer, response.writeHead(answer.statusCode ?? 502, answer.headers), () => undefined)
-    )
+    const outgoing = request({ host: host.ip, port: port + 2, headers, method, path }, (answer) => {
+      // The client may have given up, and `pipeline` would then throw.
+      if (response.destroyed) answer.destroy()
+      else pipeline(answer, response.writeHead(answer.statusCode ?? 502, answer.headers), () => undefined)
+    })
     incoming.pipe(outgoing.on("error", () => response.destroy()))
   })
   proxy.listen(port, host.ip)
