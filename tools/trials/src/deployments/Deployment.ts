@@ -54,6 +54,8 @@ export interface Deployment {
   readonly beIdle?: (() => Promise<unknown>) | undefined
   /** The node to decommission. Default: the leader of the last group. */
   readonly leaving?: Node | undefined
+  /** Runs after that node has left. */
+  readonly afterRemoval?: () => Promise<unknown>
   /** Rejects if data outside the groups is gone, unless the command that has just ended had `--accept-loss` for it. */
   readonly keepsOtherData?: (acceptsLoss: boolean) => Promise<unknown>
 }

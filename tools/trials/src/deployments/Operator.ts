@@ -169,6 +169,7 @@ export class Operator {
     if (removed !== undefined && ending.code === 0) {
       removed.isRemoved = true
       await removed.stop()
+      await this.#deployment.afterRemoval?.()
     }
     const unserved = await this.#unserved(recoveryMillis)
     const isIdle = this.#deployment.beIdle !== undefined

@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises"
 
 import { demand } from "../../diagnosis/Engine.ts"
 import { retry } from "../../diagnosis/faults.ts"
-import { type Deployment, failureOf, type Group } from "../Deployment.ts"
+import { type Deployment, failureOf, type Group, leaderOf, membersOf } from "../Deployment.ts"
 import type { Node } from "../Node.ts"
 import { password, type Site } from "../Site.ts"
 import {
@@ -111,6 +111,16 @@ const followMigrations = async (
     }
 }
 
+/** A shard's last member gives its slots away. Its clients then belong to the shard that has taken their key. */
+const followSlots = async (send: Send, groups: ReadonlyArray<Shard>): Promise<void> => {
+  const remaining = groups.filter((group) => membersOf(group).length > 0)
+  for (const emptied of groups.filter((group) => !remaining.includes(group)))
+    for (const other of remaining) {
+      const failure = await failureOf(async () => send(await leaderOf(other), `EXISTS ${emptied.key}`), 1000)
+      if (failure === undefined) Object.assign(emptied, { members: other.members })
+    }
+}
+
 /** Starts the servers and forms the cluster. */
 export const cluster = async (site: Site): Promise<Deployment> => {
   const nodes = site.addNodes(site.has("spare-replica") ? "1235649" : "123564")
@@ -135,9 +145,10 @@ export const cluster = async (site: Site): Promise<Deployment> => {
   const outlastElection = site.has("redis-8") ? electionWaiter(send, nodes[0] as Node) : undefined
   const whole = async () => {
     const members = nodes.filter(({ isRemoved }) => !isRemoved)
+    const primaries = new Set(groups.map((group) => group.members)).size
     for (const node of members) {
       const seen = await send(node, "CLUSTER NODES")
-      const hasReplicas = seen.match(/slave/g)?.length === members.length - shards.length
+      const hasReplicas = seen.match(/slave/g)?.length === members.length - primaries
       demand(hasReplicas && !/[ ,]fail|handshake/.test(seen), `${node.name} sees ${seen}`)
     }
   }
@@ -153,6 +164,7 @@ export const cluster = async (site: Site): Promise<Deployment> => {
     failoverMillis: nodeTimeoutMillis + 20_000,
     whole,
     listed: async () => (await send(nodes[0] as Node, "CLUSTER NODES")).match(/^\w{8}/gm) ?? [],
+    afterRemoval: () => followSlots(send, groups),
     keepsOtherData: keepsLastingKeys(site, send, groups),
     restore: async () => {
       await outlastElection?.()
