@@ -4,12 +4,12 @@ import { makeSteadiness, type Steadiness, takeReading } from "../steadiness.ts"
 import type { LeaderPlan, LeaderReading, LeaderSettings } from "./groups.ts"
 import { planLeaders } from "./planLeaders.ts"
 
-/** Rounds that a leader stays where a plan brought it. What elections did is fixed at once. */
+/** Rounds that a leader stays where a plan or a drain brought it. What elections did is fixed at once. */
 const roundsToRest = 10
 
 interface Memory {
   readonly steadiness: Steadiness
-  readonly groups: ReadonlyArray<string>
+  readonly reading: LeaderReading
   readonly plan: LeaderPlan | undefined
   /** Rounds that each group still rests. */
   readonly resting: ReadonlyMap<string, number>
@@ -20,7 +20,12 @@ interface Memory {
  * as 30 s. It returns which node should lead each group.
  */
 export const makeLeaderPlanner = (settings: LeaderSettings): ((reading: LeaderReading) => LeaderPlan) => {
-  let memory: Memory = { steadiness: makeSteadiness(0, 1), groups: [], plan: undefined, resting: new Map() }
+  let memory: Memory = {
+    steadiness: makeSteadiness(0, 1),
+    reading: { nodes: [], groups: [] },
+    plan: undefined,
+    resting: new Map()
+  }
   return (reading) => {
     const steadiness = carryOver(memory, reading)
     const { doubt, load } = takeReading(
@@ -35,14 +40,19 @@ export const makeLeaderPlanner = (settings: LeaderSettings): ((reading: LeaderRe
       resting: new Set(resting.keys()),
       ...(memory.plan === undefined ? {} : { wanted: memory.plan.wanted })
     })
-    memory = { steadiness, groups: reading.groups.map(({ id }) => id), plan, resting }
+    memory = {
+      steadiness,
+      reading: { nodes: [...reading.nodes], groups: [...reading.groups] },
+      plan,
+      resting
+    }
     return plan
   }
 }
 
 /** What is known about the writes of groups that are still there. */
-const carryOver = ({ groups, steadiness }: Memory, reading: LeaderReading): Steadiness => {
-  const indexes = new Map(groups.map((id, index) => [id, index]))
+const carryOver = ({ reading: { groups }, steadiness }: Memory, reading: LeaderReading): Steadiness => {
+  const indexes = new Map(groups.map(({ id }, index) => [id, index]))
   const next = makeSteadiness(reading.groups.length, 1)
   for (const [group, { id }] of reading.groups.entries()) {
     const before = indexes.get(id)
@@ -67,12 +77,23 @@ const layoutOf = ({ groups, nodes }: LeaderReading) => {
   })
 }
 
-/** A leader that is where the last plan wanted it, and was not there before, begins to rest. */
-const restingNow = ({ plan, resting }: Memory, { groups }: LeaderReading): ReadonlyMap<string, number> => {
+/** A leader begins to rest when it arrives where the last plan wanted it, or leaves a draining node. Its agents would not move it again so soon. */
+const restingNow = (
+  { plan, reading: last, resting }: Memory,
+  { groups, nodes }: LeaderReading
+): ReadonlyMap<string, number> => {
   const expected = new Map(plan?.handOvers.map(({ group, to }) => [group, to]))
+  const draining = new Set(
+    [...last.nodes, ...nodes].flatMap(({ condition, id }) => (condition === "draining" ? id : []))
+  )
+  const leaving = new Map(
+    last.groups.flatMap(({ id, leader = "" }) => (draining.has(leader) ? [[id, leader]] : []))
+  )
   return new Map(
     groups.flatMap(({ id, leader }) => {
-      const left = expected.has(id) && expected.get(id) === leader ? roundsToRest : (resting.get(id) ?? 0) - 1
+      const hasMoved =
+        (expected.has(id) && expected.get(id) === leader) || (leaving.has(id) && leaving.get(id) !== leader)
+      const left = hasMoved ? roundsToRest : (resting.get(id) ?? 0) - 1
       return left > 0 ? [[id, left] as const] : []
     })
   )

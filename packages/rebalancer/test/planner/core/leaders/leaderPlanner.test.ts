@@ -43,6 +43,27 @@ const makeWorld = (seed: number) => {
 }
 
 describe("makeLeaderPlanner", () => {
+  it("refills a node after its drain with leaders that the drain has not just moved", () => {
+    const step = makeLeaderPlanner({ maxDetour: 10 })
+    const plan = (condition, leaderOf) =>
+      step({
+        nodes: nodes.map((id) => ({ id, condition: id === "n3" ? condition : "active" })),
+        groups: Array.from({ length: 30 }, (_, index) => ({
+          id: String(index),
+          leader: leaderOf(index),
+          voters: nodes,
+          writes: 0,
+          writeMillis: { n1: 1, n2: 1, n3: 1 }
+        }))
+      })
+    plan("active", (index) => nodes[index % 3])
+    const drained = (index) => nodes[index % 3 === 2 ? index % 2 : index % 3]
+    plan("draining", drained)
+    const { handOvers } = plan("active", drained)
+    assert.isAtLeast(handOvers.length, 9)
+    assert.isEmpty(handOvers.filter(({ group }) => Number(group) % 3 === 2))
+  })
+
   it("hands over nothing in 1,000 rounds of noise once leaders and writes are even", () => {
     const { round } = makeWorld(1)
     for (let first = 0; first < 50; first++) round()

@@ -18,6 +18,15 @@ const clusterOf = (nodes: ReadonlyArray<string>, settings = {}) => {
   return cluster
 }
 
+const millisToRecover = (settings) => {
+  const cluster = clusterOf(["a", "b", "c"], settings)
+  cluster.crash("c")
+  cluster.replaceCoordinator(2)
+  let millis = 0
+  for (; cluster.counts().a + cluster.counts().b < 12 && millis < 60_000; millis += 100) cluster.pass(100)
+  return millis
+}
+
 describe("placement", () => {
   it("waits for hosts before the first shard is given out, and spreads shards evenly", () => {
     const cluster = makeCluster()
@@ -41,14 +50,6 @@ describe("placement", () => {
   })
 
   it("does not wait for the expected number of hosts again after the coordinator has died", () => {
-    const millisToRecover = (settings) => {
-      const cluster = clusterOf(["a", "b", "c"], settings)
-      cluster.crash("c")
-      cluster.replaceCoordinator(2)
-      let millis = 0
-      for (; cluster.counts().a + cluster.counts().b < 12 && millis < 60_000; millis += 100) cluster.pass(100)
-      return millis
-    }
     assert.strictEqual(millisToRecover({ expect: 3 }), millisToRecover({}))
   })
 
