@@ -11,7 +11,10 @@ const coreShareMax = (streams: number): number => Math.max(0.03, streams / 10_00
 /** 30 s for 100 leaders. */
 const drainSecondsMax = (leaders: number): number => Math.max(30, 0.3 * leaders)
 
-const spreadMillisMax = 300_000
+const spreadSecondsMax = 300
+
+/** After its first pass, an agent still measures its links, and evaluates the groups that it leads again. */
+const settleTime = "20 seconds"
 
 const whileElecting = { schedule: Schedule.spaced("1 second"), times: 30 }
 
@@ -52,6 +55,21 @@ const holds = (report: string): number => report.split('"kind":"group').length -
 
 const path = "/v1/members/n3/drain"
 
+/** Polls how many groups n3 leads, at the pace of `coterie drain --wait`, until that is enough or the time is up. Returns the last count. */
+const awaitLeaders = Effect.fnUntraced(function* (
+  agent: Agent,
+  isEnough: (leaders: number) => boolean,
+  seconds: number
+) {
+  const endMillis = performance.now() + 1000 * seconds
+  for (;;) {
+    const [took, report] = yield* Effect.timed(Effect.tryPromise(() => agent.get(path)))
+    const leaders = holds(report)
+    if (isEnough(leaders) || performance.now() > endMillis) return leaders
+    yield* Effect.sleep(Math.min(5000, Math.max(500, 4 * Duration.toMillis(took))))
+  }
+})
+
 const drain = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, first: Agent) {
   const leaders = holds(
     yield* Effect.retry(
@@ -59,12 +77,12 @@ const drain = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, first: 
       whileElecting
     )
   )
-  yield* until(async () => (holds(await first.get(path)) === 0 ? undefined : "n3 still leads"), 300_000)
-  const phase = yield* costOf("drain", agents)
   const secondsMax = drainSecondsMax(leaders)
+  const left = yield* awaitLeaders(first, (count) => count === 0, 2 * secondsMax)
+  const phase = yield* costOf("drain", agents)
   return {
     ...phase,
-    note: `${leaders} leaders`,
+    note: `${leaders - left} of ${leaders} leaders`,
     missed: phase.seconds > secondsMax ? [`the target is ${secondsMax.toFixed(0)} s`] : []
   }
 })
@@ -72,31 +90,26 @@ const drain = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, first: 
 /** Undrains the node, and waits until it leads nine tenths of its share. */
 const spread = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, first: Agent, size: number) {
   yield* Effect.tryPromise(() => first.delete(path))
-  let leaders = 0
-  const hasShare = async () => {
-    leaders = holds(await first.get(path))
-    return leaders >= (0.9 * size) / agents.length ? undefined : "n3 leads too few"
-  }
-  const isInTime = yield* Effect.isSuccess(until(hasShare, spreadMillisMax))
+  const hasShare = (count: number) => count >= (0.9 * size) / agents.length
+  const leaders = yield* awaitLeaders(first, hasShare, spreadSecondsMax)
   return {
     ...(yield* costOf("spread", agents)),
     note: `${leaders} leaders`,
-    missed: isInTime ? [] : [`the target is ${spreadMillisMax / 1000} s`]
+    missed: hasShare(leaders) ? [] : [`the target is ${spreadSecondsMax} s`]
   }
 })
 
-/** Ends once every agent has evaluated every group. */
+/** Ends once every agent has evaluated every group, and has settled. */
 const start = Effect.fnUntraced(function* (size: number, locality: object) {
   const cluster = yield* startNatsCluster()
   yield* createStreams(cluster, size)
   const agents = yield* startAgents(cluster, locality)
   const first = yield* Effect.fromNullishOr(agents[0])
-  // Loading the sources costs the same at every size.
-  yield* costOf("load", agents)
   for (const agent of agents)
     yield* until(async () =>
       (await metricOf(agent, "locality_decisions_total")) > size ? undefined : "no pass yet"
     )
+  yield* Effect.sleep(settleTime)
   return { cluster, agents, first, phase: yield* costOf("start", agents) }
 })
 

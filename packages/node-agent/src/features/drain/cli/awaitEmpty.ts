@@ -1,13 +1,14 @@
 /** Waits until a drained node is empty, and says how far it is. */
 import { fewOf } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
-import { Duration, Effect } from "effect"
+import { Effect } from "effect"
 
 import { makeProgressLine, toGo } from "../../../cli/print/progressLine.ts"
 import { groupPhrase } from "../../../core/groupPhrase.ts"
 import type { Workload, NodeDrainReport } from "../responses.ts"
 
-const pollInterval = Duration.millis(500)
+/** A poll reads every group. With many groups, frequent polls would take the processor time that the handovers need. */
+const pauseMillis = (pollMillis: number): number => Math.min(5000, Math.max(500, 4 * pollMillis))
 
 /** An obstacle that lasts this long without any progress is unlikely to pass by itself; a failover takes less. */
 const patienceMillis = 20_000
@@ -17,6 +18,7 @@ export const awaitEmpty = Effect.fnUntraced(function* <E, R>(read: Effect.Effect
   const line = makeProgressLine()
   let blocked = { holds: "", sinceMillis: 0 }
   for (;;) {
+    const askedMillis = yield* monotonicMillis
     const report = yield* Effect.tapError(read, () => line.end)
     const { draining, etaMs, holds, member } = report
     const nowMillis = yield* monotonicMillis
@@ -37,7 +39,7 @@ export const awaitEmpty = Effect.fnUntraced(function* <E, R>(read: Effect.Effect
         ? `waiting for ${member} to learn of the drain`
         : `waiting for ${describeWorkloads(holds)} to leave ${member}${obstacle === undefined ? toGo(etaMs) : `: ${obstacle}`}`
     )
-    yield* Effect.sleep(pollInterval)
+    yield* Effect.sleep(pauseMillis(nowMillis - askedMillis))
   }
 })
 

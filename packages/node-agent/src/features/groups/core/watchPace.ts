@@ -24,6 +24,9 @@ export interface ClusterSize {
 export const readingRestMillis = ({ groups, heartbeatMillis }: Omit<ClusterSize, "agents">): number =>
   Math.max(3 * heartbeatMillis, groups * restMillisPerGroup)
 
+/** How long the places of replicas and agents are kept. Every transfer asks for them, and outdates the observations of all groups that they come from. */
+export const placesKeptMillis = (groups: number): number => groups * restMillisPerGroup
+
 /** The pause after a check. An update ends it once `leastMillis` have passed. */
 export interface Rest {
   readonly leastMillis: number

@@ -5,13 +5,14 @@
 import type { GroupStatus } from "@coterie/election"
 import type { PeerCalls } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
-import { Duration, Effect } from "effect"
+import { Duration, Effect, Exit } from "effect"
 
 import { viewGroups } from "../../../runtime/engines/groups/core/groupView.ts"
 import { healthsIn, ownReplica, replicaKey } from "../../../runtime/engines/groups/core/replicaHealth.ts"
 import type { ClusterView } from "../core/clusterView.ts"
 import { decidingAgent, colocationsIn } from "../core/colocation.ts"
 import { type AgentTransfer, transfersIn } from "../core/leaderChanges.ts"
+import { placesKeptMillis } from "../core/watchPace.ts"
 import type { HandOver } from "../history/LeaderChange.ts"
 import { type EndTransfer, makeRecentTransfers } from "../transfer/recentTransfers.ts"
 import type { AgentObservation, RejectedPeer } from "./Observation.ts"
@@ -83,7 +84,14 @@ export const makeGroupObserver = Effect.fnUntraced(function* (options: GroupObse
   })
   yield* answerProbes(calls, groups)
 
-  const { get: colocations } = yield* makeSteadyCache(Effect.map(known, colocationsIn), maxAge)
+  const { get: colocations } = yield* makeSteadyCache(
+    Effect.map(known, (all) => ({
+      byReplica: colocationsIn(all),
+      groups: Math.max(0, ...all.map((one) => one.groups.length))
+    })),
+    (exit) =>
+      Math.max(Duration.toMillis(maxAge), Exit.isSuccess(exit) ? placesKeptMillis(exit.value.groups) : 0)
+  )
   const gone = Effect.flatMap(membership.members, (members) => goneAgents(allCalls, members, places))
 
   const clusterViewWith = Effect.fnUntraced(function* (
@@ -115,7 +123,7 @@ export const makeGroupObserver = Effect.fnUntraced(function* (options: GroupObse
     decidingAgent: Effect.fnUntraced(function* (status) {
       const replica = ownReplica(status)
       if (replica === undefined) return membership.self
-      const alsoThere = (yield* colocations).get(replicaKey(replica)) ?? []
+      const alsoThere = (yield* colocations).byReplica.get(replicaKey(replica)) ?? []
       return decidingAgent(replica, [yield* colocatedSelf(membership), ...alsoThere])
     }),
     noteHandOver: asked.note,
