@@ -105,6 +105,8 @@ const start = Effect.fnUntraced(function* (size: number, locality: object) {
   yield* createStreams(cluster, size)
   const agents = yield* startAgents(cluster, locality)
   const first = yield* Effect.fromNullishOr(agents[0])
+  // Loading the sources costs the same at every size.
+  yield* costOf("load", agents)
   for (const agent of agents)
     yield* until(async () =>
       (await metricOf(agent, "locality_decisions_total")) > size ? undefined : "no pass yet"
