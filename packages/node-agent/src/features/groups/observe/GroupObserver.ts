@@ -67,6 +67,17 @@ export interface GroupObserverOptions extends OwnObservationOptions {
 /** How long a view is cached. */
 const maxAge = Duration.seconds(1)
 
+const keepColocations = Effect.fnUntraced(function* (known: Effect.Effect<ReadonlyArray<AgentObservation>>) {
+  const read = Effect.map(known, (all) => ({
+    byReplica: colocationsIn(all),
+    groups: Math.max(0, ...all.map(({ groups }) => groups.length))
+  }))
+  const { get } = yield* makeSteadyCache(read, (exit) =>
+    Math.max(Duration.toMillis(maxAge), Exit.isSuccess(exit) ? placesKeptMillis(exit.value.groups) : 0)
+  )
+  return Effect.map(get, ({ byReplica }) => byReplica)
+})
+
 /** Answers the peers until the scope closes. */
 export const makeGroupObserver = Effect.fnUntraced(function* (options: GroupObserverOptions) {
   const { allCalls, calls, groups, heartbeat, membership, outsiders } = options
@@ -84,14 +95,7 @@ export const makeGroupObserver = Effect.fnUntraced(function* (options: GroupObse
   })
   yield* answerProbes(calls, groups)
 
-  const { get: colocations } = yield* makeSteadyCache(
-    Effect.map(known, (all) => ({
-      byReplica: colocationsIn(all),
-      groups: Math.max(0, ...all.map((one) => one.groups.length))
-    })),
-    (exit) =>
-      Math.max(Duration.toMillis(maxAge), Exit.isSuccess(exit) ? placesKeptMillis(exit.value.groups) : 0)
-  )
+  const colocations = yield* keepColocations(known)
   const gone = Effect.flatMap(membership.members, (members) => goneAgents(allCalls, members, places))
 
   const clusterViewWith = Effect.fnUntraced(function* (
@@ -123,7 +127,7 @@ export const makeGroupObserver = Effect.fnUntraced(function* (options: GroupObse
     decidingAgent: Effect.fnUntraced(function* (status) {
       const replica = ownReplica(status)
       if (replica === undefined) return membership.self
-      const alsoThere = (yield* colocations).byReplica.get(replicaKey(replica)) ?? []
+      const alsoThere = (yield* colocations).get(replicaKey(replica)) ?? []
       return decidingAgent(replica, [yield* colocatedSelf(membership), ...alsoThere])
     }),
     noteHandOver: asked.note,

@@ -42,6 +42,9 @@ const makeWorld = (seed: number) => {
   }
 }
 
+/** The leader of a group after n3 has given its third to the others. */
+const drained = (index) => nodes[index % 3 === 2 ? index % 2 : index % 3]
+
 describe("makeLeaderPlanner", () => {
   it("refills a node after its drain with leaders that the drain has not just moved", () => {
     const step = makeLeaderPlanner({ maxDetour: 10 })
@@ -57,7 +60,6 @@ describe("makeLeaderPlanner", () => {
         }))
       })
     plan("active", (index) => nodes[index % 3])
-    const drained = (index) => nodes[index % 3 === 2 ? index % 2 : index % 3]
     plan("draining", drained)
     const { handOvers } = plan("active", drained)
     assert.isAtLeast(handOvers.length, 9)
