@@ -48,7 +48,7 @@ const isSlow = ({ moduleId }: TestSpecification) => /\/(chaosTrial|storeFaults)\
 
 class SlowFirst extends BaseSequencer {
   override async sort(specifications: Array<TestSpecification>) {
-    // oxlint-disable-next-line unicorn/no-array-sort -- it is no array
+    // oxlint-disable-next-line unicorn/no-array-sort -- this is the sequencer's method, and not Array's
     return (await super.sort(specifications)).toSorted((a, b) => Number(isSlow(b)) - Number(isSlow(a)))
   }
 }

@@ -23,8 +23,8 @@ export const Records = Schema.Struct({
   retired: Schema.Array(Schema.Struct(named)),
   /** For each group, the last learner that this agent added. */
   admitted: Schema.Array(Schema.Struct({ ...named, peerAddress: Schema.String })),
-  /** The nodes after which voters of its groups are named. Membership forgets a dead node, and its voters would then look like strangers. */
-  namesakes: Schema.optional(Names)
+  /** Node ids that are also names of voters in its groups. Membership forgets a dead node, and such a voter would then count as a foreign member. */
+  knownNodes: Schema.optional(Names)
 })
 export type Records = typeof Records.Type
 

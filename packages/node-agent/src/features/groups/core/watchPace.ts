@@ -24,7 +24,7 @@ export interface ClusterSize {
 export const readingRestMillis = ({ groups, heartbeatMillis }: Omit<ClusterSize, "agents">): number =>
   Math.max(3 * heartbeatMillis, groups * restMillisPerGroup)
 
-/** How long the places of replicas and agents are kept. Every transfer asks for them, and outdates the observations of all groups that they come from. */
+/** How long to cache which agent runs beside which replica. Every transfer needs to know, and finding out reads all groups. */
 export const placesKeptMillis = (groups: number): number => groups * restMillisPerGroup
 
 /** The pause after a check. An update ends it once `leastMillis` have passed. */

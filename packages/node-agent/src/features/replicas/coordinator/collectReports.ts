@@ -14,7 +14,7 @@ export interface Contact {
   /** Undefined until it has reported. */
   readonly version?: Version | undefined
   readonly holdings?: ReadonlyMap<string, Holding> | undefined
-  readonly namesakes?: ReadonlyArray<string> | undefined
+  readonly knownNodes?: ReadonlyArray<string> | undefined
   readonly cpu?: number | undefined
   readonly problem?: string | undefined
 }
@@ -81,6 +81,6 @@ export const collectReports = Effect.fnUntraced(function* ({ nodes, onChange, se
 const heard = (node: string, before: Contact | undefined, { cpu, report, version }: ReportReply): Contact => {
   const isOlder = before?.version?.run === version.run && before.version.sequence >= version.sequence
   if (report === undefined || isOlder) return { ...before, state: "responds", cpu }
-  const { namesakes, problem } = report
-  return { state: "responds", cpu, version, holdings: holdingsOf(node, report), namesakes, problem }
+  const { knownNodes, problem } = report
+  return { state: "responds", cpu, version, holdings: holdingsOf(node, report), knownNodes, problem }
 }

@@ -138,7 +138,7 @@ const sourcesOf = Effect.fnUntraced(function* (
   const { backoffs, earlier, tracks } = memory
   const members = yield* (yield* Membership).members
   for (const { id } of members) earlier.add(id)
-  for (const { namesakes = [] } of contacts.values()) for (const id of namesakes) earlier.add(id)
+  for (const { knownNodes = [] } of contacts.values()) for (const id of knownNodes) earlier.add(id)
   return {
     nodes: pictureNodes({ members, earlier, contacts, backoffs, orders, now: yield* monotonicMillis }),
     wanted,

@@ -29,8 +29,8 @@ export interface Ledger {
    * when it returns.
    */
   admit(token: number, change?: (records: Records) => Partial<Records>): Effect.Effect<void, string>
-  /** Adds to `namesakes`. Fails with a sentence if the disk does. */
-  addNamesakes(nodes: ReadonlyArray<string>): Effect.Effect<void, string>
+  /** Adds to `knownNodes`. Fails with a sentence if the disk does. */
+  addKnownNodes(nodes: ReadonlyArray<string>): Effect.Effect<void, string>
 }
 
 /** Fails if the file is unreadable: without its token, a deposed coordinator could delete data. */
@@ -60,13 +60,15 @@ export const openLedger = Effect.fnUntraced(function* (path: string) {
     })
     content = next
   })
-  const alone = <E>(write: () => Effect.Effect<void, E>) =>
+  const withLock = <E>(write: () => Effect.Effect<void, E>) =>
     lock.withPermit(Effect.uninterruptible(Effect.suspend(write)))
   return {
     records: () => Struct.omit(content, ["schema", "token"]),
-    admit: (token, change) => alone(() => admit(token, change)),
-    addNamesakes: (nodes) =>
-      alone(() => admit(content.token, ({ namesakes = [] }) => ({ namesakes: [...namesakes, ...nodes] })))
+    admit: (token, change) => withLock(() => admit(token, change)),
+    addKnownNodes: (nodes) =>
+      withLock(() =>
+        admit(content.token, ({ knownNodes = [] }) => ({ knownNodes: [...knownNodes, ...nodes] }))
+      )
   } satisfies Ledger
 })
 

@@ -55,7 +55,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode) 
       })
     )
     yield* views.readAll(listing.last())
-    yield* noteNamesakes(views.voters(), ledger)
+    yield* recordKnownNodes(views.voters(), ledger)
     cpu = yield* Effect.result(host.cpu)
     yield* Deferred.succeed(polled, undefined)
     yield* Effect.sleep(settings().interval)
@@ -95,11 +95,11 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode) 
 })
 
 /** If the disk fails, the next poll tries again. */
-const noteNamesakes = Effect.fnUntraced(function* (voters: ReadonlySet<string>, ledger: Ledger) {
-  const known = new Set(ledger.records().namesakes)
+const recordKnownNodes = Effect.fnUntraced(function* (voters: ReadonlySet<string>, ledger: Ledger) {
+  const known = new Set(ledger.records().knownNodes)
   const members = yield* (yield* Membership).members
   const nodes = members.map(({ id }) => id).filter((id) => voters.has(id) && !known.has(id))
-  if (nodes.length > 0) yield* Effect.ignore(ledger.addNamesakes(nodes))
+  if (nodes.length > 0) yield* Effect.ignore(ledger.addKnownNodes(nodes))
 })
 
 const failureOf = (result: Result.Result<unknown, string>) =>

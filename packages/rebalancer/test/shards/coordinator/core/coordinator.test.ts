@@ -51,6 +51,7 @@ describe("placement", () => {
 
   it("does not wait for the expected number of hosts again after the coordinator has died", () => {
     assert.strictEqual(millisToRecover({ expect: 3 }), millisToRecover({}))
+    assert.isBelow(millisToRecover({ expect: 3 }), 10_000)
   })
 
   it("gives a host that joins its share, and moves no shard between the others", () => {

@@ -198,7 +198,7 @@ const refusedByLeader = (view: RqliteView): ReadonlyArray<NotForwarding> =>
       lasts: 0,
       summary: `most requests that ${name} forwards to the leader ${view.leader?.name} are failing`,
       remedy:
-        "give every node the same users in its -auth file; if they have them, read the errors that its clients get"
+        "read the errors that its clients get; if they are unauthorized, give every node the same users in its -auth file"
     }))
 
 const cannotForward = rule({
