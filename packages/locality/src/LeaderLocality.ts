@@ -4,7 +4,7 @@
  * Only the agent beside a group's leader makes decisions for that group. It requests handovers and nothing else, and cannot change the
  * engine's members.
  */
-import type { ConsensusGroups, GroupStatus } from "@coterie/election"
+import type { ConsensusError, ConsensusGroups, GroupStatus } from "@coterie/election"
 import { checkOptions } from "@coterie/membership/options"
 import { Context, type Duration, Effect, Layer, type Stream } from "effect"
 
@@ -26,6 +26,8 @@ export interface LocalityInputs {
    * before each transfer. To move leadership off this agent's own replica, use `setStance`. Default: none.
    */
   readonly draining?: Effect.Effect<ReadonlySet<string>>
+  /** Runs before each transfer, and fails to hold it back. A transfer that is held back uses none of the group's attempts. */
+  readonly checkTransfer?: (group: string, target: string) => Effect.Effect<unknown, ConsensusError>
 }
 
 /** The loop that places leaders, and its decisions. */
@@ -101,12 +103,12 @@ export class LeaderLocality extends Context.Service<
   /** Runs the reconciler until its scope closes. An invalid option is a defect (`OptionInvalid`). */
   static readonly layer = (
     options: LocalityOptionsInput = {},
-    { draining = Effect.succeed(new Set()) }: LocalityInputs = {}
+    { checkTransfer = () => Effect.void, draining = Effect.succeed(new Set()) }: LocalityInputs = {}
   ): Layer.Layer<LeaderLocality, never, ConsensusGroups | RttProbe> =>
     Layer.effect(
       LeaderLocality,
       Effect.flatMap(checkOptions("LeaderLocality", LocalityOptions, options), (checked) =>
-        makeReconciler(checked, draining)
+        makeReconciler(checked, { checkTransfer, draining })
       )
     )
 }

@@ -1,10 +1,10 @@
-import { InMemoryGroups } from "@coterie/election"
+import { ConsensusError, InMemoryGroups, NotEligible } from "@coterie/election"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Layer } from "effect"
 
 import { type HeardReport, LeaderLocality } from "../src/index.ts"
 import { placeOf } from "../src/placement/core/engineReading.ts"
-import { agent, evaluate, reasonOf } from "./support/agent.ts"
+import { agent, evaluate, evaluateOne, reasonOf } from "./support/agent.ts"
 
 interface Stage {
   readonly locality: LeaderLocality["Service"]
@@ -86,4 +86,31 @@ describe("a transfer that waits for its turn", () => {
         assert.deepStrictEqual(ended, { moved: ["a"], reason })
       )
     )
+})
+
+it.effect("a transfer that the application holds back uses none of the group's attempts", () => {
+  let isHeld = true
+  const checkTransfer = (group, target) => {
+    const reason = new NotEligible({ target, detail: "the drains are not known" })
+    return isHeld ? Effect.fail(new ConsensusError({ group, operation: "transfer", reason })) : Effect.void
+  }
+  const layer = agent({
+    options: {
+      policy: "staticPreference",
+      preference: ["n1"],
+      settle: 0,
+      persistence: 0,
+      persistenceRounds: 1
+    },
+    inputs: { checkTransfer }
+  })
+  return Effect.gen(function* () {
+    const world = yield* InMemoryGroups
+    for (let pass = 0; pass < 4; pass++)
+      assert.include(JSON.stringify(reasonOf(yield* evaluateOne)), "the drains are not known")
+    assert.isEmpty(yield* world.transfers)
+    isHeld = false
+    yield* evaluate
+    assert.lengthOf(yield* world.transfers, 1)
+  }).pipe(Effect.provide(layer))
 })

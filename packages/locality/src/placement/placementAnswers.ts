@@ -5,6 +5,7 @@
  */
 import {
   abilitiesFor,
+  type ConsensusError,
   ConsensusGroups,
   type GroupStatus,
   type Replica,
@@ -27,12 +28,17 @@ import type { HandOverOutcome } from "./PlacementDecision.ts"
 /** An event without its time: the node stamps it. */
 export type UndatedEvent = Undated<PlacementEvent>
 
+/** The application's `LocalityInputs`, with their defaults filled in. */
+export interface Inputs {
+  readonly draining: Effect.Effect<ReadonlySet<string>>
+  readonly checkTransfer: (group: string, target: string) => Effect.Effect<unknown, ConsensusError>
+}
+
 /** What answers come from. */
-interface Sources {
+interface Sources extends Inputs {
   readonly groups: ConsensusGroups["Service"]
   readonly probe: RttProbe["Service"]
   readonly exchange: RowExchange
-  readonly draining: Effect.Effect<ReadonlySet<string>>
   /** Voters that are probed at a time. */
   readonly probing: Semaphore.Semaphore
   /** The statuses that came with the last list. Each serves one evaluation, and only for `evaluationTimeout`. */
@@ -41,15 +47,12 @@ interface Sources {
 }
 
 /** Answers questions with the engine and the probe of the context; an answer never fails. */
-export const makeAnswers = Effect.fnUntraced(function* (
-  options: LocalityOptions,
-  draining: Sources["draining"]
-) {
+export const makeAnswers = Effect.fnUntraced(function* (options: LocalityOptions, inputs: Inputs) {
   const sources: Sources = {
+    ...inputs,
     groups: yield* ConsensusGroups,
     probe: yield* RttProbe,
     exchange: yield* RowExchange,
-    draining,
     probing: yield* Semaphore.make(options.probeConcurrency),
     listed: new Map(),
     options
@@ -181,6 +184,9 @@ const measure = (
 
 const confirm = (sources: Sources, { group, target }: Question<"Confirm">): Effect.Effect<UndatedEvent> =>
   Effect.gen(function* () {
+    yield* callEngine("transfer", sources.options.evaluationTimeout, () =>
+      sources.checkTransfer(group, target)
+    )
     const probing = callEngine("probe", sources.options.evaluationTimeout, () =>
       sources.groups.probe(group, target)
     )

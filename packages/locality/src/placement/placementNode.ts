@@ -21,17 +21,17 @@ import type { DecisionLog } from "./DecisionLog.ts"
 import { followAll } from "./followAll.ts"
 import { droppedTicks, loop } from "./localityMetrics.ts"
 import { placementLimits } from "./matrixLimits.ts"
-import { makeAnswers, type UndatedEvent } from "./placementAnswers.ts"
+import { type Inputs, makeAnswers, type UndatedEvent } from "./placementAnswers.ts"
 import type { PlacementDecision } from "./PlacementDecision.ts"
 
 /** An agent that starts now and ends with the scope. */
 export const makePlacementNode = Effect.fnUntraced(function* (
   options: LocalityOptions,
   log: DecisionLog,
-  draining: Effect.Effect<ReadonlySet<string>>
+  inputs: Inputs
 ) {
   const exchange = yield* RowExchange
-  const answer = yield* makeAnswers(options, draining)
+  const answer = yield* makeAnswers(options, inputs)
   const scope = yield* Effect.scope
   const eventTurn = yield* Semaphore.make(1)
   const passTurn = yield* Semaphore.make(1)
@@ -67,7 +67,11 @@ export const makePlacementNode = Effect.fnUntraced(function* (
   const wake = (asked: boolean) =>
     Effect.gen(function* () {
       reports.begin()
-      const known = yield* Effect.all({ random: Random.next, heard: exchange.heard, draining })
+      const known = yield* Effect.all({
+        random: Random.next,
+        heard: exchange.heard,
+        draining: inputs.draining
+      })
       yield* apply({ _tag: "Woke", asked, ...known })
       return [...state.groups.keys()].flatMap((group) => reports.decisions.get(group) ?? [])
     }).pipe(Effect.tapDefect(dropPass), passTurn.withPermits(1))

@@ -16,18 +16,16 @@ import { NotDecided } from "./GroupExplanation.ts"
 import { explain, plan } from "./inspect.ts"
 import type { LocalityStance } from "./LocalityStance.ts"
 import { placementLimits } from "./matrixLimits.ts"
+import type { Inputs } from "./placementAnswers.ts"
 import type { PlacementDecision } from "./PlacementDecision.ts"
 import { makePlacementNode } from "./placementNode.ts"
 
 /** Starts the agent in the scope of the caller and returns what readers see of it. */
-export const makeReconciler = Effect.fnUntraced(function* (
-  first: LocalityOptions,
-  draining: Effect.Effect<ReadonlySet<string>>
-) {
+export const makeReconciler = Effect.fnUntraced(function* (first: LocalityOptions, inputs: Inputs) {
   let options = first
   const groups = yield* ConsensusGroups
   const log = yield* makeDecisionLog(options.history)
-  const { evaluateNow, state, apply, reschedule } = yield* makePlacementNode(options, log, draining)
+  const { evaluateNow, state, apply, reschedule } = yield* makePlacementNode(options, log, inputs)
   return {
     get options() {
       return options

@@ -89,12 +89,16 @@ const buildLocality = Effect.fnUntraced(function* (
     swim: swimRtt
   }
   const checked = yield* checkTargets(engine, config.drain.deadline)
+  const cause = yield* makeTransferCause
   const decidedHere = groupsDecidedHere(checked.engine, {
     store: (yield* Groups).observer,
-    cause: yield* makeTransferCause,
+    cause,
     self: config.node.id
   })
-  const layer = LeaderLocality.layer(optionsOf(config, parts), yield* drainedPlaces(checked.passedOver)).pipe(
+  const layer = LeaderLocality.layer(optionsOf(config, parts), {
+    ...(yield* drainedPlaces(checked.passedOver)),
+    checkTransfer: (group, to) => cause({ group, to })
+  }).pipe(
     Layer.provide([parts.rttProbe ?? probes[config.locality.probe], HeartbeatRowExchange.layer]),
     Layer.provide(Layer.succeed(ConsensusGroups, decidedHere))
   )
