@@ -55,7 +55,7 @@ export class Planner extends Context.Service<
 }
 
 /** A search of some tens of milliseconds. Most small clusters need far less, and so never start a thread. */
-const effortHere = 2e6
+const effortHere = 1e6
 
 /** `effort` bounds only the search. The other phases grow with the copies and the nodes. */
 const isSmall = ({ nodes, shards }: ClusterSnapshot): boolean =>

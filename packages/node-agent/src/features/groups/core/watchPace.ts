@@ -11,6 +11,7 @@ const restMillisPerAgent = 200
 const earlyChecksMax = 5
 
 const keptMillisPerAgent = 5000
+const keptMillisPerGroup = 100
 const keptMillisMax = 300_000
 
 /** The sizes that determine the cost of a check. */
@@ -61,10 +62,12 @@ export const keptMillis = (
   observations: ReadonlyArray<AgentObservation>,
   asked: number,
   random: number
-): number =>
-  observations.length === asked && observations.every(({ hints }) => hints === true)
-    ? Math.min(keptMillisMax, (asked + 1) * keptMillisPerAgent) * (1 - random / 2)
-    : 0
+): number => {
+  if (observations.length !== asked || observations.some(({ hints }) => hints !== true)) return 0
+  const groupsRead = observations.reduce((sum, { groups }) => sum + groups.length, 0)
+  const millis = Math.max((asked + 1) * keptMillisPerAgent, groupsRead * keptMillisPerGroup)
+  return Math.min(keptMillisMax, millis) * (1 - random / 2)
+}
 
 /** What problems and leaders depend on, as text to compare. Log positions and costs change all the time, and are no news. */
 export const gistOf = ({ groups, outsiders, trouble, unlisted }: AgentObservation): string =>

@@ -2,7 +2,7 @@
 import { ConsensusError, ConsensusGroups, NotEligible } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
-import { Duration, Effect, Schedule } from "effect"
+import { Duration, Effect, Exit, Schedule } from "effect"
 
 import { groupPhrase } from "../../../core/groupPhrase.ts"
 import { Health } from "../../../Health.ts"
@@ -17,6 +17,14 @@ const passOverMillis = 120_000
 /** A drain also moves the agents' leadership, and meanwhile nobody knows whose turn it is. That is no reason to pass a target over. */
 const whileUnknown = { schedule: Schedule.spaced("500 millis"), times: 8 }
 
+const placementKeepsMillis = 60_000
+
+/** Both a reading and a drain take longer with more groups, so a fixed pace would make the cost quadratic. */
+const drainKeepsMillis = (engines: ReadonlyArray<NamedReading>): number => {
+  const groups = engines.reduce((sum, { reading }) => sum + reading.groups.length, 0)
+  return Math.min(placementKeepsMillis, Math.max(10_000, 100 * groups))
+}
+
 /** The reading of `check` compares the replicas' data, so many transfers share one. */
 const makeReadings = Effect.fnUntraced(function* (stopDeadline: Duration.Duration) {
   const [{ drainState }, { latest, thorough }] = [yield* Health, yield* EngineHealth]
@@ -25,8 +33,10 @@ const makeReadings = Effect.fnUntraced(function* (stopDeadline: Duration.Duratio
     duration: Duration.divideUnsafe(stopDeadline, 5),
     orElse: () => latest
   })
-  const forDrain = yield* makeSteadyCache(inTime, "10 seconds")
-  const forPlacement = yield* makeSteadyCache(thorough, "1 minute")
+  const forDrain = yield* makeSteadyCache(inTime, (exit) =>
+    drainKeepsMillis(Exit.isSuccess(exit) ? exit.value : [])
+  )
+  const forPlacement = yield* makeSteadyCache(thorough, placementKeepsMillis)
   return Effect.flatMap(drainState, ({ _tag }) => (_tag === "Serving" ? forPlacement : forDrain).get)
 })
 

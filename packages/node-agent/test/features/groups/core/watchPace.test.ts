@@ -30,6 +30,11 @@ describe("the watch over the store", () => {
     assert.strictEqual(keptMillis([hinting, observation("n3")], 2, 0), 0)
   })
 
+  it("keeps the observations of many groups for longer", () => {
+    const groups = Array.from({ length: 300 }, () => hinting.groups).flat()
+    assert.strictEqual(keptMillis([{ ...hinting, groups }], 1, 0), 30_000)
+  })
+
   it("takes a new leader or a silent engine for news, but not a write", () => {
     const gist = gistOf(observation("n1"))
     assert.strictEqual(gistOf(observation("n1", "n1", { applied: 9, costs: { n1: 2 } })), gist)

@@ -32,7 +32,7 @@ export const failedWith = ({ detail, kind }: EngineProblem): ReplicaHealth => ({
 export type Healths = ReadonlyMap<string, ReplicaHealth>
 
 /** Groups on the same nodes share their replicas; another engine may use the same ids, at other addresses. */
-export const replicaKey = ({ address, id }: ReplicaName): string => JSON.stringify([id, address])
+export const replicaKey = ({ address, id }: ReplicaName): string => `${id}\0${address}`
 
 /** The replica that made this observation. */
 export const ownReplica = ({
