@@ -1,6 +1,7 @@
 /** Answers the requests about primaries, at any agent: the agents' leader carries failovers out. */
+import type { Leadership } from "@coterie/election"
 import { Membership } from "@coterie/membership"
-import { Duration, Effect, Ref } from "effect"
+import { Duration, Effect, Ref, Schedule } from "effect"
 
 import { forwardTo } from "../../../api/forward.ts"
 import { jsonAnswer } from "../../../api/jsonAnswer.ts"
@@ -14,6 +15,12 @@ import { callersCause } from "./noteTransfer.ts"
 
 /** A handover under Sentinel can take over 30 s, and only its response says what to repair. */
 const handoverTimeout = Duration.seconds(55)
+
+/** An election that is under way is no reason to refuse. */
+const untilElected = {
+  schedule: Schedule.upTo(Schedule.spaced("200 millis"), { duration: "5 seconds" }),
+  until: ({ leader }: Leadership) => leader !== undefined
+}
 
 const ownPrimaries = Groups.use(({ primaries }) => Ref.get(primaries))
 
@@ -38,7 +45,8 @@ const atLeader = Effect.fnUntraced(function* <E>(
 ) {
   const { self } = yield* Membership
   const { election } = yield* AgentElection
-  const leader = election === undefined ? self : (yield* election.leadership).leader
+  const leader =
+    election === undefined ? self : (yield* Effect.repeat(election.leadership, untilElected)).leader
   if (leader === undefined) return yield* leaderUnavailable({ detail: "the agents have no leader" })
   if (leader !== self) return yield* forwardTo(leader, handoverTimeout)
   const primaries = yield* ownPrimaries

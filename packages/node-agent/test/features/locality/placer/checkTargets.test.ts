@@ -60,3 +60,18 @@ it.effect("the handovers of a minute share one comparison of the data", () =>
     assert.strictEqual(readings, 1)
   })
 )
+
+it.effect("a drain of many groups compares the data less often than a drain of few", () =>
+  Effect.gen(function* () {
+    const readingsFor = Effect.fnUntraced(function* (count: number) {
+      let readings = 0
+      const groups = Array.from({ length: count }, (_, index) => ({ kind: "group", name: `t${index}` }))
+      const thorough = Effect.sync(() => (readings++, [{ name: "engine", reading: { groups, members: [] } }]))
+      const { engine } = yield* checked({ state: "Draining", thorough })
+      for (const group of ["g", "h", "i", "j"])
+        yield* Effect.andThen(engine.transferLeadership(group, "n2"), TestClock.adjust("15 seconds"))
+      return readings
+    })
+    assert.deepStrictEqual([yield* readingsFor(3), yield* readingsFor(1000)], [4, 1])
+  })
+)
