@@ -63,7 +63,9 @@ const processHost = (node: string, address: { host: string; port: number }) => {
     async stop(replica) {
       await save({ ...replica, command: undefined })
       signal(`${home(replica)}.pid`, "SIGTERM")
-      while (isRunning(replica)) await sleep(50)
+      // A process can hang while it shuts down.
+      const deadline = Date.now() + 10_000
+      while (signal(`${home(replica)}.pid`, Date.now() < deadline ? 0 : "SIGKILL")) await sleep(50)
       fs.rmSync(`${home(replica)}.pid`, { force: true })
     },
 
@@ -139,7 +141,7 @@ async function write(file: string, value: unknown) {
 }
 
 /** Whether the process in the file was there to get the signal. */
-function signal(pidFile: string, name: "SIGTERM" | 0) {
+function signal(pidFile: string, name: "SIGTERM" | "SIGKILL" | 0) {
   const pid: number | undefined = read(pidFile)
   try {
     return pid !== undefined && process.kill(pid, name)
