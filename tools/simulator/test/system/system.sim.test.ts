@@ -46,9 +46,10 @@ describe("the real code in the simulator", () => {
     assert.deepStrictEqual((await runSystem(run)).violations, [])
   })
 
-  it("keeps its promises with a seed of replicas", async ({ skip }) => {
+  // In the second seed, an order arrives again after its move was cancelled.
+  it.for([10, 954_492_472])("keeps its promises with the seed %i of replicas", async (seed, { skip }) => {
     skip(!isLong, "it runs only with COTERIE_LONG=1")
-    assert.deepStrictEqual((await runSystem({ workload: "replicas", seed: 10 })).violations, [])
+    assert.deepStrictEqual((await runSystem({ workload: "replicas", seed })).violations, [])
   })
 
   it("keeps its promises with fresh seeds", async () => {

@@ -13,13 +13,14 @@ import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 export const makeOrderHandler = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
   const scope = yield* Effect.scope
   const busy = new Set<string>()
+  const hadMove = new Set<string>()
   return Effect.fnUntraced(function* (request: HostRequest) {
     const { group, order } = request
     const work = Effect.suspend(() => {
       if (busy.has(group)) return Effect.fail(`an earlier call for group ${group} has not returned`)
       busy.add(group)
       return Effect.ensuring(
-        obey(request, node, local),
+        obey(request, node, local, hadMove),
         Effect.sync(() => busy.delete(group))
       )
     })
@@ -54,17 +55,20 @@ const isSame = (one: Named) => (other: Named) => one.group === other.group && on
 const without = <A extends Named>(all: ReadonlyArray<A>, one: Named) =>
   all.filter((other) => !isSame(one)(other))
 
+/** `hadMove` outlasts the records of a move, so that a late `Prepare` cannot begin it again. Each new move has a new name. */
 const obey = Effect.fnUntraced(function* (
   request: HostRequest,
   { host, ledger }: LocalNode,
-  local: LocalReplicas
+  local: LocalReplicas,
+  hadMove: Set<string>
 ) {
   const { group, order, token } = request
   const own = { group, name: order.name }
   const job: Job = { ...request, own, host, local, record: (change) => ledger.admit(token, change) }
   yield* job.record()
-  const { intents, retired } = ledger.records()
-  const standing = intents.find(isSame(own))?.stage ?? (retired.some(isSame(own)) ? "retired" : "plain")
+  const [key, standing] = [`${group} ${order.name}`, standingOf(own, ledger.records())]
+  if (moving.includes(standing)) hadMove.add(key)
+  else if (order._tag === "Prepare" && hadMove.has(key)) return
   // The next report tells the coordinator what holds.
   if (!standingsFor(order).includes(standing)) return
   const retire = (now: Records) => ({
@@ -158,6 +162,9 @@ const destroy = Effect.fnUntraced(function* (job: Job) {
 
 /** Where a replica stands in this node's records. `plain`: it has none, like any voter. */
 type Standing = ReplicaIntent["stage"] | "retired" | "plain"
+
+const standingOf = (own: Named, { intents, retired }: Records): Standing =>
+  intents.find(isSame(own))?.stage ?? (retired.some(isSame(own)) ? "retired" : "plain")
 
 const moving: ReadonlyArray<Standing> = ["prepared", "learner", "caughtUp", "voter"]
 

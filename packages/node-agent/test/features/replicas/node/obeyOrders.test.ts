@@ -93,3 +93,12 @@ it.effect("calls no host when it cannot write its record, and does not start on 
     assert.match((yield* Effect.flip(openLedger(`${path}.damaged`))).message, /cannot read .*damaged/)
   })
 )
+
+it.effect("does not begin a move again when its first order arrives after the move has ended", () =>
+  Effect.gen(function* () {
+    const { boot, steps } = yield* makeNode
+    const order = yield* boot
+    yield* Effect.forEach(["Prepare", "Cancel", "Retire", "Destroy", "Prepare"], (tag) => order(tag))
+    assert.deepStrictEqual(steps(), ["t1: prepare n4'", "t1: stop n4'", "t1: destroy n4'"])
+  })
+)
