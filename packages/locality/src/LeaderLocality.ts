@@ -26,7 +26,10 @@ export interface LocalityInputs {
    * before each transfer. To move leadership off this agent's own replica, use `setStance`. Default: none.
    */
   readonly draining?: Effect.Effect<ReadonlySet<string>>
-  /** Runs before each transfer, and fails to hold it back. A transfer that is held back uses none of the group's attempts. */
+  /**
+   * Runs before each transfer. If it fails, or takes longer than `evaluationTimeout`, the transfer is put off and uses none of the group's
+   * attempts. Default: no check.
+   */
   readonly checkTransfer?: (group: string, target: string) => Effect.Effect<unknown, ConsensusError>
 }
 

@@ -31,7 +31,7 @@ export class ReplicaHost extends Context.Service<
       replica: Replica,
       how: { readonly role: "learner" | "voter"; readonly command: ReadonlyArray<string> }
     ): Promise<void>
-    /** Resolves once the replica's process has ended. Kill a process that does not end by itself within `replicas.hostTimeout`. */
+    /** Resolves once the replica's process has ended. Kill a process that hangs, so that the call returns within `replicas.hostTimeout`. */
     stop(replica: Replica): Promise<void>
     /** Deletes the data of a stopped replica. */
     destroy(replica: Replica): Promise<void>
