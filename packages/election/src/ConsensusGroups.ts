@@ -250,6 +250,8 @@ export interface EngineAbilities {
 /** How an engine is inspected. */
 export interface InspectOptions {
   readonly timeout: Duration.Duration
+  /** Inspects only these groups, if each is a cluster of its own, as with etcd and rqlite. An unknown name is an error. Default: all. */
+  readonly groups?: ReadonlyArray<string> | undefined
   /** Also reads the members' data, to find damage and differences. That puts load on them, so don't repeat it often. Default false. */
   readonly readsData?: boolean | undefined
   /** Receives the members' responses as plain JSON, without passwords or user data. The engine's `judge` can rebuild the reading from them. */

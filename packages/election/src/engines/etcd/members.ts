@@ -14,6 +14,7 @@ import { followGroups } from "../followGroups.ts"
 import type { MemberChange } from "../members/core/MembersReading.ts"
 import {
   accepted,
+  isAheadOfLeader,
   membersOver,
   noLeader,
   type Observation,
@@ -29,6 +30,7 @@ import { startCommand } from "./core/startCommand.ts"
 import { find } from "./driver.ts"
 import { type EtcdClient, type EtcdRefused, makeEtcdClient } from "./EtcdClient.ts"
 import { EtcdOptions } from "./EtcdOptions.ts"
+import type { EtcdStatus } from "./EtcdSurvey.ts"
 import { type Caller, readCommandLine } from "./peerPort.ts"
 import { decimalOf, decodeMembers, decodeStatus } from "./replies.ts"
 import { withGrpc } from "./withGrpc.ts"
@@ -88,23 +90,7 @@ const observe = Effect.fnUntraced(function* (cluster: Cluster) {
   const listed = yield* readList(cluster, origin, true)
   const answers = yield* Effect.forEach(
     listed,
-    Effect.fnUntraced(function* (member) {
-      const { clientUrls, id, isLearner, name, peerUrls } = member
-      const at = originOf(member)
-      const status = at === undefined ? undefined : yield* probe(cluster, at, id, committed)
-      const observed: ObservedMember = {
-        id,
-        name,
-        peerAddress: addressOf(peerUrls[0]),
-        clientAddress: addressOf(clientUrls[0]),
-        isVoter: !isLearner,
-        // One that is cut off from the leader still answers us.
-        answers: status?.leader !== undefined,
-        isCaughtUp: status?.leader === leader && status.applied >= committed,
-        entriesBehind: status && Math.max(0, committed - status.applied)
-      }
-      return { member, at, observed, agrees: status?.leader === leader }
-    }),
+    (member) => observeMember(cluster, member, originOf(member), { ...led, committed, origin }),
     { concurrency: 16 }
   )
   // The first that answers, so that the command stays the same when the leader changes.
@@ -132,6 +118,42 @@ const observe = Effect.fnUntraced(function* (cluster: Cluster) {
       )
     }
   } satisfies Observation
+})
+
+const observeMember = Effect.fnUntraced(function* (
+  cluster: Cluster,
+  member: EtcdMember,
+  at: string | undefined,
+  leader: EtcdStatus & { readonly origin: string }
+) {
+  const { clientUrls, id, isLearner, name, peerUrls } = member
+  const { committed, origin, term } = leader
+  const status = at === undefined ? undefined : yield* probe(cluster, at, id, committed)
+  const readEnd = Effect.flatMap(readStatus(cluster, origin, cluster.options.statusTimeout), (later) =>
+    later.id === leader.id && later.leader === leader.id
+      ? Effect.succeed(later.committed)
+      : Effect.fail(noLeader())
+  )
+  // A member of a later term may follow a new leader that this one has not heard of yet.
+  const isAhead =
+    status !== undefined &&
+    id !== leader.id &&
+    status.term <= term &&
+    (yield* isAheadOfLeader(status.applied, committed, readEnd))
+  const agrees = status !== undefined && status.leader === leader.id
+  const observed: ObservedMember = {
+    id,
+    name,
+    peerAddress: addressOf(peerUrls[0]),
+    clientAddress: addressOf(clientUrls[0]),
+    isVoter: !isLearner,
+    // One that is cut off from the leader still answers us.
+    answers: status?.leader !== undefined,
+    isCaughtUp: agrees && status.applied >= committed && !isAhead,
+    isAhead,
+    entriesBehind: status && Math.max(0, committed - status.applied)
+  }
+  return { member, at, observed, agrees }
 })
 
 /** Hashing takes the same role as changing members. For a future revision it fails at once, after the role was checked. */

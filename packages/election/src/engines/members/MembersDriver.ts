@@ -77,6 +77,22 @@ export const membersOver = ({ engine, list, observe }: MembersDriver): GroupMemb
 export const untilCaughtUp = <A, E>(ask: Effect.Effect<A, E>, isCaughtUp: (answer: A) => boolean) =>
   Effect.repeat(ask, { until: isCaughtUp, schedule: Schedule.spaced("100 millis"), times: 3 })
 
+/**
+ * Whether a member that has applied the log up to `applied` has entries that its leader lacks. `known` is an earlier end of the leader's log.
+ * Writes go on meanwhile, so only an end that is read afterwards can show that.
+ */
+export const isAheadOfLeader = <E>(
+  applied: number,
+  known: number,
+  readEnd: Effect.Effect<number, E>
+): Effect.Effect<boolean, E> =>
+  applied <= known
+    ? Effect.succeed(false)
+    : Effect.map(
+        untilCaughtUp(readEnd, (end) => end >= applied),
+        (end) => end < applied
+      )
+
 export const accepted: ChangeOutcome = { _tag: "Accepted" }
 
 /** The outcome of a change that this engine doesn't have. */

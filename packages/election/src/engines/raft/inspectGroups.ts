@@ -2,7 +2,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Result, Schema } from "effect"
 
-import type { InspectOptions } from "../../ConsensusGroups.ts"
+import { type InspectOptions, UnknownGroup } from "../../ConsensusGroups.ts"
 import type { EngineReading } from "../../EngineReading.ts"
 import { during, type Reason } from "../transferLeadership.ts"
 import { type GroupSurvey, judgeGroups, type RaftJudge } from "./core/judgeGroups.ts"
@@ -18,12 +18,21 @@ export interface RaftEngine<Survey> extends RaftJudge<Survey> {
 /** Clusters that are inspected at a time. */
 const concurrency = 64
 
-/** One reading of all clusters, by group name. Fails if none can be read. */
+/** Names that an error lists at most. */
+const knownShown = 20
+
+/** One reading of the wanted clusters, by group name. Fails if none can be read. */
 export const inspectGroups = Effect.fnUntraced(function* <Survey>(
   engine: RaftEngine<Survey>,
   clusters: ReadonlyMap<string, SurveyCluster<Survey>>,
-  { onAnswers, readsData, timeout }: InspectOptions
+  { groups: wanted, onAnswers, readsData, timeout }: InspectOptions
 ) {
+  const unknown = wanted?.find((group) => !clusters.has(group))
+  if (unknown !== undefined) {
+    const known = [...clusters.keys()].slice(0, knownShown)
+    return yield* Effect.fail(new UnknownGroup({ known })).pipe(during("inspect", unknown))
+  }
+  const chosen = [...clusters].filter(([group]) => wanted?.includes(group) ?? true)
   const end = (yield* monotonicMillis) + Duration.toMillis(timeout)
   const ask = Effect.fnUntraced(function* (group: string, cluster: SurveyCluster<Survey>) {
     const left = Duration.millis(end - (yield* monotonicMillis))
@@ -31,7 +40,7 @@ export const inspectGroups = Effect.fnUntraced(function* <Survey>(
     if (Duration.isLessThan(Duration.times(left, 3), timeout)) return { group, result: undefined }
     return { group, result: yield* Effect.result(cluster({ readsData, timeout: left })) }
   })
-  const asked = yield* Effect.forEach(clusters, (entry) => ask(...entry), { concurrency })
+  const asked = yield* Effect.forEach(chosen, (entry) => ask(...entry), { concurrency })
   const [first] = asked
   if (first?.result !== undefined && asked.every(({ result }) => result?._tag === "Failure"))
     yield* Effect.fromResult(first.result).pipe(during("inspect", first.group))

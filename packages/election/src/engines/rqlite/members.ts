@@ -13,6 +13,7 @@ import { type EngineHooks, type EngineHttp, type HttpQuestion, makeEngineHttp } 
 import type { MemberChange } from "../members/core/MembersReading.ts"
 import {
   accepted,
+  isAheadOfLeader,
   membersOver,
   noLeader,
   type Observation,
@@ -71,15 +72,19 @@ const observe = Effect.fnUntraced(function* (at: Group) {
     address,
     api: id === leader ? origin : nodes.get(id)?.apiOrigin
   }))
-  const first = yield* Effect.forEach(replicas, (replica) => probe(at, replica, 0), { concurrency: 16 })
+  const compare = (replica: Replica, applied: number) =>
+    Effect.flatMap(probe(at, replica, applied), (status) =>
+      status === undefined ? Effect.undefined : compareWithLeader(at, status, { ...led, origin })
+    )
+  const first = yield* Effect.forEach(replicas, (replica) => compare(replica, 0), { concurrency: 16 })
   // Not the leader's own index: a node may lead before it has applied its log.
-  const applied = Math.max(...first.map((status) => status?.applied ?? 0))
+  const applied = Math.max(led.applied, ...first.map((seen) => (seen?.isInLine === true ? seen.applied : 0)))
   const answers = yield* Effect.forEach(
     replicas,
     Effect.fnUntraced(function* (replica, index) {
       const { address, api, id } = replica
       const seen = first[index]
-      const status = seen !== undefined && seen.applied < applied ? yield* probe(at, replica, applied) : seen
+      const status = seen !== undefined && seen.applied < applied ? yield* compare(replica, applied) : seen
       const member: ObservedMember = {
         id,
         name: id,
@@ -87,11 +92,11 @@ const observe = Effect.fnUntraced(function* (at: Group) {
         clientAddress: api === undefined ? "" : new URL(api).host,
         isVoter: led.voters.some((voter) => voter.id === id),
         answers: status !== undefined,
-        isCaughtUp: status !== undefined && status.applied >= applied,
+        isCaughtUp: status?.isInLine === true && status.applied >= applied,
+        isAhead: status?.isAhead === true,
         entriesBehind: status && Math.max(0, applied - status.applied)
       }
-      // `/status` also lists changes that are not committed yet.
-      return { member, agrees: status?.leader === leader && idsOf(status) === idsOf(led) }
+      return { member, agrees: status?.agrees === true }
     }),
     { concurrency: 16 }
   )
@@ -118,12 +123,31 @@ type Status = Effect.Success<ReturnType<typeof readStatus>>
 
 const idsOf = ({ voters }: Status): string => JSON.stringify(voters.map(({ id }) => id))
 
-/** Undefined when the member is silent, or another one answers at its address. A member that refuses us is not silent. */
-const probe = (
+interface Replica {
+  readonly id: string
+  readonly api: string | undefined
+}
+
+const compareWithLeader = Effect.fnUntraced(function* (
   at: Group,
-  { api, id }: { readonly id: string; readonly api: string | undefined },
-  applied: number
-) =>
+  status: Status,
+  led: Status & { readonly origin: string }
+) {
+  const readEnd = Effect.flatMap(readStatus(at, led.origin, at.options.statusTimeout), (later) =>
+    later.self === led.self && later.leader === led.self ? Effect.succeed(later.end) : Effect.fail(noLeader())
+  )
+  // A member of a later term may follow a new leader that this one has not heard of yet.
+  const isAhead =
+    status.self !== led.self &&
+    (status.term ?? 0) <= (led.term ?? 0) &&
+    (yield* isAheadOfLeader(status.applied, led.end, readEnd))
+  // `/status` also lists changes that are not committed yet. An emptied node may refill from the leader, and keep its own list of one.
+  const agrees = status.leader === led.self && idsOf(status) === idsOf(led)
+  return { applied: status.applied, agrees, isAhead, isInLine: agrees && !isAhead }
+})
+
+/** Undefined when the member is silent, or another one answers at its address. A member that refuses us is not silent. */
+const probe = (at: Group, { api, id }: Replica, applied: number) =>
   api === undefined
     ? Effect.undefined
     : untilCaughtUp(readStatus(at, api, at.options.probeTimeout), (status) => status.applied >= applied).pipe(
@@ -141,7 +165,7 @@ const readStatus = Effect.fnUntraced(function* (at: Group, origin: string, timeo
   const applied = health.fsmIndex
   return applied === undefined
     ? yield* new ProtocolViolation({ detail: "GET /status: store.fsm_index is missing" })
-    : { ...status, applied }
+    : { ...status, applied, end: Math.max(applied, health.lastLogIndex, health.lastSnapshotIndex) }
 })
 
 const readNodes = (at: Group, origin: string) => {

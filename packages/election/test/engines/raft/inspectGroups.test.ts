@@ -22,11 +22,11 @@ const single =
       unchecked: []
     })
 const down: SurveyCluster<EngineReading> = () => Effect.fail(new Unavailable({ detail: "down" }))
-const inspect = (clusters: Record<string, SurveyCluster<EngineReading>>) =>
+const inspect = (clusters: Record<string, SurveyCluster<EngineReading>>, groups?: Array<string>) =>
   inspectGroups(
     { name: "rqlite", Survey: EngineReading, judge: (_, reading) => reading },
     new Map(Object.entries(clusters)),
-    { timeout: Duration.seconds(2) }
+    { timeout: Duration.seconds(2), groups }
   )
 
 it.effect("nodes of one name on one host are one member, which is silent if any of them is", () =>
@@ -57,5 +57,14 @@ it.effect("a group that cannot be read is a problem, and a failure if there is n
     assert.deepInclude(findings[0], { code: "rqlite.unreadable", level: "problem" })
     assert.match(findings[0]?.summary ?? "", /^group b: /)
     assert.strictEqual((yield* Effect.flip(inspect({ a: down, b: down }))).reason._tag, "Unavailable")
+  })
+)
+
+it.effect("only the wanted groups are asked, and an unknown one is an error", () =>
+  Effect.gen(function* () {
+    const clusters = { a: single("a", "h"), b: () => Effect.die("b was asked") }
+    assert.deepStrictEqual(yield* inspect(clusters, ["a"]), yield* inspect({ a: clusters.a }))
+    const error = yield* Effect.flip(inspect(clusters, ["a", "c"]))
+    assert.deepStrictEqual([error.group, error.reason._tag], ["c", "UnknownGroup"])
   })
 )

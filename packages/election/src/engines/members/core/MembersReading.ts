@@ -15,8 +15,10 @@ export interface GroupMember {
   readonly answers: boolean
   /** For how long consecutive readings have found it silent, in ms; 0 while it answers. */
   readonly silentMillis: number
-  /** It answers, and has applied all that was applied anywhere when the reading began. */
+  /** It answers, follows this leader with the same voters, has applied all that the group had when the reading began, and is not ahead. */
   readonly isCaughtUp: boolean
+  /** It has applied entries that the leader still lacked afterwards, so its data comes from another history. Absent where that is not known. */
+  readonly isAhead?: boolean | undefined
   /** Log entries that it has yet to apply, where that is known. */
   readonly entriesBehind?: number | undefined
   /** The engine may place new replica sets on it. Absent where every member holds everything. */
