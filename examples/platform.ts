@@ -10,6 +10,7 @@ import fs from "node:fs"
 import { setTimeout as sleep } from "node:timers/promises"
 
 import { defineFeature, makeAgent } from "@coterie/node-agent/compose"
+import { decommission } from "@coterie/node-agent/features/decommission"
 import { drain } from "@coterie/node-agent/features/drain"
 import { groups } from "@coterie/node-agent/features/groups"
 import { locality } from "@coterie/node-agent/features/locality"
@@ -29,11 +30,24 @@ const processHost = (node: string, address: { host: string; port: number }) => {
   const save = (replica: Installed) => write(`${home(replica)}.replica`, replica)
   const installed = (): Array<Installed> => fs.globSync(`${node}/*.replica`).map(read)
   const isRunning = (replica: Replica) => signal(`${home(replica)}.pid`, 0)
+  /** It has exited by itself. A host with a supervisor would first restart it a few times. */
+  const isBroken = (replica: Installed) =>
+    replica.command !== undefined && fs.existsSync(`${home(replica)}.pid`) && !isRunning(replica)
+
+  /** Without `-join`, an rqlite that has lost its data would found a cluster. With this flag it exits, and a voter stays a voter. */
+  const guardOf = (replica: Replica, program: string, flags: ReadonlyArray<string>) => {
+    const has = (name: string) => flags.some((flag) => flag.split("=")[0] === name)
+    if (program !== "rqlited" || has("-join")) return []
+    // rqlite refuses the flag beside -cdc-config, so such a replica gets it only if its data is gone.
+    const hasData = fs.globSync(`${home(replica)}/*/raft.db`).length > 0
+    return has("-cdc-config") && hasData ? [] : ["-raft-non-voter"]
+  }
 
   const host = {
     wanted: async () => read("tenants.json") ?? [],
 
-    list: async () => installed().map((replica) => Object.assign(replica, { isRunning: isRunning(replica) })),
+    list: async () =>
+      installed().map((one) => Object.assign(one, { isRunning: isRunning(one), isBroken: isBroken(one) })),
 
     async prepare(group, name) {
       const known = installed().find((replica) => replica.group === group && replica.name === name)
@@ -51,12 +65,13 @@ const processHost = (node: string, address: { host: string; port: number }) => {
       if (isRunning(replica)) return
       fs.mkdirSync(home(replica), { recursive: true })
       const log = fs.openSync(`${home(replica)}/log`, "a")
-      const child = spawn(program, flags, { cwd: home(replica), stdio: ["ignore", log, log] })
+      const args = [...guardOf(replica, program, flags), ...flags]
+      const child = spawn(program, args, { cwd: home(replica), stdio: ["ignore", log, log] })
       fs.closeSync(log)
       await once(child, "spawn")
       fs.writeFileSync(`${home(replica)}.pid`, String(child.pid))
-      // With these flags, an rqlite replica that was removed would join again after a reboot.
-      const kept = flags.filter((flag) => !/^-(join|bootstrap)/.test(flag))
+      // These flags of rqlite are for this start only: with -join, a replica that was removed would join again.
+      const kept = flags.filter((flag) => !/^-(join=|bootstrap|raft-non-voter)/.test(flag))
       await save({ ...replica, command: [program, ...kept] })
     },
 
@@ -90,7 +105,7 @@ const host = defineFeature({
   layer: ({ api, node }) => Layer.effect(ReplicaHost, Effect.promise(processHost(node.id, api.ops).boot))
 })
 
-const agent = makeAgent([members, drain, groups, locality, host, replicas, ui])
+const agent = makeAgent([members, drain, groups, locality, host, replicas, decommission, ui])
 
 const ip = process.env["PLATFORM_IP"] ?? "127.0.0.1"
 const portOf = (node: string) => 20_000 + 1000 * Number(node.slice(1))
@@ -108,6 +123,8 @@ export const configOf = (node: string) => ({
     keys_file: "keys"
   },
   backend: { kind: "etcd" },
+  // This also allows `group recover` and `group discard`.
+  decommission: { enabled: true },
   // The waits are short, so that you can watch. In production, keep the defaults.
   replicas: { mode: "act", interval: "1s", replaceAfter: "10s" },
   locality: { mode: "act", maxDetour: "50ms", interval: "5s", persistence: "10s", settle: "10s" }
