@@ -7,7 +7,7 @@ import { planSnapshot } from "./compat/nodedb/core/planSnapshot.ts"
 import { emptyFirst } from "./planner/core/emptyFirst.ts"
 import type { ExplainedPlan, Plan } from "./planner/core/plan.ts"
 import { planShards as planValid } from "./planner/core/planShards.ts"
-import { defaultSettings, type PlannerSettings } from "./planner/core/settings.ts"
+import { type PlannerSettings, withDefaults } from "./planner/core/settings.ts"
 import { type ClusterSnapshot, findSnapshotFault } from "./planner/core/snapshot.ts"
 import { type Memory, planRound } from "./planner/core/steadyPlanner.ts"
 import { PlannerOptions, type PlannerOptionsInput } from "./planner/PlannerOptions.ts"
@@ -63,7 +63,7 @@ const isSmall = ({ nodes, shards }: ClusterSnapshot): boolean =>
 
 /** The planner of choice, until the scope closes. It never keeps this thread for long, because leases are renewed here. */
 export const makePlanner = Effect.fnUntraced(function* (changes: Partial<PlannerSettings>) {
-  const settings = { ...defaultSettings, ...changes }
+  const settings = withDefaults(changes)
   const planInThread = yield* makePlannerThread
   const planning = yield* Semaphore.make(1)
   let memory: Memory | undefined
@@ -96,7 +96,7 @@ export const makePlanner = Effect.fnUntraced(function* (changes: Partial<Planner
 
 /**
  * Plans from one snapshot, on this thread and without memory. Equal snapshots and settings give equal plans on every machine. Throws
- * `SnapshotInvalid`.
+ * `SnapshotInvalid`, or a `RangeError` for a setting that is not valid.
  */
 export const planShards = (snapshot: ClusterSnapshot, settings?: Partial<PlannerSettings>): ExplainedPlan => {
   const detail = findSnapshotFault(snapshot)

@@ -1,7 +1,7 @@
 /** The first phase for shards that state how many copies they want: it takes away those beyond that number. */
 import { dropCopy, fullness, type Layout, missingCopies, startFromHere } from "./layout.ts"
 import type { ShardDrop } from "./plan.ts"
-import { isCrowded } from "./rules.ts"
+import { companions } from "./rules.ts"
 import { type ClusterSnapshot, type NodeCondition, nameOf } from "./snapshot.ts"
 import { tenantAllows } from "./tenants.ts"
 
@@ -39,6 +39,16 @@ const usefulness: Readonly<Record<NodeCondition, number>> = {
   active: 3
 }
 
+/** The copy that is most likely to be whole and to respond stays, even if it must move later. */
+const health: Readonly<Record<NodeCondition, number>> = {
+  removed: 0,
+  dead: 0,
+  suspect: 1,
+  joining: 2,
+  draining: 3,
+  active: 4
+}
+
 /** Drops the copy that the shard needs least, and returns its node. */
 const dropOne = ({ nodes }: ClusterSnapshot, layout: Layout, shard: number): number => {
   const { copies, home, rules } = layout
@@ -49,13 +59,15 @@ const dropOne = ({ nodes }: ClusterSnapshot, layout: Layout, shard: number): num
       usefulness[nodes[node]!.condition],
       Number(rules.pins.get(shard) === node),
       Number(tenantAllows(layout, row, node)),
-      ...rules.levels.map((level) => Number(!isCrowded(layout, level, row, node))),
+      ...rules.levels.map((level) => -companions(layout, level, row, node)),
       -fullness(layout, node),
       Number(row === leading)
     ]
   }
-  const worst = Array.from({ length: copies }, (_, copy) => leading + copy)
-    .filter((row) => home[row]! >= 0)
+  const rows = Array.from({ length: copies }, (_, copy) => leading + copy).filter((row) => home[row]! >= 0)
+  const healthOf = (row: number): number => health[nodes[home[row]!]!.condition]
+  const worst = rows
+    .filter((row) => rows.some((other) => other !== row && healthOf(other) >= healthOf(row)))
     .reduce((least, row) => (compare(reasonsToKeep(row), reasonsToKeep(least)) < 0 ? row : least))
   const node = home[worst]!
   dropCopy(layout, worst)

@@ -3,7 +3,7 @@
  * until equal nodes are at most one copy apart. That takes the fewest moves, also when it is spread over many plans.
  */
 import { copiesAt, fullness, fullnessWith, type Layout, place } from "./layout.ts"
-import { mayHold } from "./rules.ts"
+import { mayBalance } from "./rules.ts"
 import type { Search } from "./search.ts"
 
 /** Two nodes with equal counts are equally full, whatever the last bit of a division says. */
@@ -43,7 +43,7 @@ const findCopyFor = (search: Search, taker: number, fullestFirst: ReadonlyArray<
     for (const row of copiesAt(layout, giver)) {
       search.effort -= layout.copies
       const cost = costOfMoving(layout, row)
-      if (cost >= least || !mayHold(layout, row, taker)) continue
+      if (cost >= least || !mayBalance(layout, row, taker)) continue
       least = cost
       best = row
     }

@@ -1,6 +1,6 @@
 /** Fills nearly empty nodes, such as one that has just joined, with one shard at a time from the fullest nodes. */
 import { copiesAt, firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, place } from "./layout.ts"
-import { mayHold } from "./rules.ts"
+import { mayBalance } from "./rules.ts"
 import type { Search } from "./search.ts"
 
 /** Fills each node that is below `from` until it reaches `upTo`, or nobody has a shard that would be better off there. */
@@ -49,7 +49,7 @@ const bestGift = (search: Search, donor: number, node: number): number => {
     if (
       !isFair ||
       fullnessWith(layout, node, row, 1) >= fullness(layout, donor) ||
-      !mayHold(layout, row, node)
+      !mayBalance(layout, row, node)
     )
       continue
     largest = size

@@ -8,6 +8,7 @@ import { bestRun, type Flow } from "./bestRun.ts"
 import { fillEmpty } from "./fill.ts"
 import { isEmptying } from "./isEmptying.ts"
 import { type Layout, place, restore, type Standing, standingOf } from "./layout.ts"
+import { excessOf } from "./progress.ts"
 import { relieve } from "./relieve.ts"
 import { type Mended, repair } from "./repair.ts"
 import { mayHold } from "./rules.ts"
@@ -15,6 +16,7 @@ import { bestHome, type Search } from "./search.ts"
 import type { PlannerSettings } from "./settings.ts"
 import { shed } from "./shed.ts"
 import { unease } from "./trigger.ts"
+import { countMisplaced } from "./unmet.ts"
 
 /** What a round's corrections scatter, the next round gathers. */
 const rounds = 6
@@ -48,7 +50,7 @@ export const gatherRuns = (search: Search, { initial, isBalancing, settings }: S
   const correcting = { ...search, layout: isBalancing ? layout : onlyMovedShards(layout) }
   // A drain's runs hold only its own shards. A move that needs another's room is left out of the plan, and the sweep then adds it alone.
   const gathering = isEmptying(layout) ? correcting.layout : layout
-  const misplaced = countMisplaced(layout)
+  const [homeless, misplaced] = [countHomeless(layout), countMisplaced(layout)]
   // Runs take idle shards along. Where a wave holds few moves, that would make one plan's work last many.
   const movesMax = Math.max(settings.movesPerNode, 1.5 * countMoves(layout))
   // Runs may leave load above a limit to the next plan, but half of it at most. Otherwise plans could move runs forever and never get below it.
@@ -57,6 +59,7 @@ export const gatherRuns = (search: Search, { initial, isBalancing, settings }: S
   const consider = (): void => {
     const cost = costOf(layout, settings, isBalancing)
     const isAllowed =
+      countHomeless(layout) <= homeless &&
       countMisplaced(layout) <= misplaced &&
       countMoves(layout) <= movesMax &&
       excessOf(layout, layout.load) <= excessMax
@@ -176,20 +179,11 @@ const costOf = (layout: Layout, settings: PlannerSettings, isBalancing: boolean)
   return moves + rangeCost * (ranges + rangesPerShare * (unease(layout, settings) + excessOf(layout, load)))
 }
 
-/** The load above limits, in fair shares. */
-const excessOf = ({ perShare, rules }: Layout, load: Layout["load"]): number =>
-  rules.limits?.reduce(
-    (sum, limit, index) => sum + Math.max(0, load[index]! - limit) * perShare[index]!,
-    0
-  ) ?? 0
-
 const countRanges = (homes: Layout["home"]): number =>
   homes.reduce((count, node, shard) => (node === homes[shard - 1] ? count : count + 1), 0)
 
-/** Shards that are not where they are pinned, or are on a node that must be emptied. */
-const countMisplaced = ({ closing, home, rules }: Layout): number =>
-  [...rules.pins].filter(([shard, node]) => home[shard] !== node).length +
-  home.filter((node) => closing[node] === 1).length
+/** Shards that have no owner, or are on a node that must be emptied. */
+const countHomeless = ({ closing, home }: Layout): number => home.filter((node) => closing[node] !== 0).length
 
 const countMoves = ({ home, start }: Layout): number =>
   home.reduce((count, node, shard) => (node === start[shard] ? count : count + 1), 0)

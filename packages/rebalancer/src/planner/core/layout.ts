@@ -5,6 +5,7 @@
  * spread, given its capacity.
  */
 import type { Layout } from "./layoutModel.ts"
+import { afterPending } from "./pending.ts"
 import { makeRules } from "./rules.ts"
 import {
   capacitiesIn,
@@ -65,39 +66,6 @@ export const missingCopies = ({ copies, home, rules }: Layout, shard: number): n
   if (missing === 0) return 0
   for (let row = shard * copies; row < (shard + 1) * copies; row++) if (home[row]! >= 0) missing--
   return missing
-}
-
-/** The replicas as they will be when the moves in progress are done. */
-const afterPending = ({ nodes, pending = [], shards }: ClusterSnapshot): Int32Array => {
-  if (pending.length === 0) return shards.replicas
-  const replicas = shards.replicas.slice()
-  const indexes = new Map(nodes.map(({ id }, index) => [id, index]))
-  for (const { from, shard, to } of pending) {
-    const copies = replicas.subarray(shard * shards.copies, (shard + 1) * shards.copies)
-    const target = indexes.get(to)
-    if (target === undefined) continue
-    const wanted = shards.wanted?.[shard] ?? 0
-    const giver = from === undefined ? (wanted > 0 ? -1 : 0) : copies.indexOf(indexes.get(from) ?? -2)
-    finishMove(copies, { giver, target, wanted })
-  }
-  return replicas
-}
-
-/** Moves one of a shard's copies to the node `target`. `giver` is its place among them, or -1. */
-const finishMove = (
-  copies: Int32Array,
-  { giver, target, wanted }: Readonly<Record<"giver" | "target" | "wanted", number>>
-): void => {
-  const taker = copies.indexOf(target)
-  if (giver < 0) {
-    // A copy is being added, or the copy that it replaces has gone already.
-    if (wanted > 0 && taker < 0 && copies.includes(-1)) copies[copies.indexOf(-1)] = target
-    return
-  }
-  // A handover between copies exchanges them. A move replaces one, and for a while the shard has both.
-  const hasBoth = wanted > 0 && copies.filter((node) => node >= 0).length > wanted
-  if (taker >= 0) copies[taker] = hasBoth ? -1 : copies[giver]!
-  copies[giver] = target
 }
 
 /** The loads with 0 for each that is not a finite number of at least 0. Every node with a copy of such a shard is marked. */

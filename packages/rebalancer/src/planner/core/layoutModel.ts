@@ -64,10 +64,8 @@ export interface Rules {
 export interface DomainLevel {
   /** The domain of each node; a node that names none is a domain of its own. */
   readonly domainOf: Int32Array
-  /** Most copies of a shard in one domain that spread well: copies divided by domains, rounded up. */
-  readonly copiesMax: number
-  /** The same for a shard that states how many copies it wants, by that number. It is higher where some domains have too few nodes. */
-  readonly copiesMaxByWanted?: ReadonlyArray<number>
+  /** The most copies of a shard that one domain should hold, by the shard's number of copies. */
+  readonly copiesMax: ReadonlyArray<number>
 }
 
 /** The tenants (T) of a snapshot by index. */

@@ -1,6 +1,7 @@
 /** Moves leaders, which is the cheapest relief because no data moves. It helps if leading costs more than following. */
 import { fullness, handLead, type Layout } from "./layout.ts"
 import { copiesAt, firstLoadOf } from "./layout.ts"
+import { mayLead } from "./rules.ts"
 import type { Search } from "./search.ts"
 
 /** A handover must lower the fullness of the fuller node by this much of a fair share. */
@@ -38,7 +39,7 @@ const extraOf = ({ copies, dimensions, follow, lead, shareOfAll }: Layout, row: 
 
 /** The copy whose node ends up least full if it leads, provided that the fuller of both nodes gains; -1 for none. */
 const bestHeir = (layout: Layout, leading: number): number => {
-  const { copies, dimensions, follow, home, lead, load, open, perShare } = layout
+  const { copies, dimensions, follow, home, lead, load, perShare } = layout
   const from = home[leading]!
   const first = firstLoadOf(layout, leading)
   const ratioAfter = (node: number, sign: 1 | -1): number => {
@@ -54,7 +55,7 @@ const bestHeir = (layout: Layout, leading: number): number => {
   let least = fullness(layout, from) - gainMin
   for (let row = leading + 1; row < leading + copies; row++) {
     const to = home[row]!
-    if (to < 0 || open[to] === 0) continue
+    if (!mayLead(layout, row)) continue
     const peak = Math.max(ratioAfter(from, -1), ratioAfter(to, 1))
     if (peak >= least) continue
     least = peak

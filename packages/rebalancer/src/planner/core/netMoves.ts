@@ -20,7 +20,7 @@ export interface NetMoves {
 /** The moves of all shards that changed their place, by shard. */
 export const netMoves = (layout: Layout): NetMoves => {
   const { copies, home, start } = layout
-  const moves = roomFor(countChanged(layout), layout.dimensions)
+  const moves = roomFor(countChanged(layout) * (copies === 1 ? 1 : 2), layout.dimensions)
   for (let row = 0; row < home.length; row++) {
     if (home[row] === start[row]) continue
     const shard = Math.floor(row / copies)
@@ -38,7 +38,7 @@ export const netMoves = (layout: Layout): NetMoves => {
   return moves
 }
 
-/** A shard never needs more moves than it has rows that changed. */
+/** A shard needs at most one move for each row that changed, and one handover. */
 const countChanged = ({ home, start }: Layout): number => {
   let count = 0
   for (let row = 0; row < home.length; row++) if (home[row] !== start[row]) count++
@@ -109,15 +109,43 @@ const addMovesOfShard = (layout: Layout, moves: NetMoves, shard: number): void =
     addMove(layout, moves, { shard, isHandOver: true, from: leader, to: heir, leads: true })
     leading = heir
   }
-  // The new leader's copy comes from the old leader where both change, so that the lead moves with its data.
-  const givers = gone.toSorted((a, b) => Number(b === leading) - Number(a === leading))
-  const takers = come.toSorted((a, b) => Number(b === heir) - Number(a === heir))
-  for (const [index, to] of takers.entries()) {
-    const from = givers[index] ?? -1
-    const leads = from === leading || leading < 0
+  for (const { from, to } of pairUp(layout, gone, come, { from: leading, to: heir })) {
+    const leads = from === leading && (from >= 0 || to === heir)
     addMove(layout, moves, { shard, isHandOver: false, from, to, leads })
     if (leads) leading = to
   }
-  if (leading !== heir)
+  // Where leading costs nothing extra, one new copy leads as well as another.
+  const isAsGood = come.includes(leading) && layout.lead === layout.follow && !layout.rules.pins.has(shard)
+  if (leading !== heir && !isAsGood)
     addMove(layout, moves, { shard, isHandOver: true, from: leading, to: heir, leads: true })
+}
+
+type Pair = Pick<NetMove, "from" | "to">
+
+/**
+ * Chooses where each new copy comes from. A copy stays within its domain where it can, so that no single move costs the shard a domain. Otherwise
+ * the new leader's copy comes from the old leader, so that the lead moves with its data. Copies on nodes that must be emptied move first,
+ * and then those that change their domain.
+ */
+const pairUp = (
+  { closing, rules }: Layout,
+  gone: ReadonlyArray<number>,
+  come: ReadonlyArray<number>,
+  lead: Pair
+): ReadonlyArray<Pair> => {
+  const givers = gone.toSorted((a, b) => Number(b === lead.from) - Number(a === lead.from))
+  const takers = come.toSorted((a, b) => Number(b === lead.to) - Number(a === lead.to))
+  const first = lead.from < 0 && takers[0] === lead.to ? [{ from: -1, to: takers.shift()! }] : []
+  const pairs: Array<Pair> = []
+  for (const { domainOf } of rules.levels.toReversed()) {
+    for (const to of takers.slice()) {
+      const giver = givers.findIndex((from) => domainOf[from] === domainOf[to])
+      if (giver < 0) continue
+      pairs.unshift({ from: givers.splice(giver, 1)[0]!, to })
+      takers.splice(takers.indexOf(to), 1)
+    }
+  }
+  pairs.unshift(...takers.map((to, index) => ({ from: givers[index] ?? -1, to })))
+  const isOptional = ({ from }: Pair): number => Number(closing[from] === 0)
+  return [...first, ...pairs.toSorted((a, b) => isOptional(a) - isOptional(b))]
 }

@@ -5,6 +5,7 @@
  * It rates a node by its fullest kind of load, and never adds different kinds together.
  */
 import { type Bounds, lowerBounds } from "./bounds.ts"
+import { draftPlan } from "./draft.ts"
 import { dropSurplus } from "./dropSurplus.ts"
 import { evenCounts, isCounted } from "./evenCounts.ts"
 import { fillEmpty } from "./fill.ts"
@@ -15,14 +16,17 @@ import { isEmptying } from "./isEmptying.ts"
 import { firstStanding, type Layout, makeLayout, restore, standingOf } from "./layout.ts"
 import { handOverLeads } from "./leads.ts"
 import type { ExplainedPlan } from "./plan.ts"
+import { imbalanceIn } from "./progress.ts"
 import { prune } from "./prune.ts"
 import { relieve } from "./relieve.ts"
 import { type Mended, repair } from "./repair.ts"
-import type { Search } from "./search.ts"
-import { defaultSettings, type PlannerSettings } from "./settings.ts"
+import { type Search, startSearch } from "./search.ts"
+import { type PlannerSettings, withDefaults } from "./settings.ts"
 import { shed } from "./shed.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
 import { isOutOfBalance, unease } from "./trigger.ts"
+import { findOverLimit } from "./unmet.ts"
+import { findUnsettled } from "./unsettled.ts"
 import { writePlan, writeRest } from "./writePlan.ts"
 
 /** Plans from a valid snapshot. Equal snapshots and settings give equal plans on every machine. */
@@ -31,7 +35,7 @@ export const planShards = (
   changes: Partial<PlannerSettings> = {}
 ): ExplainedPlan => {
   const layout = makeLayout(snapshot)
-  return planLayout({ snapshot, layout, bounds: lowerBounds(layout) }, { ...defaultSettings, ...changes })
+  return planLayout({ snapshot, layout, bounds: lowerBounds(layout) }, withDefaults(changes))
 }
 
 /** What a plan is made from, indexed. */
@@ -51,39 +55,45 @@ export interface Prepared {
 
 /** Plans from a working copy, and leaves it as it was. */
 export const planLayout = (prepared: Prepared, settings: PlannerSettings): ExplainedPlan => {
-  const { bounds, doubt, isMended = false, isStuck = false, snapshot } = prepared
+  const { bounds, doubt, isMended, isStuck = false, snapshot } = prepared
   const { crowding } = bounds
   const hasCounts = isCounted(prepared.layout)
   const isHot = (layout: Layout): boolean => isOutOfBalance(layout, { crowding }, settings)
   const isHotBeyondDoubt = (layout: Layout): boolean =>
     doubt === undefined ? isHot(layout) : isOutOfBalance(layout, { crowding, doubt }, settings)
   const findings = { snapshot, layout: prepared.layout, bounds, settings, hasCounts }
-  if (isMended && !hasCounts && !isHotBeyondDoubt(prepared.layout)) {
+  const isAtRest = (layout: Layout): boolean =>
+    !hasCounts && findOverLimit(layout) < 0 && !isHotBeyondDoubt(layout)
+  if (isMended === true && isAtRest(prepared.layout)) {
     return writeRest({ ...findings, initialLoad: prepared.layout.load, isUncertain: isHot(prepared.layout) })
   }
   const initial = firstStanding(prepared.layout)
   const { drops, layout } = dropSurplus(snapshot, prepared.layout)
-  const trimmed = drops && { drops, load: layout.load.slice() }
-  const search: Search = {
-    layout,
-    goal: 1 + settings.settle,
-    effort: settings.effort,
-    seed: settings.seed,
-    roomy: new Int32Array()
-  }
-  const searchWith = hasCounts ? searchCounts : snapshot.prefersRuns === true ? searchRuns : searchSingles
-  const { hasRuns, mended, wasHot } = searchWith(search, settings, () => !isStuck && isHotBeyondDoubt(layout))
+  const before = { ...layout, ...firstStanding(layout) }
+  const search = startSearch(layout, settings)
+  const outcome = searchFor(snapshot, hasCounts)(search, settings, () => !isStuck && isHotBeyondDoubt(layout))
   if (search.effort <= 0) prepared.onExhausted?.()
-  const isUncertain = !isStuck && !wasHot && isHot(layout)
-  const plan = writePlan({
-    ...findings,
-    layout,
-    initialLoad: initial.load,
-    trimmed,
-    isUncertain,
-    mended,
-    hasRuns
-  })
+  const isUncertain = !isStuck && !outcome.wasHot && isHot(layout)
+  const decided = draftPlan(
+    {
+      snapshot,
+      layout,
+      before,
+      settings,
+      unsettled: findUnsettled(snapshot, before, drops),
+      imbalance: imbalanceIn(layout, settings, hasCounts),
+      balanceSingly: (again) => {
+        if (hasCounts) evenCounts(again)
+        else if (outcome.wasHot) balance(again, settings, singleSteps)
+      }
+    },
+    outcome
+  )
+  const found = { ...findings, layout, initialLoad: initial.load, isUncertain }
+  const isEmpty = decided.scheduled.order.length + (drops?.length ?? 0) === 0
+  const plan = isEmpty
+    ? writeRest({ ...found, layout: before }, decided)
+    : writePlan(found, { drops, ...decided })
   restore(layout, initial)
   return plan
 }
@@ -93,6 +103,11 @@ interface Outcome {
   readonly mended: Mended
   readonly wasHot: boolean
   readonly hasRuns: boolean
+}
+
+const searchFor = ({ prefersRuns }: ClusterSnapshot, hasCounts: boolean): typeof searchSingles => {
+  if (hasCounts) return searchCounts
+  return prefersRuns === true ? searchRuns : searchSingles
 }
 
 const searchCounts = (search: Search): Outcome => {
@@ -129,15 +144,25 @@ const searchRuns = (search: Search, settings: PlannerSettings, isHot: () => bool
 /** A balance that removes less than this part of the unfairness is not worth its moves. */
 const improvementMin = 0.02
 
-const balance = (search: Search, settings: PlannerSettings): void => {
+const balance = (search: Search, settings: PlannerSettings, relieveHot = allSteps): void => {
   const { layout } = search
   const before = standingOf(layout)
   const uneaseBefore = unease(layout, settings)
+  relieveHot(search)
+  fillEmpty(search, 1 - 2 * settings.start, 1 - settings.start)
+  prune(search, 1 - settings.start)
+  if (unease(layout, settings) > uneaseBefore * (1 - improvementMin)) restore(layout, before)
+}
+
+const allSteps = (search: Search): void => {
   spreadGiants(search)
   handOverLeads(search)
   shed(search)
   relieve(search)
-  fillEmpty(search, 1 - 2 * settings.start, 1 - settings.start)
-  prune(search, 1 - settings.start)
-  if (unease(layout, settings) > uneaseBefore * (1 - improvementMin)) restore(layout, before)
+}
+
+/** None of these needs another move to make room, or to make up for it. */
+const singleSteps = (search: Search): void => {
+  handOverLeads(search)
+  relieve(search, false)
 }

@@ -1,7 +1,7 @@
 /** Undoes moves that turned out to be unnecessary. A copy returns if its old node stays within the goal and its new node is not left empty. */
 import { fullnessWith, place } from "./layout.ts"
 import { largestFirst } from "./ranking.ts"
-import { mayHold } from "./rules.ts"
+import { mayBalance } from "./rules.ts"
 import type { Search } from "./search.ts"
 
 /** Returns what can return: copies with much data first, and with little load. A node keeps at least `floor` of its fair share. */
@@ -26,6 +26,6 @@ export const prune = (search: Search, floor: number): void => {
     const before = start[row]!
     if (fullnessWith(layout, before, row, 1) > goal || fullnessWith(layout, home[row]!, row, -1) < floor)
       continue
-    if (mayHold(layout, row, before)) place(layout, row, before)
+    if (mayBalance(layout, row, before)) place(layout, row, before)
   }
 }

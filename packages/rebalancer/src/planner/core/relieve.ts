@@ -3,7 +3,7 @@
  * improves a pair, so the search terminates. A node without such a step is stuck, and the next one is tried.
  */
 import { copiesAt, firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, place } from "./layout.ts"
-import { mayHold } from "./rules.ts"
+import { mayBalance } from "./rules.ts"
 import { candidates, findRoomy, randomBelow, type Search } from "./search.ts"
 
 /** A step must lower the fullness by this much of a fair share: less is not worth a move. */
@@ -19,7 +19,7 @@ const copiesMax = 48
 const stepsPerLook = 64
 
 /** Relieves the fullest nodes until none is above the goal or all that are have no step left. */
-export const relieve = (search: Search): void => {
+export const relieve = (search: Search, mayExchange = true): void => {
   const { goal, layout } = search
   const stuck = new Uint8Array(layout.nodes)
   let hasImproved = false
@@ -27,7 +27,7 @@ export const relieve = (search: Search): void => {
     if (step % stepsPerLook === 0) findRoomy(search)
     const node = fullestNode(search, stuck)
     if (node >= 0 && fullness(layout, node) > goal) {
-      if (improve(search, node)) hasImproved = true
+      if (improve(search, node, mayExchange)) hasImproved = true
       else stuck[node] = 1
     } else if (hasImproved && stuck.includes(1)) {
       // What others gave and took since may have opened a way.
@@ -62,7 +62,7 @@ interface Step {
   readonly peak: number
 }
 
-const improve = (search: Search, node: number): boolean => {
+const improve = (search: Search, node: number, mayExchange: boolean): boolean => {
   const { goal, layout } = search
   const own = sample(search, weightyCopies(search, node))
   const partners = candidates(search, partnersMax).filter((partner) => partner !== node)
@@ -70,7 +70,7 @@ const improve = (search: Search, node: number): boolean => {
   const move = partners.reduce((best, partner) => tryMoves(search, own, partner, best), idle)
   // An exchange costs two moves: only where one is not enough.
   const best =
-    move.peak <= goal
+    move.peak <= goal || !mayExchange
       ? move
       : partners.reduce((found, partner) => tryExchanges(search, own, partner, found), move)
   if (best.row < 0) return false
@@ -111,7 +111,7 @@ const tryMoves = (search: Search, own: Int32Array, partner: number, found: Step)
       fullnessWith(layout, layout.home[row]!, row, -1),
       fullnessWith(layout, partner, row, 1)
     )
-    if (peak < best.peak && mayHold(layout, row, partner)) best = { row, to: partner, back: -1, peak }
+    if (peak < best.peak && mayBalance(layout, row, partner)) best = { row, to: partner, back: -1, peak }
   }
   search.effort -= 2 * own.length * layout.dimensions
   return best
@@ -130,7 +130,11 @@ const tryExchanges = (search: Search, own: Int32Array, partner: number, found: S
   for (const row of own) {
     for (const back of theirs) {
       const peak = peakAfterExchange(layout, row, back)
-      if (peak < best.peak && mayHold(layout, row, partner) && mayHold(layout, back, layout.home[row]!)) {
+      if (
+        peak < best.peak &&
+        mayBalance(layout, row, partner) &&
+        mayBalance(layout, back, layout.home[row]!)
+      ) {
         best = { row, to: partner, back, peak }
       }
     }

@@ -13,7 +13,7 @@ import {
   missingCopies,
   place
 } from "./layout.ts"
-import { type DomainLevel, isCrowded, mayHold } from "./rules.ts"
+import { type DomainLevel, isAtPin, isCrowded, mayBalance, mayHold, mayLead } from "./rules.ts"
 import { bestHome, candidates, findRoomy, type Search } from "./search.ts"
 import { tenantAllows } from "./tenants.ts"
 
@@ -23,20 +23,31 @@ const samples = 48
 /** Shards that moved because of a constraint, with the first one that they broke. */
 export type Mended = ReadonlyMap<number, "tenant" | "domain" | "limit">
 
-/** Fixes what can be fixed, the most urgent first. With `isDrainAlone`, nodes above a limit wait while other nodes are being emptied. */
-export const repair = (search: Search, isDrainAlone = false): Mended => {
+/** One kind of repair. It returns the copies that it moved, if their node or pin does not show why. */
+interface Repair {
+  readonly cause?: "tenant" | "domain" | "limit"
+  readonly run: (search: Search) => ReadonlyArray<number> | void
+}
+
+/** The most urgent first. */
+export const repairs: ReadonlyArray<Repair> = [
+  { run: (search) => rehome(search) },
+  { run: (search) => addMissing(search) },
+  { run: (search) => followPins(search) },
+  { cause: "tenant", run: (search) => obeyTenants(search) },
+  { cause: "domain", run: (search) => spreadOverDomains(search) },
+  { cause: "limit", run: (search) => respectLimits(search) }
+]
+
+/** Fixes what can be fixed. With `isDrainAlone`, nodes above a limit wait while other nodes are being emptied. */
+export const repair = (search: Search, isDrainAlone = false, kinds = repairs): Mended => {
   findRoomy(search)
-  rehome(search)
-  addMissing(search)
-  followPins(search)
-  const { copies } = search.layout
   const mended = new Map<number, "tenant" | "domain" | "limit">()
-  const phases = { tenant: obeyTenants, domain: spreadOverDomains, limit: respectLimits } as const
-  for (const cause of ["tenant", "domain", "limit"] as const) {
+  for (const { cause, run } of kinds) {
     if (cause === "limit" && isDrainAlone && isEmptying(search.layout)) continue
-    for (const row of phases[cause](search)) {
-      const shard = Math.floor(row / copies)
-      if (!mended.has(shard)) mended.set(shard, cause)
+    for (const row of run(search) ?? []) {
+      const shard = Math.floor(row / search.layout.copies)
+      if (cause !== undefined && !mended.has(shard)) mended.set(shard, cause)
     }
   }
   return mended
@@ -59,18 +70,25 @@ export const rehome = (search: Search, most = Infinity): void => {
 
 /** Moves the copy to its best home, if it has one. When the sampled nodes are all ruled out, it tries every node. */
 const findHome = (search: Search, row: number): void => {
-  let home = bestHome(search, row, samples)
+  let home = homeForRepair(search, row)
   if (home < 0 && search.effort > 0) home = bestHome(search, row, Infinity)
   if (home >= 0) place(search.layout, row, home)
 }
 
-/** Adds copies to the shards that have fewer than they want. */
+/** A repair takes a home that costs the shard a domain only if it finds no other. */
+const homeForRepair = (search: Search, row: number): number => {
+  const spread = search.layout.rules.levels.length > 0 ? bestHome(search, row, samples, mayBalance) : -1
+  return spread >= 0 ? spread : bestHome(search, row, samples)
+}
+
+/** Adds copies to the shards that have fewer than they want. The first copy leads, so a shard whose leader has no home gets none. */
 const addMissing = (search: Search): void => {
   const { layout } = search
   if (layout.rules.wanted === undefined) return
   let added = 0
   for (let row = 0; row < layout.home.length; row++) {
     if (layout.home[row]! >= 0 || missingCopies(layout, Math.floor(row / layout.copies)) <= 0) continue
+    if (layout.home[row - (row % layout.copies)]! < 0) continue
     if (added++ % 1024 === 0) findRoomy(search)
     findHome(search, row)
   }
@@ -107,7 +125,7 @@ const leastFullHeir = ({ layout }: Search, leading: number): number => {
   let least = Infinity
   for (let row = leading + 1; row < leading + layout.copies; row++) {
     const node = layout.home[row]!
-    if (node < 0 || layout.open[node] === 0) continue
+    if (!mayLead(layout, row)) continue
     const ratio = fullnessWith(layout, node, leading, 1)
     if (ratio >= least) continue
     least = ratio
@@ -123,7 +141,7 @@ const followPins = ({ layout }: Search): void => {
     const leading = shard * copies
     if (node < 0 || open[node] === 0 || home[leading] === node) continue
     const there = home.subarray(leading, leading + copies).indexOf(node)
-    if (there > 0) handLead(layout, leading + there)
+    if (there > 0 && mayLead(layout, leading + there)) handLead(layout, leading + there)
     else if (mayHold(layout, leading, node)) place(layout, leading, node)
   }
 }
@@ -137,7 +155,7 @@ const obeyTenants = (search: Search): ReadonlyArray<number> => {
   search.effort -= home.length
   for (let row = 0; row < home.length; row++) {
     if (home[row]! < 0 || tenantAllows(layout, row, home[row]!)) continue
-    const better = bestHome(search, row, samples)
+    const better = homeForRepair(search, row)
     if (better < 0) continue
     place(layout, row, better)
     moved.push(row)
@@ -154,7 +172,7 @@ const spreadOverDomains = (search: Search): ReadonlyArray<number> => {
     search.effort -= home.length * layout.copies
     for (let row = 0; row < home.length; row++) {
       const node = home[row]!
-      if (node < 0 || !isCrowded(layout, level, row, node)) continue
+      if (node < 0 || !isCrowded(layout, level, row, node) || isAtPin(layout, row)) continue
       const better = leastCrowded(search, level, row)
       if (better < 0) continue
       place(layout, row, better)
@@ -193,7 +211,7 @@ const respectLimits = (search: Search): ReadonlyArray<number> => {
       const rows = copiesAt(layout, node).toSorted((a, b) => loadIn(a) - loadIn(b) || a - b)
       for (const row of rows) {
         if (load[index]! <= limits[index]!) break
-        const home = loadIn(row) > 0 ? bestHome(search, row, samples) : -1
+        const home = loadIn(row) > 0 && !isAtPin(layout, row) ? homeForRepair(search, row) : -1
         if (home < 0) continue
         place(layout, row, home)
         moved.push(row)

@@ -43,8 +43,7 @@ const domainLevel = (nodes: ClusterSnapshot["nodes"], level: number, copies: num
   const sizes = Array.from(Map.groupBy(usable, (domain) => domain).values(), ({ length }) => length)
   return {
     domainOf,
-    copiesMax: Math.ceil(copies / Math.max(1, sizes.length)),
-    copiesMaxByWanted: Array.from({ length: copies + 1 }, (_, wanted) => leastPerDomain(sizes, wanted))
+    copiesMax: Array.from({ length: copies + 1 }, (_, count) => leastPerDomain(sizes, count))
   }
 }
 
@@ -59,10 +58,54 @@ const leastPerDomain = (sizes: ReadonlyArray<number>, copies: number): number =>
 
 /** Whether the node's domain already has as many of the shard's other copies as it should. */
 export const isCrowded = (layout: Layout, level: DomainLevel, row: number, node: number): boolean => {
-  const wanted = layout.rules.wanted?.[Math.floor(row / layout.copies)] ?? 0
-  const most = wanted === 0 ? level.copiesMax : level.copiesMaxByWanted![wanted]!
-  return companions(layout, level, row, node) >= most
+  const others = companions(layout, level, row, node)
+  return others > 0 && others >= level.copiesMax[copiesWanted(layout, Math.floor(row / layout.copies))]!
 }
+
+/** A shard that states no number keeps the one that it has. */
+const copiesWanted = ({ copies, rules, start }: Layout, shard: number): number => {
+  let count = rules.wanted?.[shard] ?? 0
+  if (count > 0) return count
+  for (let row = shard * copies; row < (shard + 1) * copies; row++) if (start[row]! >= 0) count++
+  return count
+}
+
+/** Whether the shard is in as many domains as before, at every level, when this copy goes from `from` to the node. A new copy must add one. */
+export const keepsDomains = (
+  layout: Layout,
+  row: number,
+  node: number,
+  from = layout.home[row]!
+): boolean => {
+  for (const level of layout.rules.levels) {
+    const isAlone = from < 0 || companions(layout, level, row, from) === 0
+    if (isAlone && companions(layout, level, row, node) > 0) return false
+  }
+  return true
+}
+
+/** Whether balancing may move the copy to the node. Only a repair may cost a shard one of its domains. */
+export const mayBalance = (layout: Layout, row: number, node: number, from?: number): boolean =>
+  mayHold(layout, row, node) && keepsDomains(layout, row, node, from)
+
+/** Whether the copy may take the lead: its node is open, and neither it nor the leader's node goes over a limit. */
+export const mayLead = (layout: Layout, row: number): boolean => {
+  const { copies, dimensions, follow, home, lead, load, open, rules } = layout
+  const [from, to] = [home[row - (row % copies)]!, home[row]!]
+  if (open[to] !== 1) return false
+  const first = Math.floor(row / copies) * dimensions
+  for (let d = 0; rules.limits !== undefined && d < dimensions; d++) {
+    const extra = lead[first + d]! - follow[first + d]!
+    const gainer = extra > 0 ? to : from
+    const index = gainer * dimensions + d
+    if (extra !== 0 && gainer >= 0 && load[index]! + Math.abs(extra) > rules.limits[index]!) return false
+  }
+  return true
+}
+
+/** Whether this is the leading copy of a pinned shard, and where it belongs. */
+export const isAtPin = ({ copies, home, rules }: Layout, row: number): boolean =>
+  row % copies === 0 && rules.pins.get(row / copies) === home[row]
 
 /** Whether the copy may move to the node: an open one without a copy of the shard, with room, that suits its tenant, in a domain that spreads no worse. */
 export const mayHold = (layout: Layout, row: number, node: number): boolean => {

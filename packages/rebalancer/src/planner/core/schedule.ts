@@ -5,6 +5,9 @@
 import { fullness, type Layout } from "./layout.ts"
 import { arrange, type NetMoves } from "./netMoves.ts"
 import { largestFirst } from "./ranking.ts"
+import { makeRehearsal } from "./rehearsal.ts"
+import type { Unsettled } from "./unsettled.ts"
+import { makeWaves } from "./waves.ts"
 
 /** Which moves are made, when, and what they do. */
 export interface Schedule {
@@ -24,6 +27,9 @@ export interface Schedule {
 export interface Allowance {
   readonly maxMoves: number
   readonly movesPerNode: number
+  readonly unsettled: Unsettled
+  /** Whether a move for balance is worth making on its own, from the loads that the earlier moves leave. Default: every move is. */
+  readonly isWorthIt?: ((before: Loads, after: Loads, nodes: ReadonlyArray<number>) => boolean) | undefined
   /** Whether each source gives its shards in ascending order, so that a part of the plan still moves runs. */
   readonly hasRuns?: boolean
   /** Whether a shard moves off this node for another reason than balance: such moves come first. */
@@ -31,42 +37,80 @@ export interface Allowance {
 }
 
 /** A plan in the making: loads as they are once the moves so far are done. */
-type Progress = Pick<Layout, "dimensions" | "load" | "perShare">
+export type Loads = Pick<Layout, "dimensions" | "load" | "perShare">
 
-const startFrom = ({ dimensions, perShare }: Layout, initialLoad: Float64Array): Progress => ({
+const copyOf = ({ dimensions, load, perShare }: Loads): Loads => ({
   dimensions,
   perShare,
-  load: initialLoad.slice()
+  load: load.slice()
 })
 
-/** Orders the moves and cuts the list at `maxMoves`. */
-export const schedule = (
-  layout: Layout,
-  initialLoad: Float64Array,
-  wanted: NetMoves,
-  allowance: Allowance
-): Schedule => {
-  const byUrgency = inOrder(startFrom(layout, initialLoad), wanted, allowance)
-  const moves = arrange(wanted, byUrgency, layout.dimensions)
-  const progress = startFrom(layout, initialLoad)
-  const waveOf = makeWaves(layout, initialLoad, moves, allowance.movesPerNode)
-  const wave = new Int32Array(moves.count)
-  const filled = new Float64Array(moves.count * 4)
-  // The wave of each run's latest shard. No shard overtakes one that waits for room: the small ones would leave a gap for each large one.
-  const runs = new Map<number, number>()
-  for (let index = 0; index < moves.count; index++) {
-    const [from, to] = [moves.from[index]!, moves.to[index]!]
-    const earliest = runs.get(from * layout.nodes + to) ?? 0
-    wave[index] = earliest < 0 ? -1 : waveOf(index, earliest)
-    if (allowance.hasRuns === true) runs.set(from * layout.nodes + to, wave[index]!)
-    if (wave[index]! < 0) continue
-    filled[index * 4] = fullnessAt(progress, from)
-    filled[index * 4 + 2] = fullness(progress, to)
-    carryOut(progress, moves, index)
-    filled[index * 4 + 1] = fullnessAt(progress, from)
-    filled[index * 4 + 3] = fullness(progress, to)
+/** A move that lacks room is tried again after the others. Longer chains of moves that make room for each other take several plans. */
+const passesMax = 4
+
+/** Orders the moves that lead away from `before`. It leaves out those beyond `maxMoves`, and those that are never possible. */
+export const schedule = (before: Layout, wanted: NetMoves, allowance: Allowance): Schedule => {
+  const moves = arrange(wanted, inOrder(copyOf(before), wanted, allowance), before.dimensions)
+  const made = {
+    moves,
+    wave: new Int32Array(moves.count).fill(-1),
+    fullness: new Float64Array(moves.count * 4),
+    ...copyOf(before)
   }
-  return { moves, order: sortByWave(wave), wave, fullness: filled, load: progress.load }
+  const tryMove = makeMover(before, made, allowance)
+  const firsts = firstOfEachShard(moves)
+  const most = Math.min(moves.count, Math.floor(allowance.maxMoves))
+  let count = 0
+  /** Makes the moves of one shard, as far as they are possible. They stay in one plan, unless no plan can hold them all. */
+  const tryShard = (first: number, end: number, firstWave: number): void => {
+    if (made.wave[first]! < 0 && count > 0 && count + end - first > most) return
+    for (let index = first, earliest = firstWave; index < end && count < most; index++) {
+      if (made.wave[index]! < 0 && tryMove(index, earliest)) count++
+      if (made.wave[index]! < 0) return
+      earliest = made.wave[index]! + 1
+    }
+  }
+  for (let pass = 0, earlier = -1; pass < passesMax && earlier < count; pass++) {
+    earlier = count
+    // The wave of each run's latest shard. No shard overtakes one that waits for room: the small ones would leave a gap for each large one.
+    const runs = new Map<number, number>()
+    for (let rank = 0; rank < firsts.length; rank++) {
+      if (count === most) break
+      const first = firsts[rank]!
+      const run = moves.from[first]! * before.nodes + moves.to[first]!
+      const earliest = runs.get(run) ?? 0
+      if (earliest >= 0) tryShard(first, firsts[rank + 1] ?? moves.count, earliest)
+      if (allowance.hasRuns === true && earliest >= 0) runs.set(run, made.wave[first]!)
+    }
+  }
+  return { moves, order: sortByWave(made.wave), wave: made.wave, fullness: made.fullness, load: made.load }
+}
+
+/** Returns a function that adds a move to the plan, if it is possible after the moves so far. */
+const makeMover = (before: Layout, made: Loads & Omit<Schedule, "order">, allowance: Allowance) => {
+  const { isRepair, isWorthIt, movesPerNode, unsettled } = allowance
+  const { fullness: filled, moves, wave } = made
+  const waveOf = makeWaves(before, moves, { movesPerNode, limits: unsettled.limits })
+  const rehearsal = makeRehearsal(before, moves)
+  const helps = (index: number): boolean => {
+    if (isWorthIt === undefined) return true
+    const after = copyOf(made)
+    carryOut(after, moves, index)
+    return isWorthIt(made, after, [moves.from[index]!, moves.to[index]!])
+  }
+  return (index: number, earliest: number): boolean => {
+    const [from, shard, to] = [moves.from[index]!, moves.shard[index]!, moves.to[index]!]
+    if (unsettled.shards.has(shard) || rehearsal?.allows(index, isRepair(shard, from)) === false) return false
+    if (helps(index)) wave[index] = waveOf(index, earliest)
+    if (wave[index]! < 0) return false
+    rehearsal?.make(index)
+    filled[index * 4] = fullnessAt(made, from)
+    filled[index * 4 + 2] = fullness(made, to)
+    carryOut(made, moves, index)
+    filled[index * 4 + 1] = fullnessAt(made, from)
+    filled[index * 4 + 3] = fullness(made, to)
+    return true
+  }
 }
 
 /** Counting sort; moves of one wave keep their order, and those without a wave are left out. */
@@ -83,11 +127,7 @@ const sortByWave = (wave: Int32Array): Uint32Array => {
 }
 
 /** Repairs, then moves by how full their source still is when their turn comes; each source gives its largest first. */
-const inOrder = (
-  progress: Progress,
-  moves: NetMoves,
-  { hasRuns, isRepair, maxMoves }: Allowance
-): Uint32Array => {
+const inOrder = (progress: Loads, moves: NetMoves, { hasRuns, isRepair }: Allowance): Uint32Array => {
   const firsts = firstOfEachShard(moves)
   const sizes = new Float64Array(firsts.length)
   for (let rank = 0; rank < firsts.length; rank++) sizes[rank] = reliefBy(progress, moves, firsts[rank]!)
@@ -106,10 +146,9 @@ const inOrder = (
   let count = 0
   for (const rank of largestFirst(urgencies)) {
     const end = firsts[rank + 1] ?? moves.count
-    if (count + end - firsts[rank]! > maxMoves) break
     for (let index = firsts[rank]!; index < end; index++) ordered[count++] = index
   }
-  return ordered.subarray(0, count)
+  return ordered
 }
 
 /** Moves of one shard stay together: they are ranked by their first. */
@@ -122,100 +161,26 @@ const firstOfEachShard = ({ count, shard }: NetMoves): Uint32Array => {
   return firsts.subarray(0, found)
 }
 
-/**
- * Chooses waves for moves as they come: the first in which both nodes have a turn left, after the shard's own last move, and, where the
- * target has a limit, after the departures that make room. -1 for a move that would still break a limit.
- */
-const makeWaves = (layout: Layout, initialLoad: Float64Array, moves: NetMoves, movesPerNode: number) => {
-  const { limits } = layout.rules
-  const departures = makeTurns(layout.nodes, movesPerNode)
-  const arrivals = makeTurns(layout.nodes, movesPerNode)
-  const lastDeparture = new Int32Array(layout.nodes).fill(-1)
-  // Arrivals count at once, departures when they are done.
-  const arriving = startFrom(layout, initialLoad)
-  const settled = startFrom(layout, initialLoad)
-  let last = { shard: -1, wave: -1 }
-
-  return (index: number, earliest: number): number => {
-    const [from, shard, to] = [moves.from[index]!, moves.shard[index]!, moves.to[index]!]
-    let wave = shard === last.shard ? last.wave + 1 : earliest
-    if (limits !== undefined && !fits(arriving, limits, moves, index)) {
-      if (!fits(settled, limits, moves, index)) return -1
-      wave = Math.max(wave, lastDeparture[to]! + 1)
-    }
-    for (let next = -1; next !== wave;) {
-      next = wave
-      wave = arrivals.firstFree(to, wave)
-      if (from >= 0) wave = departures.firstFree(from, wave)
-    }
-    arrivals.take(to, wave)
-    if (from >= 0) {
-      departures.take(from, wave)
-      lastDeparture[from] = Math.max(lastDeparture[from]!, wave)
-    }
-    last = { shard, wave }
-    if (limits !== undefined) {
-      bring(arriving, moves, index)
-      carryOut(settled, moves, index)
-    }
-    return wave
-  }
-}
-
-/** Counts the moves of each node and wave, up to `most`. */
-const makeTurns = (nodes: number, most: number) => {
-  const taken: ReadonlyArray<Array<number>> = Array.from({ length: nodes }, () => [])
-  /** All earlier waves are full. */
-  const open = new Int32Array(nodes)
-  return {
-    firstFree: (node: number, from: number): number => {
-      let wave = Math.max(from, open[node]!)
-      while ((taken[node]![wave] ?? 0) >= most) wave++
-      return wave
-    },
-    take: (node: number, wave: number): void => {
-      const turns = taken[node]!
-      while (turns.length <= wave) turns.push(0)
-      turns[wave]! += 1
-      while ((turns[open[node]!] ?? 0) >= most) open[node]! += 1
-    }
-  }
-}
-
-const fits = (
-  { dimensions, load }: Progress,
-  limits: Float64Array,
-  moves: NetMoves,
-  index: number
-): boolean => {
-  const to = moves.to[index]! * dimensions
-  for (let d = 0; d < dimensions; d++) {
-    const amount = moves.amount[index * dimensions + d]!
-    if (amount > 0 && load[to + d]! + amount > limits[to + d]!) return false
-  }
-  return true
-}
-
-const carryOut = (progress: Progress, moves: NetMoves, index: number): void => {
+const carryOut = (progress: Loads, moves: NetMoves, index: number): void => {
   takeOff(progress, moves, index)
   bring(progress, moves, index)
 }
 
-const takeOff = ({ dimensions, load }: Progress, moves: NetMoves, index: number): void => {
+const takeOff = ({ dimensions, load }: Loads, moves: NetMoves, index: number): void => {
   const from = moves.from[index]! * dimensions
   if (from < 0) return
   for (let d = 0; d < dimensions; d++) load[from + d]! -= moves.amount[index * dimensions + d]!
 }
 
-const bring = ({ dimensions, load }: Progress, moves: NetMoves, index: number): void => {
+const bring = ({ dimensions, load }: Loads, moves: NetMoves, index: number): void => {
   const to = moves.to[index]! * dimensions
   for (let d = 0; d < dimensions; d++) load[to + d]! += moves.amount[index * dimensions + d]!
 }
 
-const fullnessAt = (progress: Progress, node: number): number => (node < 0 ? 0 : fullness(progress, node))
+const fullnessAt = (progress: Loads, node: number): number => (node < 0 ? 0 : fullness(progress, node))
 
 /** How much less full the move leaves its source. */
-const reliefBy = ({ dimensions, perShare }: Progress, moves: NetMoves, index: number): number => {
+const reliefBy = ({ dimensions, perShare }: Loads, moves: NetMoves, index: number): number => {
   const node = moves.from[index]! < 0 ? moves.to[index]! : moves.from[index]!
   let relief = 0
   for (let d = 0; d < dimensions; d++) {

@@ -1,6 +1,7 @@
 /** What all phases of the search share: how far to go, what is left to spend, and how to find the best home for a copy. */
 import { firstLoadOf, fullness, type Layout, loadsOf } from "./layout.ts"
 import { mayHold } from "./rules.ts"
+import type { PlannerSettings } from "./settings.ts"
 
 /** One search over a layout. */
 export interface Search {
@@ -14,6 +15,14 @@ export interface Search {
   /** Open nodes below their fair share, as of the last look; where homes are looked for in a large cluster. */
   roomy: Int32Array
 }
+
+export const startSearch = (layout: Layout, { effort, seed, settle }: PlannerSettings): Search => ({
+  layout,
+  goal: 1 + settle,
+  effort,
+  seed,
+  roomy: new Int32Array()
+})
 
 /** Clusters of up to this many nodes are searched whole; larger ones by samples. */
 const nodesSearchedWhole = 48
@@ -48,7 +57,7 @@ export const candidates = (search: Search, samples: number): Int32Array => {
 }
 
 /** The node that suffers least from the copy, or -1 when none may hold it; in a large cluster the best of `samples` roomy ones, or with `Infinity` of all. */
-export const bestHome = (search: Search, row: number, samples: number): number => {
+export const bestHome = (search: Search, row: number, samples: number, allows = mayHold): number => {
   const { layout, roomy } = search
   const isSmall = layout.nodes <= nodesSearchedWhole || roomy.length === 0 || samples === Infinity
   const tries = isSmall ? layout.nodes : samples
@@ -58,7 +67,7 @@ export const bestHome = (search: Search, row: number, samples: number): number =
     const node = isSmall ? index : roomy[randomBelow(search, roomy.length)]!
     const burden = burdenOf(layout, row, node)
     if (burden > least || (burden === least && layout.held[node]! >= layout.held[best]!)) continue
-    if (!mayHold(layout, row, node)) continue
+    if (!allows(layout, row, node)) continue
     least = burden
     best = node
   }

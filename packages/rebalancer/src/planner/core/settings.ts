@@ -1,4 +1,5 @@
 /** When the planner acts, how far it goes, and how much it may spend. */
+import { show } from "./shapes.ts"
 
 /** Settings of the planner; ratios are relative to a node's fair share. */
 export interface PlannerSettings {
@@ -26,4 +27,29 @@ export const defaultSettings: PlannerSettings = {
   effort: 300e6,
   rest: 10,
   seed: 1
+}
+
+const isFraction = (value: number): boolean => typeof value === "number" && value >= 0
+
+/** Looser than `PlannerOptions`: it refuses only values with which no plan would be right. */
+const requirements: ReadonlyArray<readonly [keyof PlannerSettings, (value: number) => boolean, string]> = [
+  ["start", isFraction, "a number of at least 0, such as 0.1 for 10 %"],
+  ["settle", isFraction, "a number of at least 0, such as 0.05 for 5 %"],
+  ["maxMoves", (value) => value >= 1, "a number of at least 1, or Infinity"],
+  ["movesPerNode", (value) => value > 0, "a number of at least 1, or Infinity"],
+  ["effort", (value) => value >= 0, "a number of at least 0, such as 300e6"]
+]
+
+/** A setting that is `undefined` has its default. Throws a `RangeError` for one that is not valid. */
+export const withDefaults = (changes: Partial<PlannerSettings> | undefined): PlannerSettings => {
+  const given = Object.entries<unknown>(changes ?? {}).filter(
+    ([, value]) => value !== undefined && value !== null
+  )
+  const settings: PlannerSettings = { ...defaultSettings, ...Object.fromEntries(given) }
+  for (const [name, isValid, expected] of requirements) {
+    const value = settings[name]
+    if (value !== undefined && !isValid(value))
+      throw new RangeError(`the planner's setting ${name} is ${show(value)}: it must be ${expected}`)
+  }
+  return settings
 }

@@ -5,6 +5,7 @@
 import { firstLoadOf, fullness, type Layout, loadsOf, place } from "./layout.ts"
 import { largestFirst, makeRanking } from "./ranking.ts"
 import { makeReadAhead, type ReadAhead } from "./readAhead.ts"
+import { mayBalance } from "./rules.ts"
 import { bestHome, findRoomy, type Search } from "./search.ts"
 
 /** Most rounds; each starts from what the last one left. */
@@ -21,6 +22,8 @@ interface Released {
   readonly rows: Array<number>
   readonly from: Array<number>
   readonly sizes: Array<number>
+  /** The tenants with a `nodesMax` that have released a copy. */
+  readonly tenants: Set<number>
 }
 
 /** Sheds until no node is above the goal, or until a round no longer helps. */
@@ -32,7 +35,7 @@ export const shed = (search: Search): void => {
     const surplus = hot.reduce((sum, node) => sum + fullness(layout, node) - goal, 0)
     if (hot.length === 0 || surplus > least * 0.9) return
     least = surplus
-    const released: Released = { rows: [], from: [], sizes: [] }
+    const released: Released = { rows: [], from: [], sizes: [], tenants: new Set() }
     const services = copiesByService(search, hot)
     const rank = makeRanking(services.reduce((most, { rows }) => Math.max(most, rows.length), 0))
     const readAhead = makeReadAhead(layout)
@@ -129,13 +132,23 @@ const releaseSurplus = (
     if (served === 0 || (served <= wasted && size > crumb)) continue
     // A shard that fills the largest node alone is no better off anywhere: its company leaves instead.
     if (sizeOnLargestNode(layout, row) > goal) continue
+    if (!takesTurn(layout, row, released)) continue
     for (let d = 0; d < dimensions; d++) excess[d]! -= loads[from + d]! * perShare[first + d]!
     place(layout, row, -1)
+    // Only its load leaves for now. The shard's other copies must still see it here, because it may have to stay.
+    layout.home[row] = node
     released.rows.push(row)
     released.from.push(node)
     released.sizes.push(size)
     if (excess.every((amount) => amount <= 0)) return
   }
+}
+
+/** A tenant that stays together releases one copy in a round: several could move to a new node together, but not one after the other. */
+const takesTurn = ({ copies, rules: { tenants } }: Layout, row: number, released: Released): boolean => {
+  const tenant = tenants?.ofShard[Math.floor(row / copies)] ?? -1
+  if (tenant < 0 || tenants!.nodesMax[tenant] === Infinity) return true
+  return released.tenants.size < released.tenants.add(tenant).size
 }
 
 const sizeOnLargestNode = (layout: Layout, row: number): number => {
@@ -155,7 +168,9 @@ const resettle = (search: Search, released: Released, readAhead: ReadAhead): voi
     if (turn % placementsPerLook === 0) findRoomy(search)
     readAhead(rows, order, turn)
     const row = rows[order[turn]!]!
-    const home = bestHome(search, row, samples)
-    place(search.layout, row, home < 0 ? released.from[order[turn]!]! : home)
+    const from = released.from[order[turn]!]!
+    search.layout.home[row] = -1
+    const home = bestHome(search, row, samples, (layout, _, node) => mayBalance(layout, row, node, from))
+    place(search.layout, row, home < 0 ? from : home)
   }
 }

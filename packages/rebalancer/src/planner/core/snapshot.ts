@@ -4,6 +4,7 @@
  * It is plain data without clocks or handles, so it can be stored, replayed, and sent to a worker. Nodes are few, so they are objects.
  * There may be a million shards, so each of their properties is one array.
  */
+import { findInputFault, findShapeFault, show } from "./shapes.ts"
 
 /**
  * What a node may do. `active` gives and takes; `joining` and `suspect` keep what they have and get nothing; `draining`, `dead` and
@@ -137,13 +138,15 @@ export interface SnapshotInput extends Pick<ClusterSnapshot, "amounts" | "dimens
 }
 
 /**
- * Builds a snapshot from objects. A copy on a node that is not listed counts as one on a removed node. Throws a `RangeError` for a name that
- * no shard has, and for a `wanted` that is not a whole number from 1 to 1,000.
+ * Builds a snapshot from objects. A copy on a node that is not listed counts as one on a removed node. Throws a `RangeError` for a field of the
+ * wrong shape, for a name that no shard has, and for a `wanted` that is not a whole number from 1 to 1,000.
  */
 export const makeSnapshot = (input: SnapshotInput): ClusterSnapshot => {
+  const fault = findInputFault(input)
+  if (fault !== undefined) throw new RangeError(fault)
   const { amounts, dimensions, nodes, prefersRuns, shards } = input
   const known: Array<SnapshotNode> = nodes.map((node) =>
-    Object.assign({ condition: "active" as const }, node)
+    Object.assign({}, node, { condition: node.condition ?? "active" })
   )
   const indexes = new Map(known.map(({ id }, index) => [id, index]))
   const indexOf = (id: string): number => {
@@ -244,7 +247,10 @@ export const mustBeEmptied = (condition: NodeCondition): boolean =>
   condition === "draining" || condition === "dead" || condition === "removed"
 
 /** Says what is wrong with a snapshot, and what would be right; undefined when nothing is. */
-export const findSnapshotFault = (snapshot: ClusterSnapshot): string | undefined => {
+export const findSnapshotFault = (snapshot: ClusterSnapshot): string | undefined =>
+  findShapeFault(snapshot) ?? findContradiction(snapshot)
+
+const findContradiction = (snapshot: ClusterSnapshot): string | undefined => {
   const { dimensions, nodes, shards } = snapshot
   const { copies, count, followerLoad, load, replicas, size } = shards
   const width = dimensions.length
@@ -300,6 +306,8 @@ const findNodeFault = (nodes: ReadonlyArray<SnapshotNode>, width: number): strin
       const wrong = values.findIndex((value) => !(value > 0) && !(name === "limit" && value === 0))
       if (wrong >= 0) return `${name} of ${id} is ${values[wrong]} in dimension ${wrong}: it must be above 0`
     }
+    const endless = capacity?.find((value) => !Number.isFinite(value))
+    if (endless !== undefined) return `capacity of ${id} has ${show(endless)}: it must be a finite number`
   }
   return undefined
 }

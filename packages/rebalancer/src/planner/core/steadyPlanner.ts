@@ -5,7 +5,7 @@ import { findHotNodes } from "./hotNodes.ts"
 import { isReadable, type Layout, makeLayout } from "./layout.ts"
 import type { ExplainedPlan, HotNode } from "./plan.ts"
 import { planLayout } from "./planShards.ts"
-import { defaultSettings, type PlannerSettings } from "./settings.ts"
+import { type PlannerSettings, withDefaults } from "./settings.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
 import { makeSteadiness, type Steadiness, takeReading } from "./steadiness.ts"
 import { unease } from "./trigger.ts"
@@ -51,7 +51,7 @@ const worseBy = 0.03
 export const makeSteadyPlanner = (
   changes: Partial<PlannerSettings> = {}
 ): ((snapshot: ClusterSnapshot) => ExplainedPlan) => {
-  const settings = { ...defaultSettings, ...changes }
+  const settings = withDefaults(changes)
   let memory: Memory | undefined
   return (snapshot) => {
     const round = planRound(snapshot, settings, memory)
@@ -125,7 +125,7 @@ const remember = (
   const isBalancing = plan.moves.some(({ cause }) => cause === "balance")
   if (plan.moves.some(({ cause, to }) => cause === "balance" && !takers.includes(to)))
     memory.lastBalance = memory.round
-  memory.isUnfinished = plan.remaining > 0 || plan.moves.some(({ wave }) => wave > 0)
+  memory.isUnfinished = plan.moves.some(({ wave }) => wave > 0 || plan.remaining > 0)
   // Shards that rest now may move soon: a search without them says little.
   const isWaiting = memory.arrivals.size > 0 && plan.hot.some(({ reason }) => reason._tag === "shardsRest")
   const isInVain = !isBalancing && !isWaiting && plan.hot.some(({ reason }) => reason._tag !== "uncertain")

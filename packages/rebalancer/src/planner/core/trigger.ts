@@ -57,12 +57,13 @@ const largestRatio = (layout: Layout, node: number, d: number): number => {
 }
 
 /** How far the cluster is from where balance ends: the sum of what nodes carry beyond the goal, or lack below the floor. */
-export const unease = (layout: Layout, { settle, start }: PlannerSettings): number => {
+export const unease = (layout: Layout, settings: PlannerSettings): number => {
   let sum = 0
-  for (let node = 0; node < layout.nodes; node++) {
-    if (layout.open[node] === 0) continue
-    const ratio = fullness(layout, node)
-    sum += Math.max(0, ratio - 1 - settle) + Math.max(0, 1 - 2 * start - ratio)
-  }
+  for (let node = 0; node < layout.nodes; node++)
+    if (layout.open[node] === 1) sum += uneaseAt(fullness(layout, node), settings)
   return sum
 }
+
+/** What a node of this fullness adds to `unease`. */
+export const uneaseAt = (ratio: number, { settle, start }: PlannerSettings): number =>
+  Math.max(0, ratio - 1 - settle) + Math.max(0, 1 - 2 * start - ratio)

@@ -6,8 +6,9 @@ import { lowerBounds } from "./bounds.ts"
 import { changeLoad, makeLayout, scaleFairShares } from "./layout.ts"
 import type { ExplainedPlan } from "./plan.ts"
 import { planLayout } from "./planShards.ts"
-import { defaultSettings, type PlannerSettings } from "./settings.ts"
+import { type PlannerSettings, withDefaults } from "./settings.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
+import { sayUnmet } from "./unmet.ts"
 
 /** New loads of one shard, by dimension. */
 export interface LoadChange {
@@ -28,7 +29,7 @@ export const makeWarmPlanner = (
   snapshot: ClusterSnapshot,
   changes: Partial<PlannerSettings> = {}
 ): WarmPlanner => {
-  const settings = { ...defaultSettings, ...changes }
+  const settings = withDefaults(changes)
   const current = { ...snapshot, shards: { ...snapshot.shards, load: snapshot.shards.load.slice() } }
   const layout = makeLayout(current)
   let bounds = lowerBounds(layout)
@@ -52,7 +53,8 @@ export const makeWarmPlanner = (
       const plan = planLayout({ snapshot: current, layout, bounds, isMended }, settings)
       isMended =
         plan.stranded.length + (plan.drops?.length ?? 0) === 0 &&
-        plan.moves.every(({ cause }) => cause === "balance")
+        plan.moves.every(({ cause }) => cause === "balance") &&
+        (isMended || sayUnmet(layout, current, []) === undefined)
       return plan
     }
   }

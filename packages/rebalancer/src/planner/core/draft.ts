@@ -1,0 +1,104 @@
+/** Turns the result of a search into the moves that one plan can make. If those achieve nothing, it looks for smaller steps that do. */
+import { type Layout, restore } from "./layout.ts"
+import { netMoves } from "./netMoves.ts"
+import type { MoveCause } from "./plan.ts"
+import { type Imbalance, isProgress, rounding } from "./progress.ts"
+import { type Mended, repair, repairs } from "./repair.ts"
+import { type Allowance, schedule } from "./schedule.ts"
+import { type Search, startSearch } from "./search.ts"
+import type { PlannerSettings } from "./settings.ts"
+import type { ClusterSnapshot } from "./snapshot.ts"
+import { countMisplaced, findStranded } from "./unmet.ts"
+import type { Unsettled } from "./unsettled.ts"
+import type { Decided } from "./writePlan.ts"
+
+/** What the drafts of one plan share. Searches change `layout`, and `before` stays as the drops leave it. */
+export interface Task {
+  readonly snapshot: ClusterSnapshot
+  readonly layout: Layout
+  readonly before: Layout
+  readonly settings: PlannerSettings
+  readonly unsettled: Unsettled
+  readonly imbalance: Imbalance
+  /** Balances with steps that need no other step. */
+  readonly balanceSingly: (search: Search) => void
+}
+
+/** Why the search moved the copies, and whether it gathered them into runs. */
+interface Searched {
+  readonly mended: Mended
+  readonly hasRuns?: boolean
+}
+
+type Draft = Pick<Decided, "causeOf" | "scheduled">
+
+/** The moves towards `layout`, as the search has left it. It may change `layout` again. */
+export const draftPlan = (task: Task, searched: Searched): Omit<Decided, "drops"> => {
+  const { before, layout, snapshot, unsettled } = task
+  const stranded = findStranded(layout, snapshot)
+  const whole = draftOf(task, searched)
+  const { count } = whole.scheduled.moves
+  const draft = count === 0 || isUseful(task, whole) ? whole : draftStepwise(task)
+  const made = draft.scheduled.order.length
+  // Only a move that is made, or is in progress, can make the other moves possible.
+  const isStuck = count > 0 && made + unsettled.shards.size === 0
+  return isStuck
+    ? { ...draft, remaining: 0, stranded: findStranded(before, snapshot) }
+    : { ...draft, remaining: Math.max(0, count - made), stranded }
+}
+
+const draftOf = (
+  task: Task,
+  { hasRuns = false, mended }: Searched,
+  isWorthIt?: Allowance["isWorthIt"]
+): Draft => {
+  const { before, layout, settings, unsettled } = task
+  const causeOf = causesIn(task, mended)
+  const scheduled = schedule(before, netMoves(layout), {
+    maxMoves: settings.maxMoves ?? Math.min(10_000, Math.max(10, Math.ceil(layout.shards / 10))),
+    movesPerNode: settings.movesPerNode,
+    unsettled,
+    hasRuns,
+    isWorthIt,
+    isRepair: (shard, from) => causeOf(shard, from) !== "balance"
+  })
+  return { causeOf, scheduled }
+}
+
+/** Returns why a shard moves off a node. */
+const causesIn =
+  ({ before: { dimensions, load, rules }, snapshot }: Task, mended: Mended) =>
+  (shard: number, from: number): MoveCause => {
+    if (from < 0) return "orphaned"
+    const { condition, limit } = snapshot.nodes[from]!
+    if (condition === "dead" || condition === "removed" || condition === "draining") return condition
+    const cause = mended.get(shard)
+    // Another copy of the same shard may move for balance, or for its pin.
+    if (cause === "limit" && limit?.some((most, d) => load[from * dimensions + d]! > most) === true)
+      return cause
+    if (rules.pins.has(shard)) return "pinned"
+    return cause === undefined || cause === "limit" ? "balance" : cause
+  }
+
+/** A whole plan that puts copies where they belong is useful, whatever it does to the balance. */
+const isUseful = ({ before, imbalance, layout }: Task, { scheduled }: Draft): boolean =>
+  isProgress(before, scheduled, imbalance) ||
+  (scheduled.order.length === scheduled.moves.count && countMisplaced(layout) < countMisplaced(before))
+
+/** One kind of repair alone, or else moves that each improve the balance. */
+const draftStepwise = (task: Task): Draft => {
+  const { balanceSingly, before, imbalance, layout, settings } = task
+  for (const kind of repairs) {
+    restore(layout, before)
+    const draft = draftOf(task, { mended: repair(startSearch(layout, settings), false, [kind]) })
+    if (draft.scheduled.order.length > 0) return draft
+  }
+  restore(layout, before)
+  balanceSingly(startSearch(layout, settings))
+  return draftOf(
+    task,
+    { mended: new Map() },
+    (from, to, nodes) =>
+      nodes.reduce((gain, node) => gain + imbalance(from, node) - imbalance(to, node), 0) > rounding
+  )
+}

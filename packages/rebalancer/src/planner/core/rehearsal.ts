@@ -1,0 +1,38 @@
+/** Checks tenants and failure domains move by move. The search checked its own steps, but a plan has only their sum, and in another order. */
+import { handLead, type Layout, place, standingOf } from "./layout.ts"
+import type { NetMoves } from "./netMoves.ts"
+import { keepsDomains, mayHold } from "./rules.ts"
+
+export interface Rehearsal {
+  /** Whether the move is allowed after those that were made. */
+  readonly allows: (index: number, isRepair: boolean) => boolean
+  readonly make: (index: number) => void
+}
+
+/** Starts from where the copies of `before` are. Undefined if there is nothing to check. */
+export const makeRehearsal = (before: Layout, moves: NetMoves): Rehearsal | undefined => {
+  const { copies, guests, rules } = before
+  if (rules.tenants === undefined && rules.levels.length === 0) return undefined
+  const layout: Layout = {
+    ...before,
+    ...standingOf(before),
+    guests: guests.map(() => []),
+    rules: { ...rules, limits: undefined }
+  }
+  /** The copy that moves, or that takes the lead. */
+  const rowOf = (index: number): number => {
+    const node = moves.isHandOver[index] === 1 ? moves.to[index]! : moves.from[index]!
+    return layout.home.indexOf(node, moves.shard[index]! * copies)
+  }
+  return {
+    allows: (index, isRepair) => {
+      if (moves.isHandOver[index] === 1) return true
+      const [row, to] = [rowOf(index), moves.to[index]!]
+      return mayHold(layout, row, to) && (isRepair || keepsDomains(layout, row, to))
+    },
+    make: (index) => {
+      if (moves.isHandOver[index] === 1) handLead(layout, rowOf(index))
+      else place(layout, rowOf(index), moves.to[index]!)
+    }
+  }
+}

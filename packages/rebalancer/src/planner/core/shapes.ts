@@ -1,0 +1,120 @@
+/** Checks that a snapshot's fields have the shapes that their types promise: it may come from JSON, or from a program without types. */
+
+type Fields = Readonly<Record<string, unknown>>
+type Fault = string | undefined
+
+/** A value as a message shows it. */
+export const show = (value: unknown): string => {
+  const json: string | undefined = typeof value === "number" ? undefined : JSON.stringify(value)
+  const text = json ?? String(value)
+  return text.length > 60 ? `${text.slice(0, 57)}...` : text
+}
+
+const isList = (value: unknown): value is ReadonlyArray<unknown> =>
+  Array.isArray(value) || ArrayBuffer.isView(value)
+const isObject = (value: unknown): value is Fields =>
+  typeof value === "object" && value !== null && !isList(value)
+
+const wrong = (what: string, value: unknown, expected: string): string =>
+  `${what} is ${show(value)}: it must be ${expected}`
+
+/** `examples` has a valid value for each field that is a list where it is given. */
+const findListFault = (fields: Fields, owner: string, examples: Readonly<Record<string, string>>): Fault => {
+  for (const name in examples) {
+    if (fields[name] !== undefined && !isList(fields[name]))
+      return wrong(`${name} of ${owner}`, fields[name], `a list, such as ${examples[name]}`)
+  }
+  return undefined
+}
+
+/** Checks a list of objects, and then each of them. */
+const findEntryFault = (
+  name: string,
+  list: unknown,
+  example: string,
+  check: (entry: Fields, index: number) => Fault = () => undefined
+): Fault => {
+  if (!isList(list)) return wrong(name, list, `a list, such as [${example}]`)
+  for (const [index, entry] of list.entries()) {
+    const fault = isObject(entry)
+      ? check(entry, index)
+      : wrong(`${name}[${index}]`, entry, `an object, such as ${example}`)
+    if (fault !== undefined) return fault
+  }
+  return undefined
+}
+
+const findMissing = (entry: Fields, owner: string, names: ReadonlyArray<string>): Fault => {
+  const missing = names.find((name) => entry[name] === undefined)
+  return missing === undefined ? undefined : `${owner} has no ${missing}: it needs ${names.join(" and ")}`
+}
+
+const nodeLists = { capacity: "[100]", limit: "[100]", domains: '["rack-1"]', attributes: '["ssd"]' }
+const tenantLists = { shards: "[0, 1]", requires: '["ssd"]', forbids: '["ssd"]' }
+
+/** The fields that a snapshot and the input of `makeSnapshot` share. */
+const findSharedFault = (fields: Fields): Fault => {
+  const { dimensions, nodes, pending, pins, resting, tenants } = fields
+  if (!isList(dimensions)) return wrong("dimensions", dimensions, 'a list, such as ["bytes"]')
+  if (!isList(resting ?? [])) return wrong("resting", resting, "a list of shards, such as [0]")
+  return (
+    findEntryFault(
+      "nodes",
+      nodes,
+      '{ id: "a" }',
+      (node, index) =>
+        findMissing(node, `nodes[${index}]`, ["id"]) ?? findListFault(node, String(node["id"]), nodeLists)
+    ) ??
+    findEntryFault("pins", pins ?? [], '{ shard: 0, node: "a" }', (pin, index) =>
+      findMissing(pin, `pins[${index}]`, ["shard", "node"])
+    ) ??
+    findEntryFault("pending", pending ?? [], '{ shard: 0, from: "a", to: "b" }', (move, index) =>
+      findMissing(move, `pending[${index}]`, ["shard", "to"])
+    ) ??
+    findEntryFault(
+      "tenants",
+      tenants ?? [],
+      "{ shards: [0, 1] }",
+      (tenant, index) =>
+        findMissing(tenant, `tenant ${index}`, ["shards"]) ??
+        findListFault(tenant, `tenant ${index}`, tenantLists)
+    )
+  )
+}
+
+const whole = "an object with dimensions, nodes and shards"
+
+/** Says what is wrong with the input of `makeSnapshot`, and what would be right. */
+export const findInputFault = (input: unknown): Fault => {
+  if (!isObject(input)) return wrong("the input", input, whole)
+  const width = isList(input["dimensions"]) ? input["dimensions"].length : 0
+  return (
+    findSharedFault(input) ??
+    findEntryFault("shards", input["shards"], '{ replicas: ["a"], load: [5] }', (shard, id) =>
+      findShardFault(shard, id, width)
+    )
+  )
+}
+
+const findShardFault = (shard: Fields, id: number, width: number): Fault => {
+  const { name, replicas } = shard
+  const of = (field: string): string => `${field} of shard ${typeof name === "string" ? name : id}`
+  if (!isList(replicas) || !replicas.every((node) => typeof node === "string" || typeof node === "number"))
+    return wrong(of("replicas"), replicas, 'a list of node ids, such as ["a", "b"]')
+  for (const field of ["load", "followerLoad"]) {
+    const load = shard[field] ?? shard["load"]
+    if (isList(load) && load.length >= width) continue
+    const example = Array.from({ length: width }, () => (typeof load === "number" ? load : 5)).join(", ")
+    return wrong(of(field), load, `a list with one number for each dimension, such as [${example}]`)
+  }
+  return undefined
+}
+
+/** The same for a snapshot. */
+export const findShapeFault = (snapshot: unknown): Fault => {
+  if (!isObject(snapshot)) return wrong("the snapshot", snapshot, whole)
+  const { shards } = snapshot
+  if (!isObject(shards) || !ArrayBuffer.isView(shards["replicas"]) || !isList(shards["load"]))
+    return "shards must be columns of typed arrays: build the snapshot with makeSnapshot, or read it with readReplay"
+  return findSharedFault(snapshot)
+}

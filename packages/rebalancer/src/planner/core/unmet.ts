@@ -1,0 +1,68 @@
+/** Finds the constraints that a placement does not meet. */
+import { type Layout, missingCopies } from "./layout.ts"
+import type { ExplainedPlan } from "./plan.ts"
+import { isCrowded } from "./rules.ts"
+import { type ClusterSnapshot, nameOf } from "./snapshot.ts"
+import { tenantAllows } from "./tenants.ts"
+
+/** Copies that must leave their node, and shards without an owner or with too few copies, that found no home. */
+export const findStranded = (layout: Layout, snapshot: ClusterSnapshot): ExplainedPlan["stranded"] => {
+  const { closing, copies, home } = layout
+  const stranded: Array<ExplainedPlan["stranded"][number]> = []
+  const add = (shard: number, node: number) =>
+    stranded.push({ shard, ...nameOf(snapshot, shard), node: snapshot.nodes[node]?.id })
+  for (let shard = 0; shard < layout.shards; shard++) {
+    if (home[shard * copies]! < 0 || missingCopies(layout, shard) > 0) add(shard, -1)
+    for (let row = shard * copies; row < (shard + 1) * copies; row++) {
+      const node = home[row]!
+      if (node >= 0 && (closing[node] === 1 || !tenantAllows(layout, row, node))) add(shard, node)
+    }
+  }
+  return stranded
+}
+
+/** How many pins are not followed, and how many copies break a rule of their tenant or share a domain with too many others. */
+export const countMisplaced = (layout: Layout): number => {
+  const { copies, home, rules } = layout
+  let count = [...rules.pins].filter(([shard, node]) => home[shard * copies] !== node).length
+  if (rules.tenants === undefined && rules.levels.length === 0) return count
+  for (const [row, node] of home.entries()) {
+    if (node < 0) continue
+    if (!tenantAllows(layout, row, node)) count++
+    for (const level of rules.levels) if (isCrowded(layout, level, row, node)) count++
+  }
+  return count
+}
+
+/** The first load above its limit, as an index into `load`; -1 for none. */
+export const findOverLimit = ({ load, rules }: Layout): number =>
+  rules.limits?.findIndex((limit, index) => load[index]! > limit) ?? -1
+
+/** Says what keeps a cluster without moves from being balanced, apart from hot nodes. Undefined if nothing does. */
+export const sayUnmet = (
+  layout: Layout,
+  snapshot: ClusterSnapshot,
+  [stranded]: ExplainedPlan["stranded"]
+): string | undefined => {
+  const { copies, dimensions, home, rules } = layout
+  const named = (shard: number): string => `shard ${snapshot.shards.names?.[shard] ?? shard}`
+  const idOf = (node: number): string | undefined => snapshot.nodes[node]?.id
+  if (stranded !== undefined) {
+    const replica = stranded.node === undefined ? "a missing replica" : `the replica on ${stranded.node}`
+    return `no node can take ${replica} of ${named(stranded.shard)}`
+  }
+  const over = findOverLimit(layout)
+  if (over >= 0) {
+    const [node, dimension] = [idOf(Math.floor(over / dimensions)), snapshot.dimensions[over % dimensions]]
+    return `${node} is over its limit of ${dimension}, and none of its shards can move`
+  }
+  for (const [shard, node] of rules.pins)
+    if (home[shard * copies] !== node)
+      return `${named(shard)} is pinned to ${idOf(node)}, which cannot take it`
+  for (const level of rules.levels) {
+    const row = home.findIndex((node, copy) => node >= 0 && isCrowded(layout, level, copy, node))
+    if (row >= 0)
+      return `replicas of ${named(Math.floor(row / copies))} share a failure domain, and no other domain can take one`
+  }
+  return undefined
+}

@@ -1,0 +1,61 @@
+/**
+ * The shards whose copies a plan cannot be sure of: those that are moving, and those that drop their leader, since any other copy may take over.
+ * Their moves wait for a later plan, and their nodes keep room for either outcome.
+ */
+import type { Layout } from "./layout.ts"
+import { copiesOf } from "./pending.ts"
+import type { ShardDrop } from "./plan.ts"
+import type { ClusterSnapshot } from "./snapshot.ts"
+
+export interface Unsettled {
+  readonly shards: ReadonlySet<number>
+  /** N x D: the limits, less the room that is kept. Undefined without limits. */
+  readonly limits: Float64Array | undefined
+}
+
+/** `layout` shows the pending moves and the drops as done, and nothing else. */
+export const findUnsettled = (
+  snapshot: ClusterSnapshot,
+  layout: Layout,
+  drops: ReadonlyArray<ShardDrop> = []
+): Unsettled => {
+  const { nodes, pending = [], shards } = snapshot
+  const leaderless = drops
+    .filter(({ node, shard }) => nodes[shards.replicas[shard * shards.copies]!]?.id === node)
+    .map(({ shard }) => shard)
+  const { limits } = layout.rules
+  return {
+    shards: new Set([...pending.map(({ shard }) => shard), ...leaderless]),
+    limits: limits && withRoomKept(limits.slice(), snapshot, layout, leaderless)
+  }
+}
+
+const withRoomKept = (
+  limits: Float64Array,
+  { nodes, pending = [], shards }: ClusterSnapshot,
+  { dimensions, follow, lead, start }: Layout,
+  leaderless: ReadonlyArray<number>
+): Float64Array => {
+  /** The node may carry `loads` of the shard, of which the layout may count a part already. */
+  const keepRoom = (shard: number, node: number, loads: Float64Array): void => {
+    const copy = copiesOf(shards, start, shard).indexOf(node)
+    for (let d = 0; d < dimensions; d++) {
+      const counted = copy < 0 ? 0 : (copy === 0 ? lead : follow)[shard * dimensions + d]!
+      limits[node * dimensions + d]! -= Math.max(0, loads[shard * dimensions + d]! - counted)
+    }
+  }
+  const indexes = new Map(nodes.map(({ id }, index) => [id, index]))
+  for (const { shard, to } of pending) {
+    for (const [copy, node] of copiesOf(shards, shards.replicas, shard).entries())
+      if (node >= 0) keepRoom(shard, node, copy === 0 ? lead : follow)
+    // The layout has no place for a copy that is added to a full row.
+    const target = indexes.get(to)
+    if (target !== undefined && !copiesOf(shards, start, shard).includes(target))
+      keepRoom(shard, target, follow)
+  }
+  for (const shard of leaderless) {
+    for (const [copy, node] of copiesOf(shards, start, shard).entries())
+      if (node >= 0) keepRoom(shard, node, copy === 0 ? follow : lead)
+  }
+  return limits
+}

@@ -1,0 +1,63 @@
+import { assert, describe, it } from "@effect/vitest"
+import * as fc from "fast-check"
+
+import { anyCluster, anySettings } from "../../support/anyCluster.ts"
+import { followPlans } from "../../support/followPlans.ts"
+
+/** `COTERIE_SNAPSHOTS=100000` searches longer. */
+const numRuns = Number(process.env["COTERIE_SNAPSHOTS"] ?? 2000)
+
+describe("plans that are carried out until one is empty", () => {
+  it(
+    "take only possible and safe steps, end, and say what is left",
+    { timeout: 60_000 + 20 * numRuns },
+    () => {
+      fc.assert(
+        fc.property(anyCluster, anySettings, (cluster, settings) =>
+          assert.isDefined(followPlans(cluster, settings).plan.rest)
+        ),
+        { numRuns }
+      )
+    }
+  )
+
+  it("empty a node one move at a time", () => {
+    const { cluster } = followPlans(
+      {
+        dimensions: ["bytes"],
+        nodes: [{ id: "a", condition: "draining" }, { id: "b" }, { id: "c" }],
+        shards: [{ replicas: ["a", "b"], wanted: 2, load: [10] }]
+      },
+      { maxMoves: 1 }
+    )
+    assert.deepStrictEqual(cluster.shards[0].replicas, ["b", "c"])
+  })
+
+  it("balance one move at a time", () => {
+    const shards = [9, 8, 7, 6, 5, 4, 3, 2, 1].map((load) => ({ replicas: ["a"], load: [load] }))
+    const nodes = [{ id: "a" }, { id: "b" }, { id: "c" }]
+    assert.strictEqual(
+      followPlans({ dimensions: ["bytes"], nodes, shards }, { maxMoves: 1 }).plan.rest._tag,
+      "balanced"
+    )
+  })
+
+  it("don't hand leadership back and forth for a node that stays over its limit", () => {
+    const shards = [
+      [19, "adc"],
+      [23, "bad"],
+      [56, "acb"],
+      [11, "cadb"],
+      [6, "cd"]
+    ] as const
+    const { plan } = followPlans(
+      {
+        dimensions: ["bytes"],
+        nodes: [{ id: "a" }, { id: "b", limit: [23] }, { id: "c", limit: [236] }, { id: "d" }],
+        shards: shards.map(([load, on]) => ({ replicas: on.split(""), load: [load] }))
+      },
+      { maxMoves: 2, seed: 76 }
+    )
+    assert.strictEqual(plan.rest._tag, "nothingToMove")
+  })
+})
