@@ -92,8 +92,20 @@ export const findInputFault = (input: unknown): Fault => {
     findSharedFault(input) ??
     findEntryFault("shards", input["shards"], '{ replicas: ["a"], load: [5] }', (shard, id) =>
       findShardFault(shard, id, width)
-    )
+    ) ??
+    findMissingDimension(input["shards"], width)
   )
+}
+
+/** Without any load in one of the dimensions, no node could give or take a shard. */
+const findMissingDimension = (shards: unknown, width: number): Fault => {
+  const lengths = (isList(shards) ? shards : []).map((shard) =>
+    isObject(shard) && isList(shard["load"]) ? shard["load"].length : 0
+  )
+  const most = lengths.reduce((longest, length) => Math.max(longest, length), 0)
+  return most > 0 && most < width
+    ? `no shard's load has ${width} numbers: it needs one for each dimension`
+    : undefined
 }
 
 const findShardFault = (shard: Fields, id: number, width: number): Fault => {
@@ -103,7 +115,8 @@ const findShardFault = (shard: Fields, id: number, width: number): Fault => {
     return wrong(of("replicas"), replicas, 'a list of node ids, such as ["a", "b"]')
   for (const field of ["load", "followerLoad"]) {
     const load = shard[field] ?? shard["load"]
-    if (isList(load) && load.length >= width) continue
+    // A number that is missing counts as unknown, and the plan reports its nodes as unreadable.
+    if (isList(load)) continue
     const example = Array.from({ length: width }, () => (typeof load === "number" ? load : 5)).join(", ")
     return wrong(of(field), load, `a list with one number for each dimension, such as [${example}]`)
   }

@@ -20,7 +20,7 @@ describe("the planner's input", () => {
     [withShard({ followerLoad: 1 }), "followerLoad of shard t is 1"],
     [withShard({ replicas: "a" }), 'replicas of shard t is "a": it must be a list of node ids'],
     [withShard({ replicas: [{ id: "a" }] }), "it must be a list of node ids"],
-    [{ dimensions: ["bytes", "cpu"] }, "load of shard 0 is [5]"],
+    [{ dimensions: ["bytes", "cpu"] }, "no shard's load has 2 numbers"],
     [{ dimensions: "bytes" }, 'dimensions is "bytes": it must be a list'],
     [{ nodes: ["a"] }, 'nodes[0] is "a": it must be an object'],
     [{ nodes: [{ name: "a" }] }, "nodes[0] has no id"],
