@@ -20,6 +20,8 @@ export class ReplicaHost extends Context.Service<
       ReadonlyArray<
         Replica & {
           readonly isRunning: boolean
+          /** It cannot run on the data that it has. Coterie rebuilds such a voter after `replicas.replaceAfter`. */
+          readonly isBroken?: boolean | undefined
           readonly load?: Readonly<Record<string, number>> | undefined
         }
       >

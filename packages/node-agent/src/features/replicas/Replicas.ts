@@ -1,7 +1,13 @@
 import { Context, type Effect } from "effect"
 
-import type { LeaderUnavailable } from "../../api/problems.ts"
-import type { PlacementRefused } from "./api.ts"
+import type { LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
+import type { GroupChangeRefused, PlacementRefused } from "./api.ts"
+
+/** Resolves once the decision is recorded, with sentences that say what it gives up. */
+type Decided = Effect.Effect<
+  ReadonlyArray<string>,
+  GroupChangeRefused | LeaderUnavailable | MutationRefused | NotThere
+>
 
 /** What the feature `replicas` offers to the features after it. */
 export class Replicas extends Context.Service<
@@ -18,5 +24,9 @@ export class Replicas extends Context.Service<
       ReadonlyArray<{ readonly node: string; readonly name: string }>,
       LeaderUnavailable | PlacementRefused
     >
+    /** As `coterie group recover GROUP --from NODE --yes`. */
+    recover(group: string, survivor: { readonly from: string }): Decided
+    /** As `coterie group discard GROUP NODE --yes`. */
+    discard(group: string, replica: { readonly node: string }): Decided
   }
 >()("@coterie/node-agent/features/replicas/Replicas") {}

@@ -3,8 +3,8 @@ import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiError, HttpApiGroup, OpenApi } from "effect/http-api"
 
 import { describe } from "../../api/parameters.ts"
-import { LeaderUnavailable, NotThere } from "../../api/problems.ts"
-import { ExplainReplicasReport, PlacementReport, ReplicasReport } from "./responses.ts"
+import { LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
+import { ExplainReplicasReport, GroupChangeReport, PlacementReport, ReplicasReport } from "./responses.ts"
 
 /** The group exists already, or too few nodes can take a replica. */
 export class PlacementRefused extends HttpApiError.Problem<PlacementRefused>()("PlacementRefused", {
@@ -13,7 +13,32 @@ export class PlacementRefused extends HttpApiError.Problem<PlacementRefused>()("
   title: "The group cannot be placed"
 }) {}
 
+/** The group cannot be recovered from that node, or cannot do without its replica. */
+export class GroupChangeRefused extends HttpApiError.Problem<GroupChangeRefused>()("GroupChangeRefused", {
+  type: "urn:coterie:group-change-refused",
+  status: 409,
+  title: "The group cannot be changed now"
+}) {}
+
 const group = Schema.NonEmptyString.check(Schema.isMaxLength(128))
+
+const node = Schema.NonEmptyString.check(Schema.isMaxLength(160)).annotate({
+  description: "The id of a node, or the name of a replica"
+})
+
+const changeFields = {
+  id: Schema.optional(Schema.String).annotate({
+    description:
+      "The group's id, as a dry run returns it. The request is refused if the group has another one."
+  }),
+  dryRun: Schema.optional(Schema.Boolean)
+}
+
+const change = {
+  params: { group },
+  success: GroupChangeReport,
+  error: [GroupChangeRefused, LeaderUnavailable, MutationRefused, NotThere]
+} as const
 
 export const ReplicasApi = HttpApiGroup.make("replicas")
   .add(
@@ -30,6 +55,16 @@ export const ReplicasApi = HttpApiGroup.make("replicas")
       query: { group, replicas: Schema.NumberFromString.check(Schema.isInt()) },
       success: PlacementReport,
       error: [LeaderUnavailable, PlacementRefused]
-    }).annotateMerge(describe("The nodes and names for the replicas of a new group."))
+    }).annotateMerge(describe("The nodes and names for the replicas of a new group.")),
+    HttpApiEndpoint.post("recover", "/v1/groups/:group/recover", {
+      ...change,
+      payload: Schema.Struct({ from: node, ...changeFields })
+    }).annotateMerge(
+      describe("Make one node's replica the group, under a new id. The other replicas keep their data.")
+    ),
+    HttpApiEndpoint.post("discard", "/v1/groups/:group/discard", {
+      ...change,
+      payload: Schema.Struct({ node, ...changeFields })
+    }).annotateMerge(describe("Give one node's replica up. A voter is rebuilt before its data is deleted."))
   )
   .annotateMerge(OpenApi.annotations({ description: "Which node holds which replicas." }))

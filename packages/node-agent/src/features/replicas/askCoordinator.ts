@@ -1,14 +1,17 @@
-/** What any agent can ask the coordinator. It responds from its last round, and reads no engine for that. */
+/** What any agent can ask the coordinator. It responds to a query from its last round, and reads no engine for that. */
 import { askLeader, Finding, NoLeader } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
-import { monotonicMillis, PeerCall, PeerCalls } from "@coterie/membership"
+import { type Membership, monotonicMillis, PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
-import { LeaderUnavailable, leaderUnavailable, NotThere } from "../../api/problems.ts"
+import { LeaderUnavailable, leaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
+import type { EventLog } from "../../runtime/events/EventLog.ts"
 import { NodeDrainReport } from "../drain/responses.ts"
-import { PlacementRefused } from "./api.ts"
+import { GroupChangeRefused, PlacementRefused } from "./api.ts"
+import type { Term } from "./coordinator/coordinate.ts"
 import { makePlacer } from "./coordinator/makePlanner.ts"
+import { settleGroup } from "./coordinator/settleGroup.ts"
 import { balancingHolds } from "./core/agenda.ts"
 import {
   explainGroup,
@@ -18,9 +21,9 @@ import {
   type Round,
   runningMoves
 } from "./core/overview.ts"
-import { responds } from "./core/picture.ts"
 import { replicasRules } from "./core/rules.ts"
-import { Overview, Places } from "./responses.ts"
+import { responds } from "./core/Sources.ts"
+import { GroupChange, Overview, Places } from "./responses.ts"
 import { ReplicasSummary } from "./status.ts"
 
 const Names = Schema.Array(Schema.String)
@@ -64,10 +67,30 @@ const placeCall = PeerCall.make({
   ...limits
 })
 
+const settleCall = PeerCall.make({
+  name: "replicas.settle",
+  request: Schema.Struct({
+    action: Schema.Literals(["discard", "recover"]),
+    group: Schema.String,
+    node: Schema.String,
+    id: Schema.optional(Schema.String),
+    dryRun: Schema.optional(Schema.Boolean),
+    by: Schema.String
+  }),
+  reply: GroupChange,
+  error: Schema.Union([GroupChangeRefused, LeaderUnavailable, MutationRefused, NotThere]),
+  timeout: "45 seconds",
+  isSlow: true
+})
+
 export type Coordinator = Effect.Success<ReturnType<typeof askCoordinator>>
 
 /** Responds whenever this agent coordinates, until the scope closes. `latest` gives its last round, or why it has none. */
-export const askCoordinator = Effect.fnUntraced(function* (latest: () => Round | string) {
+export const askCoordinator = Effect.fnUntraced(function* (
+  latest: () => Term | string,
+  maySettle: Effect.Effect<void, MutationRefused>
+) {
+  const services = yield* Effect.context<EventLog | Membership>()
   const calls = yield* PeerCalls
   const { election } = yield* AgentElection
   const round = Effect.flatMap(monotonicMillis, (now) => {
@@ -79,7 +102,7 @@ export const askCoordinator = Effect.fnUntraced(function* (latest: () => Round |
   const isTransient = Schema.is(LeaderUnavailable)
   const serve = Effect.fnUntraced(function* <Request, Reply, Failure>(
     call: PeerCall<Request, Reply, Failure | LeaderUnavailable>,
-    respond: (round: Round, request: Request) => Effect.Effect<Reply, Failure>
+    respond: (round: Term, request: Request) => Effect.Effect<Reply, Failure>
   ) {
     const here = (request: Request) => Effect.flatMap(round, (last) => respond(last, request))
     yield* call.serve(calls, here)
@@ -106,7 +129,10 @@ export const askCoordinator = Effect.fnUntraced(function* (latest: () => Round |
     drain: yield* serve(drainCall, (last, { drained, node }) =>
       Effect.succeed(replicasOn(node, drained, last))
     ),
-    place: yield* serve(placeCall, (last, { group, replicas }) => place(group, replicas, last))
+    place: yield* serve(placeCall, (last, { group, replicas }) => place(group, replicas, last)),
+    settle: yield* serve(settleCall, ({ tools }, request) =>
+      Effect.andThen(maySettle, Effect.provideContext(settleGroup(request, tools), services))
+    )
   }
 })
 

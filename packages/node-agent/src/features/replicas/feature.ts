@@ -8,7 +8,7 @@ import type { Overrides } from "../drain/Overrides.ts"
 import type { Turns } from "../drain/Turns.ts"
 import type { Workloads } from "../drain/Workloads.ts"
 import type { Groups } from "../groups/Groups.ts"
-import { rebalanceCommands, replicasCommand, whyReplicasCommand } from "./commands.ts"
+import { groupCommand, rebalanceCommands, replicasCommand, whyReplicasCommand } from "./commands.ts"
 import { replicasProblems, replicasReloadable, replicasSections } from "./config.ts"
 import type { Replicas } from "./Replicas.ts"
 import { replicasStatus } from "./status.ts"
@@ -18,7 +18,7 @@ export { Replicas } from "./Replicas.ts"
 type Needs = Groups | Overrides | ReplicaHost | Runtime | Turns | Workloads
 
 /**
- * `coterie replicas`, `rebalance` and `why replicas`, and the section `replicas`. Needs `drain`, `groups`, and an earlier feature that
+ * `coterie replicas`, `group`, `rebalance` and `why replicas`, and the section `replicas`. Needs `drain`, `groups`, and an earlier feature that
  * provides `ReplicaHost`; provides `Replicas`.
  */
 export const replicas = defineFeature({
@@ -27,7 +27,7 @@ export const replicas = defineFeature({
   reloadable: replicasReloadable,
   check: replicasProblems,
   findsGroups: true,
-  commands: [replicasCommand],
+  commands: [replicasCommand, groupCommand],
   commandsFor: rebalanceCommands,
   subcommands: { why: [whyReplicasCommand] },
   status: [replicasStatus],

@@ -7,6 +7,8 @@ import { ReplicaHost } from "@coterie/rebalancer"
 import { Duration, Effect, Layer, Ref } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
+import { Caller } from "../../api/Caller.ts"
+import { MutationRefused } from "../../api/problems.ts"
 import { asOf } from "../../api/responses.ts"
 import { serve } from "../../api/Routes.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
@@ -15,6 +17,7 @@ import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
 import { openStateFolder } from "../../runtime/stateFolder.ts"
 import { Status } from "../../runtime/status/Status.ts"
+import { switchedOff } from "../decommission/config.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { type RunningMove, Turns } from "../drain/Turns.ts"
 import { Workloads } from "../drain/Workloads.ts"
@@ -22,11 +25,12 @@ import { Groups } from "../groups/Groups.ts"
 import { ReplicasApi } from "./api.ts"
 import { askCoordinator, type Coordinator } from "./askCoordinator.ts"
 import type { ReplicasConfig } from "./config.ts"
-import { coordinate } from "./coordinator/coordinate.ts"
+import { coordinate, type Term } from "./coordinator/coordinate.ts"
 import { loopMetrics } from "./coordinator/recordStep.ts"
+import type { SettleRequest } from "./coordinator/settleGroup.ts"
 import { movingReplica } from "./coordinator/takeStep.ts"
 import { mayActIn } from "./core/agenda.ts"
-import { type Round, runningMoves } from "./core/overview.ts"
+import { runningMoves } from "./core/overview.ts"
 import { noCoordinator, replicasRules } from "./core/rules.ts"
 import { makeLocateLeaders } from "./locateLeaders.ts"
 import { checkedHost } from "./node/checkedHost.ts"
@@ -36,7 +40,7 @@ import { Replicas } from "./Replicas.ts"
 import { replicasStatus } from "./status.ts"
 
 /** The last round. A sentence while this agent coordinates and has none; undefined while it does not coordinate. */
-type Latest = () => Round | string | undefined
+type Latest = () => Term | string | undefined
 
 export const replicasLayer = (config: ReplicasConfig) =>
   Layer.effect(
@@ -52,7 +56,10 @@ export const replicasLayer = (config: ReplicasConfig) =>
         yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, settings))
 
       let state: ReturnType<Latest>
-      const coordinator = yield* askCoordinator(() => state ?? "the agents are changing their leader")
+      const coordinator = yield* askCoordinator(
+        () => state ?? "the agents are changing their leader",
+        yield* followConsent(config)
+      )
       yield* serveRoutes(coordinator)
       yield* showStatus(coordinator, () => state)
       yield* holdDrains(coordinator)
@@ -66,7 +73,18 @@ export const replicasLayer = (config: ReplicasConfig) =>
       yield* (yield* AgentElection).whileLeading(
         Effect.ensuring(Effect.provideContext(task, services), forget)
       )
-      return { place: (group, replicas) => coordinator.place({ group, replicas }) }
+      const decide = (action: "discard" | "recover", group: string, node: string) => {
+        const request = { action, group, node, by: "a feature" }
+        return coordinator.settle({ ...request, dryRun: true }).pipe(
+          Effect.flatMap(({ id }) => coordinator.settle({ ...request, id })),
+          Effect.map(({ sentences }) => sentences)
+        )
+      }
+      return {
+        place: (group, replicas) => coordinator.place({ group, replicas }),
+        recover: (group, { from }) => decide("recover", group, from),
+        discard: (group, { node }) => decide("discard", group, node)
+      }
     })
   )
 
@@ -92,6 +110,22 @@ const followSettings = Effect.fnUntraced(function* (config: ReplicasConfig) {
   return () => settings
 })
 
+/** The key belongs to the feature `decommission`, which the program may lack. */
+type WithConsent = ReplicasConfig & { readonly decommission?: { readonly enabled: boolean } }
+
+/** Returns the check that `recover` and `discard` are allowed. */
+const followConsent = Effect.fnUntraced(function* (config: WithConsent) {
+  let consent = config.decommission
+  yield* onReload((next: WithConsent) =>
+    Effect.succeed(Effect.sync(() => void (consent = next.decommission)))
+  )
+  return Effect.suspend(() => {
+    if (consent?.enabled === true) return Effect.void
+    const missing = "this program lacks the feature decommission; add it, and set decommission.enabled: true"
+    return Effect.fail(new MutationRefused({ detail: consent === undefined ? missing : switchedOff }))
+  })
+})
+
 /** A driver that cannot be opened stops the start, not the first move. */
 const hostedEngine = Effect.gen(function* () {
   const [engine] = (yield* OpenEngines).all
@@ -106,7 +140,14 @@ const hostedEngine = Effect.gen(function* () {
 
 const serveRoutes = Effect.fnUntraced(function* (coordinator: Coordinator) {
   const node = (yield* CurrentConfig).node.id
+  const settle = Effect.fnUntraced(function* (request: Omit<SettleRequest, "by">) {
+    const by = (yield* Caller).who.slice(0, 128)
+    return { schema: "group-change/v1" as const, ...(yield* coordinator.settle({ ...request, by })) }
+  })
   yield* serve(ReplicasApi, {
+    recover: ({ params, payload: { from, ...payload } }) =>
+      settle({ action: "recover", ...params, ...payload, node: from }),
+    discard: ({ params, payload }) => settle({ action: "discard", ...params, ...payload }),
     replicas: () =>
       Effect.zipWith(coordinator.overview(), asOf, (overview, at) => ({
         schema: "replicas/v1" as const,

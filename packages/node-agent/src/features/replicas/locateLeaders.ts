@@ -1,64 +1,95 @@
-/** Finds the client address of a group's leader. Only the leader's own node is asked, so this works without a coordinator. */
+/** Finds the client address of a group's leader. Only the nodes of its replicas are asked, so this works without a coordinator. */
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Duration, Effect, Semaphore } from "effect"
 
 import type { LocateLeaders } from "../groups/Groups.ts"
 import type { Settings } from "./config.ts"
+import type { ReportedReplica } from "./core/doubts.ts"
+import { isShunned } from "./core/ownRecord.ts"
+import { type Holding, holdingsOf } from "./core/Sources.ts"
 import type { Version } from "./messages.ts"
 import type { NodeCalls } from "./node/serveNode.ts"
 
-interface Addresses {
+interface LastReport {
   readonly lock: Semaphore.Semaphore
   atMillis: number
   version: Version | undefined
-  /** By group and name. */
-  urls: ReadonlyMap<string, string>
+  holdings: ReadonlyMap<string, Holding>
 }
 
-/** A node is asked for a replica that it has not named at most this often. */
+/** A node is asked at most this often for a replica that its last report does not show as the leader. */
 const missMillis = 1000
 
 export const makeLocateLeaders = Effect.fnUntraced(function* (nodes: NodeCalls, settings: Settings) {
-  const { members } = yield* Membership
-  const byNode = new Map<string, Addresses>()
-  const urlAt = (node: string, key: string) => {
-    const known: Addresses = byNode.get(node) ?? {
-      lock: Semaphore.makeUnsafe(1),
-      atMillis: -Infinity,
-      version: undefined,
-      urls: new Map()
-    }
-    byNode.set(node, known)
-    const find = Effect.gen(function* () {
-      const ageMax = known.urls.has(key) ? Duration.toMillis(settings().interval) : missMillis
-      if ((yield* monotonicMillis) - known.atMillis < ageMax) return known.urls.get(key)
-      const { report, version } = yield* nodes.report(node, { known: known.version }).pipe(
-        Effect.timeout("1 second"),
-        Effect.orElseSucceed(() => ({ report: undefined, version: known.version }))
-      )
-      known.atMillis = yield* monotonicMillis
-      known.version = version
-      if (report !== undefined)
-        known.urls = new Map(report.replicas.map(({ group, name, url }) => [`${group} ${name}`, url]))
-      return known.urls.get(key)
-    })
-    return known.lock.withPermit(find)
-  }
+  const { members, self } = yield* Membership
+  const replicaAt = makeReplicaFinder(nodes, settings)
   const locate: LocateLeaders = Effect.fnUntraced(function* (groups) {
     const states = new Map((yield* members).map(({ id, state }) => [id, state]))
+    const find = (group: string, name: string) => {
+      const node = nodeOfReplica(name, states) ?? ""
+      return states.get(node) === "alive" ? replicaAt(node, group, name) : Effect.undefined
+    }
+    /** A doubtful replica's record names the voters of the real group. */
+    const realLeader = Effect.fnUntraced(function* (group: string, doubtful: ReportedReplica | undefined) {
+      const names = (doubtful?.record?.identity?.voters ?? []).filter((name) => name !== doubtful?.name)
+      const voters = yield* Effect.forEach(names, (name) => find(group, name), { concurrency: "unbounded" })
+      const real = voters.find((one) => one !== undefined && leads(one) && !isShunned(one.record))
+      return { leader: real?.name, leaderNode: real?.node, leaderUrl: real?.url, term: real?.view?.term }
+    })
     return yield* Effect.forEach(
       groups,
       Effect.fnUntraced(function* (row) {
-        const { group, leader } = row
+        const { group = "", leader } = row
         const node = leader === undefined ? undefined : nodeOfReplica(leader, states)
-        if (node === undefined) return row
-        return states.get(node) === "alive"
-          ? { ...row, leaderNode: node, leaderUrl: yield* urlAt(node, `${group} ${leader}`) }
-          : { ...row, leader: undefined }
+        if (leader === undefined || node === undefined) return row
+        if (states.get(node) !== "alive") return { ...row, leader: undefined }
+        const replica = yield* find(group, leader)
+        // A load balancer's probe must not wait for the next poll.
+        const isProbe = groups.length === 1 && node === self
+        if (!isShunned(replica?.record) && !(isProbe && (yield* nodes.isShunnedNow({ group, name: leader }))))
+          return { ...row, leaderNode: node, leaderUrl: replica?.url }
+        return {
+          ...row,
+          ...("isLeader" in row && { isLeader: false }),
+          ...(yield* realLeader(group, replica))
+        }
       }),
       { concurrency: "unbounded" }
     )
   })
   return locate
 })
+
+const leads = ({ follows, name }: ReportedReplica): boolean => follows === name
+
+/** Returns a function that finds a replica in its node's report. A replica that has begun to lead may have been emptied, so its node reads it again. */
+const makeReplicaFinder = (nodes: NodeCalls, settings: Settings) => {
+  const byNode = new Map<string, LastReport>()
+  return (node: string, group: string, name: string) => {
+    const last: LastReport = byNode.get(node) ?? {
+      lock: Semaphore.makeUnsafe(1),
+      atMillis: -Infinity,
+      version: undefined,
+      holdings: new Map()
+    }
+    byNode.set(node, last)
+    const reported = () => last.holdings.get(group)?.replicas.find((replica) => replica.name === name)
+    const find = Effect.gen(function* () {
+      const replica = reported()
+      const isMiss = replica === undefined || !leads(replica)
+      const ageMax = isMiss ? missMillis : Duration.toMillis(settings().interval)
+      if ((yield* monotonicMillis) - last.atMillis < ageMax) return replica
+      const refresh = isMiss && replica !== undefined ? group : undefined
+      const { report, version } = yield* nodes.report(node, { known: last.version, refresh }).pipe(
+        Effect.timeout("1 second"),
+        Effect.orElseSucceed(() => ({ report: undefined, version: last.version }))
+      )
+      last.atMillis = yield* monotonicMillis
+      last.version = version
+      if (report !== undefined) last.holdings = holdingsOf(node, report)
+      return reported()
+    })
+    return last.lock.withPermit(find)
+  }
+}

@@ -16,6 +16,54 @@ const intentFields = {
   stage: Schema.Literals(["prepared", "learner", "caughtUp", "voter"])
 }
 
+const Flag = Schema.optional(Schema.Boolean)
+
+/** One link in the chain of a group's confirmed memberships. */
+const Identity = Schema.Struct({
+  id: Schema.String,
+  /** These two order the ids of one name: the fencing token and the clock of the coordinator that made the id. */
+  token: Schema.Finite,
+  serial: Schema.Finite,
+  /** Rises with each link. */
+  epoch: Schema.Finite,
+  voters: Names,
+  /** The voters, and our learners. */
+  members: Names,
+  /** The peer addresses of all members. */
+  addresses: Names,
+  /** The latest members that the chain has lost, each with the last link that had it. */
+  removed: Schema.Array(Schema.Struct({ name: Schema.String, lastEpoch: Schema.Finite })),
+  /** The replicas that an operator has given up, until they are deleted. */
+  discarded: Names,
+  /** An operator has begun this chain, so the replicas of earlier ones must stop. */
+  isRecovered: Flag
+})
+export type Identity = typeof Identity.Type
+
+/** What the coordinator tells a node about one replica. */
+const assignedFields = {
+  ...named,
+  /** The latest identity of the replica's group, whether the replica belongs to it or not. */
+  identity: Schema.optional(Identity),
+  /** The last link to which the replica belonged. */
+  joined: Schema.optional(Schema.Struct({ id: Schema.String, epoch: Schema.Finite })),
+  isDoubtful: Flag
+}
+
+const Assignment = Schema.Struct({ ...assignedFields, hasEnded: Flag })
+export type Assignment = typeof Assignment.Type
+
+const ReplicaRecord = Schema.Struct({
+  ...assignedFields,
+  /** What the replica itself last said: its voters, its members' peer addresses, and the last term in which it had a leader. */
+  voters: Schema.optional(Names),
+  addresses: Schema.optional(Names),
+  term: Schema.optional(Schema.Finite),
+  /** Its voters have changed in a way that no ordinary change explains. */
+  hasJumped: Flag
+})
+export type ReplicaRecord = typeof ReplicaRecord.Type
+
 /** What a node keeps on disk about its replicas, and reports. */
 export const Records = Schema.Struct({
   intents: Schema.Array(Schema.Struct({ group: Schema.String, ...intentFields })),
@@ -23,13 +71,21 @@ export const Records = Schema.Struct({
   retired: Schema.Array(Schema.Struct(named)),
   /** For each group, the last learner that this agent added. */
   admitted: Schema.Array(Schema.Struct({ ...named, peerAddress: Schema.String })),
-  /** Node ids that are also names of voters in its groups. Membership forgets a dead node, and such a voter would then count as a foreign member. */
-  knownNodes: Schema.optional(Names)
+  /** The nodes of the members of its groups. Membership forgets a dead node, and its members would then count as foreign. */
+  knownNodes: Schema.optional(Names),
+  /** One for each replica. Absent in the report of an agent that keeps none: one of an earlier release, or without keys. */
+  records: Schema.optional(Schema.Array(ReplicaRecord))
 })
 export type Records = typeof Records.Type
 
 /** A group as one of its replicas sees it, without asking the others. */
-const LocalView = Schema.Struct({ leader: Text, term: Schema.Finite, voters: Names, learners: Names })
+const LocalView = Schema.Struct({
+  leader: Text,
+  term: Schema.Finite,
+  voters: Names,
+  learners: Names,
+  peers: Schema.optional(Schema.Array(Schema.Struct({ name: Schema.String, address: Schema.String })))
+})
 export type LocalView = typeof LocalView.Type
 
 const NodeReport = Schema.Struct({
@@ -40,6 +96,7 @@ const NodeReport = Schema.Struct({
       ...addresses,
       isRunning: Schema.Boolean,
       isStarting: Schema.Boolean,
+      isBroken: Flag,
       load: Schema.optional(Schema.Record(Schema.String, Schema.Finite)),
       /** Absent if the replica does not respond. */
       view: Schema.optional(LocalView)
@@ -69,7 +126,9 @@ const ReportRequest = Schema.Struct({
   token: Schema.optional(Schema.Finite),
   known: Schema.optional(Version),
   /** The node first lists its replicas and reads this group again. */
-  refresh: Text
+  refresh: Text,
+  /** The node first stores these. */
+  assign: Schema.optional(Schema.Array(Assignment))
 })
 export type ReportRequest = typeof ReportRequest.Type
 
@@ -89,7 +148,9 @@ const HostOrder = Schema.TaggedUnion({
   Finish: { name: Schema.String },
   Cancel: { name: Schema.String, hostFault: Text },
   Retire: { name: Schema.String },
-  Destroy: { name: Schema.String }
+  Destroy: { name: Schema.String },
+  /** Stops a doubtful replica, and records no removal. */
+  Stop: { name: Schema.String }
 })
 
 const HostRequest = Schema.Struct({
@@ -127,7 +188,8 @@ const GroupFacts = Schema.Struct({
       isRunning: Schema.Boolean,
       isStarting: Schema.Boolean,
       isRetired: Schema.Boolean,
-      follows: Text
+      follows: Text,
+      addressListedBy: Text
     })
   ),
   intents: Schema.Array(Schema.Struct({ ...intentFields, node: Schema.String })),
@@ -137,14 +199,18 @@ const GroupFacts = Schema.Struct({
   planned: Schema.optional(
     Schema.Struct({ from: Text, to: Schema.String, name: Schema.String, cause: MoveCause })
   ),
-  drop: Text
+  drop: Text,
+  confirmedVoters: Schema.optional(Names),
+  distrusted: Schema.optional(Names)
 })
 
 const StepRequest = Schema.Struct({
   group: Schema.String,
   facts: GroupFacts,
   /** Without a token, the agent only reads. */
-  token: Schema.optional(Schema.Finite)
+  token: Schema.optional(Schema.Finite),
+  /** The agent looks for damage, even if the step does not need that. */
+  inspects: Flag
 })
 export type StepRequest = typeof StepRequest.Type
 
@@ -157,7 +223,11 @@ const StepReply = Schema.Struct({
         name: Schema.String,
         isVoter: Schema.Boolean,
         answers: Schema.Boolean,
-        entriesBehind: Schema.optional(Schema.Finite)
+        entriesBehind: Schema.optional(Schema.Finite),
+        peerAddress: Text,
+        isCaughtUp: Flag,
+        /** Known only after an inspection. */
+        damage: Text
       })
     )
   }),

@@ -37,6 +37,8 @@ export const Overview = Schema.Struct({
   groups: Schema.Array(
     Schema.Struct({
       group: Schema.String,
+      /** Absent until the agents have confirmed the group. A recovery changes it. */
+      id: Text,
       /** Absent if the host's `wanted` omits the group. */
       wanted: Schema.optional(Schema.Natural),
       leader: Text,
@@ -50,7 +52,9 @@ export const Overview = Schema.Struct({
           /** `new`: its move has begun, and it is no member yet. `stray`: it is no member, and has no move. */
           role: Schema.Literals(["leader", "voter", "learner", "new", "stray"]),
           isUp: Schema.Boolean,
-          url: Text
+          url: Text,
+          /** Why Coterie neither trusts nor deletes it. */
+          kept: Text
         })
       )
     })
@@ -88,4 +92,22 @@ export const PlacementReport = Schema.Struct({
   schema: Schema.Literal("replica-placement/v1"),
   group: Schema.String,
   replicas: Places
+})
+
+/** What `recover` or `discard` does. */
+export const GroupChange = Schema.Struct({
+  group: Schema.String,
+  /** The group's id, after the change unless this is a dry run. */
+  id: Text,
+  /** The decision is recorded, by this request or an earlier one. */
+  isDone: Schema.Boolean,
+  /** What happens, and what is given up. */
+  sentences: Schema.Array(Schema.String)
+})
+export type GroupChange = typeof GroupChange.Type
+
+/** The response to `recover` and `discard`. */
+export const GroupChangeReport = Schema.Struct({
+  schema: Schema.Literal("group-change/v1"),
+  ...GroupChange.fields
 })

@@ -1,4 +1,6 @@
 /** Agents with the feature `replicas` in this process, on a platform in memory. `n1` alone votes among the agents, so it coordinates. */
+import { rmSync } from "node:fs"
+
 import { PeerCalls } from "@coterie/membership"
 import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { withVirtualTime } from "@coterie/tools-engines"
@@ -21,7 +23,7 @@ import { makeMemoryPlatform } from "./memoryPlatform.ts"
 
 const root = commandLine([drain, groups, replicas, decommission])
 const addressOf = (id: string) => `127.0.0.1:${id.slice(1)}`
-const everybody = ["n1", "n2", "n3", "n4", "n5"]
+const everybody = ["n1", "n2", "n3", "n4", "n5", "n6"]
 
 export const quickly = <A, E>(test: Effect.Effect<A, E, Scope.Scope>) =>
   withVirtualTime(test).pipe(Effect.provideService(References.MinimumLogLevel, "None"))
@@ -95,6 +97,19 @@ export const makeFleet = Effect.fnUntraced(function* (
     start: (...ids: string[]) => Effect.forEach(ids, (id) => start(id), { concurrency: 5 }),
     startIn: (id: string, zone: string) => start(id, { zone }),
     stop: (id: string) => Scope.close(agents.get(id).scope, Exit.void),
+    /** Deletes the ledger of a stopped agent. */
+    loseLedger: (id: string) => rmSync(`${stateFolder}/test/${id}/replicas.json`),
+    /** A request to an agent's API. Returns the status, with the fields of the response. */
+    request: (path: string, { at = "n1", body }: { at?: string; body?: object } = {}) =>
+      Effect.promise(async () => {
+        const post = {
+          method: "POST",
+          headers: { "content-type": "application/json" },
+          body: JSON.stringify(body)
+        }
+        const response = await fetch(urlOf(at) + path, body === undefined ? {} : post)
+        return { ...(await response.json()), status: response.status }
+      }),
     /** Gives a node its turn as `coterie restart` does, until the scope closes. Returns what the restart would wait for. */
     giveTurn: Effect.fnUntraced(function* (id: string) {
       const renew = send("PUT", { progress: { done: [], left: [id], drain: id, inTurn: [id] } })
@@ -103,6 +118,12 @@ export const makeFleet = Effect.fnUntraced(function* (
       yield* Effect.forkScoped(Effect.forever(Effect.delay(renew, "5 seconds")))
       return Context.get(agents.get("n2").services, Turns).obstacle
     }),
+    /** Stores a restart that has drained the node, and has not yet given it its turn. */
+    drainForRestart: (id: string) =>
+      Effect.andThen(
+        send("POST", { nodes: [id] }),
+        send("PUT", { progress: { done: [], left: [id], drain: id } })
+      ),
     /** The calls of `n2` to the other agents. */
     calls: () => Context.get(agents.get("n2").services, PeerCalls),
     place: (group: string) => Context.get(agents.get("n2").services, Replicas).place(group, 3),
@@ -116,4 +137,15 @@ export const makeFleet = Effect.fnUntraced(function* (
       network.part([addressOf(id)], everybody.filter((one) => one !== id).map(addressOf)),
     reconnect: () => network.heal()
   }
+})
+
+export const three = ["n1", "n2", "n3"]
+
+/** One group on n1 to n3, and an empty n4. */
+export const oneGroup = Effect.fnUntraced(function* (joinsAs: "learner" | "voter", settings = {}) {
+  const fleet = yield* makeFleet(joinsAs, settings)
+  fleet.create("t1", ["n3", "n1", "n2"])
+  yield* fleet.start(...three, "n4")
+  yield* fleet.says("status", /1 group on 4 nodes; nothing is moving/)
+  return fleet
 })

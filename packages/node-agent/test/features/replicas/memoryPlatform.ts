@@ -27,7 +27,9 @@ const unsupported = (group: string) =>
   Effect.fail(new ConsensusError({ group, operation: "probe", reason: new Unsupported({ detail: "test" }) }))
 
 export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
+  /** By name, the cluster that new replicas join. An accident may leave replicas in another one. */
   const groups = new Map<string, { leader: string; term: number; voters: string[]; learners: string[] }>()
+  const clusters = new WeakMap<object, ReturnType<typeof groups.get>>()
   const replicas: Array<ReturnType<typeof addressesOf> & { node: string; isRunning: boolean }> = []
   const state = {
     wanted: new Map<string, number>(),
@@ -36,7 +38,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     /** No learner catches up. */
     isCopying: false,
     cpu: 0,
-    /** If set before the agents start, the engine has a diagnosis, which finds these members damaged. */
+    /** If set before the agents start, the engine has a diagnosis, which finds the members on these nodes damaged. */
     damaged: undefined as string[] | undefined,
     /** By node: methods that replace those of its host. */
     faults: {} as Record<string, object>,
@@ -46,26 +48,27 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
   }
   const find = (group: string, name: string) =>
     replicas.find((one) => one.group === group && one.name === name)
-  const runs = (group: string, name: string) => {
+  const clusterOf = (replica) => clusters.get(replica) ?? groups.get(replica.group)
+  const runs = (group: string, name: string, cluster?: object) => {
     const replica = find(group, name)
-    return replica?.isRunning === true && !state.down.has(replica.node)
+    const isRunning = replica?.isRunning === true && !state.down.has(replica.node)
+    return isRunning && (cluster === undefined || clusterOf(replica) === cluster)
   }
   /** The group as the replica on this node sees it. */
   const seenFrom = (node: string, name: string) => {
-    const group = groups.get(name)
     const self = replicas.findLast(
       (one) => one.node === node && one.group === name && runs(name, one.name)
     )?.name
-    if (group === undefined || self === undefined) return undefined
-    const running = group.voters.filter((voter) => runs(name, voter))
+    if (self === undefined) return undefined
+    const group = clusterOf(find(name, self))
+    const running = group.voters.filter((voter) => runs(name, voter, group))
     const isLed =
       running.length * 2 > group.voters.length && [...group.voters, ...group.learners].includes(self)
     if (isLed && !running.includes(group.leader))
       Object.assign(group, { leader: running[0], term: group.term + 1 })
     return { group, self, leader: isLed ? group.leader : undefined }
   }
-  const send = (name: string, change: MemberChange) => {
-    const group = groups.get(name)
+  const send = (name: string, group, change: MemberChange) => {
     const member = change._tag === "Admit" ? change.newcomer.name : change.member
     state.log.push(`${name}: ${change._tag} ${member}`)
     if (change._tag === "Admit") group.learners.push(member)
@@ -86,13 +89,13 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       peerAddress: addressesOf(name, id).peerAddress,
       clientAddress: "",
       isVoter: group.voters.includes(id),
-      answers: runs(name, id),
-      isCaughtUp: runs(name, id) && (group.voters.includes(id) || !state.isCopying),
+      answers: runs(name, id, group),
+      isCaughtUp: runs(name, id, group) && (group.voters.includes(id) || !state.isCopying),
       silentMillis: 60_000
     }))
     return Effect.succeed({
       reading: { group: name, self, leader, members, joinsAs },
-      send: (change) => Effect.sync(() => send(name, change)),
+      send: (change) => Effect.sync(() => send(name, group, change)),
       startCommand: (_, role) => ({ command: ["engine", role], notes: [] })
     })
   }
@@ -115,7 +118,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
         {
           code: "memory.damaged",
           level: "problem",
-          members: state.damaged,
+          members: replicas.filter(({ node }) => state.damaged.includes(node)).map(({ name }) => name),
           summary: "its data is damaged",
           impairs: "copy"
         }
@@ -193,6 +196,16 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       groups.set(group, { leader: nodes[0], term: 1, voters: [...nodes], learners: [] })
       replicas.push(...nodes.map((node) => ({ ...addressesOf(group, node), node, isRunning: true })))
       state.wanted.set(group, 3)
+    },
+    /** These replicas form a cluster of their own, as after the loss of their data or a recovery by hand. Returns a function that lets it grow. */
+    splitOff: (group: string, names: string[]) => {
+      const cluster = { leader: names[0], term: 1, voters: [...names], learners: [] }
+      for (const one of replicas) if (one.group === group) clusters.set(one, clusterOf(one))
+      for (const name of names) {
+        if (!find(group, name)) replicas.push({ ...addressesOf(group, name), node: name, isRunning: true })
+        clusters.set(find(group, name), cluster)
+      }
+      return () => void groups.set(group, cluster)
     },
     /** For each group, the nodes of its voters and then of any other replica, such as "n1 n2 n3 (n4)". */
     layout: () =>

@@ -3,18 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { hostCall, reportCall, stepCall } from "../../../src/features/replicas/messages.ts"
-import { makeFleet, quickly, until } from "./fleet.ts"
-
-const three = ["n1", "n2", "n3"]
-
-/** One group on n1 to n3, and an empty n4. */
-const oneGroup = Effect.fnUntraced(function* (joinsAs: "learner" | "voter", settings = {}) {
-  const fleet = yield* makeFleet(joinsAs, settings)
-  fleet.create("t1", ["n3", "n1", "n2"])
-  yield* fleet.start(...three, "n4")
-  yield* fleet.says("status", /1 group on 4 nodes; nothing is moving/)
-  return fleet
-})
+import { makeFleet, oneGroup, quickly, three, until } from "./fleet.ts"
 
 it.effect("a drain moves a leading replica through a learner, and ends when its data is deleted", () =>
   Effect.gen(function* () {
@@ -254,7 +243,7 @@ it.effect("a host that hands out a member's address is avoided, and that member'
   }).pipe(quickly)
 )
 
-it.effect("a surplus leader hands over to no damaged voter", () =>
+it.effect("a surplus leader stays while the others are damaged, and a damaged voter is trimmed first", () =>
   Effect.gen(function* () {
     const { create, reaches, run, says, start, state, steps } = yield* makeFleet("learner")
     create("t1", ["n4", ...three])
@@ -266,10 +255,13 @@ it.effect("a surplus leader hands over to no damaged voter", () =>
     state.wanted.set("t1", 3)
     yield* says("status", /more voters than wanted/)
     yield* run("drain n4")
-    yield* says("why replicas t1", /n1 cannot stand in: its data is damaged/)
-    state.damaged = ["n1", "n2"]
+    yield* says("why replicas t1", /n1 is kept, because n2 is damaged: its data is damaged/)
+    assert.deepStrictEqual(steps(), [])
+    state.damaged = ["n2"]
+    yield* until(Effect.sync(steps), (all) => all.length > 0)
+    assert.strictEqual(steps()[0], "t1: Remove n2")
+    state.damaged = []
     yield* reaches({ t1: "n1 n2 n3" })
-    assert.deepStrictEqual(steps().slice(0, 2), ["t1: TransferLeadership n3", "t1: Remove n4"])
   }).pipe(quickly)
 )
 

@@ -21,6 +21,8 @@ export interface HostedReplica extends Replica {
   readonly isRetired: boolean
   /** The leader that the replica itself names. */
   readonly follows?: string | undefined
+  /** A group that lists its peer address for some other member. */
+  readonly addressListedBy?: string | undefined
 }
 
 /** Why a group gets a new replica. */
@@ -55,6 +57,7 @@ export interface GroupFacts {
   readonly wanted: number
   /** At least the nodes that have a part in the group. Any other counts as dead. */
   readonly nodes: ReadonlyArray<HostState>
+  /** Any of them that is no member and has no intent is deleted. So leave out those whose removal is not proven. */
   readonly replicas: ReadonlyArray<HostedReplica>
   readonly intents: ReadonlyArray<ReplicaIntent>
   /** Learners that an agent has added. They identify a learner that has never started, and whose node is gone. */
@@ -76,4 +79,10 @@ export interface GroupFacts {
   readonly drop?: string | undefined
   /** The voters that must not take over as leader, each with the reason. */
   readonly mayNotLead?: ReadonlyArray<{ readonly name: string; readonly why: string }> | undefined
+  /** The voters that are known to be this group's. A reading with other voters allows no step. */
+  readonly confirmedVoters?: ReadonlyArray<string> | undefined
+  /** The members that count as not responding: they contradict the group, or an operator has discarded them. */
+  readonly distrusted?: ReadonlyArray<string> | undefined
+  /** The members whose data is damaged, each with the reason. They get no vote, and justify no removal. */
+  readonly damaged?: ReadonlyArray<{ readonly name: string; readonly why: string }> | undefined
 }

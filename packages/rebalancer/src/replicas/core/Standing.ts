@@ -7,7 +7,12 @@ import type { GroupFacts, HostedReplica, HostState, Replica, ReplicaIntent } fro
 /** A member with its node. Without a node it is not ours, and is never changed. */
 export interface PlacedMember extends GroupMember {
   readonly node: HostState | undefined
+  /** Why its data cannot be trusted. */
+  readonly damage: string | undefined
 }
+
+/** It follows the leader, has caught up, and shows no damage. */
+export const isSound = ({ damage, isCaughtUp }: PlacedMember): boolean => isCaughtUp && damage === undefined
 
 /** An intent, with what exists of its new replica. */
 export interface Move extends ReplicaIntent {
@@ -39,10 +44,22 @@ export const assessGroup = (facts: GroupFacts, reading: MembersReading): Standin
   const hostOf = (id: string): HostState =>
     nodes.get(id) ?? { id, state: "dead", isDrained: false, hasTurn: false }
   const known = [...facts.replicas, ...facts.admitted]
+  const recorded = new Set([...[...known, ...facts.intents].map(({ name }) => name), ...facts.dead])
   const members = reading.members.map((member): PlacedMember => {
     const name = nameOf(member, reading, known)
     const node = nodeOfReplica(name, nodes)
-    return { ...member, name, node: node === undefined ? undefined : hostOf(node) }
+    // Any name that ends in eight digits looks like one of ours.
+    const isOurs = node !== undefined && (nodes.has(node) || recorded.has(name))
+    return {
+      ...member,
+      ...(facts.distrusted?.includes(name) === true && notResponding),
+      name,
+      node: isOurs ? hostOf(node) : undefined,
+      damage:
+        member.isAhead === true
+          ? "its log is ahead of the leader's"
+          : facts.damaged?.find((one) => one.name === name)?.why
+    }
   })
   const voters = members.filter(({ isVoter }) => isVoter)
   const dead = voters.filter(
@@ -71,6 +88,8 @@ export const assessGroup = (facts: GroupFacts, reading: MembersReading): Standin
     }))
   return { ...group, move, cancelled }
 }
+
+const notResponding = { answers: false, isCaughtUp: false, silentMillis: Infinity }
 
 /** A learner that was admitted and has never started goes by its id, so only its address identifies it. */
 const nameOf = (

@@ -8,6 +8,8 @@ import type { Move, PlacedMember, Standing } from "./Standing.ts"
 
 export const moveStep = (move: Move, group: Standing): ReplicaStep => {
   const { cause, member, name, node, replaces, replica, stage } = move
+  if (member?.damage !== undefined)
+    return abandon(move, member.damage, `${name} is damaged: ${member.damage}`)
   if (member?.isVoter === true) return takeOver(member, move, group)
   if (replica === undefined) {
     return stage === "prepared"
@@ -17,16 +19,20 @@ export const moveStep = (move: Move, group: Standing): ReplicaStep => {
   const owner = group.members.find((other) => other !== member && other.peerAddress === replica.peerAddress)
   if (owner !== undefined) {
     const hostFault = `prepare() returned the address of the member ${owner.name}`
-    return atHost(
-      node,
-      { _tag: "Cancel", name, hostFault },
-      `cancel ${name}: it has the address of ${owner.name}`
-    )
+    return abandon(move, `it has the address of ${owner.name}`, hostFault)
+  }
+  if (replica.addressListedBy !== undefined) {
+    const address = `an address that group ${replica.addressListedBy} still lists`
+    return abandon(move, `it has ${address}`, `prepare() returned ${address}`)
   }
   return stage === "caughtUp" || stage === "voter"
     ? rejoinAsVoter(replica, move, group)
     : bringInLearner(replica, move, group)
 }
+
+/** Cancels a move for a reason that lies with its target, so that the coordinator avoids that node for a while. */
+const abandon = ({ name, node }: Move, why: string, hostFault: string): ReplicaStep =>
+  atHost(node, { _tag: "Cancel", name, hostFault }, `cancel ${name}: ${why}`)
 
 const takeOver = (
   voter: PlacedMember,

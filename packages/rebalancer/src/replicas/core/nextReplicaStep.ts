@@ -7,15 +7,16 @@ import { listed } from "@coterie/election/rules"
 
 import type { GroupFacts } from "./GroupFacts.ts"
 import { moveStep } from "./moveStep.ts"
-import { removeVoter } from "./removeVoter.ts"
+import { removeVoter, withoutSoundMajority } from "./removeVoter.ts"
 import { atHost, blocked, change, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
-import { assessGroup, type Standing } from "./Standing.ts"
-import { createdTwice, restartRetiredVoter, retire, retireNewStray, strayStep } from "./strayStep.ts"
+import { assessGroup, isSound, type Standing } from "./Standing.ts"
+import { clearNode, createdTwice, restartRetiredVoter, retireNewStray, strayStep } from "./strayStep.ts"
 
 /** The one step that the facts and the reading allow. A majority must have confirmed the reading, and it must be newer than the facts. */
 export const nextReplicaStep = (facts: GroupFacts, reading: MembersReading): ReplicaStep => {
   const group = assessGroup(facts, reading)
   return (
+    unconfirmedVoters(group) ??
     createdTwice(group) ??
     missingPermission(group) ??
     removeAbandonedLearner(group) ??
@@ -33,6 +34,12 @@ export const nextReplicaStep = (facts: GroupFacts, reading: MembersReading): Rep
 
 type Rule = (group: Standing) => ReplicaStep | undefined
 
+const unconfirmedVoters: Rule = ({ facts: { confirmedVoters }, voters }) =>
+  confirmedVoters === undefined ||
+  (confirmedVoters.length === voters.length && voters.every(({ name }) => confirmedVoters.includes(name)))
+    ? undefined
+    : waitFor("the agents to record its voters")
+
 const missingPermission: Rule = ({ reading: { missingPermission } }) =>
   missingPermission === undefined
     ? undefined
@@ -47,16 +54,26 @@ const removeAbandonedLearner: Rule = ({ members, move }) => {
 }
 
 /** A dead voter keeps its seat until its successor has a place. It must go before that joins: etcd admits no learner while a voter is down. */
-const removeDeadVoter: Rule = ({ dead, facts, hostOf, move, voters }) => {
+const removeDeadVoter: Rule = ({ dead, facts, hostOf, move, reading, voters }) => {
   const [voter] = dead
   const hasSuccessor = move?.replica !== undefined && hostOf(move.node).state === "up"
-  return voter !== undefined && (hasSuccessor || voters.length - dead.length >= facts.wanted)
-    ? change({ _tag: "Remove", member: voter.id }, `remove the dead voter ${voter.name}`)
-    : undefined
+  if (voter === undefined || !(hasSuccessor || voters.length - dead.length >= facts.wanted)) return undefined
+  const removal = change({ _tag: "Remove", member: voter.id }, `remove the dead voter ${voter.name}`)
+  if (facts.distrusted?.includes(voter.name) !== true) return removal
+  // It may still be running: it may lead, or be part of the majority that has confirmed the reading.
+  const others = voters.filter((other) => other !== voter)
+  const [heir, ...more] = others.filter(isSound)
+  if (heir === undefined || 2 * (more.length + 1) <= others.length)
+    return withoutSoundMajority(voter, others) ?? waitFor("the other voters to catch up")
+  return reading.leader === voter.id
+    ? change({ _tag: "TransferLeadership", member: heir.id }, `hand leadership to ${heir.name}`)
+    : removal
 }
 
 /** The plan may be older than the reading, so the reading must show the need again. */
-const beginMove: Rule = ({ dead, facts: { planned, wanted }, members, reading, strays, voters }) => {
+const beginMove: Rule = (group) => {
+  const { dead, facts, members, reading, voters } = group
+  const { planned, wanted } = facts
   if (planned === undefined) return undefined
   const { cause, from, name, to } = planned
   const live = voters.filter((voter) => !dead.includes(voter))
@@ -68,10 +85,8 @@ const beginMove: Rule = ({ dead, facts: { planned, wanted }, members, reading, s
   const learner = reading.joinsAs === "learner" ? members.find(({ isVoter }) => !isVoter) : undefined
   if (learner !== undefined)
     return blocked(`${learner.name} is a learner, and the engine admits one at a time; promote or remove it`)
-  // An agent reads a group through its one running replica.
-  const stray = strays.find(({ isRunning, node }) => node === to && isRunning)
-  if (stray !== undefined) return retire(stray, members)
-  return atHost(to, { _tag: "Prepare", name, replaces: old?.name, cause }, `prepare ${name}`)
+  const prepare = atHost(to, { _tag: "Prepare", name, replaces: old?.name, cause }, `prepare ${name}`)
+  return clearNode(to, group) ?? prepare
 }
 
 const trim: Rule = (group) => {
@@ -80,7 +95,10 @@ const trim: Rule = (group) => {
   const restarting = voters.find(({ node }) => node?.hasTurn === true)
   if (restarting !== undefined) return waitFor(`the restart of ${restarting.name}`)
   const ours = voters.filter(({ node }) => node !== undefined)
-  const surplus = ours.find(({ answers }) => !answers) ?? ours.find(({ node }) => node?.id === facts.drop)
+  const surplus =
+    ours.find(({ answers }) => !answers) ??
+    ours.find(({ damage }) => damage !== undefined) ??
+    ours.find(({ node }) => node?.id === facts.drop)
   if (surplus === undefined) return undefined
   const behind = voters.find((voter) => voter !== surplus && !voter.isCaughtUp)
   if (behind !== undefined) return waitFor(`${behind.name} to catch up`)

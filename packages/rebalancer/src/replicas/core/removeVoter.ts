@@ -3,22 +3,40 @@ import type { RemovalStep } from "@coterie/election"
 import { nextRemovalStep } from "@coterie/election/rules"
 
 import { blocked, change, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
-import type { PlacedMember, Standing } from "./Standing.ts"
+import { isSound, type PlacedMember, type Standing } from "./Standing.ts"
 
 /** If the voter leads, it first hands over: to `heir` where that may lead. */
 export const removeVoter = (old: PlacedMember, group: Standing, heir?: PlacedMember): ReplicaStep => {
   const others = group.voters.filter((voter) => voter !== old)
+  const refusal = withoutSoundMajority(old, others)
+  if (refusal !== undefined) return refusal
   const faults = group.reading.leader === old.id ? (group.facts.mayNotLead ?? []) : []
-  const sound = [...(heir === undefined ? [] : [heir]), ...others].filter(
+  const able = [...(heir === undefined ? [] : [heir]), ...others].filter(
     ({ name }) => !faults.some((fault) => fault.name === name)
   )
-  if (sound.length === 0 && faults.length > 0) return blocked(faults.map(({ why }) => why).join("; "))
-  const fit = sound.filter(({ isCaughtUp, node }) => isCaughtUp && node?.hasTurn !== true)
+  if (able.length === 0 && faults.length > 0) return blocked(faults.map(({ why }) => why).join("; "))
+  const fit = able.filter((voter) => isSound(voter) && voter.node?.hasTurn !== true)
   const successor = fit.find(({ node }) => node?.isDrained === false) ?? fit[0]
   if (successor === undefined) return waitFor("another voter to catch up")
   const removal = { old, replacement: { ...successor, wasListed: true }, isDead: !old.answers }
   return asReplicaStep(nextRemovalStep(removal, { ...group.reading, members: group.members }))
 }
+
+/** Refuses a removal after which damaged voters would be needed for a majority. */
+export const withoutSoundMajority = (
+  old: PlacedMember,
+  others: ReadonlyArray<PlacedMember>
+): ReplicaStep | undefined => {
+  const damaged = others.filter(({ damage }) => damage !== undefined)
+  return damaged.length > 0 && 2 * others.filter(isSound).length <= others.length
+    ? keptForDamage(old.name, damaged)
+    : undefined
+}
+
+export const keptForDamage = (name: string, damaged: ReadonlyArray<PlacedMember>): ReplicaStep =>
+  blocked(
+    `${name} is kept, because ${damaged.map((one) => `${one.name} is damaged: ${one.damage}`).join("; ")}`
+  )
 
 /** A blocker's remedy is left out, because it names the flags of `decommission`. */
 export const asReplicaStep = (step: RemovalStep): ReplicaStep => {

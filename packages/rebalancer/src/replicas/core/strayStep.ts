@@ -5,8 +5,9 @@
 import { fewOf, nodeOfReplica } from "@coterie/election/rules"
 
 import type { HostedReplica } from "./GroupFacts.ts"
+import { keptForDamage } from "./removeVoter.ts"
 import { atHost, blocked, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
-import type { PlacedMember, Standing } from "./Standing.ts"
+import { isSound, type PlacedMember, type Standing } from "./Standing.ts"
 
 export const strayStep = ({ facts, hostOf, members, strays, voters }: Standing): ReplicaStep | undefined => {
   const reachable = strays.filter(({ node }) => hostOf(node).state === "up" && !hostOf(node).hasTurn)
@@ -16,7 +17,18 @@ export const strayStep = ({ facts, hostOf, members, strays, voters }: Standing):
   if (stopped === undefined || voters.filter(({ isCaughtUp }) => isCaughtUp).length < facts.wanted)
     return undefined
   const { name, node } = stopped
+  const damaged = voters.filter(({ damage }) => damage !== undefined)
+  if (voters.filter(isSound).length < facts.wanted) return keptForDamage(name, damaged)
   return whyKept(stopped, members) ?? atHost(node, { _tag: "Destroy", name }, `delete the data of ${name}`)
+}
+
+/** Comes before a node gets a new replica. An agent reads a group through its one running replica, and failed moves must not fill the disk. */
+export const clearNode = (node: string, group: Standing): ReplicaStep | undefined => {
+  const strays = group.strays.filter((stray) => stray.node === node)
+  const running = strays.find(({ isRunning }) => isRunning)
+  if (running !== undefined) return retire(running, group.members)
+  const step = strayStep({ ...group, strays })
+  return step?._tag === "Host" ? step : undefined
 }
 
 /** Comes before each removal of a surplus voter: several strays that nobody has stopped would look like a second group. */
@@ -26,7 +38,7 @@ export const retireNewStray = ({ hostOf, members, strays }: Standing): ReplicaSt
     .map((stray) => retire(stray, members))
     .find(({ _tag }) => _tag !== "Blocked")
 
-export const retire = (stray: HostedReplica, members: ReadonlyArray<PlacedMember>): ReplicaStep =>
+const retire = (stray: HostedReplica, members: ReadonlyArray<PlacedMember>): ReplicaStep =>
   whyKept(stray, members) ?? atHost(stray.node, { _tag: "Retire", name: stray.name }, `stop ${stray.name}`)
 
 /** Each of these may be a living member that its host lists wrongly. */
@@ -59,8 +71,9 @@ export const restartRetiredVoter = ({ facts, hostOf, voters }: Standing): Replic
   return atHost(node, { _tag: "Start", name, role: "voter" }, `start ${name} again`)
 }
 
-/** If a group was bootstrapped a second time, a reading of either one shows the members of the other as strays. */
-export const createdTwice = ({ members, strays, voters }: Standing): ReplicaStep | undefined => {
+/** Without `confirmedVoters`, this is the only sign of a group that was bootstrapped twice: each cluster shows the other's members as strays. */
+export const createdTwice = ({ facts, members, strays, voters }: Standing): ReplicaStep | undefined => {
+  if (facts.confirmedVoters !== undefined) return undefined
   const unexplained = strays.filter(({ isRetired }) => !isRetired)
   const isRival = ({ follows, isRunning }: HostedReplica) =>
     isRunning && follows !== undefined && !members.some(({ name }) => name === follows)

@@ -31,6 +31,7 @@ const member = (text: string) => {
     isVoter: !marks.includes("learner"),
     answers,
     isCaughtUp,
+    isAhead: marks.includes("ahead"),
     silentMillis: 60_000
   }
 }
@@ -265,6 +266,61 @@ cases("a replica that is no member", {
   "stops all changes if there are as many as voters": [
     step(["n4"], { planned, others: three.map((name) => replica(name, { isRunning: false })) }),
     /^it may exist twice/
+  ]
+})
+
+const corrupt = (...names: string[]) => ({ damaged: names.map((name) => ({ name, why: "corrupt" })) })
+const discarded = (more = {}) => repair({ distrusted: ["n3"], ...more })
+
+cases("a replica that is not sound", {
+  "gets no vote if it is damaged": [
+    step([...three, learner], moving("learner", corrupt(fresh))),
+    "cancel NEW: corrupt"
+  ],
+  "gets no vote if it is ahead": [
+    step([...three, `${learner} ahead`], moving("learner")),
+    /^cancel NEW: its log is ahead/
+  ],
+  "does not take the old voter's place": [
+    step([...three, fresh], moving("voter", corrupt(fresh))),
+    "cancel NEW: corrupt"
+  ],
+  "is trimmed first": [step([...three, "n4"], { drop: "n4", ...corrupt("n2") }), "remove n2"],
+  "does not count towards a majority": [
+    step([...three, fresh], moving("voter", corrupt("n1", "n2"))),
+    /^n3 is kept, because n1 is damaged/
+  ],
+  "justifies no deletion": [
+    step(three, { others: [replica("n4", stopped)], ...corrupt("n2") }),
+    "n4 is kept, because n2 is damaged: corrupt"
+  ]
+})
+
+cases("a discarded voter", {
+  "is removed although it responds": [step(three, discarded()), "remove the dead voter n3"],
+  "first hands leadership over": [step(["n3", "n1", "n2"], discarded()), "hand leadership to n1"],
+  "stays while another voter is down": [
+    step(["n1", "n2 down", "n3"], discarded()),
+    "waiting for the other voters to catch up"
+  ]
+})
+
+cases("no step", {
+  "follows from a reading with other voters than the confirmed ones": [
+    step(["n1"], { planned, confirmedVoters: three }),
+    "waiting for the agents to record its voters"
+  ],
+  "touches a learner whose name only looks like ours": [
+    step([...three, "reader.20261230 learner"]),
+    "nothing to do"
+  ],
+  "starts a replica at an address of another group": [
+    step(three, moving("prepared", { others: [replica(fresh, { addressListedBy: "t2" })] })),
+    "cancel NEW: it has an address that group t2 still lists"
+  ],
+  "prepares a replica beside the remains of a failed move": [
+    step(three, { planned, others: [replica("n4", stopped)] }),
+    "delete the data of n4"
   ]
 })
 

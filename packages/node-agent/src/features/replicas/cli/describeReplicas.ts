@@ -40,11 +40,17 @@ export const describeReplicas = (overview: Overview, paint: Paint): ReadonlyArra
 
 const describeReplica = ({
   isUp,
+  kept,
   name,
   node = name,
   role
 }: Overview["groups"][number]["replicas"][number]) => {
-  const marks = [...(role === "voter" ? [] : [role]), ...(isUp || role === "new" ? [] : ["down"])]
+  const isDown = !isUp && role !== "new" && kept === undefined
+  const marks = [
+    ...(role === "voter" ? [] : [role]),
+    ...(isDown ? ["down"] : []),
+    ...(kept === undefined ? [] : ["kept"])
+  ]
   return marks.length === 0 ? node : `${node} (${marks.join(", ")})`
 }
 

@@ -3,8 +3,8 @@ import { type Member, Membership } from "@coterie/membership"
 import { Duration, Effect, FiberMap, Stream } from "effect"
 
 import type { Settings } from "../config.ts"
-import { type Holding, holdingsOf } from "../core/picture.ts"
-import type { ReportReply, Version } from "../messages.ts"
+import { type Holding, holdingsOf } from "../core/Sources.ts"
+import type { Assignment, ReportReply, ReportRequest, Version } from "../messages.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 
 /** What the coordinator has heard from one member. */
@@ -15,6 +15,7 @@ export interface Contact {
   readonly version?: Version | undefined
   readonly holdings?: ReadonlyMap<string, Holding> | undefined
   readonly knownNodes?: ReadonlyArray<string> | undefined
+  readonly keepsRecords?: boolean | undefined
   readonly cpu?: number | undefined
   readonly problem?: string | undefined
 }
@@ -24,6 +25,8 @@ export interface Reports {
   readonly contacts: ReadonlyMap<string, Contact>
   /** Has the node look at its replicas and the group again. */
   refresh(node: string, group: string): Effect.Effect<void>
+  /** Has the node change its records. Its next report shows whether it has. */
+  assign(node: string, assignments: ReadonlyArray<Assignment>): Effect.Effect<void>
 }
 
 interface Options {
@@ -41,9 +44,9 @@ export const collectReports = Effect.fnUntraced(function* ({ nodes, onChange, se
   const membership = yield* Membership
   const contacts = new Map<string, Contact>()
   const polls = yield* FiberMap.make<string>()
-  const ask = Effect.fnUntraced(function* (node: string, refresh?: string) {
+  const ask = Effect.fnUntraced(function* (node: string, first?: Pick<ReportRequest, "assign" | "refresh">) {
     const reply = yield* Effect.result(
-      nodes.report(node, { token, known: contacts.get(node)?.version, refresh })
+      nodes.report(node, { token, known: contacts.get(node)?.version, ...first })
     )
     const before = contacts.get(node)
     const after =
@@ -74,13 +77,18 @@ export const collectReports = Effect.fnUntraced(function* ({ nodes, onChange, se
   const changes = yield* Stream.toQueue(membership.changes, { capacity: 1024 })
   yield* Effect.forEach(yield* membership.members, follow)
   yield* Effect.forkScoped(Stream.runForEach(Stream.fromQueue(changes), ({ member }) => follow(member)))
-  return { contacts, refresh: (node, group) => Effect.asVoid(ask(node, group)) } satisfies Reports
+  return {
+    contacts,
+    refresh: (node, refresh) => Effect.asVoid(ask(node, { refresh })),
+    assign: (node, assign) => Effect.asVoid(ask(node, { assign }))
+  } satisfies Reports
 })
 
 /** Calls overlap, so a reply may be older than the report that is kept. */
 const heard = (node: string, before: Contact | undefined, { cpu, report, version }: ReportReply): Contact => {
   const isOlder = before?.version?.run === version.run && before.version.sequence >= version.sequence
   if (report === undefined || isOlder) return { ...before, state: "responds", cpu }
-  const { knownNodes, problem } = report
-  return { state: "responds", cpu, version, holdings: holdingsOf(node, report), knownNodes, problem }
+  const { knownNodes, problem, records } = report
+  const [holdings, keepsRecords] = [holdingsOf(node, report), records !== undefined]
+  return { state: "responds", cpu, version, holdings, keepsRecords, knownNodes, problem }
 }

@@ -11,31 +11,40 @@ import { Overrides } from "../../drain/Overrides.ts"
 import type { Settings } from "../config.ts"
 import { agendaOf, type Task } from "../core/agenda.ts"
 import type { Round } from "../core/overview.ts"
-import { pictureGroups, type Sources } from "../core/picture.ts"
+import { pictureGroups } from "../core/picture.ts"
 import type { PlannedMove } from "../core/planning.ts"
+import type { Sources } from "../core/Sources.ts"
 import { afterStep, type Backoff, backOff, type Track, type TrackLimits } from "../core/Track.ts"
+import type { Identity } from "../messages.ts"
 import type { CheckedHost } from "../node/checkedHost.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import { collectReports, isGone, type Reports } from "./collectReports.ts"
 import { followWanted } from "./followWanted.ts"
+import { makeRecordKeeper } from "./keepRecords.ts"
 import { makePlanner } from "./makePlanner.ts"
 import { pictureNodes } from "./pictureNodes.ts"
 import { type Orders, readOrders } from "./readOrders.ts"
 import { loopMetrics, makeGauges } from "./recordStep.ts"
-import { type StepTools, takeStep } from "./takeStep.ts"
+import { type GroupTools, takeStep } from "./takeStep.ts"
 
 export interface CoordinatorOptions {
   readonly nodes: NodeCalls
   readonly host: CheckedHost
   readonly settings: Settings
   /** Receives each round, or what the coordinator must learn before it can make one. */
-  readonly publish: (state: Round | string) => void
+  readonly publish: (state: Term | string) => void
+}
+
+/** The last round, and the means to act on a group between rounds. */
+export interface Term extends Round {
+  readonly tools: GroupTools
 }
 
 /** What one term of a coordinator keeps in memory. */
 interface Memory {
   readonly tracks: Map<string, Track>
   readonly backoffs: Map<string, Backoff>
+  readonly identities: Map<string, Identity>
   /** Every node that membership has listed, here or at another agent. */
   readonly earlier: Set<string>
   /** The groups whose step is running, and the moves that those steps begin. */
@@ -77,6 +86,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   const wanted = yield* followWanted(host, settings, wake)
   yield* Effect.forkScoped(Stream.runForEach((yield* Overrides).changes, () => wake))
   const [plan, setGauges, memory] = [makePlanner(), yield* makeGauges, noMemory()]
+  const records = yield* makeRecordKeeper({ identities: memory.identities, reports, token, wake })
   let hasHeardAll = false
   return Effect.gen(function* () {
     hasHeardAll ||= (yield* members).every((member) => isGone(member) || reports.contacts.has(member.id))
@@ -107,8 +117,9 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
       memory.busy.add(group)
       if (planned !== undefined) for (const moves of [beginning, memory.beginning]) moves.set(group, planned)
     }
-    publish(round)
-    const tools = { nodes, reports, token, sources }
+    const tools = { nodes, reports, records, token, sources }
+    publish({ ...round, tools })
+    yield* records.afterRound(picture)
     for (const task of tasks)
       yield* Effect.forkScoped(Effect.andThen(runTask(task, tools, memory, settings), wake))
     yield* setGauges(round)
@@ -119,6 +130,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
 const noMemory = (): Memory => ({
   tracks: new Map(),
   backoffs: new Map(),
+  identities: new Map(),
   earlier: new Set(),
   busy: new Set(),
   beginning: new Map()
@@ -135,7 +147,7 @@ const sourcesOf = Effect.fnUntraced(function* (
   { memory, orders, reports: { contacts }, settings }: Inputs,
   wanted: Sources["wanted"]
 ) {
-  const { backoffs, earlier, tracks } = memory
+  const { backoffs, earlier, identities, tracks } = memory
   const members = yield* (yield* Membership).members
   for (const { id } of members) earlier.add(id)
   for (const { knownNodes = [] } of contacts.values()) for (const id of knownNodes) earlier.add(id)
@@ -143,6 +155,7 @@ const sourcesOf = Effect.fnUntraced(function* (
     nodes: pictureNodes({ members, earlier, contacts, backoffs, orders, now: yield* monotonicMillis }),
     wanted,
     tracks,
+    identities,
     replaceMillis: Duration.toMillis(settings().replaceAfter)
   } satisfies Sources
 })
@@ -168,7 +181,7 @@ const untilDue = ({ busy, tracks }: Memory, now: number): number =>
 
 const runTask = Effect.fnUntraced(function* (
   task: Task,
-  tools: Omit<StepTools, "onHostFailure">,
+  tools: GroupTools,
   { backoffs, beginning, busy, tracks }: Memory,
   settings: Settings
 ) {

@@ -2,7 +2,7 @@
 import type { Member } from "@coterie/membership"
 
 import { isDraining } from "../../../runtime/cluster/memberLabels.ts"
-import type { NodePicture } from "../core/picture.ts"
+import type { NodePicture } from "../core/Sources.ts"
 import type { Backoff } from "../core/Track.ts"
 import { type Contact, isGone } from "./collectReports.ts"
 import type { Orders } from "./readOrders.ts"
@@ -43,8 +43,14 @@ export const pictureNodes = (known: Known): ReadonlyMap<string, NodePicture> => 
 const nothing: NodePicture["holdings"] = new Map()
 
 const asHeard = (member: Member, { backoffs, contacts, now }: Known) => {
-  const { cpu, holdings = nothing, problem, state } = contacts.get(member.id) ?? { state: "silent" }
-  const known = { isListed: state !== "lacksFeature", isStopping: isDraining(member), holdings }
+  const {
+    cpu,
+    holdings = nothing,
+    keepsRecords,
+    problem,
+    state
+  } = contacts.get(member.id) ?? { state: "silent" }
+  const known = { isListed: state !== "lacksFeature", isStopping: isDraining(member), keepsRecords, holdings }
   if (member.state !== "alive" || state !== "responds") return { ...known, state: "unreachable" } as const
   const backoff = backoffs.get(member.id)
   const overdue = now - (backoff?.untilMillis ?? -Infinity)

@@ -6,7 +6,8 @@ import { EventLog } from "../../../runtime/events/EventLog.ts"
 import type { Task } from "../core/agenda.ts"
 import { describeMove, moveReasons } from "../core/describeMove.ts"
 import { groupState, type Round, runningMoves } from "../core/overview.ts"
-import { type GroupPicture, sourceOf, type Sources } from "../core/picture.ts"
+import { type GroupPicture, sourceOf } from "../core/picture.ts"
+import type { Sources } from "../core/Sources.ts"
 import type { StepReply } from "../messages.ts"
 
 export const loopMetrics = makeLoopMetrics<"host" | "orders" | "step" | "wanted">("replicas_loop")

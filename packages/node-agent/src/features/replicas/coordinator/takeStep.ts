@@ -4,116 +4,182 @@ import { type GroupFacts, replicaName } from "@coterie/rebalancer/replicas"
 import { Effect, Random, Result } from "effect"
 
 import { Turns } from "../../drain/Turns.ts"
+import { groupThatLists } from "../core/addresses.ts"
 import type { Task } from "../core/agenda.ts"
 import { describeMove } from "../core/describeMove.ts"
-import { type GroupPicture, pictureGroup, responds, type Sources } from "../core/picture.ts"
+import { mustStop } from "../core/identify.ts"
+import { type GroupPicture, pictureGroup } from "../core/picture.ts"
+import { responds, type Sources } from "../core/Sources.ts"
 import type { StepResult } from "../core/Track.ts"
 import type { StepReply, StepRequest } from "../messages.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { Reports } from "./collectReports.ts"
+import type { Look, RecordKeeper } from "./keepRecords.ts"
 import { recordStep } from "./recordStep.ts"
 
-export interface StepTools {
+export interface GroupTools {
   readonly nodes: NodeCalls
   readonly reports: Reports
+  readonly records: RecordKeeper
   readonly token: number | undefined
   /** As of now, with the latest reports. */
   readonly sources: Effect.Effect<Sources, never, Membership>
+}
+
+interface StepTools extends GroupTools {
   readonly onHostFailure: (node: string, problem: string) => Effect.Effect<void>
 }
+
+export const lookAt = (group: string, tools: GroupTools): Effect.Effect<Look, never, Membership> =>
+  Effect.map(tools.sources, (sources) => ({ sources, picture: pictureGroup(group, sources) }))
 
 /** Agents that are asked to read a group, one after the other. */
 const delegatesMax = 3
 
 export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTools) {
   const { group, mayAct } = task
-  const { reports } = tools
-  const look = Effect.map(tools.sources, (sources) => ({ sources, picture: pictureGroup(group, sources) }))
-  yield* Effect.forEach(changingNodes(yield* look), (node) => reports.refresh(node, group), {
+  const look = lookAt(group, tools)
+  yield* Effect.forEach(changingNodes(yield* look), (node) => tools.reports.refresh(node, group), {
     concurrency: "unbounded"
   })
+  yield* tools.records.store(yield* look)
   const { picture, sources } = yield* look
-  const token = mayAct ? tools.token : undefined
+  if (mayAct) yield* stopVoided(picture, tools)
+  const token = mayAct && picture.identity !== undefined ? tools.token : undefined
   const facts = factsOf(task, picture, sources, yield* Random.nextIntBetween(0, 2 ** 32 - 1))
-  const reply = yield* Effect.result(
-    askDelegates({ group, facts, token }, delegatesOf(picture, sources), tools)
-  )
+  const reply = yield* Effect.result(readGroup({ group, facts, token }, tools))
   const outcome = Result.isFailure(reply)
     ? ({ reading: undefined, kind: "Unreadable", summary: reply.failure, ...notDone } as const)
     : { ...reply.success, ...(yield* carryOut(reply.success, task, picture, tools)) }
   if (Result.isSuccess(reply) && outcome.isDone) yield* recordStep(reply.success, task, picture, sources)
+  const after = (yield* look).picture
   return {
     ...outcome,
+    // New voters allow the next step at once.
+    isDone: outcome.isDone || after.identity?.epoch !== picture.identity?.epoch,
     mayAct,
     hadPlan: task.planned !== undefined || task.drop !== undefined,
-    moving: (yield* look).picture.intents.map(({ name }) => name)
+    moving: after.intents.map(({ name }) => name)
   } satisfies StepResult
 })
 
-const notDone = { isDone: false, failure: undefined }
-
-/** The nodes whose part in the group is changing. Their reports must be newer than the last step. */
-const changingNodes = ({ picture, sources }: { picture: GroupPicture; sources: Sources }) =>
-  new Set(
-    [...picture.intents, ...picture.strays]
-      .map(({ node }) => node)
-      .filter((node) => responds(sources.nodes.get(node)))
+/** Needs no reading, because the group may be unreadable for as long as these replicas disturb it. */
+const stopVoided = ({ group, identity, replicas }: GroupPicture, { nodes, reports, token }: StepTools) =>
+  Effect.forEach(
+    replicas.filter((replica) => mustStop(replica, identity)),
+    Effect.fnUntraced(function* ({ name, node }) {
+      if (token === undefined || reports.contacts.get(node)?.state !== "responds") return
+      const step = `stop ${name}, which the recovery has left behind`
+      yield* Effect.logInfo("a step of a group's replicas", { event: "replicas.step", group, step })
+      yield* Effect.ignore(nodes.host(node, { token, group, order: { _tag: "Stop", name }, command: [] }))
+      yield* reports.refresh(node, group)
+    }),
+    { concurrency: "unbounded", discard: true }
   )
 
-const factsOf = (task: Task, picture: GroupPicture, { nodes }: Sources, suffix: number): GroupFacts => {
-  const { admitted, intents, members, replicas, track, voters } = picture
+const notDone = { isDone: false, failure: undefined }
+
+/** The nodes whose part in the group is changing. Their reports must be newer than the last step, and a stray is compared with a member. */
+const changingNodes = (look: Look) => {
+  const { intents, strays } = look.picture
+  const nodes = [...intents, ...strays].map(({ node }) => node)
+  const member = strays.length > 0 ? delegatesOf(look).slice(0, 1) : []
+  return new Set([...nodes, ...member].filter((node) => responds(look.sources.nodes.get(node))))
+}
+
+const distrustedIn = ({ doubts, identity }: GroupPicture) => [
+  ...doubts.keys(),
+  ...(identity?.discarded ?? [])
+]
+
+/** The step never sees a replica that must keep its data, so that not even an agent of an earlier release can touch it. */
+const replicasFor = (picture: GroupPicture, sources: Sources): GroupFacts["replicas"] => {
+  const { doubts, identity, intents, kept, replicas } = picture
+  return replicas.flatMap((replica) => {
+    const { name } = replica
+    // An operator has given it up, whichever leader it follows.
+    if (identity?.discarded.includes(name) === true) return [{ ...replica, follows: undefined }]
+    if (kept.has(name) || doubts.has(name)) return []
+    const isNew = intents.some((intent) => intent.name === name && intent.stage === "prepared")
+    return [isNew ? { ...replica, addressListedBy: groupThatLists(replica, sources) } : replica]
+  })
+}
+
+export const factsOf = (task: Task, picture: GroupPicture, sources: Sources, suffix: number): GroupFacts => {
+  const { admitted, identity, intents, members, replicas, track, voters } = picture
   const { cause, from, to } = task.planned ?? {}
   const concerned = new Set([to, ...[...members, ...replicas, ...intents].map(({ node }) => node)])
+  const distrusted = distrustedIn(picture)
   return {
     wanted: task.wanted,
-    nodes: [...nodes.values()]
+    nodes: [...sources.nodes.values()]
       .filter(({ hasTurn, id }) => hasTurn || concerned.has(id))
-      .map(({ hasTurn, id, isDrained, state }) => ({
-        id,
-        state,
-        isDrained,
-        hasTurn
-      })),
-    replicas,
+      .map(({ hasTurn, id, isDrained, state }) => ({ id, state, isDrained, hasTurn })),
+    replicas: replicasFor(picture, sources),
     intents,
     admitted,
     dead: voters.filter(({ isDead }) => isDead).map(({ name }) => name),
-    givenUp: track?.givenUp ?? [],
+    givenUp: [...(track?.givenUp ?? []), ...distrusted],
     planned:
       to === undefined || cause === undefined
         ? undefined
         : { from: cause === "dead" ? undefined : from, to, cause, name: replicaName(to, suffix) },
-    drop: task.drop
+    drop: task.drop,
+    confirmedVoters: identity?.voters ?? [],
+    distrusted
   }
 }
 
-/** The leader's agent first, then those of the other voters. */
-const delegatesOf = ({ intents, leader, replicas, voters }: GroupPicture, { nodes }: Sources) => {
-  const rank = ({ name }: { readonly name: string }) =>
-    name === leader ? 0 : voters.some((voter) => voter.name === name && voter.isUp) ? 1 : 2
+/** Agents that look for damage come first. Among them, the leader's comes before those of the other voters. */
+const delegatesOf = ({ picture, sources: { nodes } }: Look) => {
+  const { doubts, intents, kept, leader, replicas, voters } = picture
+  const rank = ({ name, node }: (typeof replicas)[number]) =>
+    (nodes.get(node)?.keepsRecords === true ? 0 : 1.5) +
+    (name === leader ? 0 : voters.some((voter) => voter.name === name && voter.isUp) ? 1 : 3)
   const learners = new Set(intents.filter(({ stage }) => stage !== "voter").map(({ name }) => name))
   const able = replicas.filter(
-    ({ isRunning, name, node }) => isRunning && !learners.has(name) && responds(nodes.get(node))
+    ({ isRunning, name, node }) =>
+      isRunning && responds(nodes.get(node)) && ![learners, doubts, kept].some((names) => names.has(name))
   )
   const ranked = able.toSorted((one, other) => rank(one) - rank(other))
   return [...new Set(ranked.map(({ node }) => node))].slice(0, delegatesMax)
 }
 
-const askDelegates = Effect.fnUntraced(function* (
-  request: StepRequest,
-  delegates: ReadonlyArray<string>,
-  { nodes }: StepTools
-) {
+/** The reply of the first agent whose reading is one of this group. Fails with a sentence if there is none. */
+export const readGroup = Effect.fnUntraced(function* (request: StepRequest, tools: GroupTools) {
+  const look = lookAt(request.group, tools)
   let first: string | undefined
-  for (const node of delegates) {
-    const reply = yield* Effect.result(nodes.step(node, request))
-    if (Result.isSuccess(reply)) return reply.success
+  for (const node of delegatesOf(yield* look)) {
+    const reply = yield* Effect.result(
+      Effect.tap(tools.nodes.step(node, request), ({ reading }) =>
+        Effect.flatMap(look, (now) => tools.records.confirm(reading, now))
+      )
+    )
+    if (Result.isSuccess(reply)) return vetted(reply.success, node, yield* look)
     first ??= `${node} cannot read it: ${messageOf(reply.failure)}`
   }
-  return yield* Effect.fail(first ?? "no replica is running on a node that responds")
+  const [doubt = "no replica is running on a node that responds"] = (yield* look).picture.doubts.values()
+  return yield* Effect.fail(first ?? doubt)
 })
 
-const messageOf = (failure: string | { readonly message: string }) =>
+/** The facts may be older than a doubt, and an agent of an earlier release knows neither doubts nor damage. */
+const vetted = (reply: StepReply, delegate: string, { picture, sources }: Look): StepReply => {
+  const distrusted = distrustedIn(picture)
+  const members = reply.reading.members.map((member) =>
+    distrusted.includes(member.name) ? { ...member, answers: false } : member
+  )
+  const reading = { ...reply.reading, members }
+  const order = reply.host?.order
+  if (order?._tag !== "Retire" && order?._tag !== "Destroy") return { ...reply, reading }
+  const isKept = picture.kept.has(order.name) || picture.identity === undefined
+  if (isKept) return { reading, kind: "Wait", summary: "waiting for the next reading" }
+  if (order._tag === "Retire" || sources.nodes.get(delegate)?.keepsRecords === true)
+    return { ...reply, reading }
+  const summary = `${order.name} is kept until the agent of a voter is upgraded, and can look for damage`
+  return { reading, kind: "Blocked", summary }
+}
+
+export const messageOf = (failure: string | { readonly message: string }) =>
   typeof failure === "string" ? failure : failure.message
 
 const carryOut = Effect.fnUntraced(function* (

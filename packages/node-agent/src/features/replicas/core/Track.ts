@@ -58,7 +58,8 @@ export const afterStep = (before: Track | undefined, result: StepResult, limits:
   const { now, pollMillis } = limits
   const isRepeat = before !== undefined && stepKey(before.summary) === stepKey(summary)
   const repeats = isRepeat ? before.repeats + 1 : 0
-  const isUrgent = result.mayAct && (result.moving.length > 0 || kind === "Change" || kind === "Host")
+  const isMoving = result.moving.length > 0 && kind !== "Blocked"
+  const isUrgent = result.mayAct && (isMoving || kind === "Change" || kind === "Host")
   const pauseMax = isUrgent && failure === undefined ? Math.min(1000, pollMillis) : pollMillis
   const pause = Math.min(pauseMax, 200 * 2 ** (isUrgent ? repeats : 2 * repeats + 1))
   return {

@@ -6,8 +6,10 @@ import type { Workload } from "../../drain/responses.ts"
 import type { Overview } from "../responses.ts"
 import { balancingHolds, type Policy } from "./agenda.ts"
 import { describeMove, moveReasons } from "./describeMove.ts"
-import { type GroupPicture, type NodePicture, responds, sourceOf, workingVoters } from "./picture.ts"
+import { type GroupPicture, sourceOf, workingVoters } from "./picture.ts"
 import type { Picture, ReplicaPlan } from "./planning.ts"
+import { type NodePicture, responds } from "./Sources.ts"
+import { discardCommand, leftAlone, movedVoter, rebuildAdvice, stoppedVoter, wayOut } from "./waysOut.ts"
 
 /** The result of the coordinator's last round. */
 export interface Round {
@@ -82,14 +84,15 @@ export const runningMoves = ({ now, picture }: Round): Overview["moves"] =>
   })
 
 export const groupState = (group: GroupPicture): GroupRow["state"] => {
-  const { intents, leader, members, strays, track, voters, wanted } = group
+  const { doubts, identity, intents, kept, leader, members, strays, track, voters, wanted } = group
   if (wanted === undefined) return "unmanaged"
   if (leader === undefined || workingVoters(group) * 2 <= voters.length) return "unavailable"
   if (intents.length > 0) return "moving"
   if (workingVoters(group) !== wanted || voters.length !== wanted || track?.kind === "Blocked")
     return "degraded"
+  if (identity === undefined && doubts.size > 0) return "degraded"
   const hasOwnLearner = members.some(({ isVoter, name, node = name }) => !isVoter && node !== name)
-  return strays.length > 0 || hasOwnLearner ? "moving" : "ok"
+  return strays.some(({ name }) => !kept.has(name)) || hasOwnLearner ? "moving" : "ok"
 }
 
 /** What keeps the group from its next step. */
@@ -103,8 +106,10 @@ const groupRow = (group: GroupPicture, { picture, plan }: Round): GroupRow => {
   const { leader, members, replicas, strays, wanted } = group
   const urlOf = (name: string) => replicas.find((replica) => replica.name === name)?.url
   const others = replicas.filter(({ name }) => !members.some((member) => member.name === name))
+  const keptOf = (name: string) => leftAlone(group).find((one) => one.name === name)?.why
   return {
     group: group.group,
+    id: group.identity?.id,
     wanted,
     leader,
     state: groupState(group),
@@ -112,12 +117,19 @@ const groupRow = (group: GroupPicture, { picture, plan }: Round): GroupRow => {
     replicas: [
       ...members.map(({ isUp, isVoter, name, node }) => {
         const role = name === leader ? "leader" : isVoter ? "voter" : "learner"
-        return { name, node, role, isUp, url: urlOf(name) } as const
+        return { name, node, role, isUp, url: urlOf(name), kept: keptOf(name) } as const
       }),
       ...others.map((replica) => {
         const { isRunning, name, node, url } = replica
         const isUp = isRunning && responds(picture.nodes.get(node))
-        return { name, node, role: strays.includes(replica) ? "stray" : "new", isUp, url } as const
+        return {
+          name,
+          node,
+          role: strays.includes(replica) ? "stray" : "new",
+          isUp,
+          url,
+          kept: keptOf(name)
+        } as const
       })
     ]
   }
@@ -128,6 +140,7 @@ const noTarget = "no other node can take a replica"
 /** For `coterie why replicas`. */
 export const explainGroup = (group: GroupPicture, round: Round): ReadonlyArray<string> => {
   const { group: name, members, strays, voters, wanted } = group
+  const alone = leftAlone(group)
   const where = listed(voters.map(({ name, node }) => node ?? name))
   return [
     voters.length === 0 ? `the members of ${name} are not known` : `${name} has its voters on ${where}`,
@@ -138,22 +151,38 @@ export const explainGroup = (group: GroupPicture, round: Round): ReadonlyArray<s
     ...members.flatMap((one) =>
       one.node === undefined ? `${one.name} is named after no node, so it is never changed` : []
     ),
-    ...strays.map((stray) => `${stray.name} is no member; it is deleted once the group is whole`),
+    ...alone.flatMap(({ name, why }) => [why, wayOut(group, name)]),
+    ...strays
+      .filter(
+        (stray) => wanted !== undefined && voters.length > 0 && !alone.some((one) => one.name === stray.name)
+      )
+      .map((stray) => `${stray.name} is no member; it is deleted once the group is whole`),
     ...(wanted === undefined ? [] : explainMoves(group, round))
   ]
 }
 
 const explainSilence = (
   { isDead, name, node = name }: GroupPicture["voters"][number],
-  { track }: GroupPicture,
-  { now, picture }: Round
+  group: GroupPicture,
+  round: Round
 ): string => {
+  const [{ identity, track }, { now, picture }] = [group, round]
+  if (identity?.discarded.includes(name) === true)
+    return `${name} is discarded, and leaves once its successor has a place`
   const silence = `${name} has been unreachable for ${shortDuration(now - (track?.silentSince.get(name) ?? now))}`
+  const replaceAfter = shortDuration(picture.replaceMillis)
   if (picture.nodes.get(node)?.hasTurn === true)
     return `${silence}, and is not replaced during its restart; if that has stopped, run coterie restart --cancel`
-  return isDead
-    ? `${silence}, and counts as dead`
-    : `${silence}; it is replaced after ${shortDuration(picture.replaceMillis)} if its node is dead or drained`
+  if (isDead) return `${silence}, and counts as dead`
+  if (group.doubts.has(name)) return `${name} is in doubt, and is replaced after ${replaceAfter}`
+  if (
+    stoppedVoter({ ...group, voters: group.voters.filter((voter) => voter.name === name) }, round) ===
+    undefined
+  )
+    return `${silence}; it is replaced after ${replaceAfter} if its node is dead or drained, or it is broken`
+  const moved = movedVoter(group)
+  const cause = moved?.name === name ? moved.why : "its node is up"
+  return `${silence}, and ${cause}; start it, or rebuild it with ${discardCommand(group, name)}`
 }
 
 const explainMoves = (group: GroupPicture, round: Round): ReadonlyArray<string> => {
@@ -168,6 +197,7 @@ const explainMoves = (group: GroupPicture, round: Round): ReadonlyArray<string> 
     drop === undefined ? undefined : `it has a voter too many, and the one on ${drop} is to go`,
     plan.stranded.has(group.group) ? noTarget : undefined,
     obstacleOf(group),
+    rebuildAdvice(group),
     ...(isWaiting && policy.mode === "advise"
       ? ["the agents only advise; replicas.mode: act lets them move it"]
       : []),
@@ -194,9 +224,12 @@ export const replicasOn = (
       // Only a node that reports can show that it has no part in a group that cannot be read.
       (group.members.length === 0 && group.replicas.length > 0 && !responds(own))
   )
-  const whyStays = ({ voters, wanted }: GroupPicture) => {
+  const whyStays = ({ identity, kept, members, replicas, voters, wanted }: GroupPicture) => {
     if (wanted === undefined) return "the host's wanted() omits their groups: name them there, or delete them"
     if (policy.mode === "advise") return "the agents only advise: set replicas.mode: act"
+    const here = [...members, ...replicas].filter((one) => one.node === node)
+    if (identity !== undefined && here.length > 0 && here.every(({ name }) => kept.has(name)))
+      return `nothing proves their removal: give each up with coterie group discard GROUP ${node}`
     const seats = takers.length + voters.filter((voter) => voter.node === undefined).length
     const isVoter = voters.some((voter) => voter.node === node)
     return isVoter && seats < wanted

@@ -1,37 +1,12 @@
 /** Combines the nodes' reports, and the last reading where there is one, into the coordinator's picture of each group. */
-import {
-  type GroupFacts,
-  type HostedReplica,
-  type HostState,
-  nodeOfReplica,
-  type ReplicaIntent
-} from "@coterie/rebalancer/replicas"
+import { type HostedReplica, nodeOfReplica, type ReplicaIntent } from "@coterie/rebalancer/replicas"
 
-import type { LocalView, NodeReport } from "../messages.ts"
+import type { LocalView } from "../messages.ts"
+import type { ReportedReplica } from "./doubts.ts"
+import { type Identified, identify, keptStrays, mustStop } from "./identify.ts"
+import { areSame } from "./identity.ts"
+import { type Holding, nodeOfMember, responds, type Sources } from "./Sources.ts"
 import type { Track } from "./Track.ts"
-
-/** What one node has of one group. */
-export interface Holding {
-  readonly replicas: Array<ReportedReplica>
-  readonly intents: Array<ReplicaIntent>
-  readonly admitted: Array<GroupFacts["admitted"][number]>
-}
-
-type ReportedReplica = HostedReplica & Pick<NodeReport["replicas"][number], "load" | "view">
-
-export interface NodePicture extends HostState {
-  readonly zone?: string | undefined
-  readonly cpu?: number | undefined
-  readonly problem?: string | undefined
-  /** Membership lists it, and it is not known to lack the feature. */
-  readonly isListed: boolean
-  /** Its agent is about to stop, so it gets no replica. */
-  readonly isStopping: boolean
-  /** An operator has said that it is gone for good. */
-  readonly isWrittenOff: boolean
-  /** By group. Empty for a dead node. */
-  readonly holdings: ReadonlyMap<string, Holding>
-}
 
 export interface MemberPicture {
   readonly name: string
@@ -43,7 +18,7 @@ export interface MemberPicture {
   readonly isDead: boolean
 }
 
-export interface GroupPicture extends Holding {
+export interface GroupPicture extends Holding, Identified {
   readonly group: string
   /** Undefined if the group is to be left alone. */
   readonly wanted: number | undefined
@@ -53,38 +28,17 @@ export interface GroupPicture extends Holding {
   readonly voters: ReadonlyArray<MemberPicture>
   /** The intents that were not given up. */
   readonly moves: ReadonlyArray<ReplicaIntent>
-  readonly strays: ReadonlyArray<HostedReplica>
+  /** The replicas that are no members and have no intent. */
+  readonly strays: ReadonlyArray<ReportedReplica>
+  /** For each stray that must keep its data, the reason. */
+  readonly kept: ReadonlyMap<string, string>
   /** The reports alone show the wanted voters, all of them well, and nothing else. They also agree with the last reading. */
   readonly isSettled: boolean
   readonly track: Track | undefined
 }
 
-/** What the pictures are made from. */
-export interface Sources {
-  readonly nodes: ReadonlyMap<string, NodePicture>
-  readonly wanted: ReadonlyMap<string, number>
-  readonly tracks: ReadonlyMap<string, Track>
-  readonly replaceMillis: number
-}
-
 /** Even with `--dead`, a voter must be unreachable for this long: it may only be restarting. */
 const writtenOffMillis = 5000
-
-const noHolding = (): Holding => ({ replicas: [], intents: [], admitted: [] })
-
-/** A node's report, by group. */
-export const holdingsOf = (node: string, report: NodeReport): ReadonlyMap<string, Holding> => {
-  const holdings = new Map<string, Holding>()
-  const of = (group: string) => holdings.get(group) ?? holdings.set(group, noHolding()).get(group)
-  const retired = new Set(report.retired.map(({ group, name }) => `${group} ${name}`))
-  for (const replica of report.replicas) {
-    const isRetired = retired.has(`${replica.group} ${replica.name}`)
-    of(replica.group)?.replicas.push({ ...replica, node, isRetired, follows: replica.view?.leader })
-  }
-  for (const intent of report.intents) of(intent.group)?.intents.push({ ...intent, node })
-  for (const learner of report.admitted) holdings.get(learner.group)?.admitted.push(learner)
-  return holdings
-}
 
 /** Every group that is wanted, or of which a node has a replica. */
 export const pictureGroups = (sources: Sources): ReadonlyMap<string, GroupPicture> => {
@@ -103,46 +57,68 @@ export const pictureGroup = (group: string, sources: Sources): GroupPicture =>
     sources
   )
 
-export const responds = (node: HostState | undefined): boolean =>
-  node?.state === "up" || node?.state === "failing"
-
 const combine = (group: string, holdings: ReadonlyArray<Holding>, sources: Sources): GroupPicture => {
   const { nodes } = sources
   const replicas = holdings.flatMap((holding) => holding.replicas)
   const intents = holdings.flatMap((holding) => holding.intents)
+  const admitted = holdings.flatMap((holding) => holding.admitted)
+  const records = holdings.flatMap((holding) => holding.records)
   const [wanted, track] = [sources.wanted.get(group), sources.tracks.get(group)]
-  const heard = replicas.filter(({ node }) => responds(nodes.get(node)))
+  const identified = identify(group, { replicas, records }, sources)
+  const { doubts, identity } = identified
+  const heard = replicas.filter(({ name, node }) => responds(nodes.get(node)) && !doubts.has(name))
   const view = bestView(heard)
   const reported = view === undefined ? [] : membersIn(view, heard, nodes)
   const members = (track?.reading?.members ?? reported).map(({ answers, isVoter, name }) => {
-    const node = nodeOfReplica(name, nodes)
-    const isDead = isVoter && node !== undefined && isReplaceable({ group, name, node }, track, sources)
-    return { name, node, isVoter, isUp: answers, isDead }
+    const node = nodeOfMember(name, nodes)
+    const isDiscarded = identity?.discarded.includes(name) === true
+    const isDead =
+      isVoter &&
+      node !== undefined &&
+      (isDiscarded || isReplaceable({ group, name, node }, doubts.has(name), sources))
+    return { name, node, isVoter, isUp: answers && !isDiscarded && !doubts.has(name), isDead }
   })
   const voters = members.filter(({ isVoter }) => isVoter)
   const strays = replicas.filter(({ name }) => ![...members, ...intents].some((one) => one.name === name))
-  const admitted = holdings.flatMap((holding) => holding.admitted)
-  const isSteady = ({ answers, isVoter, name }: (typeof reported)[number]) => {
-    if (isVoter) return answers && voters.some((voter) => voter.name === name)
-    // A learner that we admitted has no name until it starts. Only a reading shows its address.
-    const node = nodeOfReplica(name, nodes)
-    return node === undefined ? admitted.length === 0 : node === name
-  }
-  const hasWanted = view?.voters.length === wanted && voters.length === wanted
-  return {
+  const moves = intents.filter(({ name }) => track?.givenUp.includes(name) !== true && !doubts.has(name))
+  const kept = keptStrays(strays, identified, termOf(view), sources)
+  const leader = track?.reading?.leader ?? view?.leader
+  const held = { replicas, intents, admitted, records }
+  const picture = {
     group,
     wanted,
-    leader: track?.reading?.leader ?? view?.leader,
+    leader,
     members,
     voters,
-    replicas,
-    intents,
-    admitted,
-    moves: intents.filter(({ name }) => track?.givenUp.includes(name) !== true),
+    moves,
     strays,
-    isSettled: hasWanted && intents.length + strays.length === 0 && reported.every(isSteady),
-    track
+    kept,
+    track,
+    ...held,
+    ...identified
   }
+  return { ...picture, isSettled: isSettled(picture, reported, nodes) }
+}
+
+const termOf = (view: LocalView | undefined) => (view?.leader === undefined ? undefined : view.term)
+
+const isSettled = (
+  { admitted, identity, intents, kept, strays, voters, wanted }: Omit<GroupPicture, "isSettled">,
+  reported: ReturnType<typeof membersIn>,
+  nodes: Sources["nodes"]
+): boolean => {
+  const isSteady = ({ answers, isVoter, name }: (typeof reported)[number]) => {
+    if (isVoter) return answers && voters.some((voter) => voter.name === name && voter.isUp)
+    // A learner that we admitted has no name until it starts. Only a reading shows its address.
+    const node = nodeOfMember(name, nodes)
+    return node === undefined ? admitted.length === 0 : node === name
+  }
+  const names = reported.filter(({ isVoter }) => isVoter).map(({ name }) => name)
+  if (names.length !== wanted || voters.length !== wanted || intents.length > 0 || !reported.every(isSteady))
+    return false
+  return identity === undefined
+    ? strays.length === 0
+    : areSame(identity.voters, names) && strays.every((one) => kept.has(one.name) && !mustStop(one, identity))
 }
 
 /** Nothing is known about a member that is not ours, so it counts as healthy. */
@@ -155,36 +131,37 @@ const membersIn = (
     name,
     isVoter: voters.includes(name),
     answers:
-      nodeOfReplica(name, nodes) === undefined ||
+      nodeOfMember(name, nodes) === undefined ||
       heard.some((replica) => replica.name === name && replica.follows !== undefined)
   }))
 
 /** A replica that was cut off or removed has an old list of members, so a leader's view counts most. */
 const bestView = (replicas: ReadonlyArray<ReportedReplica>): LocalView | undefined => {
-  const rank = ({ follows }: ReportedReplica) => (follows === undefined ? 0 : 1)
   return replicas
     .filter(({ view }) => view !== undefined)
     .toSorted(
       (one, other) =>
-        rank(other) - rank(one) ||
+        Number(other.follows !== undefined) - Number(one.follows !== undefined) ||
         (other.view?.term ?? 0) - (one.view?.term ?? 0) ||
         Number(other.follows === other.name) - Number(one.follows === one.name)
     )[0]?.view
 }
 
-/** Both must hold: the readings have found the voter unreachable for long enough, and its node will not bring it back. */
+/** Both must hold: the readings have found the voter unreachable for long enough, and its node will not bring it back as it was. */
 const isReplaceable = (
   { group, name, node }: Pick<HostedReplica, "group" | "name" | "node">,
-  track: Track | undefined,
-  { nodes, replaceMillis }: Sources
+  isDoubtful: boolean,
+  { nodes, replaceMillis, tracks }: Sources
 ): boolean => {
+  const track = tracks.get(group)
   const since = track?.silentSince.get(name)
   if (track === undefined || since === undefined) return false
   const silentMillis = track.readAt - since
   const host = nodes.get(node)
   if (host === undefined) return silentMillis >= replaceMillis
-  const isListed = host.holdings.get(group)?.replicas.some((replica) => replica.name === name) === true
-  const isGone = host.state === "dead" || host.isDrained || (host.state === "up" && !isListed)
+  const replica = host.holdings.get(group)?.replicas.find((one) => one.name === name)
+  const isLost = replica === undefined || replica.isBroken === true || isDoubtful
+  const isGone = host.state === "dead" || host.isDrained || (host.state === "up" && isLost)
   const limit = host.isWrittenOff ? Math.min(writtenOffMillis, replaceMillis) : replaceMillis
   return isGone && !host.hasTurn && silentMillis >= limit
 }

@@ -2,7 +2,8 @@
 import type { ExplainedPlan, SnapshotInput } from "@coterie/rebalancer"
 import type { ReplicaMoveCause } from "@coterie/rebalancer/replicas"
 
-import { type GroupPicture, type NodePicture, sourceOf, type Sources } from "./picture.ts"
+import { type GroupPicture, sourceOf } from "./picture.ts"
+import type { NodePicture, Sources } from "./Sources.ts"
 
 /** A move between nodes. For a dead voter, `from` is its node. */
 export interface PlannedMove {

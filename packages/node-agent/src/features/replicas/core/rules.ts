@@ -1,28 +1,15 @@
-/** The findings about replicas. Each names several groups at once, because one dead node affects many. */
-import { fewOf, type Rule, rule } from "@coterie/election/rules"
+/** The findings about replicas. */
+import { type Rule, rule } from "@coterie/election/rules"
 
 import { about, agentDown } from "../../../runtime/status/core/rules.ts"
+import { groupsThat, hasLasted } from "./findings.ts"
+import { identityRules } from "./identityRules.ts"
 import { groupState, obstacleOf, type Round } from "./overview.ts"
 import { type GroupPicture, workingVoters } from "./picture.ts"
-
-/** An election or a busy engine holds a group up for less than this. */
-const patienceMillis = 10_000
+import { rebuildAdvice } from "./waysOut.ts"
 
 /** A move without progress for this long is reported, long before it is given up. */
 const stuckMillis = 60_000
-
-/** One case for all groups that fit. */
-const groupsThat = (fits: (group: GroupPicture, round: Round) => boolean) => (round: Round) => {
-  const groups = [...round.picture.groups.values()].filter((group) => fits(group, round))
-  const names = groups.map(({ group }) => group).toSorted()
-  const first = groups.find(({ group }) => group === names[0])
-  if (first === undefined) return []
-  const isOne = names.length === 1
-  return [{ members: [], first, isOne, named: `${isOne ? "group" : "groups"} ${fewOf(names)}` }]
-}
-
-const hasLasted = ({ track }: GroupPicture, { now }: Round) =>
-  track === undefined || now - track.stepSince >= patienceMillis
 
 const act = ({ policy }: Round) => (policy.mode === "advise" ? "set replicas.mode: act" : undefined)
 
@@ -101,7 +88,8 @@ const unavailable = rule({
     meaning:
       "A wanted group has no leader that a majority confirms, or no replica at all. Its members cannot be changed. Other groups go on.",
     seen: "No agent that holds a replica can read the group's members.",
-    remedy: "Start the nodes of its voters. If the group is new, bootstrap it: Coterie never does."
+    remedy:
+      "Start the nodes of its voters. If they are lost, recover one survivor with the engine's own tools, and run `coterie group recover`. If the group is new, bootstrap it: Coterie never does."
   }
 })
 
@@ -161,11 +149,12 @@ const stuck = rule({
   }),
   summary: ({ first, isOne, named }) =>
     `${named} ${isOne ? "is" : "are"} stuck (${first.group}: ${obstacleOf(first) ?? first.track?.summary})`,
+  remedy: ({ first }) => rebuildAdvice(first),
   page: {
     meaning: "A group's next step cannot be taken.",
     seen: "The step has been unsafe or refused for 10 s, or a move has shown no progress for a minute.",
     remedy:
-      "Fix the cause that the finding names. A move is cancelled after `replicas.giveUpAfter` without progress."
+      "Fix the cause that the finding names. `coterie group discard` rebuilds a damaged voter. A move is cancelled after `replicas.giveUpAfter` without progress."
   }
 })
 
@@ -209,7 +198,7 @@ const foreignMember = rule({
   page: {
     meaning:
       "A group has a member that Coterie does not manage, such as a read-only node. If it votes, it counts towards the wanted number.",
-    seen: "Its name is neither that of a known node nor one that Coterie gives, such as `n1.3fa2c01b`.",
+    seen: "Its name is neither that of a known node, nor such a name with a suffix of Coterie's, as in `n1.3fa2c01b`.",
     remedy: "None, if that is intended. Otherwise remove the member with the engine's own tool."
   }
 })
@@ -219,6 +208,7 @@ export const replicasRules: ReadonlyArray<Rule<Round>> = [
   notListed,
   wantedFailing,
   unavailable,
+  ...identityRules,
   tooFew,
   tooMany,
   stranded,

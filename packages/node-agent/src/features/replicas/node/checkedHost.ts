@@ -15,7 +15,12 @@ const replicaFields = {
 const Load = Schema.Record(Schema.String, Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)))
 
 const Listed = Schema.Array(
-  Schema.Struct({ ...replicaFields, isRunning: Schema.Boolean, load: Schema.optional(Load) })
+  Schema.Struct({
+    ...replicaFields,
+    isRunning: Schema.Boolean,
+    isBroken: Schema.optional(Schema.Boolean),
+    load: Schema.optional(Load)
+  })
 ).check(
   Schema.makeFilter((replicas) => {
     const twice = repeated(replicas.map((replica) => `${replica.name} of ${replica.group}`))

@@ -1,4 +1,4 @@
-/** What this node keeps on disk: the highest fencing token that it has seen, and its records of moves. */
+/** What this node keeps on disk: the highest fencing token that it has seen, and its records of moves and replicas. */
 import { readFile } from "node:fs/promises"
 
 import { replaceFile } from "@coterie/membership/replaceFile"
@@ -29,8 +29,8 @@ export interface Ledger {
    * when it returns.
    */
   admit(token: number, change?: (records: Records) => Partial<Records>): Effect.Effect<void, string>
-  /** Adds to `knownNodes`. Fails with a sentence if the disk does. */
-  addKnownNodes(nodes: ReadonlyArray<string>): Effect.Effect<void, string>
+  /** As `admit`, for a change that no coordinator has asked for. */
+  update(change: (records: Records) => Partial<Records>): Effect.Effect<void, string>
 }
 
 /** Fails if the file is unreadable: without its token, a deposed coordinator could delete data. */
@@ -65,10 +65,7 @@ export const openLedger = Effect.fnUntraced(function* (path: string) {
   return {
     records: () => Struct.omit(content, ["schema", "token"]),
     admit: (token, change) => withLock(() => admit(token, change)),
-    addKnownNodes: (nodes) =>
-      withLock(() =>
-        admit(content.token, ({ knownNodes = [] }) => ({ knownNodes: [...knownNodes, ...nodes] }))
-      )
+    update: (change) => withLock(() => admit(content.token, change))
   } satisfies Ledger
 })
 

@@ -1,15 +1,17 @@
 /** Watches the replicas on this node, and reports them. It also tells the engine's drivers which groups they have. */
-import { Membership, monotonicMillis } from "@coterie/membership"
+import { monotonicMillis } from "@coterie/membership"
 import { Deferred, Effect, Random, Result } from "effect"
 
 import { engineTimeout } from "../../../runtime/engines/groups/readGroups.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import type { GroupObserver } from "../../groups/observe/GroupObserver.ts"
 import type { Settings } from "../config.ts"
+import { isShunned } from "../core/ownRecord.ts"
 import { type SteadyLoad, steadyLoad } from "../core/steadyLoad.ts"
-import type { LocalView, NodeReport, ReportReply, ReportRequest } from "../messages.ts"
+import type { LocalView, Records, NodeReport, ReportReply, ReportRequest } from "../messages.ts"
 import type { CheckedHost, Listed } from "./checkedHost.ts"
 import type { Ledger } from "./ledger.ts"
+import { keyOf, makeOwnRecords } from "./ownRecords.ts"
 
 /** What the parts of a node share. */
 export interface LocalNode {
@@ -24,6 +26,8 @@ export interface LocalReplicas {
   /** Asks the host now. */
   readonly list: Effect.Effect<Listed, string>
   noteStart(replica: Named): Effect.Effect<void>
+  /** Reads the replica now, and says whether clients must stay away from it. */
+  isShunnedNow(replica: Named): Effect.Effect<boolean>
   report(request: ReportRequest): Effect.Effect<ReportReply>
 }
 
@@ -35,13 +39,12 @@ const startMillis = 20_000
 /** Less than the timeout of the call, so that a node with a hanging host still reports its intents. */
 const refreshTimeout = "3 seconds"
 
-const keyOf = ({ group, name }: Named) => `${group} ${name}`
-
-/** Polls until the scope closes. */
-export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode) {
+/** Polls until the scope closes. An agent that accepts no orders keeps no records, because no coordinator could correct them. */
+export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, keepsRecords: boolean) {
   const { engine, host, ledger, settings } = node
   const listing = makeListing(node)
   const views = makeViews(engine)
+  const records = yield* makeOwnRecords({ ledger, listing, views, keepsRecords })
   const startedAt = new Map<string, number>()
   let loads = new Map<string, SteadyLoad>()
   let cpu: Result.Result<number | undefined, string> = Result.succeed(undefined)
@@ -55,7 +58,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode) 
       })
     )
     yield* views.readAll(listing.last())
-    yield* recordKnownNodes(views.voters(), ledger)
+    yield* records.followViews
     cpu = yield* Effect.result(host.cpu)
     yield* Deferred.succeed(polled, undefined)
     yield* Effect.sleep(settings().interval)
@@ -70,14 +73,18 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode) 
   })
   const version = { run: yield* Random.nextInt, sequence: 0 }
   let lastText = ""
-  const report = Effect.fnUntraced(function* ({ known, refresh, token }: ReportRequest) {
-    const fenced = yield* Effect.result(token === undefined ? Effect.void : ledger.admit(token))
-    const again = refresh === undefined ? Effect.void : Effect.andThen(listing.list, views.read(refresh))
+  const report = Effect.fnUntraced(function* ({ assign = [], known, refresh, token }: ReportRequest) {
+    const fenced = yield* Effect.result(records.assign(assign, token))
+    const again =
+      refresh === undefined
+        ? Effect.void
+        : Effect.all([listing.list, views.read(refresh), records.followViews])
     yield* Effect.ignore(Effect.timeout(Effect.andThen(Deferred.await(polled), again), refreshTimeout))
     const now = yield* monotonicMillis
     for (const [key, at] of startedAt) if (now - at > startMillis) startedAt.delete(key)
     const current: NodeReport = {
       ...ledger.records(),
+      records: records.reported(),
       replicas: listing.last().map(reported),
       problem: failureOf(fenced) ?? listing.problem() ?? failureOf(cpu)
     }
@@ -90,16 +97,9 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode) 
   return {
     list: listing.list,
     noteStart: (replica) => Effect.map(monotonicMillis, (now) => void startedAt.set(keyOf(replica), now)),
+    isShunnedNow: records.isShunnedNow,
     report
   } satisfies LocalReplicas
-})
-
-/** If the disk fails, the next poll tries again. */
-const recordKnownNodes = Effect.fnUntraced(function* (voters: ReadonlySet<string>, ledger: Ledger) {
-  const known = new Set(ledger.records().knownNodes)
-  const members = yield* (yield* Membership).members
-  const nodes = members.map(({ id }) => id).filter((id) => voters.has(id) && !known.has(id))
-  if (nodes.length > 0) yield* Effect.ignore(ledger.addKnownNodes(nodes))
 })
 
 const failureOf = (result: Result.Result<unknown, string>) =>
@@ -109,22 +109,31 @@ const failureOf = (result: Result.Result<unknown, string>) =>
 const makeListing = ({ engine, host, ledger }: LocalNode) => {
   let [last, problem]: [Listed, string | undefined] = [[], "list() has not returned yet"]
   let [asked, answered] = [0, 0]
+  const tellDrivers = () => engine.setLocalGroups(localGroups(last, ledger.records()))
   const list = Effect.gen(function* () {
     const ticket = (asked += 1)
     const result = yield* Effect.result(host.list)
     if (ticket > answered) {
       ;[answered, problem, last] = [ticket, failureOf(result), Result.getOrElse(result, () => last)]
-      engine.setLocalGroups(localGroups(last, ledger.records().intents))
+      tellDrivers()
     }
     return yield* Effect.fromResult(result)
   })
-  return { list, last: () => last, problem: () => problem }
+  return { list, tellDrivers, last: () => last, problem: () => problem }
 }
 
-/** The drivers read a group through one running replica. A learner is left out until it votes: etcd's refuses most requests. */
-const localGroups = (replicas: Listed, intents: NodeReport["intents"]) => {
+/**
+ * The drivers read a group through one running replica. A learner is left out until it votes: etcd's refuses most requests. A replica that
+ * is in doubt or on its way out is used only if the node has no other.
+ */
+const localGroups = (replicas: Listed, { intents, records = [] }: Records) => {
   const learners = new Set(intents.filter(({ stage }) => stage !== "voter").map(keyOf))
-  const usable = replicas.filter((replica) => replica.isRunning && !learners.has(keyOf(replica)))
+  const lastResort = new Set(
+    records.filter((one) => isShunned(one) || one.identity?.discarded.includes(one.name) === true).map(keyOf)
+  )
+  const usable = replicas
+    .filter((replica) => replica.isRunning && !learners.has(keyOf(replica)))
+    .toSorted((one, other) => Number(lastResort.has(keyOf(other))) - Number(lastResort.has(keyOf(one))))
   return [...new Map(usable.map(({ group, url }) => [group, { name: group, url }])).values()]
 }
 
@@ -139,7 +148,8 @@ const makeViews = (engine: OpenEngine) => {
     if (status === undefined) return void views.delete(group)
     const { leader, nonVoters, self, term = 0, voters } = status
     const [voting, learners] = [voters.map(({ id }) => id), nonVoters.map(({ id }) => id)]
-    views.set(group, { self, leader, term, voters: voting, learners })
+    const peers = [...voters, ...nonVoters].map(({ address, id }) => ({ name: id, address }))
+    views.set(group, { self, leader, term, voters: voting, learners, peers })
   })
   return {
     read,
@@ -148,7 +158,6 @@ const makeViews = (engine: OpenEngine) => {
       for (const group of views.keys()) if (!running.has(group)) views.delete(group)
       return Effect.forEach(running, read, { concurrency: 16, discard: true })
     },
-    voters: () => new Set([...views.values()].flatMap(({ voters }) => voters)),
     of: ({ group, name }: Named): LocalView | undefined => {
       const view = views.get(group)
       return view?.self === name ? view : undefined

@@ -2,7 +2,7 @@
  * Carries out the coordinator's requests to this node's host. A request may arrive late or twice, so each is checked against the fencing
  * token and this node's own records. The record is on disk before the host is called.
  */
-import type { HostOrder, ReplicaIntent } from "@coterie/rebalancer/replicas"
+import type { ReplicaIntent } from "@coterie/rebalancer/replicas"
 import { Effect, Fiber } from "effect"
 
 import { formatDuration } from "../../../config/configValues.ts"
@@ -31,6 +31,8 @@ export const makeOrderHandler = Effect.fnUntraced(function* (node: LocalNode, lo
   })
 })
 
+type HostOrder = HostRequest["order"]
+
 const methods: Readonly<Record<HostOrder["_tag"], string>> = {
   Prepare: "prepare()",
   Start: "start()",
@@ -39,7 +41,8 @@ const methods: Readonly<Record<HostOrder["_tag"], string>> = {
   Finish: "the disk",
   Cancel: "the disk",
   Retire: "stop()",
-  Destroy: "destroy()"
+  Destroy: "destroy()",
+  Stop: "stop()"
 }
 
 type Named = { readonly group: string; readonly name: string }
@@ -92,6 +95,8 @@ const obey = Effect.fnUntraced(function* (
       return yield* stop(job, retire)
     case "Destroy":
       return yield* destroy(job)
+    case "Stop":
+      return yield* stopIfDoubtful(job, ledger.records())
   }
 })
 
@@ -145,6 +150,10 @@ const stop = Effect.fnUntraced(function* (job: Job, change: (records: Records) =
   yield* job.host.stop(replica)
 })
 
+/** A later recovery may have chosen this replica. */
+const stopIfDoubtful = (job: Job, { records = [] }: Records) =>
+  records.find(isSame(job.own))?.isDoubtful === true ? stop(job, () => ({})) : Effect.void
+
 const destroy = Effect.fnUntraced(function* (job: Job) {
   const { host, local, own, record } = job
   const replica = yield* find(job)
@@ -154,7 +163,8 @@ const destroy = Effect.fnUntraced(function* (job: Job) {
   yield* host.destroy(replica)
   const left = yield* local.list
   if (left.some(isSame(own))) return yield* Effect.fail(`list() still shows ${own.name} after destroy()`)
-  yield* record(({ admitted, retired }) => ({
+  yield* record(({ admitted, records = [], retired }) => ({
+    records: without(records, own),
     retired: retired.filter((one) => left.some(isSame(one))),
     admitted: admitted.filter((one) => left.some(({ group }) => group === one.group))
   }))
@@ -185,5 +195,7 @@ const standingsFor = (order: HostOrder): ReadonlyArray<Standing> => {
       return ["plain", "retired"]
     case "Destroy":
       return ["retired"]
+    case "Stop":
+      return [...moving, "plain", "retired"]
   }
 }

@@ -1,9 +1,7 @@
 /** Serves the coordinator's calls on this node, and makes them to any node. */
 import { CallFailed, Membership, type PeerCall, PeerCalls } from "@coterie/membership"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Duration, Effect, Stream } from "effect"
 
-import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { hostCall, reportCall, stepCall } from "../messages.ts"
 import { type LocalNode, watchLocalReplicas } from "./localReplicas.ts"
@@ -16,7 +14,9 @@ export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
 export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   const membership = yield* Membership
   const calls = yield* PeerCalls
-  const local = yield* watchLocalReplicas(node)
+  // Without keys anyone could send these calls, so no change is accepted where `mode: act` is refused.
+  const mayAct = Effect.asVoid((yield* Overrides).required)
+  const local = yield* watchLocalReplicas(node, yield* Effect.isSuccess(mayAct))
   const serve = Effect.fnUntraced(function* <Request, Reply, Failure>(
     { call, name, serve }: PeerCall<Request, Reply, Failure>,
     handler: (request: Request) => Effect.Effect<Reply, Failure>,
@@ -29,15 +29,11 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
         : Effect.raceFirst(untilGone(membership, peer, name), call(calls, peer, request, limits?.()))
   })
   const obey = yield* makeOrderHandler(node, local)
-  // Without keys anyone could send these calls, so no change is accepted where `mode: act` is refused.
-  const mayAct = Effect.asVoid((yield* Overrides).required)
-  // One diagnosis serves all the handovers of a drain. An engine without `inspect` has none.
-  const { get: diagnosed } = yield* makeSteadyCache((yield* EngineHealth).thorough, "10 seconds")
-  const readEngines = node.engine.session().inspect === undefined ? Effect.succeed([]) : diagnosed
   return {
+    isShunnedNow: local.isShunnedNow,
     report: yield* serve(reportCall, (request) =>
       Effect.flatMap(Effect.isSuccess(mayAct), (may) =>
-        local.report(may ? request : { ...request, token: undefined })
+        local.report(may ? request : { ...request, token: undefined, assign: undefined })
       )
     ),
     host: yield* serve(
@@ -48,10 +44,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
       })
     ),
     step: yield* serve(stepCall, (request) =>
-      Effect.andThen(
-        request.token === undefined ? Effect.void : mayAct,
-        bounded(stepInGroup(request, node, readEngines))
-      )
+      Effect.andThen(request.token === undefined ? Effect.void : mayAct, bounded(stepInGroup(request, node)))
     )
   }
 })

@@ -1,32 +1,32 @@
 /** One step in one group, at an agent that holds a replica. Reading, choice and change happen in one process, with nothing in between. */
 import type { MemberChange, MembersReading, MembersView } from "@coterie/election"
-import { type GroupFacts, type HostOrder, nextReplicaStep } from "@coterie/rebalancer/replicas"
+import {
+  type GroupFacts,
+  type HostOrder,
+  nextReplicaStep,
+  type ReplicaStep
+} from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
-import type { NamedReading } from "../../../runtime/engines/core/chooseReadings.ts"
-import { lastingFault } from "../../../runtime/engines/core/lastingFault.ts"
 import type { StepReply, StepRequest } from "../messages.ts"
+import { findFaults } from "./findFaults.ts"
 import type { LocalNode } from "./localReplicas.ts"
 
 /** Fails with a sentence if the group cannot be read, or the coordinator was deposed. */
 export const stepInGroup = Effect.fnUntraced(function* (
-  { facts, group, token }: StepRequest,
-  node: LocalNode,
-  readEngines: Effect.Effect<ReadonlyArray<NamedReading>>
+  request: StepRequest,
+  node: LocalNode
 ): Effect.fn.Return<StepReply, string> {
-  const { engine, ledger } = node
-  const driver = yield* Effect.mapError(engine.members, ({ message }) => message)
-  if (driver === undefined) return yield* Effect.fail("its engine cannot change members")
-  const view = yield* Effect.mapError(driver.read(group), ({ reason }) => reason.message)
+  const { facts, group, token } = request
+  const { ledger } = node
+  const { damaged, step, view } = yield* chooseStep(request, node)
   const { leader, members } = view.reading
-  let step = nextReplicaStep(facts, view.reading)
-  // The engine's diagnosis loads the members, so only a handover asks for it.
-  if (token !== undefined && step._tag === "Change" && step.change._tag === "TransferLeadership") {
-    const mayNotLead = unfitVoters(view.reading, yield* readEngines)
-    step = nextReplicaStep({ ...facts, mayNotLead }, view.reading)
-  }
+  const damageOf = (name: string) => damaged?.find((one) => one.name === name)?.why
   const reply = {
-    reading: { leader: members.find(({ id }) => id === leader)?.name, members },
+    reading: {
+      leader: members.find(({ id }) => id === leader)?.name,
+      members: members.map((member) => Object.assign({ damage: damageOf(member.name) }, member))
+    },
     kind: step._tag,
     summary: step.summary
   }
@@ -46,11 +46,50 @@ export const stepInGroup = Effect.fnUntraced(function* (
   return { ...reply, sent: { change: change._tag, outcome, ...said } }
 })
 
-const unfitVoters = ({ group, members }: MembersReading, engines: ReadonlyArray<NamedReading>) =>
-  members.flatMap(({ name }) => {
-    const why = lastingFault(engines, group, name)
-    return why === undefined ? [] : [{ name, why }]
-  })
+/** The diagnosis loads the members, so only a step that trusts their data asks for it. That takes a while, so the group is then read again. */
+const chooseStep = Effect.fnUntraced(function* (
+  { facts, group, inspects, token }: StepRequest,
+  { engine }: LocalNode
+) {
+  const driver = yield* Effect.mapError(engine.members, ({ message }) => message)
+  if (driver === undefined) return yield* Effect.fail("its engine cannot change members")
+  const read = Effect.mapError(driver.read(group), ({ reason }) => reason.message)
+  const first = yield* read
+  const step = nextReplicaStep(facts, first.reading)
+  const isNeeded = inspects === true || (token !== undefined && trustsData(step, first.reading))
+  const faults = isNeeded ? yield* findFaults(engine, first.reading) : undefined
+  if (faults === undefined) return { view: first, step, damaged: undefined }
+  if (typeof faults === "string") {
+    if (inspects === true) return yield* Effect.fail(faults)
+    const summary = `waiting to ${step.summary}, because ${faults}`
+    return { view: first, step: { _tag: "Blocked", summary } satisfies ReplicaStep, damaged: undefined }
+  }
+  const view = yield* read
+  const checked = nextReplicaStep({ ...facts, ...faults }, view.reading)
+  // The inspection must come after the catch-up that a step relies on.
+  const isCovered = !trustsData(checked, view.reading) || isAsCurrent(first.reading, view.reading)
+  const again = { _tag: "Wait", summary: "waiting for the next reading" } satisfies ReplicaStep
+  return {
+    view,
+    step: isCovered || checked.summary === step.summary ? checked : again,
+    damaged: faults.damaged
+  }
+})
+
+const isAsCurrent = (before: MembersReading, after: MembersReading): boolean =>
+  after.members.every(
+    ({ id, isCaughtUp }) => !isCaughtUp || before.members.some((one) => one.id === id && one.isCaughtUp)
+  )
+
+/** Whether the step gives a vote or the leadership, or gives up a replica that works. */
+const trustsData = (step: ReplicaStep, { members }: MembersReading): boolean => {
+  if (step._tag === "Host") return step.order._tag === "StopLearner" || step.order._tag === "Destroy"
+  if (step._tag !== "Change") return false
+  const { change } = step
+  return change._tag === "Remove"
+    ? members.some(({ answers, id, isVoter }) => id === change.member && isVoter && answers)
+    : change._tag !== "Admit"
+}
 
 /** Tells the other agents the cause, so that the history does not show an election. */
 const handOver = Effect.fnUntraced(function* (

@@ -3,8 +3,9 @@ import { applyRules } from "@coterie/election/rules"
 import { assert, it } from "vitest"
 
 import { makePlanner } from "../../../../src/features/replicas/coordinator/makePlanner.ts"
-import { holdingsOf, pictureGroups } from "../../../../src/features/replicas/core/picture.ts"
+import { pictureGroups } from "../../../../src/features/replicas/core/picture.ts"
 import { replicasRules } from "../../../../src/features/replicas/core/rules.ts"
+import { holdingsOf } from "../../../../src/features/replicas/core/Sources.ts"
 
 const three = ["n1", "n2", "n3"]
 
@@ -32,6 +33,7 @@ const findings = ({
         Object.assign({ stepSince: 0, givenUp: [], silentSince: new Map() }, track)
       ])
     ),
+    identities: new Map(),
     replaceMillis: 300_000
   }
   const picture = { ...sources, groups: pictureGroups(sources), beginning: new Map() }

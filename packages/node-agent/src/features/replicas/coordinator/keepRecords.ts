@@ -1,0 +1,101 @@
+/** The coordinator remembers each group's identity, and has the nodes store it with their replicas. */
+import { monotonicMillis } from "@coterie/membership"
+import { Effect, FiberMap, Random } from "effect"
+
+import { assignmentsAt, assignmentsOf } from "../core/assignments.ts"
+import { confirm, type Reading } from "../core/confirm.ts"
+import { isLater, type Origin } from "../core/identity.ts"
+import type { GroupPicture } from "../core/picture.ts"
+import type { Picture } from "../core/planning.ts"
+import type { Sources } from "../core/Sources.ts"
+import type { Assignment, Identity } from "../messages.ts"
+import type { Reports } from "./collectReports.ts"
+
+interface Options {
+  readonly identities: Map<string, Identity>
+  readonly reports: Reports
+  readonly token: number | undefined
+  /** Starts a round. */
+  readonly wake: Effect.Effect<unknown>
+}
+
+/** One group as of one moment. */
+export interface Look {
+  readonly picture: GroupPicture
+  readonly sources: Sources
+}
+
+export type RecordKeeper = Effect.Success<ReturnType<typeof makeRecordKeeper>>
+
+/** A request may have 64 KiB. */
+const requestBytesMax = 48_000
+
+/** Calls that are under way end with the scope. */
+export const makeRecordKeeper = Effect.fnUntraced(function* ({ identities, reports, token, wake }: Options) {
+  const sending = yield* FiberMap.make<string>()
+  const origin = Effect.all({ now: monotonicMillis, random: Random.nextInt }).pipe(
+    Effect.map((drawn): Origin => ({ ...drawn, token }))
+  )
+  /** Returns whether it was news. A picture may be older than a step that has ended since. */
+  const keep = (group: string, identity: Identity): boolean => {
+    const known = identities.get(group)
+    const isNews = known === undefined || isLater(identity, known)
+    if (isNews) identities.set(group, identity)
+    return isNews
+  }
+  const remember = (group: string, identity: Identity) =>
+    Effect.suspend(() => (keep(group, identity) ? wake : Effect.void))
+  const confirmReading = Effect.fnUntraced(function* (reading: Reading, { picture, sources }: Look) {
+    const identity = confirm(reading, picture, sources, yield* origin)
+    yield* typeof identity === "string" ? Effect.fail(identity) : remember(picture.group, identity)
+  })
+  const afterRound = Effect.fnUntraced(function* (sources: Picture) {
+    for (const group of identities.keys()) if (!sources.wanted.has(group)) identities.delete(group)
+    for (const picture of sources.groups.values()) {
+      if (picture.wanted === undefined) continue
+      const { group, identity, isSettled } = picture
+      if (identity !== undefined) keep(group, identity)
+      // All voters have reported the same leader, which is as good as a reading and costs nothing.
+      else if (isSettled) yield* Effect.ignore(confirmReading(readingIn(picture), { picture, sources }))
+    }
+    for (const node of sources.nodes.values()) {
+      const all = [...node.holdings.keys()].flatMap((group) =>
+        assignmentsAt(node, group, sources.groups.get(group))
+      )
+      if (all.length > 0)
+        yield* FiberMap.run(sending, node.id, reports.assign(node.id, firstBatch(all)), {
+          onlyIfMissing: true
+        })
+    }
+  })
+  return {
+    origin,
+    remember,
+    /** Continues or begins the group's identity. Fails with a sentence if the reading is not one of this group. */
+    confirm: confirmReading,
+    /** Sends one group's changes, and waits for the nodes. A node that fails no longer counts as up. */
+    store: ({ picture, sources }: Look) =>
+      Effect.forEach(assignmentsOf(picture, sources), ([node, all]) => reports.assign(node, all), {
+        concurrency: "unbounded",
+        discard: true
+      }),
+    /** Sends all changes, in one call for each node, and does not wait. */
+    afterRound
+  }
+})
+
+/** The node's new report starts the round that sends the next batch. */
+const firstBatch = (all: ReadonlyArray<Assignment>): ReadonlyArray<Assignment> => {
+  let bytes = 0
+  const end = all.findIndex((one) => (bytes += Buffer.byteLength(JSON.stringify(one))) > requestBytesMax)
+  return end === -1 ? all : all.slice(0, end)
+}
+
+const readingIn = ({ leader, members, replicas }: GroupPicture): Reading => {
+  const peers = replicas.flatMap(({ view }) => view?.peers ?? [])
+  const addressOf = (name: string) => peers.find((peer) => peer.name === name)?.address
+  return {
+    leader,
+    members: members.map(({ isVoter, name }) => ({ name, isVoter, peerAddress: addressOf(name) }))
+  }
+}

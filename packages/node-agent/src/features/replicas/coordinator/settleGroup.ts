@@ -1,0 +1,186 @@
+/** An operator settles what the rules leave open: `recover` says which replica is the group, and `discard` gives a replica up. */
+import { listed } from "@coterie/election/rules"
+import { Effect } from "effect"
+
+import { NotThere } from "../../../api/problems.ts"
+import { EventLog } from "../../../runtime/events/EventLog.ts"
+import { GroupChangeRefused } from "../api.ts"
+import { confirmedBy } from "../core/confirm.ts"
+import { keepsMajority, newIdentity, theVoters, withDiscarded } from "../core/identity.ts"
+import type { GroupPicture } from "../core/picture.ts"
+import { nodeOfMember, responds } from "../core/Sources.ts"
+import type { Identity, StepRequest } from "../messages.ts"
+import type { GroupChange } from "../responses.ts"
+import type { Look } from "./keepRecords.ts"
+import { factsOf, type GroupTools, lookAt, messageOf, readGroup } from "./takeStep.ts"
+
+/** `node` may also be the name of a replica, for a node that has two. */
+export interface SettleRequest {
+  readonly action: "discard" | "recover"
+  readonly group: string
+  readonly node: string
+  /** The id that the operator has seen. */
+  readonly id?: string | undefined
+  readonly dryRun?: boolean | undefined
+  readonly by: string
+}
+
+/** What a command would do. `identity` is undefined if it has been done already. */
+interface Proposal {
+  readonly identity: Identity | undefined
+  readonly sentences: ReadonlyArray<string>
+}
+
+const refuse = (detail: string) => new GroupChangeRefused({ detail })
+
+/** Succeeds only once a node has the decision on disk. */
+export const settleGroup = Effect.fnUntraced(function* (request: SettleRequest, tools: GroupTools) {
+  const { action, by, dryRun = false, group, node } = request
+  const look = lookAt(group, tools)
+  const holders = (yield* look).picture.replicas.map((replica) => replica.node)
+  const { nodes } = (yield* look).sources
+  yield* Effect.forEach(
+    [...new Set([node, ...holders])].filter((id) => responds(nodes.get(id))),
+    (id) => tools.reports.refresh(id, group),
+    { concurrency: "unbounded" }
+  )
+  const before = yield* look
+  yield* checkGroup(request, before.picture)
+  const { identity, sentences } = yield* (action === "recover" ? recover : discard)(node, before, tools)
+  const id = before.picture.identity?.id
+  if (dryRun || identity === undefined)
+    return { group, id, isDone: identity === undefined, sentences } satisfies GroupChange
+  const now = (yield* look).picture.identity
+  if (action === "discard" && (now?.id !== id || now?.epoch !== identity.epoch - 1))
+    return yield* refuse(`the members of group ${group} have just changed; try again`)
+  yield* tools.records.remember(group, identity)
+  yield* tools.records.store(yield* look)
+  const isStored = (yield* look).picture.records.some(
+    (record) => record.identity?.id === identity.id && record.identity.epoch >= identity.epoch
+  )
+  if (!isStored)
+    return yield* refuse(
+      "no node has stored the decision yet, so a change of coordinator would undo it; try again"
+    )
+  const reason = `${group}: ${by} ${action === "recover" ? "recovered it from" : "discarded the replica on"} ${node}`
+  yield* (yield* EventLog).record({ _tag: "notice", notice: "Replicas", reason })
+  return { group, id: identity.id, isDone: true, sentences } satisfies GroupChange
+})
+
+const checkGroup = Effect.fnUntraced(function* ({ dryRun, group, id }: SettleRequest, picture: GroupPicture) {
+  if (picture.wanted === undefined) {
+    return yield* picture.replicas.length === 0
+      ? new NotThere({ detail: `there is no group ${group}; coterie replicas lists the groups` })
+      : refuse(`the host's wanted() omits group ${group}, so Coterie leaves it alone`)
+  }
+  const current = picture.identity?.id
+  if (id === current || (dryRun === true && id === undefined)) return
+  return yield* refuse(
+    `group ${group} has ${current === undefined ? "no id" : `the id ${current}`}, and the request has ${id === undefined ? "none" : `the id ${id}`}; a dry run returns the current one`
+  )
+})
+
+const readingRequest = ({ picture, sources }: Look): StepRequest => {
+  const { group, wanted = 0 } = picture
+  return { group, facts: factsOf({ group, wanted, mayAct: false }, picture, sources, 0) }
+}
+
+const recover = Effect.fnUntraced(function* (from: string, look: Look, tools: GroupTools) {
+  const { picture, sources } = look
+  const { doubts, group, identity, latestIdentity, replicas } = picture
+  const named = replicas.filter(({ name, node }) => from === name || from === node)
+  const node = named[0]?.node
+  if (node === undefined)
+    return yield* refuse(`no responding node reports a replica of group ${group} on ${from}`)
+  if (sources.nodes.get(node)?.keepsRecords !== true)
+    return yield* refuse(`upgrade the agent on ${node} first`)
+  const advice = "first recover it with the engine's own tools, so that it runs and has a leader"
+  if (!named.some(({ isRunning }) => isRunning))
+    return yield* refuse(`the replica on ${from} is not running; ${advice}`)
+  const { reading } = yield* Effect.mapError(tools.nodes.step(node, readingRequest(look)), (failure) =>
+    refuse(`${node} cannot read group ${group} (${messageOf(failure)}); ${advice}`)
+  )
+  const confirmed = confirmedBy(reading, sources)
+  const survivor = named.find(({ name, view }) => view !== undefined && confirmed.voters.includes(name))
+  if (survivor === undefined)
+    return yield* refuse(
+      `the cluster that ${node} reaches has ${theVoters(confirmed.voters)}, and not the replica on ${from}; if ${node} runs two replicas of the group, stop the other one`
+    )
+  const isDone =
+    identity?.isRecovered === true &&
+    !doubts.has(survivor.name) &&
+    keepsMajority(identity.voters, confirmed.voters)
+  if (isDone)
+    return {
+      identity: undefined,
+      sentences: [`${survivor.name} already belongs to the recovered group ${group}`]
+    } satisfies Proposal
+  const others = [...new Set([...(identity?.members ?? []), ...replicas.map(({ name }) => name)])]
+    .filter((name) => !confirmed.members.includes(name))
+    .toSorted()
+  return {
+    identity: { ...newIdentity(confirmed, latestIdentity, yield* tools.records.origin), isRecovered: true },
+    sentences: [
+      `group ${group} continues from ${survivor.name}, with ${theVoters(confirmed.voters)}`,
+      ...(others.length === 0
+        ? []
+        : [
+            `this gives up every write that only ${listed(others)} ${others.length === 1 ? "has" : "have"}`,
+            "Coterie stops those replicas when they appear, and keeps their data until you discard them"
+          ])
+    ]
+  } satisfies Proposal
+})
+
+const discard = Effect.fnUntraced(function* (node: string, look: Look, tools: GroupTools) {
+  const { picture, sources } = look
+  const { group, identity } = picture
+  const name = yield* replicaOn(node, look)
+  const noMajority = `so it cannot do without ${name}; start its other voters, or run coterie group recover ${group} --from NODE`
+  if (identity === undefined) return yield* refuse(`group ${group} is not confirmed, ${noMajority}`)
+  if (identity.discarded.includes(name))
+    return {
+      identity: undefined,
+      sentences: [`${name} is discarded already; coterie why replicas ${group} shows the progress`]
+    } satisfies Proposal
+  const { reading } = yield* Effect.mapError(
+    readGroup({ ...readingRequest(look), inspects: true }, tools),
+    (why) => refuse(`group ${group} cannot be read (${why}), ${noMajority}`)
+  )
+  const voters = reading.members.filter(({ isVoter }) => isVoter)
+  const sound = voters.filter(
+    (one) => one.name !== name && one.answers && one.isCaughtUp === true && one.damage === undefined
+  )
+  if (2 * sound.length <= voters.length)
+    return yield* refuse(
+      `only ${sound.length} of the ${voters.length} voters of group ${group} would be sound, ${noMajority}`
+    )
+  const isVoter = voters.some((voter) => voter.name === name)
+  const host = nodeOfMember(name, sources.nodes) ?? node
+  return {
+    identity: withDiscarded((yield* lookAt(group, tools)).picture.identity ?? identity, name),
+    sentences: [
+      ...(isVoter ? [`the voter ${name} leaves group ${group}, and a new replica takes its place`] : []),
+      `the data of ${name} on ${host} is deleted once the group has ${picture.wanted} sound voters`,
+      `this gives up every write that only ${name} has`
+    ]
+  } satisfies Proposal
+})
+
+/** A dead node reports nothing, so its member is known only from the identity. */
+const replicaOn = Effect.fnUntraced(function* (wanted: string, { picture, sources }: Look) {
+  const { group, identity, kept, replicas } = picture
+  const members = (identity?.members ?? []).map((name) => ({ name, node: nodeOfMember(name, sources.nodes) }))
+  const all = [...replicas, ...members].filter(({ node }) => node !== undefined)
+  const names = [
+    ...new Set(all.filter(({ name, node }) => wanted === node || wanted === name).map(({ name }) => name))
+  ]
+  // A finding names the node for a replica that is named as its node, so that one must not be mistaken for its successor.
+  const [name, ...more] = names.includes(wanted) && kept.has(wanted) ? [wanted] : names
+  if (name === undefined) return yield* refuse(`no replica of group ${group} is known on ${wanted}`)
+  if (more.length > 0)
+    return yield* refuse(
+      `${wanted} has the replicas ${listed(names)} of group ${group}; give a replica's name instead of the node`
+    )
+  return name
+})

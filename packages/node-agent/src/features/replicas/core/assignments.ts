@@ -1,0 +1,58 @@
+/** Compares the nodes' records with the coordinator's picture, and says which records must change. */
+import type { Assignment, Identity, ReplicaRecord } from "../messages.ts"
+import { hasOtherId, type ReportedReplica } from "./doubts.ts"
+import { agree } from "./identity.ts"
+import type { GroupPicture } from "./picture.ts"
+import type { NodePicture, Sources } from "./Sources.ts"
+
+/** The changes to one node's records of one group. `group` is undefined if no host lists or wants it. */
+export const assignmentsAt = (
+  node: NodePicture,
+  name: string,
+  group: GroupPicture | undefined
+): ReadonlyArray<Assignment> => {
+  const holding = node.holdings.get(name)
+  if (holding === undefined || node.keepsRecords !== true || node.state !== "up") return []
+  const isManaged = group?.wanted !== undefined
+  const ended = holding.records.filter(
+    (record) =>
+      !holding.replicas.some((replica) => replica.name === record.name) &&
+      !(isManaged && group.identity?.members.includes(record.name) === true)
+  )
+  return [
+    ...ended.map((record) => ({ group: name, name: record.name, hasEnded: true })),
+    ...(isManaged ? holding.replicas.flatMap((replica) => assignmentOf(replica, group) ?? []) : [])
+  ]
+}
+
+/** By node, without the nodes whose records of the group are current. */
+export const assignmentsOf = (group: GroupPicture, { nodes }: Sources) =>
+  [...nodes.values()]
+    .map((node) => [node.id, assignmentsAt(node, group.group, group)] as const)
+    .filter(([, assignments]) => assignments.length > 0)
+
+const assignmentOf = (replica: ReportedReplica, group: GroupPicture): Assignment | undefined => {
+  const { doubts, identity, kept } = group
+  const { name, record } = replica
+  const isDoubtful = doubts.has(name) || kept.has(name) ? true : undefined
+  const joined =
+    identity !== undefined && joins(replica, identity, group)
+      ? { id: identity.id, epoch: identity.epoch }
+      : record?.joined
+  const isCurrent =
+    isDoubtful === record?.isDoubtful && isSame(identity, record?.identity) && isSame(joined, record?.joined)
+  return isCurrent ? undefined : { group: group.group, name, identity, joined, isDoubtful }
+}
+
+const isSame = (one: ReplicaRecord["joined"], other: ReplicaRecord["joined"]): boolean =>
+  one?.id === other?.id && one?.epoch === other?.epoch
+
+/** A member without this id adopts it once it follows the group's leader. A new replica gets it before it starts. */
+const joins = (replica: ReportedReplica, identity: Identity, { doubts, intents }: GroupPicture): boolean => {
+  const { follows = "", name, record, view } = replica
+  const isMember = identity.members.includes(name)
+  if (isMember && identity.members.includes(follows) && agree(view?.voters ?? [], identity.voters))
+    return true
+  if (doubts.has(name) || hasOtherId(replica, identity)) return false
+  return intents.some((intent) => intent.name === name) || (isMember && record?.joined !== undefined)
+}

@@ -1,0 +1,80 @@
+/** Decides whether a reading is one of this group, and what it adds to the group's identity. */
+import type { Identity } from "../messages.ts"
+import { hasOtherId, votersKnownTo } from "./doubts.ts"
+import {
+  type Confirmed,
+  keepsMajority,
+  newIdentity,
+  nextIdentity,
+  type Origin,
+  theVoters
+} from "./identity.ts"
+import type { GroupPicture } from "./picture.ts"
+import { mayExist, nodeOfMember, type Sources } from "./Sources.ts"
+
+/** What counts here of a reading that a majority has confirmed. */
+export interface Reading {
+  readonly leader?: string | undefined
+  readonly members: ReadonlyArray<{
+    readonly name: string
+    readonly isVoter: boolean
+    readonly peerAddress?: string | undefined
+  }>
+}
+
+/** A learner that has not started has no name of ours yet, and leaves nothing to delete. */
+export const confirmedBy = ({ members }: Reading, { nodes }: Sources): Confirmed => ({
+  voters: members.filter(({ isVoter }) => isVoter).map(({ name }) => name),
+  members: members.flatMap(({ isVoter, name }) =>
+    isVoter || nodeOfMember(name, nodes) !== undefined ? [name] : []
+  ),
+  addresses: members.flatMap(({ peerAddress }) => peerAddress ?? [])
+})
+
+/** The group's identity after the reading, or a sentence that says why the reading does not count. */
+export const confirm = (
+  reading: Reading,
+  group: GroupPicture,
+  sources: Sources,
+  origin: Origin
+): Identity | string => {
+  const { doubts, identity, latestIdentity, replicas } = group
+  const confirmed = confirmedBy(reading, sources)
+  if (identity === undefined)
+    return whyNoFirstId(confirmed, group) ?? newIdentity(confirmed, latestIdentity, origin)
+  if (!continues(confirmed, identity, group))
+    return `its reading has ${theVoters(confirmed.voters)}, but the group has ${theVoters(identity.voters)}`
+  const doubt = doubts.get(reading.leader ?? "")
+  if (doubt !== undefined) return `its leader is in doubt: ${doubt}`
+  // A replica of an earlier id that joins by itself does not become part of this chain.
+  const isIntruder = (name: string) =>
+    !identity.members.includes(name) && replicas.some((one) => one.name === name && hasOtherId(one, identity))
+  const members = confirmed.members.filter((name) => !isIntruder(name))
+  return nextIdentity(identity, { ...confirmed, members }, (name) => mayExist(group.group, name, sources))
+}
+
+/** A member's own record also follows the changes that happen while no agent coordinates, one by one. */
+const continues = ({ voters }: Confirmed, identity: Identity, { doubts, replicas }: GroupPicture): boolean =>
+  keepsMajority(identity.voters, voters) ||
+  replicas.some(
+    ({ name, record }) =>
+      record?.joined?.epoch === identity.epoch &&
+      !doubts.has(name) &&
+      keepsMajority(record.voters ?? [], voters)
+  )
+
+const whyNoFirstId = ({ members, voters }: Confirmed, group: GroupPicture): string | undefined => {
+  const { intents, replicas, wanted = 0 } = group
+  const found = `it has no id yet, and its reading has ${theVoters(voters)}`
+  for (const replica of replicas) {
+    const { isRetired, name } = replica
+    if (isRetired || intents.some((intent) => intent.name === name)) continue
+    const known = votersKnownTo(replica)
+    if (known !== undefined && !keepsMajority(known, voters))
+      return `${found}, but ${name} lists ${theVoters(known)}`
+    // An emptied replica founds a cluster of one long before the real members have opened their data.
+    if (known === undefined && !members.includes(name) && 2 * voters.length <= wanted)
+      return `${found}, but ${name} may belong to a larger cluster`
+  }
+  return undefined
+}

@@ -1,0 +1,66 @@
+/** Finds a group's current identity among the nodes' records, and the replicas that must be left alone. */
+import type { Identity } from "../messages.ts"
+import { groupThatLists } from "./addresses.ts"
+import { contradictionOf, missingProofOf, type ReportedReplica, rivalryOf } from "./doubts.ts"
+import { isLater } from "./identity.ts"
+import { type Holding, mayExist, type Sources } from "./Sources.ts"
+
+export interface Identified {
+  /** Undefined until the first reading, and after every replica that had it is gone. `latestIdentity` is then still the last one. */
+  readonly identity: Identity | undefined
+  readonly latestIdentity: Identity | undefined
+  /** For each replica that contradicts the group, how it does. Such a member counts as not responding. */
+  readonly doubts: ReadonlyMap<string, string>
+}
+
+export const identify = (
+  group: string,
+  { records, replicas }: Pick<Holding, "records" | "replicas">,
+  sources: Sources
+): Identified => {
+  let latest = sources.identities.get(group)
+  for (const { identity } of records)
+    if (identity !== undefined && (latest === undefined || isLater(identity, latest))) latest = identity
+  // A host may delete a group and create it again between two polls.
+  const identity = latest?.voters.some((name) => mayExist(group, name, sources)) === true ? latest : undefined
+  const doubts = new Map<string, string>()
+  for (const replica of replicas) {
+    const doubt = identity === undefined ? rivalryOf(replica, replicas) : contradictionOf(replica, identity)
+    if (doubt !== undefined) doubts.set(replica.name, doubt)
+  }
+  return { identity, latestIdentity: latest, doubts }
+}
+
+/** For each stray that must keep its data, the reason. */
+export const keptStrays = (
+  all: ReadonlyArray<ReportedReplica>,
+  { doubts, identity }: Identified,
+  term: number | undefined,
+  sources: Sources
+): ReadonlyMap<string, string> => {
+  // While nothing responds, the members look like strays too.
+  const strays = all.filter(({ name }) => identity?.members.includes(name) !== true)
+  const whyKept = (stray: ReportedReplica) => {
+    if (identity === undefined) return doubts.get(stray.name)
+    if (identity.discarded.includes(stray.name)) return undefined
+    const reason = doubts.get(stray.name) ?? missingProofOf(stray, { identity, strays, term })
+    if (reason !== undefined || !stray.isRetired || stray.record?.voters !== undefined) return reason
+    // Without this cancelled replica, its host could hand the same address out again.
+    const other = groupThatLists(stray, sources)
+    return other === undefined
+      ? undefined
+      : `${stray.name} reserves an address that group ${other} still lists`
+  }
+  return new Map(strays.flatMap((stray) => [whyKept(stray) ?? []].flat().map((why) => [stray.name, why])))
+}
+
+/** After a recovery, a replica of an earlier id must not serve, or pull the survivor back. */
+export const mustStop = (
+  { isRunning, name, record }: ReportedReplica,
+  identity: Identity | undefined
+): boolean =>
+  isRunning &&
+  identity?.isRecovered === true &&
+  !identity.members.includes(name) &&
+  record?.isDoubtful === true &&
+  record.joined?.id !== identity.id

@@ -1,0 +1,93 @@
+/** Writes what the local replicas say, and what the coordinator assigns, to the ledger. */
+import { Membership } from "@coterie/membership"
+import { nodeOfReplica } from "@coterie/rebalancer/replicas"
+import { Effect } from "effect"
+
+import { afterAssignment, afterView, isShunned } from "../core/ownRecord.ts"
+import type { Assignment, LocalView, Records, ReplicaRecord } from "../messages.ts"
+import type { Ledger } from "./ledger.ts"
+
+type Named = Pick<ReplicaRecord, "group" | "name">
+type Change = (records: Records) => Partial<Records>
+
+export const keyOf = ({ group, name }: Named): string => `${group} ${name}`
+
+interface Options {
+  readonly ledger: Ledger
+  readonly listing: { last(): ReadonlyArray<Named>; tellDrivers(): void }
+  readonly views: { read(group: string): Effect.Effect<void>; of(replica: Named): LocalView | undefined }
+  readonly keepsRecords: boolean
+}
+
+export const makeOwnRecords = Effect.fnUntraced(function* ({
+  keepsRecords,
+  ledger,
+  listing,
+  views
+}: Options) {
+  const { members } = yield* Membership
+  return {
+    reported: () => (keepsRecords ? (ledger.records().records ?? []) : undefined),
+    /** If the disk fails, the next poll tries again. */
+    followViews: Effect.flatMap(members, (all) => {
+      const seen = listing.last().map(({ group, name }) => ({ group, name, view: views.of({ group, name }) }))
+      return Effect.ignore(ledger.update(withViews(seen, new Set(all.map(({ id }) => id)), keepsRecords)))
+    }),
+    /** Also admits the token. Fails with a sentence if a later coordinator has been here, or the disk fails. */
+    assign: Effect.fnUntraced(function* (assignments: ReadonlyArray<Assignment>, token: number | undefined) {
+      if (token !== undefined) yield* ledger.admit(token)
+      if (assignments.length === 0) return
+      yield* ledger.update(withAssignments(assignments, listing.last()))
+      listing.tellDrivers()
+    }),
+    isShunnedNow: Effect.fnUntraced(function* (replica: Named) {
+      yield* views.read(replica.group)
+      const [record, view] = [
+        ledger.records().records?.find((one) => keyOf(one) === keyOf(replica)),
+        views.of(replica)
+      ]
+      return isShunned(record && view ? afterView(record, view) : record)
+    })
+  }
+})
+
+const byKey = (records: Records["records"] = []) => new Map(records.map((record) => [keyOf(record), record]))
+
+/** `nodes` are those that membership lists now. */
+const withViews =
+  (
+    replicas: ReadonlyArray<Named & { readonly view: LocalView | undefined }>,
+    nodes: ReadonlySet<string>,
+    keepsRecords: boolean
+  ): Change =>
+  (before) => {
+    const [records, known] = [byKey(before.records), new Set(before.knownNodes)]
+    for (const { group, name, view } of replicas) {
+      if (view === undefined) continue
+      const key = keyOf({ group, name })
+      records.set(key, afterView(records.get(key) ?? { group, name }, view))
+      for (const member of [...view.voters, ...view.learners]) {
+        const node = nodeOfReplica(member, nodes)
+        if (node !== undefined && nodes.has(node)) known.add(node)
+      }
+    }
+    return {
+      ...(known.size > 0 && { knownNodes: [...known] }),
+      ...(keepsRecords && records.size > 0 && { records: [...records.values()] })
+    }
+  }
+
+/** The host may have listed a replica since the coordinator ended its record, or have deleted it since an assignment. */
+const withAssignments =
+  (assignments: ReadonlyArray<Assignment>, listed: ReadonlyArray<Named>): Change =>
+  (before) => {
+    const [records, present] = [byKey(before.records), new Set(listed.map(keyOf))]
+    for (const assignment of assignments) {
+      const { group, hasEnded = false, name } = assignment
+      const key = keyOf(assignment)
+      if (hasEnded && !present.has(key)) records.delete(key)
+      if (!hasEnded && present.has(key))
+        records.set(key, afterAssignment(records.get(key) ?? { group, name }, assignment))
+    }
+    return { records: [...records.values()] }
+  }
