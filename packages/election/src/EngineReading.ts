@@ -44,6 +44,8 @@ export const EngineMember = Schema.Struct({
   /** If members spell one host in several ways, the spelling that stands for all of them. Coterie fills this in too. */
   canonicalHost: Schema.optional(Schema.String),
   zone: Schema.optional(Schema.String),
+  /** On a platform, the node that runs it. Coterie fills this in too. */
+  node: Schema.optional(Schema.String),
   version: Schema.optional(Schema.String),
   /** The engine's own term for the member, such as "primary" or "Sentinel". Set only if it does not depend on the group. */
   role: Schema.optional(Schema.String),

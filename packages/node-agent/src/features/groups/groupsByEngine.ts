@@ -7,15 +7,16 @@ import type { ClusterView } from "./core/clusterView.ts"
 /** The groups by engine. `engines` are those beside this agent; the view's first observation is this agent's. */
 export const groupsByEngine = (
   { gone, groups, sights: [own] }: ClusterView,
-  engines: ReadonlyArray<{ readonly name: string; readonly prefix: string }>
+  engines: ReadonlyArray<{ readonly name: string; readonly prefix: string; isHosted?(): boolean }>
 ): ReadonlyArray<GroupsSeen> => {
   const listed = new Set(own?.groups.map(({ group }) => group))
   const ownReplicas = new Set(
     groups.filter(({ group }) => listed.has(group)).flatMap(({ replicas }) => replicas.map(replicaKey))
   )
   // An engine node may list only the groups of which it has a replica.
+  const isPlatform = engines.some((engine) => engine.isHosted?.() === true)
   const isOwn = ({ group, replicas }: GroupView) =>
-    listed.has(group) || replicas.some((replica) => ownReplicas.has(replicaKey(replica)))
+    isPlatform || listed.has(group) || replicas.some((replica) => ownReplicas.has(replicaKey(replica)))
   const byEngine = Map.groupBy(groups, (view) =>
     isOwn(view) ? engines.find(({ prefix }) => view.group.startsWith(prefix)) : undefined
   )

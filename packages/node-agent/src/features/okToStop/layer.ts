@@ -5,7 +5,6 @@ import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { NotThere } from "../../api/problems.ts"
 import { serve } from "../../api/Routes.ts"
 import type { Selection } from "../../runtime/engines/core/answerStop.ts"
-import type { NamedReading } from "../../runtime/engines/core/chooseReadings.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
 import { answerFor } from "./answerFor.ts"
 import { OkToStopApi, type OkToStopReport, SelectionInvalid } from "./api.ts"
@@ -36,7 +35,10 @@ export const okToStopReport = (selection: Selection) =>
   Effect.andThen(answer(selection, "fresh"), Effect.delay(answer(selection, "thorough"), keptTime))
 
 const answer = Effect.fnUntraced(function* (selection: Selection, reading: "fresh" | "thorough") {
-  const engines: ReadonlyArray<NamedReading> = yield* (yield* EngineHealth)[reading]
+  const { hosts, nodes, zones } = selection
+  const isOfNodes = nodes.length > 0 && hosts.length + zones.length === 0
+  const scope = { nodes: isOfNodes ? nodes : undefined, isThorough: reading === "thorough" }
+  const engines = yield* (yield* EngineHealth).about(scope)
   if (engines.length === 0)
     return yield* new NotThere({ detail: "no agent manages an engine; set backend.kind" })
   const found = yield* answerFor(engines, selection)

@@ -13,14 +13,9 @@ import type { Term } from "./coordinator/coordinate.ts"
 import { makePlacer } from "./coordinator/makePlanner.ts"
 import { settleGroup } from "./coordinator/settleGroup.ts"
 import { balancingHolds } from "./core/agenda.ts"
-import {
-  explainGroup,
-  overviewOf,
-  plannedMoves,
-  replicasOn,
-  type Round,
-  runningMoves
-} from "./core/overview.ts"
+import { explainGroup } from "./core/explainGroup.ts"
+import { overviewOf, plannedMoves, type Round, runningMoves } from "./core/overview.ts"
+import { replicasOn } from "./core/replicasOn.ts"
 import { replicasRules } from "./core/rules.ts"
 import { responds } from "./core/Sources.ts"
 import { GroupChange, Overview, Places } from "./responses.ts"

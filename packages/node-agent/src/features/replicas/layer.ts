@@ -36,6 +36,8 @@ import { makeLocateLeaders } from "./locateLeaders.ts"
 import { checkedHost } from "./node/checkedHost.ts"
 import { openLedger } from "./node/ledger.ts"
 import { serveNode } from "./node/serveNode.ts"
+import { makeLastReports } from "./readings/lastReports.ts"
+import { readPlatform } from "./readings/readPlatform.ts"
 import { Replicas } from "./Replicas.ts"
 import { replicasStatus } from "./status.ts"
 
@@ -52,8 +54,10 @@ export const replicasLayer = (config: ReplicasConfig) =>
       const ledger = yield* openLedger(join(yield* openStateFolder(config), "replicas.json"))
       const { locateLeaders, observer } = yield* Groups
       const nodes = yield* serveNode({ host, ledger, engine, observer, settings })
+      const reportOf = makeLastReports(nodes)
+      yield* readPlatform(engine, reportOf)
       if (locateLeaders !== undefined)
-        yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, settings))
+        yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, reportOf, settings))
 
       let state: ReturnType<Latest>
       const coordinator = yield* askCoordinator(

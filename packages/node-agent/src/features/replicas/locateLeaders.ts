@@ -1,29 +1,25 @@
 /** Finds the client address of a group's leader. Only the nodes of its replicas are asked, so this works without a coordinator. */
-import { Membership, monotonicMillis } from "@coterie/membership"
+import { Membership } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
-import { Duration, Effect, Semaphore } from "effect"
+import { Duration, Effect } from "effect"
 
 import type { LocateLeaders } from "../groups/Groups.ts"
 import type { Settings } from "./config.ts"
 import type { ReportedReplica } from "./core/doubts.ts"
 import { isShunned } from "./core/ownRecord.ts"
-import { type Holding, holdingsOf } from "./core/Sources.ts"
-import type { Version } from "./messages.ts"
 import type { NodeCalls } from "./node/serveNode.ts"
-
-interface LastReport {
-  readonly lock: Semaphore.Semaphore
-  atMillis: number
-  version: Version | undefined
-  holdings: ReadonlyMap<string, Holding>
-}
+import type { LastReport, LastReports } from "./readings/lastReports.ts"
 
 /** A node is asked at most this often for a replica that its last report does not show as the leader. */
 const missMillis = 1000
 
-export const makeLocateLeaders = Effect.fnUntraced(function* (nodes: NodeCalls, settings: Settings) {
+export const makeLocateLeaders = Effect.fnUntraced(function* (
+  nodes: NodeCalls,
+  reportOf: LastReports,
+  settings: Settings
+) {
   const { members, self } = yield* Membership
-  const replicaAt = makeReplicaFinder(nodes, settings)
+  const replicaAt = makeReplicaFinder(reportOf, settings)
   const locate: LocateLeaders = Effect.fnUntraced(function* (groups) {
     const states = new Map((yield* members).map(({ id, state }) => [id, state]))
     const find = (group: string, name: string) => {
@@ -64,32 +60,15 @@ export const makeLocateLeaders = Effect.fnUntraced(function* (nodes: NodeCalls, 
 const leads = ({ follows, name }: ReportedReplica): boolean => follows === name
 
 /** Returns a function that finds a replica in its node's report. A replica that has begun to lead may have been emptied, so its node reads it again. */
-const makeReplicaFinder = (nodes: NodeCalls, settings: Settings) => {
-  const byNode = new Map<string, LastReport>()
-  return (node: string, group: string, name: string) => {
-    const last: LastReport = byNode.get(node) ?? {
-      lock: Semaphore.makeUnsafe(1),
-      atMillis: -Infinity,
-      version: undefined,
-      holdings: new Map()
+const makeReplicaFinder =
+  (reportOf: LastReports, settings: Settings) => (node: string, group: string, name: string) => {
+    const find = ({ holdings }: LastReport) =>
+      holdings.get(group)?.replicas.find((replica) => replica.name === name)
+    const wanted = (last: LastReport) => {
+      const replica = find(last)
+      return replica !== undefined && leads(replica)
+        ? { maxAgeMillis: Duration.toMillis(settings().interval) }
+        : { maxAgeMillis: missMillis, refresh: replica && group }
     }
-    byNode.set(node, last)
-    const reported = () => last.holdings.get(group)?.replicas.find((replica) => replica.name === name)
-    const find = Effect.gen(function* () {
-      const replica = reported()
-      const isMiss = replica === undefined || !leads(replica)
-      const ageMax = isMiss ? missMillis : Duration.toMillis(settings().interval)
-      if ((yield* monotonicMillis) - last.atMillis < ageMax) return replica
-      const refresh = isMiss && replica !== undefined ? group : undefined
-      const { report, version } = yield* nodes.report(node, { known: last.version, refresh }).pipe(
-        Effect.timeout("1 second"),
-        Effect.orElseSucceed(() => ({ report: undefined, version: last.version }))
-      )
-      last.atMillis = yield* monotonicMillis
-      last.version = version
-      if (report !== undefined) last.holdings = holdingsOf(node, report)
-      return reported()
-    })
-    return last.lock.withPermit(find)
+    return Effect.map(reportOf(node, wanted), find)
   }
-}

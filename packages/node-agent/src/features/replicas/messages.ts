@@ -115,6 +115,8 @@ export type Version = typeof Version.Type
 const ReportReply = Schema.Struct({
   version: Version,
   cpu: Schema.optional(Schema.Finite),
+  mode: Text,
+  outages: Schema.optional(Schema.Array(Schema.Struct({ group: Schema.String, summary: Schema.String }))),
   /** Absent if the caller knows this version. */
   report: Schema.optional(NodeReport)
 })

@@ -25,7 +25,18 @@ export interface EngineReader {
   readonly read: Effect.Effect<EngineReading, EngineProblem> | undefined
   /** As `read`, with the members' data and certificates. Default: that of the engine's session, or else `read`. */
   readonly readThoroughly?: Effect.Effect<EngineReading, EngineProblem> | undefined
+  /** For a platform, where `read` covers only the groups that have a replica on this node. */
+  readonly readAll?: ((scope: ReadingScope) => Effect.Effect<EngineReading>) | undefined
   readonly rearrange?: Rearrange | undefined
+}
+
+/** What a question concerns. Only a platform reads less for it; any other engine is read whole. */
+export interface ReadingScope {
+  readonly groups?: ReadonlyArray<string> | undefined
+  /** The groups that have a replica on these nodes. */
+  readonly nodes?: ReadonlyArray<string> | undefined
+  /** As for `thorough`. */
+  readonly isThorough?: boolean | undefined
 }
 
 /** The groups as all agents observe them, by engine. */
@@ -44,7 +55,9 @@ export class EngineHealth extends Context.Service<
     readonly fresh: Effect.Effect<ReadonlyArray<EngineReport>>
     /** The reading of `check`, with data and certificates, begun after the call. It loads the members, so it is only for a decision to stop some. */
     readonly thorough: Effect.Effect<ReadonlyArray<NamedReading>>
-    /** The last reports. At rest they may be minutes old. */
+    /** As `fresh` or `thorough`, for a question that concerns only some groups. */
+    about(scope: ReadingScope): Effect.Effect<ReadonlyArray<NamedReading>>
+    /** The last reports. At rest they may be minutes old. On a platform, this and `recheck` cover only the groups on this node. */
     readonly latest: Effect.Effect<ReadonlyArray<EngineReport>>
     /** Reads the engines now, for a caller that has seen a change. */
     readonly recheck: Effect.Effect<ReadonlyArray<EngineReport>>

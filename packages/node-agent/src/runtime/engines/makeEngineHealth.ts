@@ -12,7 +12,7 @@ import { agentsBeside, withAgents } from "./core/agentsBeside.ts"
 import { chooseReadings, type ChosenReading, lendersFor, type NamedReading } from "./core/chooseReadings.ts"
 import { diagnose } from "./core/diagnose.ts"
 import { mergeReadings, unreachedMembers, withUncheckedMembers } from "./core/mergeReadings.ts"
-import type { EngineHealth, EngineReader, EngineReport, GroupsSource } from "./EngineHealth.ts"
+import type { EngineHealth, EngineReader, EngineReport, GroupsSource, ReadingScope } from "./EngineHealth.ts"
 import { type OpenEngine, OpenEngines } from "./OpenEngines.ts"
 import { readerOf, shareReadings } from "./shareReadings.ts"
 import { reportEngineProblems } from "./watchEngines.ts"
@@ -25,6 +25,13 @@ interface Peers {
   readonly living: ReadonlySet<string>
   readonly ask: (agent: string) => Effect.Effect<ReadonlyArray<NamedReading>, CallFailed>
 }
+
+const peersOf = (self: string, members: Peers["members"], ask: Peers["ask"]): Peers => ({
+  self,
+  members,
+  living: new Set(livingAgents(members).filter((id) => id !== self)),
+  ask
+})
 
 /** How old another agent's reading may be while all is well. */
 const restingAgeMillis = 30_000
@@ -49,14 +56,8 @@ export const makeEngineHealth = Effect.gen(function* () {
       [isThorough === true ? shared.thorough : shared.own, groups[view]],
       { concurrency: 2 }
     )
-    const all = yield* members
-    const living = new Set(livingAgents(all).filter((id) => id !== self))
-    const peers = {
-      self,
-      members: all,
-      living,
-      ask: (agent: string) => shared.ask(agent, maxAgeMillis, isThorough)
-    }
+    const peers = peersOf(self, yield* members, (agent) => shared.ask(agent, maxAgeMillis, isThorough))
+    const all = peers.members
     const withServer =
       own.length > 0 ? [] : all.filter(({ metadata }) => (metadata[serverLabel] ?? noServer) !== noServer)
     const borrowed = yield* borrow([...lendersFor(own, seen), ...withServer.map(({ id }) => id)], peers)
@@ -75,9 +76,13 @@ export const makeEngineHealth = Effect.gen(function* () {
   })
   const { get: fresh } = yield* makeSteadyCache(check("fresh", 1000), 0)
   const atRest = check("known", restingAgeMillis)
+  const platform = yield* onPlatform({ readers, engines, groups: () => groups.fresh, ask: shared.ask })
+  const about = (scope: ReadingScope): Effect.Effect<ReadonlyArray<NamedReading>> =>
+    platform()?.about(scope) ?? (scope.isThorough === true ? read("fresh", 0, true) : fresh)
   const health = {
-    fresh,
-    thorough: read("fresh", 0, true),
+    fresh: Effect.suspend(() => platform()?.fresh ?? fresh),
+    thorough: Effect.suspend(() => about({ isThorough: true })),
+    about,
     latest: Effect.suspend(() => (last === undefined ? atRest : Effect.succeed(last.reports))),
     recheck: Effect.andThen(shared.forget, check("known", 1000)),
     setReader: (name, reader) =>
@@ -86,8 +91,44 @@ export const makeEngineHealth = Effect.gen(function* () {
       ),
     setGroups: (source) => Effect.sync(() => void (groups = source))
   } satisfies EngineHealth["Service"]
-  yield* reportEngineProblems(health, { atRest, news })
+  yield* reportEngineProblems(health, { atRest, confirm: fresh, news })
   return health
+})
+
+/** A finding's age counts only across readings that are at most this far apart. */
+const gapMillisMax = 60_000
+
+interface PlatformParts {
+  readonly readers: ReadonlyMap<string, EngineReader>
+  readonly groups: () => GroupsSource["fresh"]
+  readonly ask: (agent: string, maxAgeMillis: number, isThorough?: boolean) => ReturnType<Peers["ask"]>
+  readonly engines: ReadonlyArray<OpenEngine>
+}
+
+/** Returns a function that gives the readings of all groups, or undefined unless the agent is part of a platform. These are taken only on request. */
+const onPlatform = Effect.fnUntraced(function* (parts: PlatformParts) {
+  const { members, self } = yield* Membership
+  const reader = () => [...parts.readers].find(([, { readAll }]) => readAll !== undefined)
+  const about = Effect.fnUntraced(function* (scope: ReadingScope) {
+    const [name = "", { readAll } = {}] = reader() ?? []
+    if (readAll === undefined) return []
+    const [reading, [seen]] = yield* Effect.all([readAll(scope), parts.groups()], { concurrency: 2 })
+    // Even a thorough reading borrows a quick one: it only tells whether the member runs.
+    const peers = peersOf(self, yield* members, (agent) =>
+      parts.ask(agent, scope.isThorough === true ? 0 : 1000)
+    )
+    return [yield* complete({ name, reading, seen, isOfGroups: false }, peers)]
+  })
+  const status = yield* Status
+  let [judge, judgedAtMillis] = [makeJudge(parts.readers, parts.engines, status), -Infinity]
+  const check = Effect.gen(function* () {
+    const nowMillis = yield* monotonicMillis
+    if (nowMillis - judgedAtMillis > gapMillisMax) judge = makeJudge(parts.readers, parts.engines, status)
+    judgedAtMillis = nowMillis
+    return yield* judge(yield* about({}))
+  })
+  const { get: fresh } = yield* makeSteadyCache(check, "1 second")
+  return () => reader() && { fresh, about }
 })
 
 const readersOf = (engines: ReadonlyArray<OpenEngine>) =>

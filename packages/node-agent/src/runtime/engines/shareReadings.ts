@@ -1,5 +1,5 @@
 /** This agent's readings of its engines, and those of the other agents. */
-import { EngineReading } from "@coterie/election"
+import { EngineReading, type InspectOptions } from "@coterie/election"
 import { monotonicMillis, PeerCall } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Cause, Duration, Effect, Schema, Semaphore } from "effect"
@@ -22,17 +22,27 @@ const readingsCall = PeerCall.make({
   replyBytesMax: 4_194_304
 })
 
+/** Inspects an engine that has `inspect`, and gives up if its driver overruns the timeout. */
+export const inspectWithin = (
+  session: () => EngineSession,
+  options: Pick<InspectOptions, "groups" | "readsData">
+): Effect.Effect<EngineReading, EngineProblem> =>
+  Effect.suspend(() => {
+    const { inspect, inspectTimeout: timeout = usualInspectTimeout } = session()
+    const duration = Duration.sum(timeout, Duration.seconds(1))
+    const late = Effect.fail<EngineProblem>({
+      kind: "TimedOut",
+      detail: `no answer within ${Duration.format(duration)}`
+    })
+    return onRunningTime(
+      Effect.timeoutOrElse(inspect?.({ ...options, timeout }) ?? late, { duration, orElse: () => late })
+    )
+  })
+
 /** The reader of an engine's session. */
 export const readerOf = (session: () => EngineSession, label?: string): EngineReader => {
-  const { inspect, inspectTimeout = usualInspectTimeout, rearrange } = session()
-  const readerTimeout = Duration.sum(inspectTimeout, Duration.seconds(1))
-  const detail = `no answer within ${Duration.format(readerTimeout)}`
-  const read = (readsData: boolean) =>
-    inspect &&
-    Effect.timeoutOrElse(
-      Effect.suspend(() => (session().inspect ?? inspect)({ timeout: inspectTimeout, readsData })),
-      { duration: readerTimeout, orElse: () => Effect.fail<EngineProblem>({ kind: "TimedOut", detail }) }
-    ).pipe(onRunningTime)
+  const { inspect, rearrange } = session()
+  const read = (readsData: boolean) => inspect && inspectWithin(session, { readsData })
   return { label, rearrange, read: read(false), readThoroughly: read(true) }
 }
 

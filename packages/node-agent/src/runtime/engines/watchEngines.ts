@@ -17,13 +17,15 @@ type Reports = ReadonlyArray<EngineReport>
 interface Background {
   /** The cheapest check. */
   readonly atRest: Effect.Effect<Reports>
+  /** A check that can confirm a new problem. */
+  readonly confirm: Effect.Effect<Reports>
   /** Opens after every check, whoever caused it. */
   readonly news: Latch.Latch
 }
 
 export const reportEngineProblems = Effect.fnUntraced(function* (
   health: EngineHealth["Service"],
-  { atRest, news }: Background
+  { atRest, confirm, news }: Background
 ) {
   const stateOf = yield* makeStateOf
   const countFindings = makeFindingsMetric()
@@ -33,7 +35,7 @@ export const reportEngineProblems = Effect.fnUntraced(function* (
     const state = yield* stateOf(reports)
     const isUnconfirmed = yield* report({ findings: reports.flatMap(byEngine) })
     yield* countFindings(statusFindings(reports))
-    if (isUnconfirmed) return yield* Effect.delay(health.fresh, confirmMillis(state))
+    if (isUnconfirmed) return yield* Effect.delay(confirm, confirmMillis(state))
     if (Option.isSome(yield* Effect.timeoutOption(news.await, restMillis(state)))) return reports
     return yield* state.isUnwell ? health.recheck : atRest
   })

@@ -14,6 +14,7 @@ import { decommission } from "../../../src/features/decommission/feature.ts"
 import { drain } from "../../../src/features/drain/feature.ts"
 import { Turns } from "../../../src/features/drain/Turns.ts"
 import { groups } from "../../../src/features/groups/feature.ts"
+import { okToStop } from "../../../src/features/okToStop/feature.ts"
 import { Replicas, replicas } from "../../../src/features/replicas/feature.ts"
 import { restart } from "../../../src/features/restart/feature.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
@@ -56,7 +57,7 @@ export const makeFleet = Effect.fnUntraced(function* (
     { services: Context.Context<ApiServer | PeerCalls | Replicas | Turns>; scope: Scope.Scope }
   >()
   const start = Effect.fnUntraced(function* (id: string, node = {}) {
-    const program = makeAgent([drain, groups, platform.featureFor(id), replicas, decommission, restart])
+    const program = makeAgent([drain, groups, platform.featureFor(id), replicas, decommission, okToStop, restart])
     const config = yield* program.configFrom({
       cluster: "test",
       node: { id, stateFolder, ...node },

@@ -108,23 +108,22 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     )
     return Effect.succeed({ group: name, self, leader, term: group.term, voters, nonVoters, electing: false })
   }
-  const inspect = () =>
-    Effect.sync(() => ({
-      members: replicas.map(({ name, peerAddress }) => ({ name, address: peerAddress })),
-      groups: [...groups].map(([name, { leader, voters }]) =>
-        groupOf(name, Object.fromEntries(voters.map((voter) => [voter, "current"])), { leader })
-      ),
-      findings: [
-        {
-          code: "memory.damaged",
-          level: "problem",
-          members: replicas.filter(({ node }) => state.damaged.includes(node)).map(({ name }) => name),
-          summary: "its data is damaged",
-          impairs: "copy"
-        }
-      ],
-      unchecked: []
-    }))
+  const inspect = (node: string, { groups: asked = [...groups.keys()] }) =>
+    Effect.sync(() => {
+      const read = asked.filter((name) => seenFrom(node, name) !== undefined)
+      const members = replicas.filter(({ group }) => read.includes(group))
+      const damaged = members.filter((one) => state.damaged.includes(one.node)).map(({ name }) => name)
+      const finding = { code: "memory.damaged", level: "problem", summary: "its data is damaged", impairs: "copy" }
+      return {
+        members: members.map(({ name, node: host }) => ({ name, host })),
+        groups: read.map((name) => {
+          const { leader, voters } = groups.get(name)
+          return groupOf(name, Object.fromEntries(voters.map((voter) => [voter, "current"])), { leader })
+        }),
+        findings: damaged.length === 0 ? [] : [{ ...finding, members: damaged }],
+        unchecked: []
+      }
+    })
   const act = (verb: string, { group, name }) => {
     state.log.push(`${group}: ${verb} ${name}`)
     return find(group, name)
@@ -167,7 +166,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
           capabilities: { targeted: true, waits: true, ownRtt: "none", term: true },
           list,
           status: (group) => Effect.suspend(() => status(node, group)),
-          inspect: state.damaged && inspect,
+          inspect: state.damaged && ((options) => inspect(node, options)),
           reachability: unsupported,
           probe: unsupported,
           transferLeadership: unsupported

@@ -17,7 +17,8 @@ export const refuseUnfit = Effect.fnUntraced(function* (wanted: {
   readonly acceptUnchecked?: boolean
 }) {
   if ((yield* Caller).via !== undefined) return
-  for (const { name, reading } of yield* (yield* EngineHealth).thorough) {
+  const engines = yield* (yield* EngineHealth).about({ groups: [wanted.group], isThorough: true })
+  for (const { name, reading } of engines) {
     const to = reading.members.find((member) => isCalled(member, wanted.to))?.name
     // A shard has many names, but a server is in only one shard.
     const group = reading.groups.find((one) =>

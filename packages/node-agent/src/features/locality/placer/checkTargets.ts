@@ -1,6 +1,6 @@
 /** Keeps placement and drains from giving a group to a replica that may not lead, or whose node is being restarted. */
 import { ConsensusError, ConsensusGroups, NotEligible } from "@coterie/election"
-import { monotonicMillis } from "@coterie/membership"
+import { Membership, monotonicMillis } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Duration, Effect, Exit, Schedule } from "effect"
 
@@ -27,11 +27,12 @@ const drainKeepsMillis = (engines: ReadonlyArray<NamedReading>): number => {
 
 /** The reading of `check` compares the replicas' data, so many transfers share one. */
 const makeReadings = Effect.fnUntraced(function* (stopDeadline: Duration.Duration) {
-  const [{ drainState }, { latest, thorough }] = [yield* Health, yield* EngineHealth]
+  const [{ drainState }, health] = [yield* Health, yield* EngineHealth]
+  const thorough = health.about({ nodes: [(yield* Membership).self], isThorough: true })
   // A node that stops without a handover costs an election, in which any replica may win.
   const inTime: Effect.Effect<ReadonlyArray<NamedReading>> = Effect.timeoutOrElse(thorough, {
     duration: Duration.divideUnsafe(stopDeadline, 5),
-    orElse: () => latest
+    orElse: () => health.latest
   })
   const forDrain = yield* makeSteadyCache(inTime, (exit) =>
     drainKeepsMillis(Exit.isSuccess(exit) ? exit.value : [])

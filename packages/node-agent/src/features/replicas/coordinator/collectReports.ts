@@ -8,7 +8,7 @@ import type { Assignment, ReportReply, ReportRequest, Version } from "../message
 import type { NodeCalls } from "../node/serveNode.ts"
 
 /** What the coordinator has heard from one member. */
-export interface Contact {
+export interface Contact extends Pick<ReportReply, "mode" | "outages"> {
   /** `lacksFeature`: it is an agent without `replicas`, another kind of process, or still starting. */
   readonly state: "responds" | "silent" | "lacksFeature"
   /** Undefined until it has reported. */
@@ -85,10 +85,14 @@ export const collectReports = Effect.fnUntraced(function* ({ nodes, onChange, se
 })
 
 /** Calls overlap, so a reply may be older than the report that is kept. */
-const heard = (node: string, before: Contact | undefined, { cpu, report, version }: ReportReply): Contact => {
+const heard = (
+  node: string,
+  before: Contact | undefined,
+  { report, version, ...now }: ReportReply
+): Contact => {
   const isOlder = before?.version?.run === version.run && before.version.sequence >= version.sequence
-  if (report === undefined || isOlder) return { ...before, state: "responds", cpu }
+  if (report === undefined || isOlder) return { ...before, state: "responds", cpu: undefined, ...now }
   const { knownNodes, problem, records } = report
   const [holdings, keepsRecords] = [holdingsOf(node, report), records !== undefined]
-  return { state: "responds", cpu, version, holdings, keepsRecords, knownNodes, problem }
+  return { state: "responds", ...now, version, holdings, keepsRecords, knownNodes, problem }
 }

@@ -47,6 +47,8 @@ const asHeard = (member: Member, { backoffs, contacts, now }: Known) => {
     cpu,
     holdings = nothing,
     keepsRecords,
+    mode,
+    outages,
     problem,
     state
   } = contacts.get(member.id) ?? { state: "silent" }
@@ -58,6 +60,8 @@ const asHeard = (member: Member, { backoffs, contacts, now }: Known) => {
     ...known,
     state: problem !== undefined || overdue < 0 ? "failing" : "up",
     cpu,
+    mode,
+    outages,
     problem: problem ?? (overdue < lingerMillis ? backoff?.problem : undefined)
   } as const
 }

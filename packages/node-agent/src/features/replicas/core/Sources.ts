@@ -6,7 +6,7 @@ import {
   type ReplicaIntent
 } from "@coterie/rebalancer/replicas"
 
-import type { Identity, NodeReport, ReplicaRecord } from "../messages.ts"
+import type { Identity, NodeReport, ReplicaRecord, ReportReply } from "../messages.ts"
 import type { ReportedReplica } from "./doubts.ts"
 import type { Track } from "./Track.ts"
 
@@ -19,7 +19,7 @@ export interface Holding {
   readonly records: Array<ReplicaRecord>
 }
 
-export interface NodePicture extends HostState {
+export interface NodePicture extends HostState, Pick<ReportReply, "mode" | "outages"> {
   readonly zone?: string | undefined
   readonly cpu?: number | undefined
   readonly problem?: string | undefined

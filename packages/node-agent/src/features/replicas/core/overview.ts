@@ -1,15 +1,10 @@
-/** What people see of the coordinator's picture: the overview, the explanation of a group, and what a drain waits for. */
-import { listed, plural } from "@coterie/election/rules"
-
-import { shortDuration } from "../../../core/shortDuration.ts"
-import type { Workload } from "../../drain/responses.ts"
+/** Turns the coordinator's picture into the overview that `coterie replicas` shows. */
 import type { Overview } from "../responses.ts"
 import { balancingHolds, type Policy } from "./agenda.ts"
-import { describeMove, moveReasons } from "./describeMove.ts"
 import { type GroupPicture, sourceOf, workingVoters } from "./picture.ts"
 import type { Picture, ReplicaPlan } from "./planning.ts"
 import { type NodePicture, responds } from "./Sources.ts"
-import { discardCommand, leftAlone, movedVoter, rebuildAdvice, stoppedVoter, wayOut } from "./waysOut.ts"
+import { leftAlone } from "./waysOut.ts"
 
 /** The result of the coordinator's last round. */
 export interface Round {
@@ -84,16 +79,19 @@ export const runningMoves = ({ now, picture }: Round): Overview["moves"] =>
   })
 
 export const groupState = (group: GroupPicture): GroupRow["state"] => {
-  const { doubts, identity, intents, kept, leader, members, strays, track, voters, wanted } = group
+  const { doubts, identity, intents, leader, track, voters, wanted } = group
   if (wanted === undefined) return "unmanaged"
   if (leader === undefined || workingVoters(group) * 2 <= voters.length) return "unavailable"
+  if (group.outage !== undefined) return "degraded"
   if (intents.length > 0) return "moving"
-  if (workingVoters(group) !== wanted || voters.length !== wanted || track?.kind === "Blocked")
-    return "degraded"
-  if (identity === undefined && doubts.size > 0) return "degraded"
-  const hasOwnLearner = members.some(({ isVoter, name, node = name }) => !isVoter && node !== name)
-  return strays.some(({ name }) => !kept.has(name)) || hasOwnLearner ? "moving" : "ok"
+  const isHeldUp = track?.kind === "Blocked" || (identity === undefined && doubts.size > 0)
+  if (workingVoters(group) !== wanted || voters.length !== wanted || isHeldUp) return "degraded"
+  return hasLeftovers(group) ? "moving" : "ok"
 }
+
+const hasLeftovers = ({ kept, members, strays }: GroupPicture): boolean =>
+  strays.some(({ name }) => !kept.has(name)) ||
+  members.some(({ isVoter, name, node = name }) => !isVoter && node !== name)
 
 /** What keeps the group from its next step. */
 export const obstacleOf = ({ replicas, track }: GroupPicture): string | undefined => {
@@ -113,7 +111,7 @@ const groupRow = (group: GroupPicture, { picture, plan }: Round): GroupRow => {
     wanted,
     leader,
     state: groupState(group),
-    problem: obstacleOf(group) ?? (plan.stranded.has(group.group) ? noTarget : undefined),
+    problem: group.outage ?? obstacleOf(group) ?? (plan.stranded.has(group.group) ? noTarget : undefined),
     replicas: [
       ...members.map(({ isUp, isVoter, name, node }) => {
         const role = name === leader ? "leader" : isVoter ? "voter" : "learner"
@@ -125,7 +123,7 @@ const groupRow = (group: GroupPicture, { picture, plan }: Round): GroupRow => {
         return {
           name,
           node,
-          role: strays.includes(replica) ? "stray" : "new",
+          role: strays.includes(replica) ? roleOfStray(replica, group) : "new",
           isUp,
           url,
           kept: keptOf(name)
@@ -135,111 +133,8 @@ const groupRow = (group: GroupPicture, { picture, plan }: Round): GroupRow => {
   }
 }
 
-const noTarget = "no other node can take a replica"
+/** While no replica lists the members, a replica counts as the voter that it last was. */
+const roleOfStray = ({ isRetired, name }: GroupPicture["strays"][number], { kept, members }: GroupPicture) =>
+  members.length > 0 || isRetired || kept.has(name) ? "stray" : "voter"
 
-/** For `coterie why replicas`. */
-export const explainGroup = (group: GroupPicture, round: Round): ReadonlyArray<string> => {
-  const { group: name, members, strays, voters, wanted } = group
-  const alone = leftAlone(group)
-  const where = listed(voters.map(({ name, node }) => node ?? name))
-  return [
-    voters.length === 0 ? `the members of ${name} are not known` : `${name} has its voters on ${where}`,
-    wanted === undefined
-      ? "the host's wanted() does not name it, so it is left alone"
-      : `it should have ${plural(wanted, "voter")}, and ${workingVoters(group)} respond`,
-    ...voters.filter(({ isUp }) => !isUp).map((voter) => explainSilence(voter, group, round)),
-    ...members.flatMap((one) =>
-      one.node === undefined ? `${one.name} is named after no node, so it is never changed` : []
-    ),
-    ...alone.flatMap(({ name, why }) => [why, wayOut(group, name)]),
-    ...strays
-      .filter(
-        (stray) => wanted !== undefined && voters.length > 0 && !alone.some((one) => one.name === stray.name)
-      )
-      .map((stray) => `${stray.name} is no member; it is deleted once the group is whole`),
-    ...(wanted === undefined ? [] : explainMoves(group, round))
-  ]
-}
-
-const explainSilence = (
-  { isDead, name, node = name }: GroupPicture["voters"][number],
-  group: GroupPicture,
-  round: Round
-): string => {
-  const [{ identity, track }, { now, picture }] = [group, round]
-  if (identity?.discarded.includes(name) === true)
-    return `${name} is discarded, and leaves once its successor has a place`
-  const silence = `${name} has been unreachable for ${shortDuration(now - (track?.silentSince.get(name) ?? now))}`
-  const replaceAfter = shortDuration(picture.replaceMillis)
-  if (picture.nodes.get(node)?.hasTurn === true)
-    return `${silence}, and is not replaced during its restart; if that has stopped, run coterie restart --cancel`
-  if (isDead) return `${silence}, and counts as dead`
-  if (group.doubts.has(name)) return `${name} is in doubt, and is replaced after ${replaceAfter}`
-  if (
-    stoppedVoter({ ...group, voters: group.voters.filter((voter) => voter.name === name) }, round) ===
-    undefined
-  )
-    return `${silence}; it is replaced after ${replaceAfter} if its node is dead or drained, or it is broken`
-  const moved = movedVoter(group)
-  const cause = moved?.name === name ? moved.why : "its node is up"
-  return `${silence}, and ${cause}; start it, or rebuild it with ${discardCommand(group, name)}`
-}
-
-const explainMoves = (group: GroupPicture, round: Round): ReadonlyArray<string> => {
-  const { picture, plan, policy } = round
-  const running = runningMoves(round).find((move) => move.group === group.group)
-  const [planned, drop] = [running ? undefined : plan.moves.get(group.group), plan.drops.get(group.group)]
-  const isWaiting = planned !== undefined || drop !== undefined
-  const sentences = [
-    running &&
-      `${describeMove(running)} began ${shortDuration(running.ageMs)} ago, because ${moveReasons[running.cause]}; its step: ${running.step}`,
-    planned && `${describeMove(planned)} is planned, because ${moveReasons[planned.cause]}`,
-    drop === undefined ? undefined : `it has a voter too many, and the one on ${drop} is to go`,
-    plan.stranded.has(group.group) ? noTarget : undefined,
-    obstacleOf(group),
-    rebuildAdvice(group),
-    ...(isWaiting && policy.mode === "advise"
-      ? ["the agents only advise; replicas.mode: act lets them move it"]
-      : []),
-    ...(isWaiting ? balancingHolds(picture, policy) : [])
-  ].filter((sentence) => sentence !== undefined)
-  return sentences.length > 0 ? sentences : ["no move of it is planned"]
-}
-
-/** What the drain of a node waits for. A restart's drain moves no replica. `drained` may hold drains that are only being checked. */
-export const replicasOn = (
-  node: string,
-  drained: ReadonlyArray<string>,
-  { picture, policy }: Round
-): ReadonlyArray<Workload> => {
-  const own = picture.nodes.get(node)
-  if (own?.hasTurn === true) return []
-  const takers = [...picture.nodes.values()].filter(
-    ({ id, isListed, state }) => isListed && state !== "dead" && !drained.includes(id)
-  )
-  const held = [...picture.groups.values()].filter(
-    (group) =>
-      [...group.members, ...group.replicas, ...group.intents].some((one) => one.node === node) ||
-      picture.beginning.get(group.group)?.to === node ||
-      // Only a node that reports can show that it has no part in a group that cannot be read.
-      (group.members.length === 0 && group.replicas.length > 0 && !responds(own))
-  )
-  const whyStays = ({ identity, kept, members, replicas, voters, wanted }: GroupPicture) => {
-    if (wanted === undefined) return "the host's wanted() omits their groups: name them there, or delete them"
-    if (policy.mode === "advise") return "the agents only advise: set replicas.mode: act"
-    const here = [...members, ...replicas].filter((one) => one.node === node)
-    if (identity !== undefined && here.length > 0 && here.every(({ name }) => kept.has(name)))
-      return `nothing proves their removal: give each up with coterie group discard GROUP ${node}`
-    const seats = takers.length + voters.filter((voter) => voter.node === undefined).length
-    const isVoter = voters.some((voter) => voter.node === node)
-    return isVoter && seats < wanted
-      ? "too few other nodes can take them: add a node, or undrain one"
-      : undefined
-  }
-  return [...Map.groupBy(held, whyStays)].map(([stays, groups]) => {
-    const obstacles = groups.map(obstacleOf)
-    const isStuck = stays === undefined && !obstacles.includes(undefined)
-    const waitsFor = isStuck ? `${groups[0]?.group}: ${obstacles[0]}` : undefined
-    return { kind: "replicas", name: plural(groups.length, "replica"), count: groups.length, stays, waitsFor }
-  })
-}
+export const noTarget = "no other node can take a replica"

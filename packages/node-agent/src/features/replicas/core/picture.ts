@@ -23,6 +23,8 @@ export interface GroupPicture extends Holding, Identified {
   /** Undefined if the group is to be left alone. */
   readonly wanted: number | undefined
   readonly leader: string | undefined
+  /** Why it fails its clients, by the diagnosis of an agent beside a member. */
+  readonly outage: string | undefined
   /** Empty if no replica responds. */
   readonly members: ReadonlyArray<MemberPicture>
   readonly voters: ReadonlyArray<MemberPicture>
@@ -83,11 +85,13 @@ const combine = (group: string, holdings: ReadonlyArray<Holding>, sources: Sourc
   const moves = intents.filter(({ name }) => track?.givenUp.includes(name) !== true && !doubts.has(name))
   const kept = keptStrays(strays, identified, termOf(view), sources)
   const leader = track?.reading?.leader ?? view?.leader
+  const outage = outageOf(group, heard, nodes)
   const held = { replicas, intents, admitted, records }
   const picture = {
     group,
     wanted,
     leader,
+    outage,
     members,
     voters,
     moves,
@@ -99,6 +103,9 @@ const combine = (group: string, holdings: ReadonlyArray<Holding>, sources: Sourc
   }
   return { ...picture, isSettled: isSettled(picture, reported, nodes) }
 }
+
+const outageOf = (group: string, replicas: ReadonlyArray<ReportedReplica>, nodes: Sources["nodes"]) =>
+  replicas.flatMap(({ node }) => nodes.get(node)?.outages ?? []).find((one) => one.group === group)?.summary
 
 const termOf = (view: LocalView | undefined) => (view?.leader === undefined ? undefined : view.term)
 

@@ -1,5 +1,5 @@
 /** The findings about replicas. */
-import { type Rule, rule } from "@coterie/election/rules"
+import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
 import { about, agentDown } from "../../../runtime/status/core/rules.ts"
 import { groupsThat, hasLasted } from "./findings.ts"
@@ -175,6 +175,23 @@ const deadAgentVoter = rule({
   }
 })
 
+const modesDiffer = rule({
+  code: "replicas.modesDiffer",
+  level: "problem",
+  detect: ({ picture, policy }: Round) => {
+    const others = [...picture.nodes.values()].filter(({ mode = policy.mode }) => mode !== policy.mode)
+    return others.length === 0 ? [] : [{ members: [], others: others.map(({ id }) => id) }]
+  },
+  summary: ({ others }, { coordinator, policy }) =>
+    `replicas.mode is ${policy.mode} on the coordinator ${coordinator}, but not on ${fewOf(others)}`,
+  remedy: "give every agent the same mode, and run coterie reload for each",
+  page: {
+    meaning: "Only the coordinator's mode counts, so repairs may begin or end when another agent takes over.",
+    seen: "The agents report different values of `replicas.mode`.",
+    remedy: "Give every agent the same mode."
+  }
+})
+
 const unmanaged = rule({
   code: "replicas.unmanaged",
   level: "note",
@@ -214,6 +231,7 @@ export const replicasRules: ReadonlyArray<Rule<Round>> = [
   stranded,
   stuck,
   deadAgentVoter,
+  modesDiffer,
   unmanaged,
   foreignMember
 ]

@@ -1,26 +1,22 @@
 /** Inspects one group's data, and finds the members that are damaged or may not lead. */
 import type { MembersReading } from "@coterie/election"
 import type { GroupFacts } from "@coterie/rebalancer/replicas"
-import { Duration, Effect } from "effect"
+import { Effect } from "effect"
 
 import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
 import { lastingFault } from "../../../runtime/engines/core/lastingFault.ts"
-import { usualInspectTimeout } from "../../../runtime/engines/EngineSession.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
+import { inspectWithin } from "../../../runtime/engines/shareReadings.ts"
 
 type Faults = Pick<GroupFacts, "damaged" | "mayNotLead">
 
 /** Undefined for an engine without a diagnosis. A sentence if the inspection has failed, or has missed a member that responds. */
 export const findFaults = Effect.fnUntraced(
   function* (engine: OpenEngine, { group, members }: MembersReading) {
-    const { inspect, inspectTimeout: timeout = usualInspectTimeout } = engine.session()
-    if (inspect === undefined) return undefined
-    const reading = yield* inspect({ timeout, readsData: true, groups: [group] }).pipe(
-      Effect.mapError(({ detail }) => detail),
-      Effect.timeoutOrElse({
-        duration: Duration.times(timeout, 2),
-        orElse: () => Effect.fail("it timed out")
-      })
+    if (engine.session().inspect === undefined) return undefined
+    const reading = yield* Effect.mapError(
+      inspectWithin(engine.session, { readsData: true, groups: [group] }),
+      ({ detail }) => detail
     )
     const inspected = (name: string) => reading.members.find((one) => isCalled(one, name))
     const missed = members.find(({ answers, name }) => answers && inspected(name)?.silence !== undefined)

@@ -4,6 +4,7 @@ import { Duration, Effect, Stream } from "effect"
 
 import { Overrides } from "../../drain/Overrides.ts"
 import { hostCall, reportCall, stepCall } from "../messages.ts"
+import { followOutages } from "./followOutages.ts"
 import { type LocalNode, watchLocalReplicas } from "./localReplicas.ts"
 import { makeOrderHandler } from "./obeyOrders.ts"
 import { stepInGroup } from "./stepInGroup.ts"
@@ -28,12 +29,16 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
         ? handler(request)
         : Effect.raceFirst(untilGone(membership, peer, name), call(calls, peer, request, limits?.()))
   })
+  const outages = yield* followOutages(node.settings)
   const obey = yield* makeOrderHandler(node, local)
   return {
     isShunnedNow: local.isShunnedNow,
     report: yield* serve(reportCall, (request) =>
-      Effect.flatMap(Effect.isSuccess(mayAct), (may) =>
-        local.report(may ? request : { ...request, token: undefined, assign: undefined })
+      Effect.isSuccess(mayAct).pipe(
+        Effect.flatMap((may) =>
+          local.report(may ? request : { ...request, token: undefined, assign: undefined })
+        ),
+        Effect.map((reply) => ({ ...reply, mode: node.settings().mode, outages: outages() }))
       )
     ),
     host: yield* serve(

@@ -34,8 +34,8 @@ export const lastAddresses = (
   const reached = members.filter(isReached).map(({ name }) => name)
   if (reached.length === 0 || !reached.every((name) => gone.has(name))) return []
   if (reached.length < members.length) return [`clients can connect only to ${fewOf(reached)}`]
-  // Where all are reached and all stop, the groups say why not.
-  return groups.length === 0
+  // Where all are reached and all stop, the groups say why not. A platform's node may hold no replica at all.
+  return groups.length === 0 && members.every(({ node }) => node === undefined)
     ? ["no known member would remain for clients; if there are more, give every member's address"]
     : []
 }

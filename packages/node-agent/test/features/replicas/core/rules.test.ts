@@ -51,6 +51,10 @@ const findings = ({
 }
 
 const cases = {
+  "agents in different modes": [
+    { nodes: { n2: { mode: "advise" } }, coordinator: "n1" },
+    ["modesDiffer: replicas.mode is act on the coordinator n1, but not on n2"]
+  ],
   "a whole group": [{}, []],
   "a surplus voter": [{ voters: [...three, "n4"] }, ["tooMany: group t1 has more voters than wanted"]],
   "a dead node": [

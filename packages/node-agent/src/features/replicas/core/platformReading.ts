@@ -1,0 +1,122 @@
+/** Makes one reading of a platform out of several agents' readings. Every agent chooses the same readers, and so gives the same answer. */
+import type { EngineMember, EngineReading, Unchecked } from "@coterie/election"
+import { nodeOfReplica } from "@coterie/rebalancer/replicas"
+
+import type { ReadingScope } from "../../../runtime/engines/EngineHealth.ts"
+import { votersKnownTo } from "./doubts.ts"
+import { isShunned } from "./ownRecord.ts"
+import type { Holding } from "./Sources.ts"
+
+/** A group as the nodes' reports show it. */
+export interface ReportedGroup {
+  readonly group: string
+  /** The replicas that may be its members, each with its node. */
+  readonly holders: ReadonlyArray<{ readonly name: string; readonly node: string }>
+  /** The nodes that can read it, the leader's first. */
+  readonly readers: ReadonlyArray<string>
+}
+
+type Reports = ReadonlyMap<
+  string,
+  { readonly holdings: ReadonlyMap<string, Holding>; readonly responds: boolean }
+>
+
+/** In order of name. */
+export const reportedGroups = (reports: Reports): ReadonlyArray<ReportedGroup> => {
+  const all = [...reports.values()].flatMap(({ holdings }) =>
+    [...holdings.values()].flatMap(({ replicas }) => replicas)
+  )
+  const groups = [...Map.groupBy(all, ({ group }) => group)].map(([group, listed]): ReportedGroup => {
+    const replicas = listed.filter(({ isRetired, record }) => !isRetired && !isShunned(record))
+    const named = replicas.flatMap(
+      (replica) => votersKnownTo(replica) ?? replica.record?.identity?.voters ?? []
+    )
+    const others = [...new Set(named)].filter((name) => !replicas.some((one) => one.name === name))
+    const readers = replicas
+      .filter(({ isRunning, node }) => isRunning && reports.get(node)?.responds === true)
+      .toSorted((one, other) => rankOf(other) - rankOf(one) || (one.node < other.node ? -1 : 1))
+    return {
+      group,
+      holders: [...replicas, ...others.map((name) => ({ name, node: nodeOfReplica(name, reports) ?? name }))],
+      readers: [...new Set(readers.map(({ node }) => node))]
+    }
+  })
+  return groups
+    .filter(({ holders }) => holders.length > 0)
+    .toSorted((one, other) => (one.group < other.group ? -1 : 1))
+}
+
+const rankOf = ({ follows, name, view }: Holding["replicas"][number]): number =>
+  Number(view !== undefined) + Number(follows !== undefined) + Number(follows === name)
+
+/** A word that is neither a node nor a replica may be a host or an address, which any group may use. */
+export const groupsIn = (
+  all: ReadonlyArray<ReportedGroup>,
+  { groups, nodes }: ReadingScope,
+  known: ReadonlySet<string>
+) => {
+  if (groups !== undefined) return all.filter(({ group }) => groups.includes(group))
+  const holds = ({ holders }: ReportedGroup, word: string) =>
+    holders.some(({ name, node }) => word === node || word === name)
+  return nodes?.every((word) => known.has(word) || all.some((group) => holds(group, word))) === true
+    ? all.filter((group) => nodes.some((word) => holds(group, word)))
+    : all
+}
+
+/** The reading of a single group names no group in its findings, which on a platform they must. */
+export const withGroupNamed = (reading: EngineReading, asked: ReadonlyArray<string>): EngineReading => {
+  if (asked.length !== 1) return reading
+  const title = `group ${asked[0]}`
+  const findings = reading.findings.map((finding) =>
+    Object.assign({}, finding, {
+      subject: finding.subject === undefined ? title : `${title}: ${finding.subject}`,
+      summary: `${title}: ${finding.summary}`
+    })
+  )
+  return { ...reading, findings }
+}
+
+/** `empty` are nodes that were asked about, and may hold no replica at all. */
+export const joinReadings = (
+  parts: ReadonlyArray<EngineReading>,
+  unread: ReadonlyArray<ReportedGroup>,
+  { empty, nodes }: { readonly empty: ReadonlyArray<string>; readonly nodes: ReadonlySet<string> }
+): EngineReading => {
+  const unknown = unread.flatMap(({ holders }) => holders.map(({ name }) => ({ name })))
+  const byName = Map.groupBy([...parts.flatMap(({ members }) => members), ...unknown], ({ name }) => name)
+  const members = [...byName.values()].flatMap((same) => worstOf(same).map((member) => onNode(member, nodes)))
+  const idle = empty
+    .filter((id) => !members.some(({ node }) => node === id))
+    .map((id) => ({ name: id, node: id }))
+  const unchecked = [...parts.flatMap((part) => part.unchecked), ...unread.map(unreadGroup)]
+  return {
+    members: [...members, ...idle].toSorted((one, other) => (one.name < other.name ? -1 : 1)),
+    groups: parts.flatMap(({ groups }) => groups).toSorted((one, other) => (one.name < other.name ? -1 : 1)),
+    findings: parts.flatMap(({ findings }) => findings),
+    unchecked: [...new Map(unchecked.map((fact) => [JSON.stringify(fact), fact])).values()]
+  }
+}
+
+/** Replicas of several groups may have their node's name. They are one member, which does not respond if any of them does not. */
+const worstOf = (same: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember> =>
+  same
+    .toSorted((one, other) => Number(other.silence !== undefined) - Number(one.silence !== undefined))
+    .slice(0, 1)
+
+/** The node's id selects all of its replicas, also where one of them has that very name. */
+const onNode = (member: EngineMember, nodes: ReadonlySet<string>): EngineMember => {
+  const node = nodeOfReplica(member.name, nodes)
+  if (node === undefined || !nodes.has(node)) return member
+  return {
+    ...member,
+    node,
+    aliases: node === member.name ? member.aliases : [...(member.aliases ?? []), node]
+  }
+}
+
+const unreadGroup = ({ group, holders }: ReportedGroup): Unchecked => ({
+  what: `group ${group}, which no agent can read`,
+  needs: "a replica that responds, beside an agent of this release",
+  isOfFailOver: true,
+  blocks: { stop: holders.map(({ name }) => name).toSorted() }
+})

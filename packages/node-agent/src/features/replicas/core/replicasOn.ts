@@ -1,0 +1,48 @@
+/** Says what the drain of a node waits for. */
+import { plural } from "@coterie/election/rules"
+
+import type { Workload } from "../../drain/responses.ts"
+import { obstacleOf, type Round } from "./overview.ts"
+import type { GroupPicture } from "./picture.ts"
+import { nodeOfMember, responds } from "./Sources.ts"
+
+/** A restart's drain moves no replica. `drained` may hold drains that are only being checked. */
+export const replicasOn = (
+  node: string,
+  drained: ReadonlyArray<string>,
+  { picture, policy }: Round
+): ReadonlyArray<Workload> => {
+  const own = picture.nodes.get(node)
+  if (own?.hasTurn === true) return []
+  const takers = [...picture.nodes.values()].filter(
+    ({ id, isListed, state }) => isListed && state !== "dead" && !drained.includes(id)
+  )
+  const held = [...picture.groups.values()].filter(
+    (group) =>
+      [...group.members, ...group.replicas, ...group.intents].some((one) => one.node === node) ||
+      picture.beginning.get(group.group)?.to === node ||
+      // Only a node that reports can show that it has no part in a group that cannot be read.
+      (group.members.length === 0 && !responds(own) && mayHaveMemberOn(node, group, picture))
+  )
+  const whyStays = ({ identity, kept, members, replicas, voters, wanted }: GroupPicture) => {
+    if (wanted === undefined) return "the host's wanted() omits their groups: name them there, or delete them"
+    if (policy.mode === "advise") return "the agents only advise: set replicas.mode: act"
+    const here = [...members, ...replicas].filter((one) => one.node === node)
+    if (identity !== undefined && here.length > 0 && here.every(({ name }) => kept.has(name)))
+      return `nothing proves their removal: give each up with coterie group discard GROUP ${node}`
+    const seats = takers.length + voters.filter((voter) => voter.node === undefined).length
+    const isVoter = voters.some((voter) => voter.node === node)
+    return isVoter && seats < wanted
+      ? "too few other nodes can take them: add a node, or undrain one"
+      : undefined
+  }
+  return [...Map.groupBy(held, whyStays)].map(([stays, groups]) => {
+    const obstacles = groups.map(obstacleOf)
+    const isStuck = stays === undefined && !obstacles.includes(undefined)
+    const waitsFor = isStuck ? `${groups[0]?.group}: ${obstacles[0]}` : undefined
+    return { kind: "replicas", name: plural(groups.length, "replica"), count: groups.length, stays, waitsFor }
+  })
+}
+
+const mayHaveMemberOn = (node: string, { identity }: GroupPicture, { nodes }: Round["picture"]): boolean =>
+  identity?.members.some((name) => nodeOfMember(name, nodes) === node) ?? true

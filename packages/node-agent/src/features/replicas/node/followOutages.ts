@@ -1,0 +1,28 @@
+/** Tells the coordinator which local groups fail their clients although they have a leader, such as a group that is over its quota. */
+import type { EngineReading } from "@coterie/election"
+import { Effect } from "effect"
+
+import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
+import type { Settings } from "../config.ts"
+
+/** Returns a function that gives the outages of the last background check. A report must not wait for the first one. */
+export const followOutages = Effect.fnUntraced(function* (settings: Settings) {
+  const { latest } = yield* EngineHealth
+  let outages: ReturnType<typeof outagesIn> = []
+  const follow = Effect.gen(function* () {
+    yield* Effect.sleep(settings().interval)
+    outages = (yield* latest).flatMap(({ reading }) => outagesIn(reading))
+  })
+  yield* Effect.forkScoped(Effect.forever(follow))
+  return () => outages
+})
+
+/** A reading of several groups puts the group before each summary. */
+const outagesIn = ({ findings, groups }: EngineReading) =>
+  findings
+    .filter(({ impairs, level }) => level === "outage" && impairs !== "view")
+    .flatMap(({ summary }) => {
+      const [, named, rest = summary] = /^group (\S+): (.*)$/s.exec(summary) ?? []
+      const group = named ?? (groups.length === 1 ? groups[0]?.name : undefined)
+      return group === undefined ? [] : [{ group, summary: rest }]
+    })

@@ -1,0 +1,57 @@
+/** The nodes' reports as any agent can get them, without a coordinator. An unchanged report is not sent again. */
+import { monotonicMillis } from "@coterie/membership"
+import { Effect, Semaphore } from "effect"
+
+import { type Holding, holdingsOf } from "../core/Sources.ts"
+import type { Version } from "../messages.ts"
+import type { NodeCalls } from "../node/serveNode.ts"
+
+/** What a node has of each group. */
+export interface LastReport {
+  readonly holdings: ReadonlyMap<string, Holding>
+  /** Whether the node responded to the last request. */
+  readonly responds: boolean
+}
+
+export interface ReportWanted {
+  readonly maxAgeMillis: number
+  /** The node first reads this group again. */
+  readonly refresh?: string | undefined
+}
+
+export type LastReports = ReturnType<typeof makeLastReports>
+
+interface Entry {
+  readonly lock: Semaphore.Semaphore
+  atMillis: number
+  version: Version | undefined
+  last: LastReport
+}
+
+/** Returns a function that gives a node's report. `wanted` sees the last one, and says how old that may be. */
+export const makeLastReports = (nodes: NodeCalls) => {
+  const entries = new Map<string, Entry>()
+  return (node: string, wanted: (last: LastReport) => ReportWanted): Effect.Effect<LastReport> => {
+    const entry: Entry = entries.get(node) ?? {
+      lock: Semaphore.makeUnsafe(1),
+      atMillis: -Infinity,
+      version: undefined,
+      last: { holdings: new Map(), responds: false }
+    }
+    entries.set(node, entry)
+    const get = Effect.gen(function* () {
+      const { maxAgeMillis, refresh } = wanted(entry.last)
+      if ((yield* monotonicMillis) - entry.atMillis < maxAgeMillis) return entry.last
+      const reply = yield* nodes.report(node, { known: entry.version, refresh }).pipe(
+        Effect.timeout("1 second"),
+        Effect.orElseSucceed(() => undefined)
+      )
+      const holdings = reply?.report === undefined ? entry.last.holdings : holdingsOf(node, reply.report)
+      entry.atMillis = yield* monotonicMillis
+      entry.version = reply?.version ?? entry.version
+      entry.last = { holdings, responds: reply !== undefined }
+      return entry.last
+    })
+    return entry.lock.withPermit(get)
+  }
+}

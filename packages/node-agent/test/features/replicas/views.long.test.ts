@@ -1,0 +1,50 @@
+/** Every agent answers for every group: whole agents on virtual time. */
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+
+import { makeFleet, quickly, three, until } from "./fleet.ts"
+
+/** n1 coordinates, and has no replica of `far`. n5 has none at all. */
+const twoGroups = Effect.gen(function* () {
+  const fleet = yield* makeFleet("learner", { mode: "advise" })
+  fleet.create("near", three)
+  fleet.create("far", ["n2", "n3", "n4"])
+  fleet.state.damaged = []
+  yield* fleet.start(...three, "n4", "n5")
+  yield* fleet.says("status", /2 groups on 5 nodes/)
+  const mayStop = (node: string, at: string, more = "") =>
+    fleet.request(`/v1/ok-to-stop?node=${node}${more}`, { at })
+  return { ...fleet, mayStop }
+})
+
+it.effect("an agent without a replica of a group knows its faults, and names the group", () =>
+  Effect.gen(function* () {
+    const { mayStop, says, state } = yield* twoGroups
+    assert.isTrue((yield* mayStop("n3", "n1")).isOk)
+    assert.deepStrictEqual((yield* mayStop("n5", "n1")).reasons, [])
+    state.damaged = ["n4"]
+    const [beside, far, idle] = yield* Effect.forEach(["n2", "n1", "n5"], (at) => mayStop("n3", at))
+    assert.match(beside.reasons.join(), /n4/)
+    assert.deepStrictEqual([far, idle], [beside, beside])
+    assert.isTrue((yield* mayStop("n1", "n1")).isOk, "n1 has no part in the damaged group")
+    yield* says("status", /group far: its data is damaged/, "n5")
+  }).pipe(quickly)
+)
+
+it.effect("a group that no agent can read blocks the stop of its nodes, and nothing claims a repair", () =>
+  Effect.gen(function* () {
+    const { mayStop, replicas, request, says } = yield* twoGroups
+    for (const replica of replicas) replica.isRunning = replica.group !== "far"
+    const why = yield* says("why replicas far", /n2 is not running[^]*coterie group recover far --from n2/)
+    assert.notMatch(why, /no member|is replaced/)
+    const { groups } = yield* until(request("/v1/replicas"), (all) => all.groups[0].state === "unavailable")
+    assert.notInclude(JSON.stringify(groups), "stray")
+
+    assert.match(
+      (yield* mayStop("n4", "n1")).reasons.join(),
+      /could not check group far, which no agent can read/
+    )
+    assert.isTrue((yield* mayStop("n4", "n1", "&acceptUnchecked=true")).isOk)
+    assert.isTrue((yield* mayStop("n1", "n4")).isOk)
+  }).pipe(quickly)
+)
