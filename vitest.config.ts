@@ -17,11 +17,20 @@ const files = (kind: string) => `{packages,tools}/*/test/**/*${kind}.test.ts`
 const integration = files(".integration")
 /** Suites that start processes of our own. */
 const endToEnd = files(".e2e")
-/** Slow files of any kind run only with COTERIE_LONG=1, which also gives simulations all their seeds. */
-const leftOut = process.env["COTERIE_LONG"] === "1" ? [] : [files(".long*")]
+/** `.ci/nightly` runs these files, and `.ci/run` all others. */
+const nightly = ["**/*.nightly.*"]
 
-/** CI names its runs. There, `packages:try` runs the same programs as this file. */
-const doubles = process.env["COTERIE_REPORT"] === undefined ? [] : ["**/pagePrograms.*"]
+/** The name of CI's run, if this is one. */
+const report = process.env["COTERIE_REPORT"]
+
+/** Slow files of any kind run only with COTERIE_LONG=1, which also gives simulations all their seeds. */
+const leftOut = [
+  ...(process.env["COTERIE_LONG"] === "1" ? [] : [files(".long*")]),
+  ...(report === undefined || report === "nightly" ? [] : nightly)
+]
+
+/** In CI, `packages:try` runs the same programs as this file. */
+const doubles = report === undefined ? [] : ["**/pagePrograms.*"]
 
 /** Simulations only compute. */
 const simulations = files(".sim")
@@ -67,7 +76,7 @@ export default defineConfig({
     // Workers and the programs that they start share compiled code.
     env: { COTERIE_SEED: String(seed), NODE_COMPILE_CACHE: join(import.meta.dirname, ".cache/compiled") },
     setupFiles: join(import.meta.dirname, "tools/repository/src/test-setup.ts"),
-    reporters: [...configDefaults.reporters, makeReporter(seed, process.env["COTERIE_REPORT"])],
+    reporters: [...configDefaults.reporters, makeReporter(seed, report)],
     silent: "passed-only",
     // Only for what hangs: a busy machine may take ten times as long as an idle one.
     testTimeout: 120_000,

@@ -4,12 +4,14 @@ on:
   pull_request:
   push:
     branches: [main]
+  schedule:
+    - cron: "17 2 * * *"
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
@@ -30,7 +32,7 @@ jobs:
       - run: npx oxfmt --check
 
   everything:
-    if: github.event_name == 'push'
+    if: github.event_name != 'pull_request'
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # The engines come from Debian. The trials make network namespaces, which needs root and a privileged container.
@@ -47,5 +49,9 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
+      - uses: actions/cache@v4
+        with:
+          path: tools/engines/.cache
+          key: engines-${{ runner.arch }}-${{ hashFiles('tools/engines/src/Engine.ts', 'tools/engines/**/go.sum') }}
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run
+      - run: ${{ github.event_name == 'schedule' && '.ci/nightly' || '.ci/run' }}

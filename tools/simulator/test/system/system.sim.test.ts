@@ -53,8 +53,8 @@ describe("the real code in the simulator", () => {
   })
 
   it("keeps its promises with fresh seeds", async () => {
-    const seconds = isLong ? 120 : 3
-    // A few runs of `replicas` would use up this time. Search it with `npm run sim`.
+    const seconds = 3
+    // A few runs of `replicas` would use up this time. The nightly search has it.
     const workloads = workloadNames.filter((name) => name !== "replicas")
     assert.strictEqual(await failuresOf({ workloads, firstSeed: freshSeed(), runs: Infinity, seconds }), "")
   })
