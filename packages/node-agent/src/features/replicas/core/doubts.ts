@@ -30,8 +30,24 @@ export const contradictionOf = (replica: ReportedReplica, identity: Identity): s
   if (known === undefined || agree(known, identity.voters)) return undefined
   // A replica that was merely away has an old list, which its record vouches for.
   const isMerelyOld =
-    record?.joined === undefined ? isRetired && !replica.isRunning : record.hasJumped !== true
+    record?.joined === undefined
+      ? (isRetired && !replica.isRunning) || missedItsRemoval(replica, identity)
+      : record.hasJumped !== true
   return isMerelyOld ? undefined : `${name} lists ${theVoters(known)}, but ${ours}`
+}
+
+/**
+ * A node may be away from before its group gets an id until long after its replica's removal. That replica lists only members of the chain, and
+ * has no leader. An emptied or recovered one lists fewer than three, or others.
+ */
+const missedItsRemoval = (replica: ReportedReplica, { members, removed }: Identity): boolean => {
+  const [known = [], gone] = [votersKnownTo(replica), removed.map(({ name }) => name)]
+  return (
+    gone.includes(replica.name) &&
+    replica.follows === undefined &&
+    known.length >= 3 &&
+    known.every((name) => members.includes(name) || gone.includes(name))
+  )
 }
 
 /** For a group that has no identity yet. Of two clusters that contradict each other, the smaller one or the one without a leader is in doubt. */

@@ -1,0 +1,27 @@
+import { assert, it } from "vitest"
+
+import { contradictionOf } from "../../../../src/features/replicas/core/doubts.ts"
+
+/** It had the voters n1 to n3, and has replaced two of them since. */
+const identity = {
+  id: "1",
+  voters: ["n1", "n4", "n5"],
+  members: ["n1", "n4", "n5"],
+  removed: [
+    { name: "n3", lastEpoch: 1 },
+    { name: "n2", lastEpoch: 3 }
+  ]
+}
+
+const doubtAbout = (voters, follows?) =>
+  contradictionOf({ name: "n3", isRunning: true, follows, view: { voters } }, identity)
+
+it("a removed replica that was away when its group got an id is merely old", () => {
+  assert.isUndefined(doubtAbout(["n1", "n2", "n3"]))
+})
+
+it("such a replica is in doubt if it has a leader, or lists voters that its group never had together", () => {
+  assert.isDefined(doubtAbout(["n1", "n2", "n3"], "n3"))
+  assert.isDefined(doubtAbout(["n3"]))
+  assert.isDefined(doubtAbout(["n3", "n6", "n7"]))
+})
