@@ -191,7 +191,8 @@ const GroupFacts = Schema.Struct({
       isStarting: Schema.Boolean,
       isRetired: Schema.Boolean,
       follows: Text,
-      addressListedBy: Text
+      addressListedBy: Text,
+      wasMember: Schema.optional(Schema.Boolean)
     })
   ),
   intents: Schema.Array(Schema.Struct({ ...intentFields, node: Schema.String })),

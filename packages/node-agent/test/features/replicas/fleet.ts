@@ -57,7 +57,15 @@ export const makeFleet = Effect.fnUntraced(function* (
     { services: Context.Context<ApiServer | PeerCalls | Replicas | Turns>; scope: Scope.Scope }
   >()
   const start = Effect.fnUntraced(function* (id: string, node = {}) {
-    const program = makeAgent([drain, groups, platform.featureFor(id), replicas, decommission, okToStop, restart])
+    const program = makeAgent([
+      drain,
+      groups,
+      platform.featureFor(id),
+      replicas,
+      decommission,
+      okToStop,
+      restart
+    ])
     const config = yield* program.configFrom({
       cluster: "test",
       node: { id, stateFolder, ...node },

@@ -113,7 +113,12 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       const read = asked.filter((name) => seenFrom(node, name) !== undefined)
       const members = replicas.filter(({ group }) => read.includes(group))
       const damaged = members.filter((one) => state.damaged.includes(one.node)).map(({ name }) => name)
-      const finding = { code: "memory.damaged", level: "problem", summary: "its data is damaged", impairs: "copy" }
+      const finding = {
+        code: "memory.damaged",
+        level: "problem",
+        summary: "its data is damaged",
+        impairs: "copy"
+      }
       return {
         members: members.map(({ name, node: host }) => ({ name, host })),
         groups: read.map((name) => {

@@ -23,6 +23,8 @@ export interface HostedReplica extends Replica {
   readonly follows?: string | undefined
   /** A group that lists its peer address for some other member. */
   readonly addressListedBy?: string | undefined
+  /** The group has had a member of this name, so its host and the engine agree on the name. */
+  readonly wasMember?: boolean | undefined
 }
 
 /** Why a group gets a new replica. */

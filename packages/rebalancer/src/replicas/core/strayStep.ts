@@ -43,7 +43,7 @@ const retire = (stray: HostedReplica, members: ReadonlyArray<PlacedMember>): Rep
 
 /** Each of these may be a living member that its host lists wrongly. */
 const whyKept = (
-  { follows, isRunning, name, node, peerAddress }: HostedReplica,
+  { follows, isRunning, name, node, peerAddress, wasMember }: HostedReplica,
   members: ReadonlyArray<PlacedMember>
 ): ReplicaStep | undefined => {
   if (nodeOfReplica(name, new Set([node])) !== node)
@@ -53,7 +53,7 @@ const whyKept = (
     return blocked(`${node} lists ${name} at the address of the member ${owner.name}; correct its host`)
   // Coterie did not choose this name, so the engine may know the replica by another one.
   const stranger = members.find((member) => member.isVoter && member.answers && member.node === undefined)
-  if (isRunning && name === node && stranger !== undefined)
+  if (isRunning && name === node && wasMember !== true && stranger !== undefined)
     return blocked(
       `${node} lists ${name}, which may be the voter ${stranger.name}; correct its host, or stop it by hand`
     )

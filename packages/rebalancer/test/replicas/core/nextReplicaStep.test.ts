@@ -261,6 +261,10 @@ cases("a replica that is no member", {
     withStray({}, ["n1", "n2", "etcd-0"]),
     /^n4 lists n4, which may be the voter etcd-0/
   ],
+  "is stopped beside a voter that is not ours, if the group has had a member of its name": [
+    withStray({ wasMember: true }, ["n1", "n2", "etcd-0"]),
+    "stop n4"
+  ],
   "is kept if it is named after another node": [withStray({ ...stopped, node: "n5" }), /delete it by hand$/],
   "stops all changes if it follows another leader": [withStray({ follows: "n4" }), /^it may exist twice/],
   "stops all changes if there are as many as voters": [

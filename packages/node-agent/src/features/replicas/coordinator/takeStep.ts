@@ -95,8 +95,9 @@ const distrustedIn = ({ doubts, identity }: GroupPicture) => [
 /** The step never sees a replica that must keep its data, so that not even an agent of an earlier release can touch it. */
 const replicasFor = (picture: GroupPicture, sources: Sources): GroupFacts["replicas"] => {
   const { doubts, identity, intents, kept, replicas } = picture
-  return replicas.flatMap((replica) => {
-    const { name } = replica
+  return replicas.flatMap((reported) => {
+    const { name } = reported
+    const replica = { ...reported, wasMember: identity?.removed.some((one) => one.name === name) }
     // An operator has given it up, whichever leader it follows.
     if (identity?.discarded.includes(name) === true) return [{ ...replica, follows: undefined }]
     if (kept.has(name) || doubts.has(name)) return []
