@@ -51,7 +51,9 @@ export const Operation = Schema.Struct({
   /** Present if the list of agents follows by itself; else the operator edits it. `successor` is the agent of the replacement. */
   agents: Schema.optionalKey(
     Schema.Struct({
-      successor: Schema.optionalKey(Schema.Struct({ address: Schema.String, votes: Schema.Boolean }))
+      successor: Schema.optionalKey(Schema.Struct({ address: Schema.String, votes: Schema.Boolean })),
+      /** The replacement's agent is running without a vote, and is given the node's. */
+      appoints: Schema.optionalKey(Schema.Boolean)
     })
   ),
   /** How many steps each part had at first, for the progress bar. */

@@ -126,13 +126,26 @@ const wantedChanges = Effect.fnUntraced(function* (
   }
 })
 
-/** The step of an operation that takes its agent out of the voters; none where the agent stays one until its successor votes. */
-export const listSteps = Effect.fnUntraced(function* ({ agents, node, replacement }: Operation) {
+/** The steps of an operation among the agents' voters. A living voter stays one until its successor votes, which may be after the operation. */
+export const listSteps = Effect.fnUntraced(function* (operation: Operation) {
+  const { agents, node, replacement } = operation
   const voters = voterIds((yield* PeerNetwork).agents.current().list)
-  if (agents === undefined || replacement?.name === node || !voters.includes(node)) return []
+  if (agents === undefined || replacement?.name === node) return []
+  const appointee = yield* appointeeOf(operation)
+  const leave = voters.includes(node) ? [`take ${node} out of the agents' voters`] : []
+  if (appointee !== undefined) return [`add ${appointee} to the agents' voters`, ...leave]
   const waits =
     replacement !== undefined && !voters.includes(replacement.name) && (yield* livingMembers).includes(node)
-  return waits ? [] : [`take ${node} out of the agents' voters`]
+  return waits ? [] : leave
+})
+
+/** The agent that is still to get the node's vote. With `--allow-fewer`, the operation does not wait for one that is down. */
+const appointeeOf = Effect.fnUntraced(function* ({ agents, consent, replacement }: Operation) {
+  if (agents?.appoints !== true || replacement === undefined) return undefined
+  const { name } = replacement
+  const isWaived = consent.allowsFewer === true && !(yield* livingMembers).includes(name)
+  const votes = voterIds((yield* PeerNetwork).agents.current().list).includes(name)
+  return isWaived || votes ? undefined : name
 })
 
 /** The last part of an operation. */
@@ -143,6 +156,8 @@ export const leaveList = Effect.fnUntraced(function* (
 ) {
   const steps = yield* listSteps(operation)
   if (steps.length === 0) return { ...pending, isDone: true } satisfies PartReport
+  const refusal = yield* appoint(operation)
+  if (refusal !== undefined) return { ...pending, steps, blockers: [refusal] } satisfies PartReport
   const isMoving = yield* stepInList(store, all, [...all.filter(hasLeft), operation])
   const blocker = {
     problem: `${operation.node} cannot be taken out of the agents' voters`,
@@ -154,4 +169,17 @@ export const leaveList = Effect.fnUntraced(function* (
     blockers: isMoving ? [] : [blocker],
     waitsFor: "the agents' new list"
   } satisfies PartReport
+})
+
+/** Tells the successor that it is to vote. Returns a blocker if that fails. */
+const appoint = Effect.fnUntraced(function* (operation: Operation) {
+  const [appointee, { agentsExchange: exchange }] = [yield* appointeeOf(operation), yield* PeerNetwork]
+  if (appointee === undefined || exchange === undefined) return undefined
+  return yield* Effect.match(exchange.appoint(appointee), {
+    onSuccess: () => undefined,
+    onFailure: (cause) => ({
+      problem: `${appointee} cannot take the vote of ${operation.node}: ${typeof cause === "string" ? cause : cause.message}`,
+      remedy: `fix or start ${appointee}; if it is gone, repeat the command with --allow-fewer`
+    })
+  })
 })

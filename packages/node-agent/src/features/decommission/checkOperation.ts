@@ -4,7 +4,7 @@ import { Effect } from "effect"
 
 import { agentsFacts, followUpsOf } from "./agentsFacts.ts"
 import { listSteps } from "./changeList.ts"
-import { agentBlockers } from "./core/agentsOutlook.ts"
+import { agentBlockers, tooFewVoters } from "./core/agentsOutlook.ts"
 import { dependentAgents } from "./core/dependentAgents.ts"
 import type { Survey } from "./groupDelegates.ts"
 import { hasLeft, type Operation, serversOf } from "./Operation.ts"
@@ -46,6 +46,8 @@ export const checkOperation = Effect.fnUntraced(function* (
   const isFalselyDead = consent.isDead === true && isComplete && answers
   const retired = all.filter((other) => hasLeft(other) && other.node === replacement?.name)
   const staying = (yield* (yield* Membership).members).filter(({ id }) => facts.staying.includes(id))
+  const amongAgents = agentBlockers(facts)
+  const successorVotes = operation.agents?.successor?.votes !== false
   const blockers = [
     ...unresolved,
     ...(isFalselyDead ? [{ problem: `${node} answers`, remedy: "leave --dead out" }] : []),
@@ -53,7 +55,8 @@ export const checkOperation = Effect.fnUntraced(function* (
       problem: `${other.node} is decommissioned`,
       remedy: `run coterie recommission ${other.node} first`
     })),
-    ...agentBlockers(facts),
+    ...amongAgents,
+    ...(amongAgents.length > 0 || consent.allowsFewer === true ? [] : tooFewVoters(facts, successorVotes)),
     ...dependentAgents(staying, serversOf(operation)?.servers ?? []),
     ...reports.flatMap((report) => report.blockers)
   ]

@@ -11,30 +11,50 @@ import { joinCommand, newAgentAddress } from "./core/joinCommand.ts"
 import { hostIn } from "./core/replacementAddress.ts"
 import type { Operation } from "./Operation.ts"
 
+/** How the replacement's agent can get the node's vote. Undefined if there is no vote to pass on, or if that agent has or will ask for one. */
+export type VoteHandover = "byAppointment" | "impossible" | undefined
+
+/** Asks the replacement's agent, if it is running. One of an earlier release votes only if its configuration says so. */
+export const voteHandover = Effect.fnUntraced(function* (
+  node: string,
+  replacement: Operation["replacement"]
+): Effect.fn.Return<VoteHandover, never, Membership | PeerNetwork> {
+  const { agents, agentsExchange: exchange } = yield* PeerNetwork
+  const voters = voterIds(agents.current().list)
+  if (replacement === undefined || !voters.includes(node) || voters.includes(replacement.name))
+    return undefined
+  const isRunning = livingAgents(yield* (yield* Membership).members).includes(replacement.name)
+  if (exchange === undefined || !isRunning || !(yield* canChangeList)) return undefined
+  return yield* Effect.match(exchange.reportOf(replacement.name), {
+    onSuccess: ({ folder, isAppointable }) =>
+      folder === undefined ? (isAppointable === true ? "byAppointment" : "impossible") : undefined,
+    onFailure: () => "impossible" as const
+  })
+})
+
 /** `Operation.agents` of an operation that begins now. */
-export const planAgents = Effect.fnUntraced(function* ({
-  groups,
-  node,
-  replacement
-}: Pick<Operation, "groups" | "node" | "replacement">): Effect.fn.Return<
-  Pick<Operation, "agents">,
-  never,
-  Membership | PeerNetwork
-> {
+export const planAgents = Effect.fnUntraced(function* (
+  { groups, node, replacement }: Pick<Operation, "groups" | "node" | "replacement">,
+  handover: VoteHandover
+): Effect.fn.Return<Pick<Operation, "agents">, never, Membership | PeerNetwork> {
+  if (handover === "byAppointment") return { agents: { appoints: true } }
   if (!(yield* canChangeList)) return {}
-  const { list } = (yield* PeerNetwork).agents.current()
+  const { agents } = yield* PeerNetwork
+  const { list } = agents.current()
   const known = [...list.peers, ...(yield* (yield* Membership).members)]
-  const old = known.find(({ address, id }) => id === node && address !== undefined)?.address
-  if (replacement === undefined || old === undefined) return { agents: {} }
+  const addressOf = (agent: string) =>
+    known.find(({ address, id }) => id === agent && address !== undefined)?.address
+  const isVoter = voterIds(list).includes(node)
+  const old = addressOf(node)
+  // The list may know a dead voter by its id alone. Its successor then gets the port of this agent.
+  const model = old ?? (isVoter ? addressOf(agents.part.self) : undefined)
+  if (replacement === undefined || model === undefined) return { agents: {} }
   const isSame = replacement.name === node
   const host =
     replacement.host ?? hostIn(isSame ? old : groups[0]?.replacement?.peerAddress) ?? replacement.name
   const taken = known.filter(({ id }) => id !== replacement.name).map(({ address }) => address)
-  return {
-    agents: {
-      successor: { address: newAgentAddress(old, host, taken), votes: voterIds(list).includes(node) }
-    }
-  }
+  const votes = isVoter && handover !== "impossible"
+  return { agents: { successor: { address: newAgentAddress(model, host, taken), votes } } }
 })
 
 /** Undefined once the new agent runs, and where a program has configured this agent in code. */

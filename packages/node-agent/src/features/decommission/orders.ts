@@ -8,7 +8,7 @@ import { DecommissionRefused } from "./api.ts"
 import { blankProgress, checkOperation } from "./checkOperation.ts"
 import { describeBlockers } from "./cli/describeProgress.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
-import { planAgents } from "./newAgent.ts"
+import { planAgents, voteHandover } from "./newAgent.ts"
 import { changesMembers, commandOf, hasLeft, isUnderWay, type Operation, serversOf } from "./Operation.ts"
 import type { OperationStore, UnfinishedRestart } from "./OperationStore.ts"
 import { resolveNode } from "./resolveNode.ts"
@@ -48,12 +48,14 @@ export const begin = Effect.fnUntraced(function* (
     return undefined
   const earlier = stored !== undefined && hasLeft(stored) ? stored : undefined
   const survey = yield* (yield* MemberDrivers).groups.survey
-  const found = yield* resolveNode({ ...request, node, earlier }, survey)
+  const handover = yield* voteHandover(node, replacement)
+  const passesVote = handover === "byAppointment"
+  const found = yield* resolveNode({ ...request, node, earlier, passesVote }, survey)
   if (earlier !== undefined && found.isEmpty) return undefined
   const consent = { isDead, allowsFewer, acceptsLoss, acceptsUnchecked }
   const wanted = { node, by, consent, ...found.parts, ...(replacement && { replacement }), stepCounts: [] }
   const { operation, plan: checked } = yield* checkOperation(
-    { ...wanted, ...(yield* planAgents(wanted)), state: "running" },
+    { ...wanted, ...(yield* planAgents(wanted, handover)), state: "running" },
     { all, survey, unresolved: found.blockers }
   )
   // Read last, since the check takes seconds. A restart in turn looks for operations before each command.

@@ -19,6 +19,8 @@ import type { DecommissionRequest, Replacement } from "./responses.ts"
 export interface Wanted extends DecommissionRequest {
   readonly node: string
   readonly earlier: Operation | undefined
+  /** The replacement is a running agent that takes over the node's vote. */
+  readonly passesVote: boolean
 }
 
 /** For each group that has the node: what is to be done there, or what blocks it. */

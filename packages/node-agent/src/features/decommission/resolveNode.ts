@@ -6,6 +6,7 @@ import { Effect } from "effect"
 import { NotThere } from "../../api/problems.ts"
 import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
 import { versionLabel } from "../../runtime/cluster/memberLabels.ts"
+import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import type { Blocker } from "../../runtime/engines/MemberRemover.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { Overrides } from "../drain/Overrides.ts"
@@ -28,14 +29,16 @@ export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted, survey: 
   const engines = storedIntents(intents)
   const unresolved = [...inGroups, ...inEngines].filter((found) => "problem" in found)
   const hasNothing = groups.length === 0 && intents.length === 0 && unresolved.length === 0
-  if (hasNothing && agent === undefined && earlier === undefined) {
-    const known = fewOf(members.map(({ id }) => id).toSorted())
+  const agentIds = yield* knownAgents(members)
+  const isAgent = agentIds.includes(node)
+  if (hasNothing && !isAgent && earlier === undefined) {
+    const known = fewOf(agentIds.toSorted())
     return yield* new NotThere({
       detail: `${node} is neither an agent (${known}) nor a member of an engine (coterie engine lists them)`
     })
   }
   const answers = survey.has(node) || isOtherProcess(agent)
-  const drain = earlier?.drain ?? (yield* drainOf(node, agent ?? serversOf(engines)))
+  const drain = earlier?.drain ?? (yield* drainOf(node, isAgent || serversOf(engines) !== undefined))
   const isHosted = (yield* OpenEngines).all.some((engine) => engine.isHosted())
   const blockers = [
     ...unresolved,
@@ -49,9 +52,16 @@ export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted, survey: 
   }
 })
 
+/** Membership forgets a dead agent when all others restart. Their list still has it. */
+const knownAgents = (members: ReadonlyArray<Member>) =>
+  PeerNetwork.useSync(({ agents }) => {
+    const { peers, voters } = agents.current().list
+    return [...new Set([...members, ...peers, ...voters].map(({ id }) => id))]
+  })
+
 /** A name that only an engine's group knows cannot be drained. */
-const drainOf = Effect.fnUntraced(function* (node: string, drainable: object | undefined) {
-  return drainable && { wasDrained: (yield* (yield* Overrides).latest()).drained.includes(node) }
+const drainOf = Effect.fnUntraced(function* (node: string, isDrainable: boolean) {
+  return isDrainable ? { wasDrained: (yield* (yield* Overrides).latest()).drained.includes(node) } : undefined
 })
 
 /** A live member that is no agent, such as a process that only runs shards, takes no part in a survey. */
@@ -70,11 +80,12 @@ interface Found {
 }
 
 /** What the request asks for that the node doesn't have. */
-const misfits = ({ earlier, isDead, node, replacement, wholeShard }: Wanted, found: Found) => {
+const misfits = ({ earlier, isDead, node, passesVote, replacement, wholeShard }: Wanted, found: Found) => {
   const { answers, hasNothing, intents, unresolved } = found
   const isUnknown = hasNothing && !answers && earlier === undefined
   return [
-    replacement !== undefined && replacementMisfit(node, replacement, found),
+    replacement !== undefined && !passesVote && nothingToReplace(node, replacement, found),
+    replacement !== undefined && sharedPorts(node, replacement, found),
     wholeShard === true &&
       unresolved.length === 0 &&
       intents.length === 0 && { problem: `${node} has no server of a shard`, remedy: "leave --shard out" },
@@ -86,10 +97,10 @@ const misfits = ({ earlier, isDead, node, replacement, wholeShard }: Wanted, fou
   ].filter((blocker) => blocker !== false)
 }
 
-const replacementMisfit = (
+const nothingToReplace = (
   node: string,
-  { clientPort, name, peerPort }: Replacement,
-  { groups, hasNothing, intents: [own], isHosted }: Found
+  { name }: Replacement,
+  { hasNothing, intents: [own], isHosted }: Found
 ) => {
   const then = `then run coterie decommission ${node}`
   if (own !== undefined)
@@ -99,14 +110,15 @@ const replacementMisfit = (
     }
   if (hasNothing && !isHosted)
     return { problem: `${node} is not a member of any group of an engine`, remedy: `start ${name}, ${then}` }
-  return (
-    (peerPort ?? clientPort) !== undefined &&
-    groups.length > 1 && {
-      problem: `${node} is a member of ${groups.length} groups, which cannot share a port`,
-      remedy: "leave the ports out: the new members then get those of the old ones"
-    }
-  )
+  return false
 }
+
+const sharedPorts = (node: string, { clientPort, peerPort }: Replacement, { groups }: Found) =>
+  (peerPort ?? clientPort) !== undefined &&
+  groups.length > 1 && {
+    problem: `${node} is a member of ${groups.length} groups, which cannot share a port`,
+    remedy: "leave the ports out: the new members then get those of the old ones"
+  }
 
 /** What each engine that takes members out by itself has on the node. */
 const resolveEngines = Effect.fnUntraced(function* (

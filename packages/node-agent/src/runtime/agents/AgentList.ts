@@ -9,12 +9,14 @@ export const AgentList = Schema.Struct({
   voters: Schema.Array(Schema.Struct({ id: NodeId, folder: Schema.optional(Schema.String) }))
 })
 
-/** What an agent tells the leader about itself. `folder` is absent unless its configuration gives it a vote. */
+/** What an agent tells the leader about itself. `folder` is absent unless it is meant to vote. */
 export const AgentReport = Schema.Struct({
   address: Schema.optional(Schema.String),
   folder: Schema.optional(Schema.String),
   votes: Schema.Boolean,
-  isFounder: Schema.optional(Schema.Boolean)
+  isFounder: Schema.optional(Schema.Boolean),
+  /** Whether the leader can give it a vote that its configuration does not. Earlier releases don't say, and cannot. */
+  isAppointable: Schema.optional(Schema.Boolean)
 })
 /** What an agent tells the leader about itself. */
 export type AgentReport = typeof AgentReport.Type

@@ -31,6 +31,10 @@ export interface KeptAgents {
   isFounder(): boolean
   /** Records that in the empty file `founder`. */
   readonly becomeFounder: Effect.Effect<void, AgentFailed>
+  /** Whether `coterie replace` has given this agent the vote of another. */
+  isAppointed(): boolean
+  /** Records that. The agent votes once the leader has added it to the list. */
+  readonly appoint: Effect.Effect<void, AgentFailed>
   /** Uses a list that the leader's note has confirmed, unless it is an old one. */
   adopt(list: Core.AgentList): Effect.Effect<void, AgentFailed>
 }
@@ -40,7 +44,8 @@ const Content = Schema.fromJsonString(
     folder: Schema.String,
     configured: AgentList,
     version: Schema.Natural,
-    list: Schema.optional(AgentList)
+    list: Schema.optional(AgentList),
+    isAppointed: Schema.optional(Schema.Boolean)
   })
 )
 
@@ -61,6 +66,8 @@ export const configuredList = (config: RuntimeConfig): KeptAgents => {
     folder: refusal,
     isFounder: () => false,
     becomeFounder: refusal,
+    isAppointed: () => false,
+    appoint: refusal,
     adopt: () => refusal
   }
 }
@@ -103,6 +110,10 @@ export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
     ),
     isFounder: () => isFounder,
     becomeFounder: Effect.map(writeText(founderPath, ""), () => void (isFounder = true)),
+    isAppointed: () => kept?.isAppointed === true,
+    appoint: Effect.asVoid(
+      change((before) => (before.isAppointed === true ? before : { ...before, isAppointed: true }))
+    ),
     adopt: (list) =>
       Effect.asVoid(
         change((before) =>

@@ -32,6 +32,13 @@ const reportCall = PeerCall.make({
   timeout: "2 seconds"
 })
 
+const appointCall = PeerCall.make({
+  name: "agents.appoint",
+  reply: AgentReport,
+  error: Schema.String,
+  timeout: "2 seconds"
+})
+
 /** What the leader needs to change the list. */
 export interface AgentsExchange {
   /** The agents that have lately asked for a change. */
@@ -39,6 +46,8 @@ export interface AgentsExchange {
   /** The id of each agent that asks. */
   readonly applications: Stream.Stream<string>
   reportOf(agent: string): Effect.Effect<AgentReport, CallFailed | string>
+  /** Tells an agent that it is meant to vote, whatever its configuration says. It then counts as an applicant. */
+  appoint(agent: string): Effect.Effect<void, CallFailed | string>
   /** Whether the member says that it cannot follow a stored list, as an earlier release does. */
   refusesLists(member: string): Effect.Effect<boolean>
   /** Adopts a list that the note has confirmed, and sends it to its voters. */
@@ -53,23 +62,19 @@ const lastsRounds = 5
 export const spreadList = Effect.fnUntraced(function* (agents: KeptAgents) {
   const heartbeats = yield* Heartbeats
   const calls = yield* PeerCalls
-  const { members, self } = yield* Membership
+  const { self } = yield* Membership
   const { exchange, hear, stored } = yield* makeExchange(agents)
   const applicants = new Map<string, { readonly report: AgentReport; readonly atMillis: number }>()
   const applications = yield* PubSub.sliding<string>(16)
-  const report = Effect.gen(function* () {
-    const wantsVote = Core.voterIds(agents.part.configured).includes(self)
-    const folder = wantsVote ? yield* Effect.mapError(agents.folder, ({ message }) => message) : undefined
-    const address = (yield* members).find(({ id }) => id === self)?.address
-    return { address, folder, votes: agents.current().votes, isFounder: agents.isFounder() }
-  })
-  yield* reportCall.serve(calls, () => report)
+  const noteApplicant = (agent: string, report: AgentReport) =>
+    Effect.map(monotonicMillis, (atMillis) => void applicants.set(agent, { report, atMillis }))
+  const report = yield* serveReport(agents)
   yield* listCall.serve(
     calls,
     Effect.fnUntraced(function* (request, from) {
       yield* hear(request.list)
       if (request.report !== undefined) {
-        applicants.set(from, { report: request.report, atMillis: yield* monotonicMillis })
+        yield* noteApplicant(from, request.report)
         yield* PubSub.publish(applications, from)
       }
       return { list: stored() }
@@ -85,6 +90,7 @@ export const spreadList = Effect.fnUntraced(function* (agents: KeptAgents) {
     }),
     applications: Stream.fromPubSub(applications),
     reportOf: (agent) => (agent === self ? report : reportCall.call(calls, agent)),
+    appoint: (agent) => Effect.flatMap(appointCall.call(calls, agent), (its) => noteApplicant(agent, its)),
     refusesLists: (member) =>
       Effect.match(listCall.call(calls, member, {}), {
         onSuccess: () => false,
@@ -96,6 +102,25 @@ export const spreadList = Effect.fnUntraced(function* (agents: KeptAgents) {
       yield* Effect.forEach(Core.voterIds(next), (voter) => exchange(voter), { discard: true })
     }, Effect.uninterruptible)
   } satisfies AgentsExchange
+})
+
+/** Answers the leader's calls about this agent's vote. Returns how to make the report. */
+const serveReport = Effect.fnUntraced(function* (agents: KeptAgents) {
+  const [calls, { members, self }] = [yield* PeerCalls, yield* Membership]
+  const asSentence = Effect.mapError(({ message }: AgentFailed) => message)
+  const report = Effect.gen(function* () {
+    const wantsVote = Core.wantsVote(agents.part, agents.isAppointed())
+    return {
+      address: (yield* members).find(({ id }) => id === self)?.address,
+      folder: wantsVote ? yield* asSentence(agents.folder) : undefined,
+      votes: agents.current().votes,
+      isFounder: agents.isFounder(),
+      isAppointable: true
+    }
+  })
+  yield* reportCall.serve(calls, () => report)
+  yield* appointCall.serve(calls, () => Effect.andThen(asSentence(agents.appoint), report))
+  return report
 })
 
 const warnUnsaved = ({ message }: AgentFailed) =>
@@ -159,7 +184,7 @@ const keepInTouch = Effect.fnUntraced(function* (
   const round = Effect.gen(function* () {
     const own = agents.current()
     const { peers, voters } = own.list
-    const asks = Core.needsChange(agents.part, own, listsAll)
+    const asks = Core.needsChange(agents.part, own, listsAll, agents.isAppointed())
     const request = asks ? yield* report : undefined
     const living = new Set((yield* members).filter(({ state }) => state === "alive").map(({ id }) => id))
     for (const { id } of voters.length > 0 ? voters : peers)

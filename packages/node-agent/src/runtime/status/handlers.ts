@@ -59,7 +59,9 @@ const waitForList = Effect.gen(function* () {
   const retired = yield* (yield* Status).retiredMembers
   const { agents, swim } = yield* PeerNetwork
   const { self } = agents.part
-  const waits = needsChange(agents.part, agents.current(), swim === undefined) && !retired.includes(self)
+  const waits =
+    needsChange(agents.part, agents.current(), swim === undefined, agents.isAppointed()) &&
+    !retired.includes(self)
   return { findings: notListed.find(waits ? [self] : []) }
 })
 

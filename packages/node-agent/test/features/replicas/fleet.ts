@@ -1,4 +1,4 @@
-/** Agents with the feature `replicas` in this process, on a platform in memory. `n1` alone votes among the agents, so it coordinates. */
+/** Agents with the feature `replicas` in this process, on a platform in memory. By default `n1` alone votes among the agents, so it coordinates. */
 import { rmSync } from "node:fs"
 
 import { PeerCalls } from "@coterie/membership"
@@ -45,7 +45,8 @@ export const until = Effect.fnUntraced(function* <A>(
 export const makeFleet = Effect.fnUntraced(function* (
   joinsAs: "learner" | "voter",
   settings = {},
-  hasKeys = true
+  hasKeys = true,
+  voters = ["n1"]
 ) {
   const network = yield* makeSwimMemoryNetwork
   const stateFolder = yield* temporaryFolder
@@ -72,7 +73,7 @@ export const makeFleet = Effect.fnUntraced(function* (
       api: { ops: "127.0.0.1:0" },
       peer: { listen: "127.0.0.1:0" },
       membership: { mode: "swim", seeds: [addressOf("n1"), addressOf("n2")], ...trust, deadAfter: "5s" },
-      election: { voters: ["n1"] },
+      election: { voters },
       backend: { kind: "memory" },
       decommission: { enabled: hasKeys },
       replicas: { mode: "act", interval: "2s", replaceAfter: "20s", hostTimeout: "2s", ...settings }

@@ -1,5 +1,5 @@
 /** How a node's departure affects the agents themselves: their voters, and the addresses of their lease store. */
-import { listed, quorumSize } from "@coterie/election/rules"
+import { listed, quorumSize, shellLine } from "@coterie/election/rules"
 
 export interface AgentsFacts {
   readonly node: string
@@ -56,6 +56,28 @@ export const agentBlockers = ({
       remedy: "add the address of a member that stays to election.store, and restart the agents one at a time"
     }
   ].filter((blocker) => blocker !== false)
+}
+
+/** Fewer voters than this survive no failure. */
+const votersMin = 3
+
+/** Refuses to take the agents from three voters to two. `successorVotes` is false if the replacement's agent cannot get a vote. */
+export const tooFewVoters = (facts: AgentsFacts, successorVotes: boolean) => {
+  const { byItself, isAlive, node, replacement, staying, voters } = facts
+  const keepsVote =
+    replacement === node || (replacement !== undefined && successorVotes && !voters.includes(replacement))
+  if (keepsVote || !voters.includes(node) || voters.length !== votersMin) return []
+  const [spare] = staying.filter((id) => !voters.includes(id) && id !== replacement).toSorted()
+  const instead =
+    byItself === undefined || spare === undefined
+      ? quorumRemedy([], byItself !== undefined)
+      : `give its vote to ${spare} with ${shellLine(["coterie", "replace", node, "--with", spare, ...(isAlive ? [] : ["--dead"])])}`
+  return [
+    {
+      problem: `without ${node}, the agents would have only 2 voters, and no leader after the next failure`,
+      remedy: `${instead}, or add --allow-fewer`
+    }
+  ]
 }
 
 const quorumRemedy = (missing: ReadonlyArray<string>, isByItself: boolean): string => {

@@ -22,6 +22,8 @@ export interface KeptList {
   readonly version: number
   /** Absent while the configuration's list applies. */
   readonly list?: AgentList | undefined
+  /** `coterie replace` has given this agent a vote, though its configuration does not. An edit of the voters ends that. */
+  readonly isAppointed?: boolean | undefined
 }
 
 /** What the configuration says about this agent. */
@@ -60,14 +62,14 @@ export const afterEdits = (kept: KeptList, configured: AgentList): KeptList => {
   const [added, removed] = [onlyIn(configured, before), onlyIn(before, configured)]
   const votersStay = haveSameVoters(before, configured)
   if (votersStay && added.length + removed.length === 0) return kept
+  const edited = { ...kept, configured, ...(kept.isAppointed === true && { isAppointed: votersStay }) }
   if (list === undefined || !(votersStay || haveSameVoters(list, configured)))
-    return { ...kept, configured, list: undefined }
+    return { ...edited, list: undefined }
   const isEdited = (id: string) =>
     added.some((peer) => peer.id === id) ||
     (removed.some((peer) => peer.id === id) && !voterIds(list).includes(id))
   return {
-    ...kept,
-    configured,
+    ...edited,
     list: { ...list, peers: [...list.peers.filter(({ id }) => !isEdited(id)), ...added] }
   }
 }
@@ -84,9 +86,18 @@ export const ownList = (
     : { list, version, votes: holdsVote(list, self, folder, isFounder) }
 }
 
-/** Whether the agent must ask the leader for a change: to be listed, to get the vote that its configuration gives it, or to give one up. */
-export const needsChange = (part: OwnPart, { list, version, votes }: OwnList, listsAll: boolean): boolean => {
+/** Whether the agent is meant to vote, by its configuration or by an operator's order. */
+export const wantsVote = ({ configured, self }: OwnPart, isAppointed: boolean): boolean =>
+  isAppointed || voterIds(configured).includes(self)
+
+/** Whether the agent must ask the leader for a change: to be listed, to get the vote that it is meant to have, or to give one up. */
+export const needsChange = (
+  part: OwnPart,
+  { list, version, votes }: OwnList,
+  listsAll: boolean,
+  isAppointed = false
+): boolean => {
   if (list.version === 0) return part.joins && version === 0
   const isMissing = listsAll && !list.peers.some(({ id }) => id === part.self)
-  return isMissing || votes !== voterIds(part.configured).includes(part.self)
+  return isMissing || votes !== wantsVote(part, isAppointed)
 }
