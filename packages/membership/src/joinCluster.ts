@@ -1,16 +1,15 @@
 /** Membership for programs that do not use Effect: SWIM gossip over UDP, behind plain async functions. */
 import { EventEmitter, on } from "node:events"
 
-import { Context, Effect, Fiber, Layer, ManagedRuntime, References, Schedule, Stream } from "effect"
+import { Context, Effect, Fiber, Layer, ManagedRuntime, References, Stream } from "effect"
 
-import { awaitRefusal, type MemberRefused } from "./join/awaitRefusal.ts"
-import { type JoinClusterOptions, layerOf } from "./join/joinOptions.ts"
+import { type MemberRefused, watchAdmission } from "./join/admission.ts"
+import { type JoinClusterOptions, readOptions } from "./join/joinOptions.ts"
 import { type Member, Membership, type MembershipChangeKind, type MemberState } from "./Membership.ts"
 import { layerLogger } from "./platform/programLogger.ts"
-import { Swim } from "./swim/Swim.ts"
 import { SwimTransport } from "./swim/SwimTransport.ts"
 
-export { MemberRefused } from "./join/awaitRefusal.ts"
+export { MemberRefused } from "./join/admission.ts"
 export type { JoinClusterOptions } from "./join/joinOptions.ts"
 
 /** A member as this process sees it. */
@@ -46,16 +45,17 @@ export interface Cluster {
 }
 
 /**
- * Joins a cluster, and resolves once a seed has responded or all seeds have failed to. In the second case this member is alone, and keeps
- * trying. Rejects with `MemberRefused` if a seed refuses it, and also if an option is invalid or the port cannot be opened.
+ * Joins a cluster, and resolves once a seed has let this member in or all seeds have failed to. In the second case this member is alone, and
+ * keeps trying. Rejects with `MemberRefused` if a seed refuses it for good and none lets it in. Also rejects if an option is invalid or the port
+ * cannot be opened.
  */
 export const joinCluster = async (options: JoinClusterOptions): Promise<Cluster> => {
-  const swim = await layerOf(options)
+  const { layer, seeds } = await readOptions(options)
   const logs =
     options.logger === undefined
       ? Layer.succeed(References.MinimumLogLevel, "Error")
       : layerLogger(options.logger)
-  const runtime = ManagedRuntime.make(Layer.provideMerge(swim, logs))
+  const runtime = ManagedRuntime.make(Layer.provideMerge(layer, logs))
   const services = await runtime.context()
   const membership = Context.get(services, Membership)
   const { address } = Context.get(services, SwimTransport)
@@ -75,12 +75,11 @@ export const joinCluster = async (options: JoinClusterOptions): Promise<Cluster>
     feed.end(refusal)
   }
   const stop = () => (stopping ??= leave())
-  const refused = runtime.runFork(
-    awaitRefusal.pipe(Effect.catch((error) => Effect.sync(() => void (refusal = error))))
-  )
+  const noteRefusal = Effect.catch((error: MemberRefused) => Effect.sync(() => void (refusal ??= error)))
+  const { firstAttempt, untilRefused } = runtime.runSync(watchAdmission)
+  const refused = runtime.runFork(noteRefusal(untilRefused))
 
-  if (options.seeds?.some((seed) => seed !== address) === true)
-    await runtime.runPromise(Effect.race(Fiber.await(refused), firstAttempt))
+  if (seeds.some((seed) => seed !== address)) await runtime.runPromise(noteRefusal(firstAttempt))
   if (refusal !== undefined) {
     await stop()
     throw refusal
@@ -108,15 +107,6 @@ const plain = ({ address, id, metadata, state }: Member): ClusterMember => ({
   state,
   labels: metadata
 })
-
-/** Waits until the first attempt to join has ended without a refusal. */
-const firstAttempt = Effect.repeat(
-  Swim.use(({ health }) => health),
-  {
-    schedule: Schedule.spaced("10 millis"),
-    until: ({ lastJoin }) => lastJoin === "answered" || lastJoin === "no_answer"
-  }
-)
 
 /** Passes changes to any number of loops. Each loop has its own buffer from the moment of `subscribe`, before its first iteration. */
 const makeFeed = () => {

@@ -1,4 +1,6 @@
-import { randomBytes } from "node:crypto"
+import { randomBytes, randomUUID } from "node:crypto"
+import { once } from "node:events"
+import { createServer } from "node:net"
 
 import { freePorts } from "@coterie/tools-engines"
 import { describe, it } from "vitest"
@@ -88,6 +90,76 @@ describe.concurrent("joinCluster", () => {
     const [port] = await freePorts(1)
     const a = await joiner(onTestFinished)("a", { port, seeds: [`localhost:${port}`] })
     expect(states(a)).toEqual(["a alive"])
+  })
+
+  it("starts alone when its seed is stopping, even if another seed is foreign", async ({
+    expect,
+    onTestFinished
+  }) => {
+    const join = joiner(onTestFinished)
+    const [a, foreign] = [await join("a"), await join("x", { cluster: "other" })]
+    const old = await join("old", { seeds: [a.address] })
+    void old.stop()
+    expect(states(await join("b", { seeds: [foreign.address, old.address] }))).toEqual(["b alive"])
+  })
+
+  it("takes the id of a member that is stopping", async ({ expect, onTestFinished }) => {
+    const join = joiner(onTestFinished)
+    const a = await join("a")
+    void (await join("b", { seeds: [a.address] })).stop()
+    const b = await join("b", { seeds: [a.address] })
+    await expect.poll(() => a.members()[1], patiently).toMatchObject({ address: b.address, state: "alive" })
+  })
+
+  it("settles when one seed is foreign, one hangs, and a member joins it meanwhile", async ({
+    expect,
+    onTestFinished
+  }) => {
+    const join = joiner(onTestFinished)
+    const foreign = await join("x", { cluster: "other" })
+    const [port, hangingPort] = await freePorts(2)
+    const hanging = createServer().listen(hangingPort, "127.0.0.1")
+    onTestFinished(() => void hanging.close())
+    const joining = join("a", { port, seeds: [foreign.address, `127.0.0.1:${hangingPort}`] })
+    const [socket] = await once(hanging, "connection")
+    await join("b", { seeds: [`127.0.0.1:${port}`] })
+    // The push that announces b has arrived once a third member learns of b through a.
+    await expect
+      .poll(async () => states(await join(randomUUID(), { seeds: [`127.0.0.1:${port}`] })), patiently)
+      .toContain("b alive")
+    socket.destroy()
+    expect(states(await joining)).toContain("b alive")
+  })
+
+  it("starts when its seed is itself under another address", async ({ expect, onTestFinished }) => {
+    const [port] = await freePorts(1)
+    const options = { port, advertise: `127.0.0.2:${port}`, seeds: [`127.0.0.1:${port}`] }
+    expect(states(await joiner(onTestFinished)("a", options))).toEqual(["a alive"])
+  })
+
+  it("takes localhost as its host, and a key with a newline", async ({ expect, onTestFinished }) => {
+    const join = joiner(onTestFinished)
+    const a = await join("a", { host: "localhost", keys: [`${keys[0]}\n`] })
+    expect(states(await join("b", { seeds: [a.address] }))).toEqual(["a alive", "b alive"])
+  })
+
+  it.for([
+    "127.0.0.1",
+    "http://127.0.0.1:7946",
+    "127.0.0.1:1,127.0.0.1:2",
+    "a,b:7946",
+    "127.0.0.1:70000",
+    "srv:",
+    ""
+  ])("warns of the seed %j, and rejects if it is the only one", async (seed, { expect, onTestFinished }) => {
+    const join = joiner(onTestFinished)
+    const problem = `the seed "${seed}" is malformed; write each seed as 10.0.0.7:7946`
+    await expect(join("b", { seeds: [seed] })).rejects.toThrow(problem)
+    const warnings = []
+    const logger = { info: () => {}, warn: (_, message) => warnings.push(message), error: () => {} }
+    const b = await join("b", { seeds: [seed, (await join("a")).address], logger })
+    expect(states(b)).toEqual(["a alive", "b alive"])
+    expect(warnings[0]).toContain(problem)
   })
 
   it("passes its log lines to the logger", async ({ expect, onTestFinished }) => {

@@ -2,11 +2,13 @@
 import { Effect, Layer, Predicate, Redacted, Schema } from "effect"
 
 import { ClusterName } from "../heartbeat/HeartbeatMessage.ts"
+import { seedsMax } from "../members/core/clusterLimits.ts"
 import { Metadata, NodeId } from "../Membership.ts"
 import { checkOptions, OptionInvalid } from "../platform/options.ts"
-import { checkLogger, type LoggerOption } from "../platform/programLogger.ts"
+import { checkLogger, layerLogger, type LoggerOption } from "../platform/programLogger.ts"
 import { SwimOptions } from "../swim/SwimOptions.ts"
 import { SwimMembership } from "../SwimMembership.ts"
+import { isSeed, seedForms } from "../transport/seedNames.ts"
 import { UdpTransport } from "../transport/udp.ts"
 
 /** Give all members the same `cluster`, `keys` and `profile`. */
@@ -24,7 +26,7 @@ export interface JoinClusterOptions {
   readonly plaintext?: boolean | undefined
   /** Up to 16 members to join through: `10.0.0.7:7946`, `node.example:7946` or `srv:_coterie._udp.example`. The list may include this member. */
   readonly seeds?: ReadonlyArray<string> | undefined
-  /** The IP address to listen on. `0.0.0.0` and `::` need `advertise`. Default `127.0.0.1`, which other machines cannot reach. */
+  /** The IP address to listen on, or `localhost`. `0.0.0.0` and `::` need `advertise`. Default `127.0.0.1`, which other machines cannot reach. */
   readonly host?: string | undefined
   /** The port for both UDP and TCP; 0 takes a free port. Default 7946. */
   readonly port?: number | undefined
@@ -34,7 +36,7 @@ export interface JoinClusterOptions {
   readonly labels?: Readonly<Record<string, string>> | undefined
   /** The timing for a kind of network. `local` is for one machine. `fast` detects deaths sooner, with more false alarms. Default `lan`. */
   readonly profile?: "lan" | "wan" | "local" | "fast" | undefined
-  /** pino, a `Logger` of NestJS, or any object with `info`, `warn` and `error` that take `(fields, message)`. By default, only errors are printed. */
+  /** pino, a `Logger` of NestJS, or any object with `info`, `warn` and `error` that take `(fields, message)`. By default, only errors and malformed seeds are printed. */
   readonly logger?: LoggerOption["logger"]
 }
 
@@ -46,7 +48,7 @@ const Options = Schema.Struct({
   // Checked apart, so that no message quotes a key.
   keys: Schema.optionalKey(Schema.Unknown),
   plaintext: SwimOptions.fields.plaintext,
-  seeds: SwimOptions.fields.seeds,
+  seeds: Schema.optionalKey(Schema.Array(Schema.String).check(Schema.isMaxLength(seedsMax))),
   host: Schema.optionalKey(Schema.NonEmptyString),
   port: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 65_535 }))),
   advertise: Schema.optionalKey(Schema.NonEmptyString),
@@ -66,25 +68,42 @@ const refuseUnknown = (options: object): void => {
   })
 }
 
+/** A key that was read from a file ends with a newline. */
+const redactKey = (key: string) => Redacted.make(key.trim())
+
 const redactKeys = (keys: unknown) => {
   if (keys === undefined) return {}
   const [first, ...rest] = Array.isArray(keys) && keys.every(Predicate.isString) ? keys : []
-  if (first !== undefined)
-    return { keys: [Redacted.make(first), ...rest.map((key) => Redacted.make(key))] as const }
+  if (first !== undefined) return { keys: [redactKey(first), ...rest.map(redactKey)] as const }
   const detail =
     "keys must be an array of strings, each of 32 random bytes in base64: openssl rand -base64 32"
   throw new OptionInvalid({ of, option: "keys", detail })
 }
 
-/** SWIM over UDP with these options. Rejects with `OptionInvalid`. */
-export const layerOf = async (options: JoinClusterOptions) => {
+/** Leaves out malformed seeds with a warning, so that one typing error does not stop every member. Fails if no seed remains. */
+const usableSeeds = Effect.fnUntraced(function* (seeds: ReadonlyArray<string>) {
+  const usable = seeds.filter(isSeed)
+  for (const seed of seeds.filter((one) => !isSeed(one))) {
+    const detail = `the seed ${JSON.stringify(seed)} is malformed; write each seed as ${seedForms}`
+    if (usable.length === 0) return yield* new OptionInvalid({ of, option: "seeds", detail })
+    yield* Effect.logWarning(detail)
+  }
+  return usable
+})
+
+/** The layer for SWIM over UDP with these options, and the seeds that it uses. Rejects with `OptionInvalid`. */
+export const readOptions = async (options: JoinClusterOptions) => {
   const { advertise, host, keys, labels, logger, port, ...swim } = await Effect.runPromise(
     checkOptions(of, Options, options)
   )
   refuseUnknown(options)
   checkLogger(of, logger)
-  return Layer.provideMerge(
-    SwimMembership.layer({ ...swim, ...redactKeys(keys), metadata: labels ?? {} }),
+  const seeds = await Effect.runPromise(
+    Effect.provide(usableSeeds(swim.seeds ?? []), layerLogger(options.logger))
+  )
+  const layer = Layer.provideMerge(
+    SwimMembership.layer({ ...swim, ...redactKeys(keys), seeds, metadata: labels ?? {} }),
     UdpTransport.layer({ advertise, host, port })
   )
+  return { layer, seeds }
 }

@@ -78,9 +78,12 @@ export interface SwimHealth {
   readonly phase: "joining" | "member" | "leaving" | "left" | "superseded"
   /**
    * The result of the last completed attempt to join through the seeds. Undefined before that, and without seeds. `refused`: no node
-   * admitted this one, and at least one seed rejected it, for example for its key, label or version.
+   * admitted this one, and at least one seed rejected it, for example for its key, label or version. A seed that is leaving or busy
+   * counts as `no_answer`.
    */
   readonly lastJoin: "answered" | JoinFailure | undefined
+  /** Why that attempt failed, if it did. `refusal` is the code that a seed gave, such as `unknown_key`. */
+  readonly joinFailure?: { readonly detail: string; readonly refusal: string | undefined }
 }
 
 /** A round trip to a member. */

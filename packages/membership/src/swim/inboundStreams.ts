@@ -176,7 +176,7 @@ const hear = (visits: Visits, visit: Visit, message: StreamMessage): void => {
   const peer = visit.end.peer()
   if (peer === undefined || visit.isOver) return
   if (message._tag === "Ping" && exchange === undefined && isPresent(net)) {
-    return sayLast(visit, answerTo(net, message))
+    return sayLast(visit, answerTo(net, message, peer))
   }
   if (message._tag === "SyncRequest" && exchange === undefined && isOf(message.sender, peer)) {
     visits.exchanges += 1
@@ -208,9 +208,11 @@ const takePart = (visits: Visits, visit: Visit, { bytes, last }: CallPart, from:
   visit.leave(() => visit.stream.end())
 }
 
-const answerTo = ({ state }: StreamNet, { seq, target }: Ping): Ack | NotMe => {
+const answerTo = ({ state }: StreamNet, { seq, target }: Ping, from: Sender): Ack | NotMe => {
   const { generation, id } = state.self
-  return isMe(state, target)
+  // A new process with this id asks whether the id is free. It is, once this node is leaving.
+  const isSucceeded = state.phase === "leaving" && from.id === id
+  return isMe(state, target) && !isSucceeded
     ? { _tag: "Ack", seq, target, wantsRecord: false, view: viewHash(state) }
     : { _tag: "NotMe", seq, id, generation }
 }

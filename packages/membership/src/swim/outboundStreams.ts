@@ -2,6 +2,7 @@
 import { Effect, Result } from "effect"
 
 import { instanceHash } from "./core/messages.ts"
+import { decisiveFailure, type SeedFailure, seedFailure } from "./core/seedFailure.ts"
 import type { SwimEffect } from "./core/swimState.ts"
 import { memberViews } from "./core/view.ts"
 import type { StreamMessage } from "./core/wire/streamCodec.ts"
@@ -29,8 +30,8 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
   const failed = (exchange: number, detail: string, refusal?: string): void =>
     net.turn({ _tag: "SyncFailed", exchange, refused: refusal !== undefined, refusal, detail })
 
-  /** Tries one address after the other until one says something. */
-  const syncWith = (addresses: ReadonlyArray<string>, effect: OpenSync): void => {
+  /** Tries one address after the other until one answers. `earlier` speaks for those that were tried. */
+  const syncWith = (addresses: ReadonlyArray<string>, effect: OpenSync, earlier?: SeedFailure): void => {
     const [address, ...others] = addresses
     const { exchange, request, timeoutMillis } = effect
     if (address === undefined) return failed(exchange, `${effect.address} is this node itself`)
@@ -47,17 +48,19 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
         return net.turn({ _tag: "SyncEntries", exchange, from, entries, differing, last })
       }
       talk.drop()
-      if (message._tag === "SyncRefused") {
-        return failed(exchange, `${address} does no push/pull: ${message.reason}`, message.reason)
-      }
+      if (message._tag === "SyncRefused")
+        return fail(`${address} does no push/pull: ${message.reason}`, message.reason)
       net.countFault("unexpected")
-      failed(exchange, `${address} answered a push/pull with ${message._tag}`)
+      fail(`${address} answered a push/pull with ${message._tag}`, undefined)
     }
     const fail = (detail: string, refusal: string | undefined): void => {
       if (answered.delete(exchange)) return
-      if (differing !== undefined || others.length === 0) return failed(exchange, detail, refusal)
+      // An address that has begun to answer has accepted this node, whatever the others said.
+      if (differing !== undefined) return failed(exchange, detail, refusal)
+      const failure = decisiveFailure(earlier, seedFailure(detail, refusal))
+      if (others.length === 0) return failed(exchange, failure.detail, failure.refusal)
       // In the scope of the node: one that is being closed opens nothing more.
-      net.run(Effect.sync(() => syncWith(others, effect)))
+      net.run(Effect.sync(() => syncWith(others, effect, failure)))
     }
     ask(net, { address, timeoutMillis, first: request, hear, fail })
   }

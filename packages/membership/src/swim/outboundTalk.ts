@@ -71,11 +71,7 @@ export const ask = (net: StreamNet, { address, fail, first, hear, timeoutMillis 
       const received = life.isOver || pushing !== undefined ? [] : end.receive(bytes)
       if ("_tag" in received) {
         net.countRefused(received)
-        // Somebody busy may let us in the next time.
-        return breakOff(
-          received.detail,
-          received.reason === "busy" ? undefined : (received.told ?? received.reason)
-        )
+        return breakOff(received.detail, received.told ?? received.reason)
       }
       const from = end.peer()?.id
       for (const message of received) if (!life.isOver && from !== undefined) hear(message, from, talk)

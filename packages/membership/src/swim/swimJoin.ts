@@ -3,18 +3,21 @@ import { Duration, Effect, Schedule, Semaphore } from "effect"
 
 import { seedsMax } from "../members/core/clusterLimits.ts"
 import { JoinFailed } from "../Membership.ts"
-import type { JoinFailure, SwimNews } from "./core/changes.ts"
+import type { SwimNews } from "./core/changes.ts"
 import type { SwimState } from "./core/swimState.ts"
+import type { SwimHealth } from "./Swim.ts"
 import type { SwimDriver } from "./swimDriver.ts"
+
+type LastJoin = Pick<SwimHealth, "lastJoin" | "joinFailure">
 
 /** How one node joins and leaves. */
 export interface Passages {
   /** Enters through these seeds and returns how many answered. */
   readonly join: (seeds: ReadonlyArray<string>) => Effect.Effect<number, JoinFailed>
-  /** Tries to enter again and again while this node is a member alone; afterwards the protocol itself looks for seeds that are missing. */
+  /** Tries to enter once, and again and again while this node is a member alone; afterwards the protocol itself looks for seeds that are missing. */
   readonly enter: (seeds: ReadonlyArray<string>) => Effect.Effect<void>
   /** What came of the last join that ended, if any. */
-  readonly lastJoin: () => "answered" | JoinFailure | undefined
+  readonly lastJoin: () => LastJoin
   /** Says goodbye; succeeds when it has been told. */
   readonly leave: Effect.Effect<void>
   /** Takes notice of what the core tells. */
@@ -29,7 +32,7 @@ export const makePassages = (state: SwimState, driver: SwimDriver): Passages => 
   const departures = new Set<() => void>()
   let answered = 0
   let failure: string | undefined
-  let lastJoin: "answered" | JoinFailure | undefined
+  let last: LastJoin = { lastJoin: undefined }
   let settle: (() => void) | undefined
 
   const isOpen = () =>
@@ -65,13 +68,14 @@ export const makePassages = (state: SwimState, driver: SwimDriver): Passages => 
       return joins.withPermit(Effect.andThen(departed, wanted))
     })
 
-  const isAlone = () => state.phase === "member" && state.table.present === 1
-
   return {
     join: (seeds) => joinIf(seeds, () => true),
     enter: (seeds) =>
-      joinIf(seeds, isAlone).pipe(Effect.retry({ while: isAlone, schedule: backOff(state) }), Effect.ignore),
-    lastJoin: () => lastJoin,
+      joinIf(seeds, () => isAlone(state) || (state.phase === "member" && last.lastJoin === undefined)).pipe(
+        Effect.retry({ while: () => isAlone(state), schedule: backOff(state) }),
+        Effect.ignore
+      ),
+    lastJoin: () => last,
     leave: Effect.suspend(() => {
       driver.turn({ _tag: "Leave" })
       return departed
@@ -79,7 +83,7 @@ export const makePassages = (state: SwimState, driver: SwimDriver): Passages => 
     onNews: (news) => {
       if (news._tag === "JoinSucceeded") answered += 1
       if (news._tag === "JoinFailed") failure = news.detail
-      lastJoin = outcomeOf(news) ?? lastJoin
+      last = outcomeOf(news) ?? last
     },
     settled: () => {
       settle?.()
@@ -89,6 +93,8 @@ export const makePassages = (state: SwimState, driver: SwimDriver): Passages => 
     }
   }
 }
+
+const isAlone = ({ phase, table }: SwimState): boolean => phase === "member" && table.present === 1
 
 /** The seeds, each once. */
 const checkSeeds = (seeds: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<string>, JoinFailed> => {
@@ -104,5 +110,8 @@ const backOff = ({ options }: SwimState) =>
     Schedule.spaced(Duration.millis(options.seedIntervalMillis))
   ])
 
-const outcomeOf = (news: SwimNews): "answered" | JoinFailure | undefined =>
-  news._tag === "JoinSucceeded" ? "answered" : news._tag === "JoinFailed" ? news.reason : undefined
+const outcomeOf = (news: SwimNews): LastJoin | undefined => {
+  if (news._tag === "JoinSucceeded") return { lastJoin: "answered" }
+  if (news._tag !== "JoinFailed") return undefined
+  return { lastJoin: news.reason, joinFailure: { detail: news.detail, refusal: news.refusal } }
+}

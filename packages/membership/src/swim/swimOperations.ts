@@ -55,7 +55,7 @@ export const makeSwimOperations = (
       score: state.awareness,
       isolated: state.isolated,
       phase: state.phase,
-      lastJoin: passages.lastJoin()
+      ...passages.lastJoin()
     })),
     size: Effect.sync(() => state.table.present),
     sample: (count, except) =>

@@ -37,6 +37,16 @@ const systemNames: NameService = {
 
 const srvPrefix = "srv:"
 
+/** How a seed is written, for messages. */
+export const seedForms = "10.0.0.7:7946, node.example:7946 or srv:_coterie._udp.example"
+
+const dnsName = /^[\p{L}\p{N}_.-]+$/u
+
+/** Whether the text has one of the forms of a seed. */
+export const isSeed = (text: string): boolean =>
+  parseIpAddress(text) !== undefined ||
+  dnsName.test(text.startsWith(srvPrefix) ? text.slice(srvPrefix.length) : (parseHostPort(text)?.host ?? ""))
+
 /** Most targets of a service record that are looked up at a time. */
 const targetsMax = 8
 

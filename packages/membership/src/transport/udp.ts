@@ -22,7 +22,7 @@ export { splitSwimTransport } from "./split.ts"
 
 /** Options of the transport in `@coterie/membership/transport/udp`. */
 export interface UdpTransportOptions {
-  /** The IP address to bind. `0.0.0.0` and `::` (IPv6 only) need `advertise`. Default `127.0.0.1`. */
+  /** The IP address to bind, or `localhost` for `127.0.0.1`. `0.0.0.0` and `::` (IPv6 only) need `advertise`. Default `127.0.0.1`. */
   readonly host?: string | undefined
   /** The port for both UDP and TCP; 0 takes a free port. Default 7946. */
   readonly port?: number | undefined
@@ -57,11 +57,12 @@ const drainTurnsMax = 8
 /** Tries to find a port that is free for both UDP and TCP. */
 const freePortTries = 8
 
-const build = Effect.fnUntraced(function* ({
-  advertise,
-  host = "127.0.0.1",
-  port = 7946
-}: UdpTransportOptions) {
+/** Members know each other by IP address, and this is the one name that needs no look-up. */
+const withoutLocalhost = (text: string): string => text.replace(/^localhost(?=:|$)/i, "127.0.0.1")
+
+const build = Effect.fnUntraced(function* ({ port = 7946, ...options }: UdpTransportOptions) {
+  const host = withoutLocalhost(options.host ?? "localhost")
+  const advertise = options.advertise === undefined ? undefined : withoutLocalhost(options.advertise)
   const failed = (detail: string) => new UdpTransportFailed({ host, port, detail })
   const context = yield* Effect.context()
   const serving = makeServing<SwimTransportHandler>()

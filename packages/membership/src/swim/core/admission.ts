@@ -3,6 +3,7 @@ import { announceGeneration, announce } from "./announce.ts"
 import type { JoinFailure } from "./changes.ts"
 import { dropExchanges, openSync, pushBack } from "./exchanges.ts"
 import { firstDue, syncSoon } from "./schedule.ts"
+import { decisiveFailure, type SeedFailure } from "./seedFailure.ts"
 import { restartSuspicion } from "./suspicion.ts"
 import { emit, type Exchange, type Turn } from "./swimState.ts"
 
@@ -18,7 +19,7 @@ export const join = (turn: Turn, seeds: ReadonlyArray<string>): void => {
   state.checked = undefined
   state.seeds = seeds
   state.joinAnswered = false
-  state.joinRefusal = undefined
+  state.joinFailure = undefined
   const opened = seeds.filter((seed) => openSync(turn, seed, "join"))
   if (opened.length === 0)
     failJoin(turn, "no_answer", seeds.length === 0 ? "no seeds" : "too many exchanges are open")
@@ -61,14 +62,13 @@ export const releaseHeld = (turn: Turn): void => {
   }
 }
 
-/** A seed did not answer a join; the join fails with the last of them, and is refused when any refused. A node without a cluster is a cluster of one. */
-export const onJoinUnanswered = (turn: Turn, reason: JoinFailure, detail: string, refusal?: string): void => {
+/** A seed did not let this node in. The join fails with the last seed, and a node without a cluster is a cluster of one. */
+export const onJoinUnanswered = (turn: Turn, failure: SeedFailure): void => {
   const { state } = turn
   if (state.joinAnswered) return
-  if (reason === "refused") state.joinRefusal = { detail, refusal }
+  const { detail, isRefused, refusal } = (state.joinFailure = decisiveFailure(state.joinFailure, failure))
   if ([...state.exchanges.values()].some((exchange) => exchange.reason === "join")) return
-  if (state.joinRefusal === undefined) failJoin(turn, reason, detail)
-  else failJoin(turn, "refused", state.joinRefusal.detail, state.joinRefusal.refusal)
+  failJoin(turn, isRefused ? "refused" : "no_answer", detail, refusal)
 }
 
 /** The join has failed. After a name conflict the node takes no part; otherwise it is a cluster of one. */

@@ -8,6 +8,7 @@ import { merge } from "./merge.ts"
 import { bucketsMax, type SyncEntry, type SyncRefused, type SyncRequest } from "./messages.ts"
 import { pushPullScale } from "./options.ts"
 import { jittered, syncSoon } from "./schedule.ts"
+import { seedFailure } from "./seedFailure.ts"
 import type { Exchange, Source, SwimEvent, SwimState, Turn } from "./swimState.ts"
 
 /**
@@ -86,9 +87,7 @@ export const onSyncFailed = (turn: Turn, id: number, refused: boolean | string, 
   if (exchange.reason === "join")
     onJoinUnanswered(
       turn,
-      refused === false ? "no_answer" : "refused",
-      detail,
-      typeof refused === "string" ? refused : undefined
+      typeof refused === "string" ? seedFailure(detail, refused) : { isRefused: refused, detail }
     )
 }
 

@@ -60,7 +60,7 @@ export const startSwim = (start: SwimStart): SwimState => {
     soonMillis: Infinity,
     comparison: { differences: 0, differedAtMillis: -Infinity, restMillis: 0, restsUntilMillis: -Infinity },
     joinAnswered: false,
-    joinRefusal: undefined,
+    joinFailure: undefined,
     takeovers: [],
     generationWanted: 0,
     generationWindow: makeRateWindow(),

@@ -28,6 +28,7 @@ import type { SwimOptions } from "./options.ts"
 import type { ProbeOrder } from "./probeOrder.ts"
 import type { RateWindow } from "./rateWindow.ts"
 import type { Roster } from "./roster.ts"
+import type { SeedFailure } from "./seedFailure.ts"
 import type { Suspicion } from "./suspicion.ts"
 
 /** What is held against a member: a view differs from the shared record by this, or not at all. */
@@ -216,8 +217,8 @@ export interface SwimState {
   }
   /** A seed has answered the last join. */
   joinAnswered: boolean
-  /** What the last seed said that refused the last join. */
-  joinRefusal: { readonly detail: string; readonly refusal: string | undefined } | undefined
+  /** The decisive failure among the seeds of the last join. */
+  joinFailure: SeedFailure | undefined
   readonly takeovers: Array<number>
   /** The generation that others' words demand and that waits for its moment; at most the own one when none does. */
   generationWanted: number
