@@ -4,9 +4,13 @@
  * File locks belong to a process, so two copies in one process do not see each other's locks. Each may write beside the other, and the first
  * to close deletes the write-ahead log that the other still uses (sqlite.org, "How To Corrupt An SQLite Database File", section 2.2).
  */
-import { fstatSync, readdirSync, type Stats, statSync } from "node:fs"
+import { existsSync, realpathSync, type Stats, statSync } from "node:fs"
 import { performance } from "node:perf_hooks"
 import { DatabaseSync } from "node:sqlite"
+import { pathToFileURL } from "node:url"
+
+import { hasSqliteAddon } from "./hasSqliteAddon.ts"
+import { descriptors, fileAt, isSame, timesOpen } from "./openFiles.ts"
 
 /** An open SQLite file. */
 export interface SqliteFile {
@@ -24,7 +28,43 @@ export const unguarded = (database: DatabaseSync): SqliteFile => ({
 })
 
 /** Never closed, because that would drop the other driver's locks. */
-const keptReaders: Array<DatabaseSync> = []
+const keptReaders: Array<{ readonly file: Stats | undefined; readonly reader: DatabaseSync }> = []
+
+const remedy = "give Coterie a file of its own, or use this file only through node:sqlite, and restart"
+
+const openElsewhere =
+  "this process also has the file open through another SQLite driver, whose locks Coterie cannot see"
+
+/** Throws if another driver has the file open. Call it before opening the file: even a read could undo that driver's open transaction. */
+export const refuseOtherDriver = (path: string): void => {
+  const problem = existsSync(path) ? findOtherDriver(realpathSync(path)) : undefined
+  if (problem !== undefined) throw new Error(`${path}: ${problem}`)
+}
+
+const findOtherDriver = (path: string): string | undefined => {
+  const [file, index] = [statSync(path), fileAt(`${path}-shm`)]
+  if (timesOpen(file) === 0) return undefined
+  if (keptReaders.some((kept) => isSame(file, kept.file))) return `${openElsewhere}; ${remedy}`
+  if (timesOpen(index) > 0) return sharesIndex(path, index) ? undefined : `${openElsewhere}; ${remedy}`
+  // Without a write-ahead log, nothing shows which copy of SQLite a descriptor belongs to.
+  return hasSqliteAddon()
+    ? `this process has the file open already and has loaded another SQLite driver, whose locks Coterie cannot see; ${remedy}. If only node:sqlite has it open, run PRAGMA journal_mode = WAL there first`
+    : undefined
+}
+
+/** Whether our copy of SQLite is the only one that has the log's index open. A connection that may write to the index would reset it. */
+const sharesIndex = (path: string, index: Stats | undefined): boolean => {
+  const reader = new DatabaseSync(new URL("?readonly_shm=1", pathToFileURL(path)), { readOnly: true })
+  try {
+    reader.exec("PRAGMA schema_version")
+  } catch {
+    // Only the descriptors matter here. The connection that follows reports any other problem.
+  }
+  const isShared = timesOpen(index) === 1
+  if (isShared) reader.close()
+  else keptReaders.push({ file: fileAt(path), reader })
+  return isShared
+}
 
 /** Guards a connection in WAL mode. Throws if another driver has its file open already. */
 export const guardFile = (database: DatabaseSync): SqliteFile => {
@@ -40,8 +80,8 @@ export const guardFile = (database: DatabaseSync): SqliteFile => {
     if (refusal !== undefined) return true
     const problem = findProblem()
     if (problem === undefined) return false
-    refusal = `${problem}; give Coterie a file of its own, or use this file only through node:sqlite, and restart`
-    keptReaders.push(reader)
+    refusal = `${problem}; ${remedy}`
+    keptReaders.push({ file: fileAt(path), reader })
     database.close()
     return true
   }
@@ -86,39 +126,14 @@ const watch = (database: DatabaseSync, path: string) => {
   /** All connections of one copy share one descriptor for the log's index. */
   const secondCopy = () => {
     const [beganAtMillis, all] = [performance.now(), descriptors()]
-    const copies = all.filter((descriptor) => index !== undefined && isSame(index, openFile(descriptor)))
+    const copies = timesOpen(index, all)
     const pauseMillis = (performance.now() - beganAtMillis) / counting.timeShare
     countAtMillis = all.length > counting.descriptorsMax ? beganAtMillis + pauseMillis : 0
-    return copies.length > 1
-      ? "this process also has the file open through another SQLite driver, whose locks Coterie cannot see"
-      : undefined
+    return copies > 1 ? openElsewhere : undefined
   }
 
   const secondCopyIfDue = () =>
     performance.now() >= countAtMillis && otherTable.get() !== undefined ? secondCopy() : undefined
 
   return { deletedLog, secondCopy, secondCopyIfDue }
-}
-
-const fileAt = (path: string): Stats | undefined => statSync(path, { throwIfNoEntry: false })
-
-const isSame = (one: Stats, other: Stats | undefined): boolean =>
-  one.ino === other?.ino && one.dev === other.dev
-
-/** None on Windows. There a lock belongs to a descriptor, so the copies do see each other. */
-const descriptors = (): ReadonlyArray<string> => {
-  try {
-    return readdirSync("/dev/fd")
-  } catch {
-    return []
-  }
-}
-
-/** Undefined for a descriptor that was closed meanwhile. */
-const openFile = (descriptor: string): Stats | undefined => {
-  try {
-    return fstatSync(Number(descriptor))
-  } catch {
-    return undefined
-  }
 }

@@ -7,7 +7,7 @@ import { Data, Duration, Effect, Schedule } from "effect"
 
 import { ProtocolViolation, TimedOut, Unavailable } from "../../ConsensusGroups.ts"
 import type { SqlStatement, SqlValue } from "../leaseSql.ts"
-import { guardFile, type SqliteFile, unguarded } from "./otherDriver.ts"
+import { guardFile, refuseOtherDriver, type SqliteFile, unguarded } from "./otherDriver.ts"
 
 /** Calls block the process, so SQLite itself waits only a moment for a lock; the rest of the waiting is not done in SQLite. */
 const busyTimeoutMillis = 20
@@ -18,6 +18,7 @@ export const openDatabase = (path: string, createTables: string | undefined): Sq
   try {
     if (createTables === undefined)
       return unguarded(new DatabaseSync(leavingNoTrace(path), { readOnly: true }))
+    refuseOtherDriver(path)
     database = new DatabaseSync(path)
     database.exec(`PRAGMA busy_timeout = ${busyTimeoutMillis}; PRAGMA journal_mode = WAL`)
     // An epoch that a power cut took back would be given out twice.

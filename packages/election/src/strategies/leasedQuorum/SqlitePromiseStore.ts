@@ -27,7 +27,10 @@ const make = Effect.fnUntraced(function* ({ node, path }: { readonly path: strin
     Effect.try({ try: run, catch: (cause) => new PromiseStoreFailed({ operation, location: path, cause }) })
   // Node 22 warns when SQLite is loaded: only those who use it should read that.
   const sqlite = yield* Effect.promise(() => import("node:sqlite"))
-  const { guardFile } = yield* Effect.promise(() => import("../../stores/sqlite/otherDriver.ts"))
+  const { guardFile, refuseOtherDriver } = yield* Effect.promise(
+    () => import("../../stores/sqlite/otherDriver.ts")
+  )
+  yield* attempt("load", () => refuseOtherDriver(path))
   const connection = yield* attempt("load", () => new sqlite.DatabaseSync(path, { timeout: busyMillisMax }))
   yield* Effect.addFinalizer(() => Effect.sync(() => connection.isOpen && connection.close()))
   const { select, upsert } = yield* attempt("load", () => prepare(connection))

@@ -1,6 +1,7 @@
 /** A file that this process also opens through `better-sqlite3`, which has a copy of SQLite of its own. */
 import { execFileSync } from "node:child_process"
-import { join } from "node:path"
+import { readdirSync, statSync } from "node:fs"
+import { dirname, join } from "node:path"
 import { DatabaseSync } from "node:sqlite"
 
 import { assert, it } from "@effect/vitest"
@@ -15,11 +16,11 @@ import { temporaryFolder } from "../../support/temporaryFolder.ts"
 const freshPath = Effect.map(temporaryFolder, (folder) => join(folder, "app.db"))
 const openStore = (path) => Effect.map(Layer.build(layerSqlite({ path })), Context.get(LeaseStore))
 
-const openApplication = (path, Driver = Database) =>
+const openApplication = (path, Driver = Database, journal = "WAL") =>
   Effect.acquireRelease(
     Effect.sync(() => {
       const database = new Driver(path)
-      database.exec("PRAGMA journal_mode = WAL; CREATE TABLE orders(id INTEGER)")
+      database.exec(`PRAGMA journal_mode = ${journal}; CREATE TABLE orders(id INTEGER)`)
       return database
     }),
     (database) => Effect.sync(() => database.close())
@@ -36,19 +37,78 @@ const remedy = "give Coterie a file of its own"
 
 type Opening = [string, (path: string) => Effect.Effect<unknown, Error, Scope.Scope>]
 
-it.live.each<Opening>([
+const openings: Array<Opening> = [
   ["the store", openStore],
   ["the fence", (path: string) => sqliteFence({ path })],
   ["the promise store", (path) => Layer.build(SqlitePromiseStore.layer({ path, node: "a" }))]
-])("%s refuses a file that the other driver has open, and loses none of its commits", ([, open]) =>
+]
+
+it.live.each(openings)(
+  "%s refuses a file that the other driver has open, and loses none of its commits",
+  ([, open]) =>
+    Effect.gen(function* () {
+      const path = yield* freshPath
+      const application = yield* openApplication(path)
+      assert.include((yield* Effect.scoped(Effect.flip(open(path)))).message, remedy)
+      application.exec("INSERT INTO orders VALUES(1)")
+      assert.strictEqual(countOrders(path), 1)
+    })
+)
+
+/** Reading the files would drop this process's locks on them. */
+const filesBeside = (path) =>
+  readdirSync(dirname(path)).map((name) => {
+    const { mtimeNs, size } = statSync(join(dirname(path), name), { bigint: true })
+    return `${name} ${size} ${mtimeNs}`
+  })
+
+/** With so small a cache, SQLite writes pages to the file before the commit. */
+const largeTransaction = `PRAGMA cache_size = 1; BEGIN;
+  WITH RECURSIVE ids(id) AS (SELECT 1 UNION SELECT id + 1 FROM ids WHERE id < 20000) INSERT INTO orders SELECT id FROM ids`
+
+it.live.each(
+  ["DELETE", "TRUNCATE", "PERSIST", "MEMORY", "WAL"].flatMap((journal) =>
+    openings.map(([name, open]) => [name, journal, open])
+  )
+)("%s changes nothing in a file that the other driver has open in the mode %s", ([, journal, open]) =>
+  Effect.gen(function* () {
+    const path = yield* freshPath
+    const application = yield* openApplication(path, Database, journal)
+    for (const statements of ["", largeTransaction]) {
+      application.exec(statements)
+      const before = filesBeside(path)
+      assert.include((yield* Effect.scoped(Effect.flip(open(path)))).message, remedy)
+      assert.deepStrictEqual(filesBeside(path), before)
+    }
+    application.exec("COMMIT")
+    assert.strictEqual(countOrders(path), 20_000)
+  })
+)
+
+it.live("leaves the log's index intact when it first looks during the other driver's transaction", () =>
   Effect.gen(function* () {
     const path = yield* freshPath
     const application = yield* openApplication(path)
-    assert.include((yield* Effect.scoped(Effect.flip(open(path)))).message, remedy)
-    application.exec("INSERT INTO orders VALUES(1)")
-    assert.strictEqual(countOrders(path), 1)
+    application.exec(largeTransaction)
+    assert.include((yield* Effect.flip(openStore(path))).message, remedy)
+    application.exec("COMMIT")
+    assert.strictEqual(application.prepare("SELECT * FROM orders").all().length, 20_000)
+    assert.strictEqual(countOrders(path), 20_000)
   })
 )
+
+it("shares a file in the default journal mode with node:sqlite, in a program without another driver", async () => {
+  const program = `
+    import { DatabaseSync } from "node:sqlite"
+    const [, jobs, path] = process.argv
+    new DatabaseSync(path).exec("CREATE TABLE orders(id INTEGER)")
+    const opened = await (await import(jobs)).openJobs({ store: "sqlite:" + path, name: "shop" })
+    console.log(await opened.runOnce({ name: "report", period: "1h" }, () => {}))`
+  const node = ["--no-warnings", "--conditions=@coterie/source", "--input-type=module", "-e", program]
+  const jobs = new URL("../../../src/jobs.ts", import.meta.url).href
+  const run = (path) => String(execFileSync(process.execPath, [...node, jobs, path]))
+  assert.strictEqual(await Effect.runPromise(Effect.scoped(Effect.map(freshPath, run))), "here\n")
+})
 
 it.live.each<Opening>([
   ["keeps the file open", (path) => openApplication(path)],
