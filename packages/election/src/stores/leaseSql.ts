@@ -59,32 +59,42 @@ export const takeLeaseOver = (
       }
 
 /** Changes one row when the holder holds the lease, else none. */
-export const renewLease = (table: string, name: string, { epoch, holder }: Holder): SqlStatement => ({
-  sql: `UPDATE ${table} SET seq = seq + 1 WHERE name = ?1 AND holder = ?2 AND epoch = ?3`,
+export const renewLease = (
+  table: string,
+  name: string,
+  { epoch, holder }: Holder,
+  clause = ""
+): SqlStatement => ({
+  sql: `UPDATE ${table} SET seq = seq + 1 WHERE name = ?1 AND holder = ?2 AND epoch = ?3 ${clause}`,
   parameters: [name, holder, epoch]
 })
 
 /** Changes one row when the holder holds the lease, else none. */
-export const releaseLease = (table: string, name: string, { epoch, holder }: Holder): SqlStatement => ({
-  sql: `UPDATE ${table} SET seq = seq + 1, holder = NULL WHERE name = ?1 AND holder = ?2 AND epoch = ?3`,
+export const releaseLease = (
+  table: string,
+  name: string,
+  { epoch, holder }: Holder,
+  clause = ""
+): SqlStatement => ({
+  sql: `UPDATE ${table} SET seq = seq + 1, holder = NULL WHERE name = ?1 AND holder = ?2 AND epoch = ?3 ${clause}`,
   parameters: [name, holder, epoch]
 })
 
 /** The row of a note, in the table of leases, so that users need no further permissions: its text is the `holder`, its version the `epoch`. */
-const noteRow = (name: string, note: string): string => `${name}#${note}`
+export const noteRow = (name: string, note: string): string => `${name}#${note}`
 
 /** Reads the row of a note, of which `readNoteRow` makes a note. */
 export const readNote = (table: string, name: string, note: string): SqlStatement =>
   readLease(table, noteRow(name, note))
 
-/** Changes one row when the note is as supposed and its writer holds the lease, else none. `lock` keeps the lease with its holder meanwhile. */
+/** Changes one row when the note is as supposed and its writer holds the lease, else none. `clause` ends the query for the lease. */
 export const writeNote = (
-  { lock, table }: { readonly table: string; readonly lock: string },
+  { clause = "", table }: { readonly table: string; readonly clause: string | undefined },
   name: string,
   note: string,
   { by, from, text }: NoteChange
 ): SqlStatement => {
-  const held = `EXISTS(SELECT 1 FROM ${table} WHERE name = ?3 AND holder = ?4 AND epoch = ?5 ${lock})`
+  const held = `EXISTS(SELECT 1 FROM ${table} WHERE name = ?3 AND holder = ?4 AND epoch = ?5 ${clause})`
   const parameters = [noteRow(name, note), text, name, by.holder, by.epoch]
   return from === 0
     ? {

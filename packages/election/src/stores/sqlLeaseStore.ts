@@ -2,6 +2,7 @@
 import { type Duration, Effect } from "effect"
 
 import {
+  noteRow,
   readLease,
   readLeaseRow,
   readNote,
@@ -12,7 +13,7 @@ import {
   takeLeaseOver,
   writeNote
 } from "./leaseSql.ts"
-import { LeaseStore, type LeaseStoreError, type TakeOver } from "./LeaseStore.ts"
+import { type Holder, LeaseStore, type LeaseStoreError, type TakeOver } from "./LeaseStore.ts"
 import { makeStoreCall } from "./storeCall.ts"
 
 /** What a database does for leases. */
@@ -22,16 +23,25 @@ export interface LeaseDatabase {
   readonly timeout: Duration.Duration
   /** The table of leases, as it is named in SQL; asked before every statement, and there when it succeeds. */
   readonly table: Effect.Effect<string, LeaseStoreError["reason"]>
-  /** What keeps a row that a statement has read as it is until the statement ends, where other statements may run at the same time. */
-  readonly lock?: string
   /** The row that a statement finds, undefined for none. */
   find(statement: SqlStatement): Effect.Effect<unknown, LeaseStoreError["reason"]>
-  /** Whether a statement changed a row. */
-  readonly change: (statement: SqlStatement) => Effect.Effect<boolean, LeaseStoreError["reason"]>
+  /** Whether the statement changed a row. */
+  readonly change: (change: RowChange) => Effect.Effect<boolean, LeaseStoreError["reason"]>
   /** `change` for a renewal, where that has a way of its own. */
   readonly renew?: LeaseDatabase["change"]
   /** Whether a takeover changed the lease, where that takes more than one statement. */
   readonly takeOver?: (claim: Claim) => Effect.Effect<boolean, LeaseStoreError["reason"]>
+}
+
+/** A statement that changes a lease or one of its notes. */
+export interface RowChange {
+  readonly table: string
+  /** The lease's row. */
+  readonly name: string
+  /** The note's row, if the change is to a note. */
+  readonly noteRow?: string
+  /** `clause` ends the statement's condition on the lease, for a database that has row locks. */
+  readonly statement: (clause?: string) => SqlStatement
 }
 
 /** A takeover, with the names of its table and its lease. */
@@ -44,9 +54,15 @@ export const makeSqlLeaseStore = (database: LeaseDatabase): LeaseStore["Service"
   const during = makeStoreCall(database.system, database.timeout)
   const find = (statement: (table: string) => SqlStatement) =>
     Effect.flatMap(database.table, (table) => database.find(statement(table)))
-  const change = (statement: (table: string) => SqlStatement, run = database.change) =>
-    Effect.flatMap(database.table, (table) => run(statement(table)))
-  const { takeOver = (claim) => database.change(takeLeaseOver(claim.table, claim.name, claim)) } = database
+  const byHolder = (statementOf: typeof renewLease, run: LeaseDatabase["change"], name: string, by: Holder) =>
+    Effect.flatMap(database.table, (table) =>
+      run({ table, name, statement: (clause) => statementOf(table, name, by, clause) })
+    )
+  const { change, renew = change } = database
+  const {
+    takeOver = ({ name, table, ...claim }) =>
+      change({ table, name, statement: () => takeLeaseOver(table, name, claim) })
+  } = database
   return LeaseStore.of({
     system: database.system,
     read: (name) =>
@@ -56,15 +72,20 @@ export const makeSqlLeaseStore = (database: LeaseDatabase): LeaseStore["Service"
         Effect.map((taken) => (taken ? claim.epochMin : undefined)),
         during("takeOver")
       ),
-    renew: (name, by) => change((table) => renewLease(table, name, by), database.renew).pipe(during("renew")),
-    release: (name, by) => change((table) => releaseLease(table, name, by)).pipe(during("release")),
+    renew: (name, by) => byHolder(renewLease, renew, name, by).pipe(during("renew")),
+    release: (name, by) => byHolder(releaseLease, change, name, by).pipe(during("release")),
     notes: {
       read: (name, note) =>
         find((table) => readNote(table, name, note)).pipe(Effect.flatMap(readNoteRow), during("readNote")),
       write: (name, note, wanted) =>
-        change((table) => writeNote({ table, lock: database.lock ?? "" }, name, note, wanted)).pipe(
-          during("writeNote")
-        )
+        Effect.flatMap(database.table, (table) =>
+          change({
+            table,
+            name,
+            noteRow: noteRow(name, note),
+            statement: (clause) => writeNote({ table, clause }, name, note, wanted)
+          })
+        ).pipe(during("writeNote"))
     },
     survivesRestarts: true,
     keepsReleased: true

@@ -8,7 +8,7 @@ import { Effect, type Scope } from "effect"
 import { Pool } from "pg"
 
 import { waitFor } from "../shards/startCluster.ts"
-import { leaseMillis, type Plan } from "./core/planSeed.ts"
+import { leaseMillis, lockedJob, type Plan } from "./core/planSeed.ts"
 import type { Database } from "./core/protocol.ts"
 import { readRecipes } from "./recipes.ts"
 import { startDistance } from "./startDistance.ts"
@@ -35,10 +35,24 @@ const postgres = Effect.fnUntraced(function* ({ distanceMillis, hasPgBouncer }: 
     `${owners}; CREATE TABLE writes(id text); CREATE TABLE reports AS SELECT 1 AS id, '' AS body, 0::bigint AS token`
   )
   const stored = Effect.map(server.query("SELECT id FROM writes"), (ids) => new Set(ids.split("\n")))
+  // Once the job has started, as its note shows.
+  const lockRow = waitFor(async () => {
+    const started = await Effect.runPromise(
+      server.query(`SELECT name FROM coterie_lease WHERE name = 'shop.${lockedJob}#jobs'`)
+    )
+    return started === "" ? `${lockedJob} has not started` : undefined
+  }).pipe(
+    Effect.andThen(
+      server.query(
+        `BEGIN; SELECT FROM coterie_lease WHERE name = 'shop.${lockedJob}' FOR UPDATE; SELECT pg_sleep(${leaseMillis / 1000}); COMMIT`
+      )
+    ),
+    Effect.orDie
+  )
   if (!hasPgBouncer) {
     const url = yield* startDistance(server.url, distanceMillis)
     // Each job may have a transaction open.
-    return { url, stored, database: { url, poolSize: 101, ...recipes } }
+    return { url, stored, fault: lockRow, database: { url, poolSize: 101, ...recipes } }
   }
   const settings = pgBouncer.replaceAll(
     "host=db dbname=app",
@@ -46,7 +60,7 @@ const postgres = Effect.fnUntraced(function* ({ distanceMillis, hasPgBouncer }: 
   )
   const near = yield* startPgBouncer(server, { settings })
   const far = yield* startDistance(near, distanceMillis)
-  const fault = Effect.promise(async () => {
+  const fillPool = Effect.promise(async () => {
     const pool = new Pool({ connectionString: named(near, "app"), max: defaultPoolSize }).on(
       "error",
       () => {}
@@ -59,7 +73,7 @@ const postgres = Effect.fnUntraced(function* ({ distanceMillis, hasPgBouncer }: 
   return {
     url: named(far, "coterie"),
     stored,
-    fault,
+    fault: Effect.all([lockRow, fillPool], { concurrency: 2 }),
     database: { url: named(far, "app"), poolSize: 8, ...recipes }
   }
 })

@@ -81,7 +81,7 @@ const unlessLocked = (table: string, { parameters, sql }: SqlStatement): SqlStat
 
 /**
  * Ends the sessions whose row lock blocks the takeovers that begin with the one by `holder`, if their transaction is older than `ageMillis` or
- * its age is hidden from this user. Only `SELECT ... FOR` takes a RowShareLock, so a migration or a renewal is left alone.
+ * its age is hidden from this user. Only `SELECT ... FOR` takes a RowShareLock, so a migration is left alone.
  */
 const terminateGuards = (table: string, holder: string, ageMillis: number): SqlStatement => ({
   sql: `SELECT pid, pg_terminate_backend(pid) FROM (

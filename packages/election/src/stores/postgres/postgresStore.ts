@@ -2,13 +2,13 @@
 import { checkOptions } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Redacted, Schema } from "effect"
 
-import type { SqlStatement } from "../leaseSql.ts"
 import { LeaseStore } from "../LeaseStore.ts"
 import { makeSqlLeaseStore } from "../sqlLeaseStore.ts"
 import { loadPg, type Pg } from "./loadPg.ts"
-import { makePostgresClient, type RunStatement } from "./postgresClient.ts"
+import { makePostgresClient } from "./postgresClient.ts"
 import type { PostgresTarget } from "./postgresConnections.ts"
 import { makeTakeOver } from "./postgresGuards.ts"
+import { makeChange } from "./postgresLocks.ts"
 import type { PgPool } from "./postgresPool.ts"
 import { makePostgresTable } from "./postgresTable.ts"
 
@@ -27,16 +27,13 @@ export const makePostgresStore = Effect.fnUntraced(function* (
   })
   const client = yield* makePostgresClient(pg, target)
   const table = yield* makePostgresTable(client.run, schema)
-  const changeBy = (run: RunStatement) => (statement: SqlStatement) =>
-    Effect.map(table.explain(run(statement)), ({ rowCount }) => rowCount === 1)
   return makeSqlLeaseStore({
     system: "postgres",
     timeout: target.timeout,
     table: table.name,
-    lock: "FOR KEY SHARE",
     find: (statement) => Effect.map(table.explain(client.run(statement)), ({ rows: [row] }) => row),
-    change: changeBy(client.run),
-    renew: changeBy(client.renew),
+    change: makeChange(client.run, table, target.timeout),
+    renew: makeChange(client.renew, table, target.timeout),
     takeOver: makeTakeOver(client, table)
   })
 })

@@ -22,7 +22,7 @@ import { makeEndpoints } from "../endpoints.ts"
 import { createLeaseTable, leaseTable, type SqlStatement } from "../leaseSql.ts"
 import { LeaseStore, type LeaseStoreError } from "../LeaseStore.ts"
 import { ReadOnly } from "../readOnly.ts"
-import { makeSqlLeaseStore } from "../sqlLeaseStore.ts"
+import { makeSqlLeaseStore, type RowChange } from "../sqlLeaseStore.ts"
 import { connectionsMax, onceDone } from "../storeCall.ts"
 
 export { leaseGuard } from "../leaseSql.ts"
@@ -49,14 +49,14 @@ export const layerRqlite = (options: (typeof RqliteLeaseOptions)["~type.make.in"
 const make = Effect.fnUntraced(function* (options: typeof RqliteLeaseOptions.Type) {
   const { execute, query } = yield* makeSql(options)
   const created = (yield* ReadOnly) ? Effect.void : yield* onceDone(execute(createLeaseTable(leaseTable)))
-  const change = (statement: SqlStatement) => Effect.map(execute(statement), (rows) => rows === 1)
+  const change = ({ statement }: RowChange) => Effect.map(execute(statement()), (rows) => rows === 1)
   return makeSqlLeaseStore({
     system: "rqlite",
     timeout: options.timeout,
     table: Effect.as(created, leaseTable),
     find: (statement) => Effect.map(query(statement), ([row]) => row),
     change,
-    renew: (statement) => Effect.provideService(change(statement), IsUrgent, true)
+    renew: (renewal) => Effect.provideService(change(renewal), IsUrgent, true)
   })
 })
 

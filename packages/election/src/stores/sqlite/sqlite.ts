@@ -49,7 +49,9 @@ const make = Effect.fnUntraced(function* ({ path, timeout }: typeof SqliteLeaseO
     timeout: Duration.infinity,
     table: Effect.succeed(leaseTable),
     find: ({ parameters, sql }) => run(() => database.prepare(sql).get(numbered(parameters))),
-    change: ({ parameters, sql }) =>
-      run(() => Number(database.prepare(sql).run(numbered(parameters)).changes) === 1)
+    change: ({ statement }) => {
+      const { parameters, sql } = statement()
+      return run(() => Number(database.prepare(sql).run(numbered(parameters)).changes) === 1)
+    }
   })
 })

@@ -8,7 +8,7 @@ import {
   startPostgres
 } from "@coterie/tools-engines"
 import { assert, describe, it, layer } from "@effect/vitest"
-import { Context, Effect, Layer, Logger, Redacted, Schedule } from "effect"
+import { Context, Effect, Fiber, Layer, Logger, Redacted, Schedule } from "effect"
 import { Client } from "pg"
 
 import { LeaseStore } from "../../../src/index.ts"
@@ -52,6 +52,8 @@ const database = Effect.fnUntraced(function* (name: string) {
 })
 
 const claim = { from: undefined, holder: "a#1", ttlMillis: 5000, epochMin: 1 }
+
+const start = (call) => Effect.forkChild(call, { startImmediately: true })
 
 /** What the last release did at its first use. */
 const oldTable = (schema: string) =>
@@ -163,6 +165,37 @@ describe.skipIf(!requireEngine("postgres", "the table of leases").available)("th
             assert.deepStrictEqual(epochs.filter(Boolean), [1])
           }
         })
+    )
+
+    it.effect.each([
+      ["the lease", "SELECT FROM coterie_lease WHERE name = 'x' FOR UPDATE"],
+      ["the lease and its note", "UPDATE coterie_lease SET ttl_millis = 6000 WHERE name LIKE 'x%'"]
+    ])("lets other leases change while a transaction has locked %s", ([what, lock]) =>
+      Effect.gen(function* () {
+        const server = yield* database(what.replaceAll(" ", "_"))
+        const store = yield* openAs(server, "coterie", { timeout: "60 seconds" })
+        const by = { holder: "a#1", epoch: 1 }
+        const write = (name, from) => store.notes.write(name, "note", { by, from, text: "text" })
+        for (const name of ["x", "y"]) yield* Effect.andThen(store.takeOver(name, claim), write(name, 0))
+        const locker = yield* Effect.acquireRelease(
+          Effect.promise(() => new Client(server.url).connect()),
+          (client) => Effect.promise(() => client.end())
+        )
+        yield* Effect.promise(() => locker.query(`BEGIN; ${lock}`))
+
+        const waiting = yield* Effect.forEach([store.renew("x", by), write("x", 1)], start)
+        assert.isTrue(yield* store.renew("y", by))
+        assert.isTrue(yield* write("y", 1))
+        const hasty = yield* openAs(server, "coterie", { timeout: "2 seconds" })
+        yield* Effect.retry(hasty.read("x"), { times: 5 })
+        const releasing = yield* start(Effect.flip(hasty.release("x", by)))
+        assert.isTrue(yield* hasty.release("y", by))
+        assert.include((yield* Fiber.join(releasing)).message, "another transaction has locked a row of x")
+
+        yield* Effect.promise(() => locker.query("COMMIT"))
+        assert.deepStrictEqual(yield* Fiber.joinAll(waiting), [true, true])
+        assert.isFalse(yield* store.renew("y", by))
+      })
     )
 
     it.effect("is not made anew by a process that has seen it: tokens would start again", () =>

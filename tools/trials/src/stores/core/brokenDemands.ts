@@ -3,7 +3,7 @@ import { checkJobs } from "@coterie/tools-simulator/promises/jobs"
 import { checkLeaders } from "@coterie/tools-simulator/promises/leader"
 import { checkHistory } from "@coterie/tools-simulator/promises/shards/checkHistory"
 
-import { leaseMillis, type Plan, shardCount, timetable } from "./planSeed.ts"
+import { leaseMillis, lockedJob, type Plan, shardCount, timetable } from "./planSeed.ts"
 import type { Event } from "./protocol.ts"
 
 /** What a run has recorded. Times are on the clock of the events. */
@@ -60,6 +60,7 @@ export const brokenDemands = (
   const interrupted = events.flatMap((event) =>
     event.of === "interrupted" && event.at > firstTickAt ? event.work : []
   )
+  const locked = plan.store === "postgres" ? `tick 0 of ${lockedJob}` : undefined
   const began = new Set(
     events.flatMap((event) =>
       event.of === "job" && event.report._tag === "Began" && event.at < deathAt ? event.report.job : []
@@ -73,7 +74,13 @@ export const brokenDemands = (
     ({ at, of, process }) => of === "openTransaction" && process === victim && at < deathAt
   )
   return [
-    ...listed("interrupted on a healthy store", interrupted),
+    ...listed(
+      "interrupted on a healthy store",
+      interrupted.filter((work) => work !== locked)
+    ),
+    ...(locked === undefined || interrupted.includes(locked)
+      ? []
+      : ["the locked row did not cost its job the lease"]),
     ...listed("not started before the machine died", notBegun),
     ...listed(
       "not resumed within about one lease",

@@ -27,6 +27,9 @@ export const leaseMillis = 10_000
 
 export const shardCount = 6
 
+/** In PostgreSQL, a transaction keeps the row of this job's lease locked for a whole lease. */
+export const lockedJob = "job-0"
+
 /** Times after the first tick. Its jobs outlast a lease, and are still running when a machine dies. */
 export const timetable = {
   faultMillis: 1000,
@@ -66,6 +69,7 @@ export const describePlan = (plan: Plan): string =>
   [
     `${plan.jobs} jobs${plan.hasHeadStart ? " in one process" : ""}`,
     `${plan.distanceMillis} ms away`,
+    ...(plan.store === "postgres" ? ["a locked row"] : []),
     ...(plan.hasPgBouncer ? ["PgBouncer"] : []),
     ...(plan.hasSentinels ? ["Sentinels"] : []),
     ...(plan.freezesReplica ? ["a frozen replica"] : [])
