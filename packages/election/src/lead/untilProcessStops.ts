@@ -5,13 +5,12 @@ import { clearTimeout, setTimeout } from "node:timers"
 
 import { Predicate } from "effect"
 
+import { holdRepeats } from "./holdRepeats.ts"
+
 const signals = ["SIGTERM", "SIGINT"] as const
 
 /** Most time between the signal and the end, unless a hook asks for more. */
 const defaultGraceMillis = 5000
-
-/** One stop can arrive twice: a terminal or systemd signals the whole process group, and `npm start` passes its own signal on. */
-const repeatMillis = 500
 
 /** Node runs a timer at once whose delay is above this. */
 const delayMillisMax = 2 ** 31 - 1
@@ -22,19 +21,18 @@ interface Stopping {
   /** Whether the program listened too. Then it decides when the process ends. */
   readonly isHandled: boolean
   readonly deadline: NodeJS.Timeout
-  /** Ends the time in which a second signal counts as the same stop. */
-  readonly repeats: NodeJS.Timeout
-  /** Whether the program still listened after the signal, which it does not if it used `once`. */
-  hasListenedOn?: boolean
-  /** Set if a second signal would have ended the process but for our listener. */
-  wasRepeatHeld?: boolean
+  /** Set if the program has tried to end the process by a signal, which we held back. */
+  isExitWanted?: boolean
 }
 
 /** The registered hooks, each with its grace period in ms. */
 const hooks = new Map<AbortController, number>()
 let stopping: Stopping | undefined
+/** Lets a second signal take its usual course. */
+let releaseRepeats: (() => void) | undefined
 
 const listen = (): void => {
+  releaseRepeats?.()
   // Before the program's listeners: one that was added with `once` is gone after it has run.
   for (const signal of signals) process.prependListener(signal, stop)
 }
@@ -44,19 +42,18 @@ const unlisten = (): void => {
 }
 
 const stop = (signal: NodeJS.Signals): void => {
-  if (stopping !== undefined) {
-    stopping.wasRepeatHeld ||= programListeners(signal) === 1
-    return
-  }
   const graceMillis = Math.min(delayMillisMax, Math.max(...hooks.values()))
-  const current: Stopping = (stopping = {
-    signal,
-    isHandled: programListeners(signal) > 1,
-    deadline: setTimeout(end, graceMillis),
-    // A later signal ends the process at once.
-    repeats: setTimeout(unlisten, repeatMillis).unref()
+  stopping = { signal, isHandled: programListeners(signal) > 1, deadline: setTimeout(end, graceMillis) }
+  // False after `once`. Then a second signal may have come from npm, while the program is still cleaning up.
+  let hasListenedOn = false
+  queueMicrotask(() => (hasListenedOn = programListeners(signal) > 1))
+  releaseRepeats = holdRepeats(signals, (repeat, isOwn) => {
+    // A program may end by removing its listener and sending itself the signal, as NestJS does.
+    if (programListeners(repeat) > 1 || !(isOwn || hasListenedOn)) return
+    if (stopping === undefined) raise(repeat)
+    else stopping.isExitWanted = true
   })
-  queueMicrotask(() => (current.hasListenedOn = programListeners(signal) > 1))
+  unlisten()
   for (const hook of hooks.keys()) abort(hook, signal)
 }
 
@@ -79,20 +76,15 @@ const abort = (hook: AbortController, signal: NodeJS.Signals): void =>
 const end = (): void => {
   unlisten()
   if (stopping === undefined) return
-  const { deadline, hasListenedOn, isHandled, repeats, signal, wasRepeatHeld } = stopping
+  const { deadline, isExitWanted, isHandled, signal } = stopping
   stopping = undefined
   clearTimeout(deadline)
-  clearTimeout(repeats)
-  if (!isHandled) return raise(signal)
-  if (wasRepeatHeld !== true) return
-  // A program may end by removing its listener and sending itself the signal, as NestJS does.
-  if (hasListenedOn === true) return raise(signal)
-  // After `once`, the second signal may as well have come from npm, and the program may still be cleaning up.
-  setTimeout(raise, defaultGraceMillis, signal).unref()
+  if (!isHandled || isExitWanted === true) raise(signal)
 }
 
 /** Sends the signal again, now that nobody here listens, unless the program has listeners of its own. */
 const raise = (signal: NodeJS.Signals): void => {
+  releaseRepeats?.()
   if (programListeners(signal) > 0) return
   // `signal-exit` runs its hooks, and then sends the signal itself.
   const hasListeners = process.emit(signal, signal)

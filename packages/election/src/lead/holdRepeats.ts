@@ -1,0 +1,36 @@
+/** One stop can arrive twice: a terminal or systemd signals the whole process group, and `npm start` passes its own signal on. */
+import process from "node:process"
+import { clearTimeout, setTimeout } from "node:timers"
+
+/** For this long, a second signal counts as the same stop. */
+const repeatMillis = 500
+
+/**
+ * Keeps these signals from ending the process for a moment, or until the result is called. `onRepeat` is told whether the program has sent
+ * the signal to itself, which is a common way to exit after a cleanup. Node does not name a signal's sender, so this watches `process.kill`.
+ */
+export const holdRepeats = (
+  signals: ReadonlyArray<NodeJS.Signals>,
+  onRepeat: (signal: NodeJS.Signals, isOwn: boolean) => void
+): (() => void) => {
+  let isOwn = false
+  const listener = (signal: NodeJS.Signals): void => onRepeat(signal, isOwn)
+  const kill = Reflect.get(process, "kill")
+  const watchedKill: typeof kill = (pid, signal) => {
+    if (signal !== 0 && (pid === 0 || Math.abs(pid) === process.pid)) {
+      isOwn = true
+      // A listener alone does not keep the process alive until the signal arrives.
+      timer.ref()
+    }
+    return kill.call(process, pid, signal)
+  }
+  const release = (): void => {
+    clearTimeout(timer)
+    for (const signal of signals) process.off(signal, listener)
+    if (process.kill === watchedKill) process.kill = kill
+  }
+  const timer = setTimeout(release, repeatMillis).unref()
+  for (const signal of signals) process.prependListener(signal, listener)
+  process.kill = watchedKill
+  return release
+}

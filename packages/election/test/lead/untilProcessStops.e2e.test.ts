@@ -1,0 +1,20 @@
+import { spawn } from "node:child_process"
+import { once } from "node:events"
+import { fileURLToPath } from "node:url"
+
+import { it } from "vitest"
+
+const program = fileURLToPath(new URL("../support/ownCleanup.program.ts", import.meta.url))
+
+it.concurrent.for([
+  ["keeps control when the signal comes again during the stop", "wait", "slow", [7, null]],
+  ["keeps control when the signal comes again just after the stop", "wait", "quick", [7, null]],
+  ["can end by sending itself the signal during the stop", "resend", "slow", [null, "SIGTERM"]],
+  ["can end by sending itself the signal just after the stop", "resend", "quick", [null, "SIGTERM"]]
+])("a program that listens with once %s", async ([, exit, stop, ending], { expect, onTestFinished }) => {
+  const child = spawn(process.execPath, ["--conditions=@coterie/source", program, exit, stop])
+  onTestFinished(() => void child.kill("SIGKILL"))
+  await once(child.stdout, "data")
+  child.kill("SIGTERM")
+  expect(await once(child, "exit")).toEqual(ending)
+})

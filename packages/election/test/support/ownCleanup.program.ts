@@ -1,0 +1,19 @@
+/** A program that listens with `once`. It exits after a long cleanup, or with `resend`, by sending itself the signal. */
+import { execFileSync } from "node:child_process"
+import process, { argv, stdout } from "node:process"
+
+import { untilProcessStops } from "../../src/lead/untilProcessStops.ts"
+
+const [, , exit, stop] = argv
+const hook = untilProcessStops()
+setTimeout(() => {}, 60_000)
+
+process.once("SIGTERM", () => {
+  setTimeout(() => process.exit(7), 6000)
+  if (stop === "quick") hook.ended()
+  else setTimeout(hook.ended, 300)
+  if (exit === "resend") process.kill(process.pid, "SIGTERM")
+  // Another process repeats the signal, as npm does.
+  else execFileSync("sh", ["-c", `kill ${process.pid}`])
+})
+stdout.write("ready")
