@@ -60,6 +60,11 @@ const leftToOthers = {
   reason: "this process is stopping, and saw no other process run it"
 } as const
 
+const lostBeforeStart = {
+  _tag: "Skipped",
+  reason: "this process recorded the tick, but lost the job's lease before the job could start"
+} as const
+
 /** Runs jobs by their leases in the store. It makes no call to the store between ticks. */
 export const makeJobRunner = Effect.fnUntraced(function* (settings: RunnerSettings) {
   const store = yield* LeaseStore
@@ -171,7 +176,8 @@ const takePart = Effect.fnUntraced(function* (runner: Runner, call: Call) {
     isRunningHere: () => ofJob().some(({ run }) => run === "running"),
     isQueued: () => ofJob()[0] !== call
   }).pipe(Effect.ensuring(lease.release), Effect.provide(election, { local: true }))
-  return result._tag === "Ran" || result._tag === "Lost" ? undefined : result
+  if (result._tag === "Lost") return call.run === undefined ? lostBeforeStart : undefined
+  return result._tag === "Ran" ? undefined : result
 })
 
 /** If the lease is lost, this aborts the job's signal, and still waits for the job until the process has stopped. */

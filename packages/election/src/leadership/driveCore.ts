@@ -33,7 +33,7 @@ export interface CoreDriver<Event, Act> {
   readonly until: (holds: () => boolean) => Effect.Effect<void>
 }
 
-/** Drives the core until the scope closes. */
+/** Drives the core until the scope closes. No tick comes before the first `apply`, so the core's functions may use what is defined after this call. */
 export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Event, Act>) {
   const { nowMillis, settled = Effect.void } = core
   const turn = yield* Semaphore.make(1)
@@ -80,7 +80,11 @@ export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Eve
     due.closeUnsafe()
     return core.deadlineMillis(now) <= now ? apply(core.tick) : Effect.andThen(setAlarm, due.await)
   })
-  yield* Effect.forkScoped(Effect.forever(tickOrSleep))
+  yield* stepped.await.pipe(
+    Effect.andThen(Effect.forever(tickOrSleep)),
+    Effect.tapDefect((defect) => Effect.logError("the timer of an election or of shards died", { defect })),
+    Effect.forkScoped
+  )
 
   return { apply, until } satisfies CoreDriver<Event, Act>
 })

@@ -16,6 +16,7 @@ import type { Process } from "./world/Process.ts"
 import type { World } from "./world/World.ts"
 
 const modelStore = fileURLToPath(new URL("entries/modelStore.ts", import.meta.url))
+const batchedStore = fileURLToPath(new URL("entries/batchedStore.ts", import.meta.url))
 
 /** Leaves out what no workload runs: the real stores and their drivers, and the web pages. */
 const models: Plugin = {
@@ -24,7 +25,10 @@ const models: Plugin = {
     filter: {
       id: /\/(store|stores\/\w+)\/(rqlite|etcd|kubernetes|postgres|redis|sqlite)(\.ts)?$|\/builtPage\.ts$/
     },
-    handler: (id) => (/rqlite(\.ts)?$/.test(id) ? modelStore : { id, external: true })
+    handler: (id) => {
+      if (/rqlite(\.ts)?$/.test(id)) return modelStore
+      return id.endsWith("/postgres.ts") ? batchedStore : { id, external: true }
+    }
   }
 }
 

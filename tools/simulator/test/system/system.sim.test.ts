@@ -21,6 +21,7 @@ const onceFailed: Readonly<Record<string, SystemRun>> = {
   "a peer whose earlier work never ends": { workload: "lead", seed: 385_035_301 },
   "a stop of jobs while the store hangs": { workload: "jobs", seed: 385_035_356 },
   "a drain of all nodes": { workload: "agents", seed: 606_892_472 },
+  "a tick before its election is set up": { workload: "starved", seed: 4 },
   "a catch-up that stalls": { workload: "shards", seed: 420_686_614 }
 }
 

@@ -8,27 +8,34 @@ import type { StoreOperation, StoreRequest } from "../world/Store.ts"
 declare const requestOfStore: StoreRequest
 
 /** The store behind a connection. */
-export const modelStore = (request: StoreRequest): LeaseStore["Service"] => {
-  const call = <A>(operation: LeaseStoreError["operation"], run: StoreOperation<A>) =>
+export const modelStore = (request: StoreRequest): LeaseStore["Service"] =>
+  storeOver((operation, run) =>
     Effect.tryPromise({
       try: () => request(run),
       catch: (cause) =>
         new LeaseStoreError({ store: "model", operation, reason: new Unavailable({ detail: String(cause) }) })
     })
-  return {
-    system: "model",
-    survivesRestarts: true,
-    keepsReleased: true,
-    read: (name) => call("read", (store) => store.read(name)),
-    takeOver: (name, claim) => call("takeOver", (store) => store.takeOver(name, claim)),
-    renew: (name, by) => call("renew", (store) => store.renew(name, by)),
-    release: (name, by) => call("release", (store) => store.release(name, by)),
-    notes: {
-      read: (name, note) => call("readNote", (store) => notesOf(store).read(name, note)),
-      write: (name, note, change) => call("writeNote", (store) => notesOf(store).write(name, note, change))
-    }
+  )
+
+/** The store whose calls all go through this function. */
+export const storeOver = (
+  call: <A>(
+    operation: LeaseStoreError["operation"],
+    run: StoreOperation<A>
+  ) => Effect.Effect<A, LeaseStoreError>
+): LeaseStore["Service"] => ({
+  system: "model",
+  survivesRestarts: true,
+  keepsReleased: true,
+  read: (name) => call("read", (store) => store.read(name)),
+  takeOver: (name, claim) => call("takeOver", (store) => store.takeOver(name, claim)),
+  renew: (name, by) => call("renew", (store) => store.renew(name, by)),
+  release: (name, by) => call("release", (store) => store.release(name, by)),
+  notes: {
+    read: (name, note) => call("readNote", (store) => notesOf(store).read(name, note)),
+    write: (name, note, change) => call("writeNote", (store) => notesOf(store).write(name, note, change))
   }
-}
+})
 
 const notesOf = ({ notes }: LeaseStore["Service"]) => {
   if (notes === undefined) throw new TypeError("the store in memory keeps no notes")

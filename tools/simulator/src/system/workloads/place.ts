@@ -31,12 +31,12 @@ export const drawPlace = (world: World, peersShare: number) => {
 }
 
 /** Writes the product's log to the trace. A defect that the product catches and logs is still a fault. */
-const loggerOf = ({ name, world }: Process, onLog: (message: string) => void) => {
+export const loggerOf = ({ name, world }: Process, onLog?: (message: string) => void) => {
   const at = (level: string) => (fields: Record<string, unknown>, message: string) => {
     const { defect, err } = fields
     const text = `${level}: ${message} ${JSON.stringify({ ...fields, err: err instanceof Error ? err.message : err })}`
     world.log(name, text)
-    onLog(message)
+    onLog?.(message)
     if (defect !== undefined || err instanceof TypeError) world.violate("defect", `${name} ${text}`)
   }
   return { info: at("info"), warn: at("warn"), error: at("error") }

@@ -2,11 +2,13 @@
 import { agents } from "./agents.ts"
 import { jobs } from "./jobs.ts"
 import { lead } from "./lead.ts"
+import { members } from "./members.ts"
 import { replicas } from "./replicas.ts"
 import { shards } from "./shards.ts"
+import { starved } from "./starved.ts"
 
 /** Every workload that `npm run sim -- system` and CI run. */
-export const workloads = { lead, jobs, shards, agents, replicas }
+export const workloads = { lead, jobs, starved, members, shards, agents, replicas }
 
 /** The name of a workload. */
 export type WorkloadName = keyof typeof workloads
