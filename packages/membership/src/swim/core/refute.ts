@@ -1,7 +1,7 @@
 /** Facts about this node itself. */
 import { announceAbove, demandGeneration } from "./announce.ts"
 import { adjustAwareness } from "./awareness.ts"
-import { onChecked, onRival, outlive } from "./identity.ts"
+import { onRival, outlive } from "./identity.ts"
 import { compareProcesses } from "./memberKey.ts"
 import type { MemberFact } from "./memberRecord.ts"
 import { gossip, send } from "./outbox.ts"
@@ -38,10 +38,6 @@ const beforeAdmission = (turn: Turn, fact: MemberFact): void => {
     if (fact.kind !== "alive") announceAbove(turn, fact.incarnation)
   } else if (fact.kind === "alive") onRival(turn, fact)
   else if (fact.kind !== "suspect") outlive(turn, fact)
-  // A process that has left responds to pings for another moment, but it no longer holds the name.
-  const rival = turn.state.check?.other
-  if (fact.kind === "left" && rival !== undefined && compareProcesses(fact, rival) === 0)
-    onChecked(turn, false)
 }
 
 const refuted = (turn: Turn, fact: MemberFact, source: Source): void => {
