@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process"
 
 import { shardOfKey } from "@coterie/rebalancer/-/src/shards/core/shardOfKey.ts"
-import { Effect } from "effect"
+import { Effect, Fiber } from "effect"
 
 import { boundToUs } from "../harness/boundToUs.ts"
 import { waitFor } from "../shards/startCluster.ts"
@@ -72,7 +72,7 @@ export const runStoresTrial = Effect.fnUntraced(function* (plan: Plan, programs:
     yield* at(plan.hasHeadStart && index > 0 ? headStartMillis : 0)
     send({ kind: "tick", tick: 0 })
   }
-  yield* Effect.forkChild(Effect.andThen(at(timetable.faultMillis), fault))
+  const striking = yield* Effect.forkChild(Effect.andThen(at(timetable.faultMillis), fault))
 
   yield* at(timetable.dyingMillis)
   const jobsOf = (name: string) =>
@@ -95,6 +95,8 @@ export const runStoresTrial = Effect.fnUntraced(function* (plan: Plan, programs:
   while (slowest().some(({ millis }) => millis === Infinity) && now() < deadlineOf(recording))
     yield* Effect.sleep(250)
 
+  // A fault that could not strike must not pass for one that was survived.
+  yield* Fiber.join(striking)
   const ended = { ...recording, events: events.toSorted((one, other) => one.at - other.at) }
   return {
     broken: brokenDemands(plan, ended, yield* stored),

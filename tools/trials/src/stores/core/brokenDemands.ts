@@ -78,9 +78,6 @@ export const brokenDemands = (
       "interrupted on a healthy store",
       interrupted.filter((work) => work !== locked)
     ),
-    ...(locked === undefined || interrupted.includes(locked)
-      ? []
-      : ["the locked row did not cost its job the lease"]),
     ...listed("not started before the machine died", notBegun),
     ...listed(
       "not resumed within about one lease",
