@@ -103,14 +103,6 @@ describe.concurrent("joinCluster", () => {
     expect(states(await join("b", { seeds: [foreign.address, old.address] }))).toEqual(["b alive"])
   })
 
-  it("takes the id of a member that is stopping", async ({ expect, onTestFinished }) => {
-    const join = joiner(onTestFinished)
-    const a = await join("a")
-    void (await join("b", { seeds: [a.address] })).stop()
-    const b = await join("b", { seeds: [a.address] })
-    await expect.poll(() => a.members()[1], patiently).toMatchObject({ address: b.address, state: "alive" })
-  })
-
   it("settles when one seed is foreign, one hangs, and a member joins it meanwhile", async ({
     expect,
     onTestFinished

@@ -64,7 +64,6 @@ describe("leases in a SQLite file", () => {
 
       const strange = `${path}.strange`
       const other = yield* openOther(strange)
-      other.exec("PRAGMA journal_mode = WAL")
       other.exec("CREATE TABLE coterie_lease(name TEXT PRIMARY KEY, holder TEXT, epoch, seq, ttl_millis)")
       const store = yield* openStore(strange)
       for (const [epoch, seq, ttl] of [

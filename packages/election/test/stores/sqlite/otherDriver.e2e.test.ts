@@ -1,4 +1,4 @@
-/** A file that this process also opens through `better-sqlite3`, which has a copy of SQLite of its own. */
+/** A file that this process also opens through `better-sqlite3`, which has a copy of SQLite of its own. An addon stays loaded, so these tests need a worker of their own. */
 import { execFileSync } from "node:child_process"
 import { readdirSync, statSync } from "node:fs"
 import { dirname, join } from "node:path"
