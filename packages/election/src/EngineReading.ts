@@ -103,6 +103,8 @@ export const ReplicaCopy = Schema.Struct({
       isTemporary: Schema.optional(Schema.Boolean)
     })
   ),
+  /** For a learner: the names of the settings that matter, in which it differs from every voter. Absent if the reader found none. */
+  differsIn: Schema.optional(Schema.Array(Schema.String)),
   /** It lives only in memory, so its member comes back without it. */
   isVolatile: Schema.optional(Schema.Boolean),
   /** The reader could not find out whether it is saved; `unchecked` says why. */

@@ -42,6 +42,28 @@ export interface StartCommand {
   readonly notes: ReadonlyArray<string>
 }
 
+/** A flag of a group's voters that a new replica should have too. */
+export interface CopiedFlag {
+  /** Such as `--quota-backend-bytes`. */
+  readonly name: string
+  /** The name with its value, as one argument. It may hold a secret. */
+  readonly argument: string
+  /** `basic`: `startCommand` has it too. `vital`: without it, the group loses something, such as its backups, once this replica leads. */
+  readonly kind: "basic" | "vital" | "other"
+  /** The engine refuses it on a learner. */
+  readonly isForVoters: boolean
+}
+
+/** How to start a replica that runs as its group's voters do. */
+export interface ReplicaCommand {
+  /** The program and the replica's own arguments. It listens only at the replica's two addresses. The `flags` go right after the program. */
+  readonly command: ReadonlyArray<string>
+  /** Absent if no voter shows its command line. */
+  readonly flags?: ReadonlyArray<CopiedFlag> | undefined
+  /** The voters' further listeners, which the replica does not get, by the names of their flags. */
+  readonly listeners: ReadonlyArray<string>
+}
+
 /** A fresh reading, and the operations that are based on it. */
 export interface MembersView {
   readonly reading: MembersReading
@@ -49,6 +71,10 @@ export interface MembersView {
   send(change: MemberChange): Effect.Effect<ChangeOutcome>
   /** The command that starts a new member of the group as it was read. `role` counts only where members join by themselves; default `voter`. */
   startCommand(newcomer: Newcomer, role?: "learner" | "voter"): StartCommand
+  /** Reads the voters' command lines. Unlike `startCommand`, the result has all their flags, so it must not be printed. */
+  replicaCommand?(newcomer: Newcomer, role: "learner" | "voter"): Effect.Effect<ReplicaCommand>
+  /** Whether a node that is no member has opened its data, and responds. Only where members join by themselves. */
+  isOpen?(newcomer: Newcomer): Effect.Effect<boolean>
 }
 
 /** The members of the groups that one engine runs. */
@@ -61,5 +87,7 @@ export class GroupMembers extends Context.Service<
     readonly list: Effect.Effect<ReadonlyArray<string>, MembersUnreadable>
     /** Finds the leader through the local engine node, and queries every member directly. An unreachable member costs up to twice `probeTimeout`. */
     read(group: string): Effect.Effect<MembersView, MembersUnreadable>
+    /** The names of the flags and further listeners that the group's local node runs with, as in `ReplicaCommand`. Empty if it shows none. */
+    localFlags?(group: string): Effect.Effect<ReadonlyArray<string>>
   }
 >()("@coterie/election/GroupMembers") {}

@@ -117,9 +117,11 @@ export { QuorumElection, QuorumElectionOptions } from "./strategies/quorum/Quoru
 export { type LeaderWork, type LeaderWorkOptions, makeLeaderWork } from "./leadership/whileLeader.ts"
 export {
   type ChangeOutcome,
+  type CopiedFlag,
   GroupMembers,
   MembersUnreadable,
   type MembersView,
+  type ReplicaCommand,
   type StartCommand
 } from "./GroupMembers.ts"
 export { checkRemoval, type RemovalCheck } from "./engines/members/core/checkRemoval.ts"

@@ -11,7 +11,7 @@ import { type ChangeOutcome, GroupMembers } from "../../GroupMembers.ts"
 import { isDowngrade } from "../core/isDowngrade.ts"
 import { type EngineHooks, makeEngineHttp, type Silence } from "../EngineHttp.ts"
 import { followGroups } from "../followGroups.ts"
-import type { MemberChange } from "../members/core/MembersReading.ts"
+import type { MemberChange, Newcomer } from "../members/core/MembersReading.ts"
 import {
   accepted,
   isAheadOfLeader,
@@ -23,10 +23,12 @@ import {
   unsupported,
   untilCaughtUp
 } from "../members/MembersDriver.ts"
+import { withCommandLines } from "../raft/commandLine.ts"
 import { hashCall } from "./askData.ts"
 import type { EtcdMember } from "./core/EtcdState.ts"
 import { etcdMemberCalls } from "./core/memberCalls.ts"
-import { startCommand } from "./core/startCommand.ts"
+import { flagNamesOf, replicaCommand } from "./core/replicaCommand.ts"
+import { type Joiner, startCommand } from "./core/startCommand.ts"
 import { find } from "./driver.ts"
 import { type EtcdClient, type EtcdRefused, makeEtcdClient } from "./EtcdClient.ts"
 import { EtcdOptions } from "./EtcdOptions.ts"
@@ -61,6 +63,11 @@ export const layerEtcdMembers = (
       return membersOver({
         engine: "etcd",
         list: Effect.sync(() => [...clusters().keys()]),
+        localFlags: (group) =>
+          find(clusters, group).pipe(
+            Effect.flatMap(({ caller, local }) => readCommandLine(caller, local, options.statusTimeout)),
+            Effect.map(flagNamesOf)
+          ),
         observe: (group) => Effect.flatMap(find(clusters, group), observe)
       })
     })
@@ -109,15 +116,24 @@ const observe = Effect.fnUntraced(function* (cluster: Cluster) {
     members: answers.map(({ observed }) => observed),
     confirmedBy: answers.filter(({ agrees }) => agrees).map(({ observed }) => observed.id),
     send: (change) => send(cluster, origin, requestFor(change, listed)),
-    startCommand: ({ clientAddress, name, peerAddress }) => {
-      const peerUrl = urlOf(listed, "peerUrls", peerAddress)
-      return startCommand(
-        listed,
-        { name, peerUrl, clientUrl: urlOf(listed, "clientUrls", clientAddress) },
-        model
-      )
-    }
+    startCommand: (newcomer) => startCommand(listed, joinerOf(listed, newcomer), model),
+    replicaCommand: (newcomer) =>
+      withCommandLines(
+        answers.flatMap(({ at, member, observed }) =>
+          at !== undefined && observed.isVoter && observed.answers ? [{ ...member, at }] : []
+        ),
+        ({ at }) => readCommandLine(cluster.caller, at, options.statusTimeout)
+      ).pipe(Effect.map((voters) => replicaCommand(listed, joinerOf(listed, newcomer), voters)))
   } satisfies Observation
+})
+
+const joinerOf = (
+  listed: ReadonlyArray<EtcdMember>,
+  { clientAddress, name, peerAddress }: Newcomer
+): Joiner => ({
+  name,
+  peerUrl: urlOf(listed, "peerUrls", peerAddress),
+  clientUrl: urlOf(listed, "clientUrls", clientAddress)
 })
 
 const observeMember = Effect.fnUntraced(function* (

@@ -31,13 +31,19 @@ export interface MembersDriver {
   readonly engine: string
   readonly list: Effect.Effect<ReadonlyArray<string>, Unreadable>
   readonly observe: (group: string) => Effect.Effect<Observation, Unreadable>
+  readonly localFlags?: (group: string) => Effect.Effect<ReadonlyArray<string>, unknown>
 }
 
 /** Readings further apart than this say nothing about the time between them. */
 const gapMillisMax = 30_000
 
 /** The port over a driver. */
-export const membersOver = ({ engine, list, observe }: MembersDriver): GroupMembers["Service"] => {
+export const membersOver = ({
+  engine,
+  list,
+  localFlags,
+  observe
+}: MembersDriver): GroupMembers["Service"] => {
   const silences = new Map<
     string,
     { readonly atMillis: number; readonly since: ReadonlyMap<string, number> }
@@ -67,6 +73,7 @@ export const membersOver = ({ engine, list, observe }: MembersDriver): GroupMemb
   return {
     engine,
     list: Effect.mapError(list, (reason) => new MembersUnreadable({ group: "*", reason })),
+    ...(localFlags && { localFlags: (group: string) => Effect.orElseSucceed(localFlags(group), () => []) }),
     read: Effect.fn("GroupMembers.read")((group: string) =>
       Effect.mapError(read(group), (reason) => new MembersUnreadable({ group, reason }))
     )

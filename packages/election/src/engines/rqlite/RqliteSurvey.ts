@@ -74,7 +74,9 @@ const RqliteState = Schema.Struct({
   health: optional(RqliteHealth),
   counters: optional(RqliteCounters),
   /** How often this inspection has asked it, and at how many of these times `statementErrors` had risen. */
-  looks: Schema.Struct({ count: Figure, withNewErrors: Figure })
+  looks: Schema.Struct({ count: Figure, withNewErrors: Figure }),
+  /** The fewest and the most pages that its database has used at those times. */
+  pages: optional(Schema.Struct({ min: Figure, max: Figure }))
 })
 /** Everything that one poll learns from a node. */
 export type RqliteState = typeof RqliteState.Type

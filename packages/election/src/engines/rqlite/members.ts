@@ -21,7 +21,8 @@ import {
   unsupported,
   untilCaughtUp
 } from "../members/MembersDriver.ts"
-import { decodeCommandLine } from "../raft/commandLine.ts"
+import { decodeCommandLine, withCommandLines } from "../raft/commandLine.ts"
+import { replicaCommand, sharedFlagsOf } from "./core/replicaCommand.ts"
 import type { RqliteAnswer } from "./core/rqliteAnswers.ts"
 import { startCommand } from "./core/startCommand.ts"
 import { makeGroupDirectory } from "./groupDirectory.ts"
@@ -44,6 +45,11 @@ export const layerRqliteMembers = (
       return membersOver({
         engine: "rqlite",
         list,
+        localFlags: (group) =>
+          find(group).pipe(
+            Effect.flatMap((local) => readCommandLine({ group, http, local, options }, local.origin)),
+            Effect.map((cmdline) => sharedFlagsOf(cmdline).map(({ name }) => name))
+          ),
         observe: (group) => Effect.flatMap(find(group), (local) => observe({ group, http, local, options }))
       })
     })
@@ -101,22 +107,39 @@ const observe = Effect.fnUntraced(function* (at: Group) {
     { concurrency: 16 }
   )
   const members = answers.map(({ member }) => member)
-  const seeds = members.filter((member) => member.answers)
-  // The first that answers, so that the command stays the same when the leader changes.
-  const cmdline = yield* readCommandLine(at, replicas.find(({ id }) => id === seeds[0]?.id)?.api ?? origin)
+  const running = replicas.flatMap(({ api }, index) => {
+    const member = members[index]
+    return api !== undefined && member?.answers === true ? [{ ...member, api }] : []
+  })
   return {
     reading: { self, leader, joinsAs: "voter" },
     members,
     confirmedBy: answers.filter(({ agrees }) => agrees).map(({ member }) => member.id),
     send: (change) => send(at, origin, change),
-    startCommand: (newcomer, role) =>
-      startCommand(
-        seeds.map(({ peerAddress }) => peerAddress),
-        newcomer,
-        cmdline,
-        role
-      )
+    ...(yield* aboutNewcomers(at, running, origin))
   } satisfies Observation
+})
+
+const aboutNewcomers = Effect.fnUntraced(function* (
+  at: Group,
+  running: ReadonlyArray<ObservedMember & { readonly api: string }>,
+  leader: string
+): Effect.fn.Return<Pick<Observation, "isOpen" | "replicaCommand" | "startCommand">> {
+  const seeds = running.map(({ peerAddress }) => peerAddress)
+  // The first that answers, so that the command stays the same when the leader changes.
+  const cmdline = yield* Effect.orElseSucceed(readCommandLine(at, running[0]?.api ?? leader), () => [])
+  return {
+    startCommand: (newcomer, role) => startCommand(seeds, newcomer, cmdline, role),
+    replicaCommand: (newcomer, role) =>
+      withCommandLines(
+        running.filter(({ isVoter, name }) => isVoter && name !== newcomer.name),
+        ({ api }) => readCommandLine(at, api)
+      ).pipe(Effect.map((voters) => replicaCommand(seeds, newcomer, voters, role))),
+    isOpen: ({ clientAddress }) =>
+      Effect.isSuccess(
+        readStatus(at, `${new URL(leader).protocol}//${clientAddress}`, at.options.probeTimeout)
+      )
+  }
 })
 
 type Status = Effect.Success<ReturnType<typeof readStatus>>
@@ -175,11 +198,10 @@ const readNodes = (at: Group, origin: string) => {
   return Effect.flatMap(get(at, origin, { path: "/nodes", query, timeout }), decodeNodes)
 }
 
-/** Empty where a proxy hides the route. */
+/** Fails where a proxy hides the route. */
 const readCommandLine = (at: Group, origin: string) =>
   get(at, origin, { path: "/debug/vars", timeout: at.options.statusTimeout }).pipe(
-    Effect.flatMap(decodeCommandLine),
-    Effect.orElseSucceed(() => [])
+    Effect.flatMap(decodeCommandLine)
   )
 
 const get = (at: Group, origin: string, request: Pick<HttpQuestion, "path" | "query" | "timeout">) =>

@@ -32,3 +32,10 @@ export const differences = (members: ReadonlyArray<MemberSettings>): ReadonlyArr
     const odd = sides.slice(1).flatMap((side) => side.members)
     return sides.length < 2 ? [] : [{ setting, sides, odd: odd.toSorted() }]
   })
+
+/** Whether a member has a value that none of the `others` has, although one of them was compared. */
+export const standsApart = ({ sides }: Difference, name: string, others: ReadonlyArray<string>): boolean => {
+  const own = sides.find(({ members }) => members.includes(name))
+  const theirs = sides.filter(({ members }) => members.some((member) => others.includes(member)))
+  return own !== undefined && theirs.length > 0 && !theirs.includes(own)
+}

@@ -8,6 +8,7 @@ import { recovery } from "./advice.ts"
 import { type EtcdFacts, etcdFacts, type EtcdView, quotaOf } from "./EtcdFacts.ts"
 import { etcdRules } from "./etcdRules.ts"
 import { uncompared } from "./hashes.ts"
+import { learnerDifferences } from "./settings.ts"
 import { doubtfulLinks, joins, withSilentLinks } from "./silentLinks.ts"
 
 /** The reading of the cluster whose group has this name. */
@@ -18,6 +19,7 @@ export const judgeEtcd = (group: string, survey: EtcdSurvey): EngineReading => {
     unchecked: [...unchecked(facts), ...unwatchedLinks(facts, survey)],
     recovery,
     storageOf,
+    differsIn: (learner) => learnerDifferences(facts, learner),
     position
   })
 }

@@ -15,7 +15,8 @@ export interface Model extends MemberUrls {
   readonly cmdline: ReadonlyArray<string>
 }
 
-interface Joiner {
+/** A member that is yet to start. */
+export interface Joiner {
   readonly name: string
   readonly peerUrl: string
   readonly clientUrl: string
@@ -32,7 +33,8 @@ const fileFlags = {
   "peer-crl-file": "value"
 } as const
 
-const copiedFlags = {
+/** The flags that may be printed, and that every version accepts. */
+export const basicFlags = {
   ...fileFlags,
   ...sharedFlags,
   "auto-tls": "switch",
@@ -75,7 +77,7 @@ export const startCommand = (
       `--advertise-client-urls=${clientUrl}`,
       `--initial-cluster=${[...others, { name, url: peerUrl }].map((one) => `${one.name}=${one.url}`).join(",")}`,
       "--initial-cluster-state=existing",
-      ...copyOfFlags(cmdline, copiedFlags).map((flag) => `--${flag}`)
+      ...copyOfFlags(cmdline, basicFlags).map((flag) => `--${flag}`)
     ],
     notes: [
       "The data directory must be empty.",
@@ -111,13 +113,14 @@ const listenersOf = (joiner: Joiner, model: Model | undefined, isAlone: boolean)
   return { flags, leftOut }
 }
 
-const partsOf = (url: string) => {
+/** All empty for a URL without a port, or of a socket file. */
+export const partsOf = (url: string) => {
   const [, scheme = "", host = "", port = ""] = /^(https?):\/\/(.+):(\d+)\/?$/.exec(url) ?? []
   return { scheme, host, port }
 }
 
-const isLoopback = (host: string): boolean => /^(127\.[\d.]+|localhost|\[::1\])$/.test(host)
-const isEverywhere = (host: string): boolean => host === "0.0.0.0" || host === "[::]"
+export const isLoopback = (host: string): boolean => /^(127\.[\d.]+|localhost|\[::1\])$/.test(host)
+export const isEverywhere = (host: string): boolean => host === "0.0.0.0" || host === "[::]"
 const machineOf = (url: string): string => (isLoopback(partsOf(url).host) ? "" : partsOf(url).host)
 
 /** A listener of the member that advertises `from`, for the one that advertises `to`. Undefined if it is on an address that we cannot match. */

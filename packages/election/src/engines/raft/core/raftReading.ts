@@ -16,6 +16,8 @@ export interface EngineParts<State extends NodeState, Facts> {
   /** How to go on if a majority of the voters is gone for good. */
   readonly recovery: string
   readonly storageOf: (state: State) => EngineMember["storage"]
+  /** The settings that matter, in which a learner differs from every voter. */
+  readonly differsIn: (learner: string) => ReadonlyArray<string>
   /** The number that never falls, and how to read it from a member. */
   readonly position: { readonly name: string; readonly of: (state: State) => number | undefined }
 }
@@ -24,7 +26,7 @@ export interface EngineParts<State extends NodeState, Facts> {
 export const raftReading = <State extends NodeState, Facts extends RaftFacts<State>>(
   group: string,
   facts: Facts,
-  { position, recovery, rules, storageOf, unchecked }: EngineParts<State, Facts>
+  { differsIn, position, recovery, rules, storageOf, unchecked }: EngineParts<State, Facts>
 ): EngineReading => ({
   members: facts.members.map((member) => memberOf(member, member.answers && storageOf(member.answers.last))),
   groups: [
@@ -33,7 +35,9 @@ export const raftReading = <State extends NodeState, Facts extends RaftFacts<Sta
       name: group,
       rule: "quorum",
       leader: facts.leader?.name,
-      copies: facts.members.map((member) => copyOf(facts, member)),
+      copies: facts.members.map((member) =>
+        copyOf(facts, member, member.isVoter ? [] : differsIn(member.name))
+      ),
       position: { name: position.name, value: highestOf(facts, position.of) },
       ...(isElecting(facts) && { isFailingOver: true }),
       ...(facts.leader === undefined && {
@@ -130,13 +134,18 @@ const memberOf = (member: MemberView<NodeState>, storage: EngineMember["storage"
   }
 }
 
-const copyOf = ({ leader, members }: View, member: MemberView<NodeState>): ReplicaCopy => {
+const copyOf = (
+  { leader, members }: View,
+  member: MemberView<NodeState>,
+  differsIn: ReadonlyArray<string>
+): ReplicaCopy => {
   const named = member.answers?.last.leader
   const other = leader === undefined || named === leader.id ? undefined : named
   return {
     member: member.name,
     canLead: member.isVoter,
     state: member.state,
-    follows: members.find(({ id }) => id === other)?.name ?? other
+    follows: members.find(({ id }) => id === other)?.name ?? other,
+    ...(differsIn.length > 0 && { differsIn })
   }
 }

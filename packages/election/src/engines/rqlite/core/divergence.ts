@@ -13,7 +13,11 @@ export const mayDiverge = (view: RqliteView): boolean => {
   const current = currentOf(view)
   const looks = Math.min(...current.map(({ last }) => last.looks.count))
   const errors = new Set(current.flatMap(({ last }) => last.counters?.statementErrors ?? []))
-  return (errors.size > 1 && looks < looksMin) || (looks < 2 && oddSizes(current).length > 0)
+  const isAtOnePosition = new Set(current.map(({ last }) => last.log?.applied)).size === 1
+  const isAtRest =
+    isAtOnePosition && current.every(({ first, last }) => first.log?.applied === last.log?.applied)
+  if (looks < looksMin && (errors.size > 1 || (!isAtRest && sizesApart(current).length > 0))) return true
+  return looks < 2 && oddSizes(current).length > 0
 }
 
 /** Each node runs ANALYZE by itself, which adds a few pages. */
@@ -29,6 +33,32 @@ export const oddSizes = (members: ReadonlyArray<RqliteRunning>): ReadonlyArray<R
   const median = sizes[Math.floor(sizes.length / 2)] ?? 0
   return compared.filter((member) => Math.abs(pagesOf(member) - median) > pagesTolerated + median / 100)
 }
+
+const sizesApart = (members: ReadonlyArray<RqliteRunning>) => {
+  const sizes = members
+    .flatMap((member) => {
+      const { health, pages } = member.last
+      return pages === undefined || health?.vacuums !== false ? [] : [{ member, ...pages }]
+    })
+    .toSorted((a, b) => a.min - b.min)
+  const usual = sizes[Math.floor(sizes.length / 2)]
+  return usual === undefined
+    ? []
+    : sizes
+        .filter(
+          ({ max, min }) => Math.max(usual.min - max, min - usual.max) > pagesTolerated + usual.max / 100
+        )
+        .map(({ member }) => ({ odd: member, usual: usual.member }))
+}
+
+const hasReached = (one: RqliteRunning, other: RqliteRunning): boolean =>
+  (one.last.health?.fsmIndex ?? 0) > (other.first.health?.fsmIndex ?? Infinity)
+
+/** Under constant writes no two responses share a position. But nodes that pass through the same part of the log pass through the same sizes. */
+export const oddSizesUnderWrites = (members: ReadonlyArray<RqliteRunning>): ReadonlyArray<RqliteRunning> =>
+  sizesApart(members.filter(({ last }) => last.looks.count >= looksMin))
+    .filter(({ odd, usual }) => hasReached(odd, usual) && hasReached(usual, odd))
+    .map(({ odd }) => odd)
 
 const pageBytes = 4096
 

@@ -18,6 +18,7 @@ import { rqliteRules } from "./rqliteRules.ts"
 import { recovery } from "./rules/cluster.ts"
 import { databaseRules } from "./rules/database.ts"
 import { logRules } from "./rules/log.ts"
+import { learnerDifferences } from "./settings.ts"
 
 /** The reading of the cluster whose group has this name. */
 export const judgeRqlite = (group: string, survey: RqliteSurvey): EngineReading => {
@@ -27,6 +28,7 @@ export const judgeRqlite = (group: string, survey: RqliteSurvey): EngineReading 
     unchecked: unchecked(facts),
     recovery,
     storageOf,
+    differsIn: (learner) => learnerDifferences(facts, learner),
     position
   })
 }

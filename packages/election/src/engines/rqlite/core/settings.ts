@@ -1,5 +1,5 @@
 /** The settings that all nodes should share. */
-import { type Difference, differences } from "../../diagnosis/core/differences.ts"
+import { type Difference, differences, standsApart } from "../../diagnosis/core/differences.ts"
 import type { RqliteState } from "../RqliteSurvey.ts"
 import type { RqliteView } from "./RqliteFacts.ts"
 
@@ -21,11 +21,13 @@ const flag =
 /** The name of the setting that lists a node's extensions. */
 export const extensionsSetting = "-extensions-path"
 
+const pragmaSetting = "PRAGMA foreign_keys"
+
 const settings: ReadonlyArray<Setting> = [
   ["-fk", ({ health }) => onOrOff(health?.hasForeignKeys), "diverges"],
   // Only where a client has overruled -fk, which lasts until a restart.
   [
-    "PRAGMA foreign_keys",
+    pragmaSetting,
     ({ health }) => {
       const pragma = health?.database?.foreignKeys
       if (pragma === undefined || health?.hasForeignKeys === undefined) return undefined
@@ -58,3 +60,19 @@ export const differingSettings = ({
       (difference) => Object.assign({ harm }, difference)
     )
   )
+
+/** Without these, a node would make no backups as the leader, or admit clients that the others refuse. */
+const mustNotLack: ReadonlySet<string> = new Set(["-auto-backup", "-http-verify-client"])
+
+const lacks = ({ setting, sides }: Difference, name: string): boolean =>
+  mustNotLack.has(setting) &&
+  sides.some(({ members, value }) => members.includes(name) && ["off", "unset"].includes(value))
+
+/** The settings that matter, in which a read-only node differs from every voter. No start can bring back a client's `PRAGMA`. */
+export const learnerDifferences = (view: RqliteView, name: string): ReadonlyArray<string> => {
+  const voters = view.members.filter(({ isVoter }) => isVoter).map((voter) => voter.name)
+  return differingSettings(view)
+    .filter((one) => (one.harm !== undefined && one.setting !== pragmaSetting) || lacks(one, name))
+    .filter((one) => standsApart(one, name, voters))
+    .map(({ setting }) => setting)
+}

@@ -14,7 +14,8 @@ const fileFlags = {
   "node-key": "value"
 } as const
 
-const copiedFlags = {
+/** The flags that may be printed, and that every version accepts. */
+export const basicFlags = {
   ...fileFlags,
   fk: "switch",
   "http-verify-client": "switch",
@@ -32,7 +33,7 @@ export const startCommand = (
   role: "learner" | "voter" = "voter"
 ) => {
   const files = new Set(Object.values(flagsIn(cmdline, fileFlags)))
-  const flags = flagsIn(cmdline, copiedFlags)
+  const flags = flagsIn(cmdline, basicFlags)
   return {
     command: [
       "rqlited",
@@ -41,7 +42,7 @@ export const startCommand = (
       `-raft-addr=${newcomer.peerAddress}`,
       `-join=${seeds.join(",")}`,
       ...(role === "learner" ? ["-raft-non-voter"] : []),
-      ...copyOfFlags(cmdline, copiedFlags).map((flag) => `-${flag}`),
+      ...copyOfFlags(cmdline, basicFlags).map((flag) => `-${flag}`),
       `${newcomer.name}.rqlite`
     ],
     notes: [

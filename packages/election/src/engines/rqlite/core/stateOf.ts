@@ -84,9 +84,15 @@ export const stateOf = (
     links: linksAfter(before, nodes),
     health,
     counters,
-    looks: looksAfter(before, counters)
+    looks: looksAfter(before, counters),
+    pages: pagesAfter(before, health.database?.usedPages)
   }
 }
+
+const pagesAfter = (before: RqliteState | undefined, used: number | undefined): RqliteState["pages"] =>
+  used === undefined
+    ? undefined
+    : { min: Math.min(used, before?.pages?.min ?? used), max: Math.max(used, before?.pages?.max ?? used) }
 
 const looksAfter = (before: RqliteState | undefined, counters: RqliteCounters | undefined) => {
   const { count, withNewErrors } = before?.looks ?? { count: 0, withNewErrors: 0 }

@@ -50,6 +50,17 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     )
   })
 
+  const withQuota = (bytes: number) => (state: EtcdState) =>
+    withN3({ isVoter: false })(withMetrics({ quotaBytes: bytes })(state))
+
+  it.each([
+    ["a smaller", 1e6, ["--quota-backend-bytes"]],
+    ["a larger", 9e9, undefined]
+  ])("says whether a learner with %s quota differs in what matters", (_, quotaBytes, expected) => {
+    const { groups } = read({ ...everywhere(withQuota(8e9)), n3: withQuota(quotaBytes) })
+    assert.deepStrictEqual(groups[0]?.copies.find(({ canLead }) => !canLead)?.differsIn, expected)
+  })
+
   const syncsOf = (count: number) => {
     const histogram = ['bucket{le="0.256"} 30', 'bucket{le="1.024"} 30', `count ${count}`]
     const lines = histogram.map((line) => `etcd_disk_wal_fsync_duration_seconds_${line}`)

@@ -1,11 +1,10 @@
 /** Command lines that contradict the cluster, or each other. */
-import { differences } from "../../../diagnosis/core/differences.ts"
-import { formatBytes } from "../../../diagnosis/core/formatBytes.ts"
 import { listed } from "../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../diagnosis/core/rule.ts"
 import { describeDifference, namesOf } from "../../../raft/core/wording.ts"
-import { type EtcdFacts, quotaOf } from "../EtcdFacts.ts"
+import type { EtcdFacts } from "../EtcdFacts.ts"
 import { outsiders, sharedFlags, withFlags } from "../flags.ts"
+import { differingSettings } from "../settings.ts"
 
 const commandLine =
   "`check` reads each member's command line in `/debug/vars`, but no environment and no file."
@@ -96,32 +95,15 @@ const forcedCluster = rule({
   }
 })
 
-const describeQuota = (bytes: number | undefined): string | undefined => {
-  if (bytes === undefined) return undefined
-  return bytes === Infinity ? "unlimited" : formatBytes(bytes, "MiB")
-}
-
-/** A member without `--name` on its command line takes its settings from elsewhere, so a missing flag says nothing. */
-const settingsOf = (flags: Readonly<Record<string, string>> = {}) =>
-  Object.fromEntries(
-    Object.entries(sharedFlags).map(([flag, kind]) => {
-      const missing = kind === "switch" ? "off" : "unset"
-      return [`--${flag}`, flags[flag] ?? ("name" in flags ? missing : undefined)]
-    })
-  )
-
 const settingsDiffer = rule({
   code: "etcd.settingsDiffer",
   level: "note",
-  detect: (facts: EtcdFacts) => {
-    const flags = new Map(withFlags(facts, facts.data?.flags).map((one) => [one.member.id, one.flags]))
-    return differences(
-      facts.running.map(({ id, last, name }) => ({
-        name,
-        settings: { ...settingsOf(flags.get(id)), "--quota-backend-bytes": describeQuota(quotaOf(last)) }
-      }))
-    ).map((difference) => ({ members: difference.odd, subject: difference.setting, difference }))
-  },
+  detect: (facts: EtcdFacts) =>
+    differingSettings(facts).map((difference) => ({
+      members: difference.odd,
+      subject: difference.setting,
+      difference
+    })),
   summary: ({ difference }) => describeDifference(difference),
   remedy: "unless a rolling change is under way, give all members the same value",
   page: {

@@ -3,7 +3,7 @@ import { listed } from "../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../diagnosis/core/rule.ts"
 import { namesOf, reconciling, replacing } from "../../../raft/core/wording.ts"
 import type { RqliteState } from "../../RqliteSurvey.ts"
-import { computedColumns, differingData, oddSizes } from "../divergence.ts"
+import { computedColumns, differingData, oddSizes, oddSizesUnderWrites } from "../divergence.ts"
 import { currentOf, type RqliteFacts } from "../RqliteFacts.ts"
 import { differingSettings } from "../settings.ts"
 
@@ -85,8 +85,12 @@ const bySize = (facts: RqliteFacts): ReadonlyArray<Divergence> => {
     ({ first, last, millisBetween }) =>
       millisBetween !== undefined && first.log?.applied === last.log?.applied
   )
-  const members = namesOf(oddSizes(resting))
-  const others = namesOf(resting).filter((name) => !members.includes(name))
+  const [compared, odd] =
+    resting.length > 1
+      ? [resting, oddSizes(resting)]
+      : [currentOf(facts), oddSizesUnderWrites(currentOf(facts))]
+  const members = namesOf(odd)
+  const others = namesOf(compared).filter((name) => !members.includes(name))
   const [sign, hint] = [
     "the same log has led to databases of different sizes",
     "compare them by queries with level=none; "
@@ -132,7 +136,7 @@ const diverged = rule({
   remedy: ({ hint, members }, facts) => hint + reconciling(facts, members),
   page: {
     meaning: "A node's data differs from that of the others. rqlite itself never compares its nodes.",
-    seen: `Coterie compares the sizes of the databases while they are at rest and have no automatic \`VACUUM\`. In a pause between two writes, each node also counts its rows and checksums the first ones. ${reading}`,
+    seen: `Coterie compares the sizes of the databases, unless they have an automatic \`VACUUM\`. In a pause between two writes, each node also counts its rows and checksums the first ones. ${reading}`,
     remedy:
       "If a default, a trigger or a statement computes values from the time or at random, send fixed values instead. Back up both sides, and replace the node with the wrong data. If the minority has the right data, restore the whole cluster from it."
   }
