@@ -35,6 +35,8 @@ const round = (ofGroup, fields = {}, ofNode = {}) => ({
   },
   ...fields
 })
+const lacking = (settings) =>
+  round({ replicas: [{ ...voter, settings: { refused: [], listeners: [], ...settings } }] })
 const failover = { wanted: [{ group: { name: "g" }, to: "b", reason: "it is nearer", command: "promote b" }] }
 const ring = (node, keyId) => ({ node, keys: [{ keyId, primary: true }] })
 
@@ -107,6 +109,17 @@ export const agentCases = [
   ["replicas.tooMany", round({ voters: [voter, voter] }), "more voters"],
   ["replicas.stranded", round({}, { plan: { stranded: new Set(["g"]) } }), "new replica of group g"],
   ["replicas.stuck", round({ track: { kind: "Blocked", summary: "no room", stepSince: 0 } }), "(g: no room)"],
+  [
+    "replicas.flagsRefused",
+    lacking({ refused: [{ name: "-auto-backup", isVital: true }] }),
+    "without -auto-backup"
+  ],
+  [
+    "replicas.listenerLeftOut",
+    lacking({ listeners: ["--listen-metrics-urls"] }),
+    "without --listen-metrics-urls"
+  ],
+  ["replicas.flagsUnread", lacking({ isUnread: true }), "without copied flags"],
   ["replicas.deadAgentVoter", round({}, { agentVoters: ["b"] }), "agent b is down"],
   ["replicas.unmanaged", round({ wanted: undefined }), "omits group g"],
   ["replicas.foreignMember", round({ members: [{ name: "x" }] }), "(x)"],

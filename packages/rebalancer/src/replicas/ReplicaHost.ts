@@ -37,6 +37,8 @@ export class ReplicaHost extends Context.Service<
     stop(replica: Replica): Promise<void>
     /** Deletes the data of a stopped replica. */
     destroy(replica: Replica): Promise<void>
+    /** `start` adds the group's settings itself. Then `command` has no flag of the other members, and no difference blocks a vote. */
+    readonly suppliesSettings?: boolean | undefined
     /** How busy this node is, from 0 to 1. Without it, balancing never waits. */
     cpu?(): Promise<number>
   }

@@ -78,6 +78,39 @@ export const Records = Schema.Struct({
 })
 export type Records = typeof Records.Type
 
+/** Their values may be secrets, so they go only into the order to start and into the ledger. */
+const CopiedFlags = Schema.optional(
+  Schema.Array(
+    Schema.Struct({
+      name: Schema.String,
+      argument: Schema.String,
+      kind: Schema.Literals(["basic", "vital", "other"]),
+      isForVoters: Schema.Boolean
+    })
+  )
+)
+
+/** What a new replica lacks of its group's settings, by name. */
+const ReplicaSettings = Schema.Struct({
+  /** The flags with which it did not start. */
+  refused: Schema.Array(Schema.Struct({ name: Schema.String, isVital: Schema.Boolean })),
+  listeners: Names,
+  /** No voter showed its command line. */
+  isUnread: Flag
+})
+export type ReplicaSettings = typeof ReplicaSettings.Type
+
+/** What a node keeps about the start of a new replica, and never reports. */
+export const StartRecord = Schema.Struct({ ...named, ...ReplicaSettings.fields, flags: CopiedFlags })
+export type StartRecord = typeof StartRecord.Type
+
+/** A replica's own command, and its group's flags. `hasRun`: the engine has accepted them at an earlier start. */
+const Launch = Schema.Struct({ command: Names, flags: CopiedFlags, listeners: Names, hasRun: Flag })
+export type Launch = typeof Launch.Type
+
+/** For `Start`. An agent that knows `launch` prefers it. */
+const startFields = { command: Names, launch: Schema.optional(Launch) }
+
 /** A group as one of its replicas sees it, without asking the others. */
 const LocalView = Schema.Struct({
   leader: Text,
@@ -97,6 +130,7 @@ const NodeReport = Schema.Struct({
       isRunning: Schema.Boolean,
       isStarting: Schema.Boolean,
       isBroken: Flag,
+      settings: Schema.optional(ReplicaSettings),
       load: Schema.optional(Schema.Record(Schema.String, Schema.Finite)),
       /** Absent if the replica does not respond. */
       view: Schema.optional(LocalView)
@@ -159,8 +193,7 @@ const HostRequest = Schema.Struct({
   token: Schema.Finite,
   group: Schema.String,
   order: HostOrder,
-  /** For `Start`. */
-  command: Names
+  ...startFields
 })
 export type HostRequest = typeof HostRequest.Type
 
@@ -192,7 +225,8 @@ const GroupFacts = Schema.Struct({
       isRetired: Schema.Boolean,
       follows: Text,
       addressListedBy: Text,
-      wasMember: Schema.optional(Schema.Boolean)
+      wasMember: Schema.optional(Schema.Boolean),
+      settings: Schema.optional(ReplicaSettings)
     })
   ),
   intents: Schema.Array(Schema.Struct({ ...intentFields, node: Schema.String })),
@@ -245,7 +279,7 @@ const StepReply = Schema.Struct({
     })
   ),
   /** The request that the coordinator must pass to a node. */
-  host: Schema.optional(Schema.Struct({ node: Schema.String, order: HostOrder, command: Names }))
+  host: Schema.optional(Schema.Struct({ node: Schema.String, order: HostOrder, ...startFields }))
 })
 export type StepReply = typeof StepReply.Type
 

@@ -40,6 +40,14 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     cpu: 0,
     /** If set before the agents start, the engine has a diagnosis, which finds the members on these nodes damaged. */
     damaged: undefined as string[] | undefined,
+    /** If set, the engine copies these flags and leaves out these listeners. */
+    launch: undefined as { flags?: object[]; listeners: string[] } | undefined,
+    /** The flags that each local replica shows. */
+    localFlags: [] as string[],
+    /** The diagnosis finds that each learner differs in these settings. */
+    differsIn: [] as string[],
+    /** If set before the agents start, the hosts say that they supply the settings. */
+    suppliesSettings: false,
     /** By node: methods that replace those of its host. */
     faults: {} as Record<string, object>,
     /** Every change of members and every call that changes a host. */
@@ -96,7 +104,9 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     return Effect.succeed({
       reading: { group: name, self, leader, members, joinsAs },
       send: (change) => Effect.sync(() => send(name, group, change)),
-      startCommand: (_, role) => ({ command: ["engine", role], notes: [] })
+      startCommand: (_, role) => ({ command: ["engine", role], notes: [] }),
+      replicaCommand:
+        state.launch && ((_, role) => Effect.succeed({ command: ["engine", role], ...state.launch }))
     })
   }
   const status = (node: string, name: string) => {
@@ -122,8 +132,13 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       return {
         members: members.map(({ name, node: host }) => ({ name, host })),
         groups: read.map((name) => {
-          const { leader, voters } = groups.get(name)
-          return groupOf(name, Object.fromEntries(voters.map((voter) => [voter, "current"])), { leader })
+          const { leader, learners, voters } = groups.get(name)
+          const group = groupOf(name, Object.fromEntries(voters.map((voter) => [voter, "current"])), {
+            leader
+          })
+          const { differsIn } = state
+          const more = learners.map((member) => ({ member, canLead: false, state: "current", differsIn }))
+          return Object.assign(group, { copies: group.copies.concat(more) })
         }),
         findings: damaged.length === 0 ? [] : [{ ...finding, members: damaged }],
         unchecked: []
@@ -157,7 +172,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       name,
       (...given) => ({ ...sound, ...state.faults[node] })[name](...given)
     ]
-    return Object.fromEntries(Object.keys(sound).map(method))
+    return { ...Object.fromEntries(Object.keys(sound).map(method)), suppliesSettings: state.suppliesSettings }
   }
   const featureFor = (node: string) => {
     const list = Effect.sync(() => [
@@ -180,6 +195,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
         Layer.succeed(GroupMembers, {
           engine: "memory",
           list,
+          localFlags: () => Effect.sync(() => state.localFlags),
           read: (group) => Effect.suspend(() => read(node, group))
         })
     })

@@ -195,8 +195,8 @@ const carryOut = Effect.fnUntraced(function* (
       failure: sent.outcome === "NotYet" ? undefined : sent.detail
     }
   if (host === undefined || token === undefined) return notDone
-  const { command, node, order } = host
-  const call = nodes.host(node, { token, group, order, command })
+  const { command, launch, node, order } = host
+  const call = nodes.host(node, { token, group, order, command, launch })
   const concerned = [node, ...picture.members.flatMap((member) => member.node ?? [])]
   const result = yield* Effect.result(
     planned !== undefined && order._tag === "Prepare"

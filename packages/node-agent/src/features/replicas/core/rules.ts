@@ -6,6 +6,7 @@ import { groupsThat, hasLasted } from "./findings.ts"
 import { identityRules } from "./identityRules.ts"
 import { groupState, obstacleOf, type Round } from "./overview.ts"
 import { type GroupPicture, workingVoters } from "./picture.ts"
+import { settingsRules } from "./settingsRules.ts"
 import { rebuildAdvice } from "./waysOut.ts"
 
 /** A move without progress for this long is reported, long before it is given up. */
@@ -230,6 +231,7 @@ export const replicasRules: ReadonlyArray<Rule<Round>> = [
   tooMany,
   stranded,
   stuck,
+  ...settingsRules,
   deadAgentVoter,
   modesDiffer,
   unmanaged,

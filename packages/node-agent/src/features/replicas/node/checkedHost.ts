@@ -48,13 +48,14 @@ const timeoutsLocked = 4
 export type CheckedHost = ReturnType<typeof checkedHost>
 
 export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) => {
-  const call = (method: string, run: () => Promise<unknown>, timeouts = 1) =>
+  const call = (method: string, run: () => Promise<unknown>, timeouts = 1, hide = (text: string) => text) =>
     Effect.suspend(() => {
       const duration = Duration.times(settings().hostTimeout, timeouts)
       return Effect.timeoutOrElse(
         Effect.tryPromise({
           try: async () => run(),
-          catch: (cause) => `${method}() failed: ${shortened(cause instanceof Error ? cause.message : cause)}`
+          catch: (cause) =>
+            `${method}() failed: ${shortened(hide(String(cause instanceof Error ? cause.message : cause)))}`
         }),
         {
           duration,
@@ -85,8 +86,10 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
       const same = { ...replicaFields, group: Schema.Literal(group), name: Schema.Literal(replica) }
       return ask("prepare", Schema.Struct(same), () => host.prepare(group, replica), timeoutsLocked)
     },
-    start: (replica: Replica, how: Parameters<typeof host.start>[1]) =>
-      call("start", () => host.start(only(replica), how), timeoutsLocked),
+    suppliesSettings: host.suppliesSettings === true,
+    /** `hide` takes secrets out of the host's error. */
+    start: (replica: Replica, how: Parameters<typeof host.start>[1], hide?: (text: string) => string) =>
+      call("start", () => host.start(only(replica), how), timeoutsLocked, hide),
     stop: change("stop"),
     destroy: change("destroy")
   }

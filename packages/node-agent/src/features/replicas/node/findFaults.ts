@@ -8,7 +8,10 @@ import { lastingFault } from "../../../runtime/engines/core/lastingFault.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import { inspectWithin } from "../../../runtime/engines/shareReadings.ts"
 
-type Faults = Pick<GroupFacts, "damaged" | "mayNotLead">
+type Faults = Pick<GroupFacts, "damaged" | "mayNotLead"> & {
+  /** By learner, the settings in which it differs from the voters. */
+  readonly differing: ReadonlyMap<string, ReadonlyArray<string>>
+}
 
 /** Undefined for an engine without a diagnosis. A sentence if the inspection has failed, or has missed a member that responds. */
 export const findFaults = Effect.fnUntraced(
@@ -25,9 +28,12 @@ export const findFaults = Effect.fnUntraced(
       reading.findings.find(
         (one) => one.impairs === "copy" && one.members.includes(inspected(name)?.name ?? name)
       )?.summary
+    const { copies = [] } = reading.groups.find(({ name }) => name === group) ?? {}
+    const copyOf = (name: string) => copies.find(({ member }) => member === inspected(name)?.name)
     const each = (why: (name: string) => string | undefined) =>
       members.flatMap(({ name }) => [why(name) ?? []].flat().map((text) => ({ name, why: text })))
     return {
+      differing: new Map(members.map(({ name }) => [name, copyOf(name)?.differsIn ?? []])),
       damaged: each(damageOf),
       mayNotLead: each((name) => lastingFault([{ name: engine.name, reading }], group, name))
     } satisfies Faults

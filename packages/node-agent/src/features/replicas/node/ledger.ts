@@ -5,14 +5,19 @@ import { replaceFile } from "@coterie/membership/replaceFile"
 import { Effect, Schema, Semaphore, Struct } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
-import { Records } from "../messages.ts"
+import { Records, StartRecord } from "../messages.ts"
 
 /** A later version may only add fields, and they must be optional. */
 const Content = Schema.Struct({
   schema: Schema.Literal("replica-ledger/v1"),
   token: Schema.Finite,
-  ...Records.fields
+  ...Records.fields,
+  /** They may hold secrets, so only this user may read the file. */
+  starts: Schema.optional(Schema.Array(StartRecord))
 })
+
+type Stored = Omit<typeof Content.Type, "schema" | "token">
+type Change = (stored: Stored) => Partial<Stored>
 
 const empty: typeof Content.Type = {
   schema: "replica-ledger/v1",
@@ -24,13 +29,14 @@ const empty: typeof Content.Type = {
 
 export interface Ledger {
   readonly records: () => Records
+  readonly starts: () => ReadonlyArray<StartRecord>
   /**
    * Fails with a sentence if a later coordinator has been here, or the disk fails. Otherwise the token and the changed records are on disk
    * when it returns.
    */
-  admit(token: number, change?: (records: Records) => Partial<Records>): Effect.Effect<void, string>
+  admit(token: number, change?: Change): Effect.Effect<void, string>
   /** As `admit`, for a change that no coordinator has asked for. */
-  update(change: (records: Records) => Partial<Records>): Effect.Effect<void, string>
+  update(change: Change): Effect.Effect<void, string>
 }
 
 /** Fails if the file is unreadable: without its token, a deposed coordinator could delete data. */
@@ -46,7 +52,7 @@ export const openLedger = Effect.fnUntraced(function* (path: string) {
     )
   )
   const lock = yield* Semaphore.make(1)
-  const admit = Effect.fnUntraced(function* (token: number, change?: (records: Records) => Partial<Records>) {
+  const admit = Effect.fnUntraced(function* (token: number, change?: Change) {
     if (token < content.token)
       return yield* Effect.fail(
         `it has seen the fencing token ${content.token}, and the coordinator has ${token}; if the election has lost its state, delete ${path} and restart the agent`
@@ -63,7 +69,8 @@ export const openLedger = Effect.fnUntraced(function* (path: string) {
   const withLock = <E>(write: () => Effect.Effect<void, E>) =>
     lock.withPermit(Effect.uninterruptible(Effect.suspend(write)))
   return {
-    records: () => Struct.omit(content, ["schema", "token"]),
+    records: () => Struct.omit(content, ["schema", "starts", "token"]),
+    starts: () => content.starts ?? [],
     admit: (token, change) => withLock(() => admit(token, change)),
     update: (change) => withLock(() => admit(content.token, change))
   } satisfies Ledger

@@ -10,6 +10,7 @@ import { isShunned } from "../core/ownRecord.ts"
 import { type SteadyLoad, steadyLoad } from "../core/steadyLoad.ts"
 import type { LocalView, Records, NodeReport, ReportReply, ReportRequest } from "../messages.ts"
 import type { CheckedHost, Listed } from "./checkedHost.ts"
+import { keepSettings, type KeptSettings } from "./keepSettings.ts"
 import type { Ledger } from "./ledger.ts"
 import { keyOf, makeOwnRecords } from "./ownRecords.ts"
 
@@ -25,6 +26,7 @@ export interface LocalNode {
 export interface LocalReplicas {
   /** Asks the host now. */
   readonly list: Effect.Effect<Listed, string>
+  readonly planStart: KeptSettings["planStart"]
   noteStart(replica: Named): Effect.Effect<void>
   /** Reads the replica now, and says whether clients must stay away from it. */
   isShunnedNow(replica: Named): Effect.Effect<boolean>
@@ -33,7 +35,7 @@ export interface LocalReplicas {
 
 type Named = { readonly group: string; readonly name: string }
 
-/** A replica that has not joined this long after its start is started again. */
+/** A replica that has not joined this long after its start is started again, unless it is still opening its data. */
 const startMillis = 20_000
 
 /** Less than the timeout of the call, so that a node with a hanging host still reports its intents. */
@@ -45,22 +47,19 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
   const listing = makeListing(node)
   const views = makeViews(engine)
   const records = yield* makeOwnRecords({ ledger, listing, views, keepsRecords })
+  const kept = keepSettings(node)
   const startedAt = new Map<string, number>()
   let loads = new Map<string, SteadyLoad>()
   let cpu: Result.Result<number | undefined, string> = Result.succeed(undefined)
   const polled = yield* Deferred.make<void>()
   const poll = Effect.gen(function* () {
     yield* Effect.ignore(listing.list)
-    loads = new Map(
-      listing.last().flatMap(({ load, ...replica }) => {
-        const key = keyOf(replica)
-        return load === undefined ? [] : [[key, steadyLoad(loads.get(key), load)] as const]
-      })
-    )
+    loads = loadsAfter(loads, listing.last())
     yield* views.readAll(listing.last())
     yield* records.followViews
     cpu = yield* Effect.result(host.cpu)
     yield* Deferred.succeed(polled, undefined)
+    if (listing.problem() === undefined) yield* kept.follow(listing.last())
     yield* Effect.sleep(settings().interval)
   })
   yield* Effect.forkScoped(Effect.forever(poll))
@@ -68,6 +67,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
   const reported = (replica: Listed[number]) => ({
     ...replica,
     isStarting: startedAt.has(keyOf(replica)),
+    settings: kept.reported(replica),
     load: loads.get(keyOf(replica))?.reported,
     view: replica.isRunning ? views.of(replica) : undefined
   })
@@ -96,11 +96,20 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
   })
   return {
     list: listing.list,
+    planStart: kept.planStart,
     noteStart: (replica) => Effect.map(monotonicMillis, (now) => void startedAt.set(keyOf(replica), now)),
     isShunnedNow: records.isShunnedNow,
     report
   } satisfies LocalReplicas
 })
+
+const loadsAfter = (before: ReadonlyMap<string, SteadyLoad>, listed: Listed) =>
+  new Map(
+    listed.flatMap(({ load, ...replica }) => {
+      const key = keyOf(replica)
+      return load === undefined ? [] : [[key, steadyLoad(before.get(key), load)] as const]
+    })
+  )
 
 const failureOf = (result: Result.Result<unknown, string>) =>
   Result.isFailure(result) ? result.failure : undefined

@@ -136,11 +136,12 @@ const prepare = Effect.fnUntraced(function* (
 })
 
 const start = Effect.fnUntraced(function* (job: Job, role: "learner" | "voter") {
-  const { command, host, local, own, record } = job
+  const { host, local, own, record } = job
   const replica = yield* find(job)
+  const { command, hide } = yield* local.planStart(job, role)
   yield* record(atStage(own, role))
   if (replica.isRunning) yield* host.stop(replica)
-  yield* host.start(replica, { role, command })
+  yield* host.start(replica, { role, command }, hide)
   yield* local.noteStart(own)
 })
 

@@ -1,15 +1,11 @@
 /** One step in one group, at an agent that holds a replica. Reading, choice and change happen in one process, with nothing in between. */
 import type { MemberChange, MembersReading, MembersView } from "@coterie/election"
-import {
-  type GroupFacts,
-  type HostOrder,
-  nextReplicaStep,
-  type ReplicaStep
-} from "@coterie/rebalancer/replicas"
+import { nextReplicaStep, type ReplicaStep } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
 import type { StepReply, StepRequest } from "../messages.ts"
 import { findFaults } from "./findFaults.ts"
+import { commandFor, unlessDiffering, unlessOpening } from "./launchReplica.ts"
 import type { LocalNode } from "./localReplicas.ts"
 
 /** Fails with a sentence if the group cannot be read, or the coordinator was deposed. */
@@ -32,7 +28,7 @@ export const stepInGroup = Effect.fnUntraced(function* (
   }
   if (token === undefined) return reply
   if (step._tag === "Host")
-    return { ...reply, host: { ...step, command: commandFor(step.order, facts, view) } }
+    return { ...reply, host: { ...step, ...(yield* commandFor(step.order, facts, view)) } }
   if (step._tag !== "Change") return reply
   const { change } = step
   yield* ledger.admit(token, ({ admitted }) => {
@@ -55,7 +51,7 @@ const chooseStep = Effect.fnUntraced(function* (
   if (driver === undefined) return yield* Effect.fail("its engine cannot change members")
   const read = Effect.mapError(driver.read(group), ({ reason }) => reason.message)
   const first = yield* read
-  const step = nextReplicaStep(facts, first.reading)
+  const step = yield* unlessOpening(nextReplicaStep(facts, first.reading), facts, first)
   const isNeeded = inspects === true || (token !== undefined && trustsData(step, first.reading))
   const faults = isNeeded ? yield* findFaults(engine, first.reading) : undefined
   if (faults === undefined) return { view: first, step, damaged: undefined }
@@ -65,7 +61,8 @@ const chooseStep = Effect.fnUntraced(function* (
     return { view: first, step: { _tag: "Blocked", summary } satisfies ReplicaStep, damaged: undefined }
   }
   const view = yield* read
-  const checked = nextReplicaStep({ ...facts, ...faults }, view.reading)
+  const next = yield* unlessOpening(nextReplicaStep({ ...facts, ...faults }, view.reading), facts, view)
+  const checked = unlessDiffering(next, facts, view, faults.differing)
   // The inspection must come after the catch-up that a step relies on.
   const isCovered = !trustsData(checked, view.reading) || isAsCurrent(first.reading, view.reading)
   const again = { _tag: "Wait", summary: "waiting for the next reading" } satisfies ReplicaStep
@@ -105,11 +102,3 @@ const handOver = Effect.fnUntraced(function* (
   if (outcome._tag === "NotYet" || outcome._tag === "Refused") yield* end(undefined)
   return outcome
 })
-
-const commandFor = (order: HostOrder, { replicas }: GroupFacts, view: MembersView): ReadonlyArray<string> => {
-  const replica = replicas.find(({ name }) => name === order.name)
-  if (order._tag !== "Start" || replica === undefined) return []
-  const clientAddress = replica.url.replace(/^\w+:\/\//, "").replace(/\/$/, "")
-  const { name, peerAddress } = replica
-  return view.startCommand({ name, peerAddress, clientAddress }, order.role).command
-}

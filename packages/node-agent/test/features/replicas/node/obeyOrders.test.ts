@@ -7,6 +7,7 @@ import { Duration, Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 
 import { checkedHost } from "../../../../src/features/replicas/node/checkedHost.ts"
+import { keepSettings } from "../../../../src/features/replicas/node/keepSettings.ts"
 import { openLedger } from "../../../../src/features/replicas/node/ledger.ts"
 import { makeOrderHandler } from "../../../../src/features/replicas/node/obeyOrders.ts"
 import { temporaryFolder } from "../../../temporaryFolder.ts"
@@ -23,7 +24,11 @@ const makeNode = Effect.gen(function* () {
   /** Starts the agent. Returns a function that sends it an order, and gives the failure or "ok". */
   const boot = Effect.gen(function* () {
     const node = { host, settings, ledger: yield* openLedger(path) }
-    const handle = yield* makeOrderHandler(node, { list: host.list, noteStart: () => Effect.void })
+    const handle = yield* makeOrderHandler(node, {
+      list: host.list,
+      noteStart: () => Effect.void,
+      planStart: keepSettings(node).planStart
+    })
     return (_tag: string, { token = 1, ...more } = {}) =>
       Effect.match(
         handle({ token, group: "t1", command: [], order: { _tag, name, cause: "balance", ...more } }),
