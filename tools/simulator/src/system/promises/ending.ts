@@ -7,12 +7,19 @@ import type { World } from "../world/World.ts"
 /** When the requests that were made during a fault are over too. */
 export const calmAtMillis = (troubleUntilMillis: number): number => troubleUntilMillis + serverTimeoutMillis
 
+const repeatMillis = 500
+
 /** Checks what a process that has ended by itself has left. */
 export const checkLeftovers = (process: Process, ending: Ending, fibers: number): void => {
   const { handles, hasSettled, lingering, name, world } = process
   if (ending !== "idle") return
   if (!hasSettled) world.violate("openPromise", `${name} ran out of work with a promise still open`)
   const left = [...handles].map(({ description }) => description)
+  // A second signal is ignored for half a second, by a timer that does not keep the process alive.
+  const sinceSignalMillis = process.awakeMillis - (process.terminated?.awakeMillis ?? -Infinity)
+  const repeatTimer = left.indexOf(`a timer of ${repeatMillis} ms`)
+  if (repeatTimer !== -1 && sinceSignalMillis * process.host.clockRate < repeatMillis + 2)
+    left.splice(repeatTimer, 1)
   // A fiber may go on waiting for the user's own promise.
   if (fibers > 0 && lingering === 0) left.push(`${fibers} fibers`)
   if (left.length > 0) world.violate("leftBehind", `${name} left ${left.join(", ")}`)
