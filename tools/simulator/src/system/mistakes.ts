@@ -16,18 +16,34 @@ export const mistakes = {
   },
   "stale-deletion": {
     file: "/replicas/node/stepInGroup.ts",
-    right: "nextReplicaStep(facts, view.reading)",
+    right: "nextReplicaStep(facts, first.reading)",
     // Whether a replica is a stray is judged by the first reading that this agent took of the group, and not by the leader that it follows now.
     wrong: `[nextReplicaStep(
         { ...facts, replicas: facts.replicas.map((replica) => ({ ...replica, follows: undefined })) },
-        ((ledger.first ??= {})[group] ??= view.reading)
+        ((engine.first ??= {})[group] ??= first.reading)
       )]
-      .find(({ order }) => order?._tag === "Retire" || order?._tag === "Destroy") ?? nextReplicaStep(facts, view.reading)`
+      .find(({ order }) => order?._tag === "Retire" || order?._tag === "Destroy") ?? nextReplicaStep(facts, first.reading)`
   },
   "early-promotion": {
     file: "/members/core/nextRemovalStep.ts",
     right: "!newcomer.isCaughtUp",
     wrong: "false"
+  },
+  "no-continuity": {
+    file: "/replicas/core/identity.ts",
+    right: "2 * before.filter((name) => after.includes(name)).length > before.length",
+    wrong: "true"
+  },
+  "deletion-without-proof": {
+    file: "/replicas/core/identify.ts",
+    right: "identity.discarded.includes(stray.name)",
+    // Every replica that is no member counts as discarded.
+    wrong: "(doubts.delete(stray.name), true)"
+  },
+  "ahead-voter": {
+    file: "/members/MembersDriver.ts",
+    right: "applied <= known",
+    wrong: "true"
   }
 } satisfies Record<string, Mistake>
 

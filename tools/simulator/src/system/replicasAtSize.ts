@@ -6,7 +6,8 @@ import { bundle } from "./bundle.ts"
 import type * as Api from "./entries/platform.ts"
 import { unsettled } from "./promises/replicas.ts"
 import { replicas } from "./workloads/replicas.ts"
-import { agentArgs, Platform } from "./workloads/replicas/Platform.ts"
+import { agentArgs, founderOn, Platform } from "./workloads/replicas/Platform.ts"
+import type { Host } from "./world/Host.ts"
 import { World } from "./world/World.ts"
 
 /** The size of the platform. Each group has three replicas. */
@@ -34,20 +35,31 @@ const replaceAfter = "10s"
 
 const repairMillisMax = 300_000
 
+const createGroups = (platform: Platform, hosts: ReadonlyArray<Host>, groups: number): void => {
+  const [nodes, { world }] = [hosts.length, platform.site]
+  for (let group = 0; group < groups; group++) {
+    // Each round over the nodes has another stride, so that a node shares its groups with many others.
+    const stride = 1 + (Math.floor(group / nodes) % Math.floor((nodes - 1) / 2))
+    const homes = [0, 1, 2].flatMap((copy) => hosts[(group + copy * stride) % nodes] ?? [])
+    platform.wanted.set(
+      platform.create(
+        `t${group}`,
+        homes.map((host) => founderOn(host, world))
+      ),
+      3
+    )
+  }
+}
+
 /** Rejects if a promise is broken, or the groups are not whole in time. */
 export const replicasAtSize = async ({ groups, nodes }: Size): Promise<ReadonlyArray<PhaseCost>> => {
   const evaluate = await bundle(replicas.entry)
   const world = Object.assign(new World(1), { isStormy: false })
   const { timeline } = world
   const hosts = Array.from({ length: nodes }, (_, index) => world.addHost(`n${index + 1}`))
-  const platform = new Platform(world, { joinsAs: "learner", badShare: 0, lateShare: 0 })
+  const platform = new Platform(world, { joinsAs: "learner", hasFlags: false, badShare: 0, lateShare: 0 })
   platform.configure(hosts, { replicas: { mode: "act", replaceAfter } })
-  for (let group = 0; group < groups; group++) {
-    // Each round over the nodes has another stride, so that a node shares its groups with many others.
-    const stride = 1 + (Math.floor(group / nodes) % Math.floor((nodes - 1) / 2))
-    const homes = [0, 1, 2].flatMap((copy) => hosts[(group + copy * stride) % nodes] ?? [])
-    platform.wanted.set(platform.create(`t${group}`, homes), 3)
-  }
+  createGroups(platform, hosts, groups)
   for (const host of hosts) {
     world.spawn(host, (process) => {
       process.args = agentArgs
@@ -61,7 +73,12 @@ export const replicasAtSize = async ({ groups, nodes }: Size): Promise<ReadonlyA
       await timeline.runUntil(() => timeline.now >= untilMillis)
       const problem =
         world.violations[0]?.detail ??
-        unsettled([...platform.groups.values()], { wanted: platform.wanted, living, open: living })
+        unsettled([...platform.groups.values()], {
+          wanted: platform.wanted,
+          living,
+          open: living,
+          foreign: new Set()
+        })
       if (problem === undefined) return
       if (world.violations.length > 0 || timeline.now > endMillis) throw new Error(problem)
     }

@@ -47,8 +47,8 @@ describe("the real code in the simulator", () => {
     assert.deepStrictEqual((await runSystem(run)).violations, [])
   })
 
-  // In the second seed, an order arrives again after its move was cancelled.
-  it.for([10, 954_492_472])("keeps its promises with the seed %i of replicas", async (seed, { skip }) => {
+  // The first catches the mistake `ahead-voter` on rqlite. The second catches `no-continuity` and `deletion-without-proof` on etcd.
+  it.for([62, 64])("keeps its promises with the seed %i of replicas", async (seed, { skip }) => {
     skip(!isLong, "it runs only with COTERIE_LONG=1")
     assert.deepStrictEqual((await runSystem({ workload: "replicas", seed })).violations, [])
   })

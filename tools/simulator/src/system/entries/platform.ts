@@ -1,36 +1,24 @@
 /** A platform's agent: the feature `replicas`, on the hosts and the engine of the simulator. */
-import {
-  type ChangeOutcome,
-  ConsensusError,
-  ConsensusGroups,
-  GroupMembers,
-  type GroupStatus,
-  type MemberChange,
-  type MembersReading,
-  MembersUnreadable,
-  Unavailable,
-  Unsupported
-} from "@coterie/election"
+import { Finding } from "@coterie/election"
 import { PeerCalls } from "@coterie/membership"
-import { AgentElection, defineEngine, defineFeature, makeAgent } from "@coterie/node-agent/compose"
+import { AgentElection, defineFeature, makeAgent } from "@coterie/node-agent/compose"
+import { decommission } from "@coterie/node-agent/features/decommission"
 import { drain } from "@coterie/node-agent/features/drain"
 import { Overrides } from "@coterie/node-agent/features/drain/Overrides"
 import { groups } from "@coterie/node-agent/features/groups"
 import { lease } from "@coterie/node-agent/features/lease"
-import { replicas } from "@coterie/node-agent/features/replicas"
+import { Replicas, replicas } from "@coterie/node-agent/features/replicas"
 import { type Decision, ReplicaHost } from "@coterie/rebalancer"
-import { Effect, Layer, type Schema } from "effect"
+import { Effect, Layer, Schema } from "effect"
+
+import { type LocalEngine, modelEngine } from "./modelEngine.ts"
 
 export { liveFibers } from "./liveFibers.ts"
 
-/** The engine, through the replicas on one machine. */
-export interface LocalEngine {
-  readonly list: () => ReadonlyArray<string>
-  readonly status: (group: string) => Promise<GroupStatus>
-  readonly read: (group: string) => Promise<{
-    readonly reading: MembersReading
-    readonly send: (change: MemberChange) => Promise<ChangeOutcome>
-  }>
+/** What an operator learns about a group: its leader, unless it is unavailable, and the sentences of `status` and `why replicas`. */
+export interface Shown {
+  readonly leader: string | undefined
+  readonly sentences: ReadonlyArray<string>
 }
 
 /** An agent that has started. */
@@ -39,6 +27,14 @@ export interface Agent {
   readonly token: () => number | undefined
   /** Resolves with whether the operator's decision was confirmed. */
   readonly decide: (decision: Decision) => Promise<boolean>
+  /** Rejects unless this agent coordinates. */
+  readonly show: (group: string) => Promise<Shown>
+  /** `coterie group recover` or `discard`. Resolves with why it was refused, or undefined. */
+  readonly settle: (
+    verb: "recover" | "discard",
+    group: string,
+    replica: string
+  ) => Promise<string | undefined>
 }
 
 /** What an agent finds on its machine. */
@@ -56,23 +52,25 @@ export interface Surroundings {
 
 /** Runs the command line of the process. */
 export const main = ({ engine, host, onCall, onStart }: Surroundings): void => {
-  const simulated = defineEngine({
-    keys: {},
-    groups: () => Layer.succeed(ConsensusGroups, groupsOf(engine)),
-    members: () => Layer.succeed(GroupMembers, membersOf(engine))
-  })
+  const handlers: Handlers = new Map()
   const platform = defineFeature({
     name: "platform",
-    engines: { simulated },
-    layer: () => Layer.merge(Layer.succeed(ReplicaHost, host), tappedCalls(onCall))
+    engines: { simulated: modelEngine(engine) },
+    layer: () => Layer.merge(Layer.succeed(ReplicaHost, host), tappedCalls(onCall, handlers))
   })
-  const watch = defineFeature({ name: "watch", layer: () => Layer.effectDiscard(Effect.map(agent, onStart)) })
-  makeAgent([drain, groups, lease, platform, replicas, watch]).main()
+  const watch = defineFeature({
+    name: "watch",
+    layer: () => Layer.effectDiscard(Effect.map(agent(handlers), onStart))
+  })
+  makeAgent([drain, groups, lease, decommission, platform, replicas, watch]).main()
 }
 
-const agent = Effect.gen(function* () {
+type Handlers = Map<string, Parameters<PeerCalls["Service"]["answer"]>[1]>
+
+const agent = Effect.fnUntraced(function* (handlers: Handlers) {
   const { election } = yield* AgentElection
   const { required } = yield* Overrides
+  const service = yield* Replicas
   const run = Effect.runPromiseWith(yield* Effect.context())
   return {
     token: () =>
@@ -80,11 +78,41 @@ const agent = Effect.gen(function* () {
         ? Effect.runSync(election.leadership).term
         : undefined,
     decide: (decision) =>
-      run(Effect.isSuccess(Effect.flatMap(required, (decisions) => decisions.decide(decision))))
+      run(Effect.isSuccess(Effect.flatMap(required, (decisions) => decisions.decide(decision)))),
+    show: (group) => run(show(group, handlers)),
+    settle: (verb, group, node) =>
+      run(
+        Effect.match(
+          verb === "recover" ? service.recover(group, { from: node }) : service.discard(group, { node }),
+          { onSuccess: () => undefined, onFailure: ({ message }) => message }
+        )
+      )
   } satisfies Agent
 })
 
-const tappedCalls = (onCall: Surroundings["onCall"]) =>
+const Overview = Schema.Struct({
+  groups: Schema.Array(
+    Schema.Struct({ group: Schema.String, state: Schema.String, leader: Schema.optional(Schema.String) })
+  )
+})
+
+/** Asks the coordinator as another agent would. */
+const show = Effect.fnUntraced(function* (group: string, handlers: Handlers) {
+  const ask = <A>(call: string, request: Schema.Json, success: Schema.Codec<A, unknown>) =>
+    (handlers.get(call)?.("operator", request) ?? Effect.undefined).pipe(
+      Effect.flatMap(Schema.decodeUnknownEffect(Schema.toCodecJson(Schema.Struct({ success })))),
+      Effect.map((reply) => reply.success)
+    )
+  const { groups } = yield* ask("replicas.overview", null, Overview)
+  const { findings } = yield* ask("replicas.status", null, Schema.Struct({ findings: Schema.Array(Finding) }))
+  const why = yield* ask("replicas.why", group, Schema.Array(Schema.String))
+  return {
+    leader: groups.find((one) => one.group === group && one.state !== "unavailable")?.leader,
+    sentences: [...findings.map(({ remedy = "", summary }) => `${summary}; ${remedy}`), ...why]
+  } satisfies Shown
+})
+
+const tappedCalls = (onCall: Surroundings["onCall"], handlers: Handlers) =>
   Layer.effect(
     PeerCalls,
     Effect.gen(function* () {
@@ -92,48 +120,15 @@ const tappedCalls = (onCall: Surroundings["onCall"]) =>
       const run = Effect.runPromiseWith(yield* Effect.context())
       return PeerCalls.of({
         ...calls,
-        answer: (name, handler) =>
-          calls.answer(name, (from, request) =>
+        answer: (name, handler) => {
+          handlers.set(name, handler)
+          return calls.answer(name, (from, request) =>
             Effect.tryPromise(() => onCall(name, request, () => run(handler(from, request)))).pipe(
               // The agent is stopping.
               Effect.catch(() => Effect.interrupt)
             )
           )
+        }
       })
     })
   )
-
-const unavailable = (cause: unknown) => new Unavailable({ detail: String(cause) })
-
-const unsupported = (operation: ConsensusError["operation"]) => (group: string) =>
-  Effect.fail(new ConsensusError({ group, operation, reason: new Unsupported({ detail: "not simulated" }) }))
-
-const groupsOf = ({ list, status }: LocalEngine): ConsensusGroups["Service"] => ({
-  engine: "simulated",
-  capabilities: { targeted: true, waits: true, ownRtt: "none", term: true },
-  list: Effect.sync(list),
-  status: (group) =>
-    Effect.tryPromise({
-      try: () => status(group),
-      catch: (cause) => new ConsensusError({ group, operation: "status", reason: unavailable(cause) })
-    }),
-  reachability: unsupported("reachability"),
-  probe: unsupported("probe"),
-  transferLeadership: unsupported("transfer")
-})
-
-const membersOf = ({ list, read }: LocalEngine): GroupMembers["Service"] => ({
-  engine: "simulated",
-  list: Effect.sync(list),
-  read: (group) =>
-    Effect.tryPromise({
-      try: () => read(group),
-      catch: (cause) => new MembersUnreadable({ group, reason: unavailable(cause) })
-    }).pipe(
-      Effect.map(({ reading, send }) => ({
-        reading,
-        send: (change) => Effect.promise(() => send(change)),
-        startCommand: () => ({ command: ["engine"], notes: [] })
-      }))
-    )
-})

@@ -42,6 +42,13 @@ export class Disk {
     for (const [name, named] of this.files) if (dirname(name) === path) this.#synced.set(name, named)
   }
 
+  /** Changes a file for good, as from outside while the machine is off. Without a text, it deletes the file. */
+  replace(path: string, text: string | undefined): void {
+    if (text === undefined) this.files.delete(path)
+    else this.files.set(path, { text, syncedText: text })
+    this.sync(dirname(path))
+  }
+
   losePower(): void {
     this.files = new Map(this.#synced)
     for (const file of this.files.values()) file.text = file.syncedText

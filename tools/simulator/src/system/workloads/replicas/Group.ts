@@ -1,205 +1,145 @@
-/**
- * A model of one Raft group and its replicas. Leaders need a majority, and a new replica takes time to copy the data. It accepts more than
- * a real engine does, such as a vote for a replica that is still copying, so that the checker sees every such step.
- */
-import type { GroupStatus, MemberChange, MembersReading } from "@coterie/election"
+/** Everything that goes by one group's name: its replicas, and the clusters that they form. */
+import type { MembersReading } from "@coterie/election"
 
 import type { Host } from "../../world/Host.ts"
 import type { World } from "../../world/World.ts"
+import type { Addresses } from "./Addresses.ts"
+import { Cluster, electionMillis } from "./Cluster.ts"
+import { foundingCommand } from "./commands.ts"
+import { isUp, noData, type Replica } from "./Replica.ts"
 
-/** A process with its data. Its host starts it again after a power cut. */
-export interface Replica {
-  readonly group: string
-  readonly name: string
-  readonly url: string
-  readonly peerAddress: string
-  readonly host: Host
-  isRunning: boolean
-  /** How long it must still copy data. */
-  copyMillis: number
-  /** The role in which it is trying to join. */
-  joining?: "learner" | "voter" | undefined
-  /** What it last heard from a leader, and when. */
-  heard: Pick<GroupStatus, "leader" | "nonVoters" | "term" | "voters">
-  heardAtMillis: number
+/** What is wrong with a platform's machines and engine. */
+export interface Conditions {
+  /** A replica that copies data to one of these stores none of it. */
+  readonly fullDisks: Set<Host>
+  /** How long a new replica with a vote takes to open its data on these machines. */
+  readonly openMillis: Map<Host, number>
+  /** Whether an emptied rqlite gives up its own cluster when its old leader reaches it. */
+  refills: boolean
 }
 
-/** An entry in the group's list of members. A learner that was admitted has no replica until that starts. */
-interface Member {
-  readonly id: string
-  readonly peerAddress: string
-  isVoter: boolean
-  replica?: Replica
-}
-
-const electionMillis = 1000
-
-const nameOf = ({ id, replica }: Member): string => replica?.name ?? id
-
-/** The group's true state. */
-export class Group {
-  readonly name: string
+/** What the groups of a platform share. */
+export interface Site {
+  readonly world: World
   /** `learner`: members are admitted and promoted, as in etcd. `voter`: they join by themselves, as in rqlite. */
   readonly joinsAs: MembersReading["joinsAs"]
-  /** All that exist on any machine. */
-  readonly replicas = new Set<Replica>()
-  members: ReadonlyArray<Member> = []
-  readonly #world: World
-  #leader: Replica | undefined
-  #ledAtMillis = 0
-  #term = 1
-  #admitted = 0
+  /** The settings with which every group was founded. */
+  readonly flags: ReadonlyArray<string>
+  readonly addresses: Addresses
+  readonly conditions: Conditions
+  /** Called before a replica that an agent has started gets a vote by joining. */
+  readonly onVote: (replica: Replica, cluster: Cluster) => void
+}
 
-  /** Bootstraps it. On the first three machines, members are named as their nodes, and elsewhere as `Replicas.place` names them. */
-  constructor(world: World, { joinsAs, name }: Pick<Group, "joinsAs" | "name">, hosts: ReadonlyArray<Host>) {
-    this.#world = world
+/** A replica that is yet to be made. */
+export type Founder = Pick<Replica, "host" | "name">
+
+/** A group's true state. */
+export class Group {
+  readonly name: string
+  readonly world: World
+  readonly joinsAs: Site["joinsAs"]
+  readonly addresses: Addresses
+  readonly conditions: Conditions
+  readonly flags: Site["flags"]
+  readonly clusters: Array<Cluster> = []
+  /** The cluster that its owner means by the name. */
+  rightful: Cluster
+  /** After an accident, the group may need an operator. */
+  hadAccident = false
+  readonly #everMade: Array<Replica> = []
+  readonly #onVote: Site["onVote"]
+
+  /** Bootstraps it, with a log of so many entries. */
+  constructor(site: Site, name: string, founders: ReadonlyArray<Founder>, position: number) {
     this.name = name
-    this.joinsAs = joinsAs
-    for (const host of hosts) {
-      const member = world.hosts.indexOf(host) < 3 ? host.name : `${host.name}.00000000`
-      this.#add(Object.assign(this.prepare(host, member, 0), { isRunning: true }), true)
-    }
-    this.#leader = this.voters[0]
+    this.world = site.world
+    this.joinsAs = site.joinsAs
+    this.addresses = site.addresses
+    this.conditions = site.conditions
+    this.flags = site.flags
+    this.#onVote = site.onVote
+    this.rightful = this.found(this.makeFounders(founders, position), "platform")
   }
 
-  get voters(): ReadonlyArray<Replica> {
-    return this.members.flatMap(({ isVoter, replica }) => (isVoter && replica ? [replica] : []))
-  }
-
-  /** Whether a majority of the voters passes the test. */
-  hasMajority(test: (voter: Replica) => boolean): boolean {
-    return 2 * this.voters.filter(test).length > this.members.filter(({ isVoter }) => isVoter).length
+  /** All that exist on any machine. */
+  get replicas(): ReadonlyArray<Replica> {
+    return this.#everMade.filter(({ exists }) => exists)
   }
 
   find(host: Host, name: string): Replica | undefined {
-    return [...this.replicas].find((replica) => replica.host === host && replica.name === name)
+    return this.#everMade.find((one) => one.exists && one.host === host && one.name === name)
   }
 
-  prepare(host: Host, name: string, copyMillis: number): Replica {
-    const address = `${name.replace(".", "-")}.${this.name}`
-    const replica = this.find(host, name) ?? {
+  prepare({ host, name }: Founder, copyMillis: number): Replica {
+    const found = this.find(host, name)
+    if (found !== undefined) return found
+    const replica: Replica = {
+      ...noData(copyMillis),
       group: this.name,
       name,
-      url: `http://${address}:1`,
-      peerAddress: `${address}:2`,
       host,
+      url: "",
+      peerAddress: "",
+      command: [],
+      exists: true,
       isRunning: false,
-      copyMillis,
-      heard: { leader: undefined, term: 0, voters: [], nonVoters: [] },
-      heardAtMillis: 0
+      breakage: undefined,
+      opensAtMillis: 0,
+      heardAtMillis: 0,
+      joining: undefined
     }
-    this.replicas.add(replica)
+    this.addresses.assign(replica)
+    this.#everMade.push(replica)
     return replica
+  }
+
+  /** Starts replicas as the platform does, without the agents. */
+  makeFounders(founders: ReadonlyArray<Founder>, position: number): ReadonlyArray<Replica> {
+    const replicas = founders.map((founder) => this.prepare(founder, 0))
+    for (const replica of replicas)
+      Object.assign(replica, { isRunning: true, position, command: foundingCommand(this, replica, replicas) })
+    return replicas
+  }
+
+  found(founders: ReadonlyArray<Replica>, by: Cluster["foundedBy"]): Cluster {
+    const cluster = new Cluster(this, founders, by)
+    cluster.isRival = by === "accident"
+    this.clusters.push(cluster)
+    return cluster
   }
 
   /** Lets so many ms pass. */
   tick(millis: number): void {
-    const { now } = this.#world.timeline
-    if (this.#canLead(this.#leader)) this.#ledAtMillis = now
-    else if (now - this.#ledAtMillis >= electionMillis)
-      this.#handTo(this.voters.find((one) => this.#canLead(one)))
-    const reached = [...this.replicas].filter((replica) => this.#follows(replica))
-    for (const replica of reached) this.#join(replica)
-    const heard = this.#view()
-    for (const replica of this.replicas) {
-      const isMember = this.members.some((member) => member.replica === replica)
-      if (isMember && reached.includes(replica))
-        Object.assign(replica, {
-          heard,
-          heardAtMillis: now,
-          copyMillis: Math.max(0, replica.copyMillis - millis)
-        })
-      else if (now - replica.heardAtMillis >= electionMillis)
-        replica.heard = { ...replica.heard, leader: undefined }
+    const { now } = this.world.timeline
+    for (const replica of this.#everMade) if (isUp(replica, now)) this.#join(replica)
+    for (const cluster of this.clusters) cluster.tick(millis)
+    for (const replica of this.#everMade) {
+      if (now - replica.heardAtMillis < electionMillis) continue
+      if (replica.heard.leader !== undefined) replica.heard = { ...replica.heard, leader: undefined }
+      if (replica.listsOnlyItself && isUp(replica, now)) this.found([replica], "accident")
     }
   }
 
-  /** The members as the leader sees them; undefined unless this replica reaches a leader with a majority. */
-  read(self: Replica): MembersReading | undefined {
-    const idOf = (replica?: Replica) => this.members.find((member) => member.replica === replica)?.id
-    const leader = this.#follows(self) ? idOf(this.#leader) : undefined
-    if (leader === undefined) return undefined
-    const members = this.members.map((member) => {
-      const { id, isVoter, peerAddress, replica } = member
-      const answers = replica !== undefined && this.#follows(replica) && this.#reaches(self, replica)
-      const silentMillis = answers ? 0 : this.#world.timeline.now - (replica?.heardAtMillis ?? 0)
-      const isCaughtUp = answers && replica.copyMillis === 0
-      return {
-        id,
-        name: nameOf(member),
-        peerAddress,
-        clientAddress: "",
-        isVoter,
-        answers,
-        silentMillis,
-        isCaughtUp
-      }
-    })
-    return { group: this.name, self: idOf(self) ?? self.name, leader, members, joinsAs: this.joinsAs }
-  }
-
-  /** Sends a change to the leader of a reading. Returns why it was not made, or undefined. */
-  change(change: MemberChange, { leader }: MembersReading): string | undefined {
-    const withId = (id: string) => this.members.find((member) => member.id === id)
-    if (!this.#canLead(this.#leader) || withId(leader)?.replica !== this.#leader) return "it does not lead"
-    if (change._tag === "Admit") return this.#admit(change.newcomer.peerAddress)
-    const member = "member" in change ? withId(change.member) : undefined
-    if (member === undefined) return "there is no such member"
-    if (change._tag === "Remove") this.members = this.members.filter((other) => other !== member)
-    else if (change._tag === "Promote") member.isVoter = true
-    else if (this.#canLead(member.replica)) this.#handTo(member.replica)
-    else return "it cannot lead"
-    return undefined
-  }
-
-  #admit(peerAddress: string): string | undefined {
-    if (this.members.some((member) => !member.isVoter || member.peerAddress === peerAddress))
-      return "there is a learner, or a member with that address"
-    if (!this.voters.every((voter) => this.#follows(voter))) return "a voter is down"
-    this.members = [...this.members, { id: `m${++this.#admitted}`, peerAddress, isVoter: false }]
-    return undefined
-  }
-
+  /** etcd with data stays in its cluster. Otherwise the first address of the command that leads to a leader decides. */
   #join(replica: Replica): void {
-    const { joining, peerAddress } = replica
+    const { command, joining } = replica
     if (joining === undefined) return
+    const seeds = (command.join(" ").match(/[\d.]+:\d+/g) ?? []).flatMap((address) => {
+      const seed = this.addresses.listenerAt(address)
+      return seed !== replica && seed?.group === this.name ? [seed] : []
+    })
+    const via = this.joinsAs === "learner" && replica.cluster !== undefined ? [replica] : seeds
+    const cluster = via.find(
+      (seed) =>
+        seed.cluster?.leader !== undefined &&
+        [seed, seed.cluster.leader].every((one) => this.rightful.reaches(replica, one))
+    )?.cluster
+    if (cluster === undefined) return
     replica.joining = undefined
-    const member = this.members.find((one) => one.peerAddress === peerAddress)
-    if (member !== undefined) member.replica = replica
-    else if (this.joinsAs === "voter") this.#add(replica, joining === "voter")
-    else replica.isRunning = false
-  }
-
-  #add(replica: Replica, isVoter: boolean): void {
-    const id = this.joinsAs === "voter" ? replica.name : `m${++this.#admitted}`
-    this.members = [...this.members, { id, peerAddress: replica.peerAddress, isVoter, replica }]
-  }
-
-  #view(): Replica["heard"] {
-    const listed = (isVoter: boolean) =>
-      this.members
-        .filter((member) => member.isVoter === isVoter)
-        .map((member) => ({ id: nameOf(member), address: member.peerAddress }))
-    return { leader: this.#leader?.name, term: this.#term, voters: listed(true), nonVoters: listed(false) }
-  }
-
-  #handTo(leader: Replica | undefined): void {
-    this.#leader = leader
-    if (leader !== undefined) this.#term++
-  }
-
-  #canLead(replica: Replica | undefined): replica is Replica {
-    const isFit = replica?.copyMillis === 0 && this.voters.includes(replica)
-    return (
-      isFit && this.#reaches(replica, replica) && this.hasMajority((voter) => this.#reaches(replica, voter))
-    )
-  }
-
-  #follows(replica: Replica): boolean {
-    return this.#canLead(this.#leader) && this.#reaches(this.#leader, replica)
-  }
-
-  #reaches(one: Replica, other: Replica): boolean {
-    return one.isRunning && other.isRunning && this.#world.network.connects(one.host, other.host)
+    const isVoter = joining.role === "voter"
+    const getsVote = isVoter && this.joinsAs === "voter" && cluster.memberOf(replica) === undefined
+    if (getsVote && joining.isOrdered) this.#onVote(replica, cluster)
+    replica.isRunning = cluster.join(replica, isVoter)
   }
 }

@@ -1,6 +1,7 @@
 /** What happens to a platform beyond the common faults: drains, pauses, new numbers of replicas, and machines that die for long. */
 import type { Decision } from "@coterie/rebalancer"
 
+import { ledgerOf } from "../../promises/replicas.ts"
 import type { Host } from "../../world/Host.ts"
 import type { World } from "../../world/World.ts"
 import type { Platform } from "./Platform.ts"
@@ -70,24 +71,25 @@ export class Operator {
 
   /** For longer than `replaceAfter`, or for good if every group can spare the machine. */
   #kill(host: Host): void {
-    const world = this.#world
-    const { random, timeline } = world
-    const { groups, rules } = this.#platform
+    const { random } = this.#world
+    const groups = [...this.#platform.groups.values()]
     if (!this.#hosts.every(({ isOn }) => isOn)) return
-    const isSpare = [...groups.values()].every((group) =>
-      group.hasMajority((voter) => voter.isRunning && voter.host !== host)
+    const isSpare = groups.every(({ rightful }) =>
+      rightful.hasMajority((voter) => rightful.isSound(voter) && voter.isRunning && voter.host !== host)
     )
-    const isLost = isSpare && this.#hosts.indexOf(host) > 2 && random.chance(0.5)
-    const millis = isLost ? Infinity : random.between(12_000, 22_000)
-    world.log("fault", `${host.name} dies for ${Math.round(millis)} ms`)
-    world.troubleUntilMillis = Math.max(world.troubleUntilMillis, timeline.now + (isLost ? 0 : millis))
-    if (isLost) rules.lost.add(host)
-    host.losePower(millis)
-    for (const process of world.alive) if (process.host === host) process.end("SIGKILL")
+    // The members of a node whose agent nobody has ever seen are not the agents' to replace.
+    const isKnown = this.#hosts
+      .slice(0, 3)
+      .every(({ disk, name }) =>
+        disk.files.get(ledgerOf({ name }))?.syncedText.match(`"knownNodes":[^\\]]*"${host.name}"`)
+      )
+    const isLost = isSpare && isKnown && this.#hosts.indexOf(host) > 2 && random.chance(0.5)
+    this.#platform.powerOff(host, isLost ? Infinity : random.between(12_000, 22_000))
     // A careless host restarts its replicas with the flag that makes them join again.
-    const isCareless = random.chance(0.5)
-    for (const { joinsAs, voters } of groups.values())
-      for (const voter of voters)
-        if (isCareless && joinsAs === "voter" && voter.host === host) voter.joining = "voter"
+    if (this.#platform.site.joinsAs === "learner" || random.chance(0.5)) return
+    for (const { rightful } of groups)
+      for (const voter of rightful.voters)
+        if (voter.host === host && rightful.isSound(voter))
+          voter.joining = { role: "voter", isOrdered: false }
   }
 }

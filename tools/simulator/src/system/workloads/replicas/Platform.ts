@@ -1,15 +1,18 @@
 /** Groups on machines, and what an agent finds of them: its host, its engine, and the other agents' calls. */
 import { createHash } from "node:crypto"
 
-import type { MemberChange, MembersReading } from "@coterie/election"
-
-import type { Agent, LocalEngine, Surroundings } from "../../entries/platform.ts"
+import type { Agent, Surroundings } from "../../entries/platform.ts"
 import { type Order, ReplicaRules } from "../../promises/replicas.ts"
 import type { Host } from "../../world/Host.ts"
 import type { Process } from "../../world/Process.ts"
 import type { World } from "../../world/World.ts"
-import { Group, type Replica } from "./Group.ts"
+import { Addresses } from "./Addresses.ts"
+import { groupFlags } from "./commands.ts"
+import { type Founder, Group, type Site } from "./Group.ts"
+import { localEngine } from "./localEngine.ts"
+import { localHost } from "./localHost.ts"
 import { misbehaving } from "./misbehaving.ts"
+import type { Replica } from "./Replica.ts"
 
 const tickMillis = 250
 const configFile = "/etc/coterie.json"
@@ -20,6 +23,7 @@ const lateMillisMax = 12_000
 /** How one run differs from another. */
 export interface PlatformSettings {
   readonly joinsAs: Group["joinsAs"]
+  readonly hasFlags: boolean
   /** During the storm: the share of a host's calls that go wrong, and of orders that arrive late. */
   readonly badShare: number
   readonly lateShare: number
@@ -28,12 +32,19 @@ export interface PlatformSettings {
 /** The command line of each agent. */
 export const agentArgs = ["agent", "--config", configFile]
 
+/** On the first three machines, members are named as their nodes, and elsewhere as `Replicas.place` names them. */
+export const founderOn = (host: Host, world: World): Founder => ({
+  host,
+  name: world.hosts.indexOf(host) < 3 ? host.name : `${host.name}.00000000`
+})
+
 /** The platform of one run. */
 export class Platform {
   readonly groups = new Map<string, Group>()
   /** What the hosts' `wanted` returns. */
   readonly wanted = new Map<Group, number>()
   readonly rules: ReplicaRules
+  readonly site: Site
   /** The calls so far, by name. `step` counts those that changed a group or a host. */
   readonly counts = new Map<string, number>()
   #token = 0
@@ -45,6 +56,14 @@ export class Platform {
     this.#world = world
     this.#settings = settings
     this.rules = new ReplicaRules(world)
+    this.site = {
+      world,
+      joinsAs: settings.joinsAs,
+      flags: settings.hasFlags ? groupFlags[settings.joinsAs] : [],
+      addresses: new Addresses(),
+      conditions: { fullDisks: new Set(), openMillis: new Map(), refills: false },
+      onVote: (replica, cluster) => this.rules.checkVote(replica, cluster)
+    }
     void this.#run()
   }
 
@@ -79,119 +98,58 @@ export class Platform {
     }
   }
 
-  /** Bootstraps a group. */
-  create(name: string, hosts: ReadonlyArray<Host>): Group {
-    const group = new Group(this.#world, { name, joinsAs: this.#settings.joinsAs }, hosts)
+  /** Bootstraps a group. No two groups have logs of a similar length. */
+  create(name: string, founders: ReadonlyArray<Founder>): Group {
+    const group = new Group(this.site, name, founders, 100_000 * (this.groups.size + 1))
     this.groups.set(name, group)
     return group
   }
 
   replicasOn(host: Host): ReadonlyArray<Replica> {
-    return [...this.groups.values()].flatMap(({ replicas }) =>
-      [...replicas].filter((one) => one.host === host)
-    )
+    return [...this.groups.values()].flatMap(({ replicas }) => replicas.filter((one) => one.host === host))
+  }
+
+  /** Switches a machine off for so many ms, or for good. */
+  powerOff(host: Host, millis: number): void {
+    const world = this.#world
+    world.log("fault", `${host.name} dies for ${Math.round(millis)} ms`)
+    if (millis === Infinity) this.rules.lost.add(host)
+    const endMillis = world.timeline.now + (millis === Infinity ? 0 : millis)
+    world.troubleUntilMillis = Math.max(world.troubleUntilMillis, endMillis)
+    host.losePower(millis)
+    for (const process of world.alive) if (process.host === host) process.end("SIGKILL")
   }
 
   beside(process: Process): Surroundings {
     return {
-      host: misbehaving(this.#hostOf(process), process, this.#settings.badShare),
-      engine: this.#engineOf(process),
+      host: misbehaving(localHost(this, process), process, this.#settings.badShare),
+      engine: localEngine(this, process),
       onCall: (name, request, deliver) => this.#receive(process, name, request, deliver),
       onStart: (agent) => void this.#agents.set(process, agent)
     }
+  }
+
+  count(name: string): void {
+    this.counts.set(name, (this.counts.get(name) ?? 0) + 1)
+  }
+
+  /** Takes one of an agent's steps in a group, under the eyes of the checker. */
+  step<A>(process: Process, name: string, what: string, act: (group: Group) => A): A {
+    const group = this.groups.get(name)
+    if (group === undefined) throw new Error(`there is no group ${name}`)
+    this.count("step")
+    this.#world.log(process.name, `${name}: ${what}`)
+    return this.rules.step(group, `${name}: ${what}`, () => act(group))
   }
 
   async #run(): Promise<never> {
     for (;;) {
       for (const group of this.groups.values()) {
         group.tick(tickMillis)
-        this.rules.checkVoters(group)
+        this.rules.watch(group)
       }
       this.highestToken()
       await this.#world.timeline.sleep(tickMillis)
-    }
-  }
-
-  #count(name: string): void {
-    this.counts.set(name, (this.counts.get(name) ?? 0) + 1)
-  }
-
-  #step<A>(process: Process, name: string, what: string, act: (group: Group) => A): A {
-    const group = this.groups.get(name)
-    if (group === undefined) throw new Error(`there is no group ${name}`)
-    this.#count("step")
-    this.#world.log(process.name, `${name}: ${what}`)
-    return this.rules.step(group, `${name}: ${what}`, () => act(group))
-  }
-
-  #hostOf(process: Process): Required<Surroundings["host"]> {
-    const { host, random } = process
-    const change = async (
-      { group, name }: Pick<Replica, "group" | "name">,
-      verb: string,
-      act: (replica: Replica, group: Group) => unknown
-    ) =>
-      this.#step(process, group, `${verb} ${name}`, (found) => {
-        const replica = found.find(host, name)
-        if (replica !== undefined) act(replica, found)
-      })
-    return {
-      wanted: async () => [...this.wanted].map(([{ name }, replicas]) => ({ group: name, replicas })),
-      list: async () => this.replicasOn(host).map(listed),
-      cpu: async () => 0.2,
-      prepare: async (group, name) =>
-        this.#step(process, group, `prepare ${name}`, (found) =>
-          listed(found.prepare(host, name, random.pick([300, 2000, 5000])))
-        ),
-      start: (named, { role }) =>
-        change(named, `start as a ${role}`, (replica) =>
-          Object.assign(replica, { isRunning: true, joining: role })
-        ),
-      stop: (named) =>
-        change(named, "stop", (replica) => Object.assign(replica, { isRunning: false, joining: undefined })),
-      destroy: (named) => change(named, "destroy", (replica, { replicas }) => replicas.delete(replica))
-    }
-  }
-
-  #engineOf(process: Process): LocalEngine {
-    const { host, random, world } = process
-    const travel = () => process.sleep(random.between(1, world.isStormy && random.chance(0.05) ? 3000 : 10))
-    const local = (name: string) => {
-      const group = this.groups.get(name)
-      const self = [...(group?.replicas ?? [])].findLast(
-        (replica) => replica.host === host && replica.isRunning
-      )
-      if (group === undefined || self === undefined) throw new Error("the connection was refused")
-      return { group, self }
-    }
-    const send = async (change: MemberChange, reading: MembersReading) => {
-      await travel()
-      const detail = this.#step(process, reading.group, JSON.stringify(change), (group) =>
-        group.change(change, reading)
-      )
-      await travel()
-      if (world.isStormy && random.chance(0.1))
-        return { _tag: "Unknown", detail: "the response was lost" } as const
-      return detail === undefined ? ({ _tag: "Accepted" } as const) : ({ _tag: "NotYet", detail } as const)
-    }
-    return {
-      list: () => [
-        ...new Set(this.replicasOn(host).flatMap(({ group, isRunning }) => (isRunning ? group : [])))
-      ],
-      status: async (name) => {
-        this.#count("status")
-        const { heard, name: self } = local(name).self
-        return { ...heard, group: name, self, electing: heard.leader === undefined }
-      },
-      read: async (name) => {
-        this.#count("reading")
-        await travel()
-        const { group, self } = local(name)
-        const reading = group.read(self)
-        await travel()
-        if (reading === undefined) throw new Error("no leader has a majority")
-        return { reading, send: (change) => send(change, reading) }
-      }
     }
   }
 
@@ -204,7 +162,7 @@ export class Platform {
   ): Promise<Reply> {
     const { host, random, world } = process
     const { rules } = this
-    this.#count(name)
+    this.count(name)
     if (name !== "replicas.host") {
       const reply = await deliver()
       if (name === "replicas.report") rules.accepted(host, (request as Partial<Order>).token ?? 0)
@@ -212,6 +170,10 @@ export class Platform {
     }
     const order = request as Order
     rules.arrived(host, order)
+    const replica = this.groups.get(order.group)?.find(host, order.order.name)
+    const [coordinator] = this.agents.find(([, { token }]) => token() === order.token) ?? []
+    if (order.order._tag === "Start" && replica !== undefined && coordinator !== undefined)
+      rules.checkAddress(replica, coordinator, [...this.groups.values()])
     const obey = async () => {
       const fence = rules.fenceAt(host)
       const reply = await deliver()
@@ -226,11 +188,3 @@ export class Platform {
     return random.chance(0.3) ? late : obey()
   }
 }
-
-const listed = ({ group, isRunning, name, peerAddress, url }: Replica) => ({
-  group,
-  name,
-  url,
-  peerAddress,
-  isRunning
-})

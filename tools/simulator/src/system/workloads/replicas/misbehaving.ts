@@ -4,7 +4,8 @@ import type { ReplicaHost } from "@coterie/rebalancer"
 import type { Process } from "../../world/Process.ts"
 import { drawManner, endAs } from "../misbehave.ts"
 
-type SoundHost = Required<ReplicaHost["Service"]>
+/** A host with all its methods. */
+export type SoundHost = Required<Omit<ReplicaHost["Service"], "suppliesSettings">>
 
 /** `replicas.hostTimeout`. */
 export const hostTimeoutMillis = 2000

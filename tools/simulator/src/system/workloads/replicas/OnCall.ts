@@ -1,0 +1,119 @@
+/** The operator who is called after an accident. She knows which cluster is the right one, and runs only commands that the agents suggest. */
+import type { Agent, Shown } from "../../entries/platform.ts"
+import type { Process } from "../../world/Process.ts"
+import type { World } from "../../world/World.ts"
+import type { Group } from "./Group.ts"
+import type { Platform } from "./Platform.ts"
+import type { Replica } from "./Replica.ts"
+
+/** Longer than a step takes, so that no reading from before a recovery is still in use. */
+const stepMillis = 20_000
+
+/** How long a patient operator lets a replica that is no member be: once its group is whole, and at most. */
+const patienceMillis = { whole: 3000, max: 30_000 }
+
+/** Looks after the groups that have had an accident, and no others. */
+export class OnCall {
+  readonly #world: World
+  readonly #platform: Platform
+  /** A quick `discard` would hide a deletion that the agents make without it. */
+  readonly #isPatient: boolean
+  readonly #dueAtMillis = new Map<Replica, number>()
+
+  constructor(world: World, platform: Platform) {
+    this.#world = world
+    this.#platform = platform
+    this.#isPatient = world.random.chance(0.7)
+  }
+
+  async work(): Promise<never> {
+    const { random, timeline } = this.#world
+    for (;;) {
+      await timeline.sleep(random.between(1000, this.#world.isStormy ? 12_000 : 4000))
+      const groups = [...this.#platform.wanted.keys()].filter(({ hadAccident }) => hadAccident)
+      const coordinator = this.#platform.agents.find(([, { token }]) => token() !== undefined)
+      if (groups.length === 0 || coordinator === undefined) continue
+      for (const group of groups) {
+        const shown = await ask(coordinator, ({ show }) => show(group.name))
+        if (shown !== undefined) await this.#lookAfter(group, shown)
+      }
+    }
+  }
+
+  async #lookAfter(group: Group, { leader: named, sentences }: Shown): Promise<void> {
+    const { clusters, name, replicas, rightful } = group
+    const { leader } = rightful
+    if (leader === undefined) return
+    this.#world.log("operator", `reads about ${name}: ${sentences.join(" | ")}`)
+    const suggested = (verb: string) =>
+      sentences
+        .flatMap((text) => [
+          ...text.matchAll(new RegExp(`coterie group ${verb} ${name} (?:--from )?([\\w.]+)`, "g"))
+        ])
+        .map(([, handle]) => handle)
+    const isDisputed = clusters.some((one) => one.foundedBy === "hand")
+    const isRecognized = !rightful.isRival && rightful.voters.some((voter) => voter.name === named)
+    if (suggested("recover").length > 0 && !isRecognized && (isDisputed || this.#isCalm))
+      return this.#recover(group, leader.name)
+    if (!isRecognized) return
+    const isCopying = (one: Replica) => one.copyMillis > 0 && rightful.memberOf(one) !== undefined
+    const isWrong = (one: Replica) => one.listsOnlyItself || (!rightful.isSound(one) && !isCopying(one))
+    for (const replica of replicas.filter(isWrong)) {
+      if (!suggested("discard").some((handle) => handle === replica.name || handle === replica.host.name))
+        continue
+      if (!this.#isDue(replica, group)) continue
+      this.#platform.rules.discarded.add(replica)
+      await this.#run("discard", group, replica.name)
+    }
+  }
+
+  #isDue(replica: Replica, group: Group): boolean {
+    const { rightful } = group
+    if (!this.#isPatient || rightful.memberOf(replica) !== undefined) return true
+    const { now } = this.#world.timeline
+    const isWhole =
+      rightful.voters.filter((one) => rightful.isSound(one)).length === this.#platform.wanted.get(group)
+    const dueAtMillis = Math.min(
+      this.#dueAtMillis.get(replica) ?? Infinity,
+      now + (isWhole ? patienceMillis.whole : patienceMillis.max)
+    )
+    this.#dueAtMillis.set(replica, dueAtMillis)
+    return now >= dueAtMillis
+  }
+
+  get #isCalm(): boolean {
+    const { isStormy, timeline, troubleUntilMillis } = this.#world
+    return !isStormy && timeline.now > troubleUntilMillis + stepMillis
+  }
+
+  async #recover(group: Group, replica: string): Promise<void> {
+    const { clusters, rightful } = group
+    // A request that seems to fail may still take effect.
+    rightful.isRival = false
+    if (!(await this.#run("recover", group, replica))) return
+    void (async () => {
+      do await this.#world.timeline.sleep(1000)
+      while (!this.#isCalm)
+      for (const cluster of clusters) cluster.isRival = cluster !== group.rightful
+    })()
+  }
+
+  /** Resolves with whether the command has succeeded. */
+  async #run(verb: "recover" | "discard", { name }: Group, replica: string): Promise<boolean> {
+    const { agents } = this.#platform
+    if (agents.length === 0) return false
+    const agent = this.#world.random.pick(agents)
+    const outcome = await ask(agent, async ({ settle }) => (await settle(verb, name, replica)) ?? "done")
+    this.#world.log("operator", `${verb} ${name} ${replica}: ${outcome ?? "the agent has ended"}`)
+    return outcome === "done"
+  }
+}
+
+/** Resolves with undefined if the agent ends first. */
+const ask = <A>([process, agent]: readonly [Process, Agent], question: (agent: Agent) => Promise<A>) =>
+  Promise.race([
+    new Promise<A | undefined>((resolve) =>
+      process.post(() => void question(agent).then(resolve, () => resolve(undefined)))
+    ),
+    process.ended.then(() => undefined)
+  ])
