@@ -20,6 +20,8 @@ const group = {
   wanted: 1,
   intents: [],
   strays: [],
+  doubts: new Map(),
+  kept: new Map(),
   members: [voter],
   voters: [voter],
   replicas: [voter]
@@ -35,6 +37,12 @@ const round = (ofGroup, fields = {}, ofNode = {}) => ({
   },
   ...fields
 })
+const down = (listed = {}) =>
+  round({
+    voters: [{ ...voter, isUp: false }],
+    replicas: [{ ...voter, peerAddress: "a:2" }],
+    track: { stepSince: 0, reading: { members: [{ ...voter, answers: false, ...listed }] } }
+  })
 const lacking = (settings) =>
   round({ replicas: [{ ...voter, settings: { refused: [], listeners: [], ...settings } }] })
 const failover = { wanted: [{ group: { name: "g" }, to: "b", reason: "it is nearer", command: "promote b" }] }
@@ -106,6 +114,15 @@ export const agentCases = [
   ["replicas.wantedFailing", round({}, { coordinator: "a", wantedProblem: "it threw" }), "it threw"],
   ["replicas.unavailable", round({ leader: undefined }), "group g cannot be read or repaired"],
   ["replicas.tooFew", round({ wanted: 3 }), "fewer working voters"],
+  ["replicas.doubtful", round({ doubts: new Map([["a-1", "it is alone"]]) }), "(g: it is alone)"],
+  [
+    "replicas.kept",
+    round({ identity: { discarded: [] }, kept: new Map([["a-1", "no proof"]]) }),
+    "(g: no proof)"
+  ],
+  ["replicas.stopped", down(), "down on a healthy node (g: a-1)"],
+  ["replicas.addressDiffers", down({ peerAddress: "a:9" }), "lists a-1 at a:9, and its host at a:2"],
+  ["replicas.modesDiffer", round({}, { coordinator: "b" }, { mode: "advise" }), "but not on a"],
   ["replicas.tooMany", round({ voters: [voter, voter] }), "more voters"],
   ["replicas.stranded", round({}, { plan: { stranded: new Set(["g"]) } }), "new replica of group g"],
   ["replicas.stuck", round({ track: { kind: "Blocked", summary: "no room", stepSince: 0 } }), "(g: no room)"],
