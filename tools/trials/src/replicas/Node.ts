@@ -1,22 +1,13 @@
-/** One machine of the platform. It runs `examples/platform.ts` unchanged, so the trial knows how that keeps its files. */
+/** One machine of the platform. It runs `examples/platform.ts` unchanged. */
 import { execFileSync } from "node:child_process"
 import { randomBytes } from "node:crypto"
-import {
-  appendFileSync,
-  chownSync,
-  existsSync,
-  readdirSync,
-  mkdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync
-} from "node:fs"
+import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 
-import type { Replica } from "@coterie/rebalancer"
 import { EngineProcess, pollUntil } from "@coterie/tools-engines"
 
 import { agentVoters, type EngineName, replaceAfterMs } from "./core/planSeed.ts"
+import { Disk } from "./Disk.ts"
 import { ask } from "./engines.ts"
 
 /** What the nodes of a seed share. */
@@ -46,6 +37,7 @@ const configOf = (id: string, engine: EngineName) => ({
     peers: agentVoters.map((voter) => ({ id: voter, address: `${ipOf(voter)}:${peerPort}` }))
   },
   backend: { kind: engine },
+  decommission: { enabled: true },
   replicas: { mode: "act", interval: "2s", replaceAfter: `${replaceAfterMs}ms`, giveUpAfter: "1m" },
   locality: { mode: "act" }
 })
@@ -54,24 +46,19 @@ const configOf = (id: string, engine: EngineName) => ({
 export class Node {
   readonly id: string
   readonly url: string
+  readonly disk: Disk
   isDrained = false
-  readonly #site: Site
   readonly #agent: EngineProcess
   /** Marks the packets of its processes. */
   readonly #user: number
   /** Each start of the agent begins a process group, which the replicas that it starts belong to. */
   #processGroups: Array<number> = []
-  /** By file. A replica's name and addresses never change. */
-  readonly #records = new Map<string, Replica>()
-  #lastPort = apiPort + 2
 
   constructor(id: string, site: Site) {
     this.id = id
     this.url = `http://${ipOf(id)}:${apiPort}`
-    this.#site = site
     this.#user = 7000 + Number(id.slice(1))
-    mkdirSync(join(site.data, id))
-    chownSync(join(site.data, id), this.#user, 0)
+    this.disk = new Disk(join(site.data, id), this.#user, { ip: ipOf(id), port: apiPort })
     const config = join(site.data, `${id}.json`)
     writeFileSync(config, JSON.stringify(configOf(id, site.engine)), { mode: 0o600 })
     const asUser = `setpriv --reuid=${this.#user} --inh-caps=+dac_override,+fowner --ambient-caps=+dac_override,+fowner`
@@ -85,38 +72,6 @@ export class Node {
 
   get isOn(): boolean {
     return this.#processGroups.length > 0
-  }
-
-  /** The replicas that its host has recorded. */
-  get replicas(): ReadonlyArray<Replica> {
-    return this.#files(".replica").flatMap((file) => {
-      try {
-        const replica = this.#records.get(file) ?? (JSON.parse(readFileSync(file, "utf8")) as Replica)
-        this.#records.set(file, replica)
-        return replica
-      } catch {
-        return [] // The host has just deleted it.
-      }
-    })
-  }
-
-  hasDataOf(replica: Replica): boolean {
-    return existsSync(this.#home(replica))
-  }
-
-  /** Reserves addresses for one of a group's first voters. */
-  reserve(group: string): Replica {
-    const [ip, port] = [ipOf(this.id), (this.#lastPort += 2)]
-    appendFileSync(join(this.#site.data, this.id, "ports"), `${group}@${this.id}\n`)
-    return { group, name: this.id, url: `http://${ip}:${port}`, peerAddress: `${ip}:${port + 1}` }
-  }
-
-  /** The replica runs from the next boot on. */
-  install(replica: Replica, command: string): void {
-    writeFileSync(
-      `${this.#home(replica)}.replica`,
-      JSON.stringify({ ...replica, command: command.split(/\s+/) })
-    )
   }
 
   /** Starts the agent, which starts the replicas, and waits until it has. */
@@ -137,15 +92,17 @@ export class Node {
 
   /** Kills every process at once. */
   async powerOff(): Promise<void> {
-    for (const group of this.#processGroups.splice(0)) {
-      try {
-        process.kill(-group, "SIGKILL")
-      } catch {
-        // All of its processes have ended.
-      }
-    }
+    this.#signal("SIGKILL")
+    this.#processGroups = []
     await this.#agent.kill()
-    for (const file of this.#files(".pid")) rmSync(file)
+    this.disk.forgetProcesses()
+  }
+
+  /** Its processes stand still meanwhile, so that the image is of one moment. */
+  async takeImage(): Promise<void> {
+    this.#signal("SIGSTOP")
+    await this.disk.takeImage()
+    this.#signal("SIGCONT")
   }
 
   /** Drops the packets between it and the other nodes, while clients reach both sides. Returns the repair. */
@@ -164,12 +121,13 @@ export class Node {
     return () => apply("del")
   }
 
-  #home({ group, name }: Replica): string {
-    return join(this.#site.data, this.id, `${group}@${name}`)
-  }
-
-  #files(ending: string): ReadonlyArray<string> {
-    const directory = join(this.#site.data, this.id)
-    return readdirSync(directory).flatMap((name) => (name.endsWith(ending) ? `${directory}/${name}` : []))
+  #signal(name: NodeJS.Signals): void {
+    for (const group of this.#processGroups) {
+      try {
+        process.kill(-group, name)
+      } catch {
+        // All of its processes have ended.
+      }
+    }
   }
 }

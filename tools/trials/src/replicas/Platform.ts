@@ -3,12 +3,13 @@ import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout as pause } from "node:timers/promises"
 
+import type { Replica } from "@coterie/rebalancer"
 import { pollUntil, type PollTimeout } from "@coterie/tools-engines"
 
 import type { Timeline } from "../valkey/chaos/Timeline.ts"
 import { nodeOf, type Outage, wantedVoters } from "./core/brokenPromises.ts"
 import type { Change, Fault } from "./core/planSeed.ts"
-import { ask, engines } from "./engines.ts"
+import { ask, type Engine, engines } from "./engines.ts"
 import { Node, type Site } from "./Node.ts"
 import { Tenant } from "./Tenant.ts"
 
@@ -18,7 +19,11 @@ export class Unsettled extends Error {}
 /** What the trial reads of `GET /v1/replicas`. */
 interface Report {
   readonly coordinator: string
-  readonly groups: ReadonlyArray<{ readonly state: string }>
+  readonly groups: ReadonlyArray<{
+    readonly group: string
+    readonly state: string
+    readonly replicas: ReadonlyArray<{ readonly name: string; readonly kept?: string | null }>
+  }>
   readonly holds: ReadonlyArray<string>
   readonly moves: ReadonlyArray<object>
   readonly planned: ReadonlyArray<object>
@@ -28,21 +33,26 @@ const patienceMs = 150_000
 
 /** It begins with four nodes, which hold equal shares of the groups and are still off. */
 export class Platform {
+  readonly site: Site
+  readonly engine: Engine
+  readonly timeline: Timeline
   readonly tenants: ReadonlyArray<Tenant>
   readonly outages: Array<{ -readonly [Key in keyof Outage]: Outage[Key] }> = []
   readonly #nodes = new Map<string, Node>()
-  readonly #site: Site
-  readonly #timeline: Timeline
 
   constructor(site: Site, groups: number, timeline: Timeline) {
-    this.#site = site
-    this.#timeline = timeline
-    const engine = engines[site.engine]
+    this.site = site
+    this.timeline = timeline
+    this.engine = engines[site.engine]
     this.tenants = Array.from({ length: groups }, (_, index) => {
       const group = `t${index + 1}`
-      const voters = [0, 1, 2].map((place) => this.node(`n${((index + place) % 4) + 1}`).reserve(group))
-      for (const voter of voters) this.node(voter.name).install(voter, engine.bootstrap(voter, voters))
-      return new Tenant(group, engine, timeline)
+      const flags = this.engine.flagsOf(index + 1)
+      const names = [0, 1, 2].map((place) => `n${((index + place) % 4) + 1}`)
+      return new Tenant(
+        { group, flags, voters: this.install({ group, flags }, names) },
+        this.engine,
+        timeline
+      )
     })
     const wanted = this.tenants.map(({ group }) => ({ group, replicas: wantedVoters }))
     writeFileSync(join(site.data, "tenants.json"), JSON.stringify(wanted))
@@ -60,39 +70,87 @@ export class Platform {
 
   /** Makes the node if it is new. */
   node(id: string): Node {
-    const node = this.#nodes.get(id) ?? new Node(id, this.#site)
+    const node = this.#nodes.get(id) ?? new Node(id, this.site)
     this.#nodes.set(id, node)
     return node
+  }
+
+  /** The node that holds the replica. */
+  nodeOf({ name }: Pick<Replica, "name">): Node {
+    return this.node(nodeOf(name))
+  }
+
+  /** Records the first voters of a group. Each starts with the next start of its node's agent. */
+  install(
+    { flags, group }: Pick<Tenant, "flags" | "group">,
+    names: ReadonlyArray<string>
+  ): ReadonlyArray<Replica> {
+    const voters = names.map((name) => this.nodeOf({ name }).disk.reserve(group, name))
+    for (const voter of voters)
+      this.nodeOf(voter).disk.install(voter, this.engine.bootstrap(voter, voters, flags).split(/\s+/))
+    return voters
+  }
+
+  /** The node counts as out until the cluster is next at rest. */
+  async powerOff(node: Node): Promise<void> {
+    this.#beginOutage(node.id)
+    await node.powerOff()
+  }
+
+  /** Begins or ends the node's drain. */
+  async setDrained(node: Node, isDrained: boolean): Promise<void> {
+    node.isDrained = isDrained
+    const method = isDrained ? "POST" : "DELETE"
+    await this.until(`the ${isDrained ? "drain" : "undrain"} of ${node.id} was refused`, async () => {
+      const response = await fetch(`${node.url}/v1/members/${node.id}/drain`, { method })
+      return response.ok ? undefined : response.text()
+    })
+  }
+
+  /** Does what `coterie group recover` does. */
+  recover({ group }: Tenant, from: Node): Promise<void> {
+    return this.#command(group, "recover", { from: from.id })
+  }
+
+  /** Does what `coterie group discard` does. It names the replica, because the node may already hold its successor. */
+  discard(tenant: Tenant, name: string): Promise<void> {
+    tenant.discard(name)
+    return this.#command(tenant.group, "discard", { node: name })
+  }
+
+  /** Waits until only replicas that Coterie says it keeps are in the way, and discards those. */
+  async discardKept(): Promise<void> {
+    let kept: ReadonlyArray<Pick<Replica, "group" | "name">> = []
+    await this.until("the groups did not become whole", async () => {
+      kept = (await this.#report()).groups.flatMap(({ group, replicas }) =>
+        replicas.flatMap((replica) => (typeof replica.kept === "string" ? { group, name: replica.name } : []))
+      )
+      return this.#unrest(kept)
+    })
+    for (const tenant of this.tenants)
+      for (const replica of kept.filter(({ group }) => group === tenant.group))
+        await this.discard(tenant, replica.name)
   }
 
   /** Makes the change, and waits until it has led to a new replica. */
   async change({ kind, node: id }: Change): Promise<{ readonly firstMoveMs: number }> {
     const [node, movesBefore] = [this.node(id), this.moves]
-    this.#timeline.note(`${kind} of ${id}`)
+    this.timeline.note(`${kind} of ${id}`)
     if (kind === "join" || kind === "return") await node.start()
-    else if (kind === "death") {
-      this.#beginOutage(id)
-      await node.powerOff()
-    } else {
-      node.isDrained = kind === "drain"
-      const method = node.isDrained ? "POST" : "DELETE"
-      await this.#until(`the ${kind} of ${id} was refused`, async () => {
-        const response = await fetch(`${node.url}/v1/members/${id}/drain`, { method })
-        return response.ok ? undefined : response.text()
-      })
-    }
-    const changedMs = this.#timeline.now()
-    await this.#until(`nothing moved after the ${kind} of ${id}`, async () =>
+    else if (kind === "death") await this.powerOff(node)
+    else await this.setDrained(node, kind === "drain")
+    const changedMs = this.timeline.now()
+    await this.until(`nothing moved after the ${kind} of ${id}`, async () =>
       this.moves > movesBefore ? undefined : "no node has a new replica"
     )
-    return { firstMoveMs: this.#timeline.now() - changedMs }
+    return { firstMoveMs: this.timeline.now() - changedMs }
   }
 
   /** Resolves once the fault is over. */
   async strike(fault: Fault): Promise<void> {
     await pause(fault.afterMs)
     const node = fault.kind === "crash" ? await this.#coordinator() : this.node(fault.node)
-    this.#timeline.note(`${fault.kind} of ${node.id}`)
+    this.timeline.note(`${fault.kind} of ${node.id}`)
     const outage = fault.kind === "crash" ? undefined : this.#beginOutage(node.id)
     if (fault.kind === "cut") await pause(fault.forMs, node.cut()).then((repair) => repair())
     else {
@@ -100,16 +158,16 @@ export class Platform {
       await pause(fault.forMs)
       await node.start()
     }
-    if (outage !== undefined) outage.toMs = this.#timeline.now()
-    this.#timeline.note(`${node.id} is back`)
+    if (outage !== undefined) outage.toMs = this.timeline.now()
+    this.timeline.note(`${node.id} is back`)
   }
 
   /** Waits until the engines and the disks show every group whole and no stray, and Coterie has nothing left to do. */
   async settle(): Promise<void> {
-    await this.#until("the cluster did not come to rest", () => this.#unrest())
-    for (const outage of this.outages) outage.toMs = Math.min(outage.toMs, this.#timeline.now())
-    this.#timeline.note(
-      `at rest: ${this.nodes.map(({ id, replicas }) => `${id} ${replicas.length}`).join(", ")}`
+    await this.until("the cluster did not come to rest", () => this.#unrest())
+    for (const outage of this.outages) outage.toMs = Math.min(outage.toMs, this.timeline.now())
+    this.timeline.note(
+      `at rest: ${this.nodes.map(({ disk, id }) => `${id} ${disk.replicas.length}`).join(", ")}`
     )
   }
 
@@ -122,10 +180,21 @@ export class Platform {
     await this.settle()
   }
 
-  async #unrest(): Promise<string | undefined> {
-    const replicas = this.nodes.filter(({ isOn }) => isOn).flatMap((node) => node.replicas)
+  async #command(group: string, verb: "discard" | "recover", body: object): Promise<void> {
+    await this.eventually(`the operator could not ${verb} in ${group}`, async () => {
+      const url = `${this.#anyUrl()}/v1/groups/${group}/${verb}`
+      const { id } = await ask<{ id?: string | null }>(url, { ...body, dryRun: true })
+      await ask(url, { ...body, id: id ?? undefined })
+    })
+    this.timeline.note(`  ${group}: ${verb} ${JSON.stringify(body)}`)
+  }
+
+  async #unrest(kept: ReadonlyArray<Pick<Replica, "group" | "name">> = []): Promise<string | undefined> {
+    const replicas = this.nodes
+      .flatMap(({ disk, isOn }) => (isOn ? disk.replicas : []))
+      .filter(({ group, name }) => !kept.some((one) => one.group === group && one.name === name))
     for (const { group, members } of this.tenants) {
-      if (members === undefined || this.#timeline.now() - members.askedMs > 5000)
+      if (members === undefined || this.timeline.now() - members.askedMs > 5000)
         return `${group} has no majority`
       const { learners, voters } = members
       const serving = new Set(
@@ -138,49 +207,62 @@ export class Platform {
     }
     const { groups, moves, planned } = await this.#report()
     const isDone = moves.length + planned.length === 0 && groups.every(({ state }) => state === "ok")
-    return isDone ? undefined : "the coordinator is not done"
+    return isDone ? this.#dissent() : "the coordinator is not done"
+  }
+
+  /** A voter that is down, or that lists other voters than its group does. */
+  async #dissent(): Promise<string | undefined> {
+    for (const { group, voters } of this.tenants)
+      for (const { name, url } of voters) {
+        const own = (await this.engine.members(url)).voters.toSorted().join(", ")
+        if (own !== voters.map((voter) => voter.name).join(", ")) return `${name} of ${group} lists ${own}`
+      }
+    return undefined
+  }
+
+  #anyUrl(): string | undefined {
+    return this.nodes.find(({ isOn }) => isOn)?.url
   }
 
   async #report(): Promise<Report> {
-    return ask<Report>(`${this.nodes.find(({ isOn }) => isOn)?.url}/v1/replicas`)
+    return ask<Report>(`${this.#anyUrl()}/v1/replicas`)
   }
 
   async #coordinator(): Promise<Node> {
-    let id = ""
-    await this.#until(
-      "the agents have no coordinator",
-      async () => void (id = (await this.#report()).coordinator)
-    )
-    return this.node(id)
+    const { coordinator } = await this.eventually("the agents have no coordinator", () => this.#report())
+    return this.node(coordinator)
+  }
+
+  /** Repeats the request until it succeeds. */
+  async eventually<A>(failure: string, request: () => Promise<A>): Promise<A> {
+    let result: A | undefined
+    await this.until(failure, async () => void (result = await request()))
+    return result as A
   }
 
   /** A failure also says what the coordinator is doing. */
-  async #until(failure: string, look: () => Promise<string | undefined>): Promise<void> {
+  async until(failure: string, look: () => Promise<string | undefined>): Promise<void> {
     await pollUntil(look, { timeoutMillis: patienceMs }).catch(async ({ reason }: PollTimeout) => {
-      const report = await this.#report().then(
-        ({ groups, ...rest }) =>
-          JSON.stringify({ ...rest, groups: groups.filter(({ state }) => state !== "ok") }),
-        String
-      )
-      this.#timeline.note(`the coordinator reports ${report}`)
+      const report = await this.#report().then(JSON.stringify, String)
+      this.timeline.note(`the coordinator reports ${report}`)
       throw new Unsettled(`${failure}: ${reason}`)
     })
   }
 
   #beginOutage(node: string) {
-    const outage = { node, fromMs: this.#timeline.now(), toMs: Number.MAX_SAFE_INTEGER }
+    const outage = { node, fromMs: this.timeline.now(), toMs: Number.MAX_SAFE_INTEGER }
     this.outages.push(outage)
     return outage
   }
 
   #observeDisks(): void {
     const byGroup = Map.groupBy(
-      this.nodes.flatMap((node) => node.replicas),
+      this.nodes.flatMap(({ disk }) => disk.replicas),
       ({ group }) => group
     )
     for (const tenant of this.tenants)
       tenant.observe(byGroup.get(tenant.group) ?? [], (replica) =>
-        this.node(nodeOf(replica.name)).hasDataOf(replica)
+        this.nodeOf(replica).disk.hasDataOf(replica)
       )
   }
 }

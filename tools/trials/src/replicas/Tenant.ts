@@ -5,29 +5,48 @@ import type { Replica } from "@coterie/rebalancer"
 import { pollUntil } from "@coterie/tools-engines"
 
 import type { Timeline } from "../valkey/chaos/Timeline.ts"
-import type { GroupHistory, MembersReading } from "./core/brokenPromises.ts"
-import type { Engine } from "./engines.ts"
+import type { GroupHistory, MembersReading, Protected } from "./core/brokenPromises.ts"
+import { compareVoters, type Copy, lacking, valueOf } from "./core/compareVoters.ts"
+import { commandAt, type Engine } from "./engines.ts"
 
 const writeEveryMs = 200
 const readEveryMs = 1000
 
+interface Founding {
+  readonly group: string
+  readonly flags: ReadonlyArray<string>
+  readonly voters: ReadonlyArray<Replica>
+}
+
 /** It writes and reads until `finish`. */
 export class Tenant {
   readonly group: string
+  /** Each of its voters must run with them. */
+  readonly flags: ReadonlyArray<string>
+  readonly foreignMembers: Array<Protected> = []
   /** When each write was acknowledged. */
   readonly acknowledgedMs: Array<number> = []
   readonly #engine: Engine
   readonly #timeline: Timeline
-  readonly #acknowledged: Array<number> = []
+  readonly #acknowledged = new Set<string>()
   readonly #readings: Array<MembersReading> = []
   /** Every replica that the group has ever had, by name. */
   readonly #replicas = new Map<string, Replica>()
   readonly #withData = new Set<string>()
   readonly #deletions: Array<GroupHistory["deletions"][number]> = []
+  readonly #avoided = new Set<string>()
+  readonly #lastCopies: Array<{ -readonly [Key in keyof Protected]: Protected[Key] }> = []
+  readonly #differences: Array<string> = []
   readonly #stop = new AbortController()
+  /** The voters that the next reading must continue. */
+  #lineage: ReadonlyArray<string>
+  #sent = 0
+  #lost = 0
 
-  constructor(group: string, engine: Engine, timeline: Timeline) {
+  constructor({ flags, group, voters }: Founding, engine: Engine, timeline: Timeline) {
     this.group = group
+    this.flags = flags
+    this.#lineage = voters.map(({ name }) => name)
     this.#engine = engine
     this.#timeline = timeline
     void this.#keepWriting()
@@ -37,6 +56,10 @@ export class Tenant {
   /** The latest confirmed reading. */
   get members(): MembersReading | undefined {
     return this.#readings.at(-1)
+  }
+
+  get voters(): ReadonlyArray<Replica> {
+    return this.#lineage.toSorted().flatMap((name) => this.#replicas.get(name) ?? [])
   }
 
   /** How many replicas it has ever had. */
@@ -59,59 +82,151 @@ export class Tenant {
     }
   }
 
-  /** Stops, and looks for every acknowledged write. If the group cannot be read, they all count as lost. */
+  /** Its client no longer uses this replica, whose address may now lead to other data. */
+  avoid(name: string): void {
+    this.#avoided.add(name)
+  }
+
+  /** The trial itself has deleted this replica. */
+  lose(name: string): void {
+    this.avoid(name)
+    this.#withData.delete(name)
+  }
+
+  /** Waits until a write is acknowledged that does not fit on a small disk. */
+  writeLarge(): Promise<void> {
+    const write = () => this.#write(this.#usable(this.members?.voters)[0] ?? "", true).then(() => undefined)
+    return pollUntil(write, { timeoutMillis: 30_000 })
+  }
+
+  /**
+   * From now on, these replicas are the group. It gives up the writes that they do not hold, and the former voters must keep their data.
+   * Call it while none of the former voters runs.
+   */
+  beginAgain(voters: ReadonlyArray<Replica>, held: ReadonlyArray<string>): void {
+    const names = voters.map(({ name }) => name)
+    for (const { name } of this.voters.filter((voter) => !names.includes(voter.name))) {
+      this.avoid(name)
+      this.#lastCopies.push({ name, fromMs: this.#timeline.now(), toMs: Number.MAX_SAFE_INTEGER })
+    }
+    for (const name of names) this.#avoided.delete(name)
+    const givenUp = lacking(this.#acknowledged, held)
+    for (const value of givenUp) this.#acknowledged.delete(value)
+    this.#note(`begins again with ${names.join(" ")}, without ${givenUp.length} writes`)
+    this.#lineage = names
+  }
+
+  /** The operator allows the deletion of this replica. */
+  discard(name: string): void {
+    for (const copy of this.#lastCopies)
+      if (copy.name === name) copy.toMs = Math.min(copy.toMs, this.#timeline.now())
+  }
+
+  /** Compares the data and the flags of its voters. A follower gets some time to catch up. */
+  async audit(): Promise<void> {
+    const expected = {
+      group: this.group,
+      values: [...this.#acknowledged],
+      sent: this.#sent,
+      flags: this.flags
+    }
+    const copyAt = async ({ name, url }: Replica) => ({
+      name,
+      values: await this.#engine.read(url),
+      command: await commandAt(url)
+    })
+    let [copies, differences]: [Array<Copy>, Array<string>] = [[], []]
+    const compare = async () => {
+      const { voters } = this
+      copies = (await Promise.all(voters.map((voter) => copyAt(voter).catch(() => [])))).flat()
+      const unread = voters.filter((voter) => !copies.some(({ name }) => name === voter.name))
+      differences = [
+        ...unread.map(({ name }) => `the voter ${name} of ${this.group} cannot be read`),
+        ...compareVoters(expected, copies)
+      ]
+      return differences[0]
+    }
+    await pollUntil(compare, { timeoutMillis: 20_000, intervalMillis: 500 }).catch(() => undefined)
+    for (const difference of differences) this.#note(difference)
+    this.#differences.push(...differences)
+    const lacked =
+      copies.length === 0
+        ? [expected.values.length]
+        : copies.map((copy) => lacking(expected.values, copy.values).length)
+    this.#lost = Math.max(this.#lost, ...lacked)
+  }
+
+  /** Stops, and audits it once more. */
   async finish(): Promise<GroupHistory> {
     this.#stop.abort()
-    const [expected, acknowledgedMs] = [
-      [...this.#acknowledged],
-      [...this.acknowledgedMs, this.#timeline.now()]
-    ]
-    let found = new Set<number>()
-    const read = async () =>
-      void (found = new Set(await Promise.any(this.#voterUrls().map(this.#engine.read))))
-    await pollUntil(read, { timeoutMillis: 20_000 }).catch(() => undefined)
-    const lost = expected.filter((value) => !found.has(value)).length
-    return { group: this.group, acknowledgedMs, lost, readings: this.#readings, deletions: this.#deletions }
+    const acknowledgedMs = [...this.acknowledgedMs, this.#timeline.now()]
+    await this.audit()
+    return {
+      group: this.group,
+      acknowledgedMs,
+      lost: this.#lost,
+      differences: [...new Set(this.#differences)],
+      lastCopies: this.#lastCopies,
+      foreignMembers: this.foreignMembers,
+      readings: this.#readings,
+      deletions: this.#deletions
+    }
   }
 
   #note(text: string): void {
     this.#timeline.note(`  ${this.group}: ${text}`)
   }
 
-  #voterUrls(): ReadonlyArray<string> {
-    return this.members?.voters.flatMap((name) => this.#replicas.get(name)?.url ?? []) ?? []
+  /** The URLs of those of these replicas that the client uses. */
+  #usable(names: ReadonlyArray<string> = []): ReadonlyArray<string> {
+    return names.flatMap((name) =>
+      this.#withData.has(name) && !this.#avoided.has(name) ? (this.#replicas.get(name)?.url ?? []) : []
+    )
+  }
+
+  async #write(url: string, isLarge = false): Promise<void> {
+    const value = valueOf(this.group, this.#sent++)
+    await this.#engine.write(url, value, isLarge)
+    this.#acknowledged.add(value)
+    this.acknowledgedMs.push(this.#timeline.now())
   }
 
   /** The voters take turns. A write that hangs at one of them holds no other back, so a pause is the group's and not a client's timeout. */
   async #keepWriting(): Promise<void> {
     const busy = new Set<string>()
-    for (let value = 0; !this.#stop.signal.aborted; value++, await pause(writeEveryMs)) {
-      const urls = this.#voterUrls().filter((url) => !busy.has(url))
-      const url = urls[value % urls.length]
+    for (; !this.#stop.signal.aborted; await pause(writeEveryMs)) {
+      const urls = this.#usable(this.members?.voters).filter((url) => !busy.has(url))
+      const url = urls[this.#sent % urls.length]
       if (url === undefined) continue
       busy.add(url)
-      void this.#engine
-        .write(url, value)
-        .then(
-          () => (this.#acknowledged.push(value), this.acknowledgedMs.push(this.#timeline.now())),
-          () => undefined
-        )
+      void this.#write(url)
+        .catch(() => undefined)
         .finally(() => busy.delete(url))
     }
   }
 
+  /** Rejects unless a majority confirms the list, and the list continues the group that the client has written to. */
+  async #readAt(url: string) {
+    await this.#engine.confirm(url)
+    const members = await this.#engine.members(url)
+    if (!members.voters.some((name) => this.#lineage.includes(name) && !this.#avoided.has(name)))
+      throw new Error(`${url} belongs to another cluster`)
+    return { url, members }
+  }
+
   /** Asks one replica for as long as it can confirm the list, and then all of them. */
   async #keepReading(): Promise<void> {
-    const readAt = async (url: string) => ({ url, members: await this.#engine.members(url) })
     for (let source: string | undefined; !this.#stop.signal.aborted; await pause(readEveryMs)) {
       const askedMs = this.#timeline.now()
-      const urls = source === undefined ? Array.from(this.#replicas.values(), ({ url }) => url) : [source]
-      const answer = await Promise.any(urls.map(readAt)).catch(() => undefined)
+      const all = this.#usable([...this.#replicas.keys()])
+      const urls = source !== undefined && all.includes(source) ? [source] : all
+      const answer = await Promise.any(urls.map((url) => this.#readAt(url))).catch(() => undefined)
       source = answer?.url
       if (answer === undefined) continue
       const text = describe(answer.members)
       if (this.members === undefined || text !== describe(this.members)) this.#note(text)
       this.#readings.push({ askedMs, ...answer.members })
+      this.#lineage = answer.members.voters
     }
   }
 }

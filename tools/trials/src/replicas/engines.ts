@@ -5,83 +5,139 @@ import type { Replica } from "@coterie/rebalancer"
 
 import type { MembersReading } from "./core/brokenPromises.ts"
 import type { EngineName } from "./core/planSeed.ts"
+import { largeWriteBytes } from "./launcher.ts"
 
 /** Requests reject if they fail. */
 export interface Engine {
+  /** Flags that every replica of a group must keep. Their values differ between groups. */
+  readonly flagsOf: (serial: number) => ReadonlyArray<string>
   /** The command with which one of a group's first voters starts. */
-  readonly bootstrap: (self: Replica, voters: ReadonlyArray<Replica>) => string
-  readonly write: (url: string, value: number) => Promise<unknown>
-  /** Every value, by a linearizable read. */
-  readonly read: (url: string) => Promise<ReadonlyArray<number>>
-  /** Rejects unless a majority confirms that this replica's list is current. */
+  readonly bootstrap: (self: Replica, voters: ReadonlyArray<Replica>, flags: ReadonlyArray<string>) => string
+  /** A large write does not fit on a small disk. */
+  readonly write: (url: string, value: string, isLarge?: boolean) => Promise<unknown>
+  /** Every value that this replica holds. It asks no other replica. */
+  readonly read: (url: string) => Promise<ReadonlyArray<string>>
+  /** Rejects unless a majority confirms that this replica is current. */
+  readonly confirm: (url: string) => Promise<unknown>
+  /** This replica's own list. */
   readonly members: (url: string) => Promise<Omit<MembersReading, "askedMs">>
+  /** Lets a learner in, as an operator does. Gives its command, and a function that removes it. */
+  readonly admit: (
+    learner: Replica,
+    voter: Replica
+  ) => Promise<{ readonly command: string; readonly remove: (url: string) => Promise<unknown> }>
+  /** A file without which a replica cannot start, as a pattern below its directory. */
+  readonly vitalFile: string
 }
 
 /** `fetch` costs several times as much, and the judge must keep up on a busy machine. */
 const agent = new Agent({ keepAlive: true })
 
 /** Sends JSON if there is a body, and parses the response. A redirection is a failure. */
-export const ask = async <Answer>(url: string, body?: unknown): Promise<Answer> => {
-  const method = body === undefined ? "GET" : "POST"
-  const headers = { "content-type": "application/json" }
+export const ask = async <Answer>(
+  url: string,
+  body?: unknown,
+  method = body === undefined ? "GET" : "POST"
+): Promise<Answer> => {
+  const json = body === undefined ? "" : JSON.stringify(body)
+  const headers = { "content-type": "application/json", "content-length": Buffer.byteLength(json) }
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const sent = request(url, { agent, method, headers, timeout: 5000 }, resolve)
     sent.on("error", reject).on("timeout", () => sent.destroy(new Error(`${url}: no response within 5 s`)))
-    sent.end(JSON.stringify(body))
+    sent.end(json)
   })
   let text = ""
   for await (const chunk of response) text += String(chunk)
   if (response.statusCode !== 200) throw new Error(`${url}: ${response.statusCode} ${text}`)
-  return JSON.parse(text) as Answer
+  return JSON.parse(text || "{}") as Answer
+}
+
+/** The command line of the process that answers at this URL. Both engines publish it. */
+export const commandAt = async (url: string): Promise<ReadonlyArray<string>> =>
+  (await ask<{ cmdline: Array<string> }>(`${url}/debug/vars`)).cmdline
+
+const etcdAt = ({ name, peerAddress, url }: Replica): string =>
+  `etcd --name=${name} --listen-client-urls=${url} --advertise-client-urls=${url}
+    --listen-peer-urls=http://${peerAddress} --initial-advertise-peer-urls=http://${peerAddress}`
+
+interface EtcdMember {
+  readonly ID: string
+  readonly name?: string
+  readonly peerURLs: ReadonlyArray<string>
+  readonly isLearner?: boolean
 }
 
 const etcd: Engine = {
-  bootstrap: ({ group, name, peerAddress, url }, voters) =>
-    `etcd --name=${name} --initial-cluster-token=${group} --listen-client-urls=${url} --advertise-client-urls=${url}
-      --listen-peer-urls=http://${peerAddress} --initial-advertise-peer-urls=http://${peerAddress}
+  flagsOf: (serial) => [`--auto-compaction-retention=${serial}h`, `--max-txn-ops=${200 + serial}`],
+  bootstrap: (self, voters, flags) =>
+    `${etcdAt(self)} ${flags.join(" ")} --initial-cluster-token=${self.group}
       --initial-cluster=${voters.map((voter) => `${voter.name}=http://${voter.peerAddress}`).join()}`,
+  // No write needs to be large: a small disk has no room even for an empty log.
   write: (url, value) => ask(`${url}/v3/kv/put`, { key: btoa(`w/${value}`) }),
   read: async (url) => {
-    const range = { key: btoa("w/"), range_end: btoa("w0"), keys_only: true }
+    const range = { key: btoa("w/"), range_end: btoa("w0"), keys_only: true, serializable: true }
     const { kvs = [] } = await ask<{ kvs?: Array<{ key: string }> }>(`${url}/v3/kv/range`, range)
-    return kvs.map(({ key }) => Number(atob(key).slice(2)))
+    return kvs.map(({ key }) => atob(key).slice(2))
   },
+  confirm: (url) => ask(`${url}/v3/kv/range`, { key: btoa("none") }),
   members: async (url) => {
-    // etcd 3.4 lists from local state, which is current after a linearizable read.
-    await ask(`${url}/v3/kv/range`, { key: btoa("none") })
-    type Member = { ID: string; name?: string; isLearner?: boolean }
-    const { members } = await ask<{ members: Array<Member> }>(`${url}/v3/cluster/member/list`, {})
+    const { members } = await ask<{ members: Array<EtcdMember> }>(`${url}/v3/cluster/member/list`, {})
     const named = (areLearners: boolean) =>
       members.filter(({ isLearner = false }) => isLearner === areLearners).map(({ ID, name = ID }) => name)
     return { voters: named(false), learners: named(true) }
-  }
+  },
+  admit: async (learner, voter) => {
+    const { member, members } = await ask<{ member: EtcdMember; members: Array<EtcdMember> }>(
+      `${voter.url}/v3/cluster/member/add`,
+      { peerURLs: [`http://${learner.peerAddress}`], isLearner: true }
+    )
+    const cluster = members.map(({ name = learner.name, peerURLs }) => `${name}=${peerURLs[0]}`)
+    return {
+      command: `${etcdAt(learner)} --initial-cluster=${cluster.join()} --initial-cluster-state=existing`,
+      remove: (url) => ask(`${url}/v3/cluster/member/remove`, { ID: member.ID })
+    }
+  },
+  vitalFile: "*/member/snap/db"
 }
 
 /** rqlite reports a failed statement with status 200. */
 const runSql = async (url: string, ...statements: ReadonlyArray<string>) => {
-  type Answer = { error?: string; results?: Array<{ error?: string; values?: Array<[number]> }> }
+  type Answer = { error?: string; results?: Array<{ error?: string; values?: Array<[string]> }> }
   const { error, results = [] } = await ask<Answer>(url, statements)
   const failure = error ?? results.find((result) => result.error !== undefined)?.error
   if (failure !== undefined || results.length < statements.length) throw new Error(`${url}: ${failure}`)
   return results[0]?.values ?? []
 }
 
+const rqliteAt = ({ name, peerAddress, url }: Replica): string =>
+  `rqlited -node-id=${name} -http-addr=${new URL(url).host} -raft-addr=${peerAddress}`
+
 const rqlite: Engine = {
-  bootstrap: ({ name, peerAddress, url }, voters) =>
-    `rqlited -node-id=${name} -http-addr=${new URL(url).host} -raft-addr=${peerAddress}
+  flagsOf: (serial) => [`-auto-vacuum-int=${serial}h`, `-write-queue-capacity=${2000 + serial}`],
+  bootstrap: (self, voters, flags) =>
+    `${rqliteAt(self)} ${flags.join(" ")}
       -bootstrap-expect=${voters.length} -join=${voters.map((voter) => voter.peerAddress).join()} data`,
-  write: (url, value) =>
-    runSql(`${url}/db/execute`, "CREATE TABLE IF NOT EXISTS w (value)", `INSERT INTO w VALUES (${value})`),
-  read: async (url) => (await runSql(`${url}/db/query?level=strong`, "SELECT value FROM w")).flat(),
+  write: (url, value, isLarge = false) =>
+    runSql(
+      `${url}/db/execute`,
+      "CREATE TABLE IF NOT EXISTS w (value, padding)",
+      `INSERT INTO w VALUES ('${value}', zeroblob(${isLarge ? largeWriteBytes : 0}))`
+    ),
+  read: async (url) => (await runSql(`${url}/db/query?level=none`, "SELECT value FROM w")).flat(),
+  // Only the leader answers this without a redirection.
+  confirm: (url) => runSql(`${url}/db/query?level=strong&redirect`, "SELECT 1"),
   members: async (url) => {
-    // Only the leader answers this without a redirection.
-    await runSql(`${url}/db/query?level=strong&redirect`, "SELECT 1")
     type Status = { store: { nodes: Array<{ id: string; suffrage: string }> } }
     const { nodes } = (await ask<Status>(`${url}/status`)).store
     const named = (areVoters: boolean) =>
       nodes.filter(({ suffrage }) => /^voter$/i.test(suffrage) === areVoters).map(({ id }) => id)
     return { voters: named(true), learners: named(false) }
-  }
+  },
+  admit: async (learner, voter) => ({
+    command: `${rqliteAt(learner)} -raft-non-voter -join=${voter.peerAddress} data`,
+    remove: (url) => ask(`${url}/remove`, { id: learner.name }, "DELETE")
+  }),
+  vitalFile: "*/raft.db"
 }
 
 /** By name. */

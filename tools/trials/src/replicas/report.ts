@@ -1,7 +1,7 @@
 /** What the trial prints. */
 import { markdownTable } from "../harness/table.ts"
 import { type History, necessaryMoves, pausesOf } from "./core/brokenPromises.ts"
-import type { Round } from "./core/planSeed.ts"
+import type { Plan, Round } from "./core/planSeed.ts"
 import type { SeedResult } from "./runSeeds.ts"
 
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
@@ -11,10 +11,17 @@ const describeRound = ({ change, faults }: Round): string => {
   return `${change.kind} of ${change.node} with ${named.join(" and ")}`
 }
 
-/** The seed's rounds and verdict. A failure also says where the logs are. */
+const describePlan = ({ accidents, engine, isCareless, rounds }: Plan): string =>
+  [
+    ...(isCareless && engine === "rqlite" ? ["careless hosts"] : []),
+    ...accidents.map(({ kind }) => kind),
+    ...rounds.map(describeRound)
+  ].join("; ")
+
+/** The seed's plan and verdict. A failure also says where the logs are. */
 export const describeSeed = ({ failures, folder, plan, seconds: took }: SeedResult): string =>
   [
-    `${plan.engine} ${plan.seed}: ${failures.length === 0 ? "passed" : "FAILED"} in ${Math.round(took)} s: ${plan.rounds.map(describeRound).join("; ")}`,
+    `${plan.engine} ${plan.seed}: ${failures.length === 0 ? "passed" : "FAILED"} in ${Math.round(took)} s: ${describePlan(plan)}`,
     ...failures.map((failure) => `  ${failure}`),
     ...(failures.length === 0 ? [] : [`  see ${folder}/timeline.log`])
   ].join("\n")

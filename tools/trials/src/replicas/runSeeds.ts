@@ -1,5 +1,5 @@
 /** Runs plans, each in namespaces of its own. */
-import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs"
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join, resolve } from "node:path"
 
@@ -10,6 +10,7 @@ import { bundleProgram } from "../harness/bundleProgram.ts"
 import { runIsolated } from "../harness/runIsolated.ts"
 import { brokenPromises, type History } from "./core/brokenPromises.ts"
 import type { Plan } from "./core/planSeed.ts"
+import { launcherOf } from "./launcher.ts"
 
 /** What the process of one seed is told. */
 export interface SeedJob {
@@ -56,11 +57,12 @@ export const runSeeds = Effect.fnUntraced(function* ({ keeps, onResult, parallel
     const start = performance.now()
     const folder = mkdtempSync(join(tmpdir(), `coterie-replicas-${plan.engine}-${plan.seed}-`))
     // The host finds the engine on its PATH, and the bundled agent finds its version by NODE_PATH.
-    symlinkSync(locate(plan.engine) ?? "missing", join(folder, engines[plan.engine].binary))
+    const launcher = launcherOf(locate(plan.engine) ?? "missing", plan.isCareless)
+    writeFileSync(join(folder, engines[plan.engine].binary), launcher, { mode: 0o755 })
     const paths = [`PATH=${folder}:${process.env["PATH"]}`, `NODE_PATH=${join(root, "node_modules")}`]
     const job: SeedJob = { plan, program, folder }
     const command = [...underShell, process.execPath, seedProcess, JSON.stringify(job)]
-    const log = yield* runIsolated([...paths, oneThread, ...command], folder)
+    const log = yield* runIsolated([...paths, oneThread, ...command], folder, 10 + 3 * plan.accidents.length)
     const file = join(folder, "history.json")
     const history = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as History) : undefined
     const failures =

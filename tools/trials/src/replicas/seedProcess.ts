@@ -4,6 +4,7 @@ import { chmodSync, cpSync, globSync, mkdirSync, writeFileSync } from "node:fs"
 import { basename, dirname, join } from "node:path"
 
 import { Timeline } from "../valkey/chaos/Timeline.ts"
+import { accidents, beforeAnyMove } from "./accidents.ts"
 import { type History, type Join, pausesOf } from "./core/brokenPromises.ts"
 import { Platform, Unsettled } from "./Platform.ts"
 import type { SeedJob } from "./runSeeds.ts"
@@ -23,7 +24,7 @@ const measureJoin = async (platform: Platform): Promise<Join> => {
   return {
     firstMoveMs,
     settledMs: endMs - startMs,
-    counts: platform.nodes.map(({ replicas }) => replicas.length),
+    counts: platform.nodes.map(({ disk }) => disk.replicas.length),
     moves: platform.moves - movesBefore,
     longestPauseMs: pauses.reduce((longest, { ms }) => Math.max(longest, ms), 0)
   }
@@ -34,7 +35,15 @@ const runSeed = async (platform: Platform): Promise<History> => {
   try {
     await Promise.all(platform.nodes.map((node) => node.start()))
     await platform.settle()
+    await beforeAnyMove(platform, plan.accidents)
     measured = await measureJoin(platform)
+    for (const { choice, kind } of plan.accidents) {
+      timeline.note(`accident: ${kind}`)
+      await accidents[kind](platform, choice)
+      await platform.settle()
+      // A later move could remove a voter that is wrong.
+      await Promise.all(platform.tenants.map((tenant) => tenant.audit()))
+    }
     for (const { change, faults } of plan.rounds) {
       await platform.change(change)
       for (const fault of faults) await platform.strike(fault)

@@ -17,7 +17,7 @@ it.live.skipIf(gates.some(({ available }) => !available))(
         change: { kind: "death", node: "n4" },
         faults: [{ kind: "crash", afterMs: 0, forMs: 0 }]
       }
-      const plan = { engine: "rqlite", seed: 0, groups: 4, rounds: [round] }
+      const plan = { engine: "rqlite", seed: 0, groups: 4, isCareless: false, accidents: [], rounds: [round] }
       const [result] = yield* runSeeds({ plans: [plan], parallel: 1 })
       assert.isEmpty(result.failures, describeSeed(result))
     }),

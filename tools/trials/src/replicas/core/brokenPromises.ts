@@ -14,13 +14,26 @@ export interface MembersReading {
   readonly learners: ReadonlyArray<string>
 }
 
+/** A member or a replica that Coterie must leave alone between these times. */
+export interface Protected {
+  readonly name: string
+  readonly fromMs: number
+  readonly toMs: number
+}
+
 /** What happened to one group. Times count from the start of the seed. */
 export interface GroupHistory {
   readonly group: string
   /** When each write was acknowledged, in order, and last when the writer stopped. */
   readonly acknowledgedMs: ReadonlyArray<number>
-  /** How many of those writes the group lacks at the end. */
+  /** The most of those writes that one voter has lacked, apart from those that a recovery gave up. */
   readonly lost: number
+  /** What `compareVoters` found, each time that the cluster was at rest. */
+  readonly differences: ReadonlyArray<string>
+  /** The replicas that may hold the last copy of a write that a recovery gave up, until the operator discards them. */
+  readonly lastCopies: ReadonlyArray<Protected>
+  /** The members that the operator has added, until the operator removes them. */
+  readonly foreignMembers: ReadonlyArray<Protected>
   readonly readings: ReadonlyArray<MembersReading>
   /** The replicas whose data was gone from the disk at `atMs`. */
   readonly deletions: ReadonlyArray<{ readonly name: string; readonly atMs: number }>
@@ -78,17 +91,36 @@ export const pausesOf = (
     return { fromMs, ms: overlaps.reduce((left, ms) => left - Math.max(0, ms), toMs - fromMs) }
   })
 
+/** If the group never has a majority again, its last reading stands. */
 const deletedMembers = ({ deletions, group, readings }: GroupHistory) =>
   deletions
     .filter(({ atMs, name }) =>
       readings.some(
-        ({ askedMs, learners, voters }) => askedMs > atMs && [...voters, ...learners].includes(name)
+        ({ askedMs, learners, voters }, index) =>
+          (askedMs > atMs || index === readings.length - 1) && [...voters, ...learners].includes(name)
       )
     )
     .map(
       ({ atMs, name }) =>
         `the data of ${name} was deleted at ${seconds(atMs)}, while it was a member of ${group}`
     )
+
+const isWithin = ({ fromMs, toMs }: Protected, atMs: number): boolean => fromMs < atMs && atMs < toMs
+
+const deletedLastCopies = ({ deletions, group, lastCopies }: GroupHistory) =>
+  deletions
+    .filter(({ atMs, name }) => lastCopies.some((copy) => copy.name === name && isWithin(copy, atMs)))
+    .map(
+      ({ atMs, name }) =>
+        `the data of ${name} was deleted at ${seconds(atMs)}, though it held writes that ${group} has given up, and nobody had discarded it`
+    )
+
+const removedForeignMembers = ({ foreignMembers, group, readings }: GroupHistory) =>
+  foreignMembers
+    .filter((member) =>
+      readings.some(({ askedMs, learners }) => isWithin(member, askedMs) && !learners.includes(member.name))
+    )
+    .map(({ name }) => `${name} was removed from ${group}, though it is named after no node`)
 
 /** Only a voter that was out of reach may be removed before its successor votes. */
 const earlyRemovals = ({ group, readings }: GroupHistory, outages: ReadonlyArray<Outage>) =>
@@ -106,8 +138,10 @@ const earlyRemovals = ({ group, readings }: GroupHistory, outages: ReadonlyArray
   })
 
 const brokenInGroup = (history: GroupHistory, outages: ReadonlyArray<Outage>): ReadonlyArray<string> => [
-  ...(history.lost > 0 ? [`${history.group} lost ${history.lost} acknowledged writes`] : []),
+  ...history.differences,
   ...deletedMembers(history),
+  ...deletedLastCopies(history),
+  ...removedForeignMembers(history),
   ...earlyRemovals(history, outages),
   ...pausesOf(history, outages)
     .filter(({ ms }) => ms > pauseMaxMs)

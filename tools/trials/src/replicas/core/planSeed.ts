@@ -25,12 +25,46 @@ export interface Round {
   readonly faults: ReadonlyArray<Fault>
 }
 
-/** One run. Before its rounds, a fifth node joins the first four without faults, and that is measured. */
+/** What can cost a group its data. `accidents.ts` describes each. Slow ones and quick ones alternate. */
+export const accidentKinds = [
+  "emptied",
+  "stateLost",
+  "recovered",
+  "slowOpen",
+  "reinstalled",
+  "recreated",
+  "readdressed",
+  "foreignMember",
+  "smallDisk",
+  "restored",
+  "damaged"
+] as const
+
+/** One of them. */
+export type AccidentKind = (typeof accidentKinds)[number]
+
+/** Where the replicas are is known only when it strikes, so `choice` selects the group and the voter then. */
+export interface Accident {
+  readonly kind: AccidentKind
+  readonly choice: number
+}
+
+/** One run. First a fifth node joins the first four without faults, and that is measured. The accidents follow, and then the rounds. */
 export interface Plan {
   readonly engine: EngineName
   readonly seed: number
   readonly groups: number
+  /** Whether the hosts restart rqlite with neither `-join` nor `-raft-non-voter`, so that an empty replica founds a cluster. */
+  readonly isCareless: boolean
+  readonly accidents: ReadonlyArray<Accident>
   readonly rounds: ReadonlyArray<Round>
+}
+
+/** Without `accidents`, the seed chooses them. */
+export interface Size {
+  readonly groups: number
+  readonly rounds: number
+  readonly accidents?: ReadonlyArray<AccidentKind> | undefined
 }
 
 /** The nodes that elect the coordinator. */
@@ -73,13 +107,26 @@ const faultOf = (kind: Fault["kind"], states: NodeStates, draw: Draw): Fault => 
   return { kind, node: anyOf(living, draw), afterMs, forMs }
 }
 
+const accidentsPerSeed = 4
+
+/** Any three seeds in a row have every kind. */
+const accidentsOf = (seed: number): ReadonlyArray<AccidentKind> =>
+  Array.from(
+    { length: accidentsPerSeed },
+    (_, index) =>
+      accidentKinds.at(((seed - 1) * accidentsPerSeed + index) % accidentKinds.length) ?? "emptied"
+  )
+
 /** Each round has a kind of change that the seed has not had yet, if there is one, and the kinds of fault take turns. */
-export const planSeed = (engine: EngineName, seed: number, size = { groups: 12, rounds: 3 }): Plan => {
+export const planSeed = (engine: EngineName, seed: number, size: Size = { groups: 12, rounds: 3 }): Plan => {
   const draw = drawFrom(seed)
   const states = new Map(["n1", "n2", "n3", "n4", "n5"].map((node) => [node, "serving"])) as Map<
     string,
     (typeof stateAfter)[Change["kind"]]
   >
+  const struck = size.accidents ?? accidentsOf(seed)
+  // A group that is created again needs three other nodes.
+  if (struck.includes("recreated")) states.set("n6", "serving")
   const seen = new Set<Change["kind"]>()
   const rounds = Array.from({ length: size.rounds }, (_, index): Round => {
     const possible = possibleChanges(states)
@@ -96,5 +143,6 @@ export const planSeed = (engine: EngineName, seed: number, size = { groups: 12, 
     const faults: ReadonlyArray<Fault["kind"]> = draw.below(3) === 0 ? [turn, "crash"] : [turn]
     return { change, faults: faults.map((fault) => faultOf(fault, states, draw)) }
   })
-  return { engine, seed, groups: size.groups, rounds }
+  const accidents = struck.map((kind) => ({ kind, choice: draw.below(3 * size.groups) }))
+  return { engine, seed, groups: size.groups, isCareless: seed % 2 === 1, accidents, rounds }
 }

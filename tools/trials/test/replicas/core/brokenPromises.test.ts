@@ -9,6 +9,9 @@ const move = {
   group: "t1",
   acknowledgedMs: [0, 1000, 2000],
   lost: 0,
+  differences: [],
+  lastCopies: [],
+  foreignMembers: [],
   readings: [reading(0, "n1 n2 n3"), reading(1000, "n1 n2 n3", ["n4.a"]), reading(2000, "n2 n3 n4.a")],
   deletions: [{ name: "n1", atMs: 1500 }]
 }
@@ -34,16 +37,46 @@ describe("the judge of the trial of replicas", () => {
     assert.deepStrictEqual(judge({}), [])
   })
 
-  it("finds a lost write, and passes on that the cluster did not come to rest", () => {
-    assert.deepStrictEqual(judge({ lost: 2 }, { unsettled: "n1 is no member of t1" }), [
-      "t1 lost 2 acknowledged writes",
-      "n1 is no member of t1"
-    ])
+  it("passes on what a voter lacks, and that the cluster did not come to rest", () => {
+    assert.deepStrictEqual(
+      judge(
+        { differences: ["the voter n2 of t1 lacks 2 acknowledged writes"] },
+        { unsettled: "n1 is no member of t1" }
+      ),
+      ["the voter n2 of t1 lacks 2 acknowledged writes", "n1 is no member of t1"]
+    )
   })
 
   it.each(["n1", "n4.a"])("finds that the data of %s was deleted before a reading that lists it", (name) => {
     assert.deepStrictEqual(judge({ deletions: [{ name, atMs: 500 }] }), [
       `the data of ${name} was deleted at 0.5 s, while it was a member of t1`
+    ])
+  })
+
+  it("finds that a member was deleted after the group's last reading", () => {
+    assert.deepStrictEqual(judge({ deletions: [{ name: "n2", atMs: 2500 }] }), [
+      "the data of n2 was deleted at 2.5 s, while it was a member of t1"
+    ])
+  })
+
+  it("lets a replica with writes that a recovery gave up be deleted only once it is discarded", () => {
+    assert.deepStrictEqual(judge({ lastCopies: [{ name: "n1", fromMs: 0, toMs: 1400 }] }), [])
+    assert.match(
+      judge({ lastCopies: [{ name: "n1", fromMs: 0, toMs: 1600 }] }).join(),
+      /^the data of n1 was deleted at 1\.5 s, .* nobody had discarded it$/
+    )
+  })
+
+  it("finds that a foreign member was gone before the operator removed it", () => {
+    const readings = [reading(1000, "n1 n2 n3", ["reader"]), reading(2000, "n1 n2 n3")]
+    const until = (toMs) => ({
+      readings,
+      deletions: [],
+      foreignMembers: [{ name: "reader", fromMs: 0, toMs }]
+    })
+    assert.deepStrictEqual(judge(until(1500)), [])
+    assert.deepStrictEqual(judge(until(2500)), [
+      "reader was removed from t1, though it is named after no node"
     ])
   })
 
