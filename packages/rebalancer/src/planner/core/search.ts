@@ -16,6 +16,7 @@ export interface Search {
   roomy: Int32Array
 }
 
+/** A search that has all of its effort left. */
 export const startSearch = (layout: Layout, { effort, seed, settle }: PlannerSettings): Search => ({
   layout,
   goal: 1 + settle,
