@@ -75,6 +75,7 @@ export const agentCases = [
     { ...operation, blockers: [{ problem: "no quorum", remedy: "" }] },
     "is blocked: no quorum"
   ],
+  ["agent.unreadableIntent", ["the stored restart cannot be decoded"], "cannot be decoded"],
   ["restart.stopped", { inTurn: ["n2"], started: { node: "n2" } }, "has stopped at n2"],
   ["decommission.awaitsStart", { ...operation, newcomer: "n4" }, "n4 must be started"],
   ["decommission.returned", { node: "n2", places: ["group a"] }, "is back in group a"],

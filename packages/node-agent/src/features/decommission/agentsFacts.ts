@@ -7,9 +7,9 @@ import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { voterIds } from "../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
+import { changesMembers, hasLeft, intentsOf, type Operation, serversOf } from "../drain/intents/Operation.ts"
 import { agentEdits, type AgentsFacts } from "./core/agentsOutlook.ts"
 import { joinOf } from "./newAgent.ts"
-import { changesMembers, hasLeft, intentsOf, type Operation, serversOf } from "./Operation.ts"
 
 /** The agents' voters; empty where the election has none. */
 export const listedVoters = PeerNetwork.useSync(({ agents }) => voterIds(agents.current().list))

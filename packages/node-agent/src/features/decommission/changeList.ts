@@ -11,8 +11,8 @@ import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { type PartReport, pending } from "../../runtime/engines/MemberRemover.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"
 import { gather } from "../../runtime/peers/gather.ts"
+import { hasLeft, isUnderWay, type Operation } from "../drain/intents/Operation.ts"
 import { nextList } from "./core/nextList.ts"
-import { hasLeft, isUnderWay, type Operation } from "./Operation.ts"
 import type { OperationStore } from "./OperationStore.ts"
 
 const livingMembers = Membership.use(({ members }) =>
@@ -63,15 +63,15 @@ export const stepInList = Effect.fnUntraced(function* (
   const { agents, agentsExchange: exchange } = yield* PeerNetwork
   if (exchange === undefined) return false
   const own = agents.current()
-  const stored = yield* store.changeList((same) => same)
-  if (stored !== undefined && stored.version > own.version)
+  const stored = yield* store.agents.read
+  if (stored !== null && stored.version > own.version)
     return yield* Effect.as(exchange.announce(stored), true)
   // The next list needs a term that was won under this one.
   if (own.list.voters.length > 0 && (yield* wonUnder) !== own.list.version) return true
   const changes = yield* wantedChanges({ agents, exchange }, all, ended)
   const next = changes && nextList(own, changes)
   if (next === undefined || next.peers.length > heartbeatPeersMax || !(yield* canChangeList)) return false
-  const confirmed = yield* store.changeList((now) => (now?.version === stored?.version ? next : now))
+  const confirmed = yield* store.agents.change((now) => (now?.version === stored?.version ? next : now))
   if (confirmed?.version !== next.version) return true
   return yield* Effect.as(Effect.andThen(record(confirmed), exchange.announce(confirmed)), true)
 })

@@ -2,12 +2,12 @@
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
+import { hasLeft, type Operation, serversOf } from "../drain/intents/Operation.ts"
 import { agentsFacts, followUpsOf } from "./agentsFacts.ts"
 import { listSteps } from "./changeList.ts"
 import { agentBlockers, tooFewVoters } from "./core/agentsOutlook.ts"
 import { dependentAgents } from "./core/dependentAgents.ts"
 import type { Survey } from "./groupDelegates.ts"
-import { hasLeft, type Operation, serversOf } from "./Operation.ts"
 import { partsOf } from "./parts/partsOf.ts"
 import type { Progress } from "./responses.ts"
 

@@ -9,9 +9,9 @@ import { groupPhrase } from "../../core/groupPhrase.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
 import { Consent, Mode, PartReport } from "../../runtime/engines/MemberRemover.ts"
 import { gather, livingAgents } from "../../runtime/peers/gather.ts"
+import { GroupIntent } from "../drain/intents/Operation.ts"
 import { abandonWhen } from "./abandonCall.ts"
 import { localGroups } from "./localGroups.ts"
-import { GroupIntent } from "./Operation.ts"
 import { type GroupOrder, stepInGroup } from "./parts/groupPart.ts"
 
 /** The request says whether the caller only checks, as it is switched off itself. Earlier releases send null. */

@@ -6,10 +6,10 @@ import { voterIds } from "../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import { Reloader } from "../../runtime/reload/Reloader.ts"
+import type { Operation } from "../drain/intents/Operation.ts"
 import { canChangeList } from "./changeList.ts"
 import { joinCommand, newAgentAddress } from "./core/joinCommand.ts"
 import { hostIn } from "./core/replacementAddress.ts"
-import type { Operation } from "./Operation.ts"
 
 /** How the replacement's agent can get the node's vote. Undefined if there is no vote to pass on, or if that agent has or will ask for one. */
 export type VoteHandover = "byAppointment" | "impossible" | undefined

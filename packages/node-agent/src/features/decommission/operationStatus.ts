@@ -13,9 +13,9 @@ import { livingAgents } from "../../runtime/peers/gather.ts"
 import { sentencesOf } from "../../runtime/status/core/sentencesOf.ts"
 import { findingsIn } from "../../runtime/status/ProblemSource.ts"
 import { Status } from "../../runtime/status/Status.ts"
+import { commandOf, hasLeft, isUnderWay, type Operation } from "../drain/intents/Operation.ts"
 import { awaitsStart, blocked, stillVoter } from "./core/rules.ts"
 import type { Tracking } from "./core/tracking.ts"
-import { commandOf, hasLeft, isUnderWay, type Operation } from "./Operation.ts"
 import { decommissionStatus } from "./status.ts"
 
 const OperationStatus = Schema.Struct({

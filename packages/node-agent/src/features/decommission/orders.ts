@@ -3,14 +3,22 @@ import { Effect } from "effect"
 
 import { NotThere } from "../../api/problems.ts"
 import type { Consent } from "../../runtime/engines/MemberRemover.ts"
+import {
+  changesMembers,
+  commandOf,
+  hasLeft,
+  isUnderWay,
+  type Operation,
+  serversOf
+} from "../drain/intents/Operation.ts"
+import type { Turn } from "../drain/intents/Turn.ts"
 import { record, undrain } from "./advance.ts"
 import { DecommissionRefused } from "./api.ts"
 import { blankProgress, checkOperation } from "./checkOperation.ts"
 import { describeBlockers } from "./cli/describeProgress.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
 import { planAgents, voteHandover } from "./newAgent.ts"
-import { changesMembers, commandOf, hasLeft, isUnderWay, type Operation, serversOf } from "./Operation.ts"
-import type { OperationStore, UnfinishedRestart } from "./OperationStore.ts"
+import type { OperationStore } from "./OperationStore.ts"
 import { resolveNode } from "./resolveNode.ts"
 import type { DecommissionRequest, Progress } from "./responses.ts"
 
@@ -61,7 +69,7 @@ export const begin = Effect.fnUntraced(function* (
   // Read last, since the check takes seconds. A restart in turn looks for operations before each command.
   const plan = {
     ...checked,
-    blockers: [...restartBlockers(yield* store.restart, node), ...checked.blockers]
+    blockers: [...restartBlockers(yield* store.restart.read, node), ...checked.blockers]
   }
   if (dryRun === true) return plan
   yield* refuseIfBlocked(plan)
@@ -71,7 +79,7 @@ export const begin = Effect.fnUntraced(function* (
 })
 
 /** The check counts on a node that a restart is about to stop. Where a restart has given up, that node itself may be taken out. */
-const restartBlockers = (turn: UnfinishedRestart | null, node: string): Progress["blockers"] => {
+const restartBlockers = (turn: Turn | null, node: string): Progress["blockers"] => {
   if (turn?.isRunning === true)
     return [{ problem: `${turn.by} is restarting nodes`, remedy: "wait for that" }]
   const started = turn?.progress.started

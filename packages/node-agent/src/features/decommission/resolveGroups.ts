@@ -7,13 +7,13 @@ import { groupPhrase } from "../../core/groupPhrase.ts"
 import { versionLabel } from "../../runtime/cluster/memberLabels.ts"
 import type { GroupView } from "../../runtime/engines/groups/core/groupView.ts"
 import type { Blocker } from "../../runtime/engines/MemberRemover.ts"
+import type { GroupIntent, Operation, Replacement } from "../drain/intents/Operation.ts"
 import { Groups } from "../groups/Groups.ts"
 import { listedVoters } from "./agentsFacts.ts"
 import { hostIn, replacementAddress } from "./core/replacementAddress.ts"
 import { agentsWith, type MemberList, type Survey, unreadableRemedy } from "./groupDelegates.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
-import type { GroupIntent, Operation } from "./Operation.ts"
-import type { DecommissionRequest, Replacement } from "./responses.ts"
+import type { DecommissionRequest } from "./responses.ts"
 
 /** A request, with the finished operation of the same node if there is one. */
 export interface Wanted extends DecommissionRequest {

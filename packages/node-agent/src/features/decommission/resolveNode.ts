@@ -9,13 +9,18 @@ import { versionLabel } from "../../runtime/cluster/memberLabels.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import type { Blocker } from "../../runtime/engines/MemberRemover.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
+import {
+  type EngineIntent,
+  type GroupIntent,
+  type Replacement,
+  serversOf,
+  storedIntents
+} from "../drain/intents/Operation.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import type { Survey } from "./groupDelegates.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
-import { type EngineIntent, type GroupIntent, serversOf, storedIntents } from "./Operation.ts"
 import { backendRemedy, removerOf } from "./parts/enginePart.ts"
 import { resolveGroups, type Wanted } from "./resolveGroups.ts"
-import type { Replacement } from "./responses.ts"
 
 /** Fails with `NotThere` when neither the agents nor any engine knows the name. */
 export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted, survey: Survey) {

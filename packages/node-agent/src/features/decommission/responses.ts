@@ -3,29 +3,9 @@ import { NodeId } from "@coterie/membership"
 import { Schema } from "effect"
 
 import { Blocker, Consent, Start } from "../../runtime/engines/MemberRemover.ts"
+import { Replacement } from "../drain/intents/Operation.ts"
 
-const Port = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 }))
 const Lines = Schema.Array(Schema.String)
-
-/** The node that takes the place of another. */
-export const Replacement = Schema.Struct({
-  /** Its name in the engine. It goes into a command line and a list of members, so it has no punctuation but `._-`. */
-  name: Schema.String.check(
-    Schema.isPattern(/^[A-Za-z0-9][\w.-]{0,127}$/, { message: "expected 1 to 128 letters, digits and ._-" })
-  ),
-  /** Default: the host of its agent. */
-  host: Schema.optional(
-    Schema.String.check(
-      Schema.isPattern(/^([A-Za-z0-9][\w.-]{0,252}|\[[\d:.a-fA-F]{2,45}\])$/, {
-        message: "expected a host name or an IP address, IPv6 in brackets, without a port"
-      })
-    )
-  ),
-  /** Default: the old member's. */
-  peerPort: Schema.optional(Port),
-  clientPort: Schema.optional(Port)
-})
-export type Replacement = typeof Replacement.Type
 
 export const DecommissionRequest = Schema.Struct({
   replacement: Schema.optional(Replacement),

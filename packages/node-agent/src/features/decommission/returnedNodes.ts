@@ -5,12 +5,12 @@ import { Effect } from "effect"
 
 import { groupPhrase } from "../../core/groupPhrase.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
+import { hasLeft, intentsOf, type Operation } from "../drain/intents/Operation.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { undrain } from "./advance.ts"
 import { returned } from "./core/rules.ts"
 import { agentsWith } from "./groupDelegates.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
-import { hasLeft, intentsOf, type Operation } from "./Operation.ts"
 import { orderDrain } from "./parts/drainPart.ts"
 import { stepInEngine } from "./parts/enginePart.ts"
 

@@ -10,7 +10,7 @@ import { leaderUnavailable, MutationRefused, NotThere } from "../../api/problems
 import { asOf } from "../../api/responses.ts"
 import { nameOfPin, type Pin } from "./core/pins.ts"
 import { describeDecision } from "./describeOverride.ts"
-import { storeFailure } from "./intents.ts"
+import { storeFailure } from "./intents/Intents.ts"
 import { Overrides } from "./Overrides.ts"
 import type { OverridesReport } from "./responses.ts"
 

@@ -16,5 +16,6 @@ export const drain = defineFeature({
   commands: [drainCommand, undrainCommand, pinCommand, unpinCommand, pauseCommand, resumeCommand],
   status: [overridesStatus],
   tables: async () => (await import("./tables.ts")).drainTables,
+  rules: async () => (await import("./core/rules.ts")).drainRules,
   layer: async () => (await import("./layer.ts")).drainLayer
 })

@@ -5,6 +5,7 @@ import { DateTime, Effect, Layer } from "effect"
 import { Status } from "../../runtime/status/Status.ts"
 import { followOverrides } from "./followOverrides.ts"
 import { serveOverrides } from "./handlers.ts"
+import { reportUnreadable } from "./intents/reportUnreadable.ts"
 import { makeOverrides } from "./makeOverrides.ts"
 import { makeTurns } from "./makeTurns.ts"
 import { Overrides } from "./Overrides.ts"
@@ -22,6 +23,7 @@ export const drainLayer = Layer.effectDiscard(
     yield* (yield* Status).show(overridesStatus, Effect.map((yield* Overrides).current, summarize))
     yield* followOverrides
     yield* watchDrains
+    yield* reportUnreadable
     yield* serveOverrides
   })
 ).pipe(

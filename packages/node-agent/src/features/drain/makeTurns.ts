@@ -8,26 +8,11 @@ import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Effect, Result, Schedule, Schema } from "effect"
 
 import { gather, livingAgents } from "../../runtime/peers/gather.ts"
-import { openIntents } from "./intents.ts"
+import { openIntents } from "./intents/Intents.ts"
+import { namesInTurn } from "./intents/Turn.ts"
 import { InTurn, type RunningMove, type Turns } from "./Turns.ts"
 
 const Names = Schema.Array(Schema.String)
-
-/** The part of the stored restart that says whose turn it is. */
-const StoredRestart = Schema.toCodecJson(
-  Schema.NullOr(
-    Schema.Struct({
-      isRunning: Schema.Boolean,
-      progress: Schema.Struct({ inTurn: Schema.optional(Names), started: Schema.optional(Schema.Struct({})) })
-    })
-  )
-)
-
-/** A node whose command has begun may go down at any time, so its turn outlasts a restart that has stopped. */
-const namesIn = (restart: typeof StoredRestart.Type): ReadonlyArray<string> =>
-  restart !== null && (restart.isRunning || restart.progress.started !== undefined)
-    ? (restart.progress.inTurn ?? [])
-    : []
 
 const turnCall = PeerCall.make({ name: "turns.nodes", reply: Names, error: Schema.String })
 
@@ -106,8 +91,8 @@ const openTurn = Effect.gen(function* () {
   const { election, intents } = opened.success
   const calls = yield* PeerCalls
   const here = () =>
-    Effect.mapBoth(intents.read("restart", StoredRestart, "the stored restart is"), {
-      onSuccess: namesIn,
+    Effect.mapBoth(intents.restart.read, {
+      onSuccess: namesInTurn,
       onFailure: ({ message }) => message
     })
   yield* turnCall.serve(calls, here)

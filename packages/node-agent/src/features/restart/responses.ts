@@ -2,6 +2,10 @@
 import { EngineReading } from "@coterie/election"
 import { Schema } from "effect"
 
+import { RestartProgress } from "../drain/intents/Turn.ts"
+
+export type { RestartProgress }
+
 const Names = Schema.Array(Schema.String)
 
 /** A member of the engines, as a restart needs to know it. */
@@ -85,47 +89,6 @@ export const RestartNodesReport = Schema.Struct({
   /** Only on request, and not from agents of earlier releases. */
   facts: Schema.optional(RestartFacts)
 })
-
-export const RestartProgress = Schema.Struct({
-  done: Names,
-  left: Names,
-  /** The agent that is to be drained now. */
-  drain: Schema.optional(Schema.String),
-  /** Further agents that stop in the same turn. */
-  alsoDrain: Schema.optional(Names),
-  /** Every name of the nodes whose turn it is. The agents give them nothing. */
-  inTurn: Schema.optional(Names),
-  /** A hash of the command, which may hold a secret. Only the same command continues the restart. */
-  command: Schema.optional(Schema.String),
-  /** By group, the original leader, to which it returns at the end. */
-  homes: Schema.optional(Schema.Record(Schema.String, Schema.String)),
-  /** The node whose command has begun, as it was before. Until it is done it may go down at any time, so no other node has a turn. */
-  started: Schema.optional(
-    Schema.Struct({
-      node: Schema.String,
-      runId: Schema.optional(Schema.String),
-      agent: Schema.optional(Schema.String),
-      /** Once the command has ended with 0: the run id that each node of the turn had before. */
-      succeeded: Schema.optional(Schema.Record(Schema.String, Schema.String))
-    })
-  )
-})
-export type RestartProgress = typeof RestartProgress.Type
-
-const Turn = Schema.Struct({
-  progress: RestartProgress,
-  by: Schema.String,
-  /** Absent once it has given up. One that was only silent may go on, unless another has claimed the turn. */
-  runner: Schema.optional(Schema.String),
-  isRunning: Schema.Boolean,
-  /** The agent whose drain is this restart's own, and ends with it. */
-  drained: Schema.optional(Schema.String),
-  alsoDrained: Schema.optional(Names)
-})
-/** Whose turn it is to restart nodes. */
-export type Turn = typeof Turn.Type
-/** The turn as the agents store it. */
-export const StoredTurn = Schema.toCodecJson(Schema.NullOr(Turn))
 
 /** A restart that is not finished. */
 export const Unfinished = Schema.Struct({

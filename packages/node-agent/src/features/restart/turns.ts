@@ -9,12 +9,12 @@ import { Effect, Latch, Option, Result, Schedule, Schema, Semaphore } from "effe
 
 import { leaderUnavailable, LeaderUnavailable, MutationRefused } from "../../api/problems.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
-import { commandOf, isUnderWay } from "../decommission/Operation.ts"
-import { makeOperationStore } from "../decommission/OperationStore.ts"
-import { type Intents, openIntents, storeFailure } from "../drain/intents.ts"
+import { type Intents, openIntents, storeFailure } from "../drain/intents/Intents.ts"
+import { commandOf, isUnderWay } from "../drain/intents/Operation.ts"
+import { ownDrains, type Turn } from "../drain/intents/Turn.ts"
 import { RestartRefused } from "./api.ts"
 import { drainsOf, progressFor } from "./core/progress.ts"
-import { Claim, Renewal, StoredTurn, type Turn, Unfinished } from "./responses.ts"
+import { Claim, Renewal, Unfinished } from "./responses.ts"
 
 const TurnRequest = Schema.TaggedUnion({
   show: {},
@@ -56,12 +56,9 @@ export const openTurns = Effect.gen(function* () {
     Effect.catchTag(ask(request), "NoLeader", (error) => Effect.fail(leaderUnavailable(error)))
 })
 
-const ownDrains = (turn: Turn | null): ReadonlyArray<string> =>
-  [turn?.drained ?? [], turn?.alsoDrained ?? []].flat()
-
 const makeStore = (decisions: Decisions["Service"], intents: Intents) => ({
-  operations: makeOperationStore(intents).read,
-  read: intents.read("restart", StoredTurn, "the stored restart is"),
+  operations: intents.operations.read,
+  read: intents.restart.read,
   /** A drain is recorded before it begins and until it has ended, so a crash in between leaves none behind. */
   write: Effect.fnUntraced(function* (before: Turn | null, turn: Turn | null) {
     const wanted = turn?.isRunning === true ? drainsOf(turn.progress) : []
@@ -76,13 +73,7 @@ const makeStore = (decisions: Decisions["Service"], intents: Intents) => ({
       : (yield* Effect.mapError(decisions.read, storeFailure)).drained
     const drains = wanted.filter((node) => own.includes(node) || !earlier.includes(node))
     const [drained, alsoDrained] = [drains[0], drains.length > 1 ? drains.slice(1) : undefined]
-    const next = yield* Effect.mapError(
-      Schema.encodeEffect(StoredTurn)(turn && { ...turn, drained, alsoDrained }),
-      storeFailure
-    )
-    yield* intents.change("restart", (intent) =>
-      JSON.stringify(intent) === JSON.stringify(next) ? intent : next
-    )
+    yield* intents.restart.change(() => turn && { ...turn, drained, alsoDrained })
     for (const node of drains) yield* decide("drain", node)
   })
 })
@@ -131,7 +122,7 @@ const turnAfter = Effect.fnUntraced(function* (request: TurnRequest, turn: Turn 
   if (request._tag === "show") return turn
   if (request._tag === "cancel") return turn?.isRunning === true ? yield* underWay(turn) : null
   const startsNode = request._tag === "claim" || request.progress?.started !== undefined
-  const operation = startsNode ? (yield* store.operations).find(isUnderWay) : undefined
+  const operation = startsNode ? (yield* store.operations)?.find(isUnderWay) : undefined
   if (operation !== undefined) return yield* refuse(`${commandOf(operation)} is under way; wait for that`)
   if (request._tag === "renew") return yield* renewed(turn, request)
   const { by, nodes, runner } = request

@@ -214,7 +214,11 @@ describe("the placement of primaries by rank", () => {
   )
 })
 
-const turnOfB = (isRunning, more = {}) => ({ isRunning, progress: { inTurn: ["b"], ...more } })
+const turnOfB = (isRunning, more = {}) => ({
+  isRunning,
+  by: "test",
+  progress: { done: [], left: ["b"], inTurn: ["b"], ...more }
+})
 
 describe("a server in its turn", () => {
   it.effect("is promoted neither by the agents nor by hand, until its turn has ended", () =>

@@ -12,6 +12,7 @@ import { ApiServer, makeAgent } from "../../../src/compose.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { decommission } from "../../../src/features/decommission/feature.ts"
 import { drain } from "../../../src/features/drain/feature.ts"
+import { Overrides } from "../../../src/features/drain/Overrides.ts"
 import { Turns } from "../../../src/features/drain/Turns.ts"
 import { groups } from "../../../src/features/groups/feature.ts"
 import { okToStop } from "../../../src/features/okToStop/feature.ts"
@@ -55,7 +56,7 @@ export const makeFleet = Effect.fnUntraced(function* (
   const platform = makeMemoryPlatform(joinsAs)
   const agents = new Map<
     string,
-    { services: Context.Context<ApiServer | PeerCalls | Replicas | Turns>; scope: Scope.Scope }
+    { services: Context.Context<ApiServer | Overrides | PeerCalls | Replicas | Turns>; scope: Scope.Scope }
   >()
   const start = Effect.fnUntraced(function* (id: string, node = {}) {
     const program = makeAgent([
@@ -134,6 +135,9 @@ export const makeFleet = Effect.fnUntraced(function* (
         send("POST", { nodes: [id] }),
         send("PUT", { progress: { done: [], left: [id], drain: id } })
       ),
+    /** Stores an intent at the leader, as another release might have. */
+    storeIntent: (name: string, intent: unknown) =>
+      Context.get(agents.get("n1").services, Overrides).decisions.changeIntent(name, () => intent),
     /** The calls of `n2` to the other agents. */
     calls: () => Context.get(agents.get("n2").services, PeerCalls),
     place: (group: string) => Context.get(agents.get("n2").services, Replicas).place(group, 3),

@@ -6,14 +6,9 @@ import { afterChange, CliFailure, exitCode, refusedError, usageError } from "../
 import { nodeId } from "../../../cli/nodeId.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { makeProgressLine } from "../../../cli/print/progressLine.ts"
+import { isUnderWay, Replacement } from "../../drain/intents/Operation.ts"
 import { DecommissionGroup } from "../api.ts"
-import { isUnderWay } from "../Operation.ts"
-import {
-  DecommissionReport,
-  type DecommissionRequest,
-  DecommissionsReport,
-  Replacement
-} from "../responses.ts"
+import { DecommissionReport, type DecommissionRequest, DecommissionsReport } from "../responses.ts"
 import {
   describeBlockers,
   describePlan,

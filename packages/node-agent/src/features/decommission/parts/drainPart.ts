@@ -6,11 +6,11 @@ import { Effect, Option, Result } from "effect"
 
 import { type Blocker, type Mode, type PartReport, pending } from "../../../runtime/engines/MemberRemover.ts"
 import { describeWorkloads } from "../../drain/cli/awaitEmpty.ts"
+import { commandOf, type Operation, serversOf } from "../../drain/intents/Operation.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Workload } from "../../drain/responses.ts"
 import { Workloads } from "../../drain/Workloads.ts"
 import { shardBlockers, spacesWithCopies } from "../core/shardRoom.ts"
-import { commandOf, type Operation, serversOf } from "../Operation.ts"
 
 /** Takes the next step of the drain. */
 export const stepInDrain = Effect.fnUntraced(function* (operation: Operation, mode: Mode) {

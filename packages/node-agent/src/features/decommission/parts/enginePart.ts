@@ -3,8 +3,8 @@ import { Effect } from "effect"
 
 import { blocked, type Consent, type Mode, type PartReport } from "../../../runtime/engines/MemberRemover.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
+import type { EngineIntent } from "../../drain/intents/Operation.ts"
 import { MemberDrivers } from "../MemberDrivers.ts"
-import type { EngineIntent } from "../Operation.ts"
 
 /** What to do when the agent that leads cannot reach an engine at all. */
 export const backendRemedy = "give every voter the backend"

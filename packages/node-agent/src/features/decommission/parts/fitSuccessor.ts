@@ -6,7 +6,7 @@ import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
 import { driverIdOf } from "../../../runtime/engines/core/leadership.ts"
 import { settled, whyMayNotLead } from "../../../runtime/engines/core/mayLead.ts"
 import type { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
-import type { GroupIntent } from "../Operation.ts"
+import type { GroupIntent } from "../../drain/intents/Operation.ts"
 
 /** Why no other voter could take over from the member that leaves, for a dry run. Other steps may come before that handover. */
 export const successorBlockers = Effect.fnUntraced(function* (

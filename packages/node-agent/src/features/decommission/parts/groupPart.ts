@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import { groupPhrase } from "../../../core/groupPhrase.ts"
 import type { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import type { Consent, Mode, PartReport } from "../../../runtime/engines/MemberRemover.ts"
-import type { GroupIntent } from "../Operation.ts"
+import type { GroupIntent } from "../../drain/intents/Operation.ts"
 import { successorBlockers, withFitSuccessor } from "./fitSuccessor.ts"
 
 export interface GroupOrder {

@@ -2,9 +2,9 @@
 import { Effect } from "effect"
 
 import { blocked, type Mode, type PartReport } from "../../../runtime/engines/MemberRemover.ts"
+import { intentsOf, type Operation } from "../../drain/intents/Operation.ts"
 import { unreadableRemedy } from "../groupDelegates.ts"
 import { MemberDrivers } from "../MemberDrivers.ts"
-import { intentsOf, type Operation } from "../Operation.ts"
 import { stepInDrain } from "./drainPart.ts"
 import { stepInEngine } from "./enginePart.ts"
 

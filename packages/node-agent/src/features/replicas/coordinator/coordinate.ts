@@ -105,7 +105,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
       agentVoters: voterIds(agents.current().list).filter((id) => !retired.includes(id)),
       picture,
       plan: plan(picture),
-      policy: { ...settings(), isPaused: orders.isPaused },
+      policy: { ...settings(), isPaused: orders.isPaused, unreadable: orders.unreadable },
       wantedProblem: known.problem,
       now
     }

@@ -7,6 +7,8 @@ import type { Picture, PlannedMove, ReplicaPlan } from "./planning.ts"
 export interface Policy {
   readonly mode: "advise" | "act"
   readonly isPaused: boolean
+  /** Why a stored intent cannot be decoded. No step is taken meanwhile. */
+  readonly unreadable?: string | undefined
   readonly movesPerNode: number
   readonly backpressureCpu: number
 }
@@ -65,7 +67,12 @@ const isRestarting = ({ voters }: GroupPicture, { nodes }: Picture) =>
   voters.some(({ node = "" }) => nodes.get(node)?.hasTurn === true)
 
 /** During a pause, only a drain goes on. */
-export const mayActIn = (group: GroupPicture, picture: Picture, { isPaused, mode }: Policy): boolean => {
+export const mayActIn = (
+  group: GroupPicture,
+  picture: Picture,
+  { isPaused, mode, unreadable }: Policy
+): boolean => {
+  if (unreadable !== undefined) return false
   if (mode === "advise" || !isPaused) return mode === "act"
   const nodes = [
     ...[...group.members, ...group.replicas].map(({ node }) => node),
@@ -81,6 +88,7 @@ export const balancingHolds = ({ nodes }: Picture, policy: Policy): ReadonlyArra
   const restarting = all.filter(({ hasTurn }) => hasTurn).map(({ id }) => id)
   const limit = Math.round(policy.backpressureCpu * 100)
   return [
+    ...(policy.unreadable === undefined ? [] : [`no replica moves, because ${policy.unreadable}`]),
     ...(policy.isPaused ? ["paused: only drains go on until coterie resume"] : []),
     ...(busy.length > 0 ? [`balancing is waiting: the CPU of ${fewOf(busy)} is above ${limit}%`] : []),
     ...(restarting.length > 0 ? [`balancing is waiting for the restart of ${fewOf(restarting)}`] : [])

@@ -3,7 +3,7 @@ import { Duration, Effect } from "effect"
 
 import { type Agent, ask } from "../../../cli/client/askAgent.ts"
 import { DecommissionGroup } from "../../decommission/api.ts"
-import { isUnderWay } from "../../decommission/Operation.ts"
+import { isUnderWay } from "../../drain/intents/Operation.ts"
 import { OkToStopApi } from "../../okToStop/api.ts"
 import { RestartApi } from "../api.ts"
 
