@@ -315,3 +315,28 @@ tests:
       - expr: *firing
         eval_time: 62m
         exp_samples: []
+
+  - name: a sick group is named, also across a change of coordinator, and one that is being repaired is not
+    interval: 1m
+    input_series:
+      - series: 'coterie_replicas_unhealthy_group{job="a", instance="n1", group="down", state="unavailable"}'
+        values: 1x15
+      - series: 'coterie_replicas_unhealthy_group{job="a", instance="n1", group="short", state="degraded"}'
+        values: 1x4 stale
+      - series: 'coterie_replicas_unhealthy_group{job="a", instance="n2", group="short", state="degraded"}'
+        values: _x5 1x10
+      - series: 'coterie_replicas_unhealthy_group{job="a", instance="n1", group="repaired", state="degraded"}'
+        values: 1x5 stale
+      - series: 'coterie_replicas_move_age_seconds{job="a", instance="n1", group="large", stage="learner"}'
+        values: 3300+60x15
+    promql_expr_test:
+      - expr: &groups count by (alertname, group) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - { labels: '{alertname="CoterieGroupUnavailable", group="down"}', value: 1 }
+      - expr: *groups
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="CoterieGroupUnavailable", group="down"}', value: 1 }
+          - { labels: '{alertname="CoterieGroupDegraded", group="short"}', value: 1 }
+          - { labels: '{alertname="CoterieReplicaMoveSlow", group="large"}', value: 1 }

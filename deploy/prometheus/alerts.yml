@@ -172,6 +172,33 @@ groups:
           summary: "A write to {{ $labels.job }} takes {{ $value | humanizeDuration }} longer than under the best leader."
           command: coterie groups
 
+  - name: coterie-replicas
+    rules:
+      - alert: CoterieGroupUnavailable
+        expr: max by (job, group) (coterie_replicas_unhealthy_group{state="unavailable"}) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "Group {{ $labels.group }} of {{ $labels.job }} has no leader with a majority, or cannot be read."
+          command: "coterie why replicas {{ $labels.group }}"
+
+      - alert: CoterieGroupDegraded
+        # By default, the agents begin a repair after five minutes.
+        expr: max by (job, group) (coterie_replicas_unhealthy_group{state="degraded"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Group {{ $labels.group }} of {{ $labels.job }} is degraded, and no repair is in progress."
+          command: "coterie why replicas {{ $labels.group }}"
+
+      - alert: CoterieReplicaMoveSlow
+        # Raise the hour if your largest group takes longer to copy.
+        expr: max by (job, group) (coterie_replicas_move_age_seconds) > 3600
+        labels: { severity: warning }
+        annotations:
+          summary: "A replica of group {{ $labels.group }} of {{ $labels.job }} has been moving for {{ $value | humanizeDuration }}."
+          command: "coterie why replicas {{ $labels.group }}"
+
   - name: coterie-slots
     rules:
       - alert: CoterieSlotsUnserved

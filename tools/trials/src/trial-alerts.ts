@@ -4,7 +4,7 @@ import { parseArgs } from "node:util"
 import { Effect } from "effect"
 
 import { clusters, runAlertsTrial } from "./alerts/runAlertsTrial.ts"
-import { alertNames, panelQueries } from "./alerts/shipped.ts"
+import { alertNames, panelQueries, platformAlerts } from "./alerts/shipped.ts"
 import { bundleAgent } from "./harness/bundleAgent.ts"
 
 const { job, only } = parseArgs({ options: { job: { type: "string" }, only: { type: "string" } } }).values
@@ -27,7 +27,9 @@ console.log(`${fired.size} of ${alertNames.length} alerts fired for their faults
 console.log(`${panels.size} of the dashboard's ${panelQueries.length} queries returned data`)
 
 const untried = [
-  ...alertNames.filter((name) => !fired.has(name)).map((name) => `${name} has no fault`),
+  ...alertNames
+    .filter((name) => !fired.has(name) && !platformAlerts.includes(name))
+    .map((name) => `${name} has no fault`),
   ...panelQueries.filter(({ name }) => !panels.has(name)).map(({ name }) => `no data for ${name}`)
 ]
 const isWhole = job === undefined && only === undefined

@@ -1,8 +1,10 @@
 /** The verdict, the leaders' places, and the nodes. */
 import type { Finding, Unchecked } from "@coterie/election"
+import { fewOf } from "@coterie/election/rules"
 import type { ComponentChildren } from "preact"
 
 import { groupPhrase, onlyGroup } from "../../src/core/groupPhrase.ts"
+import type { ReplicasReport } from "../../src/features/replicas/responses.ts"
 import { bySentence } from "../../src/runtime/status/core/sentencesOf.ts"
 import { nameOf, placementOf } from "../cluster/placement.ts"
 import {
@@ -40,8 +42,10 @@ export const Overview = ({ status }: { readonly status: Status }) => {
   const store = useStore()
   const groups = store.data?.groups ?? []
   const problems = [...status.problems, ...(useShards().data?.spaces.flatMap(problemsOf) ?? [])]
-  const moves = useReplicas().data?.moves
-  const [tone, headline] = alarmOf(status, problems.length, groups) ?? calmVerdictOf(status, groups, moves)
+  const platform = useReplicas().data
+  const [tone, headline] =
+    alarmOf(status, problems.length, groups, platform?.groups) ??
+    calmVerdictOf(status, groups, platform?.moves)
   const leaders = (groups.length > 0 || status.backend !== undefined) && (
     <Leaders status={status} store={store} />
   )
@@ -176,24 +180,28 @@ type Headline = readonly [Tone, string]
 const alarmOf = (
   { findings, node, status }: Status,
   problems: number,
-  groups: ReadonlyArray<Group>
+  groups: ReadonlyArray<Group>,
+  tenants: ReplicasReport["groups"] = []
 ): Headline | undefined => {
   if (status === "failed") return ["bad", `The agent on ${node} has failed`]
   if (status === "starting") return ["info", `The agent on ${node} is starting`]
   if (problems === 0) return undefined
-  const [stopped, ...others] = groups.filter(({ alive, needed }) => alive < needed)
-  if (stopped === undefined && listWith(findings, "level").some(({ level }) => level === "outage"))
+  const stopped = groups.filter(({ alive, needed }) => alive < needed)
+  if (stopped.length > 0) return ["bad", `${subjectOf(stopped, "has", "have")} no quorum, so writes fail`]
+  const unavailable = tenants.filter(({ state }) => state === "unavailable")
+  if (unavailable.length > 0) return ["bad", `${subjectOf(unavailable, "is", "are")} unavailable`]
+  if (listWith(findings, "level").some(({ level }) => level === "outage"))
     return ["bad", "The engine has an outage, so requests fail"]
-  if (stopped === undefined)
-    return [
-      "warn",
-      problems === 1 ? "1 problem needs attention" : `${whole(problems)} problems need attention`
-    ]
-  const which =
-    others.length === 0
-      ? `${stopped.group === onlyGroup ? "The engine" : `Group ${stopped.group}`} has`
-      : `${whole(others.length + 1)} groups have`
-  return ["bad", `${which} no quorum, so writes fail`]
+  const degraded = tenants.filter(({ state }) => state === "degraded")
+  if (degraded.length > 0) return ["warn", `${subjectOf(degraded, "is", "are")} degraded`]
+  return ["warn", problems === 1 ? "1 problem needs attention" : `${whole(problems)} problems need attention`]
+}
+
+/** The first few of the groups by name, with the verb that fits their number. */
+const subjectOf = (groups: ReadonlyArray<{ readonly group: string }>, one: string, many: string): string => {
+  const names = groups.map(({ group }) => group)
+  if (names.length > 1) return `Groups ${fewOf(names)} ${many}`
+  return `${names[0] === onlyGroup ? "The engine" : `Group ${names[0]}`} ${one}`
 }
 
 const calmVerdictOf = (

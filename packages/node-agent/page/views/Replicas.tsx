@@ -49,7 +49,10 @@ export const Replicas = () => {
   const { holds, mode } = reading.data
   const nodes = reading.data.nodes.toSorted((a, b) => byName(a.node, b.node))
   const rows = rowsOf(reading.data)
-  const unsettled = rows.filter(({ planned, state }) => state !== "ok" || planned !== undefined)
+  const unsettled = rows.filter(
+    ({ planned, replicas, state }) =>
+      state !== "ok" || planned !== undefined || replicas.some(({ kept }) => kept !== undefined)
+  )
   return (
     <Card
       title="Replicas"
@@ -206,6 +209,7 @@ const Progress = ({ isAdvice, row }: { readonly row: Row; readonly isAdvice: boo
   const { move, planned, problem, state } = row
   const details = [
     problem,
+    ...row.replicas.map(({ kept }) => kept),
     move && `${move.step} · ${duration(move.ageMs)}`,
     planned && `${isAdvice ? "advised" : "next"}: ${routeOf(planned)}`
   ]

@@ -40,14 +40,14 @@ const storeOf = ({ groups }) => ({
 })
 
 /** The page follows later changes of the report. */
-const openWith = async (report, notes = []) => {
+const openWith = async (report, notes = [], problems = []) => {
   const agent = await startAgent(agentConfig("n1"))
   const page = await newTab()
   await page.route("**/v1/replicas", (route) => route.fulfill({ json: report }))
   await page.route("**/v1/store", (route) => route.fulfill({ json: storeOf(report) }))
   const status = await (await fetch(`${agent.url}/v1/status`)).json()
   await page.route("**/v1/status", (route) =>
-    route.fulfill({ json: { ...status, status: "ok", problems: [], notes, replicas: { mode: "act" } } })
+    route.fulfill({ json: { ...status, status: "ok", problems, notes, replicas: { mode: "act" } } })
   )
   await page.goto(`${agent.url}/ui`)
   return page
@@ -85,6 +85,18 @@ describe.skipIf(!hasBrowser)("the card of replicas", () => {
     await sees(replicas.getByRole("columnheader"), "dead")
     await sees(replicas, "n2 is at 91 % CPU")
     await assertAccessible(page)
+  })
+
+  it("names the sick groups in the headline, and says why a replica is kept", async () => {
+    const report = platformOf(3, 5)
+    const [kept, ...sick] = report.groups
+    for (const group of sick) group.state = "degraded"
+    kept.replicas.push({ name: "n4", node: "n4", role: "stray", kept: "nothing proves the removal of n4" })
+    const page = await openWith(report, [], ["a voter is down"])
+    await sees(page, "Groups t1 and t2 are degraded")
+    await sees(card(page, "Replicas"), "nothing proves the removal of n4")
+    sick[1].state = "unavailable"
+    await sees(page, "Group t2 is unavailable")
   })
 
   it("stays short with 1,000 groups on 50 nodes, and finds a group by its state or its node", async () => {

@@ -9,6 +9,13 @@ const rules = read("prometheus/alerts.yml")
 /** The names of all alerts. */
 export const alertNames: ReadonlyArray<string> = rules.match(/(?<=- alert: )\w+/g) ?? []
 
+/** The trial runs no platform, so only `alerts.test.yml` covers these alerts. */
+export const platformAlerts: ReadonlyArray<string> =
+  rules
+    .split(/^ {2}- name: /m)
+    .find((group) => group.startsWith("coterie-replicas"))
+    ?.match(/(?<=- alert: )\w+/g) ?? []
+
 /** How much faster than in production the trial's time runs. */
 export interface Scale {
   readonly divisor: number
@@ -34,9 +41,11 @@ interface Dashboard {
   }>
 }
 
-/** Each query of the dashboard, under its panel's title and its letter. */
+/** Each query of the dashboard, under its panel's title and its letter. Those about a platform's replicas are left out. */
 export const panelQueries: ReadonlyArray<{ readonly name: string; readonly expr: string }> = (
   JSON.parse(read("grafana/dashboard.json")) as Dashboard
 ).panels.flatMap(({ targets = [], title }) =>
-  targets.map(({ expr, refId }) => ({ name: `${title} (${refId})`, expr }))
+  targets
+    .filter(({ expr }) => !expr.includes("coterie_replicas_"))
+    .map(({ expr, refId }) => ({ name: `${title} (${refId})`, expr }))
 )

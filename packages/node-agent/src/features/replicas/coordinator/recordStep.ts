@@ -21,6 +21,10 @@ const groups = Metric.gauge("replicas_groups", {
   description: "Replicated groups by state; reported by the agents' leader"
 })
 
+const unhealthy = Metric.gauge("replicas_unhealthy_group", {
+  description: "1 for each group that is degraded or unavailable, by name; reported by the agents' leader"
+})
+
 const moveAge = Metric.gauge("replicas_move_age_seconds", {
   description: "Age of each running move, by group and stage; reported by the agents' leader"
 })
@@ -65,6 +69,11 @@ export const makeGauges = Effect.gen(function* () {
     const values = [
       ...(["ok", "moving", "degraded", "unavailable", "unmanaged"] as const).map(
         (state) => [Metric.withAttributes(groups, { state }), byState.get(state)?.length ?? 0] as const
+      ),
+      ...(["degraded", "unavailable"] as const).flatMap((state) =>
+        (byState.get(state) ?? []).map(
+          ({ group }) => [Metric.withAttributes(unhealthy, { group, state }), 1] as const
+        )
       ),
       ...runningMoves(round).map(({ ageMs, group }) => {
         const stage = all.get(group)?.moves[0]?.stage ?? "prepared"
