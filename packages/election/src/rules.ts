@@ -21,4 +21,4 @@ export {
 } from "./engines/diagnosis/core/rule.ts"
 export { shellLine, shellWord } from "./engines/diagnosis/core/shellLine.ts"
 export { nodeOfReplica, replicaName } from "./engines/members/core/replicaNames.ts"
-export { nextRemovalStep } from "./engines/members/core/nextRemovalStep.ts"
+export { nextAdditionStep, nextRemovalStep } from "./engines/members/core/nextRemovalStep.ts"

@@ -71,7 +71,9 @@ const causes: Record<string, string> = {
   operator: "an operator asked for it",
   locality: "the agents found a better place",
   drain: "its node is draining",
-  pin: "it is pinned there"
+  pin: "it is pinned there",
+  decommission: "the old leader is being taken out",
+  replicas: "the old leader's replica is being removed"
 }
 
 const describeCause = ({ cause, from }: Change): string => {

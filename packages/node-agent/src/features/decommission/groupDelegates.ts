@@ -10,8 +10,10 @@ import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
 import { Consent, Mode, PartReport } from "../../runtime/engines/MemberRemover.ts"
 import { gather, livingAgents } from "../../runtime/peers/gather.ts"
 import { GroupIntent } from "../drain/intents/Operation.ts"
+import { Groups } from "../groups/Groups.ts"
 import { abandonWhen } from "./abandonCall.ts"
 import { localGroups } from "./localGroups.ts"
+import type { Fence } from "./makeFence.ts"
 import { type GroupOrder, stepInGroup } from "./parts/groupPart.ts"
 
 /** The request says whether the caller only checks, as it is switched off itself. Earlier releases send null. */
@@ -50,7 +52,12 @@ const membersCall = PeerCall.make({
 
 const stepCall = PeerCall.make({
   name: "decommission.step",
-  request: Schema.Struct({ intent: GroupIntent, consent: Consent, mode: Mode }),
+  request: Schema.Struct({
+    intent: GroupIntent,
+    consent: Consent,
+    mode: Mode,
+    token: Schema.optional(Schema.Finite)
+  }),
   reply: PartReport,
   ...slow
 })
@@ -67,12 +74,12 @@ export interface GroupDelegates {
 }
 
 /** Serves this agent's groups to the others until the scope closes. */
-export const makeGroupDelegates = Effect.fnUntraced(function* (isEnabled: () => boolean) {
+export const makeGroupDelegates = Effect.fnUntraced(function* (isEnabled: () => boolean, fence: Fence) {
   const membership = yield* Membership
   // Without the circuit breaker: a check must know whether an agent answers now, not whether it did 10 s ago.
   const calls = yield* PeerCalls
   const local = yield* localGroups
-  const { thorough } = yield* EngineHealth
+  const delegate = { fence, readEngines: (yield* EngineHealth).thorough, observer: (yield* Groups).observer }
   const serve = Effect.fnUntraced(function* <Request, Reply>(
     peerCall: PeerCall<Request, Reply, string>,
     handler: (request: Request) => Effect.Effect<Reply, string>
@@ -90,7 +97,7 @@ export const makeGroupDelegates = Effect.fnUntraced(function* (isEnabled: () => 
   )
   const stepAt = yield* serve(stepCall, (order) =>
     isEnabled() || order.mode === "check"
-      ? Effect.flatMap(local.read(order.intent.group), (view) => stepInGroup(view, order, thorough))
+      ? Effect.flatMap(local.read(order.intent.group), (view) => stepInGroup(view, order, delegate))
       : Effect.fail(notEnabled)
   )
   const living = Effect.map(membership.members, livingAgents)

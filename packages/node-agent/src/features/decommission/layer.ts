@@ -12,6 +12,7 @@ import { type decommissionSections, switchedOff } from "./config.ts"
 import { makeGroupDelegates } from "./groupDelegates.ts"
 import { serveDecommissions } from "./handlers.ts"
 import { makeLeaderRequests } from "./leaderRequests.ts"
+import { makeFence } from "./makeFence.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
 import { makeOperationStore } from "./OperationStore.ts"
 
@@ -40,7 +41,7 @@ const serve = Effect.fnUntraced(function* (isEnabled: () => boolean) {
   const { election, intents } = yield* openIntents
   const { all } = yield* OpenEngines
   const removing = all.filter(({ session }) => session().removal !== undefined)
-  const drivers = { groups: yield* makeGroupDelegates(isEnabled), removing }
+  const drivers = { groups: yield* makeGroupDelegates(isEnabled, makeFence(election)), removing }
   const { ask, start } = yield* makeLeaderRequests(makeOperationStore(intents), election, isEnabled).pipe(
     Effect.provideService(MemberDrivers, drivers)
   )

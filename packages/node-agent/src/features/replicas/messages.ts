@@ -274,6 +274,8 @@ const StepReply = Schema.Struct({
   sent: Schema.optional(
     Schema.Struct({
       change: Schema.String,
+      /** The id of the member that it concerns. Earlier releases don't say. */
+      member: Text,
       outcome: Schema.Literals(["Accepted", "NotYet", "Refused", "Unknown"]),
       detail: Text
     })

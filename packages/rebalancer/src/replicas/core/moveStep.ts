@@ -1,5 +1,5 @@
 /** The steps of a move: admit a learner, start it, wait until it has caught up, give it a vote, and remove the old voter. */
-import { nextRemovalStep } from "@coterie/election/rules"
+import { nextAdditionStep } from "@coterie/election/rules"
 
 import type { HostedReplica } from "./GroupFacts.ts"
 import { asReplicaStep, removeVoter } from "./removeVoter.ts"
@@ -52,15 +52,11 @@ const takeOver = (
 const bringInLearner = (replica: HostedReplica, { member }: Move, group: Standing): ReplicaStep => {
   const { isRunning, isStarting, name, node, url } = replica
   const canPromote = group.reading.joinsAs === "learner"
-  const step = nextRemovalStep(
+  const step = nextAdditionStep(
     {
-      old: { id: "", name: "" },
-      replacement: {
-        name,
-        peerAddress: member?.peerAddress ?? replica.peerAddress,
-        clientAddress: url.replace(/^\w+:\/\//, "").replace(/\/$/, ""),
-        wasListed: false
-      }
+      name,
+      peerAddress: member?.peerAddress ?? replica.peerAddress,
+      clientAddress: url.replace(/^\w+:\/\//, "").replace(/\/$/, "")
     },
     {
       ...group.reading,

@@ -44,6 +44,12 @@ export const rolesIn = (reading: MembersReading, removal: MemberRemoval): Roles 
   }
 }
 
+/** The roles when a member is added and none leaves. */
+export const rolesInAddition = (reading: MembersReading, wanted: Newcomer): Roles => {
+  const newcomer = findNewcomer(reading, wanted)
+  return { old: undefined, newcomer, others: reading.members.filter((one) => one !== newcomer), held: [] }
+}
+
 /** A learner has no name until it has started, so its address identifies it. */
 export const findNewcomer = (
   { joinsAs, members }: MembersReading,

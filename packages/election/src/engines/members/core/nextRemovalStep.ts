@@ -7,6 +7,7 @@
  */
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import {
+  findNewcomer,
   isHealthyVoter,
   keepsSeat,
   type MemberRemoval,
@@ -15,7 +16,7 @@ import {
   rolesIn
 } from "./MemberRemoval.ts"
 import type { GroupMember, MemberChange, MembersReading, Newcomer, ReplicaSet } from "./MembersReading.ts"
-import { type Blocker, removalBlockers } from "./removalBlockers.ts"
+import { additionBlockers, type Blocker, removalBlockers } from "./removalBlockers.ts"
 
 /** What to do now. */
 export type RemovalStep =
@@ -44,10 +45,17 @@ export const nextRemovalStep = (removal: MemberRemoval, reading: MembersReading)
     return refill(removal.replacement, roles)
   if (old?.answers === false) return remove(old)
   return (
-    bringIn(removal, reading, roles) ??
+    (removal.replacement && bringIn(removal.replacement, reading, roles.newcomer)) ??
     (old && (moveOff(old, reading, roles) ?? leave(old, reading, roles))) ??
     awaitCopies(reading) ?? { _tag: "Done" }
   )
+}
+
+/** The next step of adding a voter while no member leaves. It is `Done` once the new member votes and has caught up. */
+export const nextAdditionStep = (newcomer: Newcomer, reading: MembersReading): RemovalStep => {
+  const blockers = additionBlockers(newcomer, reading)
+  if (blockers.length > 0) return { _tag: "Blocked", blockers }
+  return bringIn(newcomer, reading, findNewcomer(reading, newcomer)) ?? { _tag: "Done" }
 }
 
 /** An empty node has forgotten what it acknowledged. So it may start only when all other voters and copies have that. */
@@ -68,14 +76,12 @@ const refill = (
 const catchUp = ({ entriesBehind, name }: GroupMember): RemovalStep =>
   wait(`${name} to catch up${entriesBehind === undefined ? "" : ` (${entriesBehind} entries behind)`}`)
 
-/** Undefined once the replacement is a healthy voter. */
+/** Undefined once the new member is a healthy voter. */
 const bringIn = (
-  { replacement }: MemberRemoval,
+  { clientAddress, name, peerAddress }: Newcomer,
   reading: MembersReading,
-  { newcomer }: Roles
+  newcomer: GroupMember | undefined
 ): RemovalStep | undefined => {
-  if (replacement === undefined) return undefined
-  const { clientAddress, name, peerAddress } = replacement
   const start = { _tag: "Start", newcomer: { name, peerAddress, clientAddress } } as const
   if (newcomer === undefined) {
     return reading.joinsAs === "learner"

@@ -13,9 +13,10 @@ import {
   moveOf,
   type Roles,
   rolesIn,
+  rolesInAddition,
   someNames
 } from "./MemberRemoval.ts"
-import type { MembersReading, ReplicaSet } from "./MembersReading.ts"
+import type { MembersReading, Newcomer, ReplicaSet } from "./MembersReading.ts"
 
 /** Something that forbids the next change, and what the operator can do about it. */
 export interface Blocker {
@@ -37,16 +38,29 @@ export const removalBlockers = (removal: MemberRemoval, reading: MembersReading)
     .filter((found) => typeof found === "object")
 }
 
+/** Every blocker of adding a member while none leaves. */
+export const additionBlockers = (newcomer: Newcomer, reading: MembersReading): ReadonlyArray<Blocker> => {
+  const facts = { ...rolesInAddition(reading, newcomer), removal: { replacement: newcomer }, reading }
+  return [permissionIsMissing, votersAreDown, foreignLearner, nameIsTaken, addressIsTaken]
+    .flatMap((rule) => rule(facts))
+    .filter((found) => typeof found === "object")
+}
+
 /** How many voters the group has in the end. */
 export const votersAfter = ({ replacement }: MemberRemoval, { others }: Roles): number =>
   others.filter(({ isVoter }) => isVoter).length + (replacement === undefined ? 0 : 1)
 
 type Facts = Roles & { readonly removal: MemberRemoval; readonly reading: MembersReading }
-type Rule = (facts: Facts) => Blocker | ReadonlyArray<Blocker> | false | undefined
+type Rule<Given = Facts> = (facts: Given) => Blocker | ReadonlyArray<Blocker> | false | undefined
 
-const isGone = ({ old, removal }: Facts): boolean => old?.answers === false && removal.isDead === true
+/** The rules that take only these facts also apply to an addition. */
+type JoinFacts = Omit<Facts, "removal"> & {
+  readonly removal: Pick<MemberRemoval, "isDead"> & { readonly replacement?: Newcomer | undefined }
+}
 
-const permissionIsMissing: Rule = ({ reading: { missingPermission } }) =>
+const isGone = ({ old, removal }: JoinFacts): boolean => old?.answers === false && removal.isDead === true
+
+const permissionIsMissing: Rule<JoinFacts> = ({ reading: { missingPermission } }) =>
   missingPermission !== undefined && {
     problem: "the agents' user may not change the members",
     remedy: `grant it ${missingPermission}`
@@ -59,7 +73,7 @@ const oldIsSilent: Rule = ({ old, removal }) =>
     remedy: "start it, or add --dead if it is gone for good"
   }
 
-const votersAreDown: Rule = (facts) => {
+const votersAreDown: Rule<JoinFacts> = (facts) => {
   const down = facts.others.filter(({ answers, isVoter }) => isVoter && !answers).map(({ name }) => name)
   // Removing a dead member only helps the others.
   if (down.length === 0 || (isGone(facts) && facts.removal.replacement === undefined)) return undefined
@@ -107,7 +121,7 @@ const replacedHasNoVote: Rule = ({ old, removal }) =>
         : `start ${removal.replacement.name} as ${old.name} was started, then decommission ${old.name}`
   }
 
-const foreignLearner: Rule = ({ newcomer, others, reading, removal }) => {
+const foreignLearner: Rule<JoinFacts> = ({ newcomer, others, reading, removal }) => {
   const learner = others.find(({ isVoter }) => !isVoter)
   if (reading.joinsAs !== "learner" || removal.replacement === undefined || newcomer !== undefined)
     return undefined
@@ -119,7 +133,7 @@ const foreignLearner: Rule = ({ newcomer, others, reading, removal }) => {
   )
 }
 
-const nameIsTaken: Rule = (facts) => {
+const nameIsTaken: Rule<JoinFacts> = (facts) => {
   const { newcomer, old, others, removal } = facts
   const name = removal.replacement?.name
   if (name === undefined || newcomer !== undefined) return undefined
@@ -131,7 +145,7 @@ const nameIsTaken: Rule = (facts) => {
   )
 }
 
-const addressIsTaken: Rule = (facts) => {
+const addressIsTaken: Rule<JoinFacts> = (facts) => {
   const { newcomer, old, others, removal } = facts
   if (newcomer !== undefined || removal.replacement === undefined) return undefined
   const staying = old === undefined || isGone(facts) ? others : [old, ...others]

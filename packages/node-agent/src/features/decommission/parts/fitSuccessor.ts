@@ -19,34 +19,59 @@ export const successorBlockers = Effect.fnUntraced(function* (
     replacement !== undefined &&
     !reading.members.some(({ id, isVoter, name }) => isVoter && name === replacement.name && id !== old.id)
   if (reading.leader !== old.id || awaitsReplacement) return []
-  const toAnyVoter = { _tag: "TransferLeadership", member: "" } as const
-  const handOver = { _tag: "Change", change: toAnyVoter, summary: "" } as const
-  const step = yield* withFitSuccessor(handOver, reading, intent, readEngines)
-  return step._tag === "Blocked" ? step.blockers : []
+  const candidates = (yield* candidatesIn(reading, intent, readEngines)) ?? []
+  return candidates.some(mayLead) ? [] : candidates.map(asBlocker)
 })
 
 /** The same step, unless it is a handover to a member that may not lead. Then another voter takes over, or the removal is blocked. */
 export const withFitSuccessor = Effect.fnUntraced(function* (
   step: RemovalStep,
-  { members }: MembersReading,
+  reading: MembersReading,
   intent: GroupIntent,
   readEngines: EngineHealth["Service"]["thorough"]
 ): Effect.fn.Return<RemovalStep> {
   if (step._tag !== "Change" || step.change._tag !== "TransferLeadership") return step
+  const candidates = yield* candidatesIn(reading, intent, readEngines)
+  if (candidates === undefined) return step
+  const { member: chosen } = step.change
+  const fit = candidates.find((one) => one.id === chosen && mayLead(one)) ?? candidates.find(mayLead)
+  return fit === undefined
+    ? { _tag: "Blocked", blockers: candidates.map(asBlocker) }
+    : {
+        _tag: "Change",
+        change: { _tag: "TransferLeadership", member: fit.id },
+        summary: `hand leadership to ${fit.name}`
+      }
+})
+
+/** A voter that has caught up, and why it may not lead. */
+interface Candidate {
+  readonly id: string
+  readonly name: string
+  readonly problem: string | undefined
+}
+
+const mayLead = ({ problem }: Candidate): boolean => problem === undefined
+
+const asBlocker = ({ problem = "" }: Candidate) => ({ problem, remedy: "coterie status says what to do" })
+
+const candidatesIn = Effect.fnUntraced(function* (
+  { members }: MembersReading,
+  intent: GroupIntent,
+  readEngines: EngineHealth["Service"]["thorough"]
+): Effect.fn.Return<ReadonlyArray<Candidate> | undefined> {
   const [found] = (yield* readEngines).flatMap(({ name, reading }) =>
     reading.groups
       .filter((group) => [driverIdOf(group), `${name}/${driverIdOf(group)}`].includes(intent.group))
       .map((group) => ({ reading, group: settled(group) }))
   )
   // An engine of your own may report no reading of the group.
-  if (found === undefined) return step
+  if (found === undefined) return undefined
   const { group, reading } = found
-  const chosen = step.change.member
-  const candidates = members
+  return members
     .filter(
       ({ answers, id, isCaughtUp, isVoter }) => isVoter && answers && isCaughtUp && id !== intent.old.id
     )
-    .toSorted((a, b) => Number(b.id === chosen) - Number(a.id === chosen))
     .map(({ id, name }) => {
       const member = reading.members.find((one) => isCalled(one, name))?.name ?? name
       // A reading that is made of the groups lags, and may not show the replacement's vote yet. Its data has just been copied.
@@ -55,18 +80,4 @@ export const withFitSuccessor = Effect.fnUntraced(function* (
         !group.copies.some((copy) => copy.member === member && copy.canLead)
       return { id, name, problem: isNew ? undefined : whyMayNotLead(reading, group, member) }
     })
-  const fit = candidates.find(({ problem }) => problem === undefined)
-  return fit === undefined
-    ? {
-        _tag: "Blocked",
-        blockers: candidates.map(({ problem = "" }) => ({
-          problem,
-          remedy: "coterie status says what to do"
-        }))
-      }
-    : {
-        _tag: "Change",
-        change: { _tag: "TransferLeadership", member: fit.id },
-        summary: `hand leadership to ${fit.name}`
-      }
 })

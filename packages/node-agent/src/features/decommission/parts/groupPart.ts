@@ -6,19 +6,33 @@ import { groupPhrase } from "../../../core/groupPhrase.ts"
 import type { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import type { Consent, Mode, PartReport } from "../../../runtime/engines/MemberRemover.ts"
 import type { GroupIntent } from "../../drain/intents/Operation.ts"
+import type { GroupObserver } from "../../groups/observe/GroupObserver.ts"
+import { sendChange } from "../../groups/sendChange.ts"
+import type { Fence } from "../makeFence.ts"
 import { successorBlockers, withFitSuccessor } from "./fitSuccessor.ts"
 
 export interface GroupOrder {
   readonly intent: GroupIntent
   readonly consent: Consent
   readonly mode: Mode
+  /** The fencing token of the agents' leader. */
+  readonly token?: number | undefined
 }
+
+/** What the agent that takes a step brings to it. */
+export interface Delegate {
+  readonly readEngines: EngineHealth["Service"]["thorough"]
+  readonly fence: Fence
+  readonly observer: Pick<GroupObserver, "noteHandOver">
+}
+
+const cause = { kind: "decommission", reason: "the old leader is being taken out" }
 
 /** Fails with a sentence when the reading is of another cluster. */
 export const stepInGroup = Effect.fnUntraced(function* (
   view: MembersView,
-  { consent, intent, mode }: GroupOrder,
-  readEngines: EngineHealth["Service"]["thorough"]
+  { consent, intent, mode, token }: GroupOrder,
+  { fence, observer, readEngines }: Delegate
 ): Effect.fn.Return<PartReport, string> {
   const { reading } = view
   const isSameDomain = intent.domain === undefined || intent.domain === reading.domain
@@ -44,8 +58,12 @@ export const stepInGroup = Effect.fnUntraced(function* (
     }
   switch (step._tag) {
     case "Change": {
-      const { _tag: outcome, ...said } = yield* view.send(step.change)
-      return { ...report, sent: { summary: step.summary, outcome, ...said } }
+      const order = { group: intent.group, change: step.change, fence: fence(token), cause }
+      // A refusal is no failure, or the deposed leader would try the next agent.
+      return yield* Effect.match(sendChange(view, order, observer), {
+        onSuccess: (sent) => ({ ...report, sent: { summary: step.summary, ...sent } }),
+        onFailure: (blocker) => ({ ...report, blockers: [blocker] })
+      })
     }
     case "Start": {
       const { name } = step.newcomer

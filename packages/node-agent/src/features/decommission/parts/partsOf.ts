@@ -1,5 +1,6 @@
 /** The parts of an operation, in the order in which they run. */
-import { Effect } from "effect"
+import { LeaderLease } from "@coterie/election"
+import { Effect, Option } from "effect"
 
 import { blocked, type Mode, type PartReport } from "../../../runtime/engines/MemberRemover.ts"
 import { intentsOf, type Operation } from "../../drain/intents/Operation.ts"
@@ -12,7 +13,10 @@ import { stepInEngine } from "./enginePart.ts"
 export const partsOf = (operation: Operation, mode: Mode) => {
   const { consent, groups } = operation
   const inGroups = groups.map((intent) =>
-    MemberDrivers.use((drivers) => drivers.groups.step({ intent, consent, mode })).pipe(
+    ownToken.pipe(
+      Effect.flatMap((token) =>
+        MemberDrivers.use((drivers) => drivers.groups.step({ intent, consent, mode, token }))
+      ),
       Effect.map((report) => (groups.length > 1 ? named(intent.group, report) : report)),
       Effect.catch((problem) => Effect.succeed(blocked(problem, unreadableRemedy)))
     )
@@ -23,6 +27,9 @@ export const partsOf = (operation: Operation, mode: Mode) => {
   > = [stepInDrain(operation, mode), ...inGroups, ...inEngines]
   return parts
 }
+
+/** Undefined outside the leader's loop, where steps are only checked. */
+const ownToken = Effect.map(Effect.serviceOption(LeaderLease), (lease) => Option.getOrUndefined(lease)?.token)
 
 const named = (group: string, report: PartReport): PartReport => {
   const { blockers, sent, steps, waitsFor, warnings } = report

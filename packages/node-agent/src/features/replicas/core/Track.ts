@@ -9,6 +9,7 @@ export interface Track {
   /** For each member that does not respond, the first of the readings that showed that. */
   readonly silentSince: ReadonlyMap<string, number>
   readonly kind: StepReply["kind"] | "Unreadable"
+  readonly step: Step
   readonly summary: string
   /** Why the last step was refused. */
   readonly failure: string | undefined
@@ -23,6 +24,17 @@ export interface Track {
   readonly givenUp: ReadonlyArray<string>
 }
 
+/** What tells one step from another. A summary will not do: it has figures and causes that change while the step stays the same. */
+interface Step {
+  readonly kind: Track["kind"]
+  /** The change that was sent to the engine, or the order for a host. */
+  readonly action?: string | undefined
+  /** The member or replica that the action concerns. */
+  readonly subject?: string | undefined
+  /** The role in which a replica is started, or how far the new replica is during a wait. */
+  readonly stage?: "caughtUp" | "learner" | "unreachable" | "voter" | undefined
+}
+
 interface Progress {
   readonly beganAt: number
   readonly progressAt: number
@@ -32,7 +44,10 @@ interface Progress {
 }
 
 /** What came of one step. */
-export interface StepResult extends Pick<Track, "failure" | "hadPlan" | "kind" | "reading" | "summary"> {
+export interface StepResult
+  extends
+    Pick<Track, "failure" | "hadPlan" | "kind" | "reading" | "summary">,
+    Pick<StepReply, "host" | "sent"> {
   /** The step was carried out. */
   readonly isDone: boolean
   readonly mayAct: boolean
@@ -56,7 +71,8 @@ const attemptsMax = 5
 export const afterStep = (before: Track | undefined, result: StepResult, limits: TrackLimits): Track => {
   const { failure, hadPlan, isDone, kind, reading, summary } = result
   const { now, pollMillis } = limits
-  const isRepeat = before !== undefined && stepKey(before.summary) === stepKey(summary)
+  const step = stepOf(result)
+  const isRepeat = before !== undefined && stepKey(before.step) === stepKey(step)
   const repeats = isRepeat ? before.repeats + 1 : 0
   const isMoving = result.moving.length > 0 && kind !== "Blocked"
   const isUrgent = result.mayAct && (isMoving || kind === "Change" || kind === "Host")
@@ -66,6 +82,7 @@ export const afterStep = (before: Track | undefined, result: StepResult, limits:
     reading,
     ...silences(before, reading, now),
     kind,
+    step,
     summary,
     failure,
     stepSince: isRepeat ? before.stepSince : now,
@@ -76,8 +93,19 @@ export const afterStep = (before: Track | undefined, result: StepResult, limits:
   }
 }
 
-/** Without a figure in brackets, such as the entries that a learner is behind. */
-const stepKey = (summary: string) => summary.replace(/ \(.*\)$/, "")
+const stepOf = ({ host, kind, moving, reading, sent }: StepResult): Step => {
+  if (sent !== undefined) return { kind, action: sent.change, subject: sent.member }
+  if (host !== undefined) {
+    const { order } = host
+    return { kind, action: order._tag, subject: order.name, stage: "role" in order ? order.role : undefined }
+  }
+  const newcomer = reading?.members.find(({ name }) => moving.includes(name))
+  if (kind !== "Wait" || newcomer === undefined) return { kind }
+  if (!newcomer.answers) return { kind, stage: "unreachable" }
+  return { kind, stage: newcomer.isVoter ? "voter" : newcomer.isCaughtUp === true ? "caughtUp" : "learner" }
+}
+
+const stepKey = ({ action, kind, stage, subject }: Step) => [kind, action, subject, stage].join(" ")
 
 const silences = (before: Track | undefined, reading: Track["reading"], now: number) => {
   const known = before !== undefined && now - before.readAt <= gapMillisMax ? before : undefined
@@ -98,7 +126,7 @@ const moveAfter = (
   const givenUp = before?.givenUp.filter((name) => result.moving.includes(name)) ?? []
   if (givenUp.length === result.moving.length) return { givenUp, move: undefined }
   const move = progressAfter(before?.move, result, now)
-  const attempts = result.kind === "Host" ? (move.steps.get(stepKey(result.summary)) ?? 0) : 0
+  const attempts = result.kind === "Host" ? (move.steps.get(stepKey(stepOf(result))) ?? 0) : 0
   return attempts >= attemptsMax || now - move.progressAt >= giveUpMillis
     ? { givenUp: result.moving, move: undefined }
     : { givenUp, move }
@@ -113,7 +141,7 @@ const progressAfter = (before: Progress | undefined, result: StepResult, now: nu
   }
   // A pause is not the move's fault.
   if (!result.mayAct) return { ...last, progressAt: now }
-  const key = result.kind === "Unreadable" ? result.kind : stepKey(result.summary)
+  const key = stepKey(stepOf(result))
   const count = last.steps.get(key) ?? 0
   const learner = result.reading?.members.find(({ name }) => result.moving.includes(name))
   const entriesBehind = learner?.entriesBehind ?? Infinity

@@ -1,8 +1,9 @@
 /** One step in one group, at an agent that holds a replica. Reading, choice and change happen in one process, with nothing in between. */
-import type { MemberChange, MembersReading, MembersView } from "@coterie/election"
+import type { MembersReading } from "@coterie/election"
 import { nextReplicaStep, type ReplicaStep } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
+import { sendChange } from "../../groups/sendChange.ts"
 import type { StepReply, StepRequest } from "../messages.ts"
 import { findFaults } from "./findFaults.ts"
 import { commandFor, unlessDiffering, unlessOpening } from "./launchReplica.ts"
@@ -14,7 +15,7 @@ export const stepInGroup = Effect.fnUntraced(function* (
   node: LocalNode
 ): Effect.fn.Return<StepReply, string> {
   const { facts, group, token } = request
-  const { ledger } = node
+  const { ledger, observer } = node
   const { damaged, step, view } = yield* chooseStep(request, node)
   const { leader, members } = view.reading
   const damageOf = (name: string) => damaged?.find((one) => one.name === name)?.why
@@ -31,16 +32,17 @@ export const stepInGroup = Effect.fnUntraced(function* (
     return { ...reply, host: { ...step, ...(yield* commandFor(step.order, facts, view)) } }
   if (step._tag !== "Change") return reply
   const { change } = step
-  yield* ledger.admit(token, ({ admitted }) => {
+  const fence = ledger.admit(token, ({ admitted }) => {
     if (change._tag !== "Admit") return {}
     const { name, peerAddress } = change.newcomer
     return { admitted: [...admitted.filter((one) => one.group !== group), { group, name, peerAddress }] }
   })
-  const { _tag: outcome, ...said } = yield* change._tag === "TransferLeadership"
-    ? handOver(change, view, node)
-    : view.send(change)
-  return { ...reply, sent: { change: change._tag, outcome, ...said } }
+  const sent = yield* sendChange(view, { group, change, fence, cause }, observer)
+  const member = "member" in change ? change.member : undefined
+  return { ...reply, sent: { ...sent, change: change._tag, member } }
 })
+
+const cause = { kind: "replicas", reason: "the old leader's replica is being removed" }
 
 /** The diagnosis loads the members, so only a step that trusts their data asks for it. That takes a while, so the group is then read again. */
 const chooseStep = Effect.fnUntraced(function* (
@@ -87,18 +89,3 @@ const trustsData = (step: ReplicaStep, { members }: MembersReading): boolean => 
     ? members.some(({ answers, id, isVoter }) => id === change.member && isVoter && answers)
     : change._tag !== "Admit"
 }
-
-/** Tells the other agents the cause, so that the history does not show an election. */
-const handOver = Effect.fnUntraced(function* (
-  change: Extract<MemberChange, { _tag: "TransferLeadership" }>,
-  view: MembersView,
-  { observer }: LocalNode
-) {
-  const { group, members } = view.reading
-  const to = members.find(({ id }) => id === change.member)?.name ?? change.member
-  const cause = { kind: "replicas", reason: "the old leader's replica is being removed" }
-  const end = yield* observer.noteHandOver({ group, to, cause })
-  const outcome = yield* view.send(change)
-  if (outcome._tag === "NotYet" || outcome._tag === "Refused") yield* end(undefined)
-  return outcome
-})

@@ -1,0 +1,28 @@
+/** Keeps a deposed leader's step from changing a group's members. */
+import { type Election, LeaderLease } from "@coterie/election"
+import { Effect, Option } from "effect"
+
+import type { Blocker } from "../../runtime/engines/MemberRemover.ts"
+
+/** Fails unless a step with this fencing token may change members. A leader of an earlier release sends none. */
+export type Fence = (token: number | undefined) => Effect.Effect<void, Blocker>
+
+const deposed: Blocker = { problem: "this agent no longer leads", remedy: "the agents' next leader goes on" }
+
+/** The highest token needs no file: after a restart, the election tells this agent the present term. */
+export const makeFence = ({ leadership }: Pick<Election["Service"], "leadership">): Fence => {
+  let highest = 0
+  return Effect.fnUntraced(function* (token) {
+    // A leader that takes the step itself may have been paused, and have heard of no successor yet.
+    const lease = Option.getOrUndefined(yield* Effect.serviceOption(LeaderLease))
+    yield* Effect.mapError(lease?.check ?? Effect.void, () => deposed)
+    if (token === undefined) return
+    const { leader, term } = yield* leadership
+    highest = Math.max(highest, token, leader === undefined ? 0 : term)
+    if (token < highest)
+      yield* Effect.fail({
+        problem: `the step has the fencing token ${token}, and an agent has seen ${highest}`,
+        remedy: "the agents' next leader goes on; if the election has lost its state, restart the agents"
+      })
+  })
+}
