@@ -44,8 +44,7 @@ export const Overview = ({ status }: { readonly status: Status }) => {
   const problems = [...status.problems, ...(useShards().data?.spaces.flatMap(problemsOf) ?? [])]
   const platform = useReplicas().data
   const [tone, headline] =
-    alarmOf(status, problems.length, groups, platform?.groups) ??
-    calmVerdictOf(status, groups, platform?.moves)
+    alarmOf(status, problems.length, groups, platform) ?? calmVerdictOf(status, groups, platform?.moves)
   const leaders = (groups.length > 0 || status.backend !== undefined) && (
     <Leaders status={status} store={store} />
   )
@@ -181,13 +180,14 @@ const alarmOf = (
   { findings, node, status }: Status,
   problems: number,
   groups: ReadonlyArray<Group>,
-  tenants: ReplicasReport["groups"] = []
+  platform: ReplicasReport | undefined
 ): Headline | undefined => {
   if (status === "failed") return ["bad", `The agent on ${node} has failed`]
   if (status === "starting") return ["info", `The agent on ${node} is starting`]
   if (problems === 0) return undefined
   const stopped = groups.filter(({ alive, needed }) => alive < needed)
   if (stopped.length > 0) return ["bad", `${subjectOf(stopped, "has", "have")} no quorum, so writes fail`]
+  const tenants = platform?.groups ?? []
   const unavailable = tenants.filter(({ state }) => state === "unavailable")
   if (unavailable.length > 0) return ["bad", `${subjectOf(unavailable, "is", "are")} unavailable`]
   if (listWith(findings, "level").some(({ level }) => level === "outage"))

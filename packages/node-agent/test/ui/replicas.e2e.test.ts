@@ -94,7 +94,7 @@ describe.skipIf(!hasBrowser)("the card of replicas", () => {
     kept.replicas.push({ name: "n4", node: "n4", role: "stray", kept: "nothing proves the removal of n4" })
     const page = await openWith(report, [], ["a voter is down"])
     await sees(page, "Groups t1 and t2 are degraded")
-    await sees(card(page, "Replicas"), "nothing proves the removal of n4")
+    assert.include(await cellsOf(card(page, "Replicas"), "t0"), "ok nothing proves the removal of n4")
     sick[1].state = "unavailable"
     await sees(page, "Group t2 is unavailable")
   })

@@ -57,7 +57,7 @@ export const openTurns = Effect.gen(function* () {
 })
 
 const makeStore = (decisions: Decisions["Service"], intents: Intents) => ({
-  operations: intents.operations.read,
+  operations: Effect.map(intents.operations.read, (all) => all ?? []),
   read: intents.restart.read,
   /** A drain is recorded before it begins and until it has ended, so a crash in between leaves none behind. */
   write: Effect.fnUntraced(function* (before: Turn | null, turn: Turn | null) {
@@ -122,7 +122,7 @@ const turnAfter = Effect.fnUntraced(function* (request: TurnRequest, turn: Turn 
   if (request._tag === "show") return turn
   if (request._tag === "cancel") return turn?.isRunning === true ? yield* underWay(turn) : null
   const startsNode = request._tag === "claim" || request.progress?.started !== undefined
-  const operation = startsNode ? (yield* store.operations)?.find(isUnderWay) : undefined
+  const operation = startsNode ? (yield* store.operations).find(isUnderWay) : undefined
   if (operation !== undefined) return yield* refuse(`${commandOf(operation)} is under way; wait for that`)
   if (request._tag === "renew") return yield* renewed(turn, request)
   const { by, nodes, runner } = request

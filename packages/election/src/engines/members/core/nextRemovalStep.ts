@@ -45,7 +45,7 @@ export const nextRemovalStep = (removal: MemberRemoval, reading: MembersReading)
     return refill(removal.replacement, roles)
   if (old?.answers === false) return remove(old)
   return (
-    (removal.replacement && bringIn(removal.replacement, reading, roles.newcomer)) ??
+    bringIn(removal.replacement, reading, roles.newcomer) ??
     (old && (moveOff(old, reading, roles) ?? leave(old, reading, roles))) ??
     awaitCopies(reading) ?? { _tag: "Done" }
   )
@@ -78,10 +78,12 @@ const catchUp = ({ entriesBehind, name }: GroupMember): RemovalStep =>
 
 /** Undefined once the new member is a healthy voter. */
 const bringIn = (
-  { clientAddress, name, peerAddress }: Newcomer,
+  wanted: Newcomer | undefined,
   reading: MembersReading,
   newcomer: GroupMember | undefined
 ): RemovalStep | undefined => {
+  if (wanted === undefined) return undefined
+  const { clientAddress, name, peerAddress } = wanted
   const start = { _tag: "Start", newcomer: { name, peerAddress, clientAddress } } as const
   if (newcomer === undefined) {
     return reading.joinsAs === "learner"

@@ -14,7 +14,7 @@ const unreadableIn = ({ agents, operations, restart }: Intents) =>
   Effect.forEach([restart, operations, agents], ({ read }: { read: Effect.Effect<unknown, StoreFailure> }) =>
     Effect.match(read, {
       onSuccess: () => [],
-      onFailure: (error) => (error._tag === "MutationRefused" ? [error.detail] : [])
+      onFailure: (error) => (error._tag === "MutationRefused" ? [error.detail ?? error.message] : [])
     })
   ).pipe(Effect.map((lists) => lists.flat()))
 

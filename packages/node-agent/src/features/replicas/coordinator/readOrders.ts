@@ -46,6 +46,8 @@ const readIntents = Effect.gen(function* () {
   const { operations, restart } = opened.success.intents
   return yield* Effect.all({ operations: operations.read, restart: restart.read }).pipe(
     Effect.map((stored) => ({ ...none, ...stored })),
-    Effect.catchTag("MutationRefused", ({ detail }) => Effect.succeed({ ...none, unreadable: detail }))
+    Effect.catchTag("MutationRefused", ({ detail, message }) =>
+      Effect.succeed({ ...none, unreadable: detail ?? message })
+    )
   )
 })

@@ -36,10 +36,11 @@ it("gives a move up whose replica crashes after each start", () => {
   assert.deepStrictEqual(after(9, (index) => (index % 2 === 0 ? start : {})).givenUp, ["new"])
 })
 
+const reworded = (index) => ({ kind: "Blocked", summary: `the disk has ${index} errors` })
+const removal = (index) => ({ kind: "Change", sent: { change: "Remove", member: `m${index}` } })
+
 it("counts a new step as progress, and not a new sentence about the same step", () => {
-  const reworded = (index) => ({ kind: "Blocked", summary: `the disk has ${index} errors` })
   assert.deepStrictEqual(after(11, reworded).givenUp, ["new"])
-  const removal = (index) => ({ kind: "Change", sent: { change: "Remove", member: `m${index}` } })
   assert.deepStrictEqual(after(30, removal).givenUp, [])
 })
 
