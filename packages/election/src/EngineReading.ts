@@ -202,6 +202,19 @@ export const Finding = Schema.Struct({
   /** Its `members` work now, but would not follow a leader after a restart or a failover. */
   blocksRejoin: Schema.optional(Schema.Boolean),
   /**
+   * How it bears on a stop. Default: an outage blocks every stop, and other findings count only by `impairs` and `blocksRejoin`.
+   * - `unsafe`: its `members` must not stop, because their stop or their next start would do harm.
+   * - `unsafeAsLeader`: the same, but only while they lead a group.
+   * - `safe`: a stop cannot worsen it, so it blocks none.
+   * - `tolerated`: as `safe`, and a restart goes on when it appears, because no setting of a member causes it.
+   */
+  atStop: Schema.optional(Schema.Literals(["unsafe", "unsafeAsLeader", "safe", "tolerated"])),
+  /**
+   * `--ignore` lets a stop go ahead in spite of it. Set it only if that risks neither a majority nor data, or if the finding rests on the
+   * flags of a running process, which the operator may have changed since.
+   */
+  isWaivable: Schema.optional(Schema.Boolean),
+  /**
    * The codes of its consequences for the same members and subject, which the diagnosis leaves out. By default, a problem explains why its
    * members' replicas lag. With a `cause`, it always explains why they are not responding.
    */

@@ -32,6 +32,8 @@ const edits = {
       isOfPeerPort: true
     }
   },
+  "given-address-of-another-cluster": (_, recording) =>
+    (recording.unanswered = [{ address: "10.0.0.9:2379", detail: "", isOfOtherCluster: true }]),
   "fewer-than-expected": (_, recording) => (recording.expected = 4),
   "as-many-as-expected": (_, recording) => (recording.expected = 3),
   "asked-at-the-peer-port": (look, recording) =>

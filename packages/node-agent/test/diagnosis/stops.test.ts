@@ -37,6 +37,28 @@ const readingAtRun = (first, node: string, by: "node" | "host") => {
   }
 }
 
+it.each([
+  ["etcd", "etcd.forcedCluster", true],
+  ["etcd", "etcd.noSpace", true],
+  ["etcd", "etcd.diverged", false],
+  ["etcd", "group.noQuorum", false],
+  ["rqlite", "rqlite.walLost", false],
+  ["valkey", "valkey.userDiffers", true]
+])("%s: whether --ignore %s lets further members stop: %s", async (engine, code, isWaived) => {
+  const suite = suites.find(({ folders }) => folders[0] === engine)
+  const judged = await Promise.all(casesOf(suite).map(({ recording }) => judge(suite, recording)))
+  const cases = judged.filter(({ diagnosis }) => diagnosis.findings.some((one) => one.code === code))
+  const changes = cases.flatMap(({ reading }) =>
+    reading.members.filter(
+      ({ name }) =>
+        okToStop(reading, { nodes: [name], ignored: [code] }).isOk !==
+        okToStop(reading, { nodes: [name] }).isOk
+    )
+  )
+  assert.isNotEmpty(cases)
+  assert.strictEqual(changes.length > 0, isWaived)
+})
+
 for (const suite of suites)
   describe(`${suite.folders.join(" and ")}:`, () => {
     it("ok-to-stop and check --without agree, and restart runs its command only where they say yes", async () => {

@@ -31,7 +31,7 @@ it.live.skipIf(!requireEngine("etcd", "commands without agents").available)(
       assert.match(yield* coterie("ok-to-stop", first.id, "--username", "root"), /^2 .*require --engine/)
       assert.match(
         yield* coterie("restart", ...engine, "--", "true", "{host}"),
-        /^5 .*no majority would remain/
+        /^5 [^]*no majority would remain/
       )
 
       assert.match(

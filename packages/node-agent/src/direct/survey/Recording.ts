@@ -22,6 +22,15 @@ const Look = Schema.Struct({
 /** One poll of all members. */
 export type Look = typeof Look.Type
 
+const StrayAddress = Schema.Struct({
+  address: Schema.String,
+  detail: Schema.String,
+  /** It answers, but for another cluster. */
+  isOfOtherCluster: Schema.optional(Schema.Boolean)
+})
+/** A given address that leads to no member. */
+export type StrayAddress = typeof StrayAddress.Type
+
 /** The name and version of the format. */
 export const recordingFormat = "recording/v1"
 
@@ -38,8 +47,8 @@ export const Recording = Schema.Struct({
   time: Schema.String,
   /** A second login, for the engine's system account, was given. */
   hasSystemLogin: Schema.optional(Schema.Boolean),
-  /** The further addresses that were given, do not answer, and belong to no known member. */
-  unanswered: Schema.optional(Schema.Array(Schema.Struct({ address: Schema.String, detail: Schema.String }))),
+  /** The further addresses that were given, belong to no known member, and do not answer for this cluster. */
+  unanswered: Schema.optional(Schema.Array(StrayAddress)),
   /** The value of `--expect`. */
   expected: Schema.optional(Schema.Int),
   /** The oldest first. */

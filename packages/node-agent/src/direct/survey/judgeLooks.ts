@@ -123,7 +123,9 @@ const judge = (seen: Seen, options: JudgeOptions, hasLasted: (finding: Finding) 
     ifGone: (member) => `remove ${member} from the cluster`
   })
   const findings = diagnosis.findings.toSorted((a, b) => positionOf(a) - positionOf(b))
-  return { ...seen, diagnosis: { ...diagnosis, findings } }
+  // A stop is judged by the reading alone.
+  const stopFindings = [...seen.reading.findings, ...unmet.filter(({ atStop }) => atStop !== undefined)]
+  return { ...seen, reading: { ...reading, findings: stopFindings }, diagnosis: { ...diagnosis, findings } }
 }
 
 const isExpectation = ({ code }: Finding): boolean => expectationRules.some((rule) => rule.code === code)

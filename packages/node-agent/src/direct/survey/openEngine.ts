@@ -22,6 +22,7 @@ import { readEndpoints } from "../contact/readEndpoints.ts"
 import { checkEngine } from "./checkEngine.ts"
 import { judgeLooks } from "./judgeLooks.ts"
 import { probeAddresses } from "./probeAddresses.ts"
+import type { StrayAddress } from "./Recording.ts"
 import { takeLooks } from "./takeLooks.ts"
 
 /** Finds the engine as `check` does, and takes the same reading. The session stays open until the scope closes, and remembers the members. */
@@ -32,18 +33,11 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
       detail: "-c and the flags for the engine's credentials require --engine ADDRESS or --no-agent"
     })
   const { endpoints } = yield* readEndpoints(features, flags)
-  const {
-    contact,
-    judgement,
-    recording,
-    session,
-    unanswered = []
-  } = yield* atAnyMember(
+  const { contact, judgement, recording, session } = yield* atAnyMember(
     endpoints,
     Effect.fnUntraced(function* (found: Contact) {
       const findUnanswered = yield* probeAddresses(endpoints, found)
-      const checked = yield* checkEngine(found)
-      return { ...checked, contact: found, unanswered: yield* findUnanswered(checked.judgement.reading) }
+      return { ...(yield* checkEngine(found, {}, findUnanswered)), contact: found }
     })
   )
   for (const remark of contact.remarks) yield* note(printable(`coterie: ${remark}`))
@@ -57,7 +51,7 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
   const handOver = session.handOver ?? (session.groups && (yield* handOverAtLeader(contact)))
   return {
     contact,
-    reading: withUnanswered(judgement.reading, unanswered),
+    reading: withUnanswered(judgement.reading, recording.unanswered),
     /** Another reading like the first. */
     thorough,
     /** A reading without data and certificates. */
@@ -77,15 +71,17 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
 /** The engine may have forgotten a member that is down. Stopping another could then cost the quorum, and a restart would pass it over. */
 const withUnanswered = (
   reading: EngineReading,
-  unanswered: ReadonlyArray<{ readonly address: string }>
+  unanswered: ReadonlyArray<StrayAddress> = []
 ): EngineReading => ({
   ...reading,
   unchecked: [
-    ...unanswered.map(({ address }) => ({
-      what: `whether ${address}, which cannot be read and belongs to no known member, is a member that is down`,
-      needs: "a running server there, or --engine without that address",
-      blocks: { stop: reading.members.map(({ name }) => name) }
-    })),
+    ...unanswered
+      .filter(({ isOfOtherCluster }) => isOfOtherCluster !== true)
+      .map(({ address }) => ({
+        what: `whether ${address}, which cannot be read and belongs to no known member, is a member that is down`,
+        needs: "a running server there, or --engine without that address",
+        blocks: { stop: reading.members.map(({ name }) => name) }
+      })),
     ...reading.unchecked
   ]
 })

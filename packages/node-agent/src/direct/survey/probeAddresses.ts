@@ -5,10 +5,12 @@ import { Duration, Effect, Fiber } from "effect"
 import type { CliFailure } from "../../cli/exit.ts"
 import { plainHost } from "../../runtime/engines/core/hosts.ts"
 import { resolveNames } from "../../runtime/engines/resolveHosts.ts"
-import { type Contact, timeLeft } from "../contact/Contact.ts"
+import { type Contact, explainProblem, inTime, timeLeft } from "../contact/Contact.ts"
 import { makeContact } from "../contact/makeContact.ts"
+import { openNode } from "../contact/openNode.ts"
 import type { Endpoints } from "../contact/readEndpoints.ts"
-import { placesOf, unclaimed } from "./core/givenAddresses.ts"
+import { placesOf, strangersIn, unclaimed } from "./core/givenAddresses.ts"
+import type { StrayAddress } from "./Recording.ts"
 
 /** Another address has answered, so the advice on finding the engine, which follows the cause, does not apply. */
 const remedyFor = ({ detail, problem }: CliFailure): string =>
@@ -16,7 +18,7 @@ const remedyFor = ({ detail, problem }: CliFailure): string =>
 
 /**
  * Starts the probes, so that they run beside the reading. The returned function waits only for the addresses that belong to no member of that
- * reading, and gives those that have failed.
+ * reading, and gives those that have failed or lead to another cluster.
  */
 export const probeAddresses = Effect.fnUntraced(function* (endpoints: Endpoints, contact: Contact) {
   const { deadlineMillis, timeout } = contact
@@ -25,7 +27,7 @@ export const probeAddresses = Effect.fnUntraced(function* (endpoints: Endpoints,
   others.delete(contact.address)
   const probes = yield* Effect.forEach(others.values(), (target) =>
     makeContact(endpoints, target, { deadlineMillis, timeout }).pipe(
-      Effect.match({ onSuccess: (other) => whyOtherEngine(other, contact), onFailure: remedyFor }),
+      Effect.match({ onSuccess: (other) => whyOtherEngine(other, contact) ?? other, onFailure: remedyFor }),
       Effect.timeoutOrElse({
         duration,
         orElse: () =>
@@ -49,12 +51,39 @@ export const probeAddresses = Effect.fnUntraced(function* (endpoints: Endpoints,
     const failures = yield* Effect.forEach(
       unclaimed(probes, known, yield* resolveNames(hosts, Duration.min(timeout, yield* timeLeft(contact)))),
       ({ address, probe }) =>
-        Effect.map(Fiber.join(probe), (detail) => (detail === undefined ? [] : [{ address, detail }]))
+        Effect.flatMap(Fiber.join(probe), (found): Effect.Effect<ReadonlyArray<StrayAddress>> =>
+          typeof found === "string"
+            ? Effect.succeed([{ address, detail: found }])
+            : compareClusters(found, members)
+        ),
+      { concurrency: "unbounded" }
     )
     const unanswered = failures.flat()
     return unanswered.length === 0 ? undefined : unanswered
   })
 })
+
+/** An address that no member is known by may still lead to one, as through a proxy. So only the members behind it can tell. */
+const compareClusters = (
+  other: Contact,
+  members: EngineReading["members"]
+): Effect.Effect<ReadonlyArray<StrayAddress>> =>
+  Effect.gen(function* () {
+    const { address, timeout, url } = other
+    const { inspect } = yield* openNode({ ...other, urls: [url] }, url)
+    if (inspect === undefined) return []
+    const most = Duration.min(timeout, Duration.times(yield* timeLeft(other), 0.8))
+    const theirs = yield* inTime(other, inspect({ timeout: most }), Duration.infinity).pipe(
+      Effect.mapError((problem) => explainProblem(other, problem))
+    )
+    const detail = `${address} belongs to another cluster`
+    return strangersIn(theirs.members, members).length === 0
+      ? []
+      : [{ address, detail, isOfOtherCluster: true }]
+  }).pipe(
+    Effect.scoped,
+    Effect.catch(({ detail }) => Effect.succeed([{ address: other.address, detail }]))
+  )
 
 /** The variants of an engine share their title. */
 const whyOtherEngine = ({ address, kind: found }: Contact, { kind }: Contact): string | undefined =>

@@ -77,17 +77,21 @@ export const open = Effect.fnUntraced(function* (
     handOver: {
       choosesSuccessor: true,
       // The reading names the unread facts already.
-      check: ({ acceptsUnchecked, group: { leader = "", name } }) =>
-        Effect.mapBoth(driver.checkHandOver(name, leader, { acceptsUnchecked }), {
+      check: ({ acceptsUnchecked, group: { leader = "", name }, ignored }) =>
+        Effect.mapBoth(driver.checkHandOver(name, leader, { acceptsUnchecked, ignored }), {
           onSuccess: () => [],
           onFailure: failureOf
         }),
       run: Effect.fnUntraced(function* ({
         acceptsUnchecked,
         group: { leader = "", name },
+        ignored,
         warn = Effect.logWarning
       }) {
-        const done = yield* Effect.mapError(driver.handOver(name, leader, { acceptsUnchecked }), failureOf)
+        const done = yield* Effect.mapError(
+          driver.handOver(name, leader, { acceptsUnchecked, ignored }),
+          failureOf
+        )
         for (const warning of done.warnings) yield* warn(warning)
         return done.leader
       })

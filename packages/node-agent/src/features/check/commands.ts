@@ -4,7 +4,8 @@ import { Argument, Command } from "effect/cli"
 import { Values, withHelp } from "../../cli/help/withHelp.ts"
 import { directFlags } from "../../cli/options.ts"
 import type { Feature } from "../../Feature.ts"
-import { checkFlags, findingCodes } from "./flags.ts"
+import { checkFlags } from "./flags.ts"
+import { findingCodes } from "./ignoreFlag.ts"
 
 export const checkCommand = (features: ReadonlyArray<Feature>) =>
   Command.make("check", checkFlags, (flags) =>

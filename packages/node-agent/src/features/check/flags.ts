@@ -1,15 +1,8 @@
-import { Effect } from "effect"
 import { type Command, Flag } from "effect/cli"
 
-import { Values } from "../../cli/help/withHelp.ts"
 import { acceptUnchecked, verbose, watch } from "../../cli/runCommand.ts"
 import { addressFlags, textFlag } from "../../direct/contact/flags.ts"
-
-/** The codes of all findings, for the completions. */
-export const findingCodes: Values["Service"] = async (features) => {
-  const { allRules } = await import("./explain/runExplain.ts")
-  return (await Effect.runPromise(allRules(features))).map(({ code }) => code)
-}
+import { ignoreFlag } from "./ignoreFlag.ts"
 
 export const checkFlags = {
   without: Flag.String("without").pipe(
@@ -29,12 +22,7 @@ export const checkFlags = {
     ),
     Flag.optional
   ),
-  ignore: Flag.String("ignore").pipe(
-    Flag.withMetavar("CODE"),
-    Flag.withDescription("Mute the findings with this code; may be repeated"),
-    Flag.annotate(Values, findingCodes),
-    Flag.atLeast(0)
-  ),
+  ignore: ignoreFlag("Mute the findings with this code"),
   verbose,
   watch,
   format: Flag.Literals("format", ["nagios", "prometheus"]).pipe(

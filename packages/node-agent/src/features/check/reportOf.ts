@@ -15,14 +15,19 @@ import type { Checked } from "./gatherCheck.ts"
 export const reportOf = Effect.fnUntraced(function* (
   { judgement, recording, section, title }: Omit<Checked, "kind" | "remarks">,
   without: ReadonlyArray<string>,
-  acceptsUnchecked: boolean = false
+  acceptsUnchecked: boolean = false,
+  ignored: ReadonlyArray<string> = []
 ): Effect.fn.Return<CheckReport, CliFailure> {
   const { diagnosis, groups, reading, unmeasured } = judgement
   const { findings, losses, muted, verdict } = diagnosis
   const okToStop =
     without.length === 0
       ? undefined
-      : answerStop([{ name: title, reading }], { ...selectionOf(reading, without), acceptsUnchecked })
+      : answerStop([{ name: title, reading }], {
+          ...selectionOf(reading, without),
+          acceptsUnchecked,
+          ignored
+        })
   if (okToStop !== undefined && "mistake" in okToStop)
     return yield* usageError(`--without: ${okToStop.mistake}`)
   const openReason = verdict === "ok" ? whyOpen(judgement) : undefined

@@ -1,4 +1,4 @@
-import { fewOf, listed, plural } from "@coterie/election/rules"
+import { fewOf, plural } from "@coterie/election/rules"
 import { Console, Effect, Option, References, Result } from "effect"
 
 import { CliFailure, exitCode, usageError } from "../../cli/exit.ts"
@@ -9,7 +9,6 @@ import { printAgain } from "../../cli/print/printAgain.ts"
 import { printable } from "../../cli/print/table.ts"
 import { allKinds, readEndpoints } from "../../direct/contact/readEndpoints.ts"
 import type { Feature } from "../../Feature.ts"
-import { unknownCodes } from "../../runtime/status/knownRules.ts"
 import { CheckReport } from "./CheckReport.ts"
 import { describeCheck, headline } from "./describeCheck.ts"
 import type { CheckFlags } from "./flags.ts"
@@ -17,6 +16,7 @@ import { type Checked, checkFile, checkLive } from "./gatherCheck.ts"
 import { nagiosReport, prometheusLines } from "./monitoring.ts"
 import { saveRecording } from "./recordingFile.ts"
 import { reportOf } from "./reportOf.ts"
+import { requireKnownCodes } from "./requireKnownCodes.ts"
 
 /** Prints the report once, or with `--watch` again and again. */
 export const runCheck = Effect.fnUntraced(
@@ -43,11 +43,7 @@ const prepare = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, f
   const conflict = conflictOf(flags, yield* Json)
   if (conflict !== undefined) return yield* usageError(conflict)
   const kinds = allKinds(features)
-  const unknown = yield* unknownCodes(features, Object.values(kinds), flags.ignore)
-  if (unknown.length > 0)
-    return yield* usageError(
-      `--ignore: no finding has the code ${listed(unknown, "or")}; coterie explain lists all`
-    )
+  yield* requireKnownCodes(features, flags.ignore)
   const expected = Option.getOrUndefined(flags.expect)
   if (Option.isSome(flags.from)) {
     const checked = yield* checkFile(flags.from.value, kinds, { muted: flags.ignore, expected })
@@ -83,7 +79,7 @@ const finish = Effect.fnUntraced(function* (checked: Checked, flags: CheckFlags)
   const { judgement, remarks, section, title } = checked
   for (const remark of remarks) yield* note(`coterie: ${printable(remark)}`)
   const saved = yield* Effect.exit(Option.isSome(flags.save) ? save(flags.save.value, checked) : Effect.void)
-  const report = yield* reportOf(checked, flags.without, flags.acceptsUnchecked)
+  const report = yield* reportOf(checked, flags.without, flags.acceptsUnchecked, flags.ignore)
   return { report, view: { reading: judgement.reading, section, title, isVerbose: flags.verbose }, saved }
 })
 

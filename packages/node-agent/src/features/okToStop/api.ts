@@ -38,13 +38,14 @@ export const OkToStopApi = HttpApiGroup.make("state").add(
       node: names,
       host: names,
       zone: names,
+      ignore: names,
       acceptUnchecked: Schema.optionalKey(Schema.Literals(["true", "false"]))
     },
     success: OkToStopReport,
     error: [NotThere, SelectionInvalid]
   }).annotateMerge(
     describe(
-      "Whether these members of the engine may stop together. `node`, `host` and `zone` may be repeated."
+      "Whether these members of the engine may stop together. `ignore` takes the code of a finding. It may be repeated, like `node`, `host` and `zone`."
     )
   )
 )

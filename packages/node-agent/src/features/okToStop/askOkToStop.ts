@@ -31,10 +31,16 @@ export const askOkToStop = Effect.fnUntraced(function* (
   selection: Selection,
   { engine, features, isVerbose, wait }: Asking
 ) {
+  const { ignored = [] } = selection
+  if (ignored.length > 0) {
+    const { requireKnownCodes } = yield* Effect.promise(() => import("../check/requireKnownCodes.ts"))
+    yield* requireKnownCodes(features, ignored)
+  }
   const query = {
     node: selection.nodes,
     host: selection.hosts,
     zone: selection.zones,
+    ignore: ignored,
     ...(selection.acceptsUnchecked === true && { acceptUnchecked: "true" as const })
   }
   const read = Effect.gen(function* () {

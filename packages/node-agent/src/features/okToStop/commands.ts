@@ -7,6 +7,7 @@ import { acceptUnchecked, asking, verbose } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
 import { engineFlags } from "../../direct/contact/flags.ts"
 import type { Feature } from "../../Feature.ts"
+import { waiveFlag } from "../check/ignoreFlag.ts"
 
 const place = (kind: "host" | "zone") =>
   Flag.String(kind).pipe(
@@ -27,6 +28,7 @@ export const okToStopCommand = (features: ReadonlyArray<Feature>) =>
       hosts: place("host"),
       zones: place("zone"),
       acceptsUnchecked: acceptUnchecked,
+      ignored: waiveFlag,
       verbose,
       wait: Flag.String("wait").pipe(
         Flag.withMetavar("DURATION"),

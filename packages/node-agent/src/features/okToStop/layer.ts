@@ -1,22 +1,24 @@
 /** Starts the feature `okToStop`. */
-import { Duration, Effect, Layer } from "effect"
+import { Duration, Effect, Layer, Option } from "effect"
 
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { NotThere } from "../../api/problems.ts"
 import { serve } from "../../api/Routes.ts"
 import type { Selection } from "../../runtime/engines/core/answerStop.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
+import { Turns } from "../drain/Turns.ts"
 import { answerFor } from "./answerFor.ts"
 import { OkToStopApi, type OkToStopReport, SelectionInvalid } from "./api.ts"
 
 export const okToStopLayer = Layer.effectDiscard(
   serve(OkToStopApi, {
-    okToStop: ({ query: { acceptUnchecked, host = [], node = [], zone = [] } }) =>
+    okToStop: ({ query: { acceptUnchecked, host = [], ignore = [], node = [], zone = [] } }) =>
       Effect.map(
         okToStopReport({
           nodes: [node].flat(),
           hosts: [host].flat(),
           zones: [zone].flat(),
+          ignored: [ignore].flat(),
           acceptsUnchecked: acceptUnchecked === "true"
         }),
         (report) => jsonAnswer(report)
@@ -41,7 +43,10 @@ const answer = Effect.fnUntraced(function* (selection: Selection, reading: "fres
   const engines = yield* (yield* EngineHealth).about(scope)
   if (engines.length === 0)
     return yield* new NotThere({ detail: "no agent manages an engine; set backend.kind" })
-  const found = yield* answerFor(engines, selection)
+  // An agent without the feature `drain` knows no restarts.
+  const turns = yield* Effect.serviceOption(Turns)
+  const inTurn = Option.isSome(turns) ? [...(yield* turns.value.nodes)] : []
+  const found = yield* answerFor(engines, { ...selection, inTurn })
   if ("mistake" in found) return yield* new SelectionInvalid({ detail: found.mistake })
   return { schema: "ok-to-stop/v1", ...found } satisfies OkToStopReport
 })

@@ -8,6 +8,7 @@ import { acceptUnchecked, asking } from "../../cli/runCommand.ts"
 import { durationBetween } from "../../config/configValues.ts"
 import { engineFlags } from "../../direct/contact/flags.ts"
 import type { Feature } from "../../Feature.ts"
+import { waiveFlag } from "../check/ignoreFlag.ts"
 
 /** `coterie restart` */
 export const restartCommand = (features: ReadonlyArray<Feature>) =>
@@ -33,6 +34,7 @@ export const restartCommand = (features: ReadonlyArray<Feature>) =>
       ),
       acceptsLoss: onOff("accept-loss", "Accept the loss of data whose only replica is in memory"),
       acceptsUnchecked: acceptUnchecked,
+      ignored: waiveFlag,
       dryRun: onOff(
         "dry-run",
         "Only print the order and the commands; exit code 5 if a node may not stop now"

@@ -4,6 +4,7 @@ import { Effect } from "effect"
 
 import { titleOf } from "../../runtime/engines/core/leadership.ts"
 import { whyNoHandover } from "../../runtime/engines/core/mayLead.ts"
+import { waiveIgnored } from "../../runtime/engines/core/waivers.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
 import { HandOverFailed } from "../../runtime/engines/HandOver.ts"
 import { noteFailedHandOver } from "../../runtime/engines/noteFailedHandOver.ts"
@@ -23,6 +24,7 @@ export const handOverHere = (request: typeof HandOverRequest.Type) =>
 const attempt = Effect.fnUntraced(function* ({
   acceptUnchecked,
   dryRun,
+  ignore,
   title,
   to
 }: typeof HandOverRequest.Type) {
@@ -34,10 +36,11 @@ const attempt = Effect.fnUntraced(function* ({
     if (handOver === undefined || reading === undefined || group?.leader === undefined) continue
     const warnings: Array<string> = []
     const move = {
-      reading,
+      reading: waiveIgnored(reading, ignore),
       group,
       to,
       acceptsUnchecked: acceptUnchecked,
+      ignored: ignore,
       warn: (sentence: string) => Effect.sync(() => void warnings.push(sentence))
     }
     if (dryRun) return { unchecked: yield* handOver.check?.(move) ?? Effect.succeed([]) }

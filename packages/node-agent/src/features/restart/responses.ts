@@ -68,7 +68,9 @@ export const HandOverRequest = Schema.Struct({
   title: Schema.String,
   to: Schema.String,
   dryRun: Schema.Boolean,
-  acceptUnchecked: Schema.optional(Schema.Boolean)
+  acceptUnchecked: Schema.optional(Schema.Boolean),
+  /** The codes of the findings that the operator accepts. */
+  ignore: Schema.optional(Names)
 })
 
 /** Who leads after the handover, or what its dry run could not check, or why it failed. */

@@ -12,6 +12,8 @@ export interface Move {
   readonly to: string
   /** The operator has given `--accept-unchecked`, so `check` and `run` need not refuse over what they cannot read. */
   readonly acceptsUnchecked?: boolean | undefined
+  /** The codes of `--ignore`. A finding that has one and `isWaivable` is no reason to refuse. */
+  readonly ignored?: ReadonlyArray<string> | undefined
   /** Tells the operator what is left to do after a handover that has worked. */
   readonly warn?: ((sentence: string) => Effect.Effect<void>) | undefined
 }

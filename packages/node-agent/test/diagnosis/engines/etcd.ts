@@ -129,6 +129,10 @@ export const etcdSuite: Suite = {
         data.flags[0][1]["force-new-cluster"] = "off"
         for (const [, port] of data.ports) Object.assign(port, { state: "answers", members: null })
       })
+    ],
+    "forced-flag-left-on-a-member": [
+      "etcd/healthy",
+      inEachSurvey(({ data }) => (data.flags[0][1]["force-new-cluster"] = "on"))
     ]
   }
 }

@@ -44,6 +44,23 @@ const counting = (field: string, before: string, after: string) =>
     }
   ] as const
 
+/** The primary's and the first replica's offsets and keys by database, at two looks. */
+const writing = (...looks) =>
+  [
+    "sentinel/healthy",
+    (inspection) => {
+      inspection.earlier = structuredClone(inspection)
+      for (const [index, survey] of [inspection.earlier, inspection].entries()) {
+        const [primary, replica] = looks[index]
+        for (const answer of answersOf(survey.servers)) {
+          const { offset, ...databases } = answer === replicasIn(survey)[0] ? replica : primary
+          answer.fields.master_repl_offset = `${offset}`
+          for (const [name, keys] of Object.entries(databases)) answer.fields[name] = `keys=${Number(keys)}`
+        }
+      }
+    }
+  ] as const
+
 export const sentinelSuite: Suite = {
   kind: sentinel,
   folders: ["sentinel"],
@@ -99,6 +116,37 @@ export const sentinelSuite: Suite = {
       "calls=1,failed_calls=1"
     ),
     "replica-fails-its-primarys-commands": counting("unexpected_error_replies", "3", "4"),
+    "replica-once-failed-a-command": counting("unexpected_error_replies", "1", "1"),
+    "replica-has-keys-in-another-database-under-writes": writing(
+      [
+        { offset: 1070, db0: 1, db20: 5 },
+        { offset: 1060, db0: 6 }
+      ],
+      [
+        { offset: 2070, db0: 1, db20: 5 },
+        { offset: 2060, db0: 6 }
+      ]
+    ),
+    "replica-lacks-keys-under-heavy-writes": writing(
+      [
+        { offset: 1e6, db0: 500 },
+        { offset: 0.9e6, db0: 400 }
+      ],
+      [
+        { offset: 2e6, db0: 500 },
+        { offset: 1.9e6, db0: 400 }
+      ]
+    ),
+    "replica-keeps-up-with-heavy-writes": writing(
+      [
+        { offset: 1e6, db0: 500 },
+        { offset: 0.9e6, db0: 400 }
+      ],
+      [
+        { offset: 2e6, db0: 1500 },
+        { offset: 1.9e6, db0: 1400 }
+      ]
+    ),
     "replica-of-two-groups": healthy((survey) => {
       const { address } = survey.servers.find(({ answer }) => answer === replicasIn(survey)[0])
       survey.claims = [{ server: address, group: "other", primary: "10.9.9.9:6379" }]

@@ -88,6 +88,10 @@ const changes: Record<string, (cluster: Cluster) => unknown> = {
   "endless-script": (c) =>
     c.fails("a", "unknown", "BUSY Valkey is busy running a script. You can only call SCRIPT KILL"),
   "replica-lacks-a-module": (c) => c.server("a").answer.modules.push("json"),
+  "replica-has-the-old-password": (c) => {
+    c.server("a").answer.access = { app: { passwords: ["new"] } }
+    c.server("a2").answer.access = { app: { passwords: ["old"] } }
+  },
   "upgrade-under-way": (c) => c.says("a2", {}, { version: "Valkey 99.0.0" }),
   "other-node-timeout": (c) => (c.server("a2").answer.settings["cluster-node-timeout"] = "60000"),
   "replica-of-a-replica": (c) => c.line("a2", { primaryId: c.ids["b2"] }),

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest"
 
-import { placesOf, unclaimed } from "../../../src/direct/survey/core/givenAddresses.ts"
+import { placesOf, strangersIn, unclaimed } from "../../../src/direct/survey/core/givenAddresses.ts"
 
 it("an address belongs to a member under any name of its host, but only at the member's port", () => {
   const known = [
@@ -18,4 +18,18 @@ it("an address belongs to a member under any name of its host, but only at the m
     { host: "10.0.0.4", port: 2379 }
   ]
   expect(unclaimed([...members, ...strangers], known, resolved)).toEqual(strangers)
+})
+
+it("tells clusters apart by their processes, whatever their members are called", () => {
+  const ours = [{ name: "n1", runId: "a" }, { name: "n2" }]
+  expect(
+    strangersIn(
+      [
+        { name: "proxy", runId: "a" },
+        { name: "n2", runId: "b" }
+      ],
+      ours
+    )
+  ).toEqual([])
+  expect(strangersIn([{ name: "n1", runId: "c" }, { name: "n3" }], ours)).toEqual(["n1", "n3"])
 })

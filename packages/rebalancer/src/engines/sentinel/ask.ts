@@ -1,6 +1,7 @@
 /** The questions to one server, and to one Sentinel. */
 import { Effect } from "effect"
 
+import { askUsers } from "../valkey/askUsers.ts"
 import type { ServerStatus } from "../valkey/ClusterSurvey.ts"
 import { hasRefused, readRefusals, sentinelClient, voteCommand } from "../valkey/core/aclLog.ts"
 import { readEquipment } from "../valkey/core/equipment.ts"
@@ -16,11 +17,10 @@ import type { Instance, SentinelStatus, Watch } from "./Survey.ts"
 /** With `isThorough`, it also reads what matters only in or after a failover: users, credentials and what the Sentinels may do. */
 export const askServer = Effect.fnUntraced(function* (send: Send, address: string, isThorough: boolean) {
   const { denied, ifGranted, renamed } = noteRefusals(send, address)
-  const [info, settings, users] = yield* Effect.all(
+  const [info, settings] = yield* Effect.all(
     [
       Effect.map(send(address, "INFO", "all"), textOf),
-      ifGranted("CONFIG GET", ...ownSettings, ...healthSettings, ...(isThorough ? failoverSettings : [])),
-      isThorough ? ifGranted("ACL USERS") : Effect.undefined
+      ifGranted("CONFIG GET", ...ownSettings, ...healthSettings, ...(isThorough ? failoverSettings : []))
     ],
     { concurrency: "unbounded" }
   )
@@ -32,7 +32,7 @@ export const askServer = Effect.fnUntraced(function* (send: Send, address: strin
     summary: readServerInfo(info),
     fields,
     settings: settings === undefined ? undefined : readHealthSettings(settings),
-    ...(users !== undefined && { users: listOf(users).map(textOf) }),
+    ...(isThorough && (yield* askUsers(ifGranted, settings))),
     modules: [...readEquipment(info).modules.keys()],
     denied,
     ...(renamed.size > 0 && { renamed: [...renamed] }),

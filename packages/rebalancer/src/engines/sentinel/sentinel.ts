@@ -37,6 +37,8 @@ export interface SentinelOptions extends Pick<
 interface HandOverOptions {
   /** Goes on although the user's own permissions cannot be checked. Default false. */
   readonly acceptsUnchecked?: boolean | undefined
+  /** The codes of findings that are no reason to refuse, if they are waivable. Default: none. */
+  readonly ignored?: ReadonlyArray<string> | undefined
 }
 
 /** The servers and their Sentinels. */
@@ -80,13 +82,13 @@ export const makeSentinelDriver = Effect.fnUntraced(function* ({
   const prepare = Effect.fnUntraced(function* (
     group: string,
     from: string,
-    { acceptsUnchecked = false }: HandOverOptions = {}
+    { acceptsUnchecked = false, ignored }: HandOverOptions = {}
   ) {
     const inspection = yield* Effect.mapError(
       inspect(lookTimeout, true),
       ({ message }) => new HandOverError({ kind: "notNow", detail: message })
     )
-    const plan = planHandOver(inspection, group, from)
+    const plan = planHandOver(inspection, group, from, ignored)
     if ("kind" in plan) return yield* new HandOverError(plan)
     return { plan, method: yield* chooseMethod(connections, plan, acceptsUnchecked) }
   })

@@ -64,6 +64,16 @@ export const Refusal = Schema.Struct({
 /** An entry of `ACL LOG` that may be about another member. */
 export type Refusal = typeof Refusal.Type
 
+/** What a user may do. Passwords and patterns are keyed digests, which can be compared only within one survey. */
+export const UserAccess = Schema.Struct({
+  /** Absent with `nopass`, and empty for a user that is off. */
+  passwords: Schema.optional(Names),
+  /** The rules that grant or deny something, such as `+get`. Absent if only the password is known. */
+  rules: Schema.optional(Names)
+})
+/** What a user may do. */
+export type UserAccess = typeof UserAccess.Type
+
 /** What any server says, whether it is in a cluster or not. */
 export const ServerStatus = Schema.Struct({
   summary: ServerInfo,
@@ -73,6 +83,8 @@ export const ServerStatus = Schema.Struct({
   settings: Schema.UndefinedOr(Values),
   /** The names of its ACL users. Only with `countsKeys` and `+acl|users`. */
   users: Schema.optional(Names),
+  /** By user. Only with `countsKeys`. Without `+acl|list`, it has only the default user's `requirepass`. */
+  access: Schema.optional(Schema.Record(Schema.String, UserAccess)),
   /** The names of its modules. */
   modules: Schema.optional(Names),
   /** The optional commands that it refused for lack of a permission, such as `ACL USERS`. */

@@ -2,6 +2,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
+import { askUsers } from "./askUsers.ts"
 import type { ClusterSurvey, Follower, ServerAnswer, SurveyedServer } from "./ClusterSurvey.ts"
 import { hasRefused, readRefusals } from "./core/aclLog.ts"
 import { linkAgeField } from "./core/clientList.ts"
@@ -129,7 +130,7 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
       ({ isRefusal }) => isRefusal,
       ({ detail }) => Effect.sync(() => void (detail.startsWith("NOPERM") && denied.push(command)))
     )
-  const [{ info, ...view }, clusterInfo, settings, users] = yield* Effect.all(
+  const [{ info, ...view }, clusterInfo, settings] = yield* Effect.all(
     [
       askServer(send, address, "default", "commandstats").pipe(
         // While it loads its data, Redis answers INFO but not CLUSTER NODES.
@@ -139,8 +140,7 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
         )
       ),
       ifGranted("CLUSTER INFO"),
-      ifGranted("CONFIG GET", ...healthSettings, ...(countsKeys ? failoverSettings : [])),
-      countsKeys ? ifGranted("ACL USERS") : Effect.undefined
+      ifGranted("CONFIG GET", ...healthSettings, ...(countsKeys ? failoverSettings : []))
     ],
     { concurrency: "unbounded" }
   )
@@ -161,7 +161,7 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
   return {
     ...view,
     ...(stats !== undefined && { hiddenKeys: Math.max(0, Math.min(before, after) - served) }),
-    ...(users !== undefined && { users: listOf(users).map(textOf) }),
+    ...(countsKeys && (yield* askUsers(ifGranted, settings))),
     ...(yield* askRefusals(ifGranted, info, countsKeys)),
     linksFrom: links
       .filter((link) => link.get("direction") === "from")

@@ -6,7 +6,16 @@ import { afterLasting, findingKey } from "./resolve.ts"
 export interface Detection extends Partial<
   Pick<
     Finding,
-    "blocksRejoin" | "cause" | "command" | "explains" | "explainsAll" | "impairs" | "level" | "subject"
+    | "atStop"
+    | "blocksRejoin"
+    | "cause"
+    | "command"
+    | "explains"
+    | "explainsAll"
+    | "impairs"
+    | "isWaivable"
+    | "level"
+    | "subject"
   >
 > {
   readonly members: ReadonlyArray<string>
@@ -36,6 +45,10 @@ export interface RuleInfo {
   readonly impairs?: Finding["impairs"]
   /** Whether its members, though they work now, would not follow a leader after a restart or a failover. */
   readonly blocksRejoin?: boolean | undefined
+  /** Whether its members' stop is `unsafe` or `unsafeAsLeader`. `safe` if no stop can worsen it, and `tolerated` if a restart also goes on when it appears. */
+  readonly atStop?: Finding["atStop"]
+  /** Whether `--ignore` lets a stop go ahead in spite of it. Default false. */
+  readonly isWaivable?: boolean | undefined
   /** The codes of its consequences at the same members, which the diagnosis leaves out. */
   readonly explains?: ReadonlyArray<string> | undefined
   /** The codes of its consequences at any member. */
@@ -86,6 +99,8 @@ export const rule = <Facts, Case extends Detection>({
         cause: found.cause,
         impairs: "impairs" in found ? found.impairs : info.impairs,
         blocksRejoin: found.blocksRejoin ?? info.blocksRejoin,
+        atStop: found.atStop ?? info.atStop,
+        isWaivable: found.isWaivable ?? info.isWaivable,
         explainsAll: found.explainsAll ?? info.explainsAll,
         problemAfterMillis: lasts > 0 && level !== "note" ? lasts : undefined
       })

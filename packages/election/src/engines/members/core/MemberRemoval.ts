@@ -101,6 +101,23 @@ export const lossByMoves = ({ held, old }: Roles): string | undefined => {
     : `moving ${someNames(risky.map(({ name }) => name))} can lose acknowledged messages, because NATS before 2.15 cannot safely move a stream with one replica`
 }
 
+/** The facts on which the removal depends, and that the reading could not check. A new member's limits are unknown until it runs. */
+export const uncheckedFor = (
+  { replacement }: MemberRemoval,
+  { held, newcomer, old }: Roles
+): NonNullable<GroupMember["unchecked"]> => {
+  if (old === undefined) return []
+  if (replacement === undefined || newcomer?.answers === true) return old.unchecked ?? []
+  const needs = new Set(held.flatMap((set) => moveOf(set, old.id).newcomerNeeds ?? []))
+  return [
+    ...(old.unchecked ?? []),
+    ...Array.from(needs, (need) => ({
+      what: `whether ${replacement.name} has room for the replicas of ${old.name}, which a server of the same size lacks`,
+      needs: `${replacement.name} running, with ${need}`
+    }))
+  ]
+}
+
 /** Whether the member counts towards a quorum right now. */
 export const isHealthyVoter = ({ answers, isCaughtUp, isVoter }: GroupMember): boolean =>
   isVoter && answers && isCaughtUp

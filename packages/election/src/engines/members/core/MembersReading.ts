@@ -35,6 +35,10 @@ export interface ReplicaMove {
   readonly targets: ReadonlyArray<string>
   /** Why the other members may not, one clause each. */
   readonly refusals: ReadonlyArray<string>
+  /** Why a new member could not take it either, as a clause. */
+  readonly newcomerRefusal?: string | undefined
+  /** What a new member needs for the holder's replicas that fit nowhere else, if the holder itself has less. Such as "at least 2 MiB of file storage". */
+  readonly newcomerNeeds?: ReadonlyArray<string> | undefined
   /** The holder is dead, and the engine may replace its replica on a member that must not take it. */
   readonly isMisplaced: boolean
   /** The engine may lose acknowledged writes during the move. */

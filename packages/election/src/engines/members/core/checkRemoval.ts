@@ -1,5 +1,13 @@
 /** What a removal would do, and whether it is allowed. Used for the dry run and for reporting progress. */
-import { keepsSeat, lossByMoves, lossWith, type MemberRemoval, type Roles, rolesIn } from "./MemberRemoval.ts"
+import {
+  keepsSeat,
+  lossByMoves,
+  lossWith,
+  type MemberRemoval,
+  type Roles,
+  rolesIn,
+  uncheckedFor
+} from "./MemberRemoval.ts"
 import type { MembersReading } from "./MembersReading.ts"
 import { type Blocker, removalBlockers, votersAfter } from "./removalBlockers.ts"
 
@@ -57,8 +65,8 @@ const acceptedLoss = (removal: MemberRemoval, reading: MembersReading, roles: Ro
   return removal.acceptsLoss === true && loss !== undefined ? [loss] : []
 }
 
-const acceptedUnchecked = ({ acceptsUnchecked }: MemberRemoval, { old }: Roles) =>
-  (acceptsUnchecked === true ? (old?.unchecked ?? []) : []).map(
+const acceptedUnchecked = (removal: MemberRemoval, roles: Roles) =>
+  (removal.acceptsUnchecked === true ? uncheckedFor(removal, roles) : []).map(
     ({ needs, what }) => `not checked: ${what}; that needs ${needs}`
   )
 

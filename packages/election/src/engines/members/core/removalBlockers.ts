@@ -14,7 +14,8 @@ import {
   type Roles,
   rolesIn,
   rolesInAddition,
-  someNames
+  someNames,
+  uncheckedFor
 } from "./MemberRemoval.ts"
 import type { MembersReading, Newcomer, ReplicaSet } from "./MembersReading.ts"
 
@@ -192,6 +193,22 @@ const copiesHaveNoRoom: Rule = (facts) => {
   }
 }
 
+/** The operation would otherwise stall once the new member has joined. */
+const newcomerCannotHelp: Rule = ({ held, newcomer, old, reading, removal }) => {
+  const { replacement } = removal
+  if (old === undefined || replacement === undefined || newcomer?.answers === true) return undefined
+  const stuck = (keepsSeat(removal, reading) ? [] : held).flatMap((set) => {
+    const { newcomerRefusal, targets } = moveOf(set, old.id)
+    return set.isMoving || targets.length > 0 || newcomerRefusal === undefined
+      ? []
+      : [{ set, newcomerRefusal }]
+  })
+  return [...Map.groupBy(stuck, ({ newcomerRefusal }) => newcomerRefusal)].map(([refusal, same]) => ({
+    problem: `${replacement.name} could not take the replica of ${namesOf(same.map(({ set }) => set))}: a server like ${old.name} ${refusal}`,
+    remedy: `fix that before you start ${replacement.name}`
+  }))
+}
+
 const movesMayLoseWrites: Rule = (facts) => {
   const loss = facts.removal.acceptsLoss === true ? undefined : lossByMoves(facts)
   return (
@@ -239,9 +256,9 @@ const dataIsNotLoaded: Rule = ({ old }) => {
 }
 
 /** Unknown means no. */
-const factsAreUnread: Rule = ({ old, removal }) =>
-  removal.acceptsUnchecked !== true &&
-  old?.unchecked?.map(({ needs, what }) => ({
+const factsAreUnread: Rule = (facts) =>
+  facts.removal.acceptsUnchecked !== true &&
+  uncheckedFor(facts.removal, facts).map(({ needs, what }) => ({
     problem: `could not check ${what}`,
     remedy: `that needs ${needs}; --accept-unchecked skips this check`
   }))
@@ -274,6 +291,7 @@ const rules: ReadonlyArray<Rule> = [
   nameIsTaken,
   addressIsTaken,
   copiesHaveNoRoom,
+  newcomerCannotHelp,
   movesMayLoseWrites,
   setsHaveNoQuorum,
   dataIsLost,

@@ -1,6 +1,6 @@
 /** The meta group, streams and consumers as replica groups, with the state of each replica. */
 import type { EngineMember, ReplicaCopy, ReplicaGroup } from "../../../EngineReading.ts"
-import { type Asset, hasUncertainVoters, holdersOf, isHeard, streamNameOf } from "./assets.ts"
+import { type Asset, hasUncertainVoters, holdersOf, isHeard, streamNameOf, unreported } from "./assets.ts"
 import type { NatsFacts } from "./facts.ts"
 import { errorsOf, isAbout } from "./healthErrors.ts"
 import { type Host, hostsOf, whyMayNotTake } from "./placement.ts"
@@ -67,6 +67,7 @@ const groupOf = (facts: NatsFacts, asset: Asset, context: Context): ReplicaGroup
       state: stateOf(facts, asset, member, context)
     })),
     ...positionOf(asset),
+    ...ackFloorOf(facts, asset),
     recovery: kind === "group" ? metaRecovery : isLost ? lostRecovery : undefined,
     candidates: candidatesOf(asset, context),
     ...(rule === "quorum" && leader === undefined && canElect(holders, context) && { isFailingOver: true }),
@@ -80,6 +81,14 @@ const positionOf = ({ copies, leader, stream }: Asset): Pick<ReplicaGroup, "posi
   const isFromLeader = leader !== undefined && (copies?.some(({ server }) => server.name === leader) ?? true)
   const value = isFromLeader ? stream.state.last_seq : undefined
   return { position: { name: "last sequence", value, created: stream.created } }
+}
+
+/** It counts deliveries, because a consumer with a filter skips stream sequences without storing that. Only the leader's counts. */
+const ackFloorOf = (facts: NatsFacts, { consumer, leader }: Asset): Pick<ReplicaGroup, "position"> => {
+  if (consumer === undefined) return {}
+  const isFromLeader = leader !== undefined && !unreported(facts).includes(leader)
+  const value = isFromLeader ? consumer.ack_floor?.consumer_seq : undefined
+  return { position: { name: "ack floor", value, created: consumer.created } }
 }
 
 const stateOf = (

@@ -19,6 +19,8 @@ export interface Host {
   readonly tags: ReadonlyArray<string>
   /** The cluster's `unique_tag`. */
   readonly uniquePrefix: string | undefined
+  /** Its limits. */
+  readonly capacity: Bytes
   /** What NATS takes to be free. */
   readonly unreserved: Bytes
   /** What is free beyond the margin, once every stream has grown to its `max_bytes`. */
@@ -144,6 +146,7 @@ const capacityOf = (data: JetStreamReport["data"]) => {
     streams.reduce((sum, stream) => (storeOf(stream) === store ? sum + sizeOf(stream) : sum), 0)
   )
   return {
+    capacity: max,
     unreserved: byStore((store) => Math.max(0, max[store] - taken[store])),
     room: byStore((store) => (1 - margin) * max[store] - Math.max(taken[store], claimed[store])),
     // The meta group is among `ha_assets`, but does not count against the limit.
@@ -166,6 +169,19 @@ export const afterTaking = (host: Host, stream: Stream): Host => ({
 
 /** The server's room in the kind of storage that the stream uses, in bytes. */
 export const roomFor = (host: Host, stream: Stream): number => host.room[storeOf(stream)]
+
+/** The storage that a new server needs for the streams, if a server with the limits of this one would not do. */
+export const storageNeeded = ({ capacity }: Host, streams: ReadonlyArray<Stream>): ReadonlyArray<string> =>
+  [...Map.groupBy(streams, storeOf)].flatMap(([store, same]) => {
+    const needed = same.reduce((sum, stream) => sum + sizeOf(stream), 0) / (1 - margin)
+    return needed > capacity[store] ? [`at least ${Math.ceil(needed / 2 ** 20)} MiB of ${store} storage`] : []
+  })
+
+/** Why no new server could take the replica from `source`, whatever its limits and its tags. */
+export const whyNoNewServer = (source: Host, replica: NewReplica): string | undefined => {
+  const ideal = { ...source, room: byStore(() => Infinity), assetsLeft: Infinity }
+  return whyFull(ideal, replica) ?? whyUnready(ideal, replica)
+}
 
 /** The storage that a replica needs, in bytes. */
 export const sizeOf = ({ config, state }: Stream): number => Math.max(state.bytes ?? 0, config.max_bytes ?? 0)

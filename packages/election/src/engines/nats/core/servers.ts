@@ -110,8 +110,12 @@ const namesOf = (look: Look, assets: ReadonlyArray<Asset>): ReadonlyArray<string
   const meta = assets.find(({ kind }) => kind === "group")
   // The meta leader knows who belongs, and who was removed.
   if (meta?.leader !== undefined) return holdersOf(meta)
+  // Servers without a cluster have nothing to do with each other.
+  const isOurs = ({ cluster, server_name }: ServerInfo) =>
+    entry === undefined ||
+    (cluster === entry.cluster && (cluster !== undefined || server_name === entry.server_name))
   const running = contacts.flatMap(({ info }) =>
-    info?.jetstream === true && info.cluster === (entry ?? info).cluster ? [info.server_name] : []
+    info?.jetstream === true && isOurs(info) ? [info.server_name] : []
   )
   return [...new Set([...assets.flatMap(holdersOf), ...running, ...remembered.keys()])]
 }

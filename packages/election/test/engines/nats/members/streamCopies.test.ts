@@ -172,3 +172,29 @@ it("before 2.15, a stream with one replica moves only if a loss is accepted", ()
   assert.strictEqual(step(onVersion("2.15.0", single)), "APP/S to n2")
   assert.strictEqual(step(onVersion("2.11.17", replicated(1))), "APP/S to n4")
 })
+
+const replacing = (reading, consent = {}) =>
+  checkRemoval(
+    { old, replacement: { name: "n6", peerAddress: "", clientAddress: "", wasListed: false }, ...consent },
+    reading
+  )
+const othersFenced = { n4: fenced, n5: fenced }
+
+it("a replacement does not begin if a server of the same size would have no room, until the operator vouches for it", () => {
+  const reading = cluster([replicated(1, { max_bytes: 95 * MiB })], othersFenced)
+  assert.include(replacing(reading).blockers[0].remedy, "n6 running, with at least 106 MiB of file storage")
+  const { blockers, warnings } = replacing(reading, { acceptsUnchecked: true })
+  assert.isEmpty(blockers)
+  assert.include(warnings[0], "at least 106 MiB")
+  assert.isEmpty(replacing(cluster([replicated(80)], othersFenced)).blockers)
+})
+
+it.each([
+  ["of account APP", { all: { account: { storage: 72 * MiB, reserved_storage: 80 * MiB } } }],
+  ["but n2 runs 2.11", { n2: { server: { ver: "2.11.17" } } }]
+])("a replacement does not begin if no new server could take a stream: %s", (reason, servers) =>
+  assert.include(
+    replacing(cluster([replicated(24)], { ...othersFenced, ...servers })).blockers[0].problem,
+    reason
+  )
+)

@@ -1,12 +1,16 @@
 /** The rules that compare a reading with what the user has told `check`. */
 import type { EngineMember } from "@coterie/election"
-import { plural, type Rule, rule } from "@coterie/election/rules"
+import { fewOf, plural, type Rule, rule } from "@coterie/election/rules"
 
 /** The members, and what the user expects of them. */
 export interface ExpectationFacts {
   readonly members: ReadonlyArray<EngineMember>
-  /** The given addresses that do not answer, and that no member is known by. */
-  readonly unanswered: ReadonlyArray<{ readonly address: string; readonly detail: string }>
+  /** The given addresses that no member is known by, and that do not answer for this cluster. */
+  readonly unanswered: ReadonlyArray<{
+    readonly address: string
+    readonly detail: string
+    readonly isOfOtherCluster?: boolean | undefined
+  }>
   readonly expected: number | undefined
 }
 
@@ -17,10 +21,12 @@ const isUnlocated = ({ address, silence }: EngineMember): boolean =>
 const addressUnreachable = rule({
   code: "check.addressUnreachable",
   level: "problem",
-  detect: ({ members, unanswered }: ExpectationFacts) =>
-    unanswered.length <= members.filter(isUnlocated).length
+  detect: ({ members, unanswered }: ExpectationFacts) => {
+    const silent = unanswered.filter(({ isOfOtherCluster }) => isOfOtherCluster !== true)
+    return silent.length <= members.filter(isUnlocated).length
       ? []
-      : unanswered.map(({ address, detail }) => ({ members: [], subject: address, detail })),
+      : silent.map(({ address, detail }) => ({ members: [], subject: address, detail }))
+  },
   summary: ({ subject }) => `the given address ${subject} cannot be read, and belongs to no known member`,
   remedy: ({ detail }) => detail,
   page: {
@@ -28,6 +34,29 @@ const addressUnreachable = rule({
       "An address on the command line does not answer as the engine would, and the cluster does not list it. The engine may have forgotten a member that is down, as NATS without JetStream does.",
     seen: "The connection fails, or the server there is not this engine. Names are resolved before they are compared with the members' addresses.",
     remedy: "Start the server. If it has left the cluster for good, take its address off the command line."
+  }
+})
+
+const otherCluster = rule({
+  code: "check.otherCluster",
+  level: "problem",
+  atStop: "unsafe",
+  detect: ({ members, unanswered }: ExpectationFacts) => {
+    const addresses = unanswered.flatMap(({ address, isOfOtherCluster }) =>
+      isOfOtherCluster === true ? [address] : []
+    )
+    return addresses.length === 0 ? [] : [{ members: members.map(({ name }) => name), addresses }]
+  },
+  summary: ({ addresses, members }) =>
+    `the given addresses belong to different clusters: the cluster of ${fewOf(members)} does not include ${fewOf(addresses)}`,
+  remedy:
+    "check each address by itself; if they should be one cluster, back up both sides, and keep clients on the side with the right data",
+  page: {
+    meaning:
+      "The addresses on the command line belong to different clusters. If they are meant to be one, a node has founded a cluster of its own, and the two sides share no writes.",
+    seen: "Coterie reads the cluster at each given address that no member is known by, and compares the members.",
+    remedy:
+      "Check each address by itself. If they should be one cluster, back up both sides, and keep clients on the side with the right data."
   }
 })
 
@@ -51,4 +80,8 @@ const tooFewMembers = rule({
 })
 
 /** In the order of the manual. */
-export const expectationRules: ReadonlyArray<Rule<ExpectationFacts>> = [addressUnreachable, tooFewMembers]
+export const expectationRules: ReadonlyArray<Rule<ExpectationFacts>> = [
+  addressUnreachable,
+  otherCluster,
+  tooFewMembers
+]

@@ -16,6 +16,18 @@ export const placesOf = ({ address, aliases = [], name }: EngineMember): Readonl
     return host === undefined ? [] : [{ host: plainHost(host), port: Number(port) }]
   })
 
+/** The members that answer in `theirs`, and that `ours` does not list. Clusters may share names, and one member may have several addresses. */
+export const strangersIn = (
+  theirs: ReadonlyArray<EngineMember>,
+  ours: ReadonlyArray<EngineMember>
+): ReadonlyArray<string> =>
+  theirs
+    .filter((member) => member.silence === undefined && !ours.some((own) => isSame(member, own)))
+    .map(({ name }) => name)
+
+const isSame = (one: EngineMember, other: EngineMember): boolean =>
+  one.runId === undefined || other.runId === undefined ? one.name === other.name : one.runId === other.runId
+
 /** The given places that are none of the known ones, under any address that their names have `resolved` to. */
 export const unclaimed = <Given extends Place>(
   given: ReadonlyArray<Given>,

@@ -26,6 +26,9 @@ const transferTime = Duration.seconds(60)
 export const makeAgentsAccess = (): ClusterAccess<Asking> => {
   let routes: ReadonlyMap<string, RestartFacts["routes"][number]> | undefined
   const routeOf = (group: ReplicaGroup) => routes?.get(titleOf(group))
+  // The agents' own failovers waive no finding.
+  const idOf = ({ group, ignored = [] }: Move) =>
+    group.rule === "promotion" && ignored.length > 0 ? undefined : routeOf(group)?.id
   const chooserOf: View["chooserOf"] = (group) => {
     const route = routeOf(group)
     if (route === undefined || route.from?.includes(group.leader ?? "") === false) return undefined
@@ -38,12 +41,12 @@ export const makeAgentsAccess = (): ClusterAccess<Asking> => {
       return { nodes, chooserOf, ...(facts ?? { reading: membersOnly(nodes), draining: [] }) }
     }),
     checkHandOver: Effect.fnUntraced(function* (move) {
-      if (routeOf(move.group)?.id === undefined) return (yield* askSession(move, true)).unchecked ?? []
+      if (idOf(move) === undefined) return (yield* askSession(move, true)).unchecked ?? []
       if (move.group.rule !== "promotion") return []
       return (yield* stepDown({ node: move.group.leader ?? "", dryRun: true })).unchecked ?? []
     }),
     handOver: (move) => {
-      const [title, run] = [groupName(move.group), askHandOver(move, routeOf(move.group)?.id)]
+      const [title, run] = [groupName(move.group), askHandOver(move, idOf(move))]
       return chooserOf(move.group) === "engine"
         ? despiteSignals(title, run, (leader) => `${leader} now leads ${title}`)
         : run
@@ -70,12 +73,14 @@ const askHandOver = Effect.fnUntraced(function* (move: Move, id: string | undefi
 })
 
 const askSession = Effect.fnUntraced(function* (
-  { acceptsUnchecked, group, to, warn }: Move,
+  { acceptsUnchecked, group, ignored, to, warn }: Move,
   dryRun: boolean
 ) {
   const report = yield* askRestart(
     (agent) =>
-      agent.handOver({ payload: { title: titleOf(group), to, dryRun, acceptUnchecked: acceptsUnchecked } }),
+      agent.handOver({
+        payload: { title: titleOf(group), to, dryRun, acceptUnchecked: acceptsUnchecked, ignore: ignored }
+      }),
     transferTime
   )
   if (warn !== undefined) for (const sentence of report.warnings ?? []) yield* warn(sentence)

@@ -78,7 +78,8 @@ const howToGoOn =
     const accepted = [
       request.allowsDowntime ? ["--allow-downtime"] : [],
       request.acceptsLoss ? ["--accept-loss"] : [],
-      unchecked
+      unchecked,
+      request.ignored.flatMap((code) => ["--ignore", code])
     ].flat()
     const commands = [
       ...(request.left.length === 0

@@ -10,6 +10,7 @@ import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { type EngineFlags, wantsEngine } from "../../../direct/contact/flags.ts"
 import type { Feature } from "../../../Feature.ts"
+import { waiveIgnored } from "../../../runtime/engines/core/waivers.ts"
 import { commandsFor, type Scope, scopeOf } from "../core/commandsFor.ts"
 import { progressFor, progressOfCommand, selectNodes } from "../core/progress.ts"
 import { requestOf } from "../core/requestOf.ts"
@@ -30,6 +31,7 @@ export interface RestartArguments {
   readonly allowsDowntime: boolean
   readonly acceptsLoss: boolean
   readonly acceptsUnchecked: boolean
+  readonly ignored: ReadonlyArray<string>
   readonly dryRun: boolean
   readonly cancel: boolean
   readonly wait: Duration.Duration
@@ -54,6 +56,10 @@ export const restart = Effect.fnUntraced(
       return yield* usageError(
         "the command is missing; for example: coterie restart -- ssh {host} systemctl restart etcd"
       )
+    if (wanted.ignored.length > 0) {
+      const { requireKnownCodes } = yield* Effect.promise(() => import("../../check/requireKnownCodes.ts"))
+      yield* requireKnownCodes(features, wanted.ignored)
+    }
     if (!wantsEngine(engine)) return yield* withAgents(wanted, template)
     const { openEngineAccess } = yield* Effect.promise(() => import("./engineAccess.ts"))
     const { access, view } = yield* openEngineAccess(features, engine, template)
@@ -100,9 +106,11 @@ const withAgents = Effect.fnUntraced(function* (wanted: RestartArguments, templa
 const prepare = Effect.fnUntraced(function* (
   wanted: RestartArguments,
   template: ReadonlyArray<string>,
-  view: View
+  first: View
 ) {
-  const { acceptsLoss, acceptsUnchecked, allowsDowntime, wait: limit, words } = wanted
+  const { acceptsLoss, acceptsUnchecked, allowsDowntime, ignored, wait: limit, words } = wanted
+  const waived = (seen: View): View => ({ ...seen, reading: waiveIgnored(seen.reading, ignored) })
+  const view = waived(first)
   if (view.nodes.length === 0)
     return yield* new CliFailure({
       code: exitCode.unreachable,
@@ -120,12 +128,12 @@ const prepare = Effect.fnUntraced(function* (
   const runFrom = <R>(access: ClusterAccess<R>, stored: RestartProgress): Run<R> => {
     const progress = progressOfCommand(stored, hash)
     return {
-      access,
+      access: { ...access, read: (reading) => Effect.map(access.read(reading), waived) },
       commands,
       limit,
       view,
       progress,
-      request: requestOf({ by, allowsDowntime, acceptsLoss, acceptsUnchecked }, progress, view)
+      request: requestOf({ by, allowsDowntime, acceptsLoss, acceptsUnchecked, ignored }, progress, view)
     }
   }
   return { names: [...commands.keys()], runFrom }

@@ -1,11 +1,18 @@
 /** What a restart says before its first step, and `coterie restart --dry-run`. */
+import { Finding } from "@coterie/election"
 import { fewOf, plural, shellLine } from "@coterie/election/rules"
 import { Effect, Result, Schema } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-import { note, printReport } from "../../../cli/print/output.ts"
+import { problemLines } from "../../../cli/print/describeProblems.ts"
+import { note, plain, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
+import { diagnose } from "../../../runtime/engines/core/diagnose.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
+import { findingsOf } from "../../../runtime/engines/core/okToStop.ts"
+import { isWaived, unwaived } from "../../../runtime/engines/core/waivers.ts"
+import { sentenceOf } from "../../../runtime/status/core/sentencesOf.ts"
+import { failureLines, quotes } from "../core/failureLines.ts"
 import { atBest } from "../core/foresee.ts"
 import { nextStep } from "../core/nextStep.ts"
 import { planTurns } from "../core/planTurns.ts"
@@ -18,6 +25,8 @@ const RestartPlan = Schema.Struct({
   schema: Schema.Literal("restart-plan/v1"),
   /** What an earlier run has done. */
   done: Lines,
+  /** The cluster's problems, apart from those that `--ignore` waives. */
+  problems: Schema.Array(Finding),
   /** One for each node. Those with the same `turn` stop together, and with them all of `stops`. `reasons` say why they may not. */
   steps: Schema.Array(
     Schema.Struct({
@@ -32,15 +41,34 @@ const RestartPlan = Schema.Struct({
   )
 })
 
-const refused = (reasons: ReadonlyArray<string>) =>
-  new CliFailure({ code: exitCode.refused, detail: reasons.map(printable).join("\n") })
+const refused = <R>({ request, view }: Run<R>, reasons: ReadonlySet<string>) => {
+  const findings = findingsOf(view.reading)
+  const lines = [...reasons, ...unwaived(findings, request.ignored)].flatMap((one) =>
+    failureLines(one, findings)
+  )
+  return new CliFailure({ code: exitCode.refused, detail: lines.map(printable).join("\n") })
+}
+
+const problemsOf = <R>({ request, view }: Run<R>): ReadonlyArray<Finding> =>
+  diagnose(view.reading).findings.filter(
+    (finding) => finding.level !== "note" && !isWaived(finding, request.ignored)
+  )
+
+/** Leaves out those that are printed as the cause of one of these reasons. */
+const showProblems = <R>(run: Run<R>, reasons: ReadonlyArray<string>) => {
+  const problems = problemsOf(run).filter((finding) => !reasons.some((reason) => quotes(reason, finding)))
+  return Effect.forEach(problemLines(problems.map(sentenceOf), plain, problems), note)
+}
 
 /** A turn hands over before it runs its command. */
 const missingPrograms = <R>({ commands, request }: Run<R>): ReadonlyArray<string> =>
   request.left.flatMap((node) => whyNotRunnable(commands.get(node) ?? []) ?? [])
 
-/** Leaders restart last, so a missing right would otherwise show only after all others have restarted. */
-const checkHandOvers = Effect.fnUntraced(function* <R>({ request, access, view }: Run<R>) {
+/** Leaders restart last, so a missing right would otherwise show only after all others have restarted. It does not repeat the causes of `blockers`. */
+const checkHandOvers = Effect.fnUntraced(function* <R>(
+  { request, access, view }: Run<R>,
+  blockers: ReadonlyArray<string>
+) {
   const moves = planTurns({ ...request, acceptsUnchecked: true }, atBest(view)).flatMap((turn) => turn.moves)
   const firstMoves = Map.groupBy(moves, ({ group }) => titleOf(group))
   const results = yield* Effect.forEach(
@@ -54,7 +82,8 @@ const checkHandOvers = Effect.fnUntraced(function* <R>({ request, access, view }
               reading: view.reading,
               group,
               to,
-              acceptsUnchecked: request.acceptsUnchecked
+              acceptsUnchecked: request.acceptsUnchecked,
+              ignored: request.ignored
             })
       )
     },
@@ -62,22 +91,27 @@ const checkHandOvers = Effect.fnUntraced(function* <R>({ request, access, view }
   )
   for (const text of new Set(results.filter(Result.isSuccess).flatMap(({ success }) => success)))
     yield* note(printable(text))
-  return results.filter(Result.isFailure).map(({ failure }) => ({
-    detail: failure.detail,
-    isLasting: failure._tag === "CliFailure" ? failure.code === exitCode.refused : failure.kind === "refused"
-  }))
+  const named = view.reading.findings.filter((finding) => blockers.some((reason) => quotes(reason, finding)))
+  return results
+    .filter(Result.isFailure)
+    .filter(({ failure }) => !named.some((finding) => quotes(failure.detail, finding)))
+    .map(({ failure }) => ({
+      detail: failure.detail,
+      isLasting:
+        failure._tag === "CliFailure" ? failure.code === exitCode.refused : failure.kind === "refused"
+    }))
 })
 
-/** Fails with all blockers that waiting cannot fix. Otherwise it says what clients will notice, and what was not checked. */
+/** Fails with all blockers that waiting cannot fix. It names the cluster's problems, what clients will notice, and what was not checked. */
 export const checkPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
   const step = nextStep(run.request, run.view)
-  const rights = (yield* checkHandOvers(run)).filter(({ isLasting }) => isLasting).map(({ detail }) => detail)
-  const reasons = new Set([
-    ...(step._tag === "Refuse" ? step.reasons : []),
-    ...rights,
-    ...missingPrograms(run)
-  ])
-  if (reasons.size > 0) return yield* refused([...reasons])
+  const blockers = step._tag === "Refuse" ? step.reasons : []
+  const rights = (yield* checkHandOvers(run, blockers))
+    .filter(({ isLasting }) => isLasting)
+    .map(({ detail }) => detail)
+  const reasons = new Set([...blockers, ...rights, ...missingPrograms(run)])
+  yield* showProblems(run, [...reasons])
+  if (reasons.size > 0) return yield* refused(run, reasons)
   for (const text of new Set(planTurns(run.request, run.view).flatMap(({ notes }) => notes)))
     yield* note(printable(`note: ${text}`))
   for (const { isLimit, needs, what } of run.view.reading.unchecked)
@@ -100,20 +134,27 @@ export const showPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
     }))
   )
   const { done } = request
-  yield* printReport(RestartPlan, { schema: "restart-plan/v1", done, steps }, () =>
+  const blockers = plan.flatMap(({ reasons }) => reasons)
+  const findings = findingsOf(view.reading)
+  yield* showProblems(run, blockers)
+  yield* printReport(RestartPlan, { schema: "restart-plan/v1", done, problems: problemsOf(run), steps }, () =>
     [
       ...(done.length === 0 ? [] : [`an earlier run has restarted ${fewOf(done)}`]),
       ...plan.flatMap(({ members, moves, nodes, notes, reasons }, index) => {
         const lines = new Set(nodes.map((node) => shellLine(commands.get(node) ?? [])))
         const first = moves.length === 0 ? "" : `, after ${plural(moves.length, "handover")}`
         return [`${index + 1}. ${fewOf(members)}${first}: ${[...lines].join("; ")}`].concat(
-          reasons.map((reason) => `   not ok to stop now: ${reason}`),
+          reasons.flatMap((reason) => {
+            const turn = plan.findIndex((other) => other.reasons.includes(reason))
+            const cause = turn < index ? `see turn ${turn + 1}` : reason
+            return failureLines(`not ok to stop now: ${cause}`, findings).map((line) => `   ${line}`)
+          }),
           notes.map((text) => `   note: ${text}`)
         )
       })
     ].map(printable)
   )
-  const failures = yield* checkHandOvers(run)
+  const failures = yield* checkHandOvers(run, blockers)
   const held = steps.filter(({ reasons }) => reasons.length > 0).map(({ node }) => node)
   const step = nextStep(request, view)
   const others = "reasons" in step ? step.reasons : []
@@ -122,5 +163,5 @@ export const showPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
     ...failures.map(({ detail }) => detail),
     ...missingPrograms(run)
   ])
-  if (reasons.size > 0) return yield* refused([...reasons])
+  if (reasons.size > 0) return yield* refused(run, reasons)
 })

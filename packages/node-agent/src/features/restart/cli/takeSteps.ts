@@ -1,4 +1,5 @@
 /** Carries out what `nextStep` decides, until the restart is done. */
+import type { Finding } from "@coterie/election"
 import { fewOf, listed, shellLine } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Cause, Duration, Effect, Exit, Result } from "effect"
@@ -6,10 +7,13 @@ import { Cause, Duration, Effect, Exit, Result } from "effect"
 import { afterChange, CliFailure, exitCode, refusedError } from "../../../cli/exit.ts"
 import { note } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
+import { diagnose } from "../../../runtime/engines/core/diagnose.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
+import { findingsOf } from "../../../runtime/engines/core/okToStop.ts"
 import { groupName } from "../../../runtime/engines/core/survival.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { sampleOf } from "../core/checkData.ts"
+import { failureLines, findingLines } from "../core/failureLines.ts"
 import { usualReturnMillis, waitedMillis } from "../core/knownFaults.ts"
 import { displaced, nextStep } from "../core/nextStep.ts"
 import { changedLeaders, leadersIn, leadersToRemember } from "../core/originalLeaders.ts"
@@ -33,6 +37,8 @@ export interface Run<R> {
   view: View
   /** By node, the last one in an earlier view. A node that is slow for a moment shows none. */
   runIds?: Readonly<Record<string, string>>
+  /** The summaries of the findings that it has printed while it waited. */
+  shownCauses?: ReadonlyArray<string>
   /** What the agents know. */
   progress: RestartProgress
 }
@@ -71,10 +77,15 @@ export const takeSteps = <R>(run: Run<R>) => {
     ),
     Effect.mapBoth({
       onSuccess: () => run.request.done,
-      onFailure: (failure) =>
-        hasBegun()
-          ? new CliFailure({ code: afterChange(failure).code, detail: `${failure.detail}\n${stopped()}` })
-          : failure
+      onFailure: (failure) => {
+        const findings = [...findingsOf(run.view.reading), ...diagnose(run.view.reading).findings]
+        const lines = failure.detail
+          .split("\n")
+          .flatMap((line) => failureLines(line, findings).map(printable))
+        return hasBegun()
+          ? new CliFailure({ code: afterChange(failure).code, detail: [...lines, stopped()].join("\n") })
+          : new CliFailure({ code: failure.code, detail: lines.join("\n") })
+      }
     })
   )
 }
@@ -107,7 +118,11 @@ const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
   const isReturning = result !== undefined && waitedMillis(samples, result.endedAtMillis) < usualReturnMillis
   yield* look(run, isReturning ? "fresh" : "thorough")
   const step = nextStep(run.request, run.view)
-  if (step._tag === "Wait") return yield* new NotYet({ reason: step.reasons.join("; ") })
+  if (step._tag === "Wait")
+    return yield* new NotYet({
+      reason: step.reasons.map(printable).join("\n"),
+      news: unshown(run, step.causes)
+    })
   if ("reasons" in step) {
     // The next run must not restart the node again: it could overwrite the files that still have the data.
     if (step._tag === "Lost") yield* Effect.ignore(endTurn(run, Duration.zero))
@@ -125,6 +140,16 @@ const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
   if (step._tag === "Run") yield* run.access.confirm?.(step.turn, run.request, run.view) ?? Effect.void
   return step
 })
+
+/** The lines of those causes that have not been printed yet. */
+const unshown = <R>(run: Run<R>, causes: ReadonlyArray<Finding> = []): ReadonlyArray<string> => {
+  const { shownCauses = [] } = run
+  const fresh = causes.filter(({ summary }) => !shownCauses.includes(summary))
+  run.shownCauses = [...shownCauses, ...fresh.map(({ summary }) => summary)]
+  return fresh.flatMap((cause) =>
+    findingLines(cause).map((line, index) => `${index === 0 ? "  !" : "   "} ${line}`)
+  )
+}
 
 const look = Effect.fnUntraced(function* <R>(run: Run<R>, reading: "fresh" | "thorough") {
   const known = run.view.nodes.flatMap(({ name, runId }) =>
@@ -162,6 +187,7 @@ const handOver = Effect.fnUntraced(function* <R>(run: Run<R>, move: Move) {
     run.access.handOver({
       ...move,
       acceptsUnchecked: run.request.acceptsUnchecked,
+      ignored: run.request.ignored,
       warn: (sentence) => note(printable(`  note: ${sentence}`))
     })
   )
@@ -276,6 +302,7 @@ const endTurn = Effect.fnUntraced(function* <R>(run: Run<R>, limit = run.limit) 
     turn: undefined,
     result: undefined,
     samples: [],
+    hasTakenTurn: true,
     interrupted: undefined
   }
   // The agents forget a restart without nodes left, and it needs its turn until the leaders are back.

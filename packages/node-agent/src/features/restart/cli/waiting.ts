@@ -3,12 +3,18 @@ import { monotonicMillis } from "@coterie/membership"
 import { Data, Duration, Effect, Result } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
+import { note } from "../../../cli/print/output.ts"
 import { makeProgressLine } from "../../../cli/print/progressLine.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
 
 /** The step is to be tried again. */
-export class NotYet extends Data.TaggedError("NotYet")<{ readonly reason: string }> {}
+export class NotYet extends Data.TaggedError("NotYet")<{
+  /** A line for each thing that it waits for. */
+  readonly reason: string
+  /** Lines to print now, such as a cause that has just become known. */
+  readonly news?: ReadonlyArray<string>
+}> {}
 
 /** The agents' reading is renewed no sooner. */
 const pollInterval = Duration.seconds(1)
@@ -26,9 +32,10 @@ export const patiently = Effect.fnUntraced(function* <A, R>(
     const { failure } = result
     if (failure._tag === "CliFailure" && failure.code !== exitCode.unreachable)
       return yield* Effect.andThen(line.end, failure)
-    const reason = printable(failure._tag === "NotYet" ? failure.reason : failure.detail)
+    const { news = [], reason } = failure._tag === "NotYet" ? failure : { reason: failure.detail }
+    if (news.length > 0) yield* Effect.andThen(line.end, note(news.map(printable).join("\n")))
     if ((yield* monotonicMillis) >= endMillis) return yield* Effect.andThen(line.end, timedOut(limit, reason))
-    yield* line.show(`  waiting: ${reason}`)
+    yield* line.show(printable(`  waiting: ${reason.replaceAll("\n", "; ")}`))
     yield* Effect.sleep(pollInterval)
   }
 })

@@ -20,6 +20,12 @@ export interface RestartRequest {
   readonly allowsDowntime: boolean
   readonly acceptsLoss: boolean
   readonly acceptsUnchecked: boolean
+  /** The codes of the findings that the operator accepts. */
+  readonly ignored: ReadonlyArray<string>
+  /** The reading with which this run began. Each turn's outcome is compared with it. */
+  readonly baseline: EngineReading
+  /** Whether a turn has ended in this run. */
+  readonly hasTakenTurn?: boolean | undefined
   /** By the group's title, the leader to which it has yet to return. */
   readonly originalLeaders: Readonly<Record<string, string>>
   /** The titles of groups whose handover the engine has refused. They elect a leader by themselves. */
@@ -53,6 +59,8 @@ export interface Sample {
   readonly nodes: ReadonlyMap<string, Pick<RestartNode, "runId"> & Pick<ReplicaCopy, "keys">>
   /** The titles of the groups that have a single copy. */
   readonly loneGroups: ReadonlySet<string>
+  /** The keys of the findings, whatever their level. */
+  readonly findings: ReadonlySet<string>
 }
 
 /** The engine at one moment. */

@@ -1,7 +1,8 @@
 /** Whether the data is back after a turn. */
 import type { ReplicaGroup } from "@coterie/election"
-import { fewOf } from "@coterie/election/rules"
+import { fewOf, findingKey } from "@coterie/election/rules"
 
+import { diagnose } from "../../../runtime/engines/core/diagnose.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import { groupName } from "../../../runtime/engines/core/survival.ts"
 import { type KeySample, missingKeys, uptimeIn } from "./missingKeys.ts"
@@ -18,7 +19,7 @@ interface DataCheck {
 /** A server may answer a moment before the engine lists its groups again. */
 const listingMillisMax = 30_000
 
-/** What the data check keeps of a view. A reading that has failed counts too, since it shows when a lone server stopped. */
+/** What the checks after a turn keep of a view. A reading that has failed counts too, since it shows when a lone server stopped. */
 export const sampleOf = (view: View | undefined, atMillis: number): Sample => {
   const copies = view?.reading.groups.flatMap((group) =>
     group.copies.filter(({ keys }) => keys !== undefined)
@@ -26,6 +27,7 @@ export const sampleOf = (view: View | undefined, atMillis: number): Sample => {
   const keysOf = new Map(copies?.map(({ keys, member }) => [member, keys]))
   return {
     atMillis,
+    findings: new Set(view && diagnose(view.reading).findings.map(findingKey)),
     loneGroups: new Set(view?.reading.groups.filter((group) => group.copies.length === 1).map(titleOf)),
     nodes: new Map(view?.nodes.map(({ name, runId }) => [name, { runId, keys: keysOf.get(name) }]))
   }

@@ -47,5 +47,7 @@ export const atBest = (view: View): View => {
   return { ...view, reading: { ...reading, findings: reading.findings.filter(isLasting) }, draining: [] }
 }
 
-const isLasting = ({ blocksRejoin, cause, impairs, problemAfterMillis }: Finding): boolean =>
-  (impairs === "copy" || blocksRejoin === true) && cause === undefined && problemAfterMillis === undefined
+const isLasting = ({ atStop, blocksRejoin, cause, impairs, level, problemAfterMillis }: Finding): boolean =>
+  atStop === "unsafe" || atStop === "unsafeAsLeader"
+    ? problemAfterMillis === undefined || level !== "note"
+    : (impairs === "copy" || blocksRejoin === true) && cause === undefined && problemAfterMillis === undefined

@@ -1,5 +1,5 @@
 /** What the diagnosis says about a node for which a restart is waiting. */
-import type { EngineReading } from "@coterie/election"
+import type { EngineReading, Finding } from "@coterie/election"
 
 import { diagnose } from "../../../runtime/engines/core/diagnose.ts"
 import type { Sample } from "./RestartRequest.ts"
@@ -11,21 +11,14 @@ export const usualReturnMillis = 15_000
 export const waitedMillis = (samples: ReadonlyArray<Sample>, endedAtMillis = Infinity): number =>
   Math.max(0, (samples.at(-1)?.atMillis ?? 0) - endedAtMillis)
 
-/** The problems of these nodes with their remedies, as `check` prints them. Every restart causes some, so they count only once the nodes are overdue. */
+/** The problems of these nodes. Every restart causes some, so they count only once the nodes are overdue. */
 export const knownFaults = (
   reading: EngineReading,
   nodes: ReadonlyArray<string>,
   waited: number
-): ReadonlyArray<string> =>
+): ReadonlyArray<Finding> =>
   waited < usualReturnMillis
     ? []
-    : diagnose(reading, { ageOf: () => waited - usualReturnMillis })
-        .findings.filter(
-          ({ level, members }) => level !== "note" && members.some((one) => nodes.includes(one))
-        )
-        .map(({ command, remedy, summary }) =>
-          [
-            summary,
-            ...(remedy === undefined ? [] : [command === undefined ? remedy : `${remedy}: ${command}`])
-          ].join("; ")
-        )
+    : diagnose(reading, { ageOf: () => waited - usualReturnMillis }).findings.filter(
+        ({ level, members }) => level !== "note" && members.some((one) => nodes.includes(one))
+      )

@@ -1,5 +1,5 @@
 /** The next step of a restart, from its request and a fresh view. It is the same with and without agents. */
-import type { ReplicaGroup } from "@coterie/election"
+import type { Finding, ReplicaGroup } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 
 import { unresolvedHosts } from "../../../runtime/engines/core/hosts.ts"
@@ -11,13 +11,19 @@ import type { Move } from "../../../runtime/engines/HandOver.ts"
 import { checkData } from "./checkData.ts"
 import { atBest } from "./foresee.ts"
 import { knownFaults, waitedMillis } from "./knownFaults.ts"
+import { newFaults } from "./newFaults.ts"
 import { type PlannedTurn, planTurns } from "./planTurns.ts"
 import { hasRestarted } from "./progress.ts"
 import type { RestartRequest, TurnResult, Sample, Turn, View } from "./RestartRequest.ts"
 
 /** What to do now. `Refuse`: waiting would not help. `Abort`: the command has done what it must not. `Lost`: data is missing. */
 export type RestartStep =
-  | { readonly _tag: "Wait" | "Refuse" | "Abort" | "Lost"; readonly reasons: ReadonlyArray<string> }
+  | {
+      readonly _tag: "Wait" | "Refuse" | "Abort" | "Lost"
+      readonly reasons: ReadonlyArray<string>
+      /** What the diagnosis knows about a node that is overdue. */
+      readonly causes?: ReadonlyArray<Finding>
+    }
   | { readonly _tag: "Begin" | "Run"; readonly turn: PlannedTurn }
   | { readonly _tag: "HandOver" | "HandBack"; readonly moves: ReadonlyArray<Move> }
   | { readonly _tag: "EndTurn" | "Done" }
@@ -29,7 +35,12 @@ export const nextStep = (request: RestartRequest, view: View): RestartStep => {
   const { left, result, turn } = request
   if (turn !== undefined && result !== undefined)
     return awaitReturn(turn, result, request.samples ?? [], view)
-  if (left.length === 0) return handBack(request, view)
+  const worse = turn === undefined && request.hasTakenTurn === true ? compare(request, view) : undefined
+  return worse ?? (left.length === 0 ? handBack(request, view) : approachTurn(request, view))
+}
+
+const approachTurn = (request: RestartRequest, view: View): RestartStep => {
+  const { left, turn } = request
   const missing = left.filter((name) => !view.nodes.some((node) => node.name === name))
   if (missing.length > 0) return wait(`the engine does not list ${fewOf(missing)}`)
   const plan = planTurns(request, view)
@@ -47,6 +58,19 @@ export const nextStep = (request: RestartRequest, view: View): RestartStep => {
   if (next.reasons.length > 0) return wait(...blockersOf([next]))
   if (turn === undefined) return { _tag: "Begin", turn: next }
   return next.moves.length > 0 ? { _tag: "HandOver", moves: next.moves } : { _tag: "Run", turn: next }
+}
+
+/** Undefined if the cluster is no worse than at the start. */
+const compare = (request: RestartRequest, { reading }: View): RestartStep | undefined => {
+  const faults = newFaults(request, reading)
+  if (faults.length === 0) return undefined
+  const lasting = faults.filter(({ hasLasted }) => hasLasted)
+  if (lasting.length === 0)
+    return wait(...faults.map(({ sentence }) => `new since the restart began: ${sentence}`))
+  const reasons = lasting.map(({ sentence, waiver }) =>
+    [`new since the restart began: ${sentence}`, waiver ?? []].flat().join("; ")
+  )
+  return { _tag: "Abort", reasons }
 }
 
 const hasBegun = ({ done, turn }: RestartRequest): boolean => done.length > 0 || turn !== undefined
@@ -152,7 +176,8 @@ const awaitReturn = (
   if (losses.length > 0) return { _tag: "Lost", reasons: losses }
   const open = [...reasons, ...checks.flatMap(({ pending }) => pending ?? [])]
   if (open.length === 0) return { _tag: "EndTurn" }
-  return wait(...open, ...knownFaults(reading, turn.members, waitedMillis(samples, result.endedAtMillis)))
+  const causes = knownFaults(reading, turn.members, waitedMillis(samples, result.endedAtMillis))
+  return { _tag: "Wait", reasons: open, causes }
 }
 
 const has = ({ copies }: ReplicaGroup, wanted?: string): boolean =>

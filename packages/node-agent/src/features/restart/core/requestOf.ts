@@ -6,7 +6,8 @@ import { hasRestarted } from "./progress.ts"
 import type { RestartRequest, View } from "./RestartRequest.ts"
 
 /** What the operator's flags say. */
-export type Terms = Pick<RestartRequest, "acceptsLoss" | "acceptsUnchecked" | "allowsDowntime" | "by">
+export type Terms = Pick<RestartRequest, "acceptsLoss" | "acceptsUnchecked" | "allowsDowntime" | "by"> &
+  Partial<Pick<RestartRequest, "ignored">>
 
 /** A turn at which an earlier run stopped is only waited for if its command succeeded and its nodes have restarted. Otherwise it runs again. */
 export const requestOf = (
@@ -22,7 +23,9 @@ export const requestOf = (
     ([, leader]) => ![...view.draining, ...faulty].includes(leader)
   )
   const request = {
+    ignored: [],
     ...terms,
+    baseline: view.reading,
     done,
     left,
     originalLeaders: { ...Object.fromEntries(leaders), ...homes },

@@ -6,6 +6,7 @@ import { hostNamesOf, joinHosts, plainHost, resolvedAddressesOf, unresolvedHosts
 import { findingsOf, okToStop, type StopVerdict } from "./okToStop.ts"
 import { failureDomains, placeOf } from "./survival.ts"
 import { waiveUnread } from "./unreadFacts.ts"
+import { unwaived, waiveIgnored } from "./waivers.ts"
 
 /** The members that an operator wants to stop. */
 export interface Selection {
@@ -17,6 +18,10 @@ export interface Selection {
   readonly resolved?: ReadonlyMap<string, ReadonlyArray<string>> | undefined
   /** `--accept-unchecked` */
   readonly acceptsUnchecked?: boolean | undefined
+  /** The codes of `--ignore`. */
+  readonly ignored?: ReadonlyArray<string> | undefined
+  /** Names of the members that have their turn in a restart. They may go down at any moment, so they count as stopped. */
+  readonly inTurn?: ReadonlyArray<string> | undefined
 }
 
 /** The answer for the members that a selection names. */
@@ -73,8 +78,7 @@ export const answerStop = (
   const verdicts = engines.flatMap(({ name, reading }) => {
     const own = selectMembers(reading.members, { ...selection, hosts }).selected
     const prefix = engines.length > 1 ? `${name}: ` : ""
-    const judged = selection.acceptsUnchecked === true ? waiveUnread(reading) : reading
-    const { notes, reasons } = own.length === 0 ? { notes: [], reasons: [] } : okToStop(judged, own)
+    const { notes, reasons } = own.length === 0 ? { notes: [], reasons: [] } : judge(reading, own, selection)
     return {
       reasons: [...reasons, ...unplaced(reading, selection)].map((reason) => prefix + reason),
       notes: notes.map((note) => prefix + note),
@@ -97,6 +101,25 @@ export const answerStop = (
     notes: [...verdicts.flatMap(({ notes }) => notes), ...caveats],
     unchecked: verdicts.flatMap(({ unchecked }) => unchecked)
   }
+}
+
+const judge = (
+  reading: EngineReading,
+  members: ReadonlyArray<string>,
+  { acceptsUnchecked = false, ignored, inTurn = [] }: Selection
+): Omit<StopVerdict, "isOk"> => {
+  const restarting = reading.members
+    .filter((member) => !members.includes(member.name) && inTurn.some((name) => isCalled(member, name)))
+    .map(({ name }) => name)
+  const judged = waiveIgnored(acceptsUnchecked ? waiveUnread(reading) : reading, ignored)
+  const { isOk, notes, reasons } = okToStop(judged, [...members, ...restarting])
+  const turns = restarting.map(
+    (name) =>
+      `${name} has its turn in a restart, so it counts as stopped until it is back or the restart is cancelled`
+  )
+  return isOk
+    ? { reasons, notes: [...turns, ...notes] }
+    : { reasons: [...reasons, ...turns, ...unwaived(findingsOf(judged), ignored)], notes }
 }
 
 const whatThereIs = (members: ReadonlyArray<EngineMember>): string => {

@@ -21,10 +21,12 @@ import {
   laggards,
   lastAddresses,
   rejoinFaults,
-  stoppages
+  stoppages,
+  unsafeStops
 } from "./stopReasons.ts"
 import { groupNames, lossOf, survives } from "./survival.ts"
 import { stopOf, unreadFacts } from "./unreadFacts.ts"
+import { asReason } from "./waivers.ts"
 
 export interface StopVerdict {
   readonly isOk: boolean
@@ -41,7 +43,8 @@ export const okToStop = (
   excused: ReadonlyArray<ReplicaGroup> = []
 ): StopVerdict => {
   const gone = new Set(members)
-  const affected = reading.groups.filter(({ copies }) => copies.some(({ member }) => gone.has(member)))
+  const isAffected = ({ copies }: ReplicaGroup) => copies.some(({ member }) => gone.has(member))
+  const affected = reading.groups.filter(isAffected)
   const needed = reading.groups.filter((group) => !excused.includes(group))
   // A vote that only failovers need is no outage when it is lost, so it stays a reason against stopping a voter that runs.
   const lost = lossOf(reading.groups, []).stopped.filter(
@@ -51,17 +54,19 @@ export const okToStop = (
   const down = new Set([...lost, ...excused])
   const stopped = lossOf(affected, members).stopped.filter((group) => !down.has(group))
   const led = needed.filter(({ leader, rule }) => rule !== "vote" && leader !== undefined && gone.has(leader))
-  const findings = findingsOf({ ...reading, groups: needed })
+  // A stop cannot worsen the outage of a Raft group that has no replica on these members.
+  const concerned = needed.filter((group) => group.rule !== "quorum" || isAffected(group))
+  const findings = findingsOf({ ...reading, groups: concerned })
   const rejoining = rejoinFaults(reading, affected, gone)
-  const outages = resolve(findings).findings.filter(
-    (finding) => finding.level === "outage" && !endsByFailOver(finding, led)
-  )
+  const outages = resolve(
+    findings.filter(({ atStop }) => atStop !== "safe" && atStop !== "tolerated")
+  ).findings.filter((finding) => finding.level === "outage" && !endsByFailOver(finding, led))
   const reasons = [
     ...(stopped.length === 0 ? lastAddresses(reading, gone) : stoppages(reading, stopped, gone)),
     ...findings
       .filter(({ impairs, level }) => impairs === "view" && level !== "outage")
       .map(({ summary }) => summary),
-    ...outages.map(({ summary }) => `there is an outage already: ${summary}`),
+    ...outages.map((finding) => `there is an outage already: ${asReason(finding)}`),
     ...brokenLinks(
       reading,
       affected.filter((group) => survives(group, gone)),
@@ -74,7 +79,8 @@ export const okToStop = (
     ),
     ...impairedCopies(reading, affected, gone),
     ...emptiedReplicas(led.filter((group) => survives(group, gone))),
-    ...rejoining.filter(({ level }) => level !== "note").map(({ summary }) => summary),
+    ...unsafeStops(reading, gone),
+    ...rejoining.filter(({ level }) => level !== "note").map((finding) => asReason(finding)),
     ...unreadFacts(reading, stopOf(reading, members))
   ]
   // The reasons above say more about a successor that lags or is faulty.

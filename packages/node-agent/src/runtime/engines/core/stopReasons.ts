@@ -1,9 +1,10 @@
 /** Why members may not stop, one function for each kind of reason. */
-import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
+import type { EngineMember, EngineReading, Finding, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 
 import { absence } from "./absence.ts"
 import { groupNames, isDirect, survives } from "./survival.ts"
+import { asReason } from "./waivers.ts"
 
 /** An engine may promote a replica that lacks writes, or whose state we could not read. */
 export const stoppages = (
@@ -61,6 +62,17 @@ export const brokenLinks = (
       return stopped.length === 0 ? [] : [`${groupNames(stopped)} may stop, because ${summary}`]
     })
 
+/**
+ * The copies on which the group depends. It does not depend on a replica that can never lead, unless writes need that replica, or the
+ * group has no other way to replace its primary than an operator who promotes it.
+ */
+const standIns = ({ copies, copiesMin = 1, leader, rule }: ReplicaGroup): ReadonlyArray<ReplicaCopy> => {
+  const able = copies.filter(
+    ({ canLead, member, rank }) => canLead || rank !== undefined || member === leader
+  )
+  return copiesMin > 1 || (rule === "promotion" && able.length < 2) ? copies : able
+}
+
 /** An impaired copy is no substitute for a sound one, and may come to lead. It may stop itself, to be replaced, while a sound copy remains. */
 export const impairedCopies = (
   { findings }: EngineReading,
@@ -75,11 +87,11 @@ export const impairedCopies = (
         const sound = copies.filter(({ member }) => !impaired.has(member))
         return rule !== "vote" && (sound.length === 0 || sound.some(({ member }) => gone.has(member)))
       })
-      .flatMap(({ copies }) => copies.map(({ member }) => member))
+      .flatMap((group) => standIns(group).map(({ member }) => member))
   )
-  return relevant.flatMap(({ members, summary }) => {
-    const remaining = members.filter((member) => needed.has(member) && !gone.has(member))
-    return remaining.length === 0 ? [] : [`${fewOf(remaining)} cannot stand in: ${summary}`]
+  return relevant.flatMap((finding) => {
+    const remaining = finding.members.filter((member) => needed.has(member) && !gone.has(member))
+    return remaining.length === 0 ? [] : [`${fewOf(remaining)} cannot stand in: ${asReason(finding)}`]
   })
 }
 
@@ -131,7 +143,7 @@ export const laggards = (
   gone: ReadonlySet<string>
 ): ReadonlyArray<string> => {
   const found = groups.flatMap((group) =>
-    group.copies
+    standIns(group)
       .filter(({ member }) => !gone.has(member))
       .map(({ member, state }) => ({ group, member, state }))
   )
@@ -158,6 +170,18 @@ export const emptiedReplicas = (led: ReadonlyArray<ReplicaGroup>): ReadonlyArray
       (group) =>
         `${group.leader} saves nothing to disk, so it could come back empty and empty the replicas of ${groupNames([group])}; hand over first, as coterie restart does`
     )
+
+/** The findings that make the stop or the next start of one of these members harmful. */
+export const unsafeStops = (
+  { findings, groups }: EngineReading,
+  gone: ReadonlySet<string>
+): ReadonlyArray<string> => {
+  const isUnsafe = ({ atStop }: Finding, member: string) =>
+    atStop === "unsafe" || (atStop === "unsafeAsLeader" && groups.some(({ leader }) => leader === member))
+  return findings
+    .filter((finding) => finding.members.some((member) => gone.has(member) && isUnsafe(finding, member)))
+    .map((finding) => asReason(finding, [finding.summary, finding.remedy ?? []].flat().join("; ")))
+}
 
 /** The findings about members that would not find together again: a member that stops, or one that would need a new connection to follow. */
 export const rejoinFaults = (

@@ -23,7 +23,7 @@ const viewOf = (leader: string, runId?: string) => {
 }
 
 /** Each reading gives the next view, and the last one stays. */
-const restart = (views, handOver: Effect.Effect<string, HandOverFailed> = Effect.never) => {
+const restart = (views, handOver: Effect.Effect<string, HandOverFailed> = Effect.never, seconds = 2) => {
   const [view] = views
   const progress = { done: [], left: ["n1"] }
   return takeSteps({
@@ -34,7 +34,7 @@ const restart = (views, handOver: Effect.Effect<string, HandOverFailed> = Effect
       howToGoOn: () => "go on"
     },
     commands: new Map([["n1", ["true"]]]),
-    limit: Duration.seconds(2),
+    limit: Duration.seconds(seconds),
     request: requestOf(plainTerms, progress, view),
     view,
     progress
@@ -90,7 +90,10 @@ const at = (runId, value) => {
 
 it.live("stops when data is missing, and does not offer to restart that node again", () =>
   Effect.gen(function* () {
-    assert.match(yield* restart([at("old", 9), at("old", 9), at("new", 1)]), /from 9 to 1 .*\nrestarted n1$/)
+    assert.match(
+      yield* restart([at("old", 9), at("old", 9), at("new", 1)]),
+      /^data is missing\n .*from 9 to 1 .*\n .*directory.*\nrestarted n1$/
+    )
   })
 )
 
@@ -99,7 +102,7 @@ it.effect("stops after two failovers that have paused writes in vain", () =>
     let tries = 0
     const view = { ...viewOf("n1", "old"), chooserOf: () => "we" }
     const unchanged = Effect.sync(() => (tries++, "n1"))
-    assert.match(yield* restart([view], unchanged), /^n1 still leads group main; each try pauses writes/)
+    assert.match(yield* restart([view], unchanged), /^n1 still leads group main\n {2}each try pauses writes/)
     assert.strictEqual(tries, 2)
   }).pipe(withVirtualTime)
 )
@@ -113,4 +116,42 @@ it.live("names a leader that does not return", () =>
       "note: the leadership of group main has moved from n1 to n2, and stays there"
     )
   }).pipe(Effect.provide(TestConsole.layer))
+)
+
+const count = (text, part) => text.split(part).length - 1
+
+it.effect(
+  "fails if the last turn leaves a new problem, and prints its cause and its remedy on lines of their own",
+  () =>
+    Effect.gen(function* () {
+      const view = viewOf("n2", "new")
+      const findings = [
+        { code: "x.quota", level: "problem", members: ["n1"], summary: "n1 is full", remedy: "raise it" }
+      ]
+      const views = [
+        viewOf("n2", "old"),
+        viewOf("n2", "old"),
+        viewOf("n2", "old"),
+        { ...view, reading: { ...view.reading, findings } }
+      ]
+      assert.deepStrictEqual((yield* restart(views, undefined, 600)).split("\n"), [
+        "new since the restart began",
+        "  n1 is full [x.quota]",
+        "  raise it",
+        "  --ignore x.quota accepts that",
+        "restarted n1"
+      ])
+    }).pipe(withVirtualTime)
+)
+
+it.effect("prints the remedy for a node that stays down only once", () =>
+  Effect.gen(function* () {
+    const failure = yield* restart(
+      [viewOf("n2", "old"), viewOf("n2", "old"), viewOf("n2", "old"), viewOf("n2")],
+      undefined,
+      60
+    )
+    assert.match(failure, /^gave up after 1m\n {2}n1 does not answer/)
+    assert.strictEqual(count([...(yield* TestConsole.errorLines), failure].join("\n"), "check its host"), 1)
+  }).pipe(withVirtualTime)
 )

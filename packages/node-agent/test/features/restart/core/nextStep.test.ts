@@ -304,7 +304,7 @@ it("calls a refused connection no fault until the node is overdue, and then says
   const [before, down] = ["current", "down"].map((state) =>
     viewWith([led("main", copy("p"), copy("r", { state }))])
   )
-  const reasonsAfter = (atMillis) =>
+  const stepAfter = (atMillis) =>
     nextStep(
       {
         ...requestOf(plainTerms, { done: [], left: ["r"] }, before),
@@ -313,9 +313,13 @@ it("calls a refused connection no fault until the node is overdue, and then says
         samples: [{ atMillis }]
       },
       down
-    ).reasons
-  assert.deepStrictEqual(reasonsAfter(2000), ["r is not accepting connections yet"])
-  assert.match(reasonsAfter(20_000)[1], /refuses connections.*; start r \(if it exits, read its log\)/)
+    )
+  assert.deepStrictEqual(stepAfter(2000), {
+    _tag: "Wait",
+    reasons: ["r is not accepting connections yet"],
+    causes: []
+  })
+  assert.match(stepAfter(20_000).causes[0].remedy, /^start r \(if it exits, read its log\)/)
 })
 
 it("ends without moving a group back to a leader that its successor has made unfit", () => {

@@ -249,3 +249,57 @@ describe("answerStop", () => {
     assert.deepInclude(answerStop([db, { name: "other", reading: readingOf([]) }], hostC), { isOk: false })
   })
 })
+
+const answer = (reading, node, more = {}) =>
+  answerStop([{ name: "db", reading }], { nodes: [node], hosts: [], zones: [], ...more })
+
+describe("what bears on a stop", () => {
+  const three = membersOn("a", "b", "c")
+  const group = groupOf("db", { n1: "current", n2: "current", n3: "current" })
+  const mayStop = (reading, more?) => ["n1", "n2", "n3"].filter((node) => answer(reading, node, more).isOk)
+  const withFinding = (fields) => ({
+    ...readingOf(three, group),
+    findings: [{ code: "x.y", level: "problem", members: ["n1", "n2"], summary: "it is so", ...fields }]
+  })
+
+  it.each([
+    [{ atStop: "unsafe" }, ["n3"]],
+    [{ atStop: "unsafeAsLeader" }, ["n2", "n3"]],
+    [{ level: "outage" }, []],
+    [{ level: "outage", atStop: "safe" }, ["n1", "n2", "n3"]]
+  ])("a finding with %o lets %o stop", (fields, names) =>
+    assert.deepStrictEqual(mayStop(withFinding(fields)), names)
+  )
+
+  it("says so when --ignore does not waive a finding", () =>
+    assert.match(
+      answer(withFinding({ atStop: "unsafe" }), "n1", { ignored: ["x.y"] }).reasons.at(-1),
+      /^--ignore does not waive x.y/
+    ))
+
+  it("a faulty or lagging replica that can never lead blocks nothing, unless writes need it", () => {
+    const copies = [...group.copies, { member: "n4", canLead: false, state: "cutOff" }]
+    const reading = (more) => ({
+      ...readingOf(five.slice(0, 4), { ...group, copies, ...more }),
+      findings: [finding("copy", ["n4"], "it differs")]
+    })
+    assert.lengthOf(mayStop(reading({})), 3)
+    assert.lengthOf(mayStop(reading({ rule: "promotion" })), 3)
+    assert.isEmpty(mayStop(reading({ rule: "promotion", copiesMin: 2 })))
+  })
+
+  it("the outage of a group blocks only the members that hold it", () =>
+    assert.deepStrictEqual(mayStop(readingOf(five, group, groupOf("other", { n4: "down", n3: "current" }))), [
+      "n1",
+      "n2"
+    ]))
+
+  it("a member that has its turn in a restart counts as stopped", () => {
+    const reading = readingOf(three, group)
+    assert.deepStrictEqual(mayStop(reading, { inTurn: ["n2"] }), ["n2"])
+    assert.include(
+      answer(reading, "n3", { inTurn: ["n2"] }).reasons.at(-1),
+      "n2 has its turn in a restart, so it counts as stopped"
+    )
+  })
+})

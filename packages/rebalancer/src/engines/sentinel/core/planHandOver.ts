@@ -63,7 +63,12 @@ export const unrestIn = ({ name, primary, views }: Group): string | undefined =>
 }
 
 /** `from` is the primary that the caller has seen. */
-export const planHandOver = (inspection: SentinelInspection, name: string, from: string): Plan | Refusal => {
+export const planHandOver = (
+  inspection: SentinelInspection,
+  name: string,
+  from: string,
+  ignored: ReadonlyArray<string> = []
+): Plan | Refusal => {
   const facts = readFacts(inspection)
   const group = facts.shards.find((one) => one.name === name)
   if (group === undefined || group.sentinels.length === 0)
@@ -91,7 +96,7 @@ export const planHandOver = (inspection: SentinelInspection, name: string, from:
       : notNow(`the Sentinels reach no replica of ${name} that they could promote`)
   const reading = sentinelReading(inspection)
   const servers = [primary, ...candidates].filter(answers)
-  const harm = unfitCandidate(reading, candidates) ?? writableReplicas(servers)
+  const harm = unfitCandidate(reading, candidates, ignored) ?? writableReplicas(servers)
   if (harm !== undefined) return harm
   const unchecked = reading.unchecked.filter(({ blocks }) => blocks?.handover?.includes(from) === true)
   return {
@@ -110,11 +115,14 @@ export const planHandOver = (inspection: SentinelInspection, name: string, from:
 
 const unfitCandidate = (
   { findings }: EngineReading,
-  candidates: ReadonlyArray<WatchedServer>
+  candidates: ReadonlyArray<WatchedServer>,
+  ignored: ReadonlyArray<string>
 ): Refusal | undefined => {
-  const harm = findings.find(
-    ({ impairs, members }) => impairs === "copy" && candidates.some(({ name }) => members.includes(name))
-  )
+  const harm = findings
+    .filter(({ code, isWaivable }) => isWaivable !== true || !ignored.includes(code))
+    .find(
+      ({ impairs, members }) => impairs === "copy" && candidates.some(({ name }) => members.includes(name))
+    )
   return (
     harm &&
     (harm.level === "note" ? notNow : refused)(

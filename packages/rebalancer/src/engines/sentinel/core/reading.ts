@@ -4,6 +4,7 @@ import { applyRules, shellWord } from "@coterie/election/rules"
 
 import { gapMillis } from "../../valkey/core/clusterReading.ts"
 import { keyCountsOf } from "../../valkey/core/facts/keyCounts.ts"
+import { mayLackKeys } from "../../valkey/core/facts/keyGaps.ts"
 import { cannotWrite, replicasNeededBy, volatilityOf } from "../../valkey/core/facts/limits.ts"
 import { memoryUnfitness } from "../../valkey/core/facts/promotion.ts"
 import { offsetOf, replicaState } from "../../valkey/core/facts/replication.ts"
@@ -58,6 +59,7 @@ export const isInDoubt = (survey: Survey): boolean => {
   const facts = readFacts(survey)
   return (
     facts.shards.some(lags) ||
+    facts.shards.some(mayLackKeys) ||
     facts.servers.some(hasCountedFailures) ||
     applyRules(sentinelRules, facts).some(({ problemAfterMillis }) => problemAfterMillis === moment)
   )

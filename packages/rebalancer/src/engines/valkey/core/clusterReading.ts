@@ -8,6 +8,7 @@ import { isCutOff, isReachedByPeers, isSuspected, lacksVoters } from "./facts/bu
 import type { ClusterFacts, ClusterServer, ClusterShard } from "./facts/ClusterFacts.ts"
 import { failoverOf } from "./facts/failover.ts"
 import { keyCountsOf } from "./facts/keyCounts.ts"
+import { mayLackKeys } from "./facts/keyGaps.ts"
 import { cannotWrite, replicasNeededBy, volatilityOf } from "./facts/limits.ts"
 import { clusterUnfitness } from "./facts/promotion.ts"
 import { readFacts } from "./facts/readFacts.ts"
@@ -55,6 +56,7 @@ export const isInDoubt = (survey: ClusterSurvey): boolean => {
         answers(shard.primary) &&
         shard.replicas.some((replica) => answers(replica) && replicaState(shard, replica) !== "current")
     ) ||
+    facts.shards.some(mayLackKeys) ||
     facts.servers.some(hasCountedFailures) ||
     applyRules(clusterRules, facts).some(({ problemAfterMillis }) => problemAfterMillis === moment)
   )

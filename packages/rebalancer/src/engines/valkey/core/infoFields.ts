@@ -26,6 +26,7 @@ const names = [
   "errorstat_OOM",
   "errorstat_WRONGPASS",
   "evicted_keys",
+  "expired_keys",
   "loading",
   "loading_start_time",
   "master_host",

@@ -110,6 +110,13 @@ export const uncheckedAtServers = (facts: ServerFacts, dependents: Dependents): 
       isLimit: true
     },
     {
+      isMissing: !isGranted(facts, "ACL LIST"),
+      what: "whether the users have the same passwords and permissions on all servers",
+      needs: "the permission +acl|list",
+      // It shows the hashes of all passwords, so an operator may well withhold it.
+      isLimit: true
+    },
+    {
       isMissing: facts.answering.some(({ answer }) => answer.users === undefined),
       what: "whether all servers have the same users",
       ...lacking(facts, "ACL USERS", "coterie check, and the command ACL USERS"),

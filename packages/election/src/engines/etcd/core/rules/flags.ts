@@ -75,12 +75,14 @@ const removed = rule({
 const forcedCluster = rule({
   code: "etcd.forcedCluster",
   level: "problem",
+  isWaivable: true,
   detect: (facts: EtcdFacts) => {
     const dropped = namesOf(outsiders(facts, facts.data?.flags))
     const level: Detection["level"] = facts.members.length > 1 || dropped.length > 0 ? "problem" : "note"
+    const atStop: Detection["atStop"] = facts.members.length > 1 ? "unsafe" : undefined
     return withFlags(facts, facts.data?.flags)
       .filter(({ flags }) => flags["force-new-cluster"] === "on")
-      .map(({ member }) => ({ members: [member.name], level, dropped }))
+      .map(({ member }) => ({ members: [member.name], level, atStop, dropped }))
   },
   summary: ({ members }) =>
     `${listed(members)} runs with --force-new-cluster, so each of its starts drops all other members`,
@@ -91,7 +93,7 @@ const forcedCluster = rule({
       "A member still runs with `--force-new-cluster`, so its next start drops all other members. It is a note on a cluster that has never had others.",
     seen: commandLine,
     remedy:
-      "Remove the flag before the member restarts. Keep the data of the members that it has dropped, which may have writes that it lacks."
+      "Remove the flag before the member restarts. Keep the data of the members that it has dropped, which may have writes that it lacks. The running process still shows the flag after you have removed it, so restart it with `--ignore etcd.forcedCluster`."
   }
 })
 

@@ -61,6 +61,7 @@ const endAlarm = (facts: EtcdFacts): Advice => {
 const noSpace = rule({
   code: "etcd.noSpace",
   level: "outage",
+  isWaivable: true,
   explainsAll: ["etcd.nearQuota"],
   detect: (facts: EtcdFacts) => raised(facts, "NOSPACE").map((members) => ({ members })),
   summary: ({ members }, facts) => {

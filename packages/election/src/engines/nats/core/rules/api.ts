@@ -185,6 +185,7 @@ const unreportedConsumers = (facts: NatsFacts): ReadonlyArray<Unanswered> => {
 const noAnswer = rule({
   code: "nats.noAnswer",
   level: "outage",
+  isWaivable: true,
   detect: (facts: NatsFacts) => [...silentAssets(facts), ...unreportedConsumers(facts)],
   summary: ({ kind, names }) =>
     kind === undefined
@@ -209,6 +210,7 @@ const noAnswer = rule({
 const unsupported = rule({
   code: "nats.unsupported",
   level: "outage",
+  isWaivable: true,
   detect: (facts: NatsFacts) =>
     merged(
       listingsOf(facts).flatMap(({ kind, prefix, unsupported }) =>

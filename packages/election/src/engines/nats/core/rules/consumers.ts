@@ -60,6 +60,7 @@ const blockageOf = (consumer: Consumer): Partial<Detection> | false => {
 const consumerBlocked = rule({
   code: "nats.consumerBlocked",
   level: "note",
+  atStop: "tolerated",
   detect: perConsumer(blockageOf),
   summary: ({ level, names }) =>
     `${subjectOf("consumer", names)} at max_ack_pending${level === "note" ? ", so further messages wait until clients acknowledge" : " with redelivered messages that no client acknowledges"}`,

@@ -100,6 +100,7 @@ const routeTls = rule({
 const leafDown = rule({
   code: "nats.leafDown",
   level: "problem",
+  isWaivable: true,
   // Remote clients would not reach a group that it came to lead.
   impairs: "copy",
   detect: ({ system }: NatsFacts) =>

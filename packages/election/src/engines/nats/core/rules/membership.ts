@@ -116,6 +116,8 @@ const findSharedStores = ({ members, system }: NatsFacts) => {
 const sharedStore = rule({
   code: "nats.sharedStore",
   level: "problem",
+  atStop: "unsafe",
+  isWaivable: true,
   impairs: "copy",
   explains: ["copy.cutOff", "copy.behind"],
   detect: findSharedStores,

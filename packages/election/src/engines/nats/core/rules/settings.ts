@@ -123,6 +123,7 @@ const judgeSetting = (difference: Difference, facts: NatsFacts): Unlike => {
 const settingsDiffer = rule({
   code: "nats.settingsDiffer",
   level: "note",
+  isWaivable: true,
   detect: (facts: NatsFacts) =>
     differences(serversOf(facts).map(settingsOf)).map((difference) => judgeSetting(difference, facts)),
   summary: describe,

@@ -80,7 +80,7 @@ const findFullServers = (facts: NatsFacts) => {
     const isSpared = held.length > 0 && !held.some(isStopped)
     return isSpared
       ? { members, type, isSpared, level: "problem" as const, impairs: "copy" as const }
-      : { members, type, isSpared }
+      : { members, type, isSpared, isWaivable: true }
   })
 }
 
@@ -125,6 +125,7 @@ const accountPage = {
 const accountFull = rule({
   code: "nats.accountFull",
   level: "outage",
+  atStop: "safe",
   detect: (facts: NatsFacts) => accountStores(facts).filter(({ fill }) => fill === "full"),
   summary: ({ owner, type }) => `${owner} has used all its ${type} storage, so its streams refuse messages`,
   remedy: raiseAccountLimit,
@@ -193,6 +194,7 @@ const streamPage = {
 const streamFull = rule({
   code: "nats.streamFull",
   level: "outage",
+  atStop: "tolerated",
   detect: (facts: NatsFacts) => perStream(facts, (asset) => streamFillOf(asset) === "full" && {}),
   summary: ({ names }) =>
     `${subjectOf("stream", names)} full, and with discard: new every further message is refused`,
@@ -203,6 +205,7 @@ const streamFull = rule({
 const streamNearlyFull = rule({
   code: "nats.streamNearlyFull",
   level: "problem",
+  atStop: "tolerated",
   detect: (facts: NatsFacts) => perStream(facts, (asset) => streamFillOf(asset) === "nearlyFull" && {}),
   summary: ({ names }) =>
     `${subjectOf("stream", names)} over 90 % full, and with discard: new messages will be refused`,

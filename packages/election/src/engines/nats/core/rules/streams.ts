@@ -51,6 +51,7 @@ const loners = ({ copies = [] }: Asset): ReadonlyArray<string> =>
 const noRaftGroup = rule({
   code: "nats.noRaftGroup",
   level: "outage",
+  isWaivable: true,
   detect: (facts: NatsFacts) =>
     perStream(facts, (asset) => loners(asset).length > 1 && { members: loners(asset) }),
   summary: ({ members, names }) =>

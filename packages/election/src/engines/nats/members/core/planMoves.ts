@@ -6,7 +6,9 @@ import {
   type Host,
   type NewReplica,
   roomFor,
-  whyMayNotTake
+  storageNeeded,
+  whyMayNotTake,
+  whyNoNewServer
 } from "../../core/placement.ts"
 
 /** A stream, with the names of the servers that hold it. */
@@ -28,11 +30,17 @@ export const planMoves = (
   running: ReadonlyArray<Host>
 ): ReadonlyArray<ReplicaMove> => {
   let hosts = running
-  return streams.map((held) => {
+  const moves = streams.map((held) => {
     const move = planMove(from, held, hosts)
     hosts = hosts.map((host) => (host.name === move.targets[0] ? afterTaking(host, held.stream) : host))
     return move
   })
+  const source = running.find(({ name }) => name === from)
+  const stranded = streams
+    .filter((_, index) => moves[index]?.targets.length === 0)
+    .map(({ stream }) => stream)
+  const newcomerNeeds = source && storageNeeded(source, stranded)
+  return moves.map((move) => Object.assign(move, { newcomerNeeds }))
 }
 
 const planMove = (from: string, held: HeldStream, hosts: ReadonlyArray<Host>): ReplicaMove => {
@@ -55,6 +63,7 @@ const planMove = (from: string, held: HeldStream, hosts: ReadonlyArray<Host>): R
       .toSorted((a, b) => roomFor(b.host, stream) - roomFor(a.host, stream))
       .map(({ host }) => host.name),
     refusals: verdicts.flatMap(({ host, reason }) => (reason === undefined ? [] : `${host.name} ${reason}`)),
+    newcomerRefusal: source && whyNoNewServer(source, { ...held, staying, source }),
     isMisplaced: source === undefined && hazards.length > 0,
     mayLoseWrites: stream.config.num_replicas === 1 && source !== undefined && isBefore215(source)
   }

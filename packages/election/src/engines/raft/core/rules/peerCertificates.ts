@@ -39,7 +39,8 @@ export const peerCertificateExpires: PeerRule = (engine, explains) =>
         expiryOf(peer.chain, nowMillis).map((expiry) =>
           Object.assign(
             { members: [peer.name], level: expiry.level, expiry },
-            expiry.isPast && refused(peer, explains)
+            // A member that has lost its connections already has nothing to lose by a restart.
+            expiry.isPast && { ...refused(peer, explains), blocksRejoin: peer.mustFitHost !== true }
           )
         )
       ),

@@ -121,6 +121,7 @@ const byComputedValues = (facts: RqliteFacts): ReadonlyArray<Divergence> =>
     members,
     others,
     impairs: undefined,
+    atStop: "tolerated",
     sign: `each node has computed its own values for the column ${key}`,
     hint: "send fixed values instead of CURRENT_TIMESTAMP or the like, and overwrite the old ones with an UPDATE; or else "
   }))

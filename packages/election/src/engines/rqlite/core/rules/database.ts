@@ -73,6 +73,7 @@ const databaseUnreadable = rule({
 const walLost = rule({
   code: "rqlite.walLost",
   level: "problem",
+  atStop: "unsafe",
   lasts: momentMillis,
   impairs: "copy",
   detect: (view: RqliteView) =>

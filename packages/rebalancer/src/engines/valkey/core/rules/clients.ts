@@ -32,6 +32,7 @@ const connectedPart = (answer: Answer): number =>
 const maxClients = rule({
   code: "valkey.maxClients",
   level: "outage",
+  isWaivable: true,
   impairs: "copy",
   detect: (facts: ServerFacts) =>
     facts.servers
@@ -70,6 +71,7 @@ const nearMaxClients = rule({
 const protectedMode = rule({
   code: "valkey.protectedMode",
   level: "outage",
+  isWaivable: true,
   detect: refusing("protectedMode"),
   summary: ({ server }) => `${server.name} runs in protected mode, and refuses clients on other hosts`,
   remedy: "set a password on it, or protected-mode no",

@@ -3,6 +3,7 @@ import { differences, fewOf, rule } from "@coterie/election/rules"
 
 import { evictsAsPrimary, replicasNeededBy } from "../facts/limits.ts"
 import { type Answer, answers, countOf, fieldOf, type ServerFacts, type Shard } from "../facts/serverFacts.ts"
+import { lackOf } from "../userAccess.ts"
 
 /** The settings that decide what clients meet at a new primary. */
 const comparedIn = (answer: Answer) => ({
@@ -51,7 +52,8 @@ const settingsDiffer = rule({
         subject,
         harm,
         level: harm === undefined ? ("note" as const) : ("problem" as const),
-        impairs: harm === undefined ? undefined : ("copy" as const)
+        impairs: harm === undefined ? undefined : ("copy" as const),
+        isWaivable: harm !== "evict keys"
       }))
     ),
   summary: ({ harm, members, subject }) =>
@@ -83,6 +85,7 @@ const byWhatTheyLack = (
 const missingUser = rule({
   code: "valkey.missingUser",
   level: "problem",
+  isWaivable: true,
   impairs: "copy",
   detect: ({ answering, shards }: ServerFacts) => {
     const lists = shards.flatMap(({ primary }) => (primary.answer?.users ? [primary.answer.users] : []))
@@ -104,9 +107,46 @@ const missingUser = rule({
   page: {
     meaning:
       "A server lacks an ACL user that most primaries have. Users are not replicated, so the server refuses that user's clients, at the latest after a failover.",
-    seen: "`coterie check` compares the names in `ACL USERS`, which needs `+acl|users`. It compares neither passwords nor permissions.",
+    seen: "`coterie check` compares the names in `ACL USERS`, which needs `+acl|users`.",
     remedy:
       "Copy the user's line of `ACL LIST` from a primary with `ACL SETUSER`, and keep it with `ACL SAVE` or `CONFIG REWRITE`."
+  }
+})
+
+/** Redis 7.0 lists a user's commands in a form of its own. */
+const rewritesRules = ({ summary }: Answer): boolean => summary.version.startsWith("Redis 7.0.")
+
+const usersUnlikeThePrimarys = ({ primary: { answer: primary }, replicas }: Shard) =>
+  replicas.filter(answers).flatMap(({ answer, name }) =>
+    Object.entries(primary?.access ?? {}).flatMap(([user, wanted]) => {
+      const own = answer.access?.[user]
+      const lack = own && primary && lackOf(own, wanted, rewritesRules(answer) === rewritesRules(primary))
+      return lack === undefined ? [] : [{ name, subject: `${lack} that the user ${user} has` }]
+    })
+  )
+
+const userDiffers = rule({
+  code: "valkey.userDiffers",
+  level: "problem",
+  impairs: "copy",
+  isWaivable: true,
+  detect: ({ shards }: ServerFacts) =>
+    [...Map.groupBy(shards.flatMap(usersUnlikeThePrimarys), ({ subject }) => subject)].map(
+      ([subject, same]) => ({
+        members: same.map(({ name }) => name),
+        subject
+      })
+    ),
+  summary: ({ members, subject }) =>
+    `${fewOf(members)} ${members.length === 1 ? "lacks" : "lack"} a ${subject} on the primary, so a failover may lock its clients out`,
+  remedy:
+    "users are not replicated: copy the user's rules from ACL LIST on the primary with ACL SETUSER, and keep them with ACL SAVE or CONFIG REWRITE",
+  page: {
+    meaning:
+      "On a replica, an ACL user is off, or lacks a password or a permission that it has on the primary. Users are not replicated, so the replica would refuse that user's clients after a failover.",
+    seen: "`coterie check` compares the rules in `ACL LIST`, which needs `+acl|list`. Without that, it compares only `requirepass`. It does not notice when different rules grant the same.",
+    remedy:
+      "Copy the user's line of `ACL LIST` from the primary with `ACL SETUSER`, and keep it with `ACL SAVE` or `CONFIG REWRITE`."
   }
 })
 
@@ -156,4 +196,4 @@ const mixedVersions = rule({
   }
 })
 
-export const likenessRules = [settingsDiffer, missingUser, missingModule, mixedVersions]
+export const likenessRules = [settingsDiffer, missingUser, userDiffers, missingModule, mixedVersions]

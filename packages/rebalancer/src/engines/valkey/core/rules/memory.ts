@@ -67,6 +67,7 @@ const howToMakeRoom =
 const outOfMemory = rule({
   code: "valkey.outOfMemory",
   level: "outage",
+  isWaivable: true,
   detect: (facts: ServerFacts) =>
     fullShards(facts)
       .filter(({ primary }) => isOutOfMemory(primary.answer))

@@ -22,7 +22,10 @@ const snapshotFailed = rule({
         const isScheduled = (answer.settings?.["save"] ?? "") !== ""
         const otherwise = isScheduled ? ("problem" as const) : ("note" as const)
         const level = isStopped ? levelAt(facts, server) : otherwise
-        return { members: [name], name, isStopped, level, impairs: isStopped ? ("copy" as const) : undefined }
+        const impairs = isStopped ? ("copy" as const) : undefined
+        // It would come back with an old snapshot, which its replicas would copy.
+        const atStop = isScheduled && !isStopped ? ("unsafeAsLeader" as const) : undefined
+        return { members: [name], name, isStopped, level, impairs, atStop }
       }),
   summary: ({ isStopped, level, name }) =>
     isStopped

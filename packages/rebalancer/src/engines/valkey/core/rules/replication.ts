@@ -40,7 +40,7 @@ const replicaNotInSync = rule({
   page: {
     meaning:
       "A replica's data is not current, so it cannot take over without losing writes. It cannot authenticate, is too old for its primary, never finishes a full sync, receives nothing, has lost keys, or replicates from another server. During a full sync, agents allow it 30 s, plus 1 s for each 10 MB.",
-    seen: "`INFO` shows the link and the offsets. The primary's counts of errors and full syncs, read twice, show the cause.",
+    seen: "`INFO` shows the link, the offsets and the number of keys in each database. The primary's counts of errors and full syncs, read twice, show the cause.",
     remedy:
       "The finding names the remedy for its cause, such as correcting `primaryauth` or raising `client-output-buffer-limit`. If the replica has far more keys than its primary, back it up first."
   }
@@ -97,6 +97,7 @@ const rejoinFaults = ({ primary, replicas }: Shard) => {
 const cannotRejoin = rule({
   code: "valkey.cannotRejoin",
   level: "problem",
+  isWaivable: true,
   blocksRejoin: true,
   detect: ({ shards }: ServerFacts) =>
     [...Map.groupBy(shards.flatMap(rejoinFaults), ({ lacks }) => lacks)].map(([subject, same]) => ({

@@ -14,6 +14,8 @@ const dataFileOf = (answer: Answer): string | undefined => {
 export const sharedFiles = rule({
   code: "valkey.sharedFile",
   level: "note",
+  atStop: "unsafeAsLeader",
+  isWaivable: true,
   detect: ({ answering }: ServerFacts) =>
     [
       ...Map.groupBy(

@@ -71,6 +71,7 @@ const slotsDisputed = rule({
 const hiddenKeys = rule({
   code: "valkey.hiddenKeys",
   level: "problem",
+  atStop: "unsafeAsLeader",
   lasts: moment,
   detect: ({ answering }: ClusterFacts) =>
     answering

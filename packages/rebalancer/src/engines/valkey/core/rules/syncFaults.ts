@@ -1,7 +1,8 @@
 /** Why a replica's data is not current, although it is configured to follow its primary. */
 import type { Detection } from "@coterie/election/rules"
 
-import { awaitsCopy, isLinked, isLoadingCopy, offsetOf, replicaState } from "../facts/replication.ts"
+import { countsDiffer, lacksEarlierKeys } from "../facts/keyGaps.ts"
+import { awaitsCopy, isLinked, isLoadingCopy, replicaState } from "../facts/replication.ts"
 import {
   type Answer,
   type Answering,
@@ -60,14 +61,13 @@ export const syncFaultOf = (shard: Served, replica: Answering, client: Client): 
 const dialedBy = ({ answer }: Answering): string =>
   `${fieldOf(answer, "master_host")}:${fieldOf(answer, "master_port")}`
 
-/** At the same offset both have the same keys. */
-const otherKeys = (primary: Answering, replica: Answering): SyncFault | undefined =>
-  offsetOf(primary.answer) !== offsetOf(replica.answer) ||
-  primary.answer.summary.keys === replica.answer.summary.keys ||
-  primary.isMovingKeys ||
-  replica.isMovingKeys
+const otherKeys = (primary: Answering, replica: Answering): SyncFault | undefined => {
+  if (primary.isMovingKeys || replica.isMovingKeys) return undefined
+  const hasLasted = lacksEarlierKeys(primary, replica)
+  return !hasLasted && !countsDiffer(primary.answer, replica.answer)
     ? undefined
     : {
+        ...(hasLasted && { lasts: 0 }),
         impairs: "copy",
         symptom: "has other keys, though it has received every write",
         advice:
@@ -75,6 +75,7 @@ const otherKeys = (primary: Answering, replica: Answering): SyncFault | undefine
             ? "it has evicted keys: set replica-ignore-maxmemory yes, and have it do a full sync"
             : "have it do a full sync"
       }
+}
 
 /** The oldest RDB version in which a server sends a full sync, which is also the newest that it is sure to read. */
 const snapshotFormat = (version: string): number => {

@@ -103,6 +103,7 @@ const howToAssign = (
 const unownedSlots = rule({
   code: "valkey.unownedSlots",
   level: "outage",
+  isWaivable: true,
   detect: (facts: ClusterFacts) => {
     const { answering, ownerOf, slotMaps, slotPieces } = facts
     if (slotMaps.length === 0 || strayServer(facts) !== undefined) return []
