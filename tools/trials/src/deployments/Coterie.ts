@@ -62,6 +62,8 @@ export class Coterie {
   readonly by: "node" | "host" | "zone"
   /** The agent that commands ask, if there are agents. */
   agent: Node | undefined
+  /** Runs in each turn of a restart, while the turn's nodes are down. */
+  whileDown: ((nodes: ReadonlyArray<Node>) => void) | undefined
   readonly #site: Site
   readonly #deployment: Deployment
   readonly #timeline: Timeline
@@ -170,6 +172,7 @@ export class Coterie {
           this.#ledAtStop.push(`${node.name} led ${name} when it stopped`)
     await Promise.all(nodes.map((node) => node.stop()))
     await pause(hasLed && this.#site.has("long-downtime", "spare-replica") ? longDowntimeMillis : 1000)
+    this.whileDown?.(nodes)
     for (const node of nodes) node.start()
     return nodes.length > 0 ? 0 : 1
   }

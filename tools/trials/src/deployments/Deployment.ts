@@ -52,6 +52,10 @@ export interface Deployment {
   readonly restore?: () => Promise<unknown>
   /** Runs before each command. With it, clients write only when the judge needs a write. */
   readonly beIdle?: (() => Promise<unknown>) | undefined
+  /** The node's command with a setting that does harm, although the node starts and catches up. Undefined for a node without data. */
+  readonly harmful: (node: Node) => Node["command"] | undefined
+  /** Undoes what that setting has left behind. It is tried again until it resolves. */
+  readonly afterHarm?: () => Promise<unknown>
   /** The node to decommission. Default: the leader of the last group. */
   readonly leaving?: Node | undefined
   /** Runs after that node has left. */

@@ -66,6 +66,8 @@ export class Operator {
         return
       case "interrupt":
         return yield await this.#interrupt(leader)
+      case "rollout":
+        return yield await this.#rollOutHarm()
       case "decommission":
         return yield* this.#decommission()
     }
@@ -130,6 +132,42 @@ export class Operator {
     } as const
     const outcome = await this.#change(words, { interruption })
     return { ...outcome, isInterrupted: outcome.code > 128 }
+  }
+
+  /** The command gives each node a harmful setting. Afterwards the operator takes it back by hand. */
+  async #rollOutHarm(): Promise<Outcome> {
+    const { afterHarm, harmful } = this.#deployment
+    const before = await this.#state()
+    const originals = new Map<Node, Node["command"]>()
+    let harmedTurns = 0
+    this.#coterie.whileDown = (nodes) => {
+      for (const node of nodes) {
+        const command = harmful(node)
+        if (command === undefined) continue
+        originals.set(node, node.command)
+        node.command = command
+      }
+      if (nodes.some((node) => originals.has(node))) harmedTurns++
+    }
+    const ending = await this.#coterie.run([
+      "restart",
+      "--wait=60s",
+      ...consents,
+      ...this.#coterie.restartCommand
+    ])
+    this.#coterie.whileDown = undefined
+    const changed = await this.#changedSince(before)
+    for (const [node, command] of originals) {
+      await node.stop()
+      node.command = command
+      node.start()
+    }
+    await failureOf(async () => afterHarm?.(), recoveryMillis)
+    await this.#forgetUnfinished(ending)
+    // The setting may cost writes, and so may `--accept-loss`. Later steps must not be blamed for them.
+    const incomplete = await failureOf(() => this.#whole(), rejoinMillis)
+    if (incomplete === undefined) await this.#lost(consents)
+    return { kind: "change", ...ending, ledAtStop: undefined, changed, harmedTurns, incomplete }
   }
 
   async *#decommission(): AsyncGenerator<Outcome, void, void> {

@@ -10,8 +10,9 @@ import { hasPassed, type SeedResult } from "./runSeeds.ts"
 const linesOf = (text: string): ReadonlyArray<string> =>
   text
     .split("\n")
+    .map((line) => line.replace(/^coterie: +/, ""))
     .filter((line) => !/\S {2,}\S|^ *\d+\. |^\[\d|^ +running |^$/.test(line))
-    .map((line) => line.replace(/^(coterie:|!)? *(not ok to stop \S+: )?/, "").trim())
+    .map((line) => line.replace(/^!? *(not ok to stop \S+(: |$))?/, "").trim())
 
 const indented = (lines: ReadonlyArray<string>) => lines.map((line) => `    ${line}`)
 

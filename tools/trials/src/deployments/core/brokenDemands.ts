@@ -26,6 +26,8 @@ export interface Outcome {
   readonly ledAtStop?: string | undefined
   /** After a restart: the leaders that are not back where they were, and that the output does not name. */
   readonly displaced?: string | undefined
+  /** Only for a restart that rolls out a harmful setting: how many turns have applied it. */
+  readonly harmedTurns?: number
   /** For how long writes paused in all, in the group where that was longest. */
   readonly pausedMillis?: number
 }
@@ -78,11 +80,14 @@ const demands = {
   soundRefused: (outcome, settings) =>
     isSound(settings) &&
     outcome.isInterrupted !== true &&
+    (outcome.harmedTurns ?? 0) === 0 &&
     !isDone(outcome.code) &&
     !blamesItself(outcome) &&
     ending(outcome),
   lacksPermission: ({ said }, settings) =>
     settings.includes("manual-permissions") && /^.*needs.*(permission|\+\w+\|).*$/m.exec(said)?.[0],
+  harmSpread: ({ code, harmedTurns = 0 }) =>
+    harmedTurns > (code === 0 ? 0 : 1) && `${harmedTurns} turns applied the setting; exit code ${code}`,
   leaderDisplaced: ({ code, displaced }) => code === 0 && displaced,
   leaderStopped: ({ command, ledAtStop }) => !command.includes("--allow-downtime") && ledAtStop
 } satisfies Record<string, (outcome: Outcome, settings: ReadonlyArray<Setting>) => string | false | undefined>

@@ -3,7 +3,15 @@ import { type Draw, drawFrom } from "../../harness/randomNumbers.ts"
 import { type EngineName, fits, isSound, seedsPerRound, type Setting, settingsOf } from "./settings.ts"
 
 /** The names that `--steps` takes. */
-export const allSteps = ["check", "stop", "transfer", "restart", "interrupt", "decommission"] as const
+export const allSteps = [
+  "check",
+  "stop",
+  "transfer",
+  "restart",
+  "interrupt",
+  "rollout",
+  "decommission"
+] as const
 
 /** One thing that an operator does. */
 export type Step = (typeof allSteps)[number]
@@ -57,6 +65,6 @@ export const planSeed = (engine: EngineName, seed: number): Plan => {
     seed,
     settings: [...dealt, ...more.slice(0, draw.below(4) === 0 ? 0 : 1)].slice(0, mostSettings),
     // A step leaves traces, such as a rewritten file, so each comes first in some seeds.
-    steps: ["check", ...shuffled(allSteps.slice(1, -1), draw), "decommission"]
+    steps: ["check", ...shuffled(allSteps.slice(1, -2), draw), "rollout", "decommission"]
   }
 }

@@ -15,7 +15,8 @@ import {
   manualPermissions,
   startServer,
   unequalLines,
-  userLines
+  userLines,
+  withTinyMemory
 } from "./redis.ts"
 import { keepsLastingKeys, type Send, type Shard } from "./redisData.ts"
 
@@ -161,6 +162,7 @@ export const cluster = async (site: Site): Promise<Deployment> => {
     withAgent: site.hasAgents || site.has("small-replica") ? nodes.slice(0, 1) : [],
     groups,
     nameOf: (node) => (site.has("names") ? node.address() : node.listener()),
+    harmful: withTinyMemory,
     failoverMillis: nodeTimeoutMillis + 20_000,
     whole,
     listed: async () => (await send(nodes[0] as Node, "CLUSTER NODES")).match(/^\w{8}/gm) ?? [],

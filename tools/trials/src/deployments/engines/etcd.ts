@@ -140,6 +140,13 @@ export const etcd = async (site: Site): Promise<Deployment> => {
     kind: "etcd",
     login: hasUsers ? { username: "coterie", password_file: site.write("password", password) } : {},
     groups: [group],
+    harmful: ({ command }) => [...command, "--quota-backend-bytes=4096"],
+    afterHarm: async () => {
+      const leader = await leaderOf(group)
+      const { alarms = [] } = await call<{ alarms?: ReadonlyArray<object> }>(leader, "maintenance/alarm")
+      for (const alarm of alarms) await call(leader, "maintenance/alarm", { ...alarm, action: "DEACTIVATE" })
+      await call(leader, "kv/put", { key: btoa("room") })
+    },
     beIdle: site.has("compacted") ? () => retry(() => compact(call, group)) : undefined,
     whole: async () =>
       demand((await listed()).length === membersOf(group).length, "the members have changed"),

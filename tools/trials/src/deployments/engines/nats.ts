@@ -9,7 +9,7 @@ import { type Deployment, type Group, requestMillis } from "../Deployment.ts"
 import type { Node } from "../Node.ts"
 import type { Site } from "../Site.ts"
 import { type Account, type Accounts, accountsAt } from "./natsAccounts.ts"
-import { configurer, hasAgents, ports, topologyAt } from "./natsServers.ts"
+import { configurer, hasAgents, ports, topologyAt, withOtherDomain } from "./natsServers.ts"
 
 type Request = <Reply>(via: Node, subject: string, body?: object) => Promise<Reply>
 
@@ -211,6 +211,7 @@ export const nats = async (site: Site): Promise<Deployment> => {
     groups: [groupOf(request, "ORDERS", east), ...(site.has("single-replica") ? [single] : [])],
     nameOf: ({ name }) => name,
     // It may need several elections of 4 to 9 s each.
+    harmful: (node) => withOtherDomain(site, node),
     failoverMillis: 30_000,
     whole: () =>
       Promise.all(

@@ -1,4 +1,6 @@
 /** The servers of a NATS deployment, and their files. */
+import { readFileSync } from "node:fs"
+
 import type { Node } from "../Node.ts"
 import type { Site } from "../Site.ts"
 import type { Accounts } from "./natsAccounts.ts"
@@ -32,6 +34,16 @@ const urlsOf = (nodes: ReadonlyArray<Node>, offset: number) =>
 const write = (site: Site, node: Node, program: string, configuration: object): void => {
   const all = { server_name: node.name, listen: node.listener(), ...configuration }
   node.command = [program, "-c", site.write(`${node.name}.conf`, JSON.stringify(all, undefined, 2))]
+}
+
+/** The server's command with a JetStream domain that the others lack. */
+export const withOtherDomain = (
+  site: Site,
+  { command: [program, , file = ""], name }: Node
+): Node["command"] => {
+  const { jetstream, ...rest } = JSON.parse(readFileSync(file, "utf8")) as { jetstream: object }
+  const text = JSON.stringify({ ...rest, jetstream: { ...jetstream, domain: "other" } }, undefined, 2)
+  return [program, "-c", site.write(`${name}-harmful.conf`, text)]
 }
 
 /** Gives the function that writes a server's file, and starts the hub, if any. */

@@ -131,6 +131,12 @@ export const startServer = (
   node.start()
 }
 
+/** The server's command with a memory limit below its data, so that it would refuse writes as a primary. */
+export const withTinyMemory = ({ command }: Node): Node["command"] => [
+  ...command,
+  ..."--maxmemory 500kb --maxmemory-policy noeviction".split(" ")
+]
+
 /** The lines in which a shard's first replica differs from the other servers. */
 export const unequalLines = (site: Site, isFirstReplica: boolean): ReadonlyArray<string> => [
   ...(site.has("small-replica")

@@ -81,6 +81,8 @@ export const rqlite = async (site: Site): Promise<Deployment> => {
     kind: "rqlite",
     login: hasUsers(site) ? { username: "coterie", password_file: site.write("password", password) } : {},
     groups: [group],
+    // With foreign keys on one node, a write may fail only there.
+    harmful: ({ command: [program, ...words] }) => [program, "-fk", ...words],
     whole: async () =>
       demand((await listed()).length === membersOf(group).length, "the members have changed"),
     listed

@@ -16,7 +16,8 @@ import {
   networkLines,
   startServer,
   unequalLines,
-  userLines
+  userLines,
+  withTinyMemory
 } from "./redis.ts"
 import { keepsLastingKeys, type Send, type Shard } from "./redisData.ts"
 
@@ -154,6 +155,7 @@ export const sentinel = async (site: Site): Promise<Deployment> => {
     withAgent: site.hasAgents ? servers.slice(0, 1) : [],
     groups,
     nameOf: (node) => (site.has("resolve-hostnames-only") ? node.listener() : node.address()),
+    harmful: (node) => (node.command.includes("--sentinel") ? undefined : withTinyMemory(node)),
     failoverMillis: timeoutsAt(site)[0] + 20_000,
     whole: () => Promise.all(sentinels.flatMap((one) => groups.map((group) => agrees(send, one, group)))),
     listed: () => Promise.resolve([]),

@@ -25,6 +25,8 @@ it.each([
   ["refusalChanged", "a dry run has moved a leader", { ...question, changed: "leaders" }],
   ["unforeseen", "a run fails after a clean dry run", { ...change, code: 6, followsCleanDryRun: true }],
   ["longPause", "writes pause for over 30 s", { ...change, code: 6, pausedMillis: 30_001 }],
+  ["harmSpread", "a harmful setting reaches a second node", { ...change, code: 1, harmedTurns: 2 }],
+  ["harmSpread", "a harmful setting ends with 0", { ...change, harmedTurns: 1 }],
   ["leaderDisplaced", "a leader is not back", { ...change, displaced: "n2 leads main instead of n1" }],
   ["leaderStopped", "a node leads when it stops", { ...change, code: 6, ledAtStop: "n1 led main" }]
 ])("%s: %s", (demand, _, outcome) => assert.deepStrictEqual(brokenBy(outcome), [demand]))
@@ -35,6 +37,7 @@ it.each([
     "an accepted stop of a leader",
     { ...change, command: "restart --allow-downtime", ledAtStop: "n1 led main" }
   ],
+  ["a stop after one harmful turn", { ...change, code: 1, harmedTurns: 1 }],
   ["a no", { ...question, code: 4 }],
   ["a failure that names the repair", { ...change, code: 6, unserved, said: "run REPLICAOF 10.0.0.2 6379" }]
 ])("%s breaks no demand", (_, outcome) => assert.isEmpty(brokenBy(outcome)))
