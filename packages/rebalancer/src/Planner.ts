@@ -6,7 +6,7 @@ import type { LoadPlanOptions } from "./compat/nodedb/core/loadPlan.ts"
 import { planSnapshot } from "./compat/nodedb/core/planSnapshot.ts"
 import { emptyFirst } from "./planner/core/emptyFirst.ts"
 import type { ExplainedPlan, Plan } from "./planner/core/plan.ts"
-import { planShards as planValid } from "./planner/core/planShards.ts"
+import { type PlanShardsSettings, planShards as planValid } from "./planner/core/planShards.ts"
 import { type PlannerSettings, withDefaults } from "./planner/core/settings.ts"
 import { type ClusterSnapshot, findSnapshotFault } from "./planner/core/snapshot.ts"
 import { type Memory, planRound } from "./planner/core/steadyPlanner.ts"
@@ -98,7 +98,7 @@ export const makePlanner = Effect.fnUntraced(function* (changes: Partial<Planner
  * Plans from one snapshot, on this thread and without memory. Equal snapshots and settings give equal plans on every machine. Throws
  * `SnapshotInvalid`, or a `RangeError` for a setting that is not valid.
  */
-export const planShards = (snapshot: ClusterSnapshot, settings?: Partial<PlannerSettings>): ExplainedPlan => {
+export const planShards = (snapshot: ClusterSnapshot, settings?: PlanShardsSettings): ExplainedPlan => {
   const detail = findSnapshotFault(snapshot)
   if (detail !== undefined) throw new SnapshotInvalid({ detail })
   return planValid(snapshot, settings)

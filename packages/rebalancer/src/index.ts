@@ -31,6 +31,7 @@ export type {
   ShardMove,
   StayReason
 } from "./planner/core/plan.ts"
+export type { ConsideredMove } from "./planner/core/penalty.ts"
 export { sayDrop, sayHotNode, sayMove } from "./planner/core/sentences.ts"
 export type { PlannerSettings } from "./planner/core/settings.ts"
 export { makeSteadyPlanner } from "./planner/core/steadyPlanner.ts"

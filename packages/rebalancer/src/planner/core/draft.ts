@@ -1,3 +1,4 @@
+import type { Decided } from "./describePlan.ts"
 /** Turns the result of a search into the moves that one plan can make. If those achieve nothing, it looks for smaller steps that do. */
 import { type Layout, restore } from "./layout.ts"
 import { netMoves } from "./netMoves.ts"
@@ -10,7 +11,6 @@ import type { PlannerSettings } from "./settings.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
 import { countMisplaced, findStranded } from "./unmet.ts"
 import type { Unsettled } from "./unsettled.ts"
-import type { Decided } from "./writePlan.ts"
 
 /** What the drafts of one plan share. Searches change `layout`, and `before` stays as the drops leave it. */
 export interface Task {
@@ -47,14 +47,18 @@ export const draftPlan = (task: Task, searched: Searched): Omit<Decided, "drops"
     : { ...draft, remaining: Math.max(0, count - made), stranded }
 }
 
-const draftOf = (
-  task: Task,
+type Drafted = Omit<Task, "balanceSingly" | "imbalance">
+
+/** The moves towards `layout` that are possible and that one plan may hold. */
+export const draftOf = (
+  task: Drafted,
   { hasRuns = false, mended }: Searched,
   isWorthIt?: Allowance["isWorthIt"]
 ): Draft => {
   const { before, layout, settings, unsettled } = task
   const causeOf = causesIn(task, mended)
-  const scheduled = schedule(before, netMoves(layout), {
+  const scheduled = schedule(layout, before.load, netMoves(layout), {
+    before,
     maxMoves: settings.maxMoves ?? Math.min(10_000, Math.max(10, Math.ceil(layout.shards / 10))),
     movesPerNode: settings.movesPerNode,
     unsettled,
@@ -67,7 +71,7 @@ const draftOf = (
 
 /** Returns why a shard moves off a node. */
 const causesIn =
-  ({ before: { dimensions, load, rules }, snapshot }: Task, mended: Mended) =>
+  ({ before: { dimensions, load, rules }, snapshot }: Drafted, mended: Mended) =>
   (shard: number, from: number): MoveCause => {
     if (from < 0) return "orphaned"
     const { condition, limit } = snapshot.nodes[from]!

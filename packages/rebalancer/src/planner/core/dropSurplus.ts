@@ -1,7 +1,7 @@
 /** The first phase for shards that state how many copies they want: it takes away those beyond that number. */
 import { dropCopy, fullness, type Layout, missingCopies, startFromHere } from "./layout.ts"
 import type { ShardDrop } from "./plan.ts"
-import { companions } from "./rules.ts"
+import { companions, repairPenalty } from "./rules.ts"
 import { type ClusterSnapshot, type NodeCondition, nameOf } from "./snapshot.ts"
 import { tenantAllows } from "./tenants.ts"
 
@@ -60,6 +60,7 @@ const dropOne = ({ nodes }: ClusterSnapshot, layout: Layout, shard: number): num
       Number(rules.pins.get(shard) === node),
       Number(tenantAllows(layout, row, node)),
       ...rules.levels.map((level) => -companions(layout, level, row, node)),
+      repairPenalty(layout, row, -1),
       -fullness(layout, node),
       Number(row === leading)
     ]

@@ -58,14 +58,21 @@ export interface Rules {
   readonly isAmount?: ReadonlyArray<boolean>
   /** Undefined without tenants. */
   readonly tenants: Tenants | undefined
+  /** The caller's `PenaltyOf`. `from` is -1 for a copy that is added, and `to` for one that is dropped. */
+  readonly penalty?: (
+    layout: Layout,
+    move: { readonly row: number; readonly from: number; readonly to: number; readonly isRepair: boolean }
+  ) => number
 }
 
 /** The failure domains of one level, for instance racks. */
 export interface DomainLevel {
   /** The domain of each node; a node that names none is a domain of its own. */
   readonly domainOf: Int32Array
-  /** The most copies of a shard that one domain should hold, by the shard's number of copies. */
-  readonly copiesMax: ReadonlyArray<number>
+  /** Most copies of a shard in one domain that spread well: copies divided by domains, rounded up. */
+  readonly copiesMax: number
+  /** The same by the number of copies that the shard should have. It is higher where some domains have too few nodes. */
+  readonly copiesMaxByWanted?: ReadonlyArray<number>
 }
 
 /** The tenants (T) of a snapshot by index. */

@@ -5,6 +5,7 @@
  * It rates a node by its fullest kind of load, and never adds different kinds together.
  */
 import { type Bounds, lowerBounds } from "./bounds.ts"
+import { describePlan, describeRest } from "./describePlan.ts"
 import { draftPlan } from "./draft.ts"
 import { dropSurplus } from "./dropSurplus.ts"
 import { evenCounts, isCounted } from "./evenCounts.ts"
@@ -15,6 +16,7 @@ import { growByRuns } from "./growByRuns.ts"
 import { isEmptying } from "./isEmptying.ts"
 import { firstStanding, type Layout, makeLayout, restore, standingOf } from "./layout.ts"
 import { handOverLeads } from "./leads.ts"
+import { indexPenalty, type PenaltyOf } from "./penalty.ts"
 import type { ExplainedPlan } from "./plan.ts"
 import { imbalanceIn } from "./progress.ts"
 import { prune } from "./prune.ts"
@@ -27,14 +29,18 @@ import type { ClusterSnapshot } from "./snapshot.ts"
 import { isOutOfBalance, unease } from "./trigger.ts"
 import { findOverLimit } from "./unmet.ts"
 import { findUnsettled } from "./unsettled.ts"
-import { writePlan, writeRest } from "./writePlan.ts"
+
+/** The settings of `planShards`. */
+export interface PlanShardsSettings extends Partial<PlannerSettings> {
+  /** Rules moves out, or ranks them, for reasons that the snapshot does not show. Default: no move has a penalty. */
+  readonly penaltyOf?: PenaltyOf | undefined
+}
 
 /** Plans from a valid snapshot. Equal snapshots and settings give equal plans on every machine. */
-export const planShards = (
-  snapshot: ClusterSnapshot,
-  changes: Partial<PlannerSettings> = {}
-): ExplainedPlan => {
-  const layout = makeLayout(snapshot)
+export const planShards = (snapshot: ClusterSnapshot, changes?: PlanShardsSettings): ExplainedPlan => {
+  const plain = makeLayout(snapshot)
+  const penalty = changes?.penaltyOf && indexPenalty(snapshot, changes.penaltyOf)
+  const layout = penalty ? { ...plain, rules: { ...plain.rules, penalty } } : plain
   return planLayout({ snapshot, layout, bounds: lowerBounds(layout) }, withDefaults(changes))
 }
 
@@ -65,7 +71,11 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
   const isAtRest = (layout: Layout): boolean =>
     !hasCounts && findOverLimit(layout) < 0 && !isHotBeyondDoubt(layout)
   if (isMended === true && isAtRest(prepared.layout)) {
-    return writeRest({ ...findings, initialLoad: prepared.layout.load, isUncertain: isHot(prepared.layout) })
+    return describeRest({
+      ...findings,
+      initialLoad: prepared.layout.load,
+      isUncertain: isHot(prepared.layout)
+    })
   }
   const initial = firstStanding(prepared.layout)
   const { drops, layout } = dropSurplus(snapshot, prepared.layout)
@@ -92,8 +102,8 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
   const found = { ...findings, layout, initialLoad: initial.load, isUncertain }
   const isEmpty = decided.scheduled.order.length + (drops?.length ?? 0) === 0
   const plan = isEmpty
-    ? writeRest({ ...found, layout: before }, decided)
-    : writePlan(found, { drops, ...decided })
+    ? describeRest({ ...found, layout: before }, decided)
+    : describePlan(found, { drops, ...decided })
   restore(layout, initial)
   return plan
 }

@@ -1,7 +1,7 @@
-/** Checks tenants and failure domains move by move. The search checked its own steps, but a plan has only their sum, and in another order. */
+/** Checks tenants, failure domains and penalties move by move. The search checked its own steps, but a plan has only their sum, and in another order. */
 import { handLead, type Layout, place, standingOf } from "./layout.ts"
 import type { NetMoves } from "./netMoves.ts"
-import { keepsDomains, mayHold } from "./rules.ts"
+import { mayBalance, mayHold } from "./rules.ts"
 
 export interface Rehearsal {
   /** Whether the move is allowed after those that were made. */
@@ -12,7 +12,8 @@ export interface Rehearsal {
 /** Starts from where the copies of `before` are. Undefined if there is nothing to check. */
 export const makeRehearsal = (before: Layout, moves: NetMoves): Rehearsal | undefined => {
   const { copies, guests, rules } = before
-  if (rules.tenants === undefined && rules.levels.length === 0) return undefined
+  if (rules.tenants === undefined && rules.levels.length === 0 && rules.penalty === undefined)
+    return undefined
   const layout: Layout = {
     ...before,
     ...standingOf(before),
@@ -28,7 +29,7 @@ export const makeRehearsal = (before: Layout, moves: NetMoves): Rehearsal | unde
     allows: (index, isRepair) => {
       if (moves.isHandOver[index] === 1) return true
       const [row, to] = [rowOf(index), moves.to[index]!]
-      return mayHold(layout, row, to) && (isRepair || keepsDomains(layout, row, to))
+      return isRepair ? mayHold(layout, row, to) : mayBalance(layout, row, to)
     },
     make: (index) => {
       if (moves.isHandOver[index] === 1) handLead(layout, rowOf(index))

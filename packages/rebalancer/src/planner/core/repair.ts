@@ -13,7 +13,15 @@ import {
   missingCopies,
   place
 } from "./layout.ts"
-import { type DomainLevel, isAtPin, isCrowded, mayBalance, mayHold, mayLead } from "./rules.ts"
+import {
+  type DomainLevel,
+  isAtPin,
+  isCrowded,
+  keepsDomains,
+  mayHold,
+  mayLead,
+  repairPenalty
+} from "./rules.ts"
 import { bestHome, candidates, findRoomy, type Search } from "./search.ts"
 import { tenantAllows } from "./tenants.ts"
 
@@ -77,8 +85,22 @@ const findHome = (search: Search, row: number): void => {
 
 /** A repair takes a home that costs the shard a domain only if it finds no other. */
 const homeForRepair = (search: Search, row: number): number => {
-  const spread = search.layout.rules.levels.length > 0 ? bestHome(search, row, samples, mayBalance) : -1
-  return spread >= 0 ? spread : bestHome(search, row, samples)
+  const spread = search.layout.rules.levels.length > 0 ? mildestHome(search, row, maySpread) : -1
+  return spread >= 0 ? spread : mildestHome(search, row, mayHold)
+}
+
+const maySpread: typeof mayHold = (layout, row, node) =>
+  mayHold(layout, row, node) && keepsDomains(layout, row, node)
+
+/** The best of the allowed homes that have the lowest penalty. */
+const mildestHome = (search: Search, row: number, allows: typeof mayHold): number => {
+  const { layout } = search
+  if (layout.rules.penalty === undefined) return bestHome(search, row, samples, allows)
+  const penalties = Array.from({ length: layout.nodes }, (_, node) =>
+    allows(layout, row, node) ? repairPenalty(layout, row, node) : Infinity
+  )
+  const least = Math.min(...penalties)
+  return least === Infinity ? -1 : bestHome(search, row, Infinity, (_, __, node) => penalties[node] === least)
 }
 
 /** Adds copies to the shards that have fewer than they want. The first copy leads, so a shard whose leader has no home gets none. */
@@ -184,6 +206,12 @@ const spreadOverDomains = (search: Search): ReadonlyArray<number> => {
 
 const leastCrowded = (search: Search, level: DomainLevel, row: number): number => {
   const { layout } = search
+  if (layout.rules.penalty !== undefined)
+    return mildestHome(
+      search,
+      row,
+      (_, __, node) => !isCrowded(layout, level, row, node) && mayHold(layout, row, node)
+    )
   let best = -1
   let least = Infinity
   for (const node of candidates(search, samples)) {

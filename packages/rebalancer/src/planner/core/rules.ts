@@ -1,5 +1,6 @@
 /** The hard constraints on where a copy may be placed. Balancing never violates them. */
 import type { DomainLevel, Layout, Rules } from "./layoutModel.ts"
+import { wasOn } from "./penalty.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
 import { makeTenants, tenantAllows } from "./tenants.ts"
 
@@ -43,7 +44,8 @@ const domainLevel = (nodes: ClusterSnapshot["nodes"], level: number, copies: num
   const sizes = Array.from(Map.groupBy(usable, (domain) => domain).values(), ({ length }) => length)
   return {
     domainOf,
-    copiesMax: Array.from({ length: copies + 1 }, (_, count) => leastPerDomain(sizes, count))
+    copiesMax: Math.ceil(copies / Math.max(1, sizes.length)),
+    copiesMaxByWanted: Array.from({ length: copies + 1 }, (_, count) => leastPerDomain(sizes, count))
   }
 }
 
@@ -59,7 +61,11 @@ const leastPerDomain = (sizes: ReadonlyArray<number>, copies: number): number =>
 /** Whether the node's domain already has as many of the shard's other copies as it should. */
 export const isCrowded = (layout: Layout, level: DomainLevel, row: number, node: number): boolean => {
   const others = companions(layout, level, row, node)
-  return others > 0 && others >= level.copiesMax[copiesWanted(layout, Math.floor(row / layout.copies))]!
+  if (others === 0) return false
+  return (
+    others >=
+    (level.copiesMaxByWanted?.[copiesWanted(layout, Math.floor(row / layout.copies))] ?? level.copiesMax)
+  )
 }
 
 /** A shard that states no number keeps the one that it has. */
@@ -85,8 +91,18 @@ export const keepsDomains = (
 }
 
 /** Whether balancing may move the copy to the node. Only a repair may cost a shard one of its domains. */
-export const mayBalance = (layout: Layout, row: number, node: number, from?: number): boolean =>
-  mayHold(layout, row, node) && keepsDomains(layout, row, node, from)
+export const mayBalance = (layout: Layout, row: number, node: number, from = layout.home[row]!): boolean => {
+  if (!obeysRules(layout, row, node) || !keepsDomains(layout, row, node, from)) return false
+  const { penalty } = layout.rules
+  if (penalty === undefined) return true
+  // To redirect a copy that the plan has moved already may be to redirect a repair.
+  const isRepair = !wasOn(layout, Math.floor(row / layout.copies), from)
+  return penalty(layout, { row, from, to: node, isRepair }) === 0
+}
+
+/** What the caller has against repairing the copy by a move to the node, or with -1 by dropping it. */
+export const repairPenalty = (layout: Layout, row: number, to: number): number =>
+  layout.rules.penalty?.(layout, { row, from: layout.home[row]!, to, isRepair: true }) ?? 0
 
 /** Whether the copy may take the lead: its node is open, and neither it nor the leader's node goes over a limit. */
 export const mayLead = (layout: Layout, row: number): boolean => {
@@ -108,7 +124,10 @@ export const isAtPin = ({ copies, home, rules }: Layout, row: number): boolean =
   row % copies === 0 && rules.pins.get(row / copies) === home[row]
 
 /** Whether the copy may move to the node: an open one without a copy of the shard, with room, that suits its tenant, in a domain that spreads no worse. */
-export const mayHold = (layout: Layout, row: number, node: number): boolean => {
+export const mayHold = (layout: Layout, row: number, node: number): boolean =>
+  obeysRules(layout, row, node) && repairPenalty(layout, row, node) < Infinity
+
+const obeysRules = (layout: Layout, row: number, node: number): boolean => {
   if (layout.open[node] === 0 || layout.home[row] === node) return false
   const { levels, limits } = layout.rules
   if (limits !== undefined && exceeds(layout, limits, row, node)) return false

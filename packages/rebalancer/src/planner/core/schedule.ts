@@ -27,7 +27,9 @@ export interface Schedule {
 export interface Allowance {
   readonly maxMoves: number
   readonly movesPerNode: number
-  readonly unsettled: Unsettled
+  /** The working copy before the moves. With it, tenants and failure domains are checked at each move. */
+  readonly before?: Layout
+  readonly unsettled?: Unsettled
   /** Whether a move for balance is worth making on its own, from the loads that the earlier moves leave. Default: every move is. */
   readonly isWorthIt?: ((before: Loads, after: Loads, nodes: ReadonlyArray<number>) => boolean) | undefined
   /** Whether each source gives its shards in ascending order, so that a part of the plan still moves runs. */
@@ -48,8 +50,14 @@ const copyOf = ({ dimensions, load, perShare }: Loads): Loads => ({
 /** A move that lacks room is tried again after the others. Longer chains of moves that make room for each other take several plans. */
 const passesMax = 4
 
-/** Orders the moves that lead away from `before`. It leaves out those beyond `maxMoves`, and those that are never possible. */
-export const schedule = (before: Layout, wanted: NetMoves, allowance: Allowance): Schedule => {
+/** Orders the moves. It leaves out those beyond `maxMoves`, and those that are never possible. */
+export const schedule = (
+  layout: Layout,
+  initialLoad: Float64Array,
+  wanted: NetMoves,
+  allowance: Allowance
+): Schedule => {
+  const before = { ...layout, load: initialLoad }
   const moves = arrange(wanted, inOrder(copyOf(before), wanted, allowance), before.dimensions)
   const made = {
     moves,
@@ -90,8 +98,8 @@ export const schedule = (before: Layout, wanted: NetMoves, allowance: Allowance)
 const makeMover = (before: Layout, made: Loads & Omit<Schedule, "order">, allowance: Allowance) => {
   const { isRepair, isWorthIt, movesPerNode, unsettled } = allowance
   const { fullness: filled, moves, wave } = made
-  const waveOf = makeWaves(before, moves, { movesPerNode, limits: unsettled.limits })
-  const rehearsal = makeRehearsal(before, moves)
+  const waveOf = makeWaves(before, moves, { movesPerNode, limits: unsettled?.limits ?? before.rules.limits })
+  const rehearsal = allowance.before && makeRehearsal(allowance.before, moves)
   const helps = (index: number): boolean => {
     if (isWorthIt === undefined) return true
     const after = copyOf(made)
@@ -100,7 +108,8 @@ const makeMover = (before: Layout, made: Loads & Omit<Schedule, "order">, allowa
   }
   return (index: number, earliest: number): boolean => {
     const [from, shard, to] = [moves.from[index]!, moves.shard[index]!, moves.to[index]!]
-    if (unsettled.shards.has(shard) || rehearsal?.allows(index, isRepair(shard, from)) === false) return false
+    if (unsettled?.shards.has(shard) === true || rehearsal?.allows(index, isRepair(shard, from)) === false)
+      return false
     if (helps(index)) wave[index] = waveOf(index, earliest)
     if (wave[index]! < 0) return false
     rehearsal?.make(index)

@@ -32,7 +32,7 @@ export interface Decided extends Pick<ExplainedPlan, "remaining" | "stranded"> {
 }
 
 /** The plan that leads to the layout found, or towards it. */
-export const writePlan = (
+export const describePlan = (
   findings: Findings,
   { causeOf, drops, remaining, scheduled, stranded }: Decided
 ): ExplainedPlan => {
@@ -75,7 +75,7 @@ const writeMoves = (
 }
 
 /** The plan of a cluster in which nothing moves. Without `left`, all constraints are known to be met. */
-export const writeRest = (
+export const describeRest = (
   findings: Findings,
   left?: Pick<ExplainedPlan, "remaining" | "stranded">
 ): ExplainedPlan => {
