@@ -29,8 +29,8 @@ export interface SwimMemoryNetwork {
   heal(): void
   /** Loses this share of all packets, 0 to 1; streams lose nothing. */
   lose(share: number): void
-  /** Delays everything by this. */
-  delay(duration: Duration.Input): void
+  /** Delays everything by this, or only what `address` sends and receives. */
+  delay(duration: Duration.Input, address?: string): void
 }
 
 /** An empty network without loss or delay; its timers end with the scope. */
@@ -40,13 +40,15 @@ export const makeSwimMemoryNetwork = Effect.gen(function* () {
   const served: Residents = new Map()
   const cuts = new Set<string>()
   let loss = 0
-  let delay: Duration.Input | undefined
+  /** By address, and for all others under undefined. */
+  const delays = new Map<string | undefined, Duration.Input>()
 
   /** Delivers unless the link is cut when the time comes. */
   const carry: Carry = (from, to, deliver) => {
     const arrive = () => {
       if (!cuts.has(link(from, to))) deliver()
     }
+    const delay = delays.get(from) ?? delays.get(to) ?? delays.get(undefined)
     if (delay === undefined) queueMicrotask(arrive)
     else run(Effect.delay(Effect.sync(arrive), delay))
   }
@@ -88,7 +90,7 @@ export const makeSwimMemoryNetwork = Effect.gen(function* () {
     mend: (from, to) => void cuts.delete(link(from, to)),
     heal: () => cuts.clear(),
     lose: (share) => void (loss = share),
-    delay: (duration) => void (delay = duration)
+    delay: (duration, address) => void delays.set(address, duration)
   } satisfies SwimMemoryNetwork
 })
 

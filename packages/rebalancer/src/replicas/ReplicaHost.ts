@@ -23,6 +23,8 @@ export class ReplicaHost extends Context.Service<
           /** It cannot run on the data that it has. Coterie rebuilds such a voter after `replicas.replaceAfter`. */
           readonly isBroken?: boolean | undefined
           readonly load?: Readonly<Record<string, number>> | undefined
+          /** The bytes that it takes on the disk. Without it, only the disk's present use is judged. */
+          readonly sizeBytes?: number | undefined
         }
       >
     >
@@ -41,5 +43,7 @@ export class ReplicaHost extends Context.Service<
     readonly suppliesSettings?: boolean | undefined
     /** How busy this node is, from 0 to 1. Without it, balancing never waits. */
     cpu?(): Promise<number>
+    /** The disk that holds the replicas. Without it, this node's room is not judged. */
+    disk?(): Promise<{ readonly totalBytes: number; readonly freeBytes: number }>
   }
 >()("@coterie/rebalancer/ReplicaHost") {}

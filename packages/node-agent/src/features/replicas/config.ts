@@ -39,6 +39,11 @@ const replicasKeys = {
     "80%",
     "No balancing move begins while a host reports more CPU than this. Repairs and drains go on."
   ),
+  maxSlowdown: withDefault(
+    durationBetween("1ms", "10s"),
+    "10ms",
+    "No balancing move makes a group's fastest quorum slower by more than this. Needs the feature `locality`."
+  ),
   hostTimeout: withDefault(durationBetween("100ms", "10m"), "30s", "How long one call of the host may take.")
 }
 

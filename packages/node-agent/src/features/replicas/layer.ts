@@ -35,6 +35,7 @@ import { noCoordinator, replicasRules } from "./core/rules.ts"
 import { makeLocateLeaders } from "./locateLeaders.ts"
 import { checkedHost } from "./node/checkedHost.ts"
 import { openLedger } from "./node/ledger.ts"
+import { serveRoundTrips } from "./node/measureRoundTrips.ts"
 import { serveNode } from "./node/serveNode.ts"
 import { makeLastReports } from "./readings/lastReports.ts"
 import { readPlatform } from "./readings/readPlatform.ts"
@@ -53,6 +54,7 @@ export const replicasLayer = (config: ReplicasConfig) =>
       const host = checkedHost(yield* ReplicaHost, settings)
       const ledger = yield* openLedger(join(yield* openStateFolder(config), "replicas.json"))
       const { locateLeaders, observer } = yield* Groups
+      const measureAt = yield* serveRoundTrips
       const nodes = yield* serveNode({ host, ledger, engine, observer, settings })
       const reportOf = makeLastReports(nodes)
       yield* readPlatform(engine, reportOf)
@@ -71,7 +73,7 @@ export const replicasLayer = (config: ReplicasConfig) =>
       yield* (yield* Status).logAtStart({ replicas: settings().mode })
       yield* loopMetrics.register
 
-      const task = coordinate({ nodes, host, settings, publish: (next) => void (state = next) })
+      const task = coordinate({ nodes, measureAt, host, settings, publish: (next) => void (state = next) })
       const services = yield* Effect.context<Effect.Services<typeof task>>()
       const forget = Effect.sync(() => void (state = undefined))
       yield* (yield* AgentElection).whileLeading(

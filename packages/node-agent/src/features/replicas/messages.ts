@@ -132,10 +132,12 @@ const NodeReport = Schema.Struct({
       isBroken: Flag,
       settings: Schema.optional(ReplicaSettings),
       load: Schema.optional(Schema.Record(Schema.String, Schema.Finite)),
+      sizeBytes: Schema.optional(Schema.Finite),
       /** Absent if the replica does not respond. */
       view: Schema.optional(LocalView)
     })
   ),
+  disk: Schema.optional(Schema.Struct({ totalBytes: Schema.Finite, freeBytes: Schema.Finite })),
   /** Why the host or the disk fails. `replicas` is then the last list that the host gave. */
   problem: Text
 })

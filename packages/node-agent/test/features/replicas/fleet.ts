@@ -58,7 +58,7 @@ export const makeFleet = Effect.fnUntraced(function* (
     string,
     { services: Context.Context<ApiServer | Overrides | PeerCalls | Replicas | Turns>; scope: Scope.Scope }
   >()
-  const start = Effect.fnUntraced(function* (id: string, node = {}) {
+  const start = Effect.fnUntraced(function* (id: string, node = {}, features = []) {
     const program = makeAgent([
       drain,
       groups,
@@ -66,7 +66,8 @@ export const makeFleet = Effect.fnUntraced(function* (
       replicas,
       decommission,
       okToStop,
-      restart
+      restart,
+      ...features
     ])
     const config = yield* program.configFrom({
       cluster: "test",
@@ -106,6 +107,8 @@ export const makeFleet = Effect.fnUntraced(function* (
     ...platform,
     run,
     start: (...ids: string[]) => Effect.forEach(ids, (id) => start(id), { concurrency: 5 }),
+    startWith: (features: object[], ...ids: string[]) =>
+      Effect.forEach(ids, (id) => start(id, {}, features), { concurrency: 5 }),
     startIn: (id: string, zone: string) => start(id, { zone }),
     stop: (id: string) => Scope.close(agents.get(id).scope, Exit.void),
     /** Deletes the ledger of a stopped agent. */
@@ -149,6 +152,8 @@ export const makeFleet = Effect.fnUntraced(function* (
     /** To the others, its agent is dead. Its replicas run on unless `state.down` has the node. */
     cutOff: (id: string) =>
       network.part([addressOf(id)], everybody.filter((one) => one !== id).map(addressOf)),
+    /** Makes every round trip of a node this long. */
+    moveAway: (id: string, millis: number) => network.delay(millis / 2, addressOf(id)),
     reconnect: () => network.heal()
   }
 })

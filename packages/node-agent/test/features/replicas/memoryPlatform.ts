@@ -153,6 +153,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       wanted: async () => [...state.wanted].map(([group, count]) => ({ group, replicas: count })),
       list: async () =>
         replicas.filter((replica) => replica.node === node).map((one) => Object.assign({}, one)),
+      disk: async () => undefined,
       cpu: async () => state.cpu,
       prepare: async (group, name) => {
         if (!act("prepare", { group, name }))

@@ -4,7 +4,7 @@ import { Duration, Effect, FiberMap, Stream } from "effect"
 
 import type { Settings } from "../config.ts"
 import { type Holding, holdingsOf } from "../core/Sources.ts"
-import type { Assignment, ReportReply, ReportRequest, Version } from "../messages.ts"
+import type { Assignment, NodeReport, ReportReply, ReportRequest, Version } from "../messages.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 
 /** What the coordinator has heard from one member. */
@@ -16,6 +16,7 @@ export interface Contact extends Pick<ReportReply, "mode" | "outages"> {
   readonly holdings?: ReadonlyMap<string, Holding> | undefined
   readonly knownNodes?: ReadonlyArray<string> | undefined
   readonly keepsRecords?: boolean | undefined
+  readonly disk?: NodeReport["disk"]
   readonly cpu?: number | undefined
   readonly problem?: string | undefined
 }
@@ -92,7 +93,7 @@ const heard = (
 ): Contact => {
   const isOlder = before?.version?.run === version.run && before.version.sequence >= version.sequence
   if (report === undefined || isOlder) return { ...before, state: "responds", cpu: undefined, ...now }
-  const { knownNodes, problem, records } = report
+  const { disk, knownNodes, problem, records } = report
   const [holdings, keepsRecords] = [holdingsOf(node, report), records !== undefined]
-  return { state: "responds", ...now, version, holdings, keepsRecords, knownNodes, problem }
+  return { state: "responds", ...now, version, holdings, keepsRecords, knownNodes, problem, disk }
 }

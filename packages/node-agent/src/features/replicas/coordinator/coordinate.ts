@@ -17,8 +17,10 @@ import type { Sources } from "../core/Sources.ts"
 import { afterStep, type Backoff, backOff, type Track, type TrackLimits } from "../core/Track.ts"
 import type { Identity } from "../messages.ts"
 import type { CheckedHost } from "../node/checkedHost.ts"
+import type { MeasureAt } from "../node/measureRoundTrips.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import { collectReports, isGone, type Reports } from "./collectReports.ts"
+import { followRoundTrips } from "./followRoundTrips.ts"
 import { followWanted } from "./followWanted.ts"
 import { makeRecordKeeper } from "./keepRecords.ts"
 import { makePlanner } from "./makePlanner.ts"
@@ -29,6 +31,7 @@ import { type GroupTools, takeStep } from "./takeStep.ts"
 
 export interface CoordinatorOptions {
   readonly nodes: NodeCalls
+  readonly measureAt: MeasureAt
   readonly host: CheckedHost
   readonly settings: Settings
   /** Receives each round, or what the coordinator must learn before it can make one. */
@@ -83,6 +86,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   const [{ members, self }, { agents }] = [yield* Membership, yield* PeerNetwork]
   const token = Option.getOrUndefined(yield* Effect.serviceOption(LeaderLease))?.token
   const reports = yield* collectReports({ nodes, token, settings, onChange: wake })
+  const roundTrips = yield* followRoundTrips(options, reports, wake)
   const wanted = yield* followWanted(host, settings, wake)
   yield* Effect.forkScoped(Stream.runForEach((yield* Overrides).changes, () => wake))
   const [plan, setGauges, memory] = [makePlanner(), yield* makeGauges, noMemory()]
@@ -99,7 +103,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
     const [now, from] = [yield* monotonicMillis, yield* sources]
     // A copy, so that a move stays visible between the end of its first step and the next round.
     const beginning = new Map(memory.beginning)
-    const picture = { ...from, groups: pictureGroups(from), beginning }
+    const picture = { ...from, groups: pictureGroups(from), beginning, roundTrips: yield* roundTrips }
     const round: Round = {
       coordinator: self,
       agentVoters: voterIds(agents.current().list).filter((id) => !retired.includes(id)),

@@ -5,19 +5,31 @@ import { Effect, Random } from "effect"
 
 import { PlacementRefused } from "../api.ts"
 import type { Round } from "../core/overview.ts"
-import { type Picture, type ReplicaPlan, replicaPlan, snapshotInput } from "../core/planning.ts"
+import {
+  groundsOf,
+  penaltiesFor,
+  type Picture,
+  type ReplicaPlan,
+  replicaPlan,
+  snapshotInput
+} from "../core/planning.ts"
 import { isValidCount } from "./followWanted.ts"
 
 /** The effort keeps a plan for unequal loads under about 100 ms. */
-const plan = (input: SnapshotInput) => planShards(makeSnapshot(input), { maxMoves: Infinity, effort: 5e6 })
+const plan = (input: SnapshotInput, picture: Picture) =>
+  planShards(makeSnapshot(input), {
+    maxMoves: Infinity,
+    effort: 5e6,
+    penaltyOf: penaltiesFor(input, picture)
+  })
 
 /** Returns a function that plans again only when the planner's input has changed. */
 export const makePlanner = () => {
   let last: { readonly text: string; readonly plan: ReturnType<typeof plan> } | undefined
   return (picture: Picture): ReplicaPlan => {
     const input = snapshotInput(picture)
-    const text = JSON.stringify(input)
-    if (last?.text !== text) last = { text, plan: plan(input) }
+    const text = JSON.stringify([input, groundsOf(picture)])
+    if (last?.text !== text) last = { text, plan: plan(input, picture) }
     return replicaPlan(last.plan, input, picture)
   }
 }
@@ -51,15 +63,18 @@ export const makePlacer = () => {
         load
       }))
     const shards = [...input.shards, ...others]
-    const { moves } = plan({
-      ...input,
-      shards: [...shards, { name: group, replicas: [], wanted: count, load }],
-      resting: shards.map((_, index) => index)
-    })
+    const { moves } = plan(
+      {
+        ...input,
+        shards: [...shards, { name: group, replicas: [], wanted: count, load }],
+        resting: shards.map((_, index) => index)
+      },
+      picture
+    )
     const nodes = moves.filter(({ from, name }) => name === group && from === undefined).map(({ to }) => to)
     if (nodes.length < count)
       return yield* refuse(
-        `only ${nodes.length} of ${count} replicas have a node; add a node, or undrain one`
+        `only ${nodes.length} of ${count} replicas have a node; add a node, undrain one, or free disk space`
       )
     const suffix = yield* Random.nextIntBetween(0, 2 ** 32 - 1)
     const places = nodes.map((node) => ({ node, name: replicaName(node, suffix) }))

@@ -20,6 +20,9 @@ interface Known {
 /** A finding outlasts its backoff by this much, so that it stays open while the next attempt runs. */
 const lingerMillis = 10_000
 
+/** For this long after its backoff, a node is tried only after the others. */
+const distrustMillis = 3_600_000
+
 export const pictureNodes = (known: Known): ReadonlyMap<string, NodePicture> => {
   const { drained, inTurn, writtenOff } = known.orders
   const members = new Map(known.members.map((member) => [member.id, member]))
@@ -42,9 +45,15 @@ export const pictureNodes = (known: Known): ReadonlyMap<string, NodePicture> => 
 
 const nothing: NodePicture["holdings"] = new Map()
 
+const failureOf = (backoff: Backoff | undefined, now: number): NodePicture["failure"] =>
+  backoff === undefined || now > backoff.untilMillis + distrustMillis
+    ? undefined
+    : { problem: backoff.problem, atMillis: backoff.untilMillis - backoff.forMillis }
+
 const asHeard = (member: Member, { backoffs, contacts, now }: Known) => {
   const {
     cpu,
+    disk,
     holdings = nothing,
     keepsRecords,
     mode,
@@ -60,6 +69,8 @@ const asHeard = (member: Member, { backoffs, contacts, now }: Known) => {
     ...known,
     state: problem !== undefined || overdue < 0 ? "failing" : "up",
     cpu,
+    disk,
+    failure: failureOf(backoff, now),
     mode,
     outages,
     problem: problem ?? (overdue < lingerMillis ? backoff?.problem : undefined)

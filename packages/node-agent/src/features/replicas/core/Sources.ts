@@ -21,6 +21,9 @@ export interface Holding {
 
 export interface NodePicture extends HostState, Pick<ReportReply, "mode" | "outages"> {
   readonly zone?: string | undefined
+  readonly disk?: NodeReport["disk"]
+  /** Its latest failure as a target, for an hour. */
+  readonly failure?: { readonly problem: string; readonly atMillis: number } | undefined
   readonly cpu?: number | undefined
   readonly problem?: string | undefined
   /** Membership lists it, and it is not known to lack the feature. */

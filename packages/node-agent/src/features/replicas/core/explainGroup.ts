@@ -4,6 +4,7 @@ import { listed, plural, shellLine } from "@coterie/election/rules"
 import { shortDuration } from "../../../core/shortDuration.ts"
 import { balancingHolds } from "./agenda.ts"
 import { describeMove, moveReasons } from "./describeMove.ts"
+import { explainTargets } from "./explainTargets.ts"
 import { groupState, noTarget, obstacleOf, type Round, runningMoves } from "./overview.ts"
 import { type GroupPicture, workingVoters } from "./picture.ts"
 import { nodeOfMember, responds } from "./Sources.ts"
@@ -31,7 +32,8 @@ export const explainGroup = (group: GroupPicture, round: Round): ReadonlyArray<s
         (stray) => wanted !== undefined && voters.length > 0 && !alone.some((one) => one.name === stray.name)
       )
       .map((stray) => `${stray.name} is no member; it is deleted once the group is whole`),
-    ...(wanted === undefined ? [] : explainMoves(group, round))
+    ...(wanted === undefined ? [] : explainMoves(group, round)),
+    ...(wanted === undefined ? [] : explainTargets(group, round.picture, round.plan))
   ]
 }
 

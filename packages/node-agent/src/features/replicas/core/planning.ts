@@ -1,9 +1,18 @@
 /** Turns the picture into the planner's input, and the planner's output into moves of replicas. */
-import type { ExplainedPlan, SnapshotInput } from "@coterie/rebalancer"
+import type { ConsideredMove, ExplainedPlan, SnapshotInput } from "@coterie/rebalancer"
 import type { ReplicaMoveCause } from "@coterie/rebalancer/replicas"
 
-import { type GroupPicture, sourceOf } from "./picture.ts"
-import type { NodePicture, Sources } from "./Sources.ts"
+import { groupToShed, roomOf, sizeOf } from "./diskRoom.ts"
+import type { GroupPicture } from "./picture.ts"
+import type { NodePicture } from "./Sources.ts"
+import {
+  failedTargets,
+  makeJudge,
+  openMoves,
+  penaltyOf,
+  type Surroundings,
+  takesReplicas
+} from "./targets.ts"
 
 /** A move between nodes. For a dead voter, `from` is its node. */
 export interface PlannedMove {
@@ -20,17 +29,43 @@ export interface ReplicaPlan {
   readonly drops: ReadonlyMap<string, string>
   /** Groups that need a new replica, and have no node for it. */
   readonly stranded: ReadonlySet<string>
+  /** The node that a group must leave because its disk is nearly full. */
+  readonly shed?: ReadonlyMap<string, string>
 }
 
 /** The cluster at one moment. */
-export interface Picture extends Sources {
-  readonly groups: ReadonlyMap<string, GroupPicture>
+export interface Picture extends Surroundings {
   /** Moves whose first step is running, so that no report shows them yet. */
   readonly beginning: ReadonlyMap<string, PlannedMove>
 }
 
-const takesReplicas = ({ hasTurn, isDrained, isStopping, state }: NodePicture): boolean =>
-  state === "up" && !isDrained && !hasTurn && !isStopping
+/** The planner empties whole nodes. So a replica that must leave a full disk is shown on a draining node of its own. No node's id has a space. */
+const exitOf = (node: string): string => `${node} exit`
+const nodeAt = (id: string): string => id.replace(/ exit$/, "")
+
+/** By group, the nearly full node that it must leave. That holds until its move is done. */
+const sheddingOf = (picture: Picture): ReadonlyMap<string, string> => {
+  const [groups, nodes, moves] = [
+    [...picture.groups.values()],
+    [...picture.nodes.values()],
+    openMoves(picture)
+  ]
+  const room = roomOf(picture.nodes, moves)
+  const takers = nodes.filter(takesReplicas).map(({ id }) => id)
+  const shed = new Map<string, string>()
+  for (const node of nodes.filter(({ isDrained }) => !isDrained)) {
+    const leaving = moves.find(({ from }) => from === node.id)?.group
+    const mayGo = (group: GroupPicture) =>
+      leaving === undefined
+        ? group.isSettled &&
+          !shed.has(group.group) &&
+          takers.some((id) => !nodesOf(group).includes(id) && (room.get(id) ?? Infinity) >= sizeOf(group))
+        : group === leaving
+    const group = groupToShed(node, groups, mayGo)
+    if (group !== undefined) shed.set(group.group, node.id)
+  }
+  return shed
+}
 
 /** A voter is dead on its own, not with its node: a dead agent may be beside a living replica. So dead voters are simply left out. */
 export const snapshotInput = (picture: Picture): SnapshotInput => {
@@ -39,22 +74,30 @@ export const snapshotInput = (picture: Picture): SnapshotInput => {
     ...new Set(groups.flatMap(({ replicas }) => replicas.flatMap(({ load = {} }) => Object.keys(load))))
   ].toSorted()
   const unlisted = new Set(groups.flatMap(nodesOf).filter((id) => !picture.nodes.has(id)))
-  const nodes = [...picture.nodes.values()].map(plannerNode)
+  const shed = sheddingOf(picture)
+  const placeOf = (group: string, node: string) => (shed.get(group) === node ? exitOf(node) : node)
+  const full = new Set(shed.values())
+  const nodes = [...picture.nodes.values()].flatMap((node) => [
+    plannerNode(node),
+    ...(full.has(node.id) ? [plannerNode({ ...node, id: exitOf(node.id), isDrained: true })] : [])
+  ])
+  const planned = new Set(groups)
   return {
     dimensions: ["replicas", ...kinds.map((kind) => `load ${kind}`)],
     nodes: [...nodes, ...[...unlisted].map((id) => ({ id, condition: kept }))],
     shards: groups.map((group) => ({
       name: group.group,
-      replicas: nodesOf(group),
+      replicas: nodesOf(group).map((node) => placeOf(group.group, node)),
       wanted: wantedOfUs(group),
       load: [1, ...kinds.map((kind) => meanLoad(group, kind))]
     })),
-    pending: groups.flatMap(({ group, moves: [move] }) => {
-      const { from, to } = move
-        ? { from: sourceOf(move, picture), to: move.node }
-        : (picture.beginning.get(group) ?? {})
-      return to === undefined ? [] : [{ shard: group, from, to }]
-    }),
+    pending: openMoves(picture)
+      .filter(({ group }) => planned.has(group))
+      .map(({ from, group: { group }, to }) => ({
+        shard: group,
+        from: from === undefined ? from : placeOf(group, from),
+        to
+      })),
     resting: groups
       .filter(({ isSettled, track }) => !isSettled || track !== undefined)
       .map(({ group }) => group)
@@ -71,7 +114,7 @@ const plannerNode = (node: NodePicture): SnapshotInput["nodes"][number] => ({
 })
 
 /** In order of name, so that a change of leader is no reason to plan again. */
-const nodesOf = ({ voters }: GroupPicture): ReadonlyArray<string> =>
+export const nodesOf = ({ voters }: GroupPicture): ReadonlyArray<string> =>
   [...new Set(voters.flatMap(({ isDead, node }) => (isDead ? [] : (node ?? []))))].toSorted()
 
 /** Voters that are not ours, or share a node, count towards the wanted number, and the planner does not see them. */
@@ -88,6 +131,39 @@ const meanLoad = ({ replicas, voters }: GroupPicture, kind: string): number => {
   return loads.length === 0 ? 0 : loads.reduce((sum, load) => sum + load, 0) / loads.length
 }
 
+/** What speaks against each move that the planner considers. */
+export const penaltiesFor = (
+  { shards }: SnapshotInput,
+  picture: Picture
+): ((move: ConsideredMove) => number) => {
+  const judge = makeJudge(picture)
+  const groups = shards.map(({ name = "", replicas }) =>
+    replicas.length > 0 ? picture.groups.get(name) : undefined
+  )
+  const sizes = groups.map((group) => (group === undefined ? 0 : sizeOf(group)))
+  const exits = new Set(shards.flatMap(({ replicas }) => replicas.filter((id) => id !== nodeAt(id))))
+  const real = (id: string) => (exits.has(id) ? nodeAt(id) : id)
+  return ({ arriving, from, isRepair, replicas, shard, to }) =>
+    penaltyOf(
+      judge({
+        group: groups[shard],
+        wanted: shards[shard]?.wanted ?? 0,
+        replicas: replicas.map(real),
+        from: from === undefined ? from : real(from),
+        to,
+        isRepair,
+        arrivingBytes: () => arriving().reduce((sum, other) => sum + (sizes[other] ?? 0), 0)
+      })
+    )
+}
+
+/** All that `penaltiesFor` reads beyond the planner's input. */
+export const groundsOf = (picture: Picture): unknown => {
+  const room = [...roomOf(picture.nodes, openMoves(picture))]
+  const sizes = room.length === 0 ? [] : [...picture.groups.values()].map(sizeOf)
+  return [room, sizes, failedTargets(picture), picture.roundTrips?.version, picture.roundTrips?.slowdownMax]
+}
+
 /** `locality` places the leaders, so the plan's moves of leaders are ignored. */
 export const replicaPlan = (plan: ExplainedPlan, input: SnapshotInput, picture: Picture): ReplicaPlan => {
   const freeGroup = (shard: number) => {
@@ -100,15 +176,17 @@ export const replicaPlan = (plan: ExplainedPlan, input: SnapshotInput, picture: 
   for (const { cause, from, kind, shard, to } of [...adds, ...plan.moves]) {
     const group = freeGroup(shard)
     if (group === undefined || kind !== "replica" || moves.has(group.group)) continue
-    const why = from === undefined ? whyAdded(group) : { from, cause: causes[cause] ?? "balance" }
+    const why = from === undefined ? whyAdded(group) : whyMoved(from, cause)
     moves.set(group.group, { group: group.group, to, ...why })
   }
+  const shed = sheddingOf(picture)
   return {
-    moves,
+    moves: new Map([...moves].filter(mayBegin(moves, shed, picture))),
+    shed,
     drops: new Map(
       (plan.drops ?? []).toReversed().flatMap(({ node, shard }) => {
         const group = freeGroup(shard)
-        return group === undefined ? [] : [[group.group, node] as const]
+        return group === undefined ? [] : [[group.group, nodeAt(node)] as const]
       })
     ),
     stranded: new Set(plan.stranded.flatMap(({ shard }) => freeGroup(shard)?.group ?? []))
@@ -116,6 +194,23 @@ export const replicaPlan = (plan: ExplainedPlan, input: SnapshotInput, picture: 
 }
 
 const causes: Readonly<Record<string, ReplicaMoveCause>> = { draining: "draining", domain: "zone" }
+
+/** Earlier releases know no cause for a full disk, and must be able to read the move. */
+const whyMoved = (from: string, cause: string): Pick<PlannedMove, "cause" | "from"> =>
+  from === nodeAt(from)
+    ? { from, cause: causes[cause] ?? "balance" }
+    : { from: nodeAt(from), cause: "balance" }
+
+/** Only a group that lacks a voter cannot wait for a new node's round trips. Balancing turns to a failed target when nothing else is left. */
+const mayBegin = (moves: ReplicaPlan["moves"], shed: ReadonlyMap<string, string>, picture: Picture) => {
+  const failed = failedTargets(picture)
+  const hasOthers = [...moves.values(), ...openMoves(picture)].some(({ to }) => !failed.includes(to))
+  return ([group, { cause, to }]: readonly [string, PlannedMove]): boolean => {
+    if (cause === "dead" || cause === "missing") return true
+    if (picture.roundTrips?.isStarting === true) return false
+    return cause !== "balance" || shed.has(group) || !hasOthers || !failed.includes(to)
+  }
+}
 
 const whyAdded = ({ voters }: GroupPicture): Pick<PlannedMove, "cause" | "from"> => {
   const dead = voters.find(({ isDead }) => isDead)

@@ -14,12 +14,21 @@ const replicaFields = {
 
 const Load = Schema.Record(Schema.String, Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)))
 
+const Bytes = Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0))
+
+const Disk = Schema.Struct({ totalBytes: Bytes.check(Schema.isGreaterThan(0)), freeBytes: Bytes }).check(
+  Schema.makeFilter(({ freeBytes, totalBytes }) =>
+    freeBytes <= totalBytes ? undefined : "freeBytes exceeds totalBytes"
+  )
+)
+
 const Listed = Schema.Array(
   Schema.Struct({
     ...replicaFields,
     isRunning: Schema.Boolean,
     isBroken: Schema.optional(Schema.Boolean),
-    load: Schema.optional(Load)
+    load: Schema.optional(Load),
+    sizeBytes: Schema.optional(Bytes)
   })
 ).check(
   Schema.makeFilter((replicas) => {
@@ -82,6 +91,7 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
     wanted: ask("wanted", Wanted, () => host.wanted()),
     list: ask("list", Listed, () => host.list()),
     cpu: ask("cpu", Cpu, async () => host.cpu?.()),
+    disk: ask("disk", Schema.UndefinedOr(Disk), async () => host.disk?.()),
     prepare: (group: string, replica: string) => {
       const same = { ...replicaFields, group: Schema.Literal(group), name: Schema.Literal(replica) }
       return ask("prepare", Schema.Struct(same), () => host.prepare(group, replica), timeoutsLocked)

@@ -6,6 +6,7 @@ import { engineTimeout } from "../../../runtime/engines/groups/readGroups.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import type { GroupObserver } from "../../groups/observe/GroupObserver.ts"
 import type { Settings } from "../config.ts"
+import { roundedDisk, roundedSize } from "../core/diskRoom.ts"
 import { isShunned } from "../core/ownRecord.ts"
 import { type SteadyLoad, steadyLoad } from "../core/steadyLoad.ts"
 import type { LocalView, Records, NodeReport, ReportReply, ReportRequest } from "../messages.ts"
@@ -69,6 +70,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     isStarting: startedAt.has(keyOf(replica)),
     settings: kept.reported(replica),
     load: loads.get(keyOf(replica))?.reported,
+    sizeBytes: roundedSize(replica.sizeBytes),
     view: replica.isRunning ? views.of(replica) : undefined
   })
   const version = { run: yield* Random.nextInt, sequence: 0 }
@@ -86,6 +88,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
       ...ledger.records(),
       records: records.reported(),
       replicas: listing.last().map(reported),
+      disk: listing.disk(),
       problem: failureOf(fenced) ?? listing.problem() ?? failureOf(cpu)
     }
     const text = JSON.stringify(current)
@@ -118,17 +121,22 @@ const failureOf = (result: Result.Result<unknown, string>) =>
 const makeListing = ({ engine, host, ledger }: LocalNode) => {
   let [last, problem]: [Listed, string | undefined] = [[], "list() has not returned yet"]
   let [asked, answered] = [0, 0]
+  let disk: NodeReport["disk"]
   const tellDrivers = () => engine.setLocalGroups(localGroups(last, ledger.records()))
   const list = Effect.gen(function* () {
     const ticket = (asked += 1)
     const result = yield* Effect.result(host.list)
+    // Read with each list, so that the disk never lags behind the replicas that are on it.
+    const space = yield* Effect.result(host.disk)
     if (ticket > answered) {
       ;[answered, problem, last] = [ticket, failureOf(result), Result.getOrElse(result, () => last)]
+      problem ??= failureOf(space)
+      disk = Result.isSuccess(space) ? space.success && roundedDisk(space.success) : disk
       tellDrivers()
     }
     return yield* Effect.fromResult(result)
   })
-  return { list, tellDrivers, last: () => last, problem: () => problem }
+  return { list, tellDrivers, last: () => last, disk: () => disk, problem: () => problem }
 }
 
 /**

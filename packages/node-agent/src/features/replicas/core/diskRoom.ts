@@ -1,0 +1,77 @@
+/** Whether a node's disk has room for a replica, and which replicas must leave a disk that is nearly full. */
+import type { GroupPicture } from "./picture.ts"
+import type { NodePicture } from "./Sources.ts"
+
+/** A node gets a replica only if its disk is then at most this full. */
+const takeUpTo = 0.9
+
+/** A fuller node sheds replicas. The gap to `takeUpTo` keeps them from coming back. */
+const shedAbove = 0.95
+
+/** A disk as its node reports it. Free space is rounded down to 0.1 % of the disk, so that most writes change no report. */
+export const roundedDisk = ({ freeBytes, totalBytes }: NonNullable<NodePicture["disk"]>) => {
+  const step = totalBytes / 1000
+  return { totalBytes, freeBytes: Math.floor(Math.floor(freeBytes / step) * step) }
+}
+
+/** A size as its node reports it: rounded up, by at most 3 %. */
+export const roundedSize = (bytes: number | undefined): number | undefined => {
+  if (bytes === undefined) return undefined
+  const step = 2 ** Math.max(0, Math.floor(Math.log2(bytes)) - 5)
+  return Math.ceil(bytes / step) * step
+}
+
+/** A new replica grows as large as the group's largest. 0 if no host reports a size. */
+export const sizeOf = ({ replicas }: GroupPicture): number =>
+  Math.max(0, ...replicas.map(({ sizeBytes = 0 }) => sizeBytes))
+
+const sizeOn = ({ replicas }: GroupPicture, node: string): number =>
+  Math.max(0, ...replicas.flatMap((replica) => (replica.node === node ? (replica.sizeBytes ?? 0) : [])))
+
+/** A move that is running, or whose first step is. */
+export interface OpenMove {
+  readonly group: GroupPicture
+  readonly from: string | undefined
+  readonly to: string
+}
+
+/** By node, the bytes that it may still be given. What running moves have yet to copy counts as used, and what they will free does not count. */
+export const roomOf = (
+  nodes: ReadonlyMap<string, NodePicture>,
+  moves: ReadonlyArray<OpenMove>
+): ReadonlyMap<string, number> => {
+  const room = new Map<string, number>()
+  for (const { disk, id } of nodes.values())
+    if (disk !== undefined) room.set(id, disk.freeBytes - (1 - takeUpTo) * disk.totalBytes)
+  for (const { group, to } of moves) {
+    const left = room.get(to)
+    // An older replica of the group on that node is no part of the copy.
+    const copied = group.replicas.find(({ name }) => name === group.moves[0]?.name)?.sizeBytes ?? 0
+    if (left !== undefined) room.set(to, left - (sizeOf(group) - copied))
+  }
+  return room
+}
+
+/**
+ * The next replica to leave a nearly full node: the smallest that is enough, or else the largest. `mayGo` are those that another node can take.
+ * They leave one at a time, and each is deleted before the disk is judged again.
+ */
+export const groupToShed = (
+  { disk, id, state }: NodePicture,
+  groups: ReadonlyArray<GroupPicture>,
+  mayGo: (group: GroupPicture) => boolean
+): GroupPicture | undefined => {
+  const excess = disk === undefined ? 0 : (1 - shedAbove) * disk.totalBytes - disk.freeBytes
+  if (excess <= 0 || state !== "up") return undefined
+  if (groups.some(({ strays }) => strays.some(({ node }) => node === id))) return undefined
+  const smallestFirst = groups
+    .filter((group) => group.voters.some(({ node }) => node === id) && mayGo(group))
+    .toSorted((one, other) => sizeOn(one, id) - sizeOn(other, id))
+  return smallestFirst.find((group) => sizeOn(group, id) >= excess) ?? smallestFirst.at(-1)
+}
+
+/** Such as "82% full". */
+export const sayDisk = ({ freeBytes, totalBytes }: NonNullable<NodePicture["disk"]>): string =>
+  `${Math.round(100 * (1 - freeBytes / totalBytes))}% full`
+
+export const takeUpToPercent = 100 * takeUpTo

@@ -1,0 +1,104 @@
+/** May this node take this replica, and how good a place is it? The planner and `why replicas` both ask here. */
+import type { ConsideredMove } from "@coterie/rebalancer"
+
+import { type OpenMove, roomOf, sizeOf } from "./diskRoom.ts"
+import { type GroupPicture, sourceOf } from "./picture.ts"
+import { fastestQuorum, type RoundTrips, slowdown } from "./quorumTime.ts"
+import type { NodePicture, Sources } from "./Sources.ts"
+
+/** What targets are judged by. */
+export interface Surroundings extends Sources {
+  readonly groups: ReadonlyMap<string, GroupPicture>
+  readonly beginning: ReadonlyMap<string, { readonly from?: string | undefined; readonly to: string }>
+  /** Absent without the feature `locality`. */
+  readonly roundTrips?: RoundTrips | undefined
+}
+
+export const takesReplicas = ({ hasTurn, isDrained, isStopping, state }: NodePicture): boolean =>
+  state === "up" && !isDrained && !hasTurn && !isStopping
+
+export const openMoves = (picture: Surroundings): ReadonlyArray<OpenMove> =>
+  [...picture.groups.values()].flatMap((group) => {
+    const [move] = group.moves
+    const { from, to } = move
+      ? { from: sourceOf(move, picture), to: move.node }
+      : (picture.beginning.get(group.group) ?? {})
+    return to === undefined ? [] : [{ group, from, to }]
+  })
+
+/** A change to a group, which is undefined if it does not exist yet. */
+export interface Candidate extends Pick<ConsideredMove, "from" | "isRepair" | "replicas" | "to"> {
+  readonly group: GroupPicture | undefined
+  readonly wanted: number
+  /** What the same plan already sends to the target. */
+  readonly arrivingBytes: () => number
+}
+
+/** What speaks against a target, the gravest first. */
+export type Objection =
+  | { readonly _tag: "noRoom"; readonly neededBytes: number; readonly roomBytes: number }
+  | { readonly _tag: "failed"; readonly rank: number }
+  | { readonly _tag: "slower"; readonly millis: number; readonly steps: number }
+
+/** Every failed target ranks behind every slow one. */
+const failedPenalty = 1e9
+
+export const penaltyOf = (objection: Objection | undefined): number => {
+  if (objection === undefined) return 0
+  if (objection._tag === "noRoom") return Infinity
+  return objection._tag === "failed" ? failedPenalty + objection.rank : objection.steps
+}
+
+export type Judge = (candidate: Candidate) => Objection | undefined
+
+export const makeJudge = (picture: Surroundings): Judge => {
+  const room = roomOf(picture.nodes, openMoves(picture))
+  const failed = failedTargets(picture)
+  const judgeDistance = picture.roundTrips && makeDistanceJudge(picture, picture.roundTrips)
+  return (candidate) => {
+    const { arrivingBytes, group, isRepair, to = "" } = candidate
+    const free = room.get(to)
+    if (free !== undefined) {
+      const neededBytes = group === undefined ? 0 : sizeOf(group)
+      const roomBytes = free < neededBytes ? free : free - arrivingBytes()
+      if (roomBytes < neededBytes) return { _tag: "noRoom", neededBytes, roomBytes }
+    }
+    if (isRepair && failed.includes(to)) return { _tag: "failed", rank: failed.indexOf(to) }
+    return judgeDistance?.(candidate)
+  }
+}
+
+/** The one that failed longest ago comes first. */
+export const failedTargets = ({ nodes }: Sources): ReadonlyArray<string> =>
+  [...nodes.values()]
+    .flatMap(({ failure, id }) => (failure === undefined ? [] : [{ id, at: failure.atMillis }]))
+    .toSorted((one, other) => one.at - other.at)
+    .map(({ id }) => id)
+
+/** Many groups have their voters on the same nodes, so each change is computed once. */
+const makeDistanceJudge = ({ nodes }: Sources, trips: RoundTrips): Judge => {
+  const takers = [...nodes.values()].filter(takesReplicas).map(({ id }) => id)
+  const known = new Map<string, number>()
+  const millisOf = (
+    { from, group, replicas, to, wanted }: Candidate,
+    dead: ReadonlyArray<string>
+  ): number => {
+    const after = [...replicas.filter((node) => node !== from), ...(to === undefined ? [] : [to])]
+    if (group !== undefined) return slowdown([...replicas, ...dead], after, trips)
+    if (after.length > 1) return fastestQuorum(after, trips)
+    // The first replica of a new group needs a majority nearby.
+    const others = takers.flatMap((node) => trips.between(after[0] ?? "", node) ?? [])
+    return others.toSorted((one, other) => one - other)[Math.floor(wanted / 2) - 1] ?? 0
+  }
+  return (candidate) => {
+    const { from, group, replicas, to, wanted } = candidate
+    // A dead voter still shows where the quorum was.
+    const dead = group?.voters.flatMap(({ isDead, node }) => (isDead ? (node ?? []) : [])) ?? []
+    const key = [group === undefined ? wanted : "", from, to, ...replicas, "", ...dead].join(" ")
+    const millis = known.get(key) ?? millisOf(candidate, dead.slice(0, Math.max(0, wanted - replicas.length)))
+    known.set(key, millis)
+    // Within one step the load decides, not the noise of a measurement.
+    const steps = Math.ceil(millis / trips.slowdownMax) - 1
+    return steps > 0 ? { _tag: "slower", millis, steps } : undefined
+  }
+}
