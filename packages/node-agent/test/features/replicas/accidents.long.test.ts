@@ -16,7 +16,7 @@ it.effect("an emptied member gets no clients, is replaced, and keeps its data un
       "why replicas t1",
       /coterie group recover t1 --from n2; otherwise run coterie group discard t1 n2/
     )
-    yield* says("events", /t1: n2 -> n\d is done/, "n1")
+    yield* says("events", /t1: n2 -> n4 is done/, "n1")
     yield* says("replicas", /t1 +ok .*n2 \(stray, kept\)/)
     assert.notMatch(steps().join(), /(stop|destroy) n2(,|$)/)
 

@@ -11,7 +11,8 @@ import {
   openMoves,
   penaltyOf,
   type Surroundings,
-  takesReplicas
+  takesReplicas,
+  unwantedOn
 } from "./targets.ts"
 
 /** A move between nodes. For a dead voter, `from` is its node. */
@@ -161,7 +162,9 @@ export const penaltiesFor = (
 export const groundsOf = (picture: Picture): unknown => {
   const room = [...roomOf(picture.nodes, openMoves(picture))]
   const sizes = room.length === 0 ? [] : [...picture.groups.values()].map(sizeOf)
-  return [room, sizes, failedTargets(picture), picture.roundTrips?.version, picture.roundTrips?.slowdownMax]
+  const unwanted = [...picture.groups.values()].flatMap(unwantedOn).map(({ group, name }) => [group, name])
+  const { slowdownMax, version } = picture.roundTrips ?? {}
+  return [room, sizes, unwanted, failedTargets(picture), version, slowdownMax]
 }
 
 /** `locality` places the leaders, so the plan's moves of leaders are ignored. */

@@ -37,6 +37,8 @@ export interface Candidate extends Pick<ConsideredMove, "from" | "isRepair" | "r
 /** What speaks against a target, the gravest first. */
 export type Objection =
   | { readonly _tag: "noRoom"; readonly neededBytes: number; readonly roomBytes: number }
+  /** The node still has a replica of the group that is broken, discarded or in doubt. */
+  | { readonly _tag: "occupied"; readonly by: string; readonly isRepair: boolean }
   | { readonly _tag: "failed"; readonly rank: number }
   | { readonly _tag: "slower"; readonly millis: number; readonly steps: number }
 
@@ -46,6 +48,7 @@ const failedPenalty = 1e9
 export const penaltyOf = (objection: Objection | undefined): number => {
   if (objection === undefined) return 0
   if (objection._tag === "noRoom") return Infinity
+  if (objection._tag === "occupied") return objection.isRepair ? failedPenalty / 2 : Infinity
   return objection._tag === "failed" ? failedPenalty + objection.rank : objection.steps
 }
 
@@ -64,9 +67,17 @@ export const makeJudge = (picture: Surroundings): Judge => {
       if (roomBytes < neededBytes) return { _tag: "noRoom", neededBytes, roomBytes }
     }
     if (isRepair && failed.includes(to)) return { _tag: "failed", rank: failed.indexOf(to) }
-    return judgeDistance?.(candidate)
+    const by = group && unwantedOn(group).find(({ node }) => node === to)?.name
+    return by === undefined ? judgeDistance?.(candidate) : { _tag: "occupied", by, isRepair }
   }
 }
+
+/** A node's agent reads one replica of a group, so a new one would hide a doubtful one from `recover`. */
+export const unwantedOn = ({ kept, replicas, voters }: GroupPicture) =>
+  replicas.filter(
+    ({ isRunning, name }) =>
+      (isRunning && kept.has(name)) || voters.some((voter) => voter.name === name && voter.isDead)
+  )
 
 /** The one that failed longest ago comes first. */
 export const failedTargets = ({ nodes }: Sources): ReadonlyArray<string> =>
