@@ -53,7 +53,7 @@ const installGroups = (wan: Wan): void => {
       }
     })
     for (const voter of voters) {
-      const command = engines.etcd.bootstrap(voter, voters).split(/\s+/)
+      const command = engines.etcd.bootstrap(voter, voters, []).split(/\s+/)
       appendFileSync(join(directory, voter.name, "ports"), `${group}@${voter.name}\n`)
       writeFileSync(
         join(directory, voter.name, `${group}@${voter.name}.replica`),

@@ -95,6 +95,13 @@ const makeDistanceJudge = ({ nodes }: Sources, trips: RoundTrips): Judge => {
     dead: ReadonlyArray<string>
   ): number => {
     const after = [...replicas.filter((node) => node !== from), ...(to === undefined ? [] : [to])]
+    // A surplus voter makes the quorum larger, so any drop is a gain. It is compared with the best drop instead.
+    const without = (node: string) =>
+      fastestQuorum(
+        replicas.filter((other) => other !== node),
+        trips
+      )
+    if (to === undefined) return fastestQuorum(after, trips) - Math.min(...replicas.map(without))
     if (group !== undefined) return slowdown([...replicas, ...dead], after, trips)
     if (after.length > 1) return fastestQuorum(after, trips)
     // The first replica of a new group needs a majority nearby.

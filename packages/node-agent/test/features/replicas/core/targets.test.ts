@@ -9,8 +9,8 @@ const pictureOf = (ids: string, groups: string[], { apart = 150, nodes = {}, wan
   const between = (one: string, other: string) =>
     [1, 150, apart][[one, other].filter((id) => id >= "x").length]
   const groupOf = (on: string, index: number) => {
-    const voters = on.split("").map((id) => ({ node: id.toLowerCase(), isDead: id < "a" }))
-    const replicas = voters.map(({ node }) => ({ node, sizeBytes: 30 }))
+    const voters = on.split("").map((id) => ({ name: id, node: id.toLowerCase(), isDead: id < "a" }))
+    const replicas = voters.map(({ name, node }) => ({ name, node, sizeBytes: 30 }))
     return { group: `t${index}`, wanted, voters, replicas, moves: [], strays: [], isSettled: true }
   }
   return {
@@ -47,18 +47,18 @@ describe("round trips", () => {
     assert.strictEqual(targetsOf({ ...picture, roundTrips: undefined }), "yyy")
   })
 
-  it("hold balancing back until they are measured", () => {
-    const picture = pictureOf("abxd", times(4, "abx"), {
-      between: (...ends) => (ends.includes("d") ? undefined : 50)
-    })
-    assert.strictEqual(targetsOf(picture), "")
-    assert.include(whyOf(picture), "d is passed over: waiting for the round trips of a-d")
+  it("hold back the moves that need a link until it is measured", () => {
+    const { between: measured } = pictureOf("", []).roundTrips
+    const between = (one, other) => ([one, other].includes("d") ? undefined : measured(one, other))
+    const picture = pictureOf("abxd", times(4, "abx"), { between })
+    const sources = [...makePlanner()(picture).moves.values()].map(({ from }) => from)
+    assert.deepStrictEqual([...new Set(sources)], ["x"])
   })
 
   it("make a repair take a near node, although a distant one is emptier, and a distant one if there is no other", () => {
     const picture = pictureOf("acdxy", ["aBx", "acd"], { apart: 1 })
     assert.oneOf(makePlanner()(picture).moves.get("t0").to, ["c", "d"])
-    assert.include(whyOf(picture), "y is passed over: a write would take 150 ms longer")
+    assert.include(whyOf(picture), "y is passed over: a write would take 149 ms longer")
     assert.strictEqual(targetsOf(pictureOf("axy", ["aBx"])), "y")
   })
 

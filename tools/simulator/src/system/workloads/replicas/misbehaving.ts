@@ -5,7 +5,7 @@ import type { Process } from "../../world/Process.ts"
 import { drawManner, endAs } from "../misbehave.ts"
 
 /** A host with all its methods. */
-export type SoundHost = Required<Omit<ReplicaHost["Service"], "suppliesSettings">>
+export type SoundHost = Required<Omit<ReplicaHost["Service"], "disk" | "suppliesSettings">>
 
 /** `replicas.hostTimeout`. */
 export const hostTimeoutMillis = 2000
