@@ -42,6 +42,8 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     damaged: undefined as string[] | undefined,
     /** If set, the engine copies these flags and leaves out these listeners. */
     launch: undefined as { flags?: object[]; listeners: string[] } | undefined,
+    /** What the engine says when it is asked whether a new replica has opened its data. */
+    isOpen: false,
     /** The flags that each local replica shows. */
     localFlags: [] as string[],
     /** The diagnosis finds that each learner differs in these settings. */
@@ -105,6 +107,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       reading: { group: name, self, leader, members, joinsAs },
       send: (change) => Effect.sync(() => send(name, group, change)),
       startCommand: (_, role) => ({ command: ["engine", role], notes: [] }),
+      isOpen: () => Effect.succeed(state.isOpen),
       replicaCommand:
         state.launch && ((_, role) => Effect.succeed({ command: ["engine", role], ...state.launch }))
     })

@@ -102,3 +102,18 @@ it.effect("a replica that is opening its data is not started again", () =>
     assert.lengthOf(commands, 2)
   }).pipe(quickly)
 )
+
+it.effect("a slow replica that opens just after a reading gets time to join", () =>
+  Effect.gen(function* () {
+    const { commands, replicas, state } = yield* draining("voter", { isOpen: true }, (command, start) =>
+      command.endsWith("voter") ? undefined : start()
+    )
+    // The host lists it as running, but it has not responded to its own agent yet.
+    state.faults.n4.list = async () =>
+      replicas
+        .filter(({ node }) => node === "n4")
+        .map((replica) => Object.assign({}, replica, { isRunning: replica.isRunning || commands.length > 1 }))
+    yield* Effect.sleep("1 minute")
+    assert.lengthOf(commands, 2)
+  }).pipe(quickly)
+)

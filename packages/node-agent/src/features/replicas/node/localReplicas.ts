@@ -83,6 +83,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
         : Effect.all([listing.list, views.read(refresh), records.followViews])
     yield* Effect.ignore(Effect.timeout(Effect.andThen(Deferred.await(polled), again), refreshTimeout))
     const now = yield* monotonicMillis
+    for (const key of openingVoters(ledger.records(), views)) if (startedAt.has(key)) startedAt.set(key, now)
     for (const [key, at] of startedAt) if (now - at > startMillis) startedAt.delete(key)
     const current: NodeReport = {
       ...ledger.records(),
@@ -105,6 +106,10 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     report
   } satisfies LocalReplicas
 })
+
+/** A new voter's time to join begins once it responds. Otherwise it could be stopped just as it joins. */
+const openingVoters = ({ intents }: Records, views: ReturnType<typeof makeViews>): ReadonlyArray<string> =>
+  intents.filter((intent) => intent.stage === "voter" && views.of(intent) === undefined).map(keyOf)
 
 const loadsAfter = (before: ReadonlyMap<string, SteadyLoad>, listed: Listed) =>
   new Map(
