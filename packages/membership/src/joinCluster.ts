@@ -46,7 +46,7 @@ export interface Cluster {
 
 /**
  * Joins a cluster, and resolves once a seed has let this member in or all seeds have failed to. In the second case this member is alone, and
- * keeps trying. Rejects with `MemberRefused` if a seed refuses it for good and none lets it in. Also rejects if an option is invalid or the port
+ * keeps trying. Rejects with `MemberRefused` if every seed refuses it for good, or if a live member has its id. Also rejects if an option is invalid or the port
  * cannot be opened.
  */
 export const joinCluster = async (options: JoinClusterOptions): Promise<Cluster> => {

@@ -103,6 +103,33 @@ describe.concurrent("joinCluster", () => {
     expect(states(await join("b", { seeds: [foreign.address, old.address] }))).toEqual(["b alive"])
   })
 
+  it("logs a foreign seed's refusal while its other seed is down, and joins that one later", async ({
+    expect,
+    onTestFinished
+  }) => {
+    const join = joiner(onTestFinished)
+    const foreign = await join("x", { cluster: "other" })
+    const [port] = await freePorts(1)
+    const errors = []
+    const logger = { info: () => {}, warn: () => {}, error: (_, message) => errors.push(message) }
+    const b = await join("b", { seeds: [foreign.address, `127.0.0.1:${port}`], logger })
+    await join("a", { port })
+    await expect.poll(() => states(b), patiently).toEqual(["a alive", "b alive"])
+    expect(errors).toEqual([expect.stringContaining("the same cluster name")])
+  })
+
+  it.for(["127.0.0.1", "localhost"])(
+    "rejects when all seeds but itself, as %s, refuse it",
+    async (host, { expect, onTestFinished }) => {
+      const join = joiner(onTestFinished)
+      const foreign = await join("x", { cluster: "other" })
+      const [port] = await freePorts(1)
+      await expect(join("b", { port, seeds: [`${host}:${port}`, foreign.address] })).rejects.toThrow(
+        MemberRefused
+      )
+    }
+  )
+
   it("settles when one seed is foreign, one hangs, and a member joins it meanwhile", async ({
     expect,
     onTestFinished

@@ -28,6 +28,7 @@ export const watchAdmission = Effect.gen(function* () {
   const { members, self } = yield* Membership
   const { health, notices } = yield* Swim
   let hasMetOwnCluster = false
+  let isReported = false
 
   /** Whether an attempt has ended. A seed's refusal counts only until this member meets its own cluster, because then that seed is at fault. */
   const check = Effect.gen(function* () {
@@ -40,7 +41,14 @@ export const watchAdmission = Effect.gen(function* () {
     if (lastJoin !== "refused" || joinFailure === undefined || hasMetOwnCluster) return lastJoin !== undefined
     const remedy = remedies.get(joinFailure.refusal ?? "")
     const detail = remedy === undefined ? joinFailure.detail : `${joinFailure.detail}; ${remedy}`
-    return yield* new MemberRefused({ reason: "refused", detail })
+    if (!joinFailure.isCurable) return yield* new MemberRefused({ reason: "refused", detail })
+    if (isReported) return true
+    isReported = true
+    // An error, so that a wrong key shows without a logger.
+    yield* Effect.logError(
+      `a seed refused this member, which stays alone until another seed responds: ${detail}`
+    )
+    return true
   })
 
   return {

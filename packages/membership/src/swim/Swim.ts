@@ -82,8 +82,14 @@ export interface SwimHealth {
    * counts as `no_answer`.
    */
   readonly lastJoin: "answered" | JoinFailure | undefined
-  /** Why that attempt failed, if it did. `refusal` is the code that a seed gave, such as `unknown_key`. */
-  readonly joinFailure?: { readonly detail: string; readonly refusal: string | undefined }
+  /** Why that attempt failed, if it did. */
+  readonly joinFailure?: {
+    readonly detail: string
+    /** The code that a seed gave, such as `unknown_key`. */
+    readonly refusal: string | undefined
+    /** Whether any seed was unreachable, busy or leaving, so that another attempt may succeed. */
+    readonly isCurable: boolean
+  }
 }
 
 /** A round trip to a member. */

@@ -83,7 +83,7 @@ export const makePassages = (state: SwimState, driver: SwimDriver): Passages => 
     onNews: (news) => {
       if (news._tag === "JoinSucceeded") answered += 1
       if (news._tag === "JoinFailed") failure = news.detail
-      last = outcomeOf(news) ?? last
+      last = outcomeOf(news, state) ?? last
     },
     settled: () => {
       settle?.()
@@ -110,8 +110,9 @@ const backOff = ({ options }: SwimState) =>
     Schedule.spaced(Duration.millis(options.seedIntervalMillis))
   ])
 
-const outcomeOf = (news: SwimNews): LastJoin | undefined => {
+const outcomeOf = (news: SwimNews, { joinFailure }: SwimState): LastJoin | undefined => {
   if (news._tag === "JoinSucceeded") return { lastJoin: "answered" }
   if (news._tag !== "JoinFailed") return undefined
-  return { lastJoin: news.reason, joinFailure: { detail: news.detail, refusal: news.refusal } }
+  const { detail, reason, refusal } = news
+  return { lastJoin: reason, joinFailure: { detail, refusal, isCurable: joinFailure?.isCurable === true } }
 }

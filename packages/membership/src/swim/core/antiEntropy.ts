@@ -8,7 +8,7 @@ import { merge } from "./merge.ts"
 import { bucketsMax, type SyncEntry, type SyncRefused, type SyncRequest } from "./messages.ts"
 import { pushPullScale } from "./options.ts"
 import { jittered, syncSoon } from "./schedule.ts"
-import { seedFailure } from "./seedFailure.ts"
+import { type SeedFailure, seedFailure } from "./seedFailure.ts"
 import type { Exchange, Source, SwimEvent, SwimState, Turn } from "./swimState.ts"
 
 /**
@@ -76,19 +76,15 @@ const onAnswered = (
   else pushBack(turn, id, exchange, differing)
 }
 
-/** An exchange of ours came to nothing. `refused` is false, or true, or the reason of the refusal. */
-export const onSyncFailed = (turn: Turn, id: number, refused: boolean | string, detail: string): void => {
+/** An exchange of ours came to nothing. */
+export const onSyncFailed = (turn: Turn, id: number, failure: SeedFailure): void => {
   const { state } = turn
   const exchange = state.exchanges.get(id)
   if (exchange === undefined) return
   state.exchanges.delete(id)
   state.counters.syncsFailed += 1
   if (exchange.reason === "stall") endStallSync(turn)
-  if (exchange.reason === "join")
-    onJoinUnanswered(
-      turn,
-      typeof refused === "string" ? seedFailure(detail, refused) : { isRefused: refused, detail }
-    )
+  if (exchange.reason === "join") onJoinUnanswered(turn, failure)
 }
 
 /** Gives up exchanges whose end the shell did not report in time. */
@@ -96,7 +92,7 @@ export const onExchangesDue = (turn: Turn): void => {
   const { nowMillis, state } = turn
   state.due.exchanges = Infinity
   for (const [id, { address, endsAtMillis }] of state.exchanges) {
-    if (endsAtMillis <= nowMillis) onSyncFailed(turn, id, false, `no answer from ${address}`)
+    if (endsAtMillis <= nowMillis) onSyncFailed(turn, id, seedFailure(`no answer from ${address}`))
     else state.due.exchanges = Math.min(state.due.exchanges, endsAtMillis)
   }
 }

@@ -14,6 +14,7 @@ import { onHealDue, onSeedsDue } from "./partitionHeal.ts"
 import { onProbeDue, onSendFailed, onStreamAnswer } from "./probe.ts"
 import { onReceived } from "./receive.ts"
 import { onRelaysDue } from "./relay.ts"
+import { failureOf } from "./seedFailure.ts"
 import { makeGood, onStall } from "./stall.ts"
 import type { Due, SwimEffect, SwimEvent, SwimState, Turn } from "./swimState.ts"
 import { sweep } from "./tombstones.ts"
@@ -67,7 +68,7 @@ const react = (turn: Turn, event: SwimEvent): void => {
     case "SyncEntries":
       return onSyncEntries(turn, event)
     case "SyncFailed":
-      return onSyncFailed(turn, event.exchange, event.refusal ?? event.refused, event.detail)
+      return onSyncFailed(turn, event.exchange, failureOf(event))
     case "Stalled":
       return onStall(turn, event.millis)
     case "Join":

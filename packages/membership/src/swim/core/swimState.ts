@@ -28,7 +28,7 @@ import type { SwimOptions } from "./options.ts"
 import type { ProbeOrder } from "./probeOrder.ts"
 import type { RateWindow } from "./rateWindow.ts"
 import type { Roster } from "./roster.ts"
-import type { SeedFailure } from "./seedFailure.ts"
+import type { SeedFailure, SyncFailure } from "./seedFailure.ts"
 import type { Suspicion } from "./suspicion.ts"
 
 /** What is held against a member: a view differs from the shared record by this, or not at all. */
@@ -279,15 +279,8 @@ export type SwimEvent =
       readonly differing: ReadonlyArray<number>
       readonly last: boolean
     }
-  /** An exchange of ours ended without its answer; `refused` when the other side said no. */
-  | {
-      readonly _tag: "SyncFailed"
-      readonly exchange: number
-      readonly refused: boolean
-      /** The reason of that refusal, such as `unknown_key`. */
-      readonly refusal?: string | undefined
-      readonly detail: string
-    }
+  /** An exchange of ours ended without its answer. */
+  | ({ readonly _tag: "SyncFailed"; readonly exchange: number } & SyncFailure)
   /** Enter the cluster through these seeds; after a leave, as a new process. */
   | { readonly _tag: "Join"; readonly seeds: ReadonlyArray<string> }
   | { readonly _tag: "Leave" }

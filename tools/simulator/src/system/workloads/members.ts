@@ -13,13 +13,9 @@ import { loggerOf } from "./place.ts"
 interface Member {
   readonly process: Process
   readonly options: JoinClusterOptions
-  readonly beganAtMillis: number
   cluster?: Cluster
-  joinedAtMillis?: number
   /** When it called `stop()`, was refused or ended. From then on, its id is free. */
   goneAtMillis?: number
-  /** When it may have closed its port. */
-  closedAtMillis?: number
 }
 
 /** What the processes of a run share. */
@@ -37,9 +33,6 @@ interface Run {
 
 /** By profile: the stream timeout, the second that the protocol adds to it, and the check that the id is free. */
 const joinMillisMax = { local: 3000, lan: 13_000 }
-
-/** Without faults, a seed has answered after this time. */
-const answerMillis = 100
 
 const keyOf = (byte: number) =>
   Buffer.from(Array.from({ length: 32 }, (_, index) => byte + index)).toString("base64")
@@ -70,13 +63,12 @@ export const members: Workload<typeof Api> = {
       stopMillis: joinMillisMax[profile] + 8000,
       recoveryMillis: 120_000,
       main: async (process, api) => {
-        const member: Member = { process, options: optionsOf(run, process), beganAtMillis: timeline.now }
+        const member: Member = { process, options: optionsOf(run, process) }
         const { self, seeds } = member.options
         world.log(process.name, `joins as ${self} through ${seeds?.join(" ")}`)
         run.all.push(member)
         const close = (): void => {
           member.goneAtMillis ??= timeline.now
-          member.closedAtMillis ??= timeline.now
         }
         void process.ended.then(close)
         void demandSettling(member, joinMillisMax[profile])
@@ -120,24 +112,10 @@ const optionsOf = (run: Run, process: Process): JoinClusterOptions => {
   return { ...common, self: random.pick([process.name, ...free]), seeds }
 }
 
-const judgeRefusal = ({ all, foreign }: Run, member: Member, error: Error): void => {
-  const { beganAtMillis, options, process } = member
-  const { world } = process
-  world.log(process.name, error.message)
-  if (process.host === foreign) return
-  const seeds = options.seeds ?? []
-  const answering = all.find(
-    ({ closedAtMillis = Infinity, joinedAtMillis = Infinity, process: { host } }) =>
-      host !== foreign &&
-      seeds.includes(addressOf(host)) &&
-      joinedAtMillis < beganAtMillis &&
-      closedAtMillis > beganAtMillis + answerMillis
-  )
-  const isCalm = world.troubleUntilMillis < beganAtMillis
-  if (!seeds.includes(addressOf(foreign)) || !error.message.includes(addressOf(foreign)))
-    world.violate("wrongRefusal", `${process.name} got: ${error.message}`)
-  else if (answering !== undefined && isCalm)
-    world.violate("wrongRefusal", `${process.name} was refused, although ${answering.process.name} answers`)
+/** Each member of the cluster lists a machine of the cluster, so a retry can always let it in. */
+const judgeRefusal = ({ foreign }: Run, { process }: Member, { message }: Error): void => {
+  process.world.log(process.name, message)
+  if (process.host !== foreign) process.world.violate("wrongRefusal", `${process.name} got: ${message}`)
 }
 
 /** Joins, and stays until SIGTERM. Rejects if the member is refused, at the start or later. */
@@ -146,7 +124,6 @@ const takePart = async (member: Member, api: typeof Api): Promise<void> => {
   const { timeline } = process.world
   const stopping = untilSigterm(process)
   const cluster = (member.cluster = await api.joinCluster(options))
-  member.joinedAtMillis = timeline.now
   const changes = (async () => {
     for await (const {
       kind,
