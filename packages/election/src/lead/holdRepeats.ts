@@ -1,4 +1,5 @@
 /** One stop can arrive twice: a terminal or systemd signals the whole process group, and `npm start` passes its own signal on. */
+import { constants } from "node:os"
 import process from "node:process"
 import { clearTimeout, setTimeout } from "node:timers"
 
@@ -7,7 +8,8 @@ const repeatMillis = 500
 
 /**
  * Keeps these signals from ending the process for a moment, or until the result is called. `onRepeat` is told whether the program has sent
- * the signal to itself, which is a common way to exit after a cleanup. Node does not name a signal's sender, so this watches `process.kill`.
+ * the signal to itself, which is a common way to exit after a cleanup. Node does not name a signal's sender, so this watches `process._kill`.
+ * Every form of `process.kill` calls that, also one that was imported by name.
  */
 export const holdRepeats = (
   signals: ReadonlyArray<NodeJS.Signals>,
@@ -15,9 +17,10 @@ export const holdRepeats = (
 ): (() => void) => {
   let isOwn = false
   const listener = (signal: NodeJS.Signals): void => onRepeat(signal, isOwn)
-  const kill = Reflect.get(process, "kill")
+  const kill = Reflect.get(process, "_kill") as (pid: number, signal: number) => number
   const watchedKill: typeof kill = (pid, signal) => {
-    if (signal !== 0 && (pid === 0 || Math.abs(pid) === process.pid)) {
+    const isHeld = signals.some((name) => constants.signals[name] === signal)
+    if (isHeld && [0, process.pid].includes(Math.abs(pid))) {
       isOwn = true
       // A listener alone does not keep the process alive until the signal arrives.
       timer.ref()
@@ -27,10 +30,10 @@ export const holdRepeats = (
   const release = (): void => {
     clearTimeout(timer)
     for (const signal of signals) process.off(signal, listener)
-    if (process.kill === watchedKill) process.kill = kill
+    if (Reflect.get(process, "_kill") === watchedKill) Reflect.set(process, "_kill", kill)
   }
   const timer = setTimeout(release, repeatMillis).unref()
   for (const signal of signals) process.prependListener(signal, listener)
-  process.kill = watchedKill
+  Reflect.set(process, "_kill", watchedKill)
   return release
 }

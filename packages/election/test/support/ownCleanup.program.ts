@@ -1,6 +1,6 @@
 /** A program that listens with `once`. It exits after a long cleanup, or with `resend`, by sending itself the signal. */
 import { execFileSync } from "node:child_process"
-import process, { argv, stdout } from "node:process"
+import process, { argv, kill, stdout } from "node:process"
 
 import { untilProcessStops } from "../../src/lead/untilProcessStops.ts"
 
@@ -12,7 +12,10 @@ process.once("SIGTERM", () => {
   setTimeout(() => process.exit(7), 6000)
   if (stop === "quick") hook.ended()
   else setTimeout(hook.ended, 300)
+  // A signal of another kind is no wish to exit.
+  process.kill(process.pid, "SIGCONT")
   if (exit === "resend") process.kill(process.pid, "SIGTERM")
+  else if (exit === "resend by name") kill(process.pid, "SIGTERM")
   // Another process repeats the signal, as npm does.
   else execFileSync("sh", ["-c", `kill ${process.pid}`])
 })
