@@ -39,8 +39,10 @@ export interface PostgresClient {
   readonly renew: RunStatement
   /** Runs these in one transaction, beside the renewals. */
   readonly urgently: RunStatements
-  /** Runs each in a transaction of its own, so that a statement which waits holds no lock of the earlier ones. */
-  readonly waitingForLocks: RunStatements
+  /** Runs each list in a transaction of its own, so that one which waits holds no lock of the earlier ones. Returns the last result of each. */
+  readonly waitingForLocks: (
+    transactions: ReadonlyArray<ReadonlyArray<SqlStatement>>
+  ) => ReturnType<RunStatements>
 }
 
 /** Connects when first asked; the connections close with the scope. */
@@ -80,8 +82,13 @@ export const makePostgresClient = Effect.fnUntraced(function* (pg: Pg, target: P
       )
     })
 
-  const waitingForLocks: RunStatements = (statements) => {
-    const texts = statements.flatMap((one) => ["BEGIN", ...settings, withLiterals(pg, one), "COMMIT"])
+  const waitingForLocks: PostgresClient["waitingForLocks"] = (transactions) => {
+    const texts = transactions.flatMap((statements) => [
+      "BEGIN",
+      ...settings,
+      ...statements.map((one) => withLiterals(pg, one)),
+      "COMMIT"
+    ])
     return Effect.map(send(waiting, texts), (results) =>
       results.filter((_, index) => texts[index + 1] === "COMMIT")
     )

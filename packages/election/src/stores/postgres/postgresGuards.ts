@@ -20,6 +20,9 @@ const pauseMillis = 50
 /** A takeover waits for one transaction at a time, and a dead process may have left hundreds. So many are ended in one round trip. */
 const burst = 20
 
+/** The takeovers of a batch share this time to wait for their locks, so that a row which stays locked does not hold up the others. */
+const roundMillis = 300
+
 /** Makes the takeover, which says whether it has changed the lease. Only a lease that is locked waits, on a connection of its own. */
 export const makeTakeOver = (client: PostgresClient, { explain }: PostgresTable) => {
   const endGuards = Effect.fnUntraced(
@@ -49,19 +52,23 @@ export const makeTakeOver = (client: PostgresClient, { explain }: PostgresTable)
 
   const takeLocked = batched((claims: readonly [Claim, ...ReadonlyArray<Claim>]) => {
     const [{ holder, table }] = claims
-    const taking = client.waitingForLocks(claims.map((claim) => takeLeaseOver(table, claim.name, claim)))
+    const turnMillis = Math.ceil(roundMillis / claims.length)
+    const taking = client.waitingForLocks(
+      claims.map((claim) => [...awaitLock(claim, turnMillis), unlessLocked(claim)])
+    )
     return Effect.raceFirst(
-      Effect.map(explain(taking), (results) => results.map(({ rowCount }) => rowCount === 1)),
+      explain(taking),
       unblock(terminateGuards(table, holder, Math.max(...claims.map(leaseMillisOf))))
     )
   })
 
   return Effect.fnUntraced(function* (claim: Claim): Effect.fn.Return<boolean, LeaseStoreError["reason"]> {
-    const statement = takeLeaseOver(claim.table, claim.name, claim)
-    if (claim.from === undefined) return (yield* explain(client.run(statement))).rowCount === 1
-    const { rows } = yield* explain(client.run(unlessLocked(claim.table, statement)))
-    if (rows[0]?.["is_taken"] === true) return true
-    return rows[0]?.["is_unchanged"] === true && (yield* takeLocked(claim))
+    if (claim.from === undefined)
+      return (yield* explain(client.run(takeLeaseOver(claim.table, claim.name, claim)))).rowCount === 1
+    let { rows } = yield* explain(client.run(unlessLocked(claim)))
+    while (rows[0]?.["is_taken"] === false && rows[0]["is_unchanged"] === true)
+      ({ rows } = yield* takeLocked(claim))
+    return rows[0]?.["is_taken"] === true
   })
 }
 
@@ -70,7 +77,8 @@ const leaseMillisOf = ({ cover, from }: TakeOver): number =>
   Math.min(from?.ttlMillis ?? 0, cover?.ttlMillis ?? Infinity)
 
 /** The `UPDATE` of `takeLeaseOver`, which skips a locked lease. It shares its transaction with other leases' statements, so it must not wait. */
-const unlessLocked = (table: string, { parameters, sql }: SqlStatement): SqlStatement => {
+const unlessLocked = ({ name, table, ...claim }: Claim): SqlStatement => {
+  const { parameters, sql } = takeLeaseOver(table, name, claim)
   const unchanged = `SELECT name FROM ${table} WHERE name = ?1 AND epoch = ?5 AND seq = ?6`
   return {
     sql: `WITH taken AS (${sql} AND name = (${unchanged} FOR UPDATE SKIP LOCKED) RETURNING 1)
@@ -78,6 +86,25 @@ const unlessLocked = (table: string, { parameters, sql }: SqlStatement): SqlStat
     parameters
   }
 }
+
+/**
+ * Locks the lease while it is as the claim supposes, or gives up after `millis`. Only a `DO` block can survive that timeout, and text reaches
+ * it safely only as a setting. The holder comes first, for `terminateGuards`: PostgreSQL shows only the start of a query.
+ */
+const awaitLock = ({ from, holder, name, table }: Claim, millis: number): ReadonlyArray<SqlStatement> => [
+  {
+    sql: "SELECT ?1, set_config('coterie.lease', ?2, true), set_config('lock_timeout', ?3, true)",
+    parameters: [holder, name, `${millis}ms`]
+  },
+  {
+    sql: `DO $await_lock$ BEGIN
+      PERFORM FROM ${table} WHERE name = current_setting('coterie.lease') AND epoch = ?1 AND seq = ?2 FOR UPDATE;
+      EXCEPTION WHEN lock_not_available THEN NULL;
+    END $await_lock$`,
+    parameters: [from?.epoch ?? null, from?.seq ?? null]
+  },
+  { sql: "SET LOCAL lock_timeout = 0", parameters: [] }
+]
 
 /**
  * Ends the sessions whose row lock blocks the takeovers that begin with the one by `holder`, if their transaction is older than `ageMillis` or

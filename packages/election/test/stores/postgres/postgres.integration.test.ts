@@ -198,6 +198,32 @@ describe.skipIf(!requireEngine("postgres", "the table of leases").available)("th
       })
     )
 
+    it.effect("takes over a dead leader's lease while the takeovers of other rows wait for their locks", () =>
+      Effect.gen(function* () {
+        const server = yield* database("several_locked")
+        const store = yield* openAs(server, "coterie", { timeout: "60 seconds" })
+        for (const name of ["w", "x", "y"]) yield* store.takeOver(name, { ...claim, ttlMillis: 1 })
+        const from = yield* store.read("y")
+        const takeOver = (name) => store.takeOver(name, { ...claim, from, holder: "b#1", epochMin: 2 })
+        const [migration] = yield* Effect.forEach(
+          [
+            "UPDATE coterie_lease SET ttl_millis = 1 WHERE name IN ('w', 'x')",
+            "SELECT FROM coterie_lease WHERE name = 'y' FOR KEY SHARE"
+          ],
+          (lock) =>
+            Effect.acquireRelease(
+              Effect.promise(() => new Client(server.url).on("error", () => {}).connect()),
+              (client) => Effect.promise(() => client.end())
+            ).pipe(Effect.tap((client) => Effect.promise(() => client.query(`BEGIN; ${lock}`))))
+        )
+
+        const waiting = yield* Effect.forEach(["w", "x"].map(takeOver), start)
+        assert.strictEqual(yield* takeOver("y"), 2)
+        yield* Effect.promise(() => migration.query("COMMIT"))
+        assert.deepStrictEqual(yield* Fiber.joinAll(waiting), [2, 2])
+      })
+    )
+
     it.effect("is not made anew by a process that has seen it: tokens would start again", () =>
       Effect.gen(function* () {
         const server = yield* database("gone")
