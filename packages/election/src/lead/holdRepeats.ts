@@ -15,17 +15,14 @@ export const holdRepeats = (
   signals: ReadonlyArray<NodeJS.Signals>,
   onRepeat: (signal: NodeJS.Signals, isOwn: boolean) => void
 ): (() => void) => {
-  let isOwn = false
-  const listener = (signal: NodeJS.Signals): void => onRepeat(signal, isOwn)
+  const listener = (signal: NodeJS.Signals): void => onRepeat(signal, false)
   const kill = Reflect.get(process, "_kill") as (pid: number, signal: number) => number
-  const watchedKill: typeof kill = (pid, signal) => {
-    const isHeld = signals.some((name) => constants.signals[name] === signal)
-    if (isHeld && [0, process.pid].includes(Math.abs(pid))) {
-      isOwn = true
-      // A listener alone does not keep the process alive until the signal arrives.
-      timer.ref()
-    }
-    return kill.call(process, pid, signal)
+  const watchedKill: typeof kill = (pid, number) => {
+    const result = kill.call(process, pid, number)
+    const signal = signals.find((name) => constants.signals[name] === number)
+    // Told at once, because Node drops a signal whose listener is gone before it is delivered.
+    if (signal !== undefined && [0, process.pid].includes(Math.abs(pid))) onRepeat(signal, true)
+    return result
   }
   const release = (): void => {
     clearTimeout(timer)

@@ -11,6 +11,7 @@ it.concurrent.for([
   ["keeps control when the signal comes again just after the stop", "wait", "quick", [7, null]],
   ["can end by sending itself the signal during the stop", "resend", "slow", [null, "SIGTERM"]],
   ["can end by sending itself the signal just after the stop", "resend", "quick", [null, "SIGTERM"]],
+  ["can end by sending itself the signal after a blocking cleanup", "resend", "blocking", [null, "SIGTERM"]],
   ["can end through a `kill` that it has imported by name", "resend by name", "slow", [null, "SIGTERM"]]
 ])("a program that listens with once %s", async ([, exit, stop, ending], { expect, onTestFinished }) => {
   const child = spawn(process.execPath, ["--conditions=@coterie/source", program, exit, stop])

@@ -14,6 +14,8 @@ process.once("SIGTERM", () => {
   else setTimeout(hook.ended, 300)
   // A signal of another kind is no wish to exit.
   process.kill(process.pid, "SIGCONT")
+  // This blocks for longer than a second signal is held back.
+  if (stop === "blocking") execFileSync("sleep", ["0.6"])
   if (exit === "resend") process.kill(process.pid, "SIGTERM")
   else if (exit === "resend by name") kill(process.pid, "SIGTERM")
   // Another process repeats the signal, as npm does.
