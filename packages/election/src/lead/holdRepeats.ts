@@ -16,9 +16,9 @@ export const holdRepeats = (
   onRepeat: (signal: NodeJS.Signals, isOwn: boolean) => void
 ): (() => void) => {
   const listener = (signal: NodeJS.Signals): void => onRepeat(signal, false)
-  const kill = Reflect.get(process, "_kill") as (pid: number, signal: number) => number
-  const watchedKill: typeof kill = (pid, number) => {
-    const result = kill.call(process, pid, number)
+  const kill: unknown = Reflect.get(process, "_kill")
+  const watchedKill = (pid: number, number: number): unknown => {
+    const result: unknown = typeof kill === "function" && Reflect.apply(kill, process, [pid, number])
     const signal = signals.find((name) => constants.signals[name] === number)
     // Told at once, because Node drops a signal whose listener is gone before it is delivered.
     if (signal !== undefined && [0, process.pid].includes(Math.abs(pid))) onRepeat(signal, true)

@@ -27,15 +27,11 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
   /** Exchanges whose answer is in, until the core closes them. */
   const answered = new Map<number, Talk>()
 
-  const failed = (exchange: number, { detail, isCurable, refusal }: SeedFailure): void =>
-    net.turn({ _tag: "SyncFailed", exchange, refused: refusal !== undefined, refusal, isCurable, detail })
-
   /** Tries one address after the other until one answers. `earlier` speaks for those that were tried. */
   const syncWith = (addresses: ReadonlyArray<string>, effect: OpenSync, earlier?: SeedFailure): void => {
     const [address, ...others] = addresses
     const { exchange, request, timeoutMillis } = effect
-    if (address === undefined)
-      return failed(exchange, { ...seedFailure(`${effect.address} is this node itself`), isCurable: false })
+    if (address === undefined) return failed(net, exchange, isSelf(effect.address))
     let differing: ReadonlyArray<number> | undefined
 
     const hear = (message: StreamMessage, from: string, talk: Talk): void => {
@@ -57,9 +53,9 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
     const fail = (detail: string, refusal: string | undefined): void => {
       if (answered.delete(exchange)) return
       // An address that has begun to answer has accepted this node, whatever the others said.
-      if (differing !== undefined) return failed(exchange, seedFailure(detail, refusal))
+      if (differing !== undefined) return failed(net, exchange, seedFailure(detail, refusal))
       const failure = decisiveFailure(earlier, seedFailure(detail, refusal))
-      if (others.length === 0) return failed(exchange, failure)
+      if (others.length === 0) return failed(net, exchange, failure)
       // In the scope of the node: one that is being closed opens nothing more.
       net.run(Effect.sync(() => syncWith(others, effect, failure)))
     }
@@ -72,7 +68,7 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
     const { address, exchange, timeoutMillis } = effect
     net.run(
       Effect.map(Effect.result(net.transport.resolve(address)), (resolved) => {
-        if (Result.isFailure(resolved)) return failed(exchange, seedFailure(resolved.failure.message))
+        if (Result.isFailure(resolved)) return failed(net, exchange, seedFailure(resolved.failure.message))
         const candidates = strangersFirst(net, resolved.success.filter(isOther)).slice(0, candidatesMax)
         const eachMillis = timeoutMillis / Math.max(1, candidates.length)
         return syncWith(candidates, { ...effect, timeoutMillis: eachMillis })
@@ -94,6 +90,15 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
     ping: (effect) => ping(net, effect)
   }
 }
+
+const failed = (net: StreamNet, exchange: number, { detail, isCurable, refusal }: SeedFailure): void =>
+  net.turn({ _tag: "SyncFailed", exchange, refused: refusal !== undefined, refusal, isCurable, detail })
+
+const isSelf = (seed: string): SeedFailure => ({
+  isRefused: false,
+  isCurable: false,
+  detail: `${seed} is this node itself`
+})
 
 /** Only an address that is not a living member's can lead to another part of the cluster. */
 const strangersFirst = (net: StreamNet, addresses: ReadonlyArray<string>): ReadonlyArray<string> => {
