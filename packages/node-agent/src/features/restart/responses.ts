@@ -12,6 +12,8 @@ const Names = Schema.Array(Schema.String)
 export const RestartNode = Schema.Struct({
   name: Schema.String,
   aliases: Names,
+  /** On a platform, the node that runs this replica. Its replicas share one turn. */
+  platformNode: Schema.optional(Schema.String),
   /** The same for all nodes of a host. */
   host: Schema.optional(Schema.String),
   /** Its own spelling of `host`, if that differs. */

@@ -7,6 +7,12 @@ const placeholder = /(?<!\$)\{(node|host|zone|port|agent)\}/g
 /** What a command stops. */
 export type Scope = "node" | "host" | "zone"
 
+/** Nodes of one place restart in one turn. Undefined if the place is not known. */
+export const turnPlaceOf = (
+  node: Pick<RestartNode, "host" | "name" | "platformNode" | "zone">,
+  by: Scope
+): string | undefined => (by === "node" ? (node.platformNode ?? node.name) : node[by])
+
 /** A command that cannot tell the nodes of a host apart may stop them all. */
 export const scopeOf = (template: ReadonlyArray<string>): Scope => {
   const keys = new Set(Array.from(template.join(" ").matchAll(placeholder), ([, key]) => key))
@@ -17,15 +23,18 @@ export const scopeOf = (template: ReadonlyArray<string>): Scope => {
 /** The command of each node by its name. A value never adds an argument or an option. */
 export const commandsFor = (
   template: ReadonlyArray<string>,
-  nodes: ReadonlyArray<Pick<RestartNode, "advertisedHost" | "agent" | "host" | "name" | "port" | "zone">>,
+  nodes: ReadonlyArray<
+    Pick<RestartNode, "advertisedHost" | "agent" | "host" | "name" | "platformNode" | "port" | "zone">
+  >,
   by: Scope = "node"
 ): ReadonlyMap<string, ReadonlyArray<string>> | { readonly mistake: string } => {
   const commands = new Map<string, ReadonlyArray<string>>()
   const owners = new Map<string, { readonly name: string; readonly turn: string | undefined }>()
   // A command for a whole host must run once, however its nodes spell it.
   const isForNode = scopeOf(template) === "node"
-  for (const { advertisedHost, agent, host, name, port, zone } of nodes) {
-    const turn = { node: name, host, zone }[by]
+  for (const node of nodes) {
+    const { advertisedHost, agent, host, name, port, zone } = node
+    const turn = turnPlaceOf(node, by)
     const values: Readonly<Record<string, string | undefined>> = {
       node: name,
       // Agents of earlier releases keep the brackets of IPv6.

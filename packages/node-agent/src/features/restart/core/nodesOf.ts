@@ -34,6 +34,7 @@ export const nodesOf = ({ groups, members: all }: EngineReading): ReadonlyArray<
       aliases: members
         .flatMap(({ address, aliases = [] }) => aliases.concat(address ?? [], address?.split("://")[1] ?? []))
         .concat(members.flatMap(resolvedAddressesOf)),
+      platformNode: members[0]?.node,
       host: members.map((member) => placeOf("host", member))[0],
       advertisedHost: members[0]?.canonicalHost === undefined ? undefined : advertisedHost(members[0]),
       zone: members[0]?.zone,

@@ -8,6 +8,7 @@ import { okToStop } from "../../../runtime/engines/core/okToStop.ts"
 import { groupName, groupNames, votersOf } from "../../../runtime/engines/core/survival.ts"
 import { handoverOf, unreadFacts, waiveUnread } from "../../../runtime/engines/core/unreadFacts.ts"
 import type { Move } from "../../../runtime/engines/HandOver.ts"
+import { turnPlaceOf } from "./commandsFor.ts"
 import { afterReturn } from "./foresee.ts"
 import { inOrder } from "./progress.ts"
 import type { RestartRequest, Turn, View } from "./RestartRequest.ts"
@@ -40,10 +41,10 @@ export const planTurns = (request: RestartRequest, view: View): ReadonlyArray<Pl
   ]
 }
 
-export const countTurns = ({ by }: RestartRequest, { nodes }: View, names: ReadonlyArray<string>): number =>
-  by === "node"
-    ? names.length
-    : new Set(names.map((name) => nodes.find((node) => node.name === name)?.[by] ?? name)).size
+export const countTurns = ({ by }: RestartRequest, { nodes }: View, names: ReadonlyArray<string>): number => {
+  const places = new Map(nodes.map((node) => [node.name, turnPlaceOf(node, by)]))
+  return new Set(names.map((name) => places.get(name) ?? name)).size
+}
 
 const firstClear = (
   request: RestartRequest,
@@ -60,7 +61,7 @@ const firstClear = (
 
 /** Unwell nodes come first, then those that lead least: a replica can follow an older primary, but not always a newer one. */
 const turnsOf = ({ by, interrupted, left, turn }: RestartRequest, { nodes }: View): ReadonlyArray<Turn> => {
-  const places = Map.groupBy(nodes, (node) => (by === "node" ? node.name : node[by]))
+  const places = Map.groupBy(nodes, (node) => turnPlaceOf(node, by))
   const weighed = [...places.values()].flatMap((together) => {
     const leadCount = together.reduce((sum, node) => sum + node.leadCount, 0)
     return together.map((node) => ({ ...node, leadCount }))
@@ -68,7 +69,7 @@ const turnsOf = ({ by, interrupted, left, turn }: RestartRequest, { nodes }: Vie
   const first = turn?.nodes[0] ?? interrupted
   const ordered = inOrder(weighed, { left, started: first === undefined ? undefined : { node: first } })
   return Array.from(
-    Map.groupBy(ordered, (node) => (by === "node" ? node.name : node[by])),
+    Map.groupBy(ordered, (node) => turnPlaceOf(node, by)),
     ([place, named]) => ({
       nodes: named.map(({ name }) => name),
       members: (places.get(place) ?? []).map(({ name }) => name)

@@ -1,5 +1,6 @@
 /** The request with which a restart begins or resumes. */
 import type { RestartProgress } from "../responses.ts"
+import { turnPlaceOf } from "./commandsFor.ts"
 import { atBest } from "./foresee.ts"
 import { leadersIn } from "./originalLeaders.ts"
 import { hasRestarted } from "./progress.ts"
@@ -40,7 +41,7 @@ export const requestOf = (
   const nodes = [...runIds.keys()]
   const { by } = terms
   const members = view.nodes
-    .filter((node) => restarted.some((one) => (by === "node" ? one === node : one[by] === node[by])))
+    .filter((node) => restarted.some((one) => turnPlaceOf(one, by) === turnPlaceOf(node, by)))
     .map(({ name }) => name)
   const before = view.nodes.map((node) => ({ ...node, runId: runIds.get(node.name) ?? node.runId }))
   return { ...request, turn: { nodes, members }, result: { before, seenDown: [] } }
