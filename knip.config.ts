@@ -43,6 +43,7 @@ export default {
         "src/cron/cronReplica.ts",
         "src/deploy/{coterieService,effectService}.ts",
         "src/rest/peers.ts",
+        "src/platform/platformProcess.ts",
         "src/shards/{effectRunner,shardHost}.ts"
       ],
       ignoreDependencies: ["@nestjs/common", "@nestjs/core", "@nestjs/schedule", "node-cron", "redlock"],

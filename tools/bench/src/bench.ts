@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- NAME [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N] [--checkout DIRECTORY]...`: runs one benchmark and prints its
+ * `npm run bench -- NAME [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N] [--groups N] [--checkout DIRECTORY]...`: runs one benchmark and prints its
  * tables; fails when a promise was not kept. `BenchmarkOptions` says what the flags mean.
  */
 import { parseArgs } from "node:util"
@@ -9,7 +9,7 @@ import { wholeNumber } from "@coterie/tools-trials/harness/wholeNumber"
 
 import { benchmarks } from "./benchmarks.ts"
 
-const usage = `usage: npm run bench -- <${Object.keys(benchmarks).join(" | ")}> [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N] [--checkout DIRECTORY]...`
+const usage = `usage: npm run bench -- <${Object.keys(benchmarks).join(" | ")}> [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N] [--groups N] [--checkout DIRECTORY]...`
 
 /** What to run; a sentence on what is wrong with the command; undefined when only help is wanted. */
 const readCommand = () => {
@@ -26,6 +26,7 @@ const readCommand = () => {
         scenario: { type: "string", multiple: true, default: [] },
         system: { type: "string", multiple: true, default: [] },
         nodes: { type: "string" },
+        groups: { type: "string" },
         checkout: { type: "string", multiple: true, default: [] }
       }
     })
@@ -33,7 +34,7 @@ const readCommand = () => {
     const name = positionals.join(" ")
     const benchmark = benchmarks[name]
     if (benchmark === undefined) return `no benchmark "${name}"`
-    const { checkout, full, idle, json, nodes, rounds, scenario, seconds, system } = values
+    const { checkout, full, groups, idle, json, nodes, rounds, scenario, seconds, system } = values
     const options = {
       full,
       idle,
@@ -42,6 +43,7 @@ const readCommand = () => {
       scenarios: scenario,
       systems: system,
       checkouts: checkout,
+      groups: groups === undefined ? undefined : wholeNumber("groups", groups),
       nodes: nodes === undefined ? undefined : wholeNumber("nodes", nodes)
     }
     return { name, benchmark, json, options }

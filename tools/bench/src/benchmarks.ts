@@ -18,6 +18,7 @@ import { localityTables } from "./locality/localityTables.ts"
 import { coreThroughput } from "./membership/coreThroughput.ts"
 import { membershipBenchmark } from "./membership/membershipBenchmark.ts"
 import { plannerBenchmark, plannerTables } from "./planner/plannerBenchmark.ts"
+import { platformBenchmark } from "./platform/platformBenchmark.ts"
 import { commandTable, slowCommands } from "./rest/commandTimes.ts"
 import { brokenAtRest, restBenchmark, restTable } from "./rest/restBenchmark.ts"
 import { scaleBenchmark } from "./scale/scaleBenchmark.ts"
@@ -42,6 +43,8 @@ export interface BenchmarkOptions {
   readonly systems: ReadonlyArray<string>
   /** Nodes of a cluster, where it may have any number; undefined for each scenario's own. */
   readonly nodes: number | undefined
+  /** Groups of a platform; undefined for each of its usual sizes. */
+  readonly groups: number | undefined
   /** Folders of other built checkouts, where they can be measured beside this one. */
   readonly checkouts: ReadonlyArray<string>
 }
@@ -100,6 +103,8 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     const { broken, ...data } = plannerBenchmark(say)
     return { tables: plannerTables({ ...data, broken }), data, broken }
   },
+  platform: ({ checkouts, groups, idle, seconds = 120, systems }) =>
+    platformBenchmark({ checkouts, groups, joins: !idle, restSeconds: seconds, systems }, say),
   rest: async ({ nodes = 51, seconds = 180 }) => {
     const { commands, rows } = await restBenchmark({ peers: nodes - 1, seconds }, say)
     return {

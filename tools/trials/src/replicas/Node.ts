@@ -18,6 +18,8 @@ export interface Site {
   /** The nodes' working directory. */
   readonly data: string
   readonly logs: string
+  /** The agents move replicas, and keep every other default. Otherwise their waits are short, and they place leaders too. */
+  readonly hasDefaultSettings?: boolean
 }
 
 const ipOf = (node: string): string => `127.0.1.${node.slice(1)}`
@@ -25,21 +27,23 @@ const [apiPort, peerPort] = [7480, 7481]
 
 const key = randomBytes(32).toString("base64")
 
-const configOf = (id: string, engine: EngineName) => ({
+const shortWaits = { interval: "2s", replaceAfter: `${replaceAfterMs}ms`, giveUpAfter: "1m" }
+
+const configOf = (id: string, { engine, hasDefaultSettings = false }: Site) => ({
   cluster: "trial",
   node: { id, stateFolder: id },
   api: { ops: `${ipOf(id)}:${apiPort}` },
   peer: { listen: `${ipOf(id)}:${peerPort}` },
   membership: {
     mode: "swim",
-    profile: "local",
+    ...(!hasDefaultSettings && { profile: "local" }),
     keys: [key],
     peers: agentVoters.map((voter) => ({ id: voter, address: `${ipOf(voter)}:${peerPort}` }))
   },
   backend: { kind: engine },
   decommission: { enabled: true },
-  replicas: { mode: "act", interval: "2s", replaceAfter: `${replaceAfterMs}ms`, giveUpAfter: "1m" },
-  locality: { mode: "act" }
+  replicas: { mode: "act", ...(!hasDefaultSettings && shortWaits) },
+  ...(!hasDefaultSettings && { locality: { mode: "act" } })
 })
 
 /** It is off at first. */
@@ -60,7 +64,7 @@ export class Node {
     this.#user = 7000 + Number(id.slice(1))
     this.disk = new Disk(join(site.data, id), this.#user, { ip: ipOf(id), port: apiPort })
     const config = join(site.data, `${id}.json`)
-    writeFileSync(config, JSON.stringify(configOf(id, site.engine)), { mode: 0o600 })
+    writeFileSync(config, JSON.stringify(configOf(id, site)), { mode: 0o600 })
     const asUser = `setpriv --reuid=${this.#user} --inh-caps=+dac_override,+fowner --ambient-caps=+dac_override,+fowner`
     this.#agent = new EngineProcess({
       id,
@@ -72,6 +76,11 @@ export class Node {
 
   get isOn(): boolean {
     return this.#processGroups.length > 0
+  }
+
+  /** Its agent's process id. */
+  get pid(): number | undefined {
+    return this.#agent.pid
   }
 
   /** Starts the agent, which starts the replicas, and waits until it has. */

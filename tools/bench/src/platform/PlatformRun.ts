@@ -1,0 +1,91 @@
+/** What one run of the platform has cost, and how that is shown and judged. */
+import { markdownTable } from "@coterie/tools-trials/harness/table"
+
+/** What a node has used during a phase. Memory and replicas are those at its end. */
+export interface NodeCost {
+  readonly node: string
+  readonly replicas: number
+  readonly agentCpuMillis: number
+  readonly agentBytes: number
+  /** The agent's requests to the engine, by path. */
+  readonly requests: Readonly<Record<string, number>>
+  readonly engineCpuMillis: number
+  readonly engineBytes: number
+}
+
+/** One phase of a run. */
+export interface Phase {
+  readonly name: "start" | "warm-up" | "rest" | "join"
+  readonly seconds: number
+  readonly nodes: ReadonlyArray<NodeCost>
+  /** The term of the agents' election at its end. */
+  readonly term: number
+  /** What was still missing when the benchmark gave up. */
+  readonly unfinished?: string | undefined
+}
+
+/** One size of one engine. */
+export interface PlatformRun {
+  readonly title: string
+  readonly phases: ReadonlyArray<Phase>
+}
+
+const restPercentMax = 6
+const joinSecondsMax = 300
+
+const percent = (cpuMillis: number, seconds: number): number => cpuMillis / seconds / 10
+
+/** The targets that a run misses, one sentence each. */
+export const missedTargets = ({ phases, title }: PlatformRun): ReadonlyArray<string> =>
+  phases
+    .flatMap((phase, index) => missedIn(phase, phases[index - 1]?.term ?? phase.term))
+    .map((sentence) => `${title}: ${sentence}`)
+
+const missedIn = ({ name, nodes, seconds, term, unfinished }: Phase, termBefore: number) => {
+  const busiest = Math.max(...nodes.map(({ agentCpuMillis }) => percent(agentCpuMillis, seconds)))
+  return [
+    unfinished !== undefined && `the ${name} did not end within ${seconds.toFixed(0)} s: ${unfinished}`,
+    term !== termBefore && `the agents elected a leader during the ${name} (term ${termBefore} to ${term})`,
+    name === "rest" &&
+      busiest > restPercentMax &&
+      `an agent at rest took ${busiest.toFixed(1)} % of a core; the target is ${restPercentMax} %`,
+    name === "join" &&
+      unfinished === undefined &&
+      seconds > joinSecondsMax &&
+      `the join took ${seconds.toFixed(0)} s; the target is ${joinSecondsMax} s`
+  ].filter((sentence) => sentence !== false)
+}
+
+/** One row for each phase and node. */
+export const platformTable = ({ phases, title }: PlatformRun): string =>
+  markdownTable(
+    [
+      title,
+      "node",
+      "replicas",
+      "agent's CPU",
+      "agent's memory",
+      "requests",
+      "engines' CPU",
+      "engines' memory"
+    ],
+    phases.flatMap(({ name, nodes, seconds }) => {
+      const cpu = (millis: number) =>
+        `${(millis / 1000).toFixed(1)} s, ${percent(millis, seconds).toFixed(1)} %`
+      return nodes.map((cost, index) => {
+        const requests = Object.values(cost.requests).reduce((sum, count) => sum + count, 0)
+        return [
+          index === 0 ? `${name}, ${seconds.toFixed(0)} s` : "",
+          cost.node,
+          String(cost.replicas),
+          cpu(cost.agentCpuMillis),
+          megabytes(cost.agentBytes),
+          `${requests}, ${(requests / seconds).toFixed(1)}/s`,
+          cpu(cost.engineCpuMillis),
+          megabytes(cost.engineBytes)
+        ]
+      })
+    })
+  )
+
+const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(0)} MB`
