@@ -1,4 +1,3 @@
-/** Counts what the feature `replicas` costs at size: at rest, and to repair after the death of one node. */
 import { parseArgs } from "node:util"
 
 import { whole } from "../flags.ts"
@@ -6,6 +5,8 @@ import { bundle } from "./bundle.ts"
 import type * as Api from "./entries/platform.ts"
 import { unsettled } from "./promises/replicas.ts"
 import { replicas } from "./workloads/replicas.ts"
+/** Counts what the feature `replicas` costs at size: at rest, and to repair after the death of one node. */
+import { beside } from "./workloads/replicas/beside.ts"
 import { agentArgs, founderOn, Platform } from "./workloads/replicas/Platform.ts"
 import type { Host } from "./world/Host.ts"
 import { World } from "./world/World.ts"
@@ -63,7 +64,7 @@ export const replicasAtSize = async ({ groups, nodes }: Size): Promise<ReadonlyA
   for (const host of hosts) {
     world.spawn(host, (process) => {
       process.args = agentArgs
-      ;(evaluate(process, world) as typeof Api).main(platform.beside(process))
+      ;(evaluate(process, world) as typeof Api).main(beside(platform, process))
     })
   }
   const settle = async (living: typeof hosts, millisMin: number): Promise<void> => {

@@ -1,5 +1,5 @@
-import type { Decided } from "./describePlan.ts"
 /** Turns the result of a search into the moves that one plan can make. If those achieve nothing, it looks for smaller steps that do. */
+import type { Decided } from "./describePlan.ts"
 import { type Layout, restore } from "./layout.ts"
 import { netMoves } from "./netMoves.ts"
 import type { MoveCause } from "./plan.ts"

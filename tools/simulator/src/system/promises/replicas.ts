@@ -4,9 +4,8 @@
  */
 import type { MemberChange } from "@coterie/election"
 
-import type { Cluster } from "../workloads/replicas/Cluster.ts"
+import type { Cluster, Replica } from "../workloads/replicas/Cluster.ts"
 import type { Group } from "../workloads/replicas/Group.ts"
-import type { Replica } from "../workloads/replicas/Replica.ts"
 import type { Host } from "../world/Host.ts"
 import type { Process } from "../world/Process.ts"
 import type { World } from "../world/World.ts"

@@ -1,9 +1,10 @@
-/** Five agents move the replicas of a few groups, which suffer accidents. One machine begins empty, and one group is not theirs to change. */
 import type * as Api from "../entries/platform.ts"
 import { unsettled } from "../promises/replicas.ts"
 import type { Workload } from "../Workload.ts"
 import type { Host } from "../world/Host.ts"
 import type { World } from "../world/World.ts"
+/** Five agents move the replicas of a few groups, which suffer accidents. One machine begins empty, and one group is not theirs to change. */
+import { beside } from "./replicas/beside.ts"
 import { Fate } from "./replicas/Fate.ts"
 import { slowOpenMillis } from "./replicas/hazards.ts"
 import { hostTimeoutMillis } from "./replicas/misbehaving.ts"
@@ -41,7 +42,7 @@ export const replicas: Workload<typeof Api> = {
       stopMillis: 30_000,
       recoveryMillis: fate.accidents.length + fate.hazards.length === 0 ? 90_000 : 180_000,
       main: async (process, api) => {
-        api.main(platform.beside(process))
+        api.main(beside(platform, process))
         if ((await process.ended) !== "SIGKILL" && process.terminated === undefined)
           world.violate("badExit", `${process.name} ended by itself with exit code ${process.exitCode}`)
       },

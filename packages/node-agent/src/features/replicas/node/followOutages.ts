@@ -17,12 +17,12 @@ export const followOutages = Effect.fnUntraced(function* (settings: Settings) {
   return () => outages
 })
 
-/** A reading of several groups puts the group before each summary. */
+/** In a reading of several groups, each subject begins with its group. */
 const outagesIn = ({ findings, groups }: EngineReading) =>
   findings
     .filter(({ impairs, level }) => level === "outage" && impairs !== "view")
-    .flatMap(({ summary }) => {
-      const [, named, rest = summary] = /^group (\S+): (.*)$/s.exec(summary) ?? []
-      const group = named ?? (groups.length === 1 ? groups[0]?.name : undefined)
-      return group === undefined ? [] : [{ group, summary: rest }]
+    .flatMap(({ subject = "", summary }) => {
+      const group =
+        /^group ([^\s:]+)/.exec(subject)?.[1] ?? (groups.length === 1 ? groups[0]?.name : undefined)
+      return group === undefined ? [] : [{ group, summary }]
     })

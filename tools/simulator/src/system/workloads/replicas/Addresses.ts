@@ -1,6 +1,6 @@
 /** The addresses that the machines hand out, and the replicas that have them. */
 import type { Host } from "../../world/Host.ts"
-import type { Replica } from "./Replica.ts"
+import type { Replica } from "./Cluster.ts"
 
 const firstPort = 20_000
 

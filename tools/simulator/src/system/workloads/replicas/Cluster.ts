@@ -1,11 +1,84 @@
 /**
- * A model of one Raft cluster. Leaders need a majority, clients write all the time, and a new replica takes time to copy the data. It accepts
+ * A model of one Raft cluster and its replicas. Leaders need a majority, clients write all the time, and a new replica takes time to copy the data. It accepts
  * more than a real engine does, such as a vote for a replica that is still copying, so that the checker sees every such step.
  */
-import type { MemberChange } from "@coterie/election"
+import type { GroupStatus, MemberChange, MembersReading } from "@coterie/election"
 
-import type { Group } from "./Group.ts"
-import { isUp, type Replica } from "./Replica.ts"
+import type { Host } from "../../world/Host.ts"
+import type { World } from "../../world/World.ts"
+
+/** What a replica's directory holds. */
+export interface ReplicaData {
+  /** The cluster whose log it has, and the last entry that it has applied. */
+  cluster: Cluster | undefined
+  position: number
+  /** How long it must still copy data. */
+  copyMillis: number
+  /** `damaged`: it lacks writes that it counts as applied. `foreign`: it has writes of another history. */
+  flaw: "damaged" | "foreign" | undefined
+  /** What it last heard from a leader. */
+  heard: Pick<GroupStatus, "leader" | "nonVoters" | "term" | "voters">
+  /** It follows a leader, but lists only itself, as an emptied rqlite does after it has refilled. */
+  listsOnlyItself: boolean
+}
+
+/** Its host starts it again after a power cut, with its last command. */
+export interface Replica extends ReplicaData {
+  readonly group: string
+  readonly name: string
+  readonly host: Host
+  url: string
+  peerAddress: string
+  command: ReadonlyArray<string>
+  /** False once its directory is gone. */
+  exists: boolean
+  isRunning: boolean
+  /** It exits at each start. Only some hosts notice that. */
+  breakage: "reported" | "unnoticed" | undefined
+  /** Its process responds from this time on. */
+  opensAtMillis: number
+  heardAtMillis: number
+  /** The role in which it is trying to join, and whether an agent has asked for that. */
+  joining: { readonly role: "learner" | "voter"; readonly isOrdered: boolean } | undefined
+}
+
+/** An empty directory. */
+export const noData = (copyMillis: number): ReplicaData => ({
+  cluster: undefined,
+  position: 0,
+  copyMillis,
+  flaw: undefined,
+  heard: { leader: undefined, term: 0, voters: [], nonVoters: [] },
+  listsOnlyItself: false
+})
+
+/** Whether its process responds at this time. */
+export const isUp = ({ host, isRunning, opensAtMillis }: Replica, nowMillis: number): boolean =>
+  isRunning && host.isOn && nowMillis >= opensAtMillis
+
+/** Deletes its directory, and ends its process. */
+export const erase = (replica: Replica): void =>
+  void Object.assign(replica, { exists: false, isRunning: false, joining: undefined })
+
+/** What is wrong with a platform's machines and engine. */
+export interface Conditions {
+  /** A replica that copies data to one of these stores none of it. */
+  readonly fullDisks: Set<Host>
+  /** How long a new replica with a vote takes to open its data on these machines. */
+  readonly openMillis: Map<Host, number>
+  /** Whether an emptied rqlite gives up its own cluster when its old leader reaches it. */
+  refills: boolean
+}
+
+/** What a cluster needs to know about its group. */
+export interface GroupTraits {
+  readonly name: string
+  readonly world: World
+  readonly joinsAs: MembersReading["joinsAs"]
+  readonly flags: ReadonlyArray<string>
+  readonly addresses: { listenerAt(address: string): Replica | undefined }
+  readonly conditions: Conditions
+}
 
 /** An entry in the list of members. A learner that was admitted has no replica until that starts. */
 export interface Member {
@@ -23,7 +96,7 @@ export const nameOf = ({ id, replica }: Member): string => replica?.name ?? id
 
 /** One history of a group. Accidents give a group further ones. */
 export class Cluster {
-  readonly group: Group
+  readonly group: GroupTraits
   members: ReadonlyArray<Member> = []
   /** The end of its log. Clients have been told of every write up to it. */
   position: number
@@ -38,7 +111,7 @@ export class Cluster {
   #admitted = 0
 
   /** Its log continues that of the first founder. */
-  constructor(group: Group, founders: ReadonlyArray<Replica>, foundedBy: Cluster["foundedBy"]) {
+  constructor(group: GroupTraits, founders: ReadonlyArray<Replica>, foundedBy: Cluster["foundedBy"]) {
     const [first] = founders
     this.group = group
     this.foundedBy = foundedBy

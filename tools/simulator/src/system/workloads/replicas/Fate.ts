@@ -3,10 +3,10 @@ import { ledgerOf, unsettledGroup } from "../../promises/replicas.ts"
 import type { Host } from "../../world/Host.ts"
 import type { World } from "../../world/World.ts"
 import { type AccidentName, accidents } from "./accidents.ts"
+import { isUp } from "./Cluster.ts"
 import type { Group } from "./Group.ts"
 import { type HazardName, hazards } from "./hazards.ts"
 import type { Platform } from "./Platform.ts"
-import { isUp } from "./Replica.ts"
 
 /** Agents that have run for this long without a fault have seen every group. */
 const learnMillis = 10_000

@@ -4,19 +4,8 @@ import type { MembersReading } from "@coterie/election"
 import type { Host } from "../../world/Host.ts"
 import type { World } from "../../world/World.ts"
 import type { Addresses } from "./Addresses.ts"
-import { Cluster, electionMillis } from "./Cluster.ts"
+import { Cluster, type Conditions, electionMillis, isUp, noData, type Replica } from "./Cluster.ts"
 import { foundingCommand } from "./commands.ts"
-import { isUp, noData, type Replica } from "./Replica.ts"
-
-/** What is wrong with a platform's machines and engine. */
-export interface Conditions {
-  /** A replica that copies data to one of these stores none of it. */
-  readonly fullDisks: Set<Host>
-  /** How long a new replica with a vote takes to open its data on these machines. */
-  readonly openMillis: Map<Host, number>
-  /** Whether an emptied rqlite gives up its own cluster when its old leader reaches it. */
-  refills: boolean
-}
 
 /** What the groups of a platform share. */
 export interface Site {

@@ -2,9 +2,9 @@
 import type { Agent, Shown } from "../../entries/platform.ts"
 import type { Process } from "../../world/Process.ts"
 import type { World } from "../../world/World.ts"
+import type { Replica } from "./Cluster.ts"
 import type { Group } from "./Group.ts"
 import type { Platform } from "./Platform.ts"
-import type { Replica } from "./Replica.ts"
 
 /** Longer than a step takes, so that no reading from before a recovery is still in use. */
 const stepMillis = 20_000

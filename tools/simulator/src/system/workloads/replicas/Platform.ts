@@ -7,12 +7,9 @@ import type { Host } from "../../world/Host.ts"
 import type { Process } from "../../world/Process.ts"
 import type { World } from "../../world/World.ts"
 import { Addresses } from "./Addresses.ts"
+import type { Replica } from "./Cluster.ts"
 import { groupFlags } from "./commands.ts"
 import { type Founder, Group, type Site } from "./Group.ts"
-import { localEngine } from "./localEngine.ts"
-import { localHost } from "./localHost.ts"
-import { misbehaving } from "./misbehaving.ts"
-import type { Replica } from "./Replica.ts"
 
 const tickMillis = 250
 const configFile = "/etc/coterie.json"
@@ -50,11 +47,11 @@ export class Platform {
   #token = 0
   readonly #agents = new Map<Process, Agent>()
   readonly #world: World
-  readonly #settings: PlatformSettings
+  readonly settings: PlatformSettings
 
   constructor(world: World, settings: PlatformSettings) {
     this.#world = world
-    this.#settings = settings
+    this.settings = settings
     this.rules = new ReplicaRules(world)
     this.site = {
       world,
@@ -120,10 +117,9 @@ export class Platform {
     for (const process of world.alive) if (process.host === host) process.end("SIGKILL")
   }
 
-  beside(process: Process): Surroundings {
+  /** Takes a process's calls and its start. */
+  watch(process: Process): Pick<Surroundings, "onCall" | "onStart"> {
     return {
-      host: misbehaving(localHost(this, process), process, this.#settings.badShare),
-      engine: localEngine(this, process),
       onCall: (name, request, deliver) => this.#receive(process, name, request, deliver),
       onStart: (agent) => void this.#agents.set(process, agent)
     }
@@ -180,7 +176,7 @@ export class Platform {
       if ((reply as { readonly _tag: string })._tag === "Success") rules.obeyed(host, order, fence)
       return reply
     }
-    if (!world.isStormy || !random.chance(this.#settings.lateShare)) return obey()
+    if (!world.isStormy || !random.chance(this.settings.lateShare)) return obey()
     const millis = random.between(0, lateMillisMax)
     world.troubleUntilMillis = Math.max(world.troubleUntilMillis, world.timeline.now + millis)
     const late = process.sleep(millis).then(obey)

@@ -2,9 +2,9 @@
 import { ledgerOf } from "../../promises/replicas.ts"
 import type { Host } from "../../world/Host.ts"
 import type { World } from "../../world/World.ts"
+import { erase, noData, type Replica } from "./Cluster.ts"
 import type { Group } from "./Group.ts"
 import type { Platform } from "./Platform.ts"
-import { erase, noData, type Replica } from "./Replica.ts"
 
 /** Where an accident strikes. */
 export interface Scene {

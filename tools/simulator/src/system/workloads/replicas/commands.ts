@@ -1,16 +1,15 @@
 /** The command lines with which a platform founds its groups. */
-import type { Site } from "./Group.ts"
-import type { Replica } from "./Replica.ts"
+import type { GroupTraits, Replica } from "./Cluster.ts"
 
 /** Settings that every replica of a group must keep. */
-export const groupFlags: Readonly<Record<Site["joinsAs"], ReadonlyArray<string>>> = {
+export const groupFlags: Readonly<Record<GroupTraits["joinsAs"], ReadonlyArray<string>>> = {
   learner: ["--quota-backend-bytes=8589934592", "--auto-compaction-retention=1h", "--snapshot-count=5000"],
   voter: ["-fk", "-auto-backup=/etc/backup.json", "-raft-snap=4096"]
 }
 
 /** The command of one of a group's first replicas. */
 export const foundingCommand = (
-  { flags, joinsAs }: Pick<Site, "flags" | "joinsAs">,
+  { flags, joinsAs }: Pick<GroupTraits, "flags" | "joinsAs">,
   { name, peerAddress, url }: Replica,
   founders: ReadonlyArray<Replica>
 ): ReadonlyArray<string> =>

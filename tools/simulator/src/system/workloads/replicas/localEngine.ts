@@ -3,9 +3,8 @@ import type { ChangeOutcome, EngineReading, MemberChange } from "@coterie/electi
 
 import type { LocalEngine, LocalGroup, SeenMember } from "../../entries/modelEngine.ts"
 import type { Process } from "../../world/Process.ts"
-import { type Cluster, type Member, nameOf } from "./Cluster.ts"
+import { type Cluster, isUp, type Member, nameOf, type Replica } from "./Cluster.ts"
 import type { Platform } from "./Platform.ts"
-import { isUp, type Replica } from "./Replica.ts"
 
 /** The engine that this process finds. */
 export const localEngine = (platform: Platform, process: Process): LocalEngine => {

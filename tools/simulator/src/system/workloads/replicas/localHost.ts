@@ -1,9 +1,9 @@
 /** A machine's `ReplicaHost`. */
 import type { Process } from "../../world/Process.ts"
+import { erase, type Replica } from "./Cluster.ts"
 import type { Group } from "./Group.ts"
 import type { SoundHost } from "./misbehaving.ts"
 import type { Platform } from "./Platform.ts"
-import { erase, type Replica } from "./Replica.ts"
 
 /** The host that this process finds. It works as the contract asks. */
 export const localHost = (platform: Platform, process: Process): SoundHost => {
