@@ -48,7 +48,7 @@ const findOtherDriver = (path: string): string | undefined => {
   if (timesOpen(index) > 0) return sharesIndex(path, index) ? undefined : `${openElsewhere}; ${remedy}`
   // Without a write-ahead log, nothing shows which copy of SQLite a descriptor belongs to.
   return hasSqliteAddon()
-    ? `this process has the file open already and has loaded another SQLite driver, whose locks Coterie cannot see; ${remedy}. If only node:sqlite has it open, run PRAGMA journal_mode = WAL there first`
+    ? `this process has the file open already and has loaded another SQLite driver, whose locks Coterie cannot see; ${remedy}. If only node:sqlite has it open, first run PRAGMA journal_mode = WAL there, and then read a table`
     : undefined
 }
 

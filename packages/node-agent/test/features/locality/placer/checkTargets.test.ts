@@ -1,3 +1,4 @@
+import { Membership } from "@coterie/membership"
 import { assert, it } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Fiber } from "effect"
 import { TestClock } from "effect/testing"
@@ -16,7 +17,8 @@ const checked = ({ guard = (_, step) => step, state = "Serving", thorough = Effe
   checkTargets(driver as never, Duration.seconds(25)).pipe(
     Effect.provideContext(
       Context.make(Turns, { guard } as never).pipe(
-        Context.add(EngineHealth, { thorough, latest: Effect.succeed([]) } as never),
+        Context.add(EngineHealth, { about: () => thorough, latest: Effect.succeed([]) } as never),
+        Context.add(Membership, { self: "n1" } as never),
         Context.add(Health, { drainState: Effect.succeed({ _tag: state }) } as never)
       )
     )
