@@ -3,7 +3,7 @@ import { monotonicMillis } from "@coterie/membership"
 import { Effect, FiberMap, Random } from "effect"
 
 import { assignmentsAt, assignmentsOf } from "../core/assignments.ts"
-import { confirm, type Reading } from "../core/confirm.ts"
+import { confirm, keepingRivals, type Reading } from "../core/confirm.ts"
 import { isLater, type Origin } from "../core/identity.ts"
 import type { GroupPicture } from "../core/picture.ts"
 import type { Picture } from "../core/planning.ts"
@@ -54,7 +54,7 @@ export const makeRecordKeeper = Effect.fnUntraced(function* ({ identities, repor
     for (const picture of sources.groups.values()) {
       if (picture.wanted === undefined) continue
       const { group, identity, isSettled } = picture
-      if (identity !== undefined) keep(group, identity)
+      if (identity !== undefined) keep(group, keepingRivals(identity, picture))
       // All voters have reported the same leader, which is as good as a reading and costs nothing.
       else if (isSettled) yield* Effect.ignore(confirmReading(readingIn(picture), { picture, sources }))
     }

@@ -147,6 +147,10 @@ const discard = Effect.fnUntraced(function* (node: string, look: Look, tools: Gr
     readGroup({ ...readingRequest(look), inspects: true }, tools),
     (why) => refuse(`group ${group} cannot be read (${why}), ${noMajority}`)
   )
+  if (reading.members.every(({ isCaughtUp }) => isCaughtUp === undefined))
+    return yield* refuse(
+      `an agent of an earlier release cannot tell whether the voters of group ${group} are sound; upgrade the agent of another voter first`
+    )
   const voters = reading.members.filter(({ isVoter }) => isVoter)
   const sound = voters.filter(
     (one) => one.name !== name && one.answers && one.isCaughtUp === true && one.damage === undefined

@@ -7,7 +7,8 @@ import {
   newIdentity,
   nextIdentity,
   type Origin,
-  theVoters
+  theVoters,
+  withoutRemovalOf
 } from "./identity.ts"
 import type { GroupPicture } from "./picture.ts"
 import { mayExist, nodeOfMember, type Sources } from "./Sources.ts"
@@ -39,7 +40,7 @@ export const confirm = (
   origin: Origin
 ): Identity | string => {
   const { doubts, identity, latestIdentity, replicas } = group
-  const confirmed = confirmedBy(reading, sources)
+  const confirmed = { ...confirmedBy(reading, sources), addresses: addressesIn(reading, group) }
   if (identity === undefined)
     return whyNoFirstId(confirmed, group) ?? newIdentity(confirmed, latestIdentity, origin)
   if (!continues(confirmed, identity, group))
@@ -52,6 +53,29 @@ export const confirm = (
   const members = confirmed.members.filter((name) => !isIntruder(name))
   return nextIdentity(identity, { ...confirmed, members }, (name) => mayExist(group.group, name, sources))
 }
+
+/** An agent of an earlier release reads no addresses. The hosts list those of their members, and the chain knows the others. */
+const addressesIn = ({ members }: Reading, { identity, replicas }: GroupPicture): ReadonlyArray<string> => {
+  const addresses = members.flatMap(
+    ({ name, peerAddress }) =>
+      peerAddress ?? replicas.find((one) => one.name === name)?.peerAddress ?? identity?.addresses ?? []
+  )
+  return [...new Set(addresses)]
+}
+
+/**
+ * An agent of an earlier release keeps no record, so a doubt about its replica ends when that stops. If the replica has had a leader of its own,
+ * it may hold writes that the group lacks, and the chain must remember that instead.
+ */
+export const keepingRivals = (identity: Identity, { doubts, replicas }: GroupPicture): Identity =>
+  withoutRemovalOf(
+    identity,
+    replicas
+      .filter(
+        ({ follows, name, record }) => record === undefined && doubts.has(name) && follows !== undefined
+      )
+      .map(({ name }) => name)
+  )
 
 /** A member's own record also follows the changes that happen while no agent coordinates, one by one. */
 const continues = ({ voters }: Confirmed, identity: Identity, { doubts, replicas }: GroupPicture): boolean =>

@@ -76,6 +76,12 @@ export const withDiscarded = (before: Identity, name: string): Identity =>
     ? before
     : { ...before, epoch: before.epoch + 1, discarded: [...before.discarded, name].slice(-removalsMax) }
 
+/** Takes back the proof of these removals, so that only an operator can give the replicas up. */
+export const withoutRemovalOf = (before: Identity, names: Names): Identity => {
+  const removed = before.removed.filter(({ name }) => !names.includes(name))
+  return removed.length === before.removed.length ? before : { ...before, epoch: before.epoch + 1, removed }
+}
+
 /** Such as "the voters n1, n2 and n3". */
 export const theVoters = (voters: Names): string =>
   voters.length === 1 ? `only the voter ${voters[0]}` : `the voters ${listed(voters.toSorted())}`
