@@ -101,6 +101,32 @@ it.effect("a group that is created again does not delete the old one, whose node
   }).pipe(quickly)
 )
 
+it.effect("a replica that has seen a later term keeps its data after the new cluster reaches that term", () =>
+  Effect.gen(function* () {
+    const fleet = yield* oneGroup("learner", { replaceAfter: "1h" })
+    const { cutOff, reconnect, replicas, says, splitOff, state, steps } = fleet
+    const restart = Effect.fnUntraced(function* (leader) {
+      for (const isRunning of [false, true]) {
+        leader.isRunning = isRunning
+        yield* Effect.sleep("6 seconds")
+      }
+    })
+    yield* restart(replicas[0])
+    cutOff("n3")
+    state.down.add("n3")
+    yield* says("replicas", /n3 +dead/)
+    splitOff("t1", ["n1", "n2", "n4"])()
+    yield* says("why replicas t1", /voters on n1, n2 and n4/)
+    yield* Effect.sleep("6 seconds")
+    state.down.clear()
+    reconnect()
+    yield* says("why replicas t1", /n3 has followed a leader in term 2/)
+    yield* restart(replicas[1])
+    yield* says("why replicas t1", /n3 is no member, but nothing shows/)
+    assert.deepStrictEqual(steps(), [])
+  }).pipe(quickly)
+)
+
 it.effect("a host can delete a group, and create it again on other nodes", () =>
   Effect.gen(function* () {
     const { create, reaches, replicas, says, start, state } = yield* oneGroup("learner")

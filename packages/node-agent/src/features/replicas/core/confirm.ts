@@ -1,6 +1,6 @@
 /** Decides whether a reading is one of this group, and what it adds to the group's identity. */
 import type { Identity } from "../messages.ts"
-import { hasOtherId, votersKnownTo } from "./doubts.ts"
+import { hasOtherId, type ReportedReplica, votersKnownTo } from "./doubts.ts"
 import {
   type Confirmed,
   keepsMajority,
@@ -63,19 +63,24 @@ const addressesIn = ({ members }: Reading, { identity, replicas }: GroupPicture)
   return [...new Set(addresses)]
 }
 
-/**
- * An agent of an earlier release keeps no record, so a doubt about its replica ends when that stops. If the replica has had a leader of its own,
- * it may hold writes that the group lacks, and the chain must remember that instead.
- */
-export const keepingRivals = (identity: Identity, { doubts, replicas }: GroupPicture): Identity =>
-  withoutRemovalOf(
-    identity,
-    replicas
-      .filter(
-        ({ follows, name, record }) => record === undefined && doubts.has(name) && follows !== undefined
-      )
-      .map(({ name }) => name)
+/** Some signs of a rival pass with time, although it may hold writes that the group lacks. So the chain takes back the proof of its removal. */
+export const keepingRivals = (identity: Identity, { doubts, replicas }: GroupPicture): Identity => {
+  const views = replicas.flatMap(({ follows, name, view }) =>
+    follows !== undefined && identity.members.includes(name) && !doubts.has(name) ? (view ?? []) : []
   )
+  // An agent of an earlier release keeps no record, so the doubt ends when its replica stops.
+  const isUnrecorded = ({ follows, name, record }: ReportedReplica) =>
+    record === undefined && doubts.has(name) && follows !== undefined
+  // The group's next elections will reach that term. A view that still lists the replica may merely be old.
+  const hasLaterTerm = ({ name, record }: ReportedReplica) =>
+    views.length > 0 &&
+    views.every(({ term, voters }) => term < (record?.term ?? 0) && !voters.includes(name))
+  const rivals = replicas.filter((replica) => isUnrecorded(replica) || hasLaterTerm(replica))
+  return withoutRemovalOf(
+    identity,
+    rivals.map(({ name }) => name)
+  )
+}
 
 /** A member's own record also follows the changes that happen while no agent coordinates, one by one. */
 const continues = ({ voters }: Confirmed, identity: Identity, { doubts, replicas }: GroupPicture): boolean =>
