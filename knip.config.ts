@@ -47,6 +47,7 @@ export default {
         "src/shards/{effectRunner,shardHost}.ts"
       ],
       ignoreDependencies: ["@nestjs/common", "@nestjs/core", "@nestjs/schedule", "node-cron", "redlock"],
+      ignoreBinaries: ["mount"],
       project: ["**/*.ts"]
     },
     "tools/simulator": { entry: ["src/*.ts", "src/system/entries/*.ts"], project: ["**/*.ts"] },
@@ -57,7 +58,6 @@ export default {
         "src/deployments/seedProcess.ts",
         "src/diagnosis/seedProcess.ts",
         "src/election/redis/contender.ts",
-        "src/replicas/seedProcess.ts",
         "src/shards/host.ts",
         "src/stores/replica.ts",
         "src/valkey/agent.ts"

@@ -11,7 +11,9 @@ const base = new Set(["drain", "groups"])
 
 /** What a feature may import besides the base. */
 const extended: Readonly<Record<string, ReadonlyArray<string>>> = {
-  restart: ["decommission", "okToStop"],
+  okToStop: ["check"],
+  replicas: ["decommission"],
+  restart: ["check", "decommission", "okToStop"],
   slots: ["primaries", "rebalancer"]
 }
 

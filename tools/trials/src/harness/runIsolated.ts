@@ -12,7 +12,7 @@ const unshare = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child"] as
 export const runIsolated = Effect.fnUntraced(function* (
   words: ReadonlyArray<string>,
   folder: string,
-  minutes = 10
+  minutes: number = 10
 ) {
   const command = [...unshare, "sh", "-c", `${setUpNetwork} && exec env "$@"`, "sh", ...words] as const
   const child = new EngineProcess({ id: "seed", command, logPath: join(folder, "seed.log") })

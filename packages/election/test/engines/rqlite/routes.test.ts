@@ -7,7 +7,9 @@ import { assert, it } from "@effect/vitest"
 const sources = () => {
   const folder = fileURLToPath(new URL("../../../src/engines/rqlite/", import.meta.url))
   return readdirSync(folder, { recursive: true, encoding: "utf8" })
-    .filter((name) => name.endsWith(".ts") && !/(members|memberCalls|startCommand)\.ts$/.test(name))
+    .filter(
+      (name) => name.endsWith(".ts") && !/(members|memberCalls|startCommand|replicaCommand)\.ts$/.test(name)
+    )
     .map((name) => readFileSync(`${folder}${name}`, "utf8"))
 }
 
@@ -42,6 +44,6 @@ it("the driver does not import the one that changes members", () => {
   assert.isFalse(
     sources()
       .flatMap(literals)
-      .some((text) => /(members|memberCalls|startCommand)\.ts$|\/members\//.test(text))
+      .some((text) => /(members|memberCalls|startCommand|replicaCommand)\.ts$|\/members\//.test(text))
   )
 })

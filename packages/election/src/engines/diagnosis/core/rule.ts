@@ -98,9 +98,7 @@ export const rule = <Facts, Case extends Detection>({
         command: found.command ?? command?.(found, facts),
         cause: found.cause,
         impairs: "impairs" in found ? found.impairs : info.impairs,
-        blocksRejoin: found.blocksRejoin ?? info.blocksRejoin,
-        atStop: found.atStop ?? info.atStop,
-        isWaivable: found.isWaivable ?? info.isWaivable,
+        ...effectsOnStop(found, info),
         explainsAll: found.explainsAll ?? info.explainsAll,
         problemAfterMillis: lasts > 0 && level !== "note" ? lasts : undefined
       })
@@ -108,6 +106,14 @@ export const rule = <Facts, Case extends Detection>({
   }
   return { ...info, find: (facts) => detect(facts).map((found) => findingOf(found, facts)) }
 }
+
+const effectsOnStop = (found: OnStop, usual: OnStop): OnStop => ({
+  blocksRejoin: found.blocksRejoin ?? usual.blocksRejoin,
+  atStop: found.atStop ?? usual.atStop,
+  isWaivable: found.isWaivable ?? usual.isWaivable
+})
+
+type OnStop = Pick<Finding, "atStop" | "blocksRejoin" | "isWaivable">
 
 /** An earlier check of the same engine. */
 export interface EarlierLook<Facts> {

@@ -51,14 +51,14 @@ export const followRoundTrips = Effect.fnUntraced(function* (
   const pause = Effect.suspend(() => Effect.timeoutOption(Queue.take(wake), settings().interval))
   const whilePlacing = Effect.flatMap(placer, (found) => (found === undefined ? Effect.void : pass))
   yield* Effect.forkScoped(Effect.forever(Effect.andThen(pause, whilePlacing)))
+  const between = (one: string, other: string) => {
+    const recent = links.get(keyOf(one, other))?.recent ?? []
+    return recent.length === 0 ? undefined : Math.min(...recent)
+  }
   return Effect.gen(function* () {
     if ((yield* placer) === undefined) return undefined
     const isStarting = responding().some((node) => !measured.has(node))
     if (isStarting) yield* Queue.offer(wake, undefined)
-    const between = (one: string, other: string) => {
-      const recent = links.get(keyOf(one, other))?.recent ?? []
-      return recent.length === 0 ? undefined : Math.min(...recent)
-    }
     return {
       between,
       version,

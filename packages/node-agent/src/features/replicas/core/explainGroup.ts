@@ -93,7 +93,7 @@ const explainSilence = (
     return `${silence}; it is replaced after ${replaceAfter} if its node is dead or drained, or it is broken`
   const moved = movedVoter(group)
   const cause = moved?.name === name ? moved.why : "its node is up"
-  return `${silence}, and ${cause}; start it, or rebuild it with ${discardCommand(group, name)}`
+  return `${silence}, and ${cause}; restart it, or rebuild it with ${discardCommand(group, name)}`
 }
 
 const explainMoves = (group: GroupPicture, round: Round): ReadonlyArray<string> => {

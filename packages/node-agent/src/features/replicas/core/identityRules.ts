@@ -46,7 +46,7 @@ const stopped = rule({
   summary: ({ first, named }, round) =>
     `a voter of ${named} is down on a healthy node (${first.group}: ${stoppedVoter(first, round)})`,
   remedy: ({ first }, round) =>
-    `start it, or rebuild it with ${discardCommand(first, stoppedVoter(first, round) ?? "")}`,
+    `restart it, or rebuild it with ${discardCommand(first, stoppedVoter(first, round) ?? "")}`,
   page: {
     meaning:
       "A group survives fewer failures than it should. Coterie does not replace the voter, because an operator may have stopped it.",

@@ -78,10 +78,9 @@ export const snapshotInput = (picture: Picture): SnapshotInput => {
   const shed = sheddingOf(picture)
   const placeOf = (group: string, node: string) => (shed.get(group) === node ? exitOf(node) : node)
   const full = new Set(shed.values())
-  const nodes = [...picture.nodes.values()].flatMap((node) => [
-    plannerNode(node),
-    ...(full.has(node.id) ? [plannerNode({ ...node, id: exitOf(node.id), isDrained: true })] : [])
-  ])
+  const nodes = [...picture.nodes.values()].flatMap((node) =>
+    full.has(node.id) ? [plannerNode(node), exitNode(node)] : [plannerNode(node)]
+  )
   const planned = new Set(groups)
   return {
     dimensions: ["replicas", ...kinds.map((kind) => `load ${kind}`)],
@@ -104,6 +103,8 @@ export const snapshotInput = (picture: Picture): SnapshotInput => {
       .map(({ group }) => group)
   }
 }
+
+const exitNode = (node: NodePicture) => plannerNode({ ...node, id: exitOf(node.id), isDrained: true })
 
 /** The planner leaves such a node's replicas where they are, and gives it none. */
 const kept = "suspect" as const

@@ -73,14 +73,11 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     sizeBytes: roundedSize(replica.sizeBytes),
     view: replica.isRunning ? views.of(replica) : undefined
   })
-  const version = { run: yield* Random.nextInt, sequence: 0 }
-  let lastText = ""
+  const readAgain = (group: string) => Effect.all([listing.list, views.read(group), records.followViews])
+  const versionOf = yield* makeVersions
   const report = Effect.fnUntraced(function* ({ assign = [], known, refresh, token }: ReportRequest) {
     const fenced = yield* Effect.result(records.assign(assign, token))
-    const again =
-      refresh === undefined
-        ? Effect.void
-        : Effect.all([listing.list, views.read(refresh), records.followViews])
+    const again = refresh === undefined ? Effect.void : readAgain(refresh)
     yield* Effect.ignore(Effect.timeout(Effect.andThen(Deferred.await(polled), again), refreshTimeout))
     const now = yield* monotonicMillis
     for (const key of openingVoters(ledger.records(), views)) if (startedAt.has(key)) startedAt.set(key, now)
@@ -92,11 +89,9 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
       disk: listing.disk(),
       problem: failureOf(fenced) ?? listing.problem() ?? failureOf(cpu)
     }
-    const text = JSON.stringify(current)
-    if (text !== lastText) version.sequence += 1
-    lastText = text
+    const version = versionOf(current)
     const isKnown = known?.run === version.run && known.sequence === version.sequence
-    return { version: { ...version }, cpu: Result.getOrUndefined(cpu), report: isKnown ? undefined : current }
+    return { version, cpu: Result.getOrUndefined(cpu), report: isKnown ? undefined : current }
   })
   return {
     list: listing.list,
@@ -105,6 +100,17 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     isShunnedNow: records.isShunnedNow,
     report
   } satisfies LocalReplicas
+})
+
+/** Returns a function that counts the changes of the report. */
+const makeVersions = Effect.map(Random.nextInt, (run) => {
+  let [sequence, lastText] = [0, ""]
+  return (report: NodeReport) => {
+    const text = JSON.stringify(report)
+    if (text !== lastText) sequence += 1
+    lastText = text
+    return { run, sequence }
+  }
 })
 
 /** A new voter's time to join begins once it responds. Otherwise it could be stopped just as it joins. */

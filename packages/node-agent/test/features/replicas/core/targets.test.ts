@@ -99,9 +99,9 @@ describe("a disk", () => {
   })
 })
 
-describe("a target that has failed", () => {
-  const failed = (atMillis: number) => ({ failure: { atMillis, problem: "start() failed" } })
+const failed = (atMillis: number) => ({ failure: { atMillis, problem: "start() failed" } })
 
+describe("a target that has failed", () => {
   it("is tried after the others, although it is the emptiest", () => {
     const picture = pictureOf("bcde", ["Abc", "bce"], { nodes: { d: failed(1) } })
     assert.strictEqual(targetsOf(picture), "e")

@@ -253,10 +253,11 @@ describe("answerStop", () => {
 const answer = (reading, node, more = {}) =>
   answerStop([{ name: "db", reading }], { nodes: [node], hosts: [], zones: [], ...more })
 
+const mayStop = (reading, more?) => ["n1", "n2", "n3"].filter((node) => answer(reading, node, more).isOk)
+
 describe("what bears on a stop", () => {
   const three = membersOn("a", "b", "c")
   const group = groupOf("db", { n1: "current", n2: "current", n3: "current" })
-  const mayStop = (reading, more?) => ["n1", "n2", "n3"].filter((node) => answer(reading, node, more).isOk)
   const withFinding = (fields) => ({
     ...readingOf(three, group),
     findings: [{ code: "x.y", level: "problem", members: ["n1", "n2"], summary: "it is so", ...fields }]

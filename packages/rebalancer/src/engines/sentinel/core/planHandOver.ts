@@ -90,10 +90,7 @@ export const planHandOver = (
     return notNow(
       `the Sentinels might promote ${fewOf(lagging.map((one) => one.name))}, which is not in sync`
     )
-  if (!candidates.some((replica) => isEligible(instanceIn(view, replica))))
-    return replicas.every((replica) => priorityOf(group, replica) === 0)
-      ? refused(`${name} has no replica with a replica-priority above 0`)
-      : notNow(`the Sentinels reach no replica of ${name} that they could promote`)
+  if (!candidates.some((replica) => isEligible(instanceIn(view, replica)))) return noCandidate(group)
   const reading = sentinelReading(inspection)
   const servers = [primary, ...candidates].filter(answers)
   const harm = unfitCandidate(reading, candidates, ignored) ?? writableReplicas(servers)
@@ -173,4 +170,11 @@ const mayBeChosen = (group: Group, view: View, replica: WatchedServer): boolean 
   const seen = instanceIn(view, replica)
   const isGone = !answers(replica) && seen?.flags.includes("s_down") === true
   return !isGone && (priorityOf(group, replica) !== 0 || (seen?.priority ?? 0) !== 0)
+}
+
+const noCandidate = (group: ReturnType<typeof readFacts>["shards"][number]): Refusal => {
+  const { name, replicas } = group
+  return replicas.every((replica) => priorityOf(group, replica) === 0)
+    ? refused(`${name} has no replica with a replica-priority above 0`)
+    : notNow(`the Sentinels reach no replica of ${name} that they could promote`)
 }
