@@ -142,10 +142,11 @@ it.effect("a host can delete a group, and create it again on other nodes", () =>
 
 it.effect("a member that has lost its ledger adopts the record, and can be drained", () =>
   Effect.gen(function* () {
-    const { layout, loseLedger, run, start, stop } = yield* oneGroup("learner")
+    const { layout, loseLedger, run, says, start, stop } = yield* oneGroup("learner")
     yield* stop("n3")
     loseLedger("n3")
     yield* start("n3")
+    yield* says("status", /^0: [^]*1 group on 4 nodes/)
     assert.match(yield* run("drain n3 --wait"), /^0: /)
     assert.deepStrictEqual(layout(), { t1: "n1 n2 n4" })
   }).pipe(quickly)
@@ -225,4 +226,19 @@ it.effect("no replica starts at an address that another group still lists", () =
     yield* says("status", /prepare\(\) returned an address that group lost still lists/)
     assert.notMatch(steps().join(), /start/)
   }).pipe(quickly)
+)
+
+it.effect(
+  "a survivor whose agent has seen the old voters waits for recover, although no running agent knows the id",
+  () =>
+    Effect.gen(function* () {
+      const { create, says, splitOff, start, state, steps } = yield* makeFleet("learner")
+      create("t1", ["n2", "n3", "n4"])
+      state.down.add("n3").add("n4")
+      yield* start("n1", "n2", "n5")
+      yield* says("why replicas t1", /n2 responds/)
+      splitOff("t1", ["n2"])()
+      yield* says("status", /it has been in a larger cluster[^]*coterie group recover t1 --from n2/)
+      assert.deepStrictEqual(steps(), [])
+    }).pipe(quickly)
 )

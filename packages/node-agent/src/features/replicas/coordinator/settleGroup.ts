@@ -85,6 +85,12 @@ const readingRequest = ({ picture, sources }: Look): StepRequest => {
   return { group, facts: factsOf({ group, wanted, mayAct: false }, picture, sources, 0) }
 }
 
+/** The replica that is to go need not respond to the inspection. */
+const inspectionWithout = (name: string, look: Look): StepRequest => {
+  const { facts, group } = readingRequest(look)
+  return { group, facts: { ...facts, distrusted: [...(facts.distrusted ?? []), name] }, inspects: true }
+}
+
 const recover = Effect.fnUntraced(function* (from: string, look: Look, tools: GroupTools) {
   const { picture, sources } = look
   const { doubts, group, identity, latestIdentity, replicas } = picture
@@ -143,9 +149,8 @@ const discard = Effect.fnUntraced(function* (node: string, look: Look, tools: Gr
       identity: undefined,
       sentences: [`${name} is discarded already; coterie why replicas ${group} shows the progress`]
     } satisfies Proposal
-  const { reading } = yield* Effect.mapError(
-    readGroup({ ...readingRequest(look), inspects: true }, tools),
-    (why) => refuse(`group ${group} cannot be read (${why}), ${noMajority}`)
+  const { reading } = yield* Effect.mapError(readGroup(inspectionWithout(name, look), tools), (why) =>
+    refuse(`group ${group} cannot be read (${why}), ${noMajority}`)
   )
   if (reading.members.every(({ isCaughtUp }) => isCaughtUp === undefined))
     return yield* refuse(

@@ -57,6 +57,9 @@ export const rivalryOf = (
 ): string | undefined => {
   const own = votersKnownTo(replica)
   if (own === undefined) return undefined
+  // The nodes that know the group's id may all be down.
+  if (replica.record?.hasJumped === true && own.length < 3)
+    return `${replica.name} lists ${theVoters(own)}, but it has been in a larger cluster`
   for (const other of all) {
     const theirs = votersKnownTo(other)
     if (theirs === undefined || other.isRetired || keepsMajority(theirs, own)) continue

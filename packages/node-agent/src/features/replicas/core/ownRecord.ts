@@ -5,7 +5,7 @@ import { agree, isLater, keepsMajority } from "./identity.ts"
 /** A replica that has not joined yet lists no voters, which says nothing. */
 export const afterView = (before: ReplicaRecord, view: LocalView): ReplicaRecord => {
   if (view.voters.length === 0) return before
-  const earlier = before.joined && (before.voters ?? before.identity?.voters)
+  const earlier = before.voters ?? (before.joined && before.identity?.voters)
   return withoutSettledJump({
     ...before,
     voters: view.voters.toSorted(),
@@ -32,4 +32,4 @@ const withoutSettledJump = (record: ReplicaRecord): ReplicaRecord => {
 
 /** Whether clients must stay away from the replica. A node knows this without a coordinator. */
 export const isShunned = (record: ReplicaRecord | undefined): boolean =>
-  record?.isDoubtful === true || record?.hasJumped === true
+  record?.isDoubtful === true || (record?.hasJumped === true && record.identity !== undefined)

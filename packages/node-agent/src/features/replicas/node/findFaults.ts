@@ -13,16 +13,18 @@ type Faults = Pick<GroupFacts, "damaged" | "mayNotLead"> & {
   readonly differing: ReadonlyMap<string, ReadonlyArray<string>>
 }
 
-/** Undefined for an engine without a diagnosis. A sentence if the inspection has failed, or has missed a member that responds. */
+/** Undefined for an engine without a diagnosis. A sentence if the inspection has failed, or has missed a trusted member that responds. */
 export const findFaults = Effect.fnUntraced(
-  function* (engine: OpenEngine, { group, members }: MembersReading) {
+  function* (engine: OpenEngine, { group, members }: MembersReading, distrusted: ReadonlyArray<string> = []) {
     if (engine.session().inspect === undefined) return undefined
     const reading = yield* Effect.mapError(
       inspectWithin(engine.session, { readsData: true, groups: [group] }),
       ({ detail }) => detail
     )
     const inspected = (name: string) => reading.members.find((one) => isCalled(one, name))
-    const missed = members.find(({ answers, name }) => answers && inspected(name)?.silence !== undefined)
+    const missed = members.find(
+      ({ answers, name }) => answers && !distrusted.includes(name) && inspected(name)?.silence !== undefined
+    )
     if (missed !== undefined) return yield* Effect.fail(`${missed.name} did not respond`)
     const damageOf = (name: string) =>
       reading.findings.find(

@@ -55,7 +55,7 @@ const chooseStep = Effect.fnUntraced(function* (
   const first = yield* read
   const step = yield* unlessOpening(nextReplicaStep(facts, first.reading), facts, first)
   const isNeeded = inspects === true || (token !== undefined && trustsData(step, first.reading))
-  const faults = isNeeded ? yield* findFaults(engine, first.reading) : undefined
+  const faults = isNeeded ? yield* findFaults(engine, first.reading, facts.distrusted) : undefined
   if (faults === undefined) return { view: first, step, damaged: undefined }
   if (typeof faults === "string") {
     if (inspects === true) return yield* Effect.fail(faults)

@@ -1,4 +1,4 @@
-/** The operator who is called after an accident. She knows which cluster is the right one, and runs only commands that the agents suggest. */
+/** The operator who is called after an accident. She knows which cluster is the right one, and runs only commands that the agents suggest, unless `check` shows damage. */
 import type { Agent, Shown } from "../../entries/platform.ts"
 import type { Process } from "../../world/Process.ts"
 import type { World } from "../../world/World.ts"
@@ -59,8 +59,13 @@ export class OnCall {
     const isCopying = (one: Replica) => one.copyMillis > 0 && rightful.memberOf(one) !== undefined
     const isWrong = (one: Replica) => one.listsOnlyItself || (!rightful.isSound(one) && !isCopying(one))
     for (const replica of replicas.filter(isWrong)) {
-      if (!suggested("discard").some((handle) => handle === replica.name || handle === replica.host.name))
-        continue
+      const isSuggested = suggested("discard").some(
+        (handle) => handle === replica.name || handle === replica.host.name
+      )
+      // At rest no agent compares the data, so only her own `coterie check` shows this.
+      const isFoundByCheck =
+        this.#isCalm && replica.flaw === "damaged" && rightful.voters.includes(replica) && replica.isRunning
+      if (!isSuggested && !isFoundByCheck) continue
       if (!this.#isDue(replica, group)) continue
       this.#platform.rules.discarded.add(replica)
       await this.#run("discard", group, replica.name)
