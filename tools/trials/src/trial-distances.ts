@@ -74,7 +74,7 @@ const startAgent = (wan: Wan, node: number): void => {
   const config = {
     cluster: "trial",
     node: { id, stateFolder: id },
-    api: { ops: `${address}:7480` },
+    api: { ops: `${address}:7480`, allowPlaintext: true },
     peer: { listen: `${address}:7481` },
     membership: { mode: "swim", keys: [key], peers },
     backend: { kind: "etcd" },

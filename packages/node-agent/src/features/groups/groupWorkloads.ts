@@ -3,6 +3,8 @@ import { Membership } from "@coterie/membership"
 import type { Decided } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
+import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
+import { livingAgents } from "../../runtime/peers/gather.ts"
 import type { Workload } from "../drain/responses.ts"
 import type { WorkloadSource } from "../drain/Workloads.ts"
 import { checkGroupPin } from "./checkGroupPin.ts"
@@ -17,6 +19,8 @@ const byHand =
 export const groupWorkloads = Effect.gen(function* () {
   const { observer, placer } = yield* Groups
   const { members, self } = yield* Membership
+  const { all: engines } = yield* OpenEngines
+  const isPlatform = () => engines.some((engine) => engine.isHosted())
   const kind = "group"
   const on = Effect.fnUntraced(function* (node: string, { drained }: Decided) {
     const all = yield* members
@@ -26,7 +30,8 @@ export const groupWorkloads = Effect.gen(function* () {
     const led = view.groups.flatMap(({ group, replicas }): ReadonlyArray<Workload> => {
       const leader = replicas.find(({ role }) => role === "leader")
       if (leader === undefined || !nodesOf(leader).includes(node)) return []
-      if (leader.agents.length === 0)
+      // A platform's agent stops watching a replica that has moved, perhaps before the others have seen the next leader.
+      if (leader.agents.length === 0 && !(isPlatform() && livingAgents(all).includes(node)))
         return [
           { kind, name: group, stays: `${leader.id} has no live agent to move its leaders: start its agent` }
         ]

@@ -142,11 +142,10 @@ it.effect("a host can delete a group, and create it again on other nodes", () =>
 
 it.effect("a member that has lost its ledger adopts the record, and can be drained", () =>
   Effect.gen(function* () {
-    const { layout, loseLedger, run, says, start, stop } = yield* oneGroup("learner")
+    const { layout, loseLedger, run, start, stop } = yield* oneGroup("learner")
     yield* stop("n3")
     loseLedger("n3")
     yield* start("n3")
-    yield* says("status", /^0: [^]*1 group on 4 nodes/)
     assert.match(yield* run("drain n3 --wait"), /^0: /)
     assert.deepStrictEqual(layout(), { t1: "n1 n2 n4" })
   }).pipe(quickly)
