@@ -46,7 +46,12 @@ const startAll = Effect.fnUntraced(function* <const Id extends string>(
     members[id] = yield* start(network, id)
     yield* pass(1)
   }
-  for (const id of ids) assert.strictEqual(yield* Context.get(members[id], Swim).size, ids.length, id)
+  for (const id of ids) {
+    const { size } = Context.get(members[id], Swim)
+    // Gossip may miss a member, which then learns the news from a sync.
+    for (let seconds = 0; seconds < 60 && (yield* size) < ids.length; seconds++) yield* pass(1)
+    assert.strictEqual(yield* size, ids.length, id)
+  }
   return members
 })
 

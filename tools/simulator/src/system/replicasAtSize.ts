@@ -1,3 +1,4 @@
+/** Counts what the feature `replicas` costs at size: at rest, and to repair after the death of one node. */
 import { parseArgs } from "node:util"
 
 import { whole } from "../flags.ts"
@@ -5,7 +6,6 @@ import { bundle } from "./bundle.ts"
 import type * as Api from "./entries/platform.ts"
 import { unsettled } from "./promises/replicas.ts"
 import { replicas } from "./workloads/replicas.ts"
-/** Counts what the feature `replicas` costs at size: at rest, and to repair after the death of one node. */
 import { beside } from "./workloads/replicas/beside.ts"
 import { agentArgs, founderOn, Platform } from "./workloads/replicas/Platform.ts"
 import type { Host } from "./world/Host.ts"

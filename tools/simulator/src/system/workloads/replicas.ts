@@ -1,9 +1,9 @@
+/** Five agents move the replicas of a few groups, which suffer accidents. One machine begins empty, and one group is not theirs to change. */
 import type * as Api from "../entries/platform.ts"
 import { unsettled } from "../promises/replicas.ts"
 import type { Workload } from "../Workload.ts"
 import type { Host } from "../world/Host.ts"
 import type { World } from "../world/World.ts"
-/** Five agents move the replicas of a few groups, which suffer accidents. One machine begins empty, and one group is not theirs to change. */
 import { beside } from "./replicas/beside.ts"
 import { Fate } from "./replicas/Fate.ts"
 import { slowOpenMillis } from "./replicas/hazards.ts"

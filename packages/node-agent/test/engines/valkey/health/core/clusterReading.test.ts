@@ -27,6 +27,12 @@ const uses = (cluster: Recorded, id: string, part: number, fields = {}) =>
     { maxBytes: 1e8 }
   )
 
+/** The replica has the same keys. */
+const isFullWith = (cluster: Recorded, db0: string) => {
+  uses(cluster, "a", 1, { maxmemory_policy: "volatile-lru", db0 })
+  cluster.says("a2", { db0 })
+}
+
 const waitsForCopy = (cluster: Recorded) => {
   cluster.unlinks("a2")
   cluster.says("a", {}, { connectedReplicas: 1 })
@@ -104,14 +110,10 @@ describe("the findings about a Valkey Cluster", () => {
       },
       /^$/
     ],
-    [
-      "a full server whose keys expire",
-      (c) => uses(c, "a", 1, { maxmemory_policy: "volatile-lru", db0: "keys=9,expires=9" }),
-      /^$/
-    ],
+    ["a full server whose keys expire", (c) => isFullWith(c, "keys=9,expires=9"), /^$/],
     [
       "a full server whose keys never expire",
-      (c) => uses(c, "a", 1, { maxmemory_policy: "volatile-lru", db0: "keys=9,expires=0" }),
+      (c) => isFullWith(c, "keys=9,expires=0"),
       /^outage valkey.outOfMemory: a:6379 .* maxmemory 128mb$/
     ],
     [
