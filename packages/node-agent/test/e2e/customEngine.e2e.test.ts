@@ -79,7 +79,7 @@ it(
       loses: []
     })
     await eventually(
-      () => at("decommission", "b", "--dry-run"),
+      () => at("decommission", "b", "--dry-run", "--allow-fewer"),
       ({ code, stdout }) => code === 0 && stdout.includes("remove b from the list of a")
     )
 
@@ -107,7 +107,7 @@ it(
     )
 
     await eventually(
-      () => at("decommission", "b", "--dead"),
+      () => at("decommission", "b", "--dead", "--allow-fewer"),
       ({ code }) => code === 0
     )
     await eventually(
