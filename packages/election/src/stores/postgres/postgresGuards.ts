@@ -50,15 +50,18 @@ export const makeTakeOver = (client: PostgresClient, { explain }: PostgresTable)
     }
   })
 
+  let batches = 0
   const takeLocked = batched((claims: readonly [Claim, ...ReadonlyArray<Claim>]) => {
     const [{ holder, table }] = claims
+    // A statement that ends this batch's guards may outlast it, and must then leave those of the next batch alone.
+    const tag = `${holder} ${(batches += 1)}`
     const turnMillis = Math.ceil(roundMillis / claims.length)
     const taking = client.waitingForLocks(
-      claims.map((claim) => [...awaitLock(claim, turnMillis), unlessLocked(claim)])
+      claims.map((claim) => [...awaitLock(claim, turnMillis, tag), unlessLocked(claim)])
     )
     return Effect.raceFirst(
       explain(taking),
-      unblock(terminateGuards(table, holder, Math.max(...claims.map(leaseMillisOf))))
+      unblock(terminateGuards(table, tag, Math.max(...claims.map(leaseMillisOf))))
     )
   })
 
@@ -89,12 +92,16 @@ const unlessLocked = ({ name, table, ...claim }: Claim): SqlStatement => {
 
 /**
  * Locks the lease while it is as the claim supposes, or gives up after `millis`. Only a `DO` block can survive that timeout, and text reaches
- * it safely only as a setting. The holder comes first, for `terminateGuards`: PostgreSQL shows only the start of a query.
+ * it safely only as a setting. The batch's tag comes first, for `terminateGuards`: PostgreSQL shows only the start of a query.
  */
-const awaitLock = ({ from, holder, name, table }: Claim, millis: number): ReadonlyArray<SqlStatement> => [
+const awaitLock = (
+  { from, name, table }: Claim,
+  millis: number,
+  tag: string
+): ReadonlyArray<SqlStatement> => [
   {
     sql: "SELECT ?1, set_config('coterie.lease', ?2, true), set_config('lock_timeout', ?3, true)",
-    parameters: [holder, name, `${millis}ms`]
+    parameters: [tag, name, `${millis}ms`]
   },
   {
     sql: `DO $await_lock$ BEGIN
@@ -107,10 +114,10 @@ const awaitLock = ({ from, holder, name, table }: Claim, millis: number): Readon
 ]
 
 /**
- * Ends the sessions whose row lock blocks the takeovers that begin with the one by `holder`, if their transaction is older than `ageMillis` or
+ * Ends the sessions whose row lock blocks the takeovers with this tag, if their transaction is older than `ageMillis` or
  * its age is hidden from this user. Only `SELECT ... FOR` takes a RowShareLock, so a migration is left alone.
  */
-const terminateGuards = (table: string, holder: string, ageMillis: number): SqlStatement => ({
+const terminateGuards = (table: string, tag: string, ageMillis: number): SqlStatement => ({
   sql: `SELECT pid, pg_terminate_backend(pid) FROM (
     SELECT DISTINCT guard.pid FROM pg_stat_activity waiting, pg_stat_activity guard, pg_locks
     WHERE waiting.wait_event = 'transactionid' AND strpos(waiting.query, quote_literal(?1::text)) > 0
@@ -118,7 +125,7 @@ const terminateGuards = (table: string, holder: string, ageMillis: number): SqlS
       AND pg_locks.pid = guard.pid AND relation = to_regclass(?2) AND mode = 'RowShareLock'
       AND coalesce(guard.xact_start < clock_timestamp() - ?3 * interval '1 millisecond', true)
   ) guards`,
-  parameters: [holder, table, ageMillis]
+  parameters: [tag, table, ageMillis]
 })
 
 /** Gives a session time to end. Within a transaction, `pg_stat_activity` would not show what the takeover waits for next. */
