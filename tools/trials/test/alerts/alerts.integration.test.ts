@@ -21,6 +21,7 @@ import { bundleAgent } from "../../src/harness/bundleAgent.ts"
 
 const suite = "the shipped alerts and dashboard"
 const folder = join(import.meta.dirname, "../../../../deploy/prometheus")
+const platform = join(folder, "../../examples/platform.ts")
 const rules = readFileSync(join(folder, "alerts.yml"), "utf8")
 const gates = [
   ...(["prometheus", "rqlite", "valkey"] as const).map((engine) => requireEngine(engine, suite)),
@@ -72,7 +73,14 @@ describe.skipIf(!gates.every(({ available }) => available))("the shipped alerts 
         .replace(/ --endpoint .*/, "")
         .replaceAll(/{{.*?}}/g, "name")
         .split(" ")
-      const { status } = spawnSync(process.execPath, [bin, ...words, "--endpoint", `127.0.0.1:${port}`])
+      // Only a program with the replicas feature has that feature's commands and metrics.
+      const program = words.includes("replicas") ? ["--conditions=@coterie/source", platform] : [bin]
+      const { status } = spawnSync(process.execPath, [
+        ...program,
+        ...words,
+        "--endpoint",
+        `127.0.0.1:${port}`
+      ])
       assert.strictEqual(status, 3, `${command} should get as far as asking the agent`)
     }
   })

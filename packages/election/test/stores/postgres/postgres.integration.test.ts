@@ -53,7 +53,7 @@ const database = Effect.fnUntraced(function* (name: string) {
 
 const claim = { from: undefined, holder: "a#1", ttlMillis: 5000, epochMin: 1 }
 
-const start = (call) => Effect.forkChild(call, { startImmediately: true })
+const start = <A, E>(call: Effect.Effect<A, E>) => Effect.forkChild(call, { startImmediately: true })
 
 /** What the last release did at its first use. */
 const oldTable = (schema: string) =>

@@ -68,7 +68,7 @@ const largeTransaction = `PRAGMA cache_size = 1; BEGIN;
 
 it.live.each(
   ["DELETE", "TRUNCATE", "PERSIST", "MEMORY", "WAL"].flatMap((journal) =>
-    openings.map(([name, open]) => [name, journal, open])
+    openings.map(([name, open]) => [name, journal, open] as const)
   )
 )("%s changes nothing in a file that the other driver has open in the mode %s", ([, journal, open]) =>
   Effect.gen(function* () {

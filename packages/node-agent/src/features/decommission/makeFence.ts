@@ -20,7 +20,7 @@ export const makeFence = ({ leadership }: Pick<Election["Service"], "leadership"
     const { leader, term } = yield* leadership
     highest = Math.max(highest, token, leader === undefined ? 0 : term)
     if (token < highest)
-      yield* Effect.fail({
+      return yield* Effect.fail({
         problem: `the step has the fencing token ${token}, and an agent has seen ${highest}`,
         remedy: "the agents' next leader goes on; if the election has lost its state, restart the agents"
       })

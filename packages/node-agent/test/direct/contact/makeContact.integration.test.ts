@@ -141,20 +141,20 @@ it.live(
 )
 
 it.live(
-  "a given address at which another engine answers counts as unanswered",
+  "a given address that cannot be read, or at which another engine answers, counts as unanswered",
   () =>
     Effect.gen(function* () {
-      const [nats, alias] = [yield* natsPort, yield* natsPort]
+      const [nats, greeter] = [yield* natsPort, yield* natsPort]
       const etcd = yield* listen((socket) =>
         socket.once("data", () =>
           socket.end('HTTP/1.0 200 OK\r\nAccess-Control-Allow-Origin: *\r\n\r\n{"etcdserver":"3.7.0"}')
         )
       )
-      const findUnanswered = yield* probeAddresses(endpointsOf(nats, alias, etcd), yield* contactAt(nats))
+      const findUnanswered = yield* probeAddresses(endpointsOf(nats, greeter, etcd), yield* contactAt(nats))
       const unanswered = yield* findUnanswered({ members: [], groups: [], findings: [], unchecked: [] })
       assert.deepStrictEqual(
-        unanswered?.map(({ detail }) => detail.split(";")[0]),
-        [`${etcd} is etcd, not NATS`]
+        unanswered?.map(({ detail }) => detail.split(/;| \(/)[0]),
+        [`NATS at ${greeter} cannot be read`, `${etcd} is etcd, not NATS`]
       )
     }).pipe(Effect.provide(NodeServices.layer)),
   slow

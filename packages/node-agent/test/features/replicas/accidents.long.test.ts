@@ -105,7 +105,7 @@ it.effect("a replica that has seen a later term keeps its data after the new clu
   Effect.gen(function* () {
     const fleet = yield* oneGroup("learner", { replaceAfter: "1h" })
     const { cutOff, reconnect, replicas, says, splitOff, state, steps } = fleet
-    const restart = Effect.fnUntraced(function* (leader) {
+    const restart = Effect.fnUntraced(function* (leader: { isRunning: boolean }) {
       for (const isRunning of [false, true]) {
         leader.isRunning = isRunning
         yield* Effect.sleep("6 seconds")

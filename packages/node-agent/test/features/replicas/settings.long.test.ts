@@ -18,7 +18,11 @@ const flags = [
 const moved = { t1: "n1 n2 n4" }
 
 /** `onStart` runs in place of the start of a replica on n4; it gets the command, the real start, and the replica. */
-const draining = Effect.fnUntraced(function* (joinsAs, state = {}, onStart = (_, start, __) => start()) {
+const draining = Effect.fnUntraced(function* (
+  joinsAs: "learner" | "voter",
+  state = {},
+  onStart = (_, start, __) => start()
+) {
   const fleet = yield* makeFleet(joinsAs)
   Object.assign(fleet.state, { launch: { flags, listeners: [] }, damaged: [] }, state)
   const commands: Array<string> = []

@@ -24,7 +24,7 @@ const delegateAt = (leadership) => {
       noteHandOver: (one) => Effect.sync(() => (noted.push(one), () => Effect.sync(() => noted.pop())))
     }
   }
-  const step = Effect.fnUntraced(function* (token) {
+  const step = Effect.fnUntraced(function* (token: number | undefined) {
     const sent = []
     const send = (change) => Effect.sync(() => (sent.push(change._tag), { _tag: "Accepted" }))
     const view = { reading: { group: "db", leader: "n1", joinsAs: "learner", members }, send }
@@ -50,7 +50,7 @@ it.effect(
     Effect.gen(function* () {
       const { noted, step } = delegateAt({ leader: "n2", term: 6 })
       assert.match(yield* step(5), /^the step has the fencing token 5/)
-      const expired = Effect.provideService(step(6), LeaderLease, { check: Effect.fail("lost") })
+      const expired = Effect.provideService(step(6), LeaderLease, { check: Effect.fail("lost") } as never)
       assert.strictEqual(yield* expired, "this agent no longer leads")
       assert.isEmpty(noted)
       yield* step(6)
