@@ -61,7 +61,12 @@ export { type ElectingGroup, ElectionGate } from "./sweep/ElectionGate.ts"
 export { layerKickOnMembershipChange } from "./sweep/KickOnMembershipChange.ts"
 export { DispatchFailed, MigrationDispatcher, PlannedMove } from "./sweep/MigrationDispatcher.ts"
 export type { Replica } from "./replicas/core/GroupFacts.ts"
-export { ReplicaHost } from "./replicas/ReplicaHost.ts"
+export {
+  type FoundingSource,
+  type GroupFounder,
+  ReplicaHost,
+  type ReplicaSpec
+} from "./replicas/ReplicaHost.ts"
 export { Placement, PlacementUnavailable } from "./sweep/Placement.ts"
 export { Planner, planShards, SnapshotInvalid } from "./Planner.ts"
 export { PlannerOptions, type PlannerOptionsInput } from "./planner/PlannerOptions.ts"

@@ -6,6 +6,36 @@ import { Context } from "effect"
 
 import type { Replica } from "./core/GroupFacts.ts"
 
+/** What the agents' list of groups says about a new replica. The host keeps it with the replica's data, and lists it unchanged. */
+export interface ReplicaSpec {
+  /** The group's id. A group that is created again or recovered has a new one. */
+  readonly id: string
+  readonly profile: string
+  /** It replaces a broken replica, so Coterie does not rebuild it if it breaks too. */
+  readonly isRebuilt?: boolean | undefined
+}
+
+/** The data with which a group begins. */
+export type FoundingSource =
+  | { readonly _tag: "empty" }
+  /** The stream fails if the upload is cut off. */
+  | { readonly _tag: "backup"; readonly bytes: AsyncIterable<Uint8Array> }
+  /** Another replica on this node, running or not. The host stops it for good, and keeps its directory. */
+  | { readonly _tag: "survivor"; readonly replica: Replica }
+
+/** What a host needs for `coterie group create`, and for a recovery without the operator's own steps. */
+export interface GroupFounder {
+  /** The profiles that this node can run. */
+  profiles(): Promise<ReadonlyArray<string>>
+  /**
+   * Starts a prepared replica as the only voter of a new cluster, and resolves once it serves all data of the source, with warnings for the
+   * operator. Until then `list` shows it as not running, also after a crash. It is called once for a replica, and may take minutes.
+   */
+  found(replica: Replica, source: FoundingSource): Promise<ReadonlyArray<string> | void>
+  /** The last entry in the replica's Raft log, or undefined if that cannot be read. The replica may have no leader. */
+  lastEntry(replica: Replica): Promise<{ readonly term: number; readonly index: number } | undefined>
+}
+
 /**
  * The replicas on this node. Any method may be called again after a crash or a timeout, so repeating it must do no harm. A method that
  * throws, hangs or returns nonsense causes a finding and a backoff.
@@ -22,6 +52,9 @@ export class ReplicaHost extends Context.Service<
           readonly isRunning: boolean
           /** It cannot run on the data that it has. Coterie rebuilds such a voter after `replicas.replaceAfter`. */
           readonly isBroken?: boolean | undefined
+          /** It runs with an earlier version of its profile. */
+          readonly isOutdated?: boolean | undefined
+          readonly spec?: ReplicaSpec | undefined
           readonly load?: Readonly<Record<string, number>> | undefined
           /** The bytes that it takes on the disk. Without it, only the disk's present use is judged. */
           readonly sizeBytes?: number | undefined
@@ -29,7 +62,7 @@ export class ReplicaHost extends Context.Service<
       >
     >
     /** Reserves a directory and addresses that no other replica has, and starts nothing. A repeated call returns the same replica. */
-    prepare(group: string, name: string): Promise<Replica>
+    prepare(group: string, name: string, spec?: ReplicaSpec): Promise<Replica>
     /** Starts the replica on the data that it has. Run `command` in the replica's directory: its path for the data is relative. */
     start(
       replica: Replica,
@@ -37,8 +70,10 @@ export class ReplicaHost extends Context.Service<
     ): Promise<void>
     /** Resolves once the replica's process has ended. Kill a process that hangs, so that the call returns within `replicas.hostTimeout`. */
     stop(replica: Replica): Promise<void>
-    /** Deletes the data of a stopped replica. */
-    destroy(replica: Replica): Promise<void>
+    /** Deletes the data of a stopped replica. `isReplaced`: its group has all of that data, which is not so after a `delete` or a `discard`. */
+    destroy(replica: Replica, how?: { readonly isReplaced: boolean }): Promise<void>
+    /** With it, the agents keep a list of groups themselves, beside those of `wanted`. */
+    readonly founder?: GroupFounder | undefined
     /** `start` adds the group's settings itself. Then `command` has no flag of the other members, and no difference blocks a vote. */
     readonly suppliesSettings?: boolean | undefined
     /** How busy this node is, from 0 to 1. Without it, balancing never waits. */

@@ -18,6 +18,8 @@ const intentFields = {
 
 const Flag = Schema.optional(Schema.Boolean)
 
+export const Spec = Schema.Struct({ id: Schema.String, profile: Schema.String, isRebuilt: Flag })
+
 /** One link in the chain of a group's confirmed memberships. */
 const Identity = Schema.Struct({
   id: Schema.String,
@@ -130,6 +132,8 @@ const NodeReport = Schema.Struct({
       isRunning: Schema.Boolean,
       isStarting: Schema.Boolean,
       isBroken: Flag,
+      isOutdated: Flag,
+      spec: Schema.optional(Spec),
       settings: Schema.optional(ReplicaSettings),
       load: Schema.optional(Schema.Record(Schema.String, Schema.Finite)),
       sizeBytes: Schema.optional(Schema.Finite),

@@ -4,6 +4,7 @@ import { Duration, Effect, Schema } from "effect"
 
 import { formatDuration, httpOrigin, matching, name } from "../../../config/configValues.ts"
 import type { Settings } from "../config.ts"
+import { Spec } from "../messages.ts"
 
 const replicaFields = {
   group: name(128),
@@ -27,6 +28,8 @@ const Listed = Schema.Array(
     ...replicaFields,
     isRunning: Schema.Boolean,
     isBroken: Schema.optional(Schema.Boolean),
+    isOutdated: Schema.optional(Schema.Boolean),
+    spec: Schema.optional(Spec),
     load: Schema.optional(Load),
     sizeBytes: Schema.optional(Bytes)
   })
