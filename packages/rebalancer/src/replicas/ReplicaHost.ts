@@ -70,6 +70,11 @@ export class ReplicaHost extends Context.Service<
     ): Promise<void>
     /** Resolves once the replica's process has ended. Kill a process that hangs, so that the call returns within `replicas.hostTimeout`. */
     stop(replica: Replica): Promise<void>
+    /**
+     * Starts a new process for a replica that should be running, with its current profile. If the agent dies meanwhile, the replica still comes
+     * back. It rejects before it stops anything if the profile cannot be run.
+     */
+    restart?(replica: Replica): Promise<void>
     /** Deletes the data of a stopped replica. `isReplaced`: its group has all of that data, which is not so after a `delete` or a `discard`. */
     destroy(replica: Replica, how?: { readonly isReplaced: boolean }): Promise<void>
     /** With it, the agents keep a list of groups themselves, beside those of `wanted`. */
