@@ -60,7 +60,7 @@ export const makeRecordKeeper = Effect.fnUntraced(function* ({ identities, repor
     }
     for (const node of sources.nodes.values()) {
       const all = [...node.holdings.keys()].flatMap((group) =>
-        assignmentsAt(node, group, sources.groups.get(group))
+        assignmentsAt(node, group, sources.groups.get(group), sources)
       )
       if (all.length > 0)
         yield* FiberMap.run(sending, node.id, reports.assign(node.id, firstBatch(all)), {

@@ -7,6 +7,7 @@ import { Turns } from "../../drain/Turns.ts"
 import { groupThatLists } from "../core/addresses.ts"
 import type { Task } from "../core/agenda.ts"
 import { describeMove } from "../core/describeMove.ts"
+import { votersKnownTo } from "../core/doubts.ts"
 import { mustStop } from "../core/identify.ts"
 import { type GroupPicture, pictureGroup } from "../core/picture.ts"
 import { responds, type Sources } from "../core/Sources.ts"
@@ -97,7 +98,10 @@ const replicasFor = (picture: GroupPicture, sources: Sources): GroupFacts["repli
   const { doubts, identity, intents, kept, replicas } = picture
   return replicas.flatMap((reported) => {
     const { name } = reported
-    const replica = { ...reported, wasMember: identity?.removed.some((one) => one.name === name) }
+    // The chain knows no removal from before its first link, but the replica still lists itself.
+    const wasMember =
+      identity?.removed.some((one) => one.name === name) === true || votersKnownTo(reported)?.includes(name)
+    const replica = { ...reported, wasMember }
     // An operator has given it up, whichever leader it follows.
     if (identity?.discarded.includes(name) === true) return [{ ...replica, follows: undefined }]
     if (kept.has(name) || doubts.has(name)) return []

@@ -1,15 +1,16 @@
 /** Compares the nodes' records with the coordinator's picture, and says which records must change. */
 import type { Assignment, Identity, ReplicaRecord } from "../messages.ts"
 import { hasOtherId, type ReportedReplica } from "./doubts.ts"
-import { agree } from "./identity.ts"
+import { agree, keepsMajority } from "./identity.ts"
 import type { GroupPicture } from "./picture.ts"
-import type { NodePicture, Sources } from "./Sources.ts"
+import { type NodePicture, nodeOfMember, responds, type Sources } from "./Sources.ts"
 
 /** The changes to one node's records of one group. `group` is undefined if no host lists or wants it. */
 export const assignmentsAt = (
   node: NodePicture,
   name: string,
-  group: GroupPicture | undefined
+  group: GroupPicture | undefined,
+  sources: Sources
 ): ReadonlyArray<Assignment> => {
   const holding = node.holdings.get(name)
   if (holding === undefined || node.keepsRecords !== true || node.state !== "up") return []
@@ -21,22 +22,26 @@ export const assignmentsAt = (
   )
   return [
     ...ended.map((record) => ({ group: name, name: record.name, hasEnded: true })),
-    ...(isManaged ? holding.replicas.flatMap((replica) => assignmentOf(replica, group) ?? []) : [])
+    ...(isManaged ? holding.replicas.flatMap((replica) => assignmentOf(replica, group, sources) ?? []) : [])
   ]
 }
 
 /** By node, without the nodes whose records of the group are current. */
-export const assignmentsOf = (group: GroupPicture, { nodes }: Sources) =>
-  [...nodes.values()]
-    .map((node) => [node.id, assignmentsAt(node, group.group, group)] as const)
+export const assignmentsOf = (group: GroupPicture, sources: Sources) =>
+  [...sources.nodes.values()]
+    .map((node) => [node.id, assignmentsAt(node, group.group, group, sources)] as const)
     .filter(([, assignments]) => assignments.length > 0)
 
-const assignmentOf = (replica: ReportedReplica, group: GroupPicture): Assignment | undefined => {
+const assignmentOf = (
+  replica: ReportedReplica,
+  group: GroupPicture,
+  sources: Sources
+): Assignment | undefined => {
   const { doubts, identity, kept } = group
   const { name, record } = replica
   const isDoubtful = doubts.has(name) || kept.has(name) ? true : undefined
   const joined =
-    identity !== undefined && joins(replica, identity, group)
+    identity !== undefined && joins(replica, identity, group) && isEstablished(identity, group, sources)
       ? { id: identity.id, epoch: identity.epoch }
       : record?.joined
   const isCurrent =
@@ -46,6 +51,25 @@ const assignmentOf = (replica: ReportedReplica, group: GroupPicture): Assignment
 
 const isSame = (one: ReplicaRecord["joined"], other: ReplicaRecord["joined"]): boolean =>
   one?.id === other?.id && one?.epoch === other?.epoch
+
+/**
+ * No replica joins an id before a majority of the voters has stored it. Otherwise the next coordinator might not find the id and make another,
+ * and the replica would belong to an earlier group.
+ */
+const isEstablished = (identity: Identity, { records }: GroupPicture, { nodes }: Sources): boolean => {
+  const holders = records.filter((record) => record.identity?.id === identity.id)
+  if (identity.isRecovered === true || holders.some(({ joined }) => joined?.id === identity.id)) return true
+  const names = holders.map(({ name }) => name)
+  // A member that is not ours stores nothing, and neither does an agent of an earlier release.
+  const couldStore = (voter: string) => {
+    const node = nodes.get(nodeOfMember(voter, nodes) ?? "")
+    return node !== undefined && (node.keepsRecords === true || !responds(node))
+  }
+  return (
+    keepsMajority(identity.voters, names) ||
+    identity.voters.filter(couldStore).every((voter) => names.includes(voter))
+  )
+}
 
 /** A member without this id adopts it once it follows the group's leader. A new replica gets it before it starts. */
 const joins = (replica: ReportedReplica, identity: Identity, { doubts, intents }: GroupPicture): boolean => {

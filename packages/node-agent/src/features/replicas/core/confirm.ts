@@ -1,4 +1,6 @@
 /** Decides whether a reading is one of this group, and what it adds to the group's identity. */
+import { listed } from "@coterie/election/rules"
+
 import type { Identity } from "../messages.ts"
 import { hasOtherId, type ReportedReplica, votersKnownTo } from "./doubts.ts"
 import {
@@ -11,7 +13,7 @@ import {
   withoutRemovalOf
 } from "./identity.ts"
 import type { GroupPicture } from "./picture.ts"
-import { mayExist, nodeOfMember, type Sources } from "./Sources.ts"
+import { mayExist, nodeOfMember, responds, type Sources } from "./Sources.ts"
 
 /** What counts here of a reading that a majority has confirmed. */
 export interface Reading {
@@ -42,7 +44,11 @@ export const confirm = (
   const { doubts, identity, latestIdentity, replicas } = group
   const confirmed = { ...confirmedBy(reading, sources), addresses: addressesIn(reading, group) }
   if (identity === undefined)
-    return whyNoFirstId(confirmed, group) ?? newIdentity(confirmed, latestIdentity, origin)
+    return (
+      whyNoFirstId(confirmed, group) ??
+      whyNoIdYet(confirmed, sources) ??
+      newIdentity(confirmed, latestIdentity, origin)
+    )
   if (!continues(confirmed, identity, group))
     return `its reading has ${theVoters(confirmed.voters)}, but the group has ${theVoters(identity.voters)}`
   const doubt = doubts.get(reading.leader ?? "")
@@ -106,4 +112,13 @@ const whyNoFirstId = ({ members, voters }: Confirmed, group: GroupPicture): stri
       return `${found}, but ${name} may belong to a larger cluster`
   }
   return undefined
+}
+
+/** An id binds once a majority of the voters has stored it, or all that are ours. Such nodes may know one that this coordinator has not seen. */
+const whyNoIdYet = ({ voters }: Confirmed, { nodes }: Sources): string | undefined => {
+  const ours = voters.flatMap((name) => nodes.get(nodeOfMember(name, nodes) ?? "") ?? [])
+  const unheard = ours.filter((node) => !responds(node) && !node.isWrittenOff).map(({ id }) => id)
+  return 2 * unheard.length > voters.length || (ours.length > 0 && unheard.length === ours.length)
+    ? `its id is unknown, and no agent responds on ${listed(unheard)}`
+    : undefined
 }

@@ -1,0 +1,62 @@
+/** Two coordinators in a row may each hear only some of a group's nodes. They must not leave its replicas with two ids. */
+import { assert, it } from "vitest"
+
+import { factsOf } from "../../../../src/features/replicas/coordinator/takeStep.ts"
+import { assignmentsOf } from "../../../../src/features/replicas/core/assignments.ts"
+import { confirm } from "../../../../src/features/replicas/core/confirm.ts"
+import { newIdentity } from "../../../../src/features/replicas/core/identity.ts"
+import { pictureGroup } from "../../../../src/features/replicas/core/picture.ts"
+import { holdingsOf } from "../../../../src/features/replicas/core/Sources.ts"
+
+const voters = ["n1", "n2", "n3"]
+const origin = { token: 1, now: 0, random: 0 }
+const identity = newIdentity({ voters, members: voters, addresses: [] }, undefined, origin)
+const view = { leader: "n1", term: 1, voters, learners: [] }
+
+/** A node is `dead`, of an `earlier` release, `blank`, or has `stored` the id. */
+const nodeOf = (id, state) => {
+  if (state === "dead") return { id, state, holdings: new Map() }
+  const replicas = [{ group: "t1", name: id, isRunning: true, view }]
+  const records = state === "stored" ? [{ group: "t1", name: id, identity }] : []
+  const holdings = holdingsOf(id, { replicas, records, intents: [], retired: [], admitted: [] })
+  return { id, state: "up", keepsRecords: state !== "earlier", holdings }
+}
+
+const lookAt = (...states) => {
+  const sources = {
+    nodes: new Map(voters.map((id, index) => [id, nodeOf(id, states[index])])),
+    wanted: new Map([["t1", 3]]),
+    tracks: new Map(),
+    identities: new Map()
+  }
+  return [pictureGroup("t1", sources), sources] as const
+}
+
+const joiners = (...states) =>
+  assignmentsOf(...lookAt(...states)).flatMap(([node, [{ joined }]]) => (joined === undefined ? [] : node))
+
+const firstId = (...states) =>
+  confirm(
+    { leader: "n1", members: voters.map((name) => ({ name, isVoter: true })) },
+    ...lookAt(...states),
+    origin
+  )
+
+it("no replica joins an id before a majority of the voters has stored it", () => {
+  assert.deepStrictEqual(joiners("stored", "blank", "dead"), [])
+  assert.deepStrictEqual(joiners("stored", "stored", "dead"), ["n1", "n2"])
+})
+
+it("agents of an earlier release do not keep the others from joining", () => {
+  assert.deepStrictEqual(joiners("stored", "earlier", "earlier"), ["n1"])
+})
+
+it("a group gets no id while the agents of a majority of its voters may know one", () => {
+  assert.include(firstId("blank", "dead", "dead"), "no agent responds on n2 and n3")
+  assert.deepStrictEqual(firstId("blank", "blank", "dead"), identity)
+})
+
+it("a replica that lists itself was a member, although the chain began after its removal", () => {
+  const { replicas } = factsOf({ group: "t1", wanted: 3 }, ...lookAt("stored", "stored", "blank"), 0)
+  assert.isTrue(replicas.find(({ name }) => name === "n3").wasMember)
+})
