@@ -1,7 +1,8 @@
 /** Runs a command line: arguments in, output and exit code out. */
-import { Cause, Console, Context, Effect, Exit, Runtime } from "effect"
-import { CliConfig, CliError, CliOutput, Command } from "effect/cli"
+import { Cause, Console, Context, Effect, Exit, Option, Predicate, Runtime } from "effect"
+import { CliConfig, CliError, CliOutput, Command, CommandSpec } from "effect/cli"
 
+import { missingCommands } from "../core/missingCommands.ts"
 import type { commandLine } from "./commandLine.ts"
 import { CliFailure, exitCode } from "./exit.ts"
 import { printHelp } from "./help/commands.ts"
@@ -16,15 +17,25 @@ type Root = ReturnType<typeof commandLine>
 export const runCommandLine = Effect.fnUntraced(function* (root: Root, args: ReadonlyArray<string>) {
   const console = yield* Console.Console
   let hasPrinted = false as boolean
-  const log = (...words: ReadonlyArray<unknown>) => {
-    hasPrinted = true
-    console.log(...words)
+  const noteMissing = makeNotes(root, (note) => console.error(note))
+  const own: Partial<Console.Console> = {
+    log: (...words: ReadonlyArray<unknown>) => {
+      hasPrinted = true
+      console.log(...words)
+      noteMissing(words)
+    },
+    error: (...words: ReadonlyArray<unknown>) => {
+      console.error(...words)
+      noteMissing(words)
+    }
   }
   const version = Context.getUnsafe(root.annotations, Version)
   const exit = yield* Command.runWith(root, { version })(joinDurations(root, args)).pipe(
     Effect.provideService(
       Console.Console,
-      new Proxy(console, { get: (all, name): unknown => (name === "log" ? log : Reflect.get(all, name)) })
+      new Proxy(console, {
+        get: (all, name): unknown => Reflect.get(Object.hasOwn(own, name) ? own : all, name)
+      })
     ),
     Effect.provideService(CliOutput.Presenter, presenterOf(root)),
     Effect.provideService(CliConfig.CliConfig, { builtIns }),
@@ -36,10 +47,24 @@ export const runCommandLine = Effect.fnUntraced(function* (root: Root, args: Rea
   const message = withoutPasswords(text, args)
   // A configuration has a line for each problem: each begins like the others.
   yield* Console.error(message.replace(/^/gm, "coterie: "))
+  noteMissing([message])
   if (wantsJson(args) && !hasPrinted)
     yield* Console.log(JSON.stringify({ schema: "error/v1", exitCode: code, message }))
   return code
 })
+
+/** Makes a function that reads what was printed. It prints one note for each recommended command that this program lacks. */
+const makeNotes = (root: Root, print: (note: string) => void) => {
+  const noted = new Set<string>()
+  const has = (command: string) =>
+    Option.isSome(CommandSpec.resolve(root, [root.name, ...command.split(" ")], { builtIns }))
+  return (words: ReadonlyArray<unknown>): void => {
+    for (const sentence of missingCommands(words.filter(Predicate.isString).join(" "), has)) {
+      if (!noted.has(sentence)) print(`note: ${sentence}`)
+      noted.add(sentence)
+    }
+  }
+}
 
 const presenterOf = (root: Root): CliOutput.Presenter => ({
   present: (event) => {

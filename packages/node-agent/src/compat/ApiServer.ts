@@ -46,7 +46,10 @@ const servicesOf = Effect.fnUntraced(function* (blocks: AgentBlocks["Service"]) 
     Context.add(Reachability, reachability),
     // The routes only read events and start no task.
     Context.add(EventLog, { ...blocks.events, record: () => Effect.void }),
-    Context.add(Status, makeStatus(Effect.succeed(blocks.config.diagnosis.ignore))),
+    Context.add(
+      Status,
+      makeStatus(Effect.succeed(blocks.config.diagnosis.ignore), (finding) => finding)
+    ),
     Context.add(AgentElection, {
       clusterLeader,
       election,

@@ -26,6 +26,7 @@ import { listenForProbes } from "./health/listenForProbes.ts"
 import { processMetrics } from "./processMetrics.ts"
 import { serveRuntime } from "./serveRuntime.ts"
 import { followMuted } from "./status/followMuted.ts"
+import { noteMissingCommands } from "./status/noteMissingCommands.ts"
 import { makeStatus, Status } from "./status/Status.ts"
 import { watchProblems } from "./status/watchProblems.ts"
 import { watchLoops } from "./watchLoops.ts"
@@ -61,7 +62,10 @@ const runtimeLayer = (features: ReadonlyArray<Feature>, config: RuntimeConfig, p
     Layer.provideMerge([
       Layer.effect(EventLog, makeEventLog),
       Layer.sync(Routes, makeRoutes),
-      Layer.effect(Status, Effect.map(followMuted(features), makeStatus))
+      Layer.effect(
+        Status,
+        Effect.map(followMuted(features), (muted) => makeStatus(muted, noteMissingCommands(features)))
+      )
     ]),
     Layer.provideMerge([
       Layer.succeed(CurrentConfig, config),

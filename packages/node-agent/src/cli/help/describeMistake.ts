@@ -1,6 +1,7 @@
 /** The parser's errors in the words of the help. */
 import type { CliError, CommandSpec } from "effect/cli"
 
+import { featureOfCommand } from "../../core/missingCommands.ts"
 import { nearestWord } from "../../core/nearestWord.ts"
 import { argumentName, usedFlags, valueName } from "./commandSpecs.ts"
 
@@ -18,7 +19,7 @@ const describeMistake = (spec: CommandSpec.Spec, error: CliError.NonShowHelpErro
   const command = spec.path.join(" ")
   switch (error._tag) {
     case "UnknownSubcommand":
-      return `${command} has no command ${JSON.stringify(error.subcommand)}${orMeant(error.suggestions)}`
+      return `${command} has no command ${JSON.stringify(error.subcommand)}${ownerOf(spec, error.subcommand) ?? orMeant(error.suggestions)}`
     case "UnrecognizedOption":
       return `${command} has no flag ${error.option}${orMeant(similarFlags(spec, error.option))}`
     case "UnexpectedArgument":
@@ -34,6 +35,11 @@ const describeMistake = (spec: CommandSpec.Spec, error: CliError.NonShowHelpErro
     case "ValidationError":
       return error.message
   }
+}
+
+const ownerOf = ({ path }: CommandSpec.Spec, name: string): string | undefined => {
+  const feature = featureOfCommand.get([...path.slice(1), name].join(" "))
+  return feature === undefined ? undefined : `; it needs the feature ${feature}`
 }
 
 const orMeant = (guesses: ReadonlyArray<string>): string =>

@@ -55,13 +55,26 @@ const orFinding = <A>(part: string, read: Effect.Effect<A>) => {
   )
 }
 
-export const makeStatus = (mutedCodes: Effect.Effect<ReadonlyArray<string>>): Status["Service"] => {
+/** Every finding of a source passes through `complete`, so the status, the events and the log all say the same. */
+export const makeStatus = (
+  mutedCodes: Effect.Effect<ReadonlyArray<string>>,
+  complete: (finding: Finding) => Finding
+): Status["Service"] => {
   const fields = new Map<string, Effect.Effect<Fields>>()
   const sources = new Map<string, FindingSource>()
   const startFields = {}
   let retired: Effect.Effect<ReadonlyArray<string>> = Effect.succeed([])
+  const completed = <A extends { readonly findings: ReadonlyArray<Finding> }>(report: A): A => ({
+    ...report,
+    findings: report.findings.map(complete)
+  })
   const reportFindings = (name: string, { read, watch }: FindingSource) =>
-    Effect.sync(() => void sources.set(name, { read: orFinding(`the problems of "${name}"`, read), watch }))
+    Effect.sync(() => {
+      sources.set(name, {
+        read: orFinding(`the problems of "${name}"`, Effect.map(read, completed)),
+        watch: watch && ((report) => watch((checked) => report(completed(checked))))
+      })
+    })
   return {
     show: ({ name }, read) => {
       const field = Effect.map(read, (value): Fields => ({ values: { [name]: value }, findings: [] }))

@@ -1,0 +1,23 @@
+/** Keeps remedies honest in an agent that has only some of the features. */
+import type { Finding } from "@coterie/election"
+
+import { missingCommands } from "../../core/missingCommands.ts"
+import type { Feature } from "../../Feature.ts"
+import { sentenceOf } from "./core/sentencesOf.ts"
+
+/** Makes a function that completes a finding's remedy. If it names a command that these features lack, it then names the feature too. */
+export const noteMissingCommands = (features: ReadonlyArray<Feature>): ((finding: Finding) => Finding) => {
+  const commands = new Set(
+    features.flatMap((feature) => [
+      ...[...(feature.commands ?? []), ...(feature.commandsFor?.(features) ?? [])].map(({ name }) => name),
+      ...Object.entries(feature.subcommands ?? {}).flatMap(([parent, children]) =>
+        children.map(({ name }) => `${parent} ${name}`)
+      )
+    ])
+  )
+  return (finding) => {
+    const missing = missingCommands(sentenceOf(finding), (command) => commands.has(command)).join("; ")
+    if (missing === "") return finding
+    return { ...finding, remedy: finding.remedy === undefined ? missing : `${finding.remedy} (${missing})` }
+  }
+}
