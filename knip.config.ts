@@ -4,7 +4,7 @@ import { read } from "./tools/repository/src/Sources.ts"
 /** The public files that only an old import path leads to. knip finds the others in the manifest. */
 const oldSources = (name: string) => {
   const manifest = read(`packages/${name}/package.json`)
-  return oldPaths(`packages/${name}`).flatMap(([, source]) => (manifest.includes(source) ? [] : source))
+  return oldPaths(`packages/${name}`).flatMap(([, { source }]) => (manifest.includes(source) ? [] : source))
 }
 
 export default {

@@ -5,7 +5,7 @@
 import { globSync, mkdirSync, rmSync, writeFileSync } from "node:fs"
 import { dirname, isAbsolute, join, posix, relative } from "node:path"
 
-import { build, type PreRenderedChunk } from "rolldown"
+import { build, type PreRenderedChunk, type RolldownOutput } from "rolldown"
 
 import { lightImports } from "./lightImports.ts"
 import { entryPoints, oldPaths } from "./publicExports.ts"
@@ -25,14 +25,21 @@ const chunkFileNames = ({ moduleIds }: PreRenderedChunk): string =>
 /** At each import, Node copies the nearest `package.json` with all its `exports`. This short one saves `runShards` over 10 MB. */
 const nearestManifest = `${JSON.stringify({ type: "module", sideEffects: false })}\n`
 
-/** Writes a module and its declarations for each old path, to where the manifest's pattern leads. Both only re-export. */
-const emitOldPaths = (folder: string, dir: string): void => {
+/** Writes a module and its declarations for each old path, to where the manifest's pattern leads. Both re-export only the path's own names. */
+const emitOldPaths = (folder: string, dir: string, { output }: RolldownOutput): void => {
   rmSync(join(dir, "old"), { recursive: true, force: true })
-  for (const [path, source] of oldPaths(folder)) {
+  const values = new Map(output.map((file) => [file.fileName, file.type === "chunk" ? file.exports : []]))
+  for (const [path, { names, source }] of oldPaths(folder)) {
     const module = source.replace(/^src\/(.*)\.ts$/, "$1.js")
-    const text = `export * from "${posix.relative(posix.dirname(`old/${path}`), module)}"\n`
+    const from = posix.relative(posix.dirname(`old/${path}`), module)
+    const write = (extension: string, list: ReadonlyArray<string>) =>
+      writeFileSync(join(dir, "old", path + extension), `export { ${list.join(", ")} } from "${from}"\n`)
     mkdirSync(dirname(join(dir, "old", path)), { recursive: true })
-    for (const extension of [".js", ".d.ts"]) writeFileSync(join(dir, "old", path + extension), text)
+    write(".d.ts", names)
+    write(
+      ".js",
+      names.filter((name) => values.get(module)?.includes(name) === true)
+    )
   }
 }
 
@@ -45,7 +52,7 @@ export const emitLibrary = async (folder: string, dir: string): Promise<void> =>
     ...globSync("src/**/builtPage.ts", { cwd })
   ]
   for (const file of globSync("**/*.{js,js.map}", { cwd: dir })) rmSync(join(dir, file))
-  await build({
+  const built = await build({
     cwd,
     input: Object.fromEntries(
       entries.map((file) => [file.slice("src/".length, -".ts".length), join(cwd, file)])
@@ -69,6 +76,6 @@ export const emitLibrary = async (folder: string, dir: string): Promise<void> =>
       sourcemapExcludeSources: true
     }
   })
-  emitOldPaths(folder, dir)
+  emitOldPaths(folder, dir, built)
   writeFileSync(join(dir, "package.json"), nearestManifest)
 }

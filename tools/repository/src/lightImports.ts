@@ -9,13 +9,13 @@ import { fileURLToPath } from "node:url"
 import type { Plugin } from "rolldown"
 import { type ESTree, parseSync } from "rolldown/utils"
 
-import { entryPoints } from "./publicExports.ts"
+import { entryPoints, namesByPath } from "./publicExports.ts"
 import { root } from "./Sources.ts"
 
 /** A name that a barrel passes on: the module to import instead, and the name there. Without a name, it is the whole module. */
 interface Origin {
   readonly module: string
-  readonly name?: string
+  readonly name: string | undefined
 }
 
 /** `effect`, its groups such as `effect/http`, and our packages. */
@@ -29,16 +29,26 @@ const statementsOf = (file: string, source = readFileSync(file, "utf8")) =>
 
 const nameOf = (node: ESTree.ModuleExportName): string => (node.type === "Literal" ? node.value : node.name)
 
-/** The file of a barrel, and the public path of each file that it names. Not all of our files have one. */
-const locate = (specifier: string): { index: string; pathOf: (file: string) => string | undefined } => {
+/** The public path of a file that exports this name, or the whole module. Not all of our files have one, and an old path lacks newer names. */
+type PathOf = (file: string, name?: string) => string | undefined
+
+/** The file of a barrel, and the public paths of the files that it names. */
+const locate = (specifier: string): { index: string; pathOf: PathOf } => {
   if (specifier.startsWith("effect"))
     return {
       index: fileURLToPath(import.meta.resolve(specifier)),
       pathOf: (file) => `${specifier}/${basename(file, ".js")}`
     }
   const folder = `packages/${basename(specifier)}`
-  const paths = new Map([...entryPoints(folder)].map(([path, file]) => [join(root, file), path]))
-  return { index: join(root, folder, "src/index.ts"), pathOf: (file) => paths.get(file) }
+  const paths = [...entryPoints(folder)]
+  const names = namesByPath(folder)
+  return {
+    index: join(root, folder, "src/index.ts"),
+    pathOf: (file, name = "") =>
+      paths.findLast(
+        ([path, source]) => join(root, source) === file && names.get(path)?.includes(name) === true
+      )?.[0]
+  }
 }
 
 const readBarrel = (specifier: string): ReadonlyMap<string, Origin> => {
@@ -46,13 +56,15 @@ const readBarrel = (specifier: string): ReadonlyMap<string, Origin> => {
   const origins = new Map<string, Origin>()
   for (const statement of statementsOf(index)) {
     if (statement.type !== "ExportAllDeclaration" && statement.type !== "ExportNamedDeclaration") continue
-    const module =
-      statement.source === null ? undefined : pathOf(join(dirname(index), statement.source.value))
-    if (module === undefined) continue
+    if (statement.source === null) continue
+    const file = join(dirname(index), statement.source.value)
+    const add = (exported: ESTree.ModuleExportName, name?: string) => {
+      const module = pathOf(file, name)
+      if (module !== undefined) origins.set(nameOf(exported), { module, name })
+    }
     if (statement.type === "ExportNamedDeclaration")
-      for (const { exported, local } of statement.specifiers)
-        origins.set(nameOf(exported), { module, name: nameOf(local) })
-    else if (statement.exported !== null) origins.set(nameOf(statement.exported), { module })
+      for (const { exported, local } of statement.specifiers) add(exported, nameOf(local))
+    else if (statement.exported !== null) add(statement.exported)
   }
   return origins
 }
@@ -71,7 +83,7 @@ const bind = (part: ESTree.ImportDeclarationSpecifier, module: string): string =
   const member = part.type === "ImportSpecifier" ? nameOf(part.imported) : undefined
   if (withLazyMembers.has(module))
     return `const ${local} = globalThis.process.getBuiltinModule("${module}")${member === undefined ? "" : `.${member}`};`
-  const origin = member === undefined ? { module } : originOf(module, member)
+  const origin = member === undefined ? { module, name: undefined } : originOf(module, member)
   return origin.name === undefined
     ? `import * as ${local} from "${origin.module}";`
     : `import { ${origin.name} as ${local} } from "${origin.module}";`

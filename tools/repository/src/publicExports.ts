@@ -13,11 +13,19 @@ export type ExportMap = Readonly<
 export const namedExports = (exports: ExportMap): ReadonlyArray<readonly [string, ExportMap[string]]> =>
   Object.entries(exports).filter(([subpath]) => !subpath.includes("*"))
 
-/** Paths that only programs written for earlier releases import, such as `core/swim/mix`, each with its source below the package. */
-export const oldPaths = (folder: string): ReadonlyArray<readonly [string, string]> => {
+/** What an old import path leads to. */
+export interface OldPath {
+  /** The file, below the package's directory. */
+  readonly source: string
+  /** The path exports these names, whatever else the file exports by now. */
+  readonly names: ReadonlyArray<string>
+}
+
+/** The paths that programs written for earlier releases import, such as `core/swim/mix`. The manifest names those that another package needs too. */
+export const oldPaths = (folder: string): ReadonlyArray<readonly [string, OldPath]> => {
   const table = `${folder}/old-paths.json`
   return existsSync(join(root, table))
-    ? Object.entries(JSON.parse(read(table)) as Record<string, string>)
+    ? Object.entries(JSON.parse(read(table)) as Record<string, OldPath>)
     : []
 }
 
@@ -25,7 +33,7 @@ export const oldPaths = (folder: string): ReadonlyArray<readonly [string, string
 export const entryPoints = (folder: string): ReadonlyMap<string, string> => {
   const { exports, name } = JSON.parse(read(`${folder}/package.json`)) as { name: string; exports: ExportMap }
   return new Map([
-    ...oldPaths(folder).map(([path, source]) => [`${name}/${path}`, `${folder}/${source}`] as const),
+    ...oldPaths(folder).map(([path, { source }]) => [`${name}/${path}`, `${folder}/${source}`] as const),
     ...namedExports(exports).flatMap(([subpath, target]) =>
       typeof target === "string"
         ? []
@@ -34,13 +42,23 @@ export const entryPoints = (folder: string): ReadonlyMap<string, string> => {
   ])
 }
 
+/** The names that users can import from each path of the package in this folder. */
+export const namesByPath = (folder: string): ReadonlyMap<string, ReadonlyArray<string>> => {
+  const { exports, name } = JSON.parse(read(`${folder}/package.json`)) as { name: string; exports: ExportMap }
+  const old = new Map(
+    oldPaths(folder)
+      .filter(([path]) => !(`./${path}` in exports))
+      .map(([path, { names }]) => [`${name}/${path}`, names])
+  )
+  return new Map(
+    Array.from(entryPoints(folder), ([path, file]) => [path, old.get(path) ?? exportedNames(read(file))])
+  )
+}
+
 /** One sorted line `PATH NAME` for each export of the package in this folder, and `PATH` for a path without exports. */
 export const publicExports = (folder: string): ReadonlyArray<string> =>
-  [...entryPoints(folder)]
-    .flatMap(([path, file]) => {
-      const names = exportedNames(read(file))
-      return names.length === 0 ? [path] : names.map((exported) => `${path} ${exported}`)
-    })
+  [...namesByPath(folder)]
+    .flatMap(([path, names]) => (names.length === 0 ? [path] : names.map((name) => `${path} ${name}`)))
     .toSorted()
 
 /** The declarations that lie beside a built module. */

@@ -6,13 +6,14 @@ import { dirname, join, resolve } from "node:path"
 import { afterAll, assert, beforeAll, it } from "vitest"
 
 import { emitLibrary } from "../src/emitLibrary.ts"
-import { entryPoints } from "../src/publicExports.ts"
+import { entryPoints, namesByPath } from "../src/publicExports.ts"
 import { read, root } from "../src/Sources.ts"
 import { run } from "../src/UserFolder.ts"
 import { listModules } from "../src/withDaemon.ts"
 
 const libraries = ["membership", "election", "locality", "rebalancer"]
 const entries = libraries.flatMap((name) => Array.from(entryPoints(`packages/${name}`)))
+const names = libraries.flatMap((name) => Array.from(namesByPath(`packages/${name}`)))
 const paths = entries.map(([path]) => path)
 
 // Inside the repository, where the libraries find their dependencies.
@@ -65,16 +66,18 @@ it("a core loads nothing of Effect", () => {
   assert.notInclude(printedBy(cores.map((path) => `import "${path}"`).join("\n"), listModules), "/effect/")
 })
 
-const listExports = (module) => `for (const [path, source] of ${JSON.stringify(entries)})
-    if (!path.endsWith("plannerWorker")) console.log(path, Object.keys(await import(${module})).join())`
+const listExports = (module) => `const names = ${JSON.stringify(Object.fromEntries(names))}
+  for (const [path, source] of ${JSON.stringify(entries)})
+    if (!path.endsWith("plannerWorker")) console.log(path, ${module}.join())`
 
-it("every path exports the same names as its source", () => {
+it("every path exports the values of its source, and an old path only its own", () => {
+  const ofSource = "Object.keys(await import(`./${source}`)).filter((name) => names[path].includes(name))"
   const fromSources = run(
     process.execPath,
-    ["--conditions=@coterie/source", "--input-type=module", "-e", listExports("`./${source}`")],
+    ["--conditions=@coterie/source", "--input-type=module", "-e", listExports(ofSource)],
     root
   )
-  assert.strictEqual(printedBy(listExports("path")), fromSources.stdout)
+  assert.strictEqual(printedBy(listExports("Object.keys(await import(path))")), fromSources.stdout)
 })
 
 it("no source is in two files, so each service has one identity", () => {

@@ -4,12 +4,20 @@
  */
 import { assert, describe, expect, it } from "vitest"
 
-import { entryPoints, exportedNames, publicExports } from "../src/publicExports.ts"
+import { entryPoints, exportedNames, namesByPath, oldPaths, publicExports } from "../src/publicExports.ts"
 import { read, repositoryFiles } from "../src/Sources.ts"
 
 const files = repositoryFiles()
 const packages = files.flatMap((path) => /^packages\/([^/]+)\/package\.json$/.exec(path)?.[1] ?? [])
 const paths = packages.flatMap((name) => Array.from(entryPoints(`packages/${name}`).keys()))
+
+const libraries = packages.filter((name) => name !== "node-agent")
+const shown = files.filter((path) =>
+  /^(docs\/.*\.md|examples\/.*|(packages\/[^/]+\/)?README\.md)$/.test(path)
+)
+
+/** The manual names these paths by their family, such as `engine/{rqlite,etcd,nats}`, or by their export. */
+const familiesForUsers = /^\.\/(testing$|openReads$|(engine|members|store|fence|transport)\/)/
 
 /** Earlier releases exported every file in these folders. */
 const closedPaths = /@coterie\/[\w-]+\/(?:core|lead)\//g
@@ -53,10 +61,35 @@ describe("what users can import", () => {
     )
   })
 
-  it("needs no such path in the manual, the READMEs and the examples", () => {
-    const shown = files.filter((path) =>
-      /^(docs\/.*\.md|examples\/.*|(packages\/[^/]+\/)?README\.md)$/.test(path)
+  it.each(libraries)("from an old path of %s is neither less nor more than old-paths.json says", (name) => {
+    const offered = namesByPath(`packages/${name}`)
+    for (const [path, { names, source }] of oldPaths(`packages/${name}`)) {
+      assert.includeMembers(
+        exportedNames(read(`packages/${name}/${source}`)),
+        names,
+        `${path} has lost a name`
+      )
+      assert.sameMembers(
+        offered.get(`@coterie/${name}/${path}`),
+        names,
+        `${path} must not grow: export the new name from another file`
+      )
+    }
+  })
+
+  it.each(libraries)("from %s is named in the manual, or else listed under internalExports", (name) => {
+    const { exports, internalExports } = JSON.parse(read(`packages/${name}/package.json`))
+    const manual = shown.map(read).join("\n")
+    const unnamed = Object.keys(exports).filter(
+      (path) =>
+        !/^\.$|\*|\.json$/.test(path) &&
+        !familiesForUsers.test(path) &&
+        !new RegExp(`@coterie/${name}${path.slice(1)}(?![\\w/])`).test(manual)
     )
+    assert.sameMembers(internalExports, unnamed)
+  })
+
+  it("needs no such path in the manual, the READMEs and the examples", () => {
     assert.deepStrictEqual(
       shown.filter((path) => read(path).match(closedPaths) !== null),
       []
