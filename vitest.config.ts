@@ -8,6 +8,7 @@ import { BaseSequencer, type TestSpecification } from "vitest/node"
 
 import { makeReporter } from "./tools/repository/src/makeReporter.ts"
 import { runSeed } from "./tools/repository/src/runSeed.ts"
+import { secondRun } from "./tools/repository/src/TestReport.ts"
 
 /** Resolve workspace packages to `src/` (no build needed) through the `@coterie/source` export condition. */
 const conditions = ["@coterie/source", ...defaultServerConditions]
@@ -17,7 +18,7 @@ const files = (kind: string) => `{packages,tools}/*/test/**/*${kind}.test.ts`
 const integration = files(".integration")
 /** Suites that start processes of our own. */
 const endToEnd = files(".e2e")
-/** `.ci/nightly` runs these files, and `.ci/run` all others. */
+/** `.ci/nightly` runs these files, and `.ci/run` all others. The second run of failed files names its own. */
 const nightly = ["**/*.nightly.*"]
 
 /** The name of CI's run, if this is one. */
@@ -26,7 +27,7 @@ const report = process.env["COTERIE_REPORT"]
 /** Slow files of any kind run only with COTERIE_LONG=1, which also gives simulations all their seeds. */
 const leftOut = [
   ...(process.env["COTERIE_LONG"] === "1" ? [] : [files(".long*")]),
-  ...(report === undefined || report === "nightly" ? [] : nightly)
+  ...(report === undefined || report.startsWith("nightly") || report === secondRun ? [] : nightly)
 ]
 
 /** In CI, `packages:try` runs the same programs as this file. */

@@ -9,7 +9,7 @@ import { scenarios } from "../../src/restart/scenarios.ts"
 import { type Site, startSite } from "../../src/restart/Site.ts"
 
 class Shared extends Context.Service<Shared, Site>()(
-  "@coterie/tools-trials/test/restart/trial.long.integration.test/Shared"
+  "@coterie/tools-trials/test/restart/trial.long.nightly.integration.test/Shared"
 ) {}
 
 const shared = Layer.effect(
