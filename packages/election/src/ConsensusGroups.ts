@@ -158,7 +158,7 @@ export class ProtocolViolation extends Schema.TaggedError<ProtocolViolation>()("
   }
 }
 
-/** Why a call to an engine failed; match one case with `Effect.catchReason("ConsensusError", "NotLeader", ...)`. */
+/** A call to an engine failed, and `reason` says why. Match one reason with `Effect.catchReason("ConsensusError", "NotLeader", ...)`. */
 export class ConsensusError extends Schema.TaggedError<ConsensusError>()("ConsensusError", {
   group: Schema.String,
   operation: Schema.Literals([
@@ -258,7 +258,7 @@ export interface InspectOptions {
   readonly onAnswers?: ((answers: unknown) => void) | undefined
 }
 
-/** The leadership of the groups that one engine runs. */
+/** Reads the groups that one engine runs, and transfers their leadership. */
 export class ConsensusGroups extends Context.Service<
   ConsensusGroups,
   {

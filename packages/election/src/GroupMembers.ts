@@ -77,7 +77,7 @@ export interface MembersView {
   isOpen?(newcomer: Newcomer): Effect.Effect<boolean>
 }
 
-/** The members of the groups that one engine runs. */
+/** Reads and changes the members of the groups that one engine runs. */
 export class GroupMembers extends Context.Service<
   GroupMembers,
   {

@@ -33,7 +33,7 @@ export interface LocalityInputs {
   readonly checkTransfer?: (group: string, target: string) => Effect.Effect<unknown, ConsensusError>
 }
 
-/** The loop that places leaders, and its decisions. */
+/** Moves each group's leader to the best place, and explains its decisions. */
 export class LeaderLocality extends Context.Service<
   LeaderLocality,
   {

@@ -25,7 +25,7 @@ export interface ReadResult<A> {
   readonly age: number
 }
 
-/** Reads at the nearby replica. */
+/** Serves reads from the nearby replica. */
 export class Reads extends Context.Service<
   Reads,
   {

@@ -12,7 +12,7 @@ import type { ReadsOptionsInput } from "./reads/ReadsOptions.ts"
 /** Which replica to read from, and how to reach it. `Reads.layer` takes the same options, except `logger`. */
 type OpenReadsOptions = ReadsOptionsInput & LoggerOption
 
-/** What the function of `run` gets: where and how to read. */
+/** `run` passes this to your function, to say where and how to read. */
 export interface AbortableTarget extends ReadTarget {
   /** Aborted when the read times out, or when its other run has ended first. */
   readonly signal: AbortSignal

@@ -84,7 +84,7 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
   )
 })
 
-/** Membership from regular heartbeats between a fixed list of peers. */
+/** Provides `Membership` for a fixed list of peers, which send each other regular heartbeats. */
 export const HeartbeatMembership = {
   /**
    * Sends the first heartbeats one interval after the layer is built. It stops with its scope, without telling the peers: call

@@ -89,7 +89,7 @@ export class JoinFailed extends Schema.TaggedError<JoinFailed>()("JoinFailed", {
   }
 }
 
-/** The members of the cluster, and which of them are alive. */
+/** Tells which members the cluster has, and which of them are alive. */
 export class Membership extends Context.Service<
   Membership,
   {

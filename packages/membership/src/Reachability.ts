@@ -73,7 +73,7 @@ const Options = Schema.Struct({
 /** When a peer counts as unreachable, and how it is probed. */
 export type ReachabilityOptions = (typeof Options)["~type.make.in"]
 
-/** Whether calls to a peer get through. */
+/** Tracks whether calls to each peer get through. */
 export class Reachability extends Context.Service<
   Reachability,
   {

@@ -75,7 +75,7 @@ const make = Effect.fnUntraced(function* (options: StaticMembershipOptions) {
   return { membership, setState } satisfies ControlledMembership
 })
 
-/** Membership that never changes by itself. */
+/** Provides a `Membership` that never changes by itself. */
 export const StaticMembership = {
   /** A fixed list of members, all alive. */
   layer: (options: StaticMembershipOptions): Layer.Layer<Membership> =>

@@ -123,7 +123,7 @@ const recordOf = Effect.fnUntraced(function* (options: SwimOptions, address: str
   } as const
 })
 
-/** Membership by SWIM. */
+/** Provides `Membership` by the SWIM gossip protocol, for members that come and go. */
 export const SwimMembership = {
   /**
    * Joins through `seeds` in the background, and retries until one responds. It stops with its scope, without telling the peers: call

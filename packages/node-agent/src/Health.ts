@@ -57,7 +57,7 @@ export interface DrainActions {
   readonly finish?: Effect.Effect<void>
 }
 
-/** The state of this process. */
+/** Tracks whether this process is live, ready or draining. */
 export class Health extends Context.Service<
   Health,
   {

@@ -38,7 +38,7 @@ type Unmet<List, Provided = Runtime> = List extends readonly [infer First, ...in
   : never
 
 /**
- * An agent with these features. They start in this order, and each may use the services of those before it. A missing service is a type error.
+ * Makes an agent with these features. They start in this order, and each may use the services of those before it. A missing service is a type error.
  * Throws if two features claim the same name, key, kind of engine or election strategy.
  */
 export function makeAgent<const List extends ReadonlyArray<Feature>>(

@@ -1,4 +1,4 @@
-/** The planner port. Given the owners and loads of the shards, it finds the moves that are worth making. */
+/** The planner takes the owners and loads of the shards, and finds the moves that are worth making. */
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Context, Effect, Layer, Schema, Semaphore } from "effect"
 
@@ -95,8 +95,8 @@ export const makePlanner = Effect.fnUntraced(function* (changes: Partial<Planner
 })
 
 /**
- * Plans from one snapshot, on this thread and without memory. Equal snapshots and settings give equal plans on every machine. Throws
- * `SnapshotInvalid`, or a `RangeError` for a setting that is not valid.
+ * Plans from one snapshot, on this thread, and remembers nothing of earlier plans. Equal snapshots and settings give equal plans on every machine.
+ * Throws `SnapshotInvalid`, or a `RangeError` for a setting that is not valid.
  */
 export const planShards = (snapshot: ClusterSnapshot, settings?: PlanShardsSettings): ExplainedPlan => {
   const detail = findSnapshotFault(snapshot)

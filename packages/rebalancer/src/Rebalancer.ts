@@ -27,7 +27,7 @@ import {
 } from "./sweep/SweepDecision.ts"
 import type { SweepOutcome } from "./sweep/sweepSteps.ts"
 
-/** The rebalancer and what it decided. */
+/** Moves shards from hot nodes to cold ones, and reports what it decided. */
 export class Rebalancer extends Context.Service<
   Rebalancer,
   {

@@ -16,7 +16,7 @@ import type { ShardsService } from "./shards/ShardsService.ts"
 import type { CodeNeeds, ShardCode } from "./shards/standbys/hostWork.ts"
 import type { ShardRead, ShardReadFailed, ShardReadOptions } from "./shards/standbys/ShardRead.ts"
 
-/** The shards of one name, as this process sees them. */
+/** Gives this process's view of the shards of one name. */
 export class Shards extends Context.Service<Shards, ShardsService>()("@coterie/rebalancer/Shards") {
   /**
    * Runs shards together with all other processes of the cluster that have a layer of this name. An invalid option is a defect (`OptionInvalid`).

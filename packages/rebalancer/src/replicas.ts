@@ -1,4 +1,4 @@
-/** `@coterie/rebalancer/replicas`: the rules by which a group's replicas move between nodes. All of it is pure. */
+/** `@coterie/rebalancer/replicas` exports the rules by which a group's replicas move between nodes. They are pure functions. */
 export type {
   GroupFacts,
   HostedReplica,

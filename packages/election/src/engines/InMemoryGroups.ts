@@ -68,7 +68,7 @@ export interface TransferRecord {
   readonly target: string
 }
 
-/** The simulated groups, and the controls that change them. Naming an unknown group or replica is a defect. */
+/** Simulates an engine's groups in memory, and lets a test change them. Naming an unknown group or replica is a defect. */
 export class InMemoryGroups extends Context.Service<
   InMemoryGroups,
   {

@@ -20,7 +20,7 @@ export const isKubernetes = (store: Store | undefined): boolean =>
 /** The default lease in Kubernetes, as in its own controllers: API servers pause for longer than databases. */
 export const kubernetesLease = Duration.seconds(15)
 
-/** The store of this URL or pool. In Kubernetes, a call may take a third of `lease`, and 5 s at least. */
+/** Opens the store at this URL or pool. On Kubernetes, a call times out after a third of `lease`, but no sooner than 5 s. */
 export const openStore = (
   store: Store,
   lease: Duration.Duration = kubernetesLease

@@ -17,7 +17,7 @@ export interface LeaderState {
   readonly leader: string | undefined
 }
 
-/** What `joinElection` returns. */
+/** `joinElection` returns this handle, which tells whether this process leads. */
 export interface LeaderHandle {
   /** Whether this process leads at this moment. */
   readonly isLeader: () => boolean

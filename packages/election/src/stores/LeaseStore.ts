@@ -76,7 +76,7 @@ export interface LeaseNotes {
   write(name: string, note: string, change: NoteChange): Effect.Effect<boolean, LeaseStoreError>
 }
 
-/** Leases by name (1 to 256 characters). Every call is linearizable and atomic, and has a deadline. */
+/** Stores leases under names of 1 to 256 characters. Every call is linearizable and atomic, and has a deadline. */
 export class LeaseStore extends Context.Service<
   LeaseStore,
   {

@@ -109,8 +109,8 @@ export const writeNote = (
 }
 
 /**
- * An SQL condition that is true while the lease is held with the epoch `token`. It has `?` for its two parameters. Put it after `WHERE` or
- * `AND` in a statement on the same database, and a deposed leader's statement changes no rows.
+ * Returns an SQL condition that is true while the lease is held with the epoch `token`. It has `?` for its two parameters. Put it after `WHERE` or `AND`
+ * in a statement on the same database, and a deposed leader's statement changes no rows.
  */
 export const leaseGuard = (name: string, token: number): SqlStatement => ({
   sql: "EXISTS(SELECT 1 FROM coterie_lease WHERE name = ? AND epoch = ? AND holder IS NOT NULL)",

@@ -273,7 +273,7 @@ const roundTrips: ReadonlyArray<ContractCase<GroupsWorld>> = [
   }
 ]
 
-/** The contract of `ConsensusGroups`. */
+/** Tests that a driver keeps the contract of `ConsensusGroups`. */
 export const consensusGroupsContract: ReadonlyArray<ContractCase<GroupsWorld>> = [
   ...reading,
   ...liveness,

@@ -369,7 +369,7 @@ const safety: ReadonlyArray<ElectionContractCase> = [
   }
 ]
 
-/** The contract of `Election`: who leads and why, running work, giving up leadership, and safety under faults. */
+/** Tests that a strategy keeps the contract of `Election`: who leads and why, how work runs, how leadership ends, and safety under faults. */
 export const electionContract: ReadonlyArray<ElectionContractCase> = [
   ...whoLeads,
   ...work,

@@ -306,7 +306,7 @@ const noting: ReadonlyArray<ContractCase<LeaseStore>> = [
   }
 ]
 
-/** The contract of `LeaseStore`: taking over leases, holding them, keeping them separate, and their notes. */
+/** Tests that a store keeps the contract of `LeaseStore`: it grants and renews leases, keeps them separate, and stores their notes. */
 export const leaseStoreContract: ReadonlyArray<ContractCase<LeaseStore>> = [
   ...taking,
   ...holding,

@@ -5,7 +5,7 @@ import { Context, Effect, Layer, Redacted, type Scope } from "effect"
 import type { ServedBy } from "./gatedRead.ts"
 import { type ReadsOptions, storeParts } from "./ReadsOptions.ts"
 
-/** Where and how to read, in the engine's own terms. */
+/** Says where and how to read, in the engine's own terms. */
 export interface ReadTarget {
   /** The node to ask, without a slash at the end. Unless you set `voter`, it is the nearby node even for a strong read. */
   readonly url: string

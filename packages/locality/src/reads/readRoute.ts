@@ -7,7 +7,7 @@ const clockDrift = 0.025
 /** `wait`: the replica is fresh enough, but has not applied `after` yet. */
 export type ReadRoute = "replica" | "wait" | "leader"
 
-/** Where a read goes now. A replica that is too old makes the read strong. */
+/** Chooses where a read goes now. If the replica is too old, the read becomes a strong read. */
 export const readRoute = (replica: ReplicaProgress, demand: ReadDemand): ReadRoute => {
   const isFresh =
     demand.stalenessMillis === Number.POSITIVE_INFINITY ||

@@ -23,7 +23,7 @@ export interface PeerCallOptions<Request, Reply, Failure> extends PeerCallLimits
   readonly error?: Schema.Codec<Failure, unknown>
 }
 
-/** Both sides of one call. */
+/** Describes one kind of call, for both the caller and the member that responds. */
 export interface PeerCall<Request = void, Reply = void, Failure = never> {
   readonly name: string
   /**
@@ -47,7 +47,7 @@ export interface PeerCall<Request = void, Reply = void, Failure = never> {
   ) => Effect.Effect<void, never, Scope.Scope>
 }
 
-/** Typed calls between members. */
+/** Declares typed calls between members. */
 export const PeerCall = {
   /** Declares a call. */
   make

@@ -61,7 +61,7 @@ export interface PeerStreams {
   ) => Effect.Effect<void, never, Scope.Scope>
 }
 
-/** Request/response calls between members. */
+/** Sends a request to one member, and returns its response. */
 export class PeerCalls extends Context.Service<
   PeerCalls,
   {

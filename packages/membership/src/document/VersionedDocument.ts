@@ -126,7 +126,7 @@ const make = Effect.fnUntraced(function* <A>(
   }
 })
 
-/** Versioned documents. */
+/** Keeps a small document on every member, and spreads its newest version. */
 export const VersionedDocument = {
   /**
    * Makes a document that is replicated over this node's heartbeats until the scope closes. Fails if `initial` does not fit the schema or

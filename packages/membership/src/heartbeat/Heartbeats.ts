@@ -32,7 +32,7 @@ export interface HeartbeatPiggyback {
   onReply(from: NodeId, payload: Schema.Json | undefined): Effect.Effect<void>
 }
 
-/** Regular request/response contact with the peers. */
+/** Exchanges a request and a response with the peers at regular intervals. */
 export class Heartbeats extends Context.Service<
   Heartbeats,
   {

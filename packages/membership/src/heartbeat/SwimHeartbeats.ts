@@ -92,7 +92,7 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
   })
 })
 
-/** Heartbeats over SWIM. */
+/** Provides `Heartbeats` for a cluster that runs SWIM. */
 export const SwimHeartbeats = {
   /**
    * Sends the first heartbeats one interval after the layer is built. It stops with its scope, or when this node leaves. On a non-voting

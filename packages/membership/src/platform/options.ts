@@ -117,7 +117,7 @@ export const checkOptions = <S extends Schema.Top>(
     .makeEffect(withoutUnset(schema.ast, input))
     .pipe(Effect.catch((issue) => Effect.die(new OptionInvalid({ of, ...problemOf(issue, input) }))))
 
-/** The same for layers with an error of their own: fails with a `Refusal` that says in `detail` what is wrong. */
+/** Checks options for a layer that has its own error. Fails with a `Refusal` whose `detail` says what is wrong. */
 export const checked = <S extends Schema.Top, E>(
   schema: S,
   Refusal: new (reason: { readonly detail: string }) => E,

@@ -20,7 +20,7 @@ interface NestLogger {
   error(message: string, stack?: string): void
 }
 
-/** The option of every function for programs without Effect. */
+/** Every function for programs without Effect takes this option. */
 export interface LoggerOption {
   /** pino, a `Logger` of NestJS, or any object with `info`, `warn` and `error` that take `(fields, message)`. By default, warnings and errors go to the console. */
   readonly logger?: ProgramLogger | NestLogger | undefined

@@ -146,7 +146,7 @@ export type SwimNotice =
       }
     >
 
-/** Operations and observations of one SWIM node. */
+/** Controls one SWIM node, and reports what it observes. */
 export class Swim extends Context.Service<
   Swim,
   {

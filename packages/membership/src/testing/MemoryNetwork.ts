@@ -26,7 +26,7 @@ export interface MemoryNetwork {
 
 const link = (from: string, to: string) => `${from} -> ${to}`
 
-/** An empty network without delay. */
+/** Makes an empty network without delay. */
 export const makeMemoryNetwork: Effect.Effect<MemoryNetwork> = Effect.sync(() => {
   const inboxes = new Map<string, Inbox>()
   const cuts = new Set<string>()

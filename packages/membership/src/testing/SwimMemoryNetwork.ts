@@ -33,7 +33,7 @@ export interface SwimMemoryNetwork {
   delay(duration: Duration.Input, address?: string): void
 }
 
-/** An empty network without loss or delay; its timers end with the scope. */
+/** Makes an empty network without loss or delay. Its timers end with the scope. */
 export const makeSwimMemoryNetwork = Effect.gen(function* () {
   const run = yield* FiberSet.makeRuntime()
   const random = yield* Random.Random

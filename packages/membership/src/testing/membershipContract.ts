@@ -14,7 +14,7 @@ import type { ContractCase } from "./ContractCase.ts"
 /** An address where nobody listens. */
 const nobody = "http://127.0.0.1:9"
 
-/** The contract of `Membership`. */
+/** Tests that a layer keeps the contract of `Membership`. */
 export const membershipContract: ReadonlyArray<ContractCase<Membership>> = [
   {
     name: "lists itself as alive",

@@ -43,7 +43,7 @@ export class ListenFailed extends Schema.TaggedError<ListenFailed>()("ListenFail
   }
 }
 
-/** The listener that is open. */
+/** Tells where the transport is listening. */
 export class HttpListener extends Context.Service<
   HttpListener,
   {

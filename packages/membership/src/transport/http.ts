@@ -38,7 +38,7 @@ const build = Effect.fnUntraced(function* (options: HttpClientOptions) {
   return { inbox, handle, transport, context }
 })
 
-/** Heartbeats over HTTP. */
+/** Carries heartbeats over HTTP. */
 export const HttpTransport = {
   /** Sends over HTTP. Your own server passes incoming heartbeats to `HttpInbox.handle`. */
   layer: (options: HttpClientOptions = {}): Layer.Layer<HeartbeatTransport | HttpInbox> =>

@@ -160,7 +160,7 @@ const drainBy = (packets: () => number): Effect.Effect<void> =>
     setImmediate(turn, packets())
   })
 
-/** SWIM's packets over UDP and streams over TCP. */
+/** Carries SWIM's packets over UDP, and its streams over TCP. */
 export const UdpTransport = {
   /** Opens the port. Fails with `UdpTransportFailed` when it cannot be opened, or when others could not reach it. */
   layer: (options: UdpTransportOptions = {}): Layer.Layer<SwimTransport, UdpTransportFailed> =>

@@ -1,6 +1,6 @@
 import { Context } from "effect"
 
-/** The open listener for operators. */
+/** Tells where the agent's API is listening. */
 export class ApiServer extends Context.Service<
   ApiServer,
   {

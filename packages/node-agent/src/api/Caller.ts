@@ -11,7 +11,7 @@ export interface Caller {
   readonly via?: string | undefined
 }
 
-/** The caller of the request that is being answered. */
+/** Tells who sent the request that is being handled. */
 export const Caller: Context.Reference<Caller> = Context.Reference("@coterie/node-agent/api/Caller", {
   defaultValue: (): Caller => ({ who: "this agent" })
 })

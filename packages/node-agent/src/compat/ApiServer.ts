@@ -18,7 +18,7 @@ import { EventLog } from "../runtime/events/EventLog.ts"
 import { serveRuntime } from "../runtime/serveRuntime.ts"
 import { makeStatus, Status } from "../runtime/status/Status.ts"
 
-/** The open listener for operators; the same service as `ApiServer` of `@coterie/node-agent/compose`. */
+/** Tells where the agent's API is listening. It is the same service as `ApiServer` of `@coterie/node-agent/compose`. */
 export class ApiServer extends Listener {
   /**
    * Serves an agent's API on `api.ops` until the scope closes. Of blocks that `Agent.layer` did not make, it serves the probes, metrics, status,

@@ -186,7 +186,7 @@ export const secretOf = (lengthMin: number) =>
     })
   )
 
-/** A secret. It encodes to `***`, so that no dump of a configuration holds it. */
+/** Holds a secret. It encodes to `***`, so a printed configuration never shows it. */
 export const Secret = secretOf(0)
 
 /** One of a few words. */

@@ -102,7 +102,7 @@ export class DecisionRefused extends Schema.TaggedError<DecisionRefused>()("Deci
   }
 }
 
-/** The operators' decisions, the same on every node. An expired pause is not shown. */
+/** Holds the operators' decisions, which are the same on every node. An expired pause is not shown. */
 export class Decisions extends Context.Service<
   Decisions,
   {

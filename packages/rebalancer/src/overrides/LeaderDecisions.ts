@@ -29,7 +29,7 @@ import {
 } from "./Decisions.ts"
 import { readOverrides } from "./overridesText.ts"
 
-/** Decisions in the leader's note. */
+/** Keeps the operators' decisions in the leader's note. */
 export const LeaderDecisions = {
   /** Takes part until its scope closes. An election without fencing tokens is a defect (`OptionInvalid`). */
   layer: Layer.effect(

@@ -1,4 +1,4 @@
-/** The options of the planner: one schema holds the defaults and the ranges. */
+/** One schema holds the planner's options, with their defaults and ranges. */
 import { withDefault } from "@coterie/membership/options"
 import { Schema } from "effect"
 

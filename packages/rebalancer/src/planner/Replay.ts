@@ -1,4 +1,4 @@
-/** Replay files: a snapshot as text, so that a plan can be made again elsewhere, by a colleague or by a test. */
+/** A replay file holds a snapshot as text, so that a colleague or a test can make the same plan again. */
 import { Effect, Schema } from "effect"
 
 import { SnapshotInvalid } from "../Planner.ts"
@@ -55,7 +55,7 @@ const ReplayText = Schema.fromJsonString(
   })
 )
 
-/** Writes a snapshot as one line of JSON; some 25 bytes per shard and dimension. */
+/** Writes a snapshot as one line of JSON, which takes about 25 bytes for each shard and dimension. */
 export const writeReplay = ({ shards, ...snapshot }: ClusterSnapshot): string =>
   JSON.stringify({
     coterieSnapshot: shards.wanted === undefined ? 1 : 2,
@@ -94,8 +94,8 @@ export const readReplay = Effect.fn("readReplay")(function* (text: string) {
     shards: {
       ...counts,
       replicas: Int32Array.from(replicas),
-      load: readable(load),
-      ...(followerLoad === undefined ? {} : { followerLoad: readable(followerLoad) }),
+      load: decodeLoads(load),
+      ...(followerLoad === undefined ? {} : { followerLoad: decodeLoads(followerLoad) }),
       ...(size === undefined ? {} : { size: Float64Array.from(size) }),
       ...(wanted === undefined ? {} : { wanted: Int32Array.from(wanted) })
     },
@@ -105,5 +105,5 @@ export const readReplay = Effect.fn("readReplay")(function* (text: string) {
   return detail === undefined ? snapshot : yield* new SnapshotInvalid({ detail })
 })
 
-const readable = (loads: ReadonlyArray<number | null>): Float64Array =>
+const decodeLoads = (loads: ReadonlyArray<number | null>): Float64Array =>
   Float64Array.from(loads, (load) => load ?? Number.NaN)

@@ -1,6 +1,6 @@
 /**
- * The port to a platform that runs many replicated groups. Coterie decides where each replica belongs and changes the groups' members. The
- * platform starts and stops the processes, on each node.
+ * A host connects Coterie to a platform that runs many replicated groups. Coterie decides where each replica belongs, and changes the groups' members.
+ * The host on each node starts and stops the processes.
  */
 import { Context } from "effect"
 

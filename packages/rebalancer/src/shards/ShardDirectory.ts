@@ -19,7 +19,7 @@ import type {
   ShardWanted
 } from "./shardReports.ts"
 
-/** Where all shards are. */
+/** Tells which process owns each shard. */
 export class ShardDirectory extends Context.Service<
   ShardDirectory,
   {

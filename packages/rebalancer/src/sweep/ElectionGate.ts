@@ -12,7 +12,7 @@ export interface ElectingGroup {
 /** How many groups are asked at once. */
 const statusConcurrency = 8
 
-/** Whether groups are settled enough to be moved. */
+/** Tells whether the groups have stable leaders, so that their shards may move. */
 export class ElectionGate extends Context.Service<
   ElectionGate,
   {

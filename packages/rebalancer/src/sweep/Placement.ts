@@ -12,7 +12,7 @@ export class PlacementUnavailable extends Schema.TaggedError<PlacementUnavailabl
   }
 }
 
-/** The planner's input, as the engine or the owners themselves report it. */
+/** Reads the planner's input: who owns each shard, and how busy it is. */
 export class Placement extends Context.Service<
   Placement,
   {

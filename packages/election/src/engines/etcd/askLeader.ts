@@ -19,7 +19,7 @@ const decodeVars = Schema.decodeUnknownEffect(
 /** Three heartbeats, by default. */
 const pause = Duration.millis(300)
 
-/** Undefined if the leader does not respond in time. */
+/** Makes the call to the leader, and returns undefined if the leader does not respond in time. */
 export const askLeader = Effect.fnUntraced(
   function* (
     caller: Caller,

@@ -26,7 +26,7 @@ export { etcdDiagnosis } from "./diagnosis.ts"
 export { explainWaitingEtcd } from "./explainWaiting.ts"
 export { EtcdOptions } from "./EtcdOptions.ts"
 
-/** The `ConsensusGroups` driver for etcd. An invalid option is a defect (`OptionInvalid`). */
+/** Provides `ConsensusGroups` for etcd. An invalid option is a defect (`OptionInvalid`). */
 export const layerEtcd = (
   options: (typeof EtcdOptions)["~type.make.in"],
   hooks: EngineHooks = {}

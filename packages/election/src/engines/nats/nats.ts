@@ -28,7 +28,7 @@ export { type NatsHooks } from "./NatsClient.ts"
 export { NatsOptions } from "./NatsOptions.ts"
 export { natsShowsAgents } from "./showsAgents.ts"
 
-/** The `ConsensusGroups` driver for NATS, covering the groups of which one server is a replica. An invalid option is a defect (`OptionInvalid`). */
+/** Provides `ConsensusGroups` for the groups that have a replica on one NATS server. An invalid option is a defect (`OptionInvalid`). */
 export const layerNats = (
   options: (typeof NatsOptions)["~type.make.in"],
   hooks: NatsHooks = {}

@@ -23,7 +23,7 @@ export { type EngineHooks } from "../EngineHttp.ts"
 export { rqliteDiagnosis } from "./diagnosis.ts"
 export { RqliteOptions } from "./RqliteOptions.ts"
 
-/** The `ConsensusGroups` driver for rqlite. An invalid option is a defect (`OptionInvalid`). */
+/** Provides `ConsensusGroups` for rqlite. An invalid option is a defect (`OptionInvalid`). */
 export const layerRqlite = (
   options: (typeof RqliteOptions)["~type.make.in"],
   hooks: EngineHooks = {}

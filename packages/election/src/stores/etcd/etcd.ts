@@ -43,12 +43,12 @@ export const EtcdLeaseOptions = Schema.Struct({
   timeout: duration("2 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
-/** Leases in etcd. An invalid option is a defect (`OptionInvalid`). The layer starts even if the cluster is down. */
+/** Keeps leases in etcd. An invalid option is a defect (`OptionInvalid`). The layer starts even if the cluster is down. */
 export const layerEtcd = (options: (typeof EtcdLeaseOptions)["~type.make.in"]): Layer.Layer<LeaseStore> =>
   Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/etcd", EtcdLeaseOptions, options), make))
 
 /**
- * A condition for an etcd transaction that is true while the lease is held with the epoch `token`. Put it under `compare`, and a deposed
+ * Returns a condition for an etcd transaction, which is true while the lease is held with the epoch `token`. Put it under `compare`, and a deposed
  * leader's transaction does nothing. `prefix` is the one in the store's options.
  */
 export const leaseCompare = (name: string, token: number, prefix: string = defaultPrefix): EtcdCompare =>

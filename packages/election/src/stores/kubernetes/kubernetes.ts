@@ -54,8 +54,8 @@ export const KubernetesLeaseOptions = Schema.Struct({
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
 /**
- * Leases in Kubernetes. An invalid option is a defect (`OptionInvalid`), and so is a missing `url` outside a pod. The layer starts even if
- * the API server is down.
+ * Keeps leases in Kubernetes. An invalid option is a defect (`OptionInvalid`), and so is a missing `url` outside a pod. The layer starts even if the API
+ * server is down.
  */
 export const layerKubernetes = (
   options: (typeof KubernetesLeaseOptions)["~type.make.in"] = {}

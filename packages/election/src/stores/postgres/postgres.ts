@@ -40,8 +40,8 @@ export const PostgresLeaseOptions = Schema.Struct({
 }).check(Schema.makeFilter((options) => timeProblem(options) ?? tlsTwice(options)))
 
 /**
- * Leases in the PostgreSQL table `coterie_lease`, which is created on first use if it is missing. An invalid option is a defect
- * (`OptionInvalid`), and so is a URL that can never work. The layer starts even if the server is down.
+ * Keeps leases in the PostgreSQL table `coterie_lease`, and creates it on first use if it is missing. An invalid option is a defect (`OptionInvalid`),
+ * and so is a URL that can never work. The layer starts even if the server is down.
  */
 export const layerPostgres = (
   options: (typeof PostgresLeaseOptions)["~type.make.in"]
@@ -52,10 +52,10 @@ export const layerPostgres = (
   )
 
 /**
- * A statement that finds a row while `token` is the epoch of a lease that is held, and none otherwise; roll back then. Run it first
- * in the leader's transaction: the lease is not taken over before the transaction ends, while renewals go on. Once the lease has expired or
- * been released, a successor closes the session if its transaction is older than one lease, or at any age if PostgreSQL hides the age of
- * another role's transaction. `schema` is as in the store's options; without it, the connection's `search_path` finds the table.
+ * Returns a statement that finds a row only while the lease is held with the epoch `token`. Run it first in the leader's transaction, and roll back if
+ * it finds no row. No successor takes the lease before the transaction ends, but the leader can still renew it. Once the lease has expired or been
+ * released, a successor closes the session if its transaction is older than one lease, or at any age if PostgreSQL hides the age of another role's
+ * transaction. `schema` is as in the store's options; without it, the connection's `search_path` finds the table.
  */
 export const leaseLock = (name: string, token: number, schema?: string): SqlStatement => ({
   sql: `SELECT 1 FROM ${schema === undefined ? leaseTable : tableIn(schema)} WHERE name = $1 AND epoch = $2 AND holder IS NOT NULL FOR KEY SHARE`,

@@ -30,8 +30,8 @@ const RedisLeaseOptions = Schema.Struct({
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
 /**
- * Leases in Redis or Valkey. An invalid option is a defect (`OptionInvalid`), and so is a missing `ioredis`. The layer starts even if the
- * server is down.
+ * Keeps leases in Redis or Valkey. An invalid option is a defect (`OptionInvalid`), and so is a missing `ioredis`. The layer starts even if the server
+ * is down.
  */
 export const layerRedis = (options: (typeof RedisLeaseOptions)["~type.make.in"]): Layer.Layer<LeaseStore> =>
   Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/redis", RedisLeaseOptions, options), make))

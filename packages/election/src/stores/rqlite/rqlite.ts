@@ -40,8 +40,8 @@ export const RqliteLeaseOptions = Schema.Struct({
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
 /**
- * Leases in the rqlite table `coterie_lease`, which is created on first use. An invalid option is a defect (`OptionInvalid`). The layer
- * starts even if the cluster is down.
+ * Keeps leases in the rqlite table `coterie_lease`, and creates it on first use. An invalid option is a defect (`OptionInvalid`). The layer starts even
+ * if the cluster is down.
  */
 export const layerRqlite = (options: (typeof RqliteLeaseOptions)["~type.make.in"]): Layer.Layer<LeaseStore> =>
   Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/rqlite", RqliteLeaseOptions, options), make))

@@ -24,7 +24,7 @@ export const SqliteLeaseOptions = Schema.Struct({
   timeout: duration("2 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
-/** Leases in a SQLite file; fails when the file cannot be opened. An invalid option is a defect (`OptionInvalid`). */
+/** Keeps leases in a SQLite file, and fails if the file cannot be opened. An invalid option is a defect (`OptionInvalid`). */
 export const layerSqlite = (
   options: (typeof SqliteLeaseOptions)["~type.make.in"]
 ): Layer.Layer<LeaseStore, LeaseStoreError> =>

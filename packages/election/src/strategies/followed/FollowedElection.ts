@@ -20,7 +20,7 @@ export interface FollowOptions {
   readonly termsFence: boolean
 }
 
-/** `Election` of a node without a vote. */
+/** Provides `Election` for a node that has no vote, and only learns from the voters who leads. */
 export const FollowedElection = {
   /** Follows the election until its scope closes. `whileLeader` never starts its work. */
   layer: (options: FollowOptions): Layer.Layer<Election, never, Membership | PeerCalls> =>

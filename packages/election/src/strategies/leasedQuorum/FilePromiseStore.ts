@@ -13,7 +13,7 @@ const decode = Schema.decodeUnknownSync(Content)
 /** The number is no secret: as the umask says. */
 const fileMode = 0o666
 
-/** The promised epoch in a file of its own. */
+/** Keeps the epoch that this node has promised in a file of its own. */
 export const FilePromiseStore = {
   /** Stores the promise in the file at `path`, and creates its directory if necessary. Only one process may use the file. */
   layer: (path: string): Layer.Layer<PromiseStore> => Layer.effect(PromiseStore, make(resolve(path)))

@@ -10,7 +10,7 @@ const decodeRow = Schema.decodeUnknownSync(Schema.UndefinedOr(Schema.Struct({ pr
 /** How long a call waits for another writer. The call blocks the process, so it is far below any lease. */
 const busyMillisMax = 200
 
-/** The promised epoch as a row of a table. */
+/** Keeps the epoch that this node has promised in a row of a SQLite table. */
 export const SqlitePromiseStore = {
   /**
    * Keeps the promise of `node` in the database file at `path`, in table `lease_promise`. Fails with `PromiseStoreFailed` when the file

@@ -8,7 +8,7 @@ import { Effect, Layer } from "effect"
 
 import { ProbeFailed, type ProbeTarget, RttProbe } from "./RttProbe.ts"
 
-/** Round trips through `ConsensusGroups.probe`. */
+/** Measures round trips with `ConsensusGroups.probe`. */
 export const EngineProbe = {
   /** Probes through the driver and keeps the driver's deadlines. */
   layer: Layer.effect(

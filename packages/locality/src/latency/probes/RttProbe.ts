@@ -30,7 +30,7 @@ export class ProbeFailed extends Schema.TaggedError<ProbeFailed>()("ProbeFailed"
   }
 }
 
-/** Round trips from this node, one sample a call. */
+/** Measures the round trip from this node to another. Each call takes one sample. */
 export class RttProbe extends Context.Service<
   RttProbe,
   {

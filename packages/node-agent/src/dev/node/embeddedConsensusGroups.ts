@@ -1,4 +1,4 @@
-/** The embedded group behind the port that every engine is behind, so that the demo runs the agent as it is. */
+/** Provides `ConsensusGroups` for the embedded group, so that the demo runs the same agent as a real engine does. */
 import {
   ConsensusError,
   ConsensusGroups,

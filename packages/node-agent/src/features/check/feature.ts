@@ -1,7 +1,7 @@
 import { defineFeature } from "../../Feature.ts"
 import { checkCommand, explainCommand } from "./commands.ts"
 
-/** `coterie check` and `explain`, which need neither an agent nor a configuration. */
+/** Adds `coterie check` and `explain`, which need neither an agent nor a configuration. */
 export const check = defineFeature({
   name: "check",
   rules: async () => [

@@ -10,7 +10,7 @@ import { decommissionCommand, recommissionCommand, replaceCommand } from "./comm
 import { decommissionSections } from "./config.ts"
 import { decommissionStatus } from "./status.ts"
 
-/** `coterie decommission`, `replace` and `recommission`. Needs `drain` and `groups`; list it after `shards`. */
+/** Adds `coterie decommission`, `replace` and `recommission`. Needs `drain` and `groups`; list it after `shards`. */
 export const decommission = defineFeature({
   name: "decommission",
   config: decommissionSections,

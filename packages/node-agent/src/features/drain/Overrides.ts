@@ -2,7 +2,7 @@
 import type { Decided, Decisions } from "@coterie/rebalancer"
 import { Context, type Duration, type Effect, type Stream } from "effect"
 
-/** The operators' overrides for the whole cluster: drains, pins and pauses. */
+/** Holds the operators' overrides for the whole cluster: drains, pins and pauses. */
 export class Overrides extends Context.Service<
   Overrides,
   {

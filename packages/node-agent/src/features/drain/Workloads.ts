@@ -55,7 +55,7 @@ export interface WorkloadSource {
   readonly otherNodes?: { readonly hint: string; has(name: string): Effect.Effect<boolean, NotThere> }
 }
 
-/** What drains wait for. */
+/** Features register their work here, so that a drain waits until it has left the node. */
 export class Workloads extends Context.Service<
   Workloads,
   {

@@ -10,7 +10,7 @@ import {
 } from "./commands.ts"
 import { overridesStatus } from "./status.ts"
 
-/** `coterie drain`, `undrain`, `pause`, `resume`, `pin` and `unpin`. Provides `Overrides` and `Workloads`. */
+/** Adds `coterie drain`, `undrain`, `pause`, `resume`, `pin` and `unpin`. Provides `Overrides` and `Workloads`. */
 export const drain = defineFeature({
   name: "drain",
   commands: [drainCommand, undrainCommand, pinCommand, unpinCommand, pauseCommand, resumeCommand],

@@ -23,7 +23,7 @@ export type LocateLeaders = <
 /** What engines add to `/v1/store`: how to read each value, by the name of its `storeField`. */
 export type StoreFields = Readonly<Record<string, Effect.Effect<unknown>>>
 
-/** The groups of the engine beside this agent, and of those beside the others. */
+/** Reads the engine's groups, both beside this agent and beside the other agents. */
 export class Groups extends Context.Service<
   Groups,
   {

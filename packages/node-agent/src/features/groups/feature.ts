@@ -23,7 +23,7 @@ export interface GroupsParts {
   readonly consensusGroups?: Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices>
 }
 
-/** The engines rqlite, etcd and NATS, and `coterie engine`, `groups` and `history`. Needs `drain`; provides `Groups`. */
+/** Adds the engines rqlite, etcd and NATS, and `coterie engine`, `groups` and `history`. Needs `drain`; provides `Groups`. */
 export const groups = defineFeature({
   name: "groups",
   engines: enginesWithGroups,

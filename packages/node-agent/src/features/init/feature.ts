@@ -1,7 +1,7 @@
 import { defineFeature } from "../../Feature.ts"
 import { initCommand, joinCommand } from "./commands.ts"
 
-/** `coterie init` and `join`, which write configurations. The files of `init` need an agent with `groups`, `locality` and `slots`. */
+/** Adds `coterie init` and `join`, which write configurations. The files of `init` need an agent with `groups`, `locality` and `slots`. */
 export const init = defineFeature({
   name: "init",
   commandsFor: (features) => [initCommand(features), joinCommand(features)]

@@ -2,5 +2,5 @@
 import { defineFeature } from "../../Feature.ts"
 import { jobsCommand } from "./commands.ts"
 
-/** Provides the command `coterie jobs`. */
+/** Adds `coterie jobs`. */
 export const jobs = defineFeature({ name: "jobs", commands: [jobsCommand] })

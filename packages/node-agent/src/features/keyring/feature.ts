@@ -2,7 +2,7 @@
 import { defineFeature } from "../../Feature.ts"
 import { keyringCommand } from "./commands.ts"
 
-/** `coterie keyring` and its routes. */
+/** Adds `coterie keyring` and its routes. */
 export const keyring = defineFeature({
   name: "keyring",
   commands: [keyringCommand],

@@ -2,5 +2,5 @@
 import { defineFeature } from "../../Feature.ts"
 import { leadCommand } from "./commands.ts"
 
-/** Provides the command `coterie lead`. */
+/** Adds `coterie lead`. */
 export const lead = defineFeature({ name: "lead", commands: [leadCommand] })

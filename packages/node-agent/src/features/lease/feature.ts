@@ -7,7 +7,7 @@ import { leaseSections, storeProblem } from "./config.ts"
 
 const layers = Effect.promise(() => import("./leaseLayer.ts"))
 
-/** `election.strategy: lease` */
+/** Adds `election.strategy: store`, with which the agents elect by a lease in a database. */
 export const lease = defineFeature({
   name: "lease",
   config: leaseSections,

@@ -2,7 +2,7 @@
 import { defineFeature } from "../../Feature.ts"
 import { membersCommand } from "./commands.ts"
 
-/** `coterie members` and its routes. */
+/** Adds `coterie members` and its routes. */
 export const members = defineFeature({
   name: "members",
   commands: [membersCommand],

@@ -2,7 +2,7 @@
 import { defineFeature } from "../../Feature.ts"
 import { okToStopCommand } from "./commands.ts"
 
-/** `coterie ok-to-stop` and its route. */
+/** Adds `coterie ok-to-stop` and its route. */
 export const okToStop = defineFeature({
   name: "okToStop",
   commandsFor: (features) => [okToStopCommand(features)],

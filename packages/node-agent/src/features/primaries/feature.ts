@@ -10,7 +10,7 @@ import type { Workloads } from "../drain/Workloads.ts"
 import type { Groups } from "../groups/Groups.ts"
 import { primariesKeys } from "./config.ts"
 
-/** The engine `sentinel` and the keys of `primaries`. Needs `drain` and `groups`. The feature `slots` includes it. */
+/** Adds the engine `sentinel` and the keys of `primaries`. Needs `drain` and `groups`. The feature `slots` includes it. */
 export const primaries = defineFeature({
   name: "primaries",
   config: { primaries: primariesKeys },

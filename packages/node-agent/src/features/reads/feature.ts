@@ -6,7 +6,7 @@ import { defineFeature, type Runtime } from "../../Feature.ts"
 import type { Groups } from "../groups/Groups.ts"
 import { readsSections } from "./config.ts"
 
-/** The probes `/replica` and `/near`, and the ages in `coterie engine`. Needs `drain` and `groups`. */
+/** Adds the probes `/replica` and `/near`, and the replicas' ages in `coterie engine`. Needs `drain` and `groups`. */
 export const reads = defineFeature({
   name: "reads",
   config: readsSections,

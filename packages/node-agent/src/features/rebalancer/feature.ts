@@ -21,7 +21,7 @@ export interface RebalancerParts {
   >
 }
 
-/** `coterie rebalance` and the key `rebalancer.enabled`. Needs `drain`, and an earlier feature that provides `Placement` and `MigrationDispatcher`. */
+/** Adds `coterie rebalance` and the key `rebalancer.enabled`. Needs `drain`, and an earlier feature that provides `Placement` and `MigrationDispatcher`. */
 export const rebalancer = defineFeature({
   name: "rebalancer",
   config: { rebalancer: rebalancerKeys },

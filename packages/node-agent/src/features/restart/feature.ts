@@ -2,7 +2,7 @@
 import { defineFeature } from "../../Feature.ts"
 import { restartCommand } from "./commands.ts"
 
-/** `coterie restart`. Needs `drain`, `groups` and `okToStop`. */
+/** Adds `coterie restart`. Needs `drain`, `groups` and `okToStop`. */
 export const restart = defineFeature({
   name: "restart",
   commandsFor: (features) => [restartCommand(features)],

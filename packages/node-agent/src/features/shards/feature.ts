@@ -2,7 +2,7 @@
 import { defineFeature } from "../../Feature.ts"
 import { pinShardCommand, shardCommand, shardsCommand, unpinShardCommand } from "./commands.ts"
 
-/** `coterie shards`, `shard` and `pin shard`. Needs `drain`. */
+/** Adds `coterie shards`, `shard` and `pin shard`. Needs `drain`. */
 export const shards = defineFeature({
   name: "shards",
   commands: [shardsCommand, shardCommand],

@@ -34,7 +34,7 @@ const valkey = valkeyKind({
 type Started = Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Turns | Workloads>
 
 /**
- * The engine `valkey`, and `coterie rebalance`, `why shard`, `why node` and `pin slot`. Includes the feature `primaries`, with the engine
+ * Adds the engine `valkey`, and `coterie rebalance`, `why shard`, `why node` and `pin slot`. Includes the feature `primaries`, with the engine
  * `sentinel`. Needs `drain` and `groups`. Shares the key `rebalancer.interval` and its line of the status with `rebalancer`.
  */
 export const slots = defineFeature({

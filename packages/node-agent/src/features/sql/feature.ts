@@ -2,5 +2,5 @@
 import { defineFeature } from "../../Feature.ts"
 import { sqlCommand } from "./commands.ts"
 
-/** `coterie sql`, with the `tables` of all features. Its changes need `drain`. */
+/** Adds `coterie sql`, with the `tables` of all features. Statements that change something need `drain`. */
 export const sql = defineFeature({ name: "sql", commandsFor: (features) => [sqlCommand(features)] })

@@ -12,7 +12,7 @@ export interface ElectionStrategy<Config = RuntimeConfig> {
   note?(config: Config): Layer.Layer<LeaderNote, AgentFailed, Election | ClusterServices>
 }
 
-/** The election, which is undefined with `election.strategy: none`, and what depends on it. */
+/** Tells which agent leads, and runs work on that agent. With `election.strategy: none`, its `election` is undefined. */
 export class AgentElection extends Context.Service<
   AgentElection,
   {

@@ -47,7 +47,7 @@ export interface GroupsSource {
   readonly known: Effect.Effect<ReadonlyArray<GroupsSeen>>
 }
 
-/** The engines beside this agent. An agent without an engine reports on those beside the others. */
+/** Reports on the engines beside this agent. An agent without an engine reports on the engines beside the other agents. */
 export class EngineHealth extends Context.Service<
   EngineHealth,
   {

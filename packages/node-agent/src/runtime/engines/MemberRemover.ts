@@ -85,7 +85,7 @@ export interface LeavingNode {
   >
 }
 
-/** Takes members out. The agent that leads calls it. Only the intent is stored, so any agent can go on after a crash. */
+/** Removes members from the engine. The agents' leader calls it. Only the intent is stored, so any agent can continue after a crash. */
 export interface MemberRemover {
   /** The intent to store, in the engine's own ids; undefined if the engine has nothing on that node. */
   resolve(node: LeavingNode): Effect.Effect<Schema.Json | undefined, Blocker>

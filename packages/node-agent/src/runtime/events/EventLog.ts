@@ -25,7 +25,7 @@ export interface Events<Event> {
   readonly follow: (afterId: number) => Stream.Stream<Event | EventGap>
 }
 
-/** The event log of this node. */
+/** Records this node's events, which `coterie events` lists. */
 export class EventLog extends Context.Service<EventLog, Events<AnyEvent>>()(
   "@coterie/node-agent/runtime/events/EventLog"
 ) {}

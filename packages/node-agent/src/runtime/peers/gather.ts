@@ -40,7 +40,7 @@ export const gather = Effect.fnUntraced(function* <A, E, R>(
   }
 })
 
-/** Ids of the agents that are alive or suspect, including this one. Other members, such as processes that only run shards, are left out. */
+/** Returns the ids of the agents that are alive or suspect, including this one. Other members, such as processes that only run shards, are left out. */
 export const livingAgents = (members: ReadonlyArray<Member>): ReadonlyArray<string> =>
   members
     .filter(

@@ -60,8 +60,8 @@ export { ValkeySurvey } from "./ValkeySurvey.ts"
 export type ValkeyPorts = ElectionGate | MigrationDispatcher | Placement | ValkeyCluster
 
 /**
- * The driver for the Cluster that the nodes in `options` belong to. Options that violate `ValkeyOptions` are a defect. The layer starts
- * even if the cluster is down, and fails if the package `ioredis` is not installed.
+ * Provides the rebalancer's ports for the Cluster that the nodes in `options` belong to. Options that violate `ValkeyOptions` are a defect. The layer
+ * starts even if the cluster is down, and fails if the package `ioredis` is not installed.
  */
 export const layerValkey = (
   options: (typeof ValkeyOptions)["~type.make.in"]

@@ -12,14 +12,14 @@ export interface Flow {
 }
 
 /** A run that misses the load by a whole fair share is as bad as this many more ranges: single shards must make up for it. */
-const rangesPerShare = 300
+const rangesPerMissedShare = 300
 
 /** The best stretch of `shards`, which are ascending and belong to the flow's source. Takes time in proportion to their number. */
 export const bestRun = (layout: Layout, shards: ReadonlyArray<number>, flow: Flow): ReadonlyArray<number> => {
   const axes = axesOf(layout, shards, flow)
   const ranges = addedRanges(layout, shards, flow)
   const scoreOf = (first: number, end: number): number =>
-    rangesPerShare * Math.hypot(...axes.map(({ sums, wanted }) => sums[end]! - sums[first]! - wanted)) +
+    rangesPerMissedShare * Math.hypot(...axes.map(({ sums, wanted }) => sums[end]! - sums[first]! - wanted)) +
     ranges(first, end)
   /** Whether the stretch carries as much as the flow, measured in the flow's direction. */
   const isEnough = (first: number, end: number): boolean =>

@@ -1,4 +1,4 @@
-/** What changed between two plans. */
+/** Finds what changed between two plans. */
 import type { Plan, ShardMove } from "./plan.ts"
 
 /** Moves by what became of them. */
@@ -9,13 +9,13 @@ export interface PlanDifference {
   readonly dropped: ReadonlyArray<ShardMove>
 }
 
-/** Compares the moves of two plans; the same shard between the same nodes is the same move. */
+/** Compares the moves of two plans. Two moves are equal if they take the same shard from the same node to the same node. */
 export const diffPlans = (earlier: Plan, later: Plan): PlanDifference => {
-  const [before, after] = [new Set(earlier.moves.map(nameOf)), new Set(later.moves.map(nameOf))]
+  const [before, after] = [new Set(earlier.moves.map(moveKey)), new Set(later.moves.map(moveKey))]
   return {
-    added: later.moves.filter((move) => !before.has(nameOf(move))),
-    dropped: earlier.moves.filter((move) => !after.has(nameOf(move)))
+    added: later.moves.filter((move) => !before.has(moveKey(move))),
+    dropped: earlier.moves.filter((move) => !after.has(moveKey(move)))
   }
 }
 
-const nameOf = ({ from, kind, shard, to }: ShardMove): string => JSON.stringify([kind, shard, from, to])
+const moveKey = ({ from, kind, shard, to }: ShardMove): string => JSON.stringify([kind, shard, from, to])

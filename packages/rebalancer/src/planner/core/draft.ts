@@ -25,7 +25,7 @@ export interface Task {
 }
 
 /** Why the search moved the copies, and whether it gathered them into runs. */
-interface Searched {
+interface SearchOutcome {
   readonly mended: Mended
   readonly hasRuns?: boolean
 }
@@ -33,7 +33,7 @@ interface Searched {
 type Draft = Pick<Decided, "causeOf" | "scheduled">
 
 /** The moves towards `layout`, as the search has left it. It may change `layout` again. */
-export const draftPlan = (task: Task, searched: Searched): Omit<Decided, "drops"> => {
+export const draftPlan = (task: Task, searched: SearchOutcome): Omit<Decided, "drops"> => {
   const { before, layout, snapshot, unsettled } = task
   const stranded = findStranded(layout, snapshot)
   const whole = draftOf(task, searched)
@@ -52,7 +52,7 @@ type Drafted = Omit<Task, "balanceSingly" | "imbalance">
 /** The moves towards `layout` that are possible and that one plan may hold. */
 export const draftOf = (
   task: Drafted,
-  { hasRuns = false, mended }: Searched,
+  { hasRuns = false, mended }: SearchOutcome,
   isWorthIt?: Allowance["isWorthIt"]
 ): Draft => {
   const { before, layout, settings, unsettled } = task

@@ -1,4 +1,4 @@
-/** The first phase for shards that state how many copies they want: it takes away those beyond that number. */
+/** This phase runs first. If a shard has more copies than it wants, the phase drops the extra ones. */
 import { dropCopy, fullness, type Layout, missingCopies, startFromHere } from "./layout.ts"
 import type { ShardDrop } from "./plan.ts"
 import { companions, repairPenalty } from "./rules.ts"

@@ -1,4 +1,4 @@
-/** The rule that precedes every planner: dead, removed and draining nodes are emptied before anything else moves, and receive nothing. */
+/** Every planner empties dead, removed and draining nodes before it moves anything else, and gives those nodes nothing. */
 import { dropCopy, handLead, type Layout, makeLayout, place } from "./layout.ts"
 import { netMoves } from "./netMoves.ts"
 import type { Plan, ShardMove } from "./plan.ts"

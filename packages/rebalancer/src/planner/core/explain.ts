@@ -1,4 +1,4 @@
-/** Answers to "why is this shard here" and "why is this node hot", from a plan and the snapshot behind it. */
+/** Explains why a shard is where it is, and why a node is hot, from a plan and its snapshot. */
 import { firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, makeLayout } from "./layout.ts"
 import type { ExplainedPlan, HotNode, Plan, PlannedShardMove, ShardMove } from "./plan.ts"
 import { mayHold } from "./rules.ts"
@@ -51,7 +51,7 @@ export interface NodeExplanation {
   readonly sentences: ReadonlyArray<string>
 }
 
-/** Explains a shard; undefined when there is none with this id or name. `unit` is what people call a shard, such as "slot". */
+/** Explains why a shard is where it is. Returns undefined if no shard has this id or name. `unit` is the word for a shard, such as "slot". */
 export const explainShard = (
   { plan, snapshot }: DecidedPlan,
   idOrName: number | string,
@@ -102,7 +102,7 @@ const sayChanges = ({ plan, snapshot }: DecidedPlan, shard: number, unit: string
   ]
 }
 
-/** Explains a node; undefined when there is none with this id. `unit` is what people call a shard, such as "slot". */
+/** Explains a node's load. Returns undefined if no node has this id. `unit` is the word for a shard, such as "slot". */
 export const explainNode = (
   { plan, snapshot }: DecidedPlan,
   id: string,

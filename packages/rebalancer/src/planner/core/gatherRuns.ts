@@ -1,8 +1,8 @@
 /**
- * Replaces scattered moves by runs of neighbouring shards, where runs serve about as well.
+ * Replaces scattered moves by runs of neighbouring shards, if the runs balance about as well.
  *
- * The search picks shards by load alone, so a drain deals them out like cards. Clients that load the owners as ranges pay for each range. This
- * phase keeps how much load goes from which node to which, and chooses again which shards carry it.
+ * The search picks shards by load alone, so a drain scatters them. That hurts clients that load the owners as ranges of shards. This phase keeps the
+ * amount of load that goes from each node to each other node, and chooses again which shards carry it.
  */
 import { bestRun, type Flow } from "./bestRun.ts"
 import { fillEmpty } from "./fill.ts"

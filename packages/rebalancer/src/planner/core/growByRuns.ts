@@ -1,8 +1,8 @@
 /**
- * Gives nodes that have just joined their part, as one run of neighbouring shards from each other node.
+ * Gives each new node its share, as one run of neighbouring shards from each old node.
  *
- * A single shard's rate is mostly noise, and a search that trusts it also moves shards between the old nodes. So this phase goes by what is exact:
- * the amounts, or else the number of shards. A run then carries about the same part of its node's rates.
+ * A single shard's rate is mostly noise, and a search that trusts it also moves shards between the old nodes. So this phase uses only exact figures: the
+ * amounts, such as memory, or else the number of shards. A run then also carries about the same share of its node's rates.
  */
 import { fullness, type Layout, place } from "./layout.ts"
 import { mayHold } from "./rules.ts"

@@ -1,8 +1,8 @@
 /**
- * The planner's working copy of a cluster: who has which copy while it tries moves, and what that costs each node.
+ * The layout is the planner's working copy of a cluster. While the planner tries moves, it tracks where each copy is and how loaded each node is.
  *
- * A copy is named by its row: `shard * copies + k`, and k = 0 leads. Loads are compared as ratios: 1 is a node's fair share of what can be
- * spread, given its capacity.
+ * A copy is identified by its row, `shard * copies + k`, and the copy with k = 0 leads. Loads are compared as ratios: 1 is a node's fair share of the
+ * load that can be spread, given its capacity.
  */
 import type { Layout } from "./layoutModel.ts"
 import { afterPending } from "./pending.ts"

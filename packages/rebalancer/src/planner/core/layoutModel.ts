@@ -1,4 +1,4 @@
-/** The types of the planner's working copy, which `layout.ts`, `rules.ts` and `tenants.ts` build and read. */
+/** These types describe the planner's working copy. `layout.ts`, `rules.ts` and `tenants.ts` build and read it. */
 
 /** Arrays by shard (S), node (N), dimension (D), copy (R) and tenant (T); only `home`, `guests` and what is counted by node change. */
 export interface Layout {

@@ -5,7 +5,7 @@ import { mayLead } from "./rules.ts"
 import type { Search } from "./search.ts"
 
 /** A handover must lower the fullness of the fuller node by this much of a fair share. */
-const gainMin = 1e-3
+const handoverGainMin = 1e-3
 
 /** Hands leads over from the fullest nodes until none is above the goal or no handover helps. */
 export const handOverLeads = (search: Search): void => {
@@ -52,7 +52,7 @@ const bestHeir = (layout: Layout, leading: number): number => {
     return largest
   }
   let best = -1
-  let least = fullness(layout, from) - gainMin
+  let least = fullness(layout, from) - handoverGainMin
   for (let row = leading + 1; row < leading + copies; row++) {
     const to = home[row]!
     if (!mayLead(layout, row)) continue

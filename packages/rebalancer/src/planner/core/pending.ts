@@ -1,4 +1,4 @@
-/** What the moves in progress mean for a plan: where the copies will be, and how much room the moves need until then. */
+/** Works out where the copies will be when the running moves are done, and how much room those moves need until then. */
 import type { ClusterSnapshot, ShardColumns } from "./snapshot.ts"
 
 /** The replicas as they will be when the moves in progress are done. */

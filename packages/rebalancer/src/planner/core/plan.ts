@@ -1,4 +1,4 @@
-/** What a planner decided, and why. */
+/** A plan says what the planner decided, and why. */
 import type { NoPlanReason } from "../../compat/nodedb/core/loadPlan.ts"
 
 /**

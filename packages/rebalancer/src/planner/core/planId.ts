@@ -1,4 +1,4 @@
-/** A short id for a plan, by which two machines can tell that they made the same plan. */
+/** Gives a plan a short id, by which two machines can tell that they made the same plan. */
 import type { DimensionBalance, ShardDrop } from "./plan.ts"
 import type { Schedule } from "./schedule.ts"
 

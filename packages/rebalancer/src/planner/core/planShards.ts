@@ -1,8 +1,8 @@
 /**
- * The planner. It repairs first and then balances, in phases, and each phase leaves a usable placement.
+ * The planner first repairs and then balances. It works in phases, and each phase leaves a usable placement.
  *
- * Its goals, in order: violate no constraint, keep every node within its limits, minimize the load of the fullest node, and make few moves.
- * It rates a node by its fullest kind of load, and never adds different kinds together.
+ * Its goals are, in this order: violate no constraint, keep every node within its limits, minimize the load of the fullest node, and make few moves. It
+ * rates a node by its fullest kind of load, and never adds different kinds together.
  */
 import { type Bounds, lowerBounds } from "./bounds.ts"
 import { describePlan, describeRest } from "./describePlan.ts"

@@ -1,6 +1,6 @@
 /**
- * Why plans come to an end: each one must leave the cluster better than it found it. The search ensures that for all of its moves together, but a
- * plan may hold only some of them, such as one half of an exchange, which the next plan would undo.
+ * Each plan must improve the cluster, so that a series of plans ends. The search ensures that only for all of its moves together. A plan may hold just
+ * some of them, such as one half of an exchange, which the next plan would undo.
  */
 import { fullness, type Layout } from "./layout.ts"
 import type { Loads, Schedule } from "./schedule.ts"

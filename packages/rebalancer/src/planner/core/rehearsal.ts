@@ -1,4 +1,4 @@
-/** Checks tenants, failure domains and penalties move by move. The search checked its own steps, but a plan has only their sum, and in another order. */
+/** Checks tenants, failure domains and penalties for each move of a plan. The search has checked its own steps, but a plan merges and reorders them. */
 import { handLead, type Layout, place, standingOf } from "./layout.ts"
 import type { NetMoves } from "./netMoves.ts"
 import { mayBalance, mayHold } from "./rules.ts"

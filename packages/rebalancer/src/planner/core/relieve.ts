@@ -1,6 +1,6 @@
 /**
- * Local search. The fullest node gives away one copy, or swaps two, whenever that lowers the load of the fuller of the two nodes. Each step
- * improves a pair, so the search terminates. A node without such a step is stuck, and the next one is tried.
+ * This phase is a local search. The fullest node gives away one copy, or swaps two, whenever that lowers the load of the fuller of the two nodes. Each
+ * step improves a pair, so the search terminates. If a node has no such step, the search tries the next node.
  */
 import { copiesAt, firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, place } from "./layout.ts"
 import { mayBalance } from "./rules.ts"

@@ -1,6 +1,6 @@
 /**
- * The repairs that precede balancing: unowned shards, nodes that must be emptied, missing copies, pins, tenants, failure domains and limits. Only copies
- * that violate a constraint move. What cannot be fixed stays in place and is reported.
+ * Before balancing, this phase repairs unowned shards, missing copies and nodes that must be emptied, and enforces pins, tenants, failure domains and
+ * limits. It moves only copies that violate a constraint. What it cannot fix stays in place and is reported.
  */
 import { isEmptying } from "./isEmptying.ts"
 import {
@@ -26,7 +26,7 @@ import { bestHome, candidates, findRoomy, type Search } from "./search.ts"
 import { tenantAllows } from "./tenants.ts"
 
 /** Homes tried for each copy in a large cluster. */
-const samples = 48
+const repairSamples = 48
 
 /** Shards that moved because of a constraint, with the first one that they broke. */
 export type Mended = ReadonlyMap<number, "tenant" | "domain" | "limit">
@@ -95,7 +95,7 @@ const maySpread: typeof mayHold = (layout, row, node) =>
 /** The best of the allowed homes that have the lowest penalty. */
 const mildestHome = (search: Search, row: number, allows: typeof mayHold): number => {
   const { layout } = search
-  if (layout.rules.penalty === undefined) return bestHome(search, row, samples, allows)
+  if (layout.rules.penalty === undefined) return bestHome(search, row, repairSamples, allows)
   const penalties = Array.from({ length: layout.nodes }, (_, node) =>
     allows(layout, row, node) ? repairPenalty(layout, row, node) : Infinity
   )
@@ -214,7 +214,7 @@ const leastCrowded = (search: Search, level: DomainLevel, row: number): number =
     )
   let best = -1
   let least = Infinity
-  for (const node of candidates(search, samples)) {
+  for (const node of candidates(search, repairSamples)) {
     if (isCrowded(layout, level, row, node) || !mayHold(layout, row, node)) continue
     const ratio = fullnessWith(layout, node, row, 1)
     if (ratio >= least) continue

@@ -1,4 +1,4 @@
-/** The hard constraints on where a copy may be placed. Balancing never violates them. */
+/** These hard constraints say where a copy may be placed. Balancing never violates them. */
 import type { DomainLevel, Layout, Rules } from "./layoutModel.ts"
 import { wasOn } from "./penalty.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"

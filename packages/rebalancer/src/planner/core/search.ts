@@ -1,4 +1,4 @@
-/** What all phases of the search share: how far to go, what is left to spend, and how to find the best home for a copy. */
+/** All phases of the search share one goal, one budget, and one way to find the best node for a copy. */
 import { firstLoadOf, fullness, type Layout, loadsOf } from "./layout.ts"
 import { mayHold } from "./rules.ts"
 import type { PlannerSettings } from "./settings.ts"

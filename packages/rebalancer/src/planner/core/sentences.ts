@@ -23,7 +23,7 @@ export const sayHotNode = ({ dimension, node, ratio, reason, unit = "shard" }: H
   }
 }
 
-/** What a move does, and why it is made. */
+/** Says in one sentence what a move does, and why. */
 export const sayMove = (move: PlannedShardMove & Named): string => {
   const { cause, from, kind, name, shard, source, target, to, unit = "shard", wanted } = move
   const subject = `${unit} ${name ?? shard}`
@@ -47,7 +47,7 @@ export const sayMove = (move: PlannedShardMove & Named): string => {
   return `${what}: ${why[cause]}`
 }
 
-/** What a drop does, and why it is made. */
+/** Says in one sentence what a drop does, and why. */
 export const sayDrop = ({ name, node, shard, unit = "shard", wanted }: ShardDrop & Named): string =>
   `${unit} ${name ?? shard} drops its replica on ${node}: it should have only ${wanted}`
 

@@ -1,4 +1,4 @@
-/** When the planner acts, how far it goes, and how much it may spend. */
+/** The settings say when the planner acts, how even it makes the load, and how much work it may do. */
 import { show } from "./shapes.ts"
 
 /** Settings of the planner; ratios are relative to a node's fair share. */

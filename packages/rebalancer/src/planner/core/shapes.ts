@@ -91,7 +91,7 @@ export const findInputFault = (input: unknown): Fault => {
   return (
     findSharedFault(input) ??
     findEntryFault("shards", input["shards"], '{ replicas: ["a"], load: [5] }', (shard, id) =>
-      findShardFault(shard, id, width)
+      findShardShapeFault(shard, id, width)
     ) ??
     findMissingDimension(input["shards"], width)
   )
@@ -108,7 +108,7 @@ const findMissingDimension = (shards: unknown, width: number): Fault => {
     : undefined
 }
 
-const findShardFault = (shard: Fields, id: number, width: number): Fault => {
+const findShardShapeFault = (shard: Fields, id: number, width: number): Fault => {
   const { name, replicas } = shard
   const of = (field: string): string => `${field} of shard ${typeof name === "string" ? name : id}`
   if (!isList(replicas) || !replicas.every((node) => typeof node === "string" || typeof node === "number"))

@@ -1,5 +1,5 @@
 /**
- * The bulk of balancing. Every node above the goal sheds a few large copies that fit its surplus, and each copy goes where it does the
+ * This phase does most of the balancing. Every node above the goal sheds a few large copies that fit its surplus, and each copy goes where it does the
  * least harm, largest first. A few rounds settle a million shards, and `relieve` handles the rest.
  */
 import { firstLoadOf, fullness, type Layout, loadsOf, place } from "./layout.ts"
@@ -12,7 +12,7 @@ import { bestHome, findRoomy, type Search } from "./search.ts"
 const roundsMax = 12
 
 /** Homes tried for each copy in a large cluster. */
-const samples = 12
+const shedSamples = 12
 
 /** Placements after which roomy nodes are looked for again. */
 const placementsPerLook = 2048
@@ -170,7 +170,7 @@ const resettle = (search: Search, released: Released, readAhead: ReadAhead): voi
     const row = rows[order[turn]!]!
     const from = released.from[order[turn]!]!
     search.layout.home[row] = -1
-    const home = bestHome(search, row, samples, (layout, _, node) => mayBalance(layout, row, node, from))
+    const home = bestHome(search, row, shedSamples, (layout, _, node) => mayBalance(layout, row, node, from))
     place(search.layout, row, home < 0 ? from : home)
   }
 }

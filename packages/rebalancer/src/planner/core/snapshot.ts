@@ -1,8 +1,8 @@
 /**
- * The planner's input: the owners and loads of all shards at one moment.
+ * A snapshot is the planner's input. It holds the owners and loads of all shards at one moment.
  *
- * It is plain data without clocks or handles, so it can be stored, replayed, and sent to a worker. Nodes are few, so they are objects.
- * There may be a million shards, so each of their properties is one array.
+ * It is plain data without clocks or handles, so it can be stored, replayed, and sent to a worker. Nodes are few, so they are objects. There may be a
+ * million shards, so each of their properties is one array.
  */
 import { findInputFault, findShapeFault, show } from "./shapes.ts"
 
@@ -30,7 +30,7 @@ export interface SnapshotNode {
   readonly score?: number | undefined
 }
 
-/** The shards; their ids are 0 to `count - 1`. */
+/** Holds each property of the shards as one array. The shards' ids are 0 to `count - 1`. */
 export interface ShardColumns {
   readonly count: number
   /** Most copies that a shard has: the width of a row of `replicas`. */

@@ -1,4 +1,4 @@
-/** The stateful planner. It plans from loads averaged over several rounds, so that noise causes no moves, and leaves recently moved shards alone. */
+/** This planner remembers earlier rounds. It averages their loads, so that noise causes no moves, and leaves recently moved shards alone. */
 import { lowerBounds } from "./bounds.ts"
 import { newNodes } from "./growByRuns.ts"
 import { findHotNodes } from "./hotNodes.ts"

@@ -1,4 +1,4 @@
-/** What tenants ask of the nodes that hold their shards. */
+/** Checks whether a node meets the requirements of a shard's tenant. */
 import type { Layout, Tenants } from "./layoutModel.ts"
 import type { ClusterSnapshot, SnapshotNode, Tenant } from "./snapshot.ts"
 

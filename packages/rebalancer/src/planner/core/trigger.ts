@@ -1,4 +1,4 @@
-/** Whether balancing is worth starting. A small imbalance is cheaper than moving data. */
+/** Decides whether balancing is worth starting. A small imbalance costs less than moving data. */
 import { copiesAt, firstLoadOf, fullness, type Layout, loadsOf } from "./layout.ts"
 import type { PlannerSettings } from "./settings.ts"
 

@@ -1,6 +1,6 @@
 /**
- * The shards whose copies a plan cannot be sure of: those that are moving, and those that drop their leader, since any other copy may take over.
- * Their moves wait for a later plan, and their nodes keep room for either outcome.
+ * Finds the shards whose final placement is unknown. They are moving, or they drop their leader, and then any other copy may take over. Their moves wait
+ * for a later plan, and their nodes keep room for either outcome.
  */
 import type { Layout } from "./layout.ts"
 import { copiesOf } from "./pending.ts"

@@ -1,6 +1,6 @@
 /**
- * Incremental planning. Sums and indexes are kept between plans, so the cost of a plan depends on what has changed, and proving that
- * nothing needs to move takes one check per node.
+ * This planner is incremental. It keeps its sums and indexes between plans, so the cost of a plan depends on what has changed. It needs one check per
+ * node to prove that nothing has to move.
  */
 import { lowerBounds } from "./bounds.ts"
 import { changeLoad, makeLayout, scaleFairShares } from "./layout.ts"

@@ -20,11 +20,11 @@ export const whatIf = (
     if (lose.includes(node.id)) return Object.assign({}, node, { condition: "dead" })
     return drain.includes(node.id) ? Object.assign({}, node, { condition: "draining" }) : node
   })
-  return { ...snapshot, nodes: [...changed, ...(typeof add === "number" ? newNodes(snapshot, add) : add)] }
+  return { ...snapshot, nodes: [...changed, ...(typeof add === "number" ? addedNodes(snapshot, add) : add)] }
 }
 
 /** Their names are `new-1`, `new-2` and so on, past any that are taken. */
-const newNodes = ({ nodes }: ClusterSnapshot, count: number): ReadonlyArray<SnapshotNode> => {
+const addedNodes = ({ nodes }: ClusterSnapshot, count: number): ReadonlyArray<SnapshotNode> => {
   const model = nodes.find(({ condition }) => condition === "active")
   const taken = new Set(nodes.map(({ id }) => id))
   const added: Array<SnapshotNode> = []

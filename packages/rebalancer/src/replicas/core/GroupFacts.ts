@@ -1,4 +1,4 @@
-/** What the coordinator knows about one replicated group from the nodes' reports. The engine's own view comes from a fresh reading. */
+/** These types hold what the nodes have reported to the coordinator about one group. The engine's own view comes from a fresh reading. */
 
 /** One member of a group, as its host runs it. */
 export interface Replica {

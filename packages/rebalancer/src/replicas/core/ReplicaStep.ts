@@ -1,3 +1,4 @@
+/** A step says what the coordinator does next for one group, or why it does nothing. */
 import type { MemberChange } from "@coterie/election"
 
 import type { ReplicaMoveCause } from "./GroupFacts.ts"

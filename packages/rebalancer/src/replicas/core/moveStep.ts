@@ -1,12 +1,12 @@
-/** The steps of a move: admit a learner, start it, wait until it has caught up, give it a vote, and remove the old voter. */
+/** A move admits a learner, starts it, waits until it has caught up, gives it a vote, and removes the old voter. This file chooses the next of those steps. */
 import { nextAdditionStep } from "@coterie/election/rules"
 
+import type { Move, PlacedMember, AssessedGroup } from "./AssessedGroup.ts"
 import type { HostedReplica } from "./GroupFacts.ts"
 import { asReplicaStep, removeVoter } from "./removeVoter.ts"
 import { atHost, change, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
-import type { Move, PlacedMember, Standing } from "./Standing.ts"
 
-export const moveStep = (move: Move, group: Standing): ReplicaStep => {
+export const moveStep = (move: Move, group: AssessedGroup): ReplicaStep => {
   const { cause, member, name, node, replaces, replica, stage } = move
   if (member?.damage !== undefined)
     return abandon(move, member.damage, `${name} is damaged: ${member.damage}`)
@@ -37,7 +37,7 @@ const abandon = ({ name, node }: Move, why: string, hostFault: string): ReplicaS
 const takeOver = (
   voter: PlacedMember,
   { name, node, old, replica, stage }: Move,
-  group: Standing
+  group: AssessedGroup
 ): ReplicaStep => {
   if (stage === "learner" && voter.node?.state === "up")
     return atHost(node, { _tag: "NoteVote", name }, `record the vote of ${name}`)
@@ -49,7 +49,7 @@ const takeOver = (
 }
 
 /** A newcomer is always a learner first, also where the engine has no such step: an empty voter would weaken the quorum. */
-const bringInLearner = (replica: HostedReplica, { member }: Move, group: Standing): ReplicaStep => {
+const bringInLearner = (replica: HostedReplica, { member }: Move, group: AssessedGroup): ReplicaStep => {
   const { isRunning, isStarting, name, node, url } = replica
   const canPromote = group.reading.joinsAs === "learner"
   const step = nextAdditionStep(
@@ -72,7 +72,11 @@ const bringInLearner = (replica: HostedReplica, { member }: Move, group: Standin
 }
 
 /** An engine that cannot promote: the learner leaves, and joins again with the data that it has. */
-const rejoinAsVoter = (replica: HostedReplica, { member, stage }: Move, group: Standing): ReplicaStep => {
+const rejoinAsVoter = (
+  replica: HostedReplica,
+  { member, stage }: Move,
+  group: AssessedGroup
+): ReplicaStep => {
   const { isRunning, isStarting, name } = replica
   if (member !== undefined) return change({ _tag: "Remove", member: member.id }, `remove the learner ${name}`)
   if (stage === "voter" && isRunning && isStarting) return waitFor(`${name} to join as a voter`)

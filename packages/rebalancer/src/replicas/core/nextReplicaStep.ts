@@ -5,11 +5,11 @@
 import type { MembersReading } from "@coterie/election"
 import { listed } from "@coterie/election/rules"
 
+import { assessGroup, isSound, type AssessedGroup } from "./AssessedGroup.ts"
 import type { GroupFacts } from "./GroupFacts.ts"
 import { moveStep } from "./moveStep.ts"
 import { removeVoter, withoutSoundMajority } from "./removeVoter.ts"
 import { atHost, blocked, change, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
-import { assessGroup, isSound, type Standing } from "./Standing.ts"
 import { clearNode, createdTwice, restartRetiredVoter, retireNewStray, strayStep } from "./strayStep.ts"
 
 /** The one step that the facts and the reading allow. A majority must have confirmed the reading, and it must be newer than the facts. */
@@ -32,7 +32,7 @@ export const nextReplicaStep = (facts: GroupFacts, reading: MembersReading): Rep
   )
 }
 
-type Rule = (group: Standing) => ReplicaStep | undefined
+type Rule = (group: AssessedGroup) => ReplicaStep | undefined
 
 const unconfirmedVoters: Rule = ({ facts: { confirmedVoters }, voters }) =>
   confirmedVoters === undefined ||
@@ -110,7 +110,7 @@ const cancelMove: Rule = ({ cancelled, hostOf }) => {
   return move && atHost(move.node, { _tag: "Cancel", name: move.name }, `cancel ${move.name}: ${move.why}`)
 }
 
-const rest = ({ dead, facts, voters }: Standing): ReplicaStep => {
+const rest = ({ dead, facts, voters }: AssessedGroup): ReplicaStep => {
   const down = voters.filter((voter) => !voter.answers && !dead.includes(voter)).map(({ name }) => name)
   if (down.length > 0) return waitFor(`${listed(down)} to respond`)
   const surplus = voters.length - dead.length - facts.wanted

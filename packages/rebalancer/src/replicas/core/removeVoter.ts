@@ -2,11 +2,11 @@
 import type { RemovalStep } from "@coterie/election"
 import { nextRemovalStep } from "@coterie/election/rules"
 
+import { isSound, type PlacedMember, type AssessedGroup } from "./AssessedGroup.ts"
 import { blocked, change, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
-import { isSound, type PlacedMember, type Standing } from "./Standing.ts"
 
 /** If the voter leads, it first hands over: to `heir` where that may lead. */
-export const removeVoter = (old: PlacedMember, group: Standing, heir?: PlacedMember): ReplicaStep => {
+export const removeVoter = (old: PlacedMember, group: AssessedGroup, heir?: PlacedMember): ReplicaStep => {
   const others = group.voters.filter((voter) => voter !== old)
   const refusal = withoutSoundMajority(old, others)
   if (refusal !== undefined) return refusal

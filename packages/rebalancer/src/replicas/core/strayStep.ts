@@ -1,15 +1,21 @@
 /**
- * Replicas that are no members of their group. Deleting data cannot be undone, so it takes two steps with a reading before each: stop, then
- * destroy. A stopped replica cannot join, so the second reading cannot be out of date.
+ * A stray is a replica that is not a member of its group. Deleting data cannot be undone, so a stray is first stopped and then destroyed, with a reading
+ * before each step. A stopped replica cannot join, so the second reading cannot be out of date.
  */
 import { fewOf, nodeOfReplica } from "@coterie/election/rules"
 
+import { isSound, type PlacedMember, type AssessedGroup } from "./AssessedGroup.ts"
 import type { HostedReplica } from "./GroupFacts.ts"
 import { keptForDamage } from "./removeVoter.ts"
 import { atHost, blocked, type ReplicaStep, waitFor } from "./ReplicaStep.ts"
-import { isSound, type PlacedMember, type Standing } from "./Standing.ts"
 
-export const strayStep = ({ facts, hostOf, members, strays, voters }: Standing): ReplicaStep | undefined => {
+export const strayStep = ({
+  facts,
+  hostOf,
+  members,
+  strays,
+  voters
+}: AssessedGroup): ReplicaStep | undefined => {
   const reachable = strays.filter(({ node }) => hostOf(node).state === "up" && !hostOf(node).hasTurn)
   const running = reachable.find(({ isRetired, isRunning }) => isRunning || !isRetired)
   if (running !== undefined) return retire(running, members)
@@ -23,7 +29,7 @@ export const strayStep = ({ facts, hostOf, members, strays, voters }: Standing):
 }
 
 /** Comes before a node gets a new replica. An agent reads a group through its one running replica, and failed moves must not fill the disk. */
-export const clearNode = (node: string, group: Standing): ReplicaStep | undefined => {
+export const clearNode = (node: string, group: AssessedGroup): ReplicaStep | undefined => {
   const strays = group.strays.filter((stray) => stray.node === node)
   const running = strays.find(({ isRunning }) => isRunning)
   if (running !== undefined) return retire(running, group.members)
@@ -32,7 +38,7 @@ export const clearNode = (node: string, group: Standing): ReplicaStep | undefine
 }
 
 /** Comes before each removal of a surplus voter: several strays that nobody has stopped would look like a second group. */
-export const retireNewStray = ({ hostOf, members, strays }: Standing): ReplicaStep | undefined =>
+export const retireNewStray = ({ hostOf, members, strays }: AssessedGroup): ReplicaStep | undefined =>
   strays
     .filter(({ isRetired, node }) => !isRetired && hostOf(node).state === "up" && !hostOf(node).hasTurn)
     .map((stray) => retire(stray, members))
@@ -61,7 +67,7 @@ const whyKept = (
 }
 
 /** A stray may have joined between the reading and its stop. */
-export const restartRetiredVoter = ({ facts, hostOf, voters }: Standing): ReplicaStep | undefined => {
+export const restartRetiredVoter = ({ facts, hostOf, voters }: AssessedGroup): ReplicaStep | undefined => {
   const stopped = facts.replicas.find(
     ({ isRetired, isRunning, name, node }) =>
       isRetired && !isRunning && hostOf(node).state === "up" && voters.some((voter) => voter.name === name)
@@ -72,7 +78,7 @@ export const restartRetiredVoter = ({ facts, hostOf, voters }: Standing): Replic
 }
 
 /** Without `confirmedVoters`, this is the only sign of a group that was bootstrapped twice: each cluster shows the other's members as strays. */
-export const createdTwice = ({ facts, members, strays, voters }: Standing): ReplicaStep | undefined => {
+export const createdTwice = ({ facts, members, strays, voters }: AssessedGroup): ReplicaStep | undefined => {
   if (facts.confirmedVoters !== undefined) return undefined
   const unexplained = strays.filter(({ isRetired }) => !isRetired)
   const isRival = ({ follows, isRunning }: HostedReplica) =>

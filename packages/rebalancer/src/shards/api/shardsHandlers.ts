@@ -40,7 +40,7 @@ const unavailable = ({ detail }: DirectoryUnavailable) => new CoordinatorUnavail
 const problemOf = (error: DirectoryUnavailable | ShardsUnknown) =>
   error._tag === "ShardsUnknown" ? new NoSuchShards({ detail: error.detail }) : unavailable(error)
 
-/** The routes for the `HttpRouter` of a process without an agent. They have no authentication, so protect them as you protect your metrics. */
+/** Adds the routes about shards to the `HttpRouter` of a process without an agent. They have no authentication, so protect them as you protect your metrics. */
 export const shardRoutes: Layer.Layer<never, never, HttpRouter.HttpRouter | ShardDirectory> =
   HttpApiBuilder.layer(ShardsApi).pipe(
     Layer.provide(shardsHandlers),

@@ -7,7 +7,7 @@ import { type AnswerOptions, ShardLease, type ShardQuestion } from "../ShardLeas
 import type { ShardCallOptions } from "../ShardsService.ts"
 import type { ShardCallFailure } from "./ShardCallFailed.ts"
 
-/** Both ends of the calls to one kind of shards. `Asked` differs from `Question` when a schema transforms requests. */
+/** Sends and handles the calls to one kind of shards. `Asked` differs from `Question` when a schema transforms requests. */
 export interface ShardCalls<Question, Answer, Failure = never, Asked = Question> {
   /** Calls the owner of the key. When the handler fails or dies, the outcome is `failed`, and `error` is a copy of its error or defect. */
   readonly call: (
@@ -22,7 +22,7 @@ export interface ShardCalls<Question, Answer, Failure = never, Asked = Question>
   ) => Effect.Effect<void, never, R | ShardLease | Scope.Scope>
 }
 
-/** Typed calls. */
+/** Makes typed calls to the owners of shards. */
 export const ShardCalls = {
   /** Names the types. The optional Standard Schema checks each request at the owner. */
   make: <Question, Answer, Failure = never, Asked = Question>(

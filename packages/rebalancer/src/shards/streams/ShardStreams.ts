@@ -7,7 +7,7 @@ import type { ShardCallFailure } from "../calls/ShardCallFailed.ts"
 import type { ShardStreamOptions, ShardSubscription } from "../calls/ShardQuestion.ts"
 import { ShardLease } from "../ShardLease.ts"
 
-/** Both ends of the streams of one kind of shards. `Asked` differs from `Question` when a schema transforms requests. */
+/** Opens and serves the streams of one kind of shards. `Asked` differs from `Question` when a schema transforms requests. */
 export interface ShardStreams<Question, Item, Failure = never, Asked = Question> {
   /** The items of the key's owner, in order. When the shard moves, the stream opens again at the next owner. It fails as a call does. */
   readonly subscribe: (
@@ -23,7 +23,7 @@ export interface ShardStreams<Question, Item, Failure = never, Asked = Question>
 
 const unsupported = Effect.die(new Error("this layer of Shards has no streams"))
 
-/** Typed streams. */
+/** Opens typed streams at the owners of shards. */
 export const ShardStreams = {
   /** Names the types. The optional Standard Schema checks each request at the owner. */
   make: <Question, Item, Failure = never, Asked = Question>(

@@ -121,7 +121,7 @@ export interface EarlierLook<Facts> {
   readonly millisAgo: number
 }
 
-/** The findings of all rules, including consequences. Findings that the `earlier` check also shows count as having held since then. */
+/** Returns the findings of all rules, including consequences. If the `earlier` check shows a finding too, it counts as having held since then. */
 export const applyRules = <Facts>(
   rules: ReadonlyArray<Rule<Facts>>,
   facts: Facts,

@@ -32,7 +32,7 @@ export type RemovalStep =
 /** A member that the operator calls dead must also have been silent for this long: it may only be restarting. */
 const deadAfterMillis = 5000
 
-/** The step that the reading allows. */
+/** Chooses the next safe step of a removal or a replacement from a fresh reading, or says what blocks it. */
 export const nextRemovalStep = (removal: MemberRemoval, reading: MembersReading): RemovalStep => {
   const roles = rolesIn(reading, removal)
   if (removal.isCancelled === true) return undo(removal, reading, roles)

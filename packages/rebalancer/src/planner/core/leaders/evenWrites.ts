@@ -23,7 +23,7 @@ export const evenWritesFreely = (seating: Seating): void => {
   for (;;) {
     const best = bestExchange(seating, nodes, ({ added, gain }) => (added <= 0 && gain > least ? gain : 0))
     if (best === undefined) return
-    carryOut(seating, best)
+    applyExchange(seating, best)
   }
 }
 
@@ -37,7 +37,7 @@ export const evenWrites = (seating: Seating, goal: number): void => {
       gain > least ? gain / Math.max(0.5, added) : 0
     )
     if (best === undefined) break
-    carryOut(seating, best)
+    applyExchange(seating, best)
   }
   takeBack(seating, Math.max(goal, ...seating.writes))
 }
@@ -51,7 +51,7 @@ const takeBack = (seating: Seating, limit: number): void => {
       return writes[from]! - shift <= limit && writes[to]! + shift <= limit ? -added : 0
     })
     if (best === undefined) return
-    carryOut(seating, best)
+    applyExchange(seating, best)
   }
 }
 
@@ -108,7 +108,7 @@ const groupsByPlace = ({ leaders, place, places, rate }: Seating): ReadonlyArray
   })
 }
 
-const carryOut = (seating: Seating, { from, given, taken, to }: Exchange): void => {
+const applyExchange = (seating: Seating, { from, given, taken, to }: Exchange): void => {
   seat(seating, given, to)
   if (taken >= 0) seat(seating, taken, from)
 }

@@ -1,4 +1,4 @@
-/** The input and the goals for spreading the leaders of consensus groups over nodes. */
+/** These types describe the input and the goals of the planner that spreads the leaders of consensus groups. */
 import type { SnapshotNode } from "../snapshot.ts"
 
 /** A group with one leader among its voters, such as a NATS stream. */

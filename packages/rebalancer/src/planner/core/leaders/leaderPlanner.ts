@@ -1,4 +1,4 @@
-/** The stateful planner of leaders. It ignores noise in the write rates, and leaves recently moved leaders alone. */
+/** This planner of leaders remembers earlier rounds. It ignores noise in the write rates, and leaves recently moved leaders alone. */
 import { makeLayout } from "../layout.ts"
 import { makeSteadiness, type Steadiness, takeReading } from "../steadiness.ts"
 import type { LeaderPlan, LeaderReading, LeaderSettings } from "./groups.ts"
@@ -7,7 +7,7 @@ import { planLeaders } from "./planLeaders.ts"
 /** Rounds that a leader stays where a plan or a drain brought it. What elections did is fixed at once. */
 const roundsToRest = 10
 
-interface Memory {
+interface LeaderMemory {
   readonly steadiness: Steadiness
   readonly reading: LeaderReading
   readonly plan: LeaderPlan | undefined
@@ -20,7 +20,7 @@ interface Memory {
  * as 30 s. It returns which node should lead each group.
  */
 export const makeLeaderPlanner = (settings: LeaderSettings): ((reading: LeaderReading) => LeaderPlan) => {
-  let memory: Memory = {
+  let memory: LeaderMemory = {
     steadiness: makeSteadiness(0, 1),
     reading: { nodes: [], groups: [] },
     plan: undefined,
@@ -51,7 +51,7 @@ export const makeLeaderPlanner = (settings: LeaderSettings): ((reading: LeaderRe
 }
 
 /** What is known about the writes of groups that are still there. */
-const carryOver = ({ reading: { groups }, steadiness }: Memory, reading: LeaderReading): Steadiness => {
+const carryOver = ({ reading: { groups }, steadiness }: LeaderMemory, reading: LeaderReading): Steadiness => {
   const indexes = new Map(groups.map(({ id }, index) => [id, index]))
   const next = makeSteadiness(reading.groups.length, 1)
   for (const [group, { id }] of reading.groups.entries()) {
@@ -79,7 +79,7 @@ const layoutOf = ({ groups, nodes }: LeaderReading) => {
 
 /** A leader begins to rest when it arrives where the last plan wanted it, or leaves a draining node. Its agents would not move it again so soon. */
 const restingNow = (
-  { plan, reading: last, resting }: Memory,
+  { plan, reading: last, resting }: LeaderMemory,
   { groups, nodes }: LeaderReading
 ): ReadonlyMap<string, number> => {
   const expected = new Map(plan?.handOvers.map(({ group, to }) => [group, to]))

@@ -1,4 +1,4 @@
-/** The working copy in which the planner tries out placements of leaders. Groups and nodes are identified by index. */
+/** The seating is the working copy in which the planner tries out placements of leaders. It identifies groups and nodes by index. */
 import { mustBeEmptied } from "../snapshot.ts"
 import type { LeaderGroup, LeaderReading, LeaderSettings } from "./groups.ts"
 

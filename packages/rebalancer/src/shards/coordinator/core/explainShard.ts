@@ -16,7 +16,7 @@ export interface ShardExplained extends ShardStanding {
 
 const unreported = "no process has reported it to this coordinator"
 
-/** Explains a shard; undefined when there is no such space or shard. */
+/** Explains why a shard is where it is. Returns undefined if there is no such space or shard. */
 export const explainShard = (
   state: CoordinatorState,
   { shard, space: name }: { readonly space: string; readonly shard: number },

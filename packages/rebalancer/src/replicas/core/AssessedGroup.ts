@@ -1,4 +1,4 @@
-/** Joins the nodes' reports with the engine's reading: which member is on which node, and which move is still wanted. */
+/** Combines the nodes' reports with the engine's reading, to find which member is on which node and which move is still wanted. */
 import type { GroupMember, MembersReading } from "@coterie/election"
 import { nodeOfReplica } from "@coterie/election/rules"
 
@@ -22,8 +22,8 @@ export interface Move extends ReplicaIntent {
   readonly old: PlacedMember | undefined
 }
 
-/** How a group stands. */
-export interface Standing {
+/** A group as the reports and the reading together show it. */
+export interface AssessedGroup {
   readonly facts: GroupFacts
   readonly reading: MembersReading
   readonly members: ReadonlyArray<PlacedMember>
@@ -34,12 +34,12 @@ export interface Standing {
   readonly move: Move | undefined
   /** All other intents, each with the reason to cancel it. */
   readonly cancelled: ReadonlyArray<Pick<Move, "name" | "node"> & { readonly why: string }>
-  /** Replicas that are no members, and have no intent. */
+  /** These replicas are not members, and have no intent. */
   readonly strays: ReadonlyArray<HostedReplica>
   readonly hostOf: (node: string) => HostState
 }
 
-export const assessGroup = (facts: GroupFacts, reading: MembersReading): Standing => {
+export const assessGroup = (facts: GroupFacts, reading: MembersReading): AssessedGroup => {
   const nodes = new Map(facts.nodes.map((node) => [node.id, node]))
   const hostOf = (id: string): HostState =>
     nodes.get(id) ?? { id, state: "dead", isDrained: false, hasTurn: false }
@@ -103,7 +103,7 @@ const nameOf = (
 
 const progressOf = ({ member }: Move): number => (member === undefined ? 0 : member.isVoter ? 2 : 1)
 
-type Group = Omit<Standing, "cancelled" | "move">
+type Group = Omit<AssessedGroup, "cancelled" | "move">
 
 const whyCancelled = (move: Move, group: Group): string | undefined => {
   const { member, name, node, replica, stage } = move
