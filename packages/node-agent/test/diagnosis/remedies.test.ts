@@ -98,17 +98,20 @@ describe.each(Object.entries(programs))("a program with %s", (_, features) => {
       []
     )
   })
-
-  if (features.some(({ name }) => name === "check"))
-    it("does so on the pages of explain too", async () => {
-      const { err, out } = await callProgram("explain --json", root)
-      const pages = JSON.parse(out).rules.flatMap(Object.values)
-      assert.deepStrictEqual(
-        pages.flatMap((text) => deadEnds(root, `${text}\n${err}`)),
-        []
-      )
-    })
 })
+
+it.each([[only("check")], [only("check", "drain", "groups", "replicas")]])(
+  "the pages of explain name missing features too",
+  async (features) => {
+    const root = commandLine(features)
+    const { err, out } = await callProgram("explain --json", root)
+    const pages = JSON.parse(out).rules.flatMap(Object.values)
+    assert.deepStrictEqual(
+      pages.flatMap((text) => deadEnds(root, `${text}\n${err}`)),
+      []
+    )
+  }
+)
 
 it("the status of a running agent names the missing feature, once", async () => {
   const lost = rule({
