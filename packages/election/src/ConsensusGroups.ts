@@ -34,6 +34,8 @@ export interface GroupStatus {
   readonly version?: string | undefined
   /** The index of the last log entry that the local engine node has applied, if it reports one. */
   readonly applied?: number | undefined
+  /** The group's active alarms, such as etcd's `NOSPACE`, if the status shows any. A change makes an agent inspect the group. */
+  readonly alarms?: ReadonlyArray<string> | undefined
 }
 
 /** Whether a replica's process, and not just its kernel, responded to the engine. */
@@ -252,6 +254,11 @@ export interface InspectOptions {
   readonly timeout: Duration.Duration
   /** Inspects only these groups, if each is a cluster of its own, as with etcd and rqlite. An unknown name is an error. Default: all. */
   readonly groups?: ReadonlyArray<string> | undefined
+  /**
+   * How old the result for a group may be, if each group is a cluster of its own. Only a group that was healthy is not asked again, and never with
+   * `readsData`. A driver may ignore this. Default: every group is asked.
+   */
+  readonly maxAge?: ((group: string) => Duration.Duration) | undefined
   /** Also reads the members' data, to find damage and differences. That puts load on them, so don't repeat it often. Default false. */
   readonly readsData?: boolean | undefined
   /** Receives the members' responses as plain JSON, without passwords or user data. The engine's `judge` can rebuild the reading from them. */

@@ -33,3 +33,15 @@ it.effect("callers that come during a slow run share it", () =>
     }
   })
 )
+
+it.effect("a caller can accept an older result, or demand a newer one", () =>
+  Effect.gen(function* () {
+    const { get, noOlderThan } = yield* makeSteadyCache(counting(), "1 second")
+    assert.strictEqual(yield* get, 1)
+    yield* TestClock.adjust(5000)
+    assert.strictEqual(yield* noOlderThan(5001), 1)
+    assert.strictEqual(yield* noOlderThan(5000), 2)
+    assert.strictEqual(yield* noOlderThan(0), 3)
+    assert.strictEqual(yield* get, 3)
+  })
+)

@@ -137,7 +137,7 @@ export const decodeReading = Effect.fnUntraced(function* (
   statusBody: string,
   listBody: string
 ): Effect.fn.Return<EtcdReading, ProtocolViolation> {
-  const { applied, id: self, leader, term, version } = yield* decodeStatus(statusBody)
+  const { alarms, applied, id: self, leader, term, version } = yield* decodeStatus(statusBody)
   const { members } = yield* decodeMembers(listBody)
   const replicaOf = (id: string) => members.find((member) => member.id === id)?.replica ?? id
   const replicas = (learns: boolean) =>
@@ -154,7 +154,8 @@ export const decodeReading = Effect.fnUntraced(function* (
     nonVoters: replicas(true),
     electing: leader === undefined,
     version,
-    applied: applied === 0 ? undefined : applied
+    applied: applied === 0 ? undefined : applied,
+    ...(alarms.length > 0 && { alarms: [...new Set(alarms.map(({ alarm }) => alarm))].toSorted() })
   }
   return { status, members: new Map(members.map((member) => [member.replica, member])), replicaOf }
 })

@@ -5,7 +5,8 @@ import { Duration, Effect, Result, Schema } from "effect"
 import { type InspectOptions, UnknownGroup } from "../../ConsensusGroups.ts"
 import type { EngineReading } from "../../EngineReading.ts"
 import { during, type Reason } from "../transferLeadership.ts"
-import { type GroupSurvey, judgeGroups, type RaftJudge } from "./core/judgeGroups.ts"
+import { type GroupSurvey, joinGroups, judgeGroup, type RaftJudge } from "./core/judgeGroups.ts"
+import { healthySince, noteReading } from "./healthyReadings.ts"
 
 /** Asks one cluster within the timeout. */
 export type SurveyCluster<Survey> = (options: InspectOptions) => Effect.Effect<Survey, Reason>
@@ -25,7 +26,7 @@ const knownShown = 20
 export const inspectGroups = Effect.fnUntraced(function* <Survey>(
   engine: RaftEngine<Survey>,
   clusters: ReadonlyMap<string, SurveyCluster<Survey>>,
-  { groups: wanted, onAnswers, readsData, timeout }: InspectOptions
+  { groups: wanted, maxAge, onAnswers, readsData, timeout }: InspectOptions
 ) {
   const unknown = wanted?.find((group) => !clusters.has(group))
   if (unknown !== undefined) {
@@ -33,27 +34,41 @@ export const inspectGroups = Effect.fnUntraced(function* <Survey>(
     return yield* Effect.fail(new UnknownGroup({ known })).pipe(during("inspect", unknown))
   }
   const chosen = [...clusters].filter(([group]) => wanted?.includes(group) ?? true)
-  const end = (yield* monotonicMillis) + Duration.toMillis(timeout)
-  const ask = Effect.fnUntraced(function* (group: string, cluster: SurveyCluster<Survey>) {
+  const atMillis = yield* monotonicMillis
+  const end = atMillis + Duration.toMillis(timeout)
+  const ageOf = readsData === true || onAnswers !== undefined ? undefined : maxAge
+  const read = Effect.fnUntraced(function* (group: string, cluster: SurveyCluster<Survey>) {
+    const recent = ageOf && healthySince(cluster, atMillis - Duration.toMillis(ageOf(group)))
+    if (recent !== undefined) return { group, result: undefined, reading: recent }
     const left = Duration.millis(end - (yield* monotonicMillis))
     // With less time, healthy nodes would seem to hang.
-    if (Duration.isLessThan(Duration.times(left, 3), timeout)) return { group, result: undefined }
-    return { group, result: yield* Effect.result(cluster({ readsData, timeout: left })) }
+    const isLate = Duration.isLessThan(Duration.times(left, 3), timeout)
+    const result = isLate ? undefined : yield* Effect.result(cluster({ readsData, timeout: left }))
+    const reading = judgeGroup(engine, surveyOf(group, result))
+    // A reading of the data has findings that the next quick one would not have.
+    noteReading(cluster, atMillis, readsData === true ? undefined : reading)
+    return { group, result, reading }
   })
-  const asked = yield* Effect.forEach(chosen, (entry) => ask(...entry), { concurrency })
-  const [first] = asked
-  if (first?.result !== undefined && asked.every(({ result }) => result?._tag === "Failure"))
+  const all = yield* Effect.forEach(chosen, (entry) => read(...entry), { concurrency })
+  const [first] = all
+  if (first?.result !== undefined && all.every(({ result }) => result?._tag === "Failure"))
     yield* Effect.fromResult(first.result).pipe(during("inspect", first.group))
-  const groups = asked.map(({ group, result }): GroupSurvey<Survey> => {
-    if (result === undefined) return { group, failure: "no time was left" }
-    return Result.isSuccess(result)
-      ? { group, survey: result.success }
-      : { group, failure: result.failure.message }
-  })
-  if (onAnswers !== undefined)
+  if (onAnswers !== undefined) {
+    const groups = all.map(({ group, result }) => surveyOf(group, result))
     onAnswers(yield* Effect.orDie(Schema.encodeEffect(answersOf(engine))({ groups })))
-  return judgeGroups(engine, groups)
+  }
+  return joinGroups(new Map(all.map(({ group, reading }) => [group, reading])))
 })
+
+const surveyOf = <Survey>(
+  group: string,
+  result: Result.Result<Survey, Reason> | undefined
+): GroupSurvey<Survey> => {
+  if (result === undefined) return { group, failure: "no time was left" }
+  return Result.isSuccess(result)
+    ? { group, survey: result.success }
+    : { group, failure: result.failure.message }
+}
 
 /** The reading that `inspect` made of what it gave to `onAnswers`. */
 export const judgeAnswers = <Survey>(
@@ -61,7 +76,7 @@ export const judgeAnswers = <Survey>(
   answers: unknown
 ): Effect.Effect<EngineReading, Schema.SchemaError> =>
   Effect.map(Schema.decodeUnknownEffect(answersOf(engine))(answers), ({ groups }) =>
-    judgeGroups(engine, groups)
+    joinGroups(new Map(groups.map((one) => [one.group, judgeGroup(engine, one)])))
   )
 
 const answersOf = <Survey>({ Survey }: RaftEngine<Survey>) =>

@@ -61,6 +61,7 @@ const overQuota = Effect.fnUntraced(function* ({ groups, n1, n2, n3 }: World) {
   const names = raised.map(({ memberID }) => present(members.find(({ ID }) => ID === memberID))["name"])
   const fault = `etcd.noSpace outage ${names.map(String).toSorted().join(",")}`
   yield* untilFaults(groups, [fault])
+  assert.deepStrictEqual((yield* groups.status(present((yield* groups.list)[0]))).alarms, ["NOSPACE"])
 
   const { header } = yield* call(n1.url, "kv/deleterange", { key: btoa("k") })
   yield* call(n1.url, "kv/compaction", { ...(header as object), physical: true })

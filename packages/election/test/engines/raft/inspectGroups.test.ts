@@ -1,5 +1,6 @@
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
+import { TestClock } from "effect/testing"
 
 import { Unavailable } from "../../../src/ConsensusGroups.ts"
 import { EngineReading } from "../../../src/EngineReading.ts"
@@ -15,6 +16,7 @@ const single =
           kind: "group",
           name: group,
           rule: "quorum",
+          leader: "n1",
           copies: [{ member: "n1", canLead: true, state: "current" }]
         }
       ],
@@ -22,11 +24,11 @@ const single =
       unchecked: []
     })
 const down: SurveyCluster<EngineReading> = () => Effect.fail(new Unavailable({ detail: "down" }))
-const inspect = (clusters: Record<string, SurveyCluster<EngineReading>>, groups?: Array<string>) =>
+const inspect = (clusters: Record<string, SurveyCluster<EngineReading>>, groups?: Array<string>, more = {}) =>
   inspectGroups(
     { name: "rqlite", Survey: EngineReading, judge: (_, reading) => reading },
     new Map(Object.entries(clusters)),
-    { timeout: Duration.seconds(2), groups }
+    { timeout: Duration.seconds(2), groups, ...more }
   )
 
 it.effect("nodes of one name on one host are one member, which is silent if any of them is", () =>
@@ -66,5 +68,30 @@ it.effect("only the wanted groups are asked, and an unknown one is an error", ()
     assert.deepStrictEqual(yield* inspect(clusters, ["a"]), yield* inspect({ a: clusters.a }))
     const error = yield* Effect.flip(inspect(clusters, ["a", "c"]))
     assert.deepStrictEqual([error.group, error.reason._tag], ["c", "UnknownGroup"])
+  })
+)
+
+const maxAge = (group) => Duration.seconds(group === "a" ? 10 : 5)
+
+it.effect("a healthy group is asked again only when its reading is too old, and a sick one every time", () =>
+  Effect.gen(function* () {
+    const asked = []
+    const counted = (group, isSilent) => (options) => {
+      asked.push(group)
+      return single(group, "h", isSilent)(options)
+    }
+    const clusters = { a: counted("a"), b: counted("b"), sick: counted("sick", true) }
+    const first = yield* inspect(clusters)
+    const askedAfter = Effect.fnUntraced(function* (seconds, options) {
+      asked.length = 0
+      yield* TestClock.adjust(Duration.seconds(seconds))
+      assert.deepStrictEqual(yield* inspect(clusters, undefined, options), first)
+      return asked.join()
+    })
+    assert.strictEqual(yield* askedAfter(4, { maxAge }), "sick")
+    assert.strictEqual(yield* askedAfter(1, { maxAge }), "b,sick")
+    assert.strictEqual(yield* askedAfter(0, {}), "a,b,sick")
+    assert.strictEqual(yield* askedAfter(0, { maxAge, readsData: true }), "a,b,sick")
+    assert.strictEqual(yield* askedAfter(0, { maxAge }), "a,b,sick")
   })
 )

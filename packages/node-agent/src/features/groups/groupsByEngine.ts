@@ -25,12 +25,14 @@ export const groupsByEngine = (
     ...gone.filter((agent) => agent.replicas.includes(id)).map((agent) => agent.id)
   ]
   const failed = own?.groups.filter(({ trouble }) => trouble !== undefined) ?? []
+  const alarms = new Map(own?.groups.map((one) => [one.group, one.alarms]))
   return [...engines, ...(byEngine.has(undefined) ? [undefined] : [])].map((engine) => {
     const views = byEngine.get(engine) ?? []
     return {
       name: engine?.name ?? "",
       reading: groupsReading(views),
       agents: new Map([...replicasById(views)].map(([id, replicas]) => [id, agentsOf(id, replicas)])),
+      alarms,
       hasFailedHere:
         engine !== undefined &&
         (own?.trouble !== undefined || failed.some(({ group }) => group.startsWith(engine.prefix)))

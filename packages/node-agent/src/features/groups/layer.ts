@@ -2,8 +2,7 @@ import { join } from "node:path"
 
 import { ConsensusGroups } from "@coterie/election"
 import { Membership, PeerCalls } from "@coterie/membership"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
-import { Context, Duration, Effect, Layer, Ref } from "effect"
+import { Context, Effect, Layer, Ref } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
@@ -18,6 +17,7 @@ import { openStateFolder } from "../../runtime/stateFolder.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { skippedRecords } from "./core/discoveryRules.ts"
+import { freshMillis } from "./core/watchPace.ts"
 import { Groups, type LocateLeaders, type ReadReplicaAges, type StoreFields } from "./Groups.ts"
 import { groupWorkloads } from "./groupWorkloads.ts"
 import { serveGroups } from "./handlers.ts"
@@ -32,9 +32,6 @@ import { groupProblems } from "./problems.ts"
 import { groupsReport } from "./reports/groupReports.ts"
 import type { GroupsReport } from "./responses.ts"
 import { backendStatus } from "./status.ts"
-
-/** The engine is read at most this often for reports, however many ask. */
-const reportMaxAge = Duration.seconds(1)
 
 /** Provides `Groups`, reports on them, and serves their routes. `given` replaces the drivers of `backend`. */
 export const groupsLayer = (
@@ -81,7 +78,10 @@ const makeGroups = Effect.fnUntraced(function* (
     groups: engine,
     placer
   })
-  const { get: report } = yield* makeSteadyCache(groupsReport(membership.self, engine, placer), reportMaxAge)
+  const report = observer.noteUserRequest.pipe(
+    Effect.andThen(observer.own(freshMillis)),
+    Effect.flatMap((own) => groupsReport(own, engine?.engine, placer))
+  )
   const setPlacer = (next: LeaderPlacer) => Effect.andThen(Ref.set(placerRef, next), observer.forget)
   const replicaAges = yield* Ref.make<ReadReplicaAges | undefined>(undefined)
   const storeFields = yield* Ref.make<StoreFields>({})

@@ -1,6 +1,5 @@
 /** Watches the groups, and reports what is wrong with the agents beside them. */
 import { Membership } from "@coterie/membership"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Duration, Effect, Option } from "effect"
 
 import type { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
@@ -8,7 +7,6 @@ import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import type { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { missingLeader } from "../../runtime/election/missingLeader.ts"
 import { EngineHealth, type EngineReport } from "../../runtime/engines/EngineHealth.ts"
-import { hasProblem } from "../../runtime/engines/groups/core/replicaHealth.ts"
 import type { EventLog } from "../../runtime/events/EventLog.ts"
 import type { Checked } from "../../runtime/status/core/problemChanges.ts"
 import type { FindingSource } from "../../runtime/status/FindingSource.ts"
@@ -21,7 +19,6 @@ import { groupsByEngine } from "./groupsByEngine.ts"
 import { groupLeaderRecorder } from "./history/recordLeaders.ts"
 import { makeGroupMetrics } from "./observe/groupMetrics.ts"
 import { asOfObservations } from "./reports/storeReport.ts"
-import type { GroupsReport } from "./responses.ts"
 
 /** The source of these problems. It also gives `EngineHealth` the groups of these engines, as it observes them anyway. */
 export const groupProblems = Effect.fnUntraced(function* (engines: Parameters<typeof groupsByEngine>[1]) {
@@ -32,10 +29,7 @@ export const groupProblems = Effect.fnUntraced(function* (engines: Parameters<ty
   const health = yield* EngineHealth
   let last: ClusterView | undefined
   const remember = (view: ClusterView) => Effect.sync(() => void (last = view))
-  const { get: fresh } = yield* makeSteadyCache(
-    Effect.provideContext(Effect.tap(freshView, remember), services),
-    0
-  )
+  const fresh = observer.noteUserRequest.pipe(Effect.andThen(observer.situation), Effect.tap(remember))
   const known = Effect.suspend(() => (last === undefined ? observer.known : Effect.succeed(last)))
   const byEngine = Effect.map((view: ClusterView) => groupsByEngine(view, engines))
   yield* health.setGroups({ fresh: byEngine(fresh), known: byEngine(known) })
@@ -49,17 +43,6 @@ export const groupProblems = Effect.fnUntraced(function* (engines: Parameters<ty
     watch: (report) => Effect.provideContext(watchGroups(report, remember), services)
   } satisfies FindingSource
 })
-
-const freshView = Effect.gen(function* () {
-  const { observer, report } = yield* Groups
-  const [groups, cached] = yield* Effect.all([report, observer.situation], { concurrency: 2 })
-  // The cached view may be from just before the engine failed. The diagnosis must not miss a failure that the same status shows.
-  const isOutdated = hasFailed(groups) && cached.sights.slice(0, 1).every((own) => !hasProblem(own))
-  return isOutdated ? yield* observer.lookAgain : cached
-})
-
-const hasFailed = ({ error, groups }: GroupsReport): boolean =>
-  error !== undefined || groups.some((group) => group.error !== undefined)
 
 const diagnoseAgents = Effect.fnUntraced(function* (view: ClusterView, reports: ReadonlyArray<EngineReport>) {
   const status = yield* Status

@@ -1,5 +1,5 @@
 /** The health of each engine: one reading and one diagnosis, for `status`, `engine`, the web UI, SQL and `ok-to-stop`. */
-import type { EngineReading, Finding } from "@coterie/election"
+import type { EngineReading, Finding, InspectOptions } from "@coterie/election"
 import { Context, type Effect } from "effect"
 
 import type { GroupsSeen, NamedReading } from "./core/chooseReadings.ts"
@@ -27,6 +27,10 @@ export interface EngineReader {
   readonly readThoroughly?: Effect.Effect<EngineReading, EngineProblem> | undefined
   /** For a platform, where `read` covers only the groups that have a replica on this node. */
   readonly readAll?: ((scope: ReadingScope) => Effect.Effect<EngineReading>) | undefined
+  /** For a platform's background checks: as `read`, but a healthy group is not asked again within its `maxAge`. */
+  readonly readRecent?:
+    | ((maxAge: InspectOptions["maxAge"]) => Effect.Effect<EngineReading, EngineProblem>)
+    | undefined
   readonly rearrange?: Rearrange | undefined
 }
 
@@ -59,7 +63,7 @@ export class EngineHealth extends Context.Service<
     about(scope: ReadingScope): Effect.Effect<ReadonlyArray<NamedReading>>
     /** The last reports. At rest they may be minutes old. On a platform, this and `recheck` cover only the groups on this node. */
     readonly latest: Effect.Effect<ReadonlyArray<EngineReport>>
-    /** Reads the engines now, for a caller that has seen a change. */
+    /** Reads the engines now, for a caller that has seen a change. A platform reads only the groups that are unwell or have changed. */
     readonly recheck: Effect.Effect<ReadonlyArray<EngineReport>>
     /** Replaces the reader of the engine of this name: for a feature that reads the engine anyway, and knows more. */
     setReader(name: string, reader: EngineReader): Effect.Effect<void>

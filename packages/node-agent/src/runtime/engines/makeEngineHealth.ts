@@ -14,6 +14,7 @@ import { diagnose } from "./core/diagnose.ts"
 import { mergeReadings, unreachedMembers, withUncheckedMembers } from "./core/mergeReadings.ts"
 import type { EngineHealth, EngineReader, EngineReport, GroupsSource, ReadingScope } from "./EngineHealth.ts"
 import { type OpenEngine, OpenEngines } from "./OpenEngines.ts"
+import { makeReadChanges } from "./readChanges.ts"
 import { readerOf, shareReadings } from "./shareReadings.ts"
 import { reportEngineProblems } from "./watchEngines.ts"
 
@@ -43,19 +44,20 @@ export const makeEngineHealth = Effect.gen(function* () {
   const readers = readersOf(engines)
   const shared = yield* shareReadings(readers)
   const judge = makeJudge(readers, engines, yield* Status)
+  const readChanges = makeReadChanges(readers)
   const news = Latch.makeUnsafe()
   let groups: GroupsSource = { fresh: Effect.succeed([]), known: Effect.succeed([]) }
   let last: { readonly atMillis: number; readonly reports: ReadonlyArray<EngineReport> } | undefined
+  const platform = yield* onPlatform({ readers, engines, groups: () => groups.fresh, ask: shared.ask })
 
   const read = Effect.fnUntraced(function* (
     view: keyof GroupsSource,
     maxAgeMillis: number,
     isThorough?: boolean
   ) {
-    const [own, seen] = yield* Effect.all(
-      [isThorough === true ? shared.thorough : shared.own, groups[view]],
-      { concurrency: 2 }
-    )
+    const [own, seen] = yield* platform() === undefined
+      ? Effect.all([isThorough === true ? shared.thorough : shared.own, groups[view]], { concurrency: 2 })
+      : Effect.flatMap(groups.known, (known) => Effect.zip(readChanges(known), Effect.succeed(known)))
     const peers = peersOf(self, yield* members, (agent) => shared.ask(agent, maxAgeMillis, isThorough))
     const all = peers.members
     const withServer =
@@ -76,7 +78,6 @@ export const makeEngineHealth = Effect.gen(function* () {
   })
   const { get: fresh } = yield* makeSteadyCache(check("fresh", 1000), 0)
   const atRest = check("known", restingAgeMillis)
-  const platform = yield* onPlatform({ readers, engines, groups: () => groups.fresh, ask: shared.ask })
   const about = (scope: ReadingScope): Effect.Effect<ReadonlyArray<NamedReading>> =>
     platform()?.about(scope) ?? (scope.isThorough === true ? read("fresh", 0, true) : fresh)
   const health = {

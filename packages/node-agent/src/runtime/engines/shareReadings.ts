@@ -25,7 +25,7 @@ const readingsCall = PeerCall.make({
 /** Inspects an engine that has `inspect`, and gives up if its driver overruns the timeout. */
 export const inspectWithin = (
   session: () => EngineSession,
-  options: Pick<InspectOptions, "groups" | "readsData">
+  options: Pick<InspectOptions, "groups" | "maxAge" | "readsData">
 ): Effect.Effect<EngineReading, EngineProblem> =>
   Effect.suspend(() => {
     const { inspect, inspectTimeout: timeout = usualInspectTimeout } = session()
@@ -46,7 +46,11 @@ export const readerOf = (session: () => EngineSession, label?: string): EngineRe
   return { label, rearrange, read: read(false), readThoroughly: read(true) }
 }
 
-const readOne = ([name, { label, read }]: readonly [string, EngineReader]): Effect.Effect<OwnReading> =>
+/** A failure of the reader is part of the result. */
+export const readOne = ([name, { label, read }]: readonly [
+  string,
+  EngineReader
+]): Effect.Effect<OwnReading> =>
   read === undefined
     ? Effect.succeed({ name, label })
     : read.pipe(

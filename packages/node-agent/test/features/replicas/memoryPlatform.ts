@@ -9,7 +9,7 @@ import {
   Unsupported
 } from "@coterie/election"
 import { ReplicaHost } from "@coterie/rebalancer"
-import { Effect, Layer } from "effect"
+import { Duration, Effect, Layer } from "effect"
 
 import { defineEngine, defineFeature } from "../../../src/compose.ts"
 import { groupOf } from "../../support/engineReadings.ts"
@@ -54,7 +54,13 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     faults: {} as Record<string, object>,
     /** Every change of members and every call that changes a host. */
     log: [] as string[],
-    readings: 0
+    readings: 0,
+    /** How often a replica was asked for its status. */
+    statuses: 0,
+    /** By group, the alarms that its status shows. */
+    alarms: {} as Record<string, string[]>,
+    /** The groups for which an inspection accepted no earlier result. */
+    inspectedAtOnce: new Set<string>()
   }
   const find = (group: string, name: string) =>
     replicas.find((one) => one.group === group && one.name === name)
@@ -113,17 +119,20 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     })
   }
   const status = (node: string, name: string) => {
+    state.statuses += 1
     const { group, leader, self } = seenFrom(node, name) ?? {}
     if (group === undefined)
       return Effect.fail(new ConsensusError({ group: name, operation: "status", reason: noLeader }))
     const [voters, nonVoters] = [group.voters, group.learners].map((names) =>
       names.map((id) => ({ id, address: addressesOf(name, id).peerAddress }))
     )
-    return Effect.succeed({ group: name, self, leader, term: group.term, voters, nonVoters, electing: false })
+    const [{ term }, alarms] = [group, state.alarms[name]]
+    return Effect.succeed({ group: name, self, leader, term, voters, nonVoters, electing: false, alarms })
   }
-  const inspect = (node: string, { groups: asked = [...groups.keys()] }) =>
+  const inspect = (node: string, { groups: asked = [...groups.keys()], maxAge }) =>
     Effect.sync(() => {
       const read = asked.filter((name) => seenFrom(node, name) !== undefined)
+      for (const name of read) if (!maxAge || Duration.isZero(maxAge(name))) state.inspectedAtOnce.add(name)
       const members = replicas.filter(({ group }) => read.includes(group))
       const damaged = members.filter((one) => state.damaged.includes(one.node)).map(({ name }) => name)
       const finding = {

@@ -14,14 +14,17 @@ export const readEtcdMetrics = (text: string, date = ""): EtcdMetrics | undefine
   const count = value("etcd_disk_wal_fsync_duration_seconds_count") ?? 0
   const syncsOver = (seconds: string) =>
     count - (value(`etcd_disk_wal_fsync_duration_seconds_bucket{le="${seconds}"}`) ?? count)
-  const peers = text.matchAll(/^etcd_network_active_peers\{Local="\w+",Remote="([\da-f]{1,16})"\} (\S+)$/gm)
+  const network = linesWith(text, "etcd_network_")
+  const peers = network.matchAll(
+    /^etcd_network_active_peers\{Local="\w+",Remote="([\da-f]{1,16})"\} (\S+)$/gm
+  )
   const byPeer = (series: string) => {
-    const lines = text.matchAll(
+    const lines = network.matchAll(
       new RegExp(`^etcd_network_${series}\\{\\w+="([\\da-f]{1,16})"\\} (\\S+)$`, "gm")
     )
     return new Map([...lines].map(([, peer = "", figure]) => [peer, Number(figure)]))
   }
-  const snapshots = text.matchAll(
+  const snapshots = network.matchAll(
     /^etcd_network_snapshot_send_inflights_total\{To="([\da-f]{1,16})"\} [1-9]/gm
   )
   // oxlint-disable-next-line no-restricted-globals -- It parses a text, and reads no clock.
@@ -45,6 +48,13 @@ export const readEtcdMetrics = (text: string, date = ""): EtcdMetrics | undefine
     sentBytes: byPeer("peer_sent_bytes_total"),
     sendsSnapshotTo: [...snapshots].map(([, peer = ""]) => peer)
   }
+}
+
+/** From the first to the last line that begins with the prefix. Most of the text is about other things, and is slow to search. */
+const linesWith = (text: string, prefix: string): string => {
+  const first = text.startsWith(prefix) ? 0 : text.indexOf(`\n${prefix}`)
+  const end = text.indexOf("\n", text.lastIndexOf(`\n${prefix}`) + 1)
+  return first < 0 ? "" : text.slice(first, end < 0 ? undefined : end)
 }
 
 /** Whether some of its syncs have outlasted an election timeout. One or two are chance. */

@@ -17,17 +17,14 @@ export interface RaftJudge<Survey> {
   readonly judge: (group: string, survey: Survey) => EngineReading
 }
 
-/** One reading of all clusters. */
-export const judgeGroups = <Survey>(
+/** The reading of one cluster. */
+export const judgeGroup = <Survey>(
   { judge, name }: RaftJudge<Survey>,
-  groups: ReadonlyArray<GroupSurvey<Survey>>
-): EngineReading => {
-  const readings = new Map(
-    groups.map(({ failure = "no answer", group, survey }) => [
-      group,
-      survey === undefined ? unread(name, failure) : judge(group, survey)
-    ])
-  )
+  { failure = "no answer", group, survey }: GroupSurvey<Survey>
+): EngineReading => (survey === undefined ? unread(name, failure) : judge(group, survey))
+
+/** One reading of all clusters, from theirs by group name. */
+export const joinGroups = (readings: ReadonlyMap<string, EngineReading>): EngineReading => {
   const [only] = readings.values()
   return only !== undefined && readings.size === 1 ? only : mergeReadings(readings)
 }

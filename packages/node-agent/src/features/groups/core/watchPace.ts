@@ -4,7 +4,11 @@ import { hasProblem } from "../../../runtime/engines/groups/core/replicaHealth.t
 import type { AgentObservation } from "../observe/Observation.ts"
 import type { ClusterView } from "./clusterView.ts"
 
+/** How old a reading may be for a user's request. */
+export const freshMillis = 1000
+
 const restMillisPerGroup = 20
+const [restMillisPerSingleGroup, singleRestMillisMax] = [200, 10_000]
 const restMillisPerAgent = 200
 
 /** Maximum number of consecutive early checks. Bounds the cost of an engine that changes all the time. */
@@ -21,9 +25,24 @@ export interface ClusterSize {
   readonly agents: number
 }
 
+/** What it costs to read the groups beside this agent. */
+export interface LocalSize {
+  readonly groups: number
+  /** Each group takes requests of its own, because the driver has no `statuses`. */
+  readonly isReadSingly: boolean
+}
+
+/** How old this agent's reading of its groups may be for a background check, its own or a peer's. */
+export const backgroundAgeMillis = ({ groups, isReadSingly }: LocalSize): number =>
+  Math.max(
+    freshMillis,
+    groups * restMillisPerGroup,
+    isReadSingly ? Math.min(singleRestMillisMax, groups * restMillisPerSingleGroup) : 0
+  )
+
 /** Longest time between two readings of the engine node beside this agent. */
-export const readingRestMillis = ({ groups, heartbeatMillis }: Omit<ClusterSize, "agents">): number =>
-  Math.max(3 * heartbeatMillis, groups * restMillisPerGroup)
+export const readingRestMillis = (size: LocalSize, heartbeatMillis: number): number =>
+  Math.max(3 * heartbeatMillis, backgroundAgeMillis(size))
 
 /** How long to cache which agent runs beside which replica. Every transfer needs to know, and finding out reads all groups. */
 export const placesKeptMillis = (groups: number): number => groups * restMillisPerGroup
@@ -86,6 +105,7 @@ export const isBlank = ({ groups, outsiders, placesLeaders, trouble }: AgentObse
 export const faultsIn = ({ groups, sights }: ClusterView): string =>
   JSON.stringify([
     sights.filter(hasProblem).map(({ agent }) => agent),
+    sights[0]?.groups.flatMap(({ alarms, group }) => (alarms === undefined ? [] : [group, alarms])),
     groups.filter(({ leader }) => leader === undefined).map(({ group }) => group),
     [...new Set(groups.flatMap(({ replicas }) => replicas.map(({ answers, id }) => `${id} ${answers}`)))]
   ])

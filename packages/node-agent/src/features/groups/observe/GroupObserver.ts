@@ -5,16 +5,17 @@
 import type { GroupStatus } from "@coterie/election"
 import type { PeerCalls } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
-import { Duration, Effect, Exit } from "effect"
+import { type Duration, Effect, Exit } from "effect"
 
 import { viewGroups } from "../../../runtime/engines/groups/core/groupView.ts"
 import { healthsIn, ownReplica, replicaKey } from "../../../runtime/engines/groups/core/replicaHealth.ts"
 import type { ClusterView } from "../core/clusterView.ts"
 import { decidingAgent, colocationsIn } from "../core/colocation.ts"
 import { type AgentTransfer, transfersIn } from "../core/leaderChanges.ts"
-import { placesKeptMillis } from "../core/watchPace.ts"
+import { freshMillis, placesKeptMillis } from "../core/watchPace.ts"
 import type { HandOver } from "../history/LeaderChange.ts"
 import { type EndTransfer, makeRecentTransfers } from "../transfer/recentTransfers.ts"
+import { keepViews } from "./keepViews.ts"
 import type { AgentObservation, RejectedPeer } from "./Observation.ts"
 import { makeObservationCache } from "./observationCache.ts"
 import { makeOwnObservation, type OwnObservationOptions, colocatedSelf } from "./ownObservation.ts"
@@ -41,8 +42,14 @@ export interface GroupObserver {
   readonly ownHandOvers: Effect.Effect<ReadonlyArray<HandOver>>
 }
 
-/** What the agent's own background watch needs besides. */
+/** For callers that say how old a reading may be, and for the agent's own background watch. */
 export interface ObserverUpdates {
+  /** This agent's observation of the groups beside it. It is read again if it is older than this; callers that come meanwhile share the reading. */
+  own(maxAgeMillis: number): Effect.Effect<AgentObservation>
+  /** Like `situation`, for a caller that only needs to know where the replicas are. With many groups it may be older: 20 ms for each. */
+  readonly layout: Effect.Effect<ClusterView>
+  /** Outdates `own` and `situation`, because a user may have just changed something. It does so at most once a second, however many ask. */
+  readonly noteUserRequest: Effect.Effect<void>
   /** Like `situation`, but from all agents, and never older than an earlier `known`. */
   readonly fresh: Effect.Effect<ClusterView>
   /** Like `situation`, but asks the other agents only after news or expiry. Log positions and costs may be minutes old. */
@@ -64,16 +71,13 @@ export interface GroupObserverOptions extends OwnObservationOptions {
   readonly heartbeat: Duration.Duration
 }
 
-/** How long a view is cached. */
-const maxAge = Duration.seconds(1)
-
 const keepColocations = Effect.fnUntraced(function* (known: Effect.Effect<ReadonlyArray<AgentObservation>>) {
   const read = Effect.map(known, (all) => ({
     byReplica: colocationsIn(all),
     groups: Math.max(0, ...all.map(({ groups }) => groups.length))
   }))
   const { get } = yield* makeSteadyCache(read, (exit) =>
-    Math.max(Duration.toMillis(maxAge), Exit.isSuccess(exit) ? placesKeptMillis(exit.value.groups) : 0)
+    Math.max(freshMillis, Exit.isSuccess(exit) ? placesKeptMillis(exit.value.groups) : 0)
   )
   return Effect.map(get, ({ byReplica }) => byReplica)
 })
@@ -82,16 +86,16 @@ const keepColocations = Effect.fnUntraced(function* (known: Effect.Effect<Readon
 export const makeGroupObserver = Effect.fnUntraced(function* (options: GroupObserverOptions) {
   const { allCalls, calls, groups, heartbeat, membership, outsiders } = options
   const asked = makeRecentTransfers()
-  const { ask, failures, fresh, freshUnlessBlank, known, nextNews, noteNews, places, refusals } =
-    yield* makeObservationCache(calls, membership, maxAge)
-  const { forget: forgetOwn, own } = yield* publishObservation({
+  const { failures, fresh, freshUnlessBlank, known, lastPolls, nextNews, noteNews, places, refusals } =
+    yield* makeObservationCache(calls, membership)
+  const { expireOwn, forgetOwn, lastPoll, own } = yield* publishObservation({
     calls: allCalls,
     readEngine: makeOwnObservation(options),
     outsiders,
     handOvers: asked.recent,
     onChange: noteNews,
     heartbeat,
-    maxAge
+    isReadSingly: groups?.statuses === undefined
   })
   yield* answerProbes(calls, groups)
 
@@ -99,9 +103,10 @@ export const makeGroupObserver = Effect.fnUntraced(function* (options: GroupObse
   const gone = Effect.flatMap(membership.members, (members) => goneAgents(allCalls, members, places))
 
   const clusterViewWith = Effect.fnUntraced(function* (
+    ours: Effect.Effect<AgentObservation>,
     others: Effect.Effect<ReadonlyArray<AgentObservation>>
   ) {
-    const [first, rest, away] = yield* Effect.all([own, others, gone], { concurrency: "unbounded" })
+    const [first, rest, away] = yield* Effect.all([ours, others, gone], { concurrency: "unbounded" })
     const sights = [first, ...rest]
     const members = yield* membership.members
     const unheard = [...refusingAgents(members, refusals), ...silentAgents(members, rest, places)]
@@ -115,14 +120,18 @@ export const makeGroupObserver = Effect.fnUntraced(function* (options: GroupObse
     }
   })
 
-  const { forget, get: situation } = yield* makeSteadyCache(clusterViewWith(freshUnlessBlank), maxAge)
+  const views = yield* keepViews(clusterViewWith(own(freshMillis), freshUnlessBlank), expireOwn)
+  const forget = Effect.andThen(forgetOwn, views.forget)
 
   return {
-    situation,
-    lookAgain: forgetOwn.pipe(Effect.andThen(forget), Effect.andThen(situation)),
-    forget: Effect.andThen(forgetOwn, forget),
-    fresh: clusterViewWith(fresh),
-    known: clusterViewWith(known),
+    situation: views.situation,
+    layout: views.layout,
+    lookAgain: Effect.andThen(forget, views.situation),
+    forget,
+    noteUserRequest: views.noteUserRequest,
+    fresh: clusterViewWith(own(freshMillis), fresh),
+    known: clusterViewWith(lastPoll, known),
+    own,
     nextNews,
     decidingAgent: Effect.fnUntraced(function* (status) {
       const replica = ownReplica(status)
@@ -132,7 +141,7 @@ export const makeGroupObserver = Effect.fnUntraced(function* (options: GroupObse
     }),
     noteHandOver: asked.note,
     ownHandOvers: asked.recent,
-    handOvers: Effect.map(Effect.all([ask, own, asked.recent]), ([others, ours, handOvers]) =>
+    handOvers: Effect.map(Effect.all([lastPolls, lastPoll, asked.recent]), ([others, ours, handOvers]) =>
       [...others, { ...ours, handOvers }].flatMap(transfersIn)
     )
   } satisfies GroupObserver & ObserverUpdates

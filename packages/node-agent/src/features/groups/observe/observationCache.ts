@@ -1,19 +1,18 @@
 /** Caches the other agents' observations until one of them signals a change, the members change, or this agent sees a change itself. */
 import { type Membership, monotonicMillis, type PeerCalls } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
-import { type Duration, Effect, Latch, Random, Stream } from "effect"
+import { Effect, Latch, Random, Stream } from "effect"
 
-import { isBlank, keptMillis } from "../core/watchPace.ts"
+import { freshMillis, isBlank, keptMillis } from "../core/watchPace.ts"
 import type { AgentObservation } from "./Observation.ts"
-import { requestObservations, hintCall, replicasBeside } from "./peerObservations.ts"
+import { requestObservations, hintCall, replicasBeside, type wishes } from "./peerObservations.ts"
 
 type Observations = ReadonlyArray<AgentObservation>
 
 /** Listens for news until the scope closes. */
 export const makeObservationCache = Effect.fnUntraced(function* (
   calls: PeerCalls["Service"],
-  membership: Membership["Service"],
-  maxAge: Duration.Duration
+  membership: Membership["Service"]
 ) {
   const places = new Map<string, ReadonlyArray<string>>()
   const refusals = new Map<string, string>()
@@ -22,9 +21,9 @@ export const makeObservationCache = Effect.fnUntraced(function* (
   let newsCount = 0
   const unread = Latch.makeUnsafe()
 
-  const ask = Effect.gen(function* () {
+  const ask = Effect.fnUntraced(function* (age: keyof typeof wishes) {
     const newsBefore = newsCount
-    const { asked, refusing, observations, ...found } = yield* requestObservations(calls, membership)
+    const { asked, refusing, observations, ...found } = yield* requestObservations(calls, membership, age)
     failures = found.failures
     refusals.clear()
     for (const { id, refusal } of refusing) refusals.set(id, refusal)
@@ -34,24 +33,22 @@ export const makeObservationCache = Effect.fnUntraced(function* (
     kept = newsCount === newsBefore ? { observations, untilMillis } : undefined
     return observations
   })
-  const { forget: forgetFresh, get: fresh } = yield* makeSteadyCache(ask, maxAge)
+  const { forget: forgetFresh, get: fresh } = yield* makeSteadyCache(ask("fresh"), freshMillis)
   const noteNews = Effect.suspend(() => {
     newsCount += 1
     kept = undefined
     return Effect.andThen(forgetFresh, unread.open)
   })
 
-  const withKept = (use: (observations: Observations) => Effect.Effect<Observations>) =>
-    Effect.flatMap(monotonicMillis, (nowMillis) =>
-      kept !== undefined && nowMillis < kept.untilMillis ? use(kept.observations) : fresh
-    )
+  const keptNow = Effect.map(monotonicMillis, (nowMillis) =>
+    kept !== undefined && nowMillis < kept.untilMillis ? kept.observations : undefined
+  )
+  // A later `fresh` must not be older than this.
+  const lastPolls = Effect.andThen(forgetFresh, ask("lastPoll"))
   const askUnlessBlank = Effect.fnUntraced(function* (known: Observations) {
     const blank = known.filter(isBlank)
-    const { asked, observations, ...found } = yield* requestObservations(
-      calls,
-      membership,
-      new Set(blank.map(({ agent }) => agent))
-    )
+    const except = new Set(blank.map(({ agent }) => agent))
+    const { asked, observations, ...found } = yield* requestObservations(calls, membership, "fresh", except)
     failures = found.failures
     if (observations.length < asked) yield* noteNews
     return [...observations, ...blank]
@@ -63,14 +60,16 @@ export const makeObservationCache = Effect.fnUntraced(function* (
     { startImmediately: true }
   )
   return {
-    /** Asks now, whatever is kept. */
-    ask,
-    /** At most `maxAge` old. */
+    /** Asks now, whatever is kept, for what each agent has read last. */
+    lastPolls,
+    /** At most 1 s old. */
     fresh,
     /** Asks only after news, or when the kept observations have expired. */
-    known: withKept(Effect.succeed),
+    known: Effect.flatMap(keptNow, (known) => (known === undefined ? lastPolls : Effect.succeed(known))),
     /** Like `fresh`, but blank observations are taken as they are kept. */
-    freshUnlessBlank: withKept(askUnlessBlank),
+    freshUnlessBlank: Effect.flatMap(keptNow, (known) =>
+      known === undefined ? fresh : askUnlessBlank(known)
+    ),
     /** The replicas beside each agent when it was heard last. */
     places,
     /** Why agents refused this one when they were asked last. */

@@ -16,8 +16,8 @@ const doubtInterval = Duration.millis(250)
 /** Timeout for a call to the address of an agent that is gone. */
 const nonMemberTimeout = Duration.millis(500)
 
-/** The request of an agent that wants a hint at the next change. Earlier releases ignore it. */
-export const withHint = "withHint"
+/** How old an observation may be. Both requests ask for a hint at the next change. A release that lacks one gives a fresh observation, and no hint. */
+export const wishes = { fresh: "withHint", lastPoll: "lastPoll" } as const
 /** Asks an agent what it observes. */
 export const observationCall = PeerCall.make({
   name: "store.sight",
@@ -33,6 +33,7 @@ export const hintCall = PeerCall.make({ name: "store.changed" })
 export const requestObservations = Effect.fnUntraced(function* (
   calls: PeerCalls["Service"],
   membership: Membership["Service"],
+  age: keyof typeof wishes,
   except: ReadonlySet<string> = new Set()
 ) {
   const others = (yield* membership.members).filter(({ id }) => id !== membership.self && !except.has(id))
@@ -40,7 +41,7 @@ export const requestObservations = Effect.fnUntraced(function* (
     others.flatMap(({ id, state }) => (state === "alive" || state === "suspect" ? [[id, state]] : []))
   )
   const ask = (agent: string, timeout: Duration.Duration) =>
-    observationCall.call(calls, agent, withHint, { timeout })
+    observationCall.call(calls, agent, wishes[age], { timeout })
   const { answers, silent } = yield* gather(states.keys(), (agent) =>
     states.get(agent) === "suspect"
       ? ask(agent, doubtfulTimeout)

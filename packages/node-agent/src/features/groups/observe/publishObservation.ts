@@ -1,13 +1,13 @@
-/** Publishes this agent's observation. The other agents request it, and get a hint when it changes. */
+/** Polls the groups beside this agent, and holds the reading for all features. The other agents request it, and get a hint when it changes. */
 import { monotonicMillis, type PeerCalls } from "@coterie/membership"
 import { makeChangeHints } from "@coterie/membership/changeHints"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Duration, Effect } from "effect"
 
-import { gistOf, readingRestMillis } from "../core/watchPace.ts"
+import { backgroundAgeMillis, freshMillis, gistOf, readingRestMillis } from "../core/watchPace.ts"
 import type { HandOver } from "../history/LeaderChange.ts"
 import type { AgentObservation, RejectedPeer } from "./Observation.ts"
-import { hintCall, observationCall, withHint } from "./peerObservations.ts"
+import { hintCall, observationCall, wishes } from "./peerObservations.ts"
 
 /** What the observation is made of. */
 export interface PublishOptions {
@@ -17,18 +17,21 @@ export interface PublishOptions {
   readonly handOvers: Effect.Effect<ReadonlyArray<HandOver>>
   readonly onChange: Effect.Effect<unknown>
   readonly heartbeat: Duration.Duration
-  readonly maxAge: Duration.Duration
+  /** Each group takes requests of its own. */
+  readonly isReadSingly: boolean
 }
 
-/** Keeps reading the engine and answers the others until the scope closes. `own` is at most `maxAge` old; after `forget` it is new. */
+/** Keeps reading the engine and answers the others until the scope closes. */
 export const publishObservation = Effect.fnUntraced(function* (parts: PublishOptions) {
   const hints = yield* makeChangeHints(parts.calls, hintCall.name)
   let gist: string | undefined
   let dueMillis = -Infinity
   const heartbeatMillis = Duration.toMillis(parts.heartbeat)
+  let size = { groups: 0, isReadSingly: parts.isReadSingly }
   const putOff = ({ groups }: AgentObservation) =>
     Effect.map(monotonicMillis, (nowMillis) => {
-      dueMillis = nowMillis + readingRestMillis({ groups: groups.length, heartbeatMillis })
+      size = { ...size, groups: groups.length }
+      dueMillis = nowMillis + readingRestMillis(size, heartbeatMillis)
     })
   const read = Effect.gen(function* () {
     const engine = yield* parts.readEngine
@@ -40,16 +43,27 @@ export const publishObservation = Effect.fnUntraced(function* (parts: PublishOpt
       yield* Effect.uninterruptible(Effect.andThen(hints.send, parts.onChange))
     return observation
   })
-  const { forget, get: seen } = yield* makeSteadyCache(Effect.tap(read, putOff), parts.maxAge)
-  const own = Effect.zipWith(seen, parts.handOvers, (observation, handOvers): AgentObservation =>
-    handOvers.length === 0 ? observation : { ...observation, handOvers }
-  )
+  const {
+    expire,
+    forget,
+    get: seen,
+    noOlderThan
+  } = yield* makeSteadyCache(Effect.tap(read, putOff), freshMillis)
+  const own = (maxAgeMillis: number) =>
+    Effect.zipWith(noOlderThan(maxAgeMillis), parts.handOvers, (observation, handOvers): AgentObservation =>
+      handOvers.length === 0 ? observation : { ...observation, handOvers }
+    )
+  const lastPoll = Effect.suspend(() => own(backgroundAgeMillis(size)))
 
   yield* observationCall.serve(
     parts.calls,
     Effect.fnUntraced(function* (wish, from) {
-      const isPromised = wish === withHint && hints.promise(from)
-      const { agent: _agent, seenAtMillis, ...observation } = yield* own
+      const isPromised = (wish === wishes.fresh || wish === wishes.lastPoll) && hints.promise(from)
+      const {
+        agent: _agent,
+        seenAtMillis,
+        ...observation
+      } = yield* wish === wishes.lastPoll ? lastPoll : own(freshMillis)
       const ageMs = (yield* monotonicMillis) - seenAtMillis
       return { ...observation, ageMs, hints: isPromised }
     })
@@ -59,5 +73,11 @@ export const publishObservation = Effect.fnUntraced(function* (parts: PublishOpt
     nowMillis < dueMillis ? Effect.sleep(Math.ceil(dueMillis - nowMillis)) : Effect.flatMap(seen, putOff)
   )
   yield* Effect.forkScoped(Effect.forever(readWhenDue, { disableYield: true }))
-  return { own, forget }
+  return {
+    own,
+    /** For a background check, which should cause no reading. */
+    lastPoll,
+    expireOwn: expire,
+    forgetOwn: forget
+  }
 })

@@ -1,23 +1,19 @@
 /** The groups and their leaders, in the shapes of the API. */
-import { ConsensusError, type ConsensusGroups } from "@coterie/election"
+import { ConsensusError } from "@coterie/election"
 import type { Decision } from "@coterie/locality"
 import { asOfNow } from "@coterie/locality/core/overtaken"
 import { Membership } from "@coterie/membership"
-import { Effect, Result } from "effect"
+import { Effect } from "effect"
 
 import { EngineUnavailable, NotThere } from "../../../api/problems.ts"
-import { asOf } from "../../../api/responses.ts"
 import type { LeaderReport } from "../../../runtime/election/responses.ts"
-import {
-  engineTimeout,
-  type GroupReading,
-  readGroups,
-  silence,
-  unlistedGroups
-} from "../../../runtime/engines/groups/readGroups.ts"
+import type { GroupObservation } from "../../../runtime/engines/groups/GroupObservation.ts"
+import { engineTimeout, silence } from "../../../runtime/engines/groups/readGroups.ts"
 import { Groups } from "../Groups.ts"
 import type { LeaderPlacer } from "../LeaderPlacer.ts"
+import type { AgentObservation } from "../observe/Observation.ts"
 import type { GroupReport, GroupsReport } from "../responses.ts"
+import { asOfObservations } from "./storeReport.ts"
 
 /**
  * Who leads a group, according to the local engine node, or otherwise to the other agents. Fails with `NotThere` for an unknown group,
@@ -77,29 +73,27 @@ const leaderBeside = Effect.fnUntraced(function* (group: string) {
   } satisfies LeaderReport
 })
 
-/** Every group of the engine, read from the local engine node. */
+/** Every group of the engine, as this agent has observed it. */
 export const groupsReport = Effect.fnUntraced(function* (
-  node: string,
-  consensusGroups: ConsensusGroups["Service"] | undefined,
+  own: AgentObservation,
+  engine: string | undefined,
   placer: Effect.Effect<LeaderPlacer | undefined>
 ): Effect.fn.Return<GroupsReport> {
-  const head = { schema: "groups/v1", node, asOf: yield* asOf } as const
-  if (consensusGroups === undefined) return { ...head, groups: [] } satisfies GroupsReport
-  const { engine } = consensusGroups
+  const { agent: node, trouble, unlisted } = own
+  const head = { schema: "groups/v1", node, asOf: yield* asOfObservations([own]) } as const
+  if (engine === undefined) return { ...head, groups: [] } satisfies GroupsReport
+  if (trouble !== undefined) return { ...head, engine, groups: [], error: trouble.detail }
   const latest = yield* (yield* placer)?.latest ?? Effect.undefined
-  const read = yield* Effect.result(readGroups(consensusGroups))
-  if (Result.isFailure(read)) return { ...head, engine, groups: [], error: read.failure.detail }
-  const groups = read.success.map((reading) => groupReport(reading, latest?.get(reading.group)))
-  const missing = yield* unlistedGroups(consensusGroups)
-  return { ...head, engine, groups, ...(missing !== undefined && { missing: `at ${node}, ${missing}` }) }
+  const groups = own.groups.map((observed) => groupReport(observed, latest?.get(observed.group)))
+  return { ...head, engine, groups, ...(unlisted !== undefined && { missing: `at ${node}, ${unlisted}` }) }
 })
 
-const groupReport = ({ group, status }: GroupReading, latest: Decision | undefined): GroupReport => {
-  if (Result.isFailure(status))
-    return { group, electing: false, voters: [], nonVoters: [], error: status.failure.detail }
-  const { electing, leader, nonVoters, self, term, voters } = status.success
+const groupReport = (observed: GroupObservation, latest: Decision | undefined): GroupReport => {
+  const { electing, group, leader, nonVoters, self = "", term, trouble, voters } = observed
+  if (trouble !== undefined)
+    return { group, electing: false, voters: [], nonVoters: [], error: trouble.detail }
   // The newest decision may be about an earlier leader.
-  const decision = latest && asOfNow(latest, status.success)
+  const decision = latest && asOfNow(latest, { electing, group, leader, nonVoters, self, term, voters })
   return {
     group,
     self,

@@ -2,17 +2,17 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Deferred, Effect, Random, Result } from "effect"
 
-import { engineTimeout } from "../../../runtime/engines/groups/readGroups.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
-import type { GroupObserver } from "../../groups/observe/GroupObserver.ts"
+import type { GroupObserver, ObserverUpdates } from "../../groups/observe/GroupObserver.ts"
 import type { Settings } from "../config.ts"
 import { roundedDisk, roundedSize } from "../core/diskRoom.ts"
 import { isShunned } from "../core/ownRecord.ts"
 import { type SteadyLoad, steadyLoad } from "../core/steadyLoad.ts"
-import type { LocalView, Records, NodeReport, ReportReply, ReportRequest } from "../messages.ts"
+import type { Records, NodeReport, ReportReply, ReportRequest } from "../messages.ts"
 import type { CheckedHost, Listed } from "./checkedHost.ts"
 import { keepSettings, type KeptSettings } from "./keepSettings.ts"
 import type { Ledger } from "./ledger.ts"
+import { makeViews } from "./localViews.ts"
 import { keyOf, makeOwnRecords } from "./ownRecords.ts"
 
 /** What the parts of a node share. */
@@ -20,7 +20,7 @@ export interface LocalNode {
   readonly host: CheckedHost
   readonly ledger: Ledger
   readonly engine: OpenEngine
-  readonly observer: Pick<GroupObserver, "noteHandOver">
+  readonly observer: Pick<GroupObserver & ObserverUpdates, "noteHandOver" | "own">
   readonly settings: Settings
 }
 
@@ -44,9 +44,9 @@ const refreshTimeout = "3 seconds"
 
 /** Polls until the scope closes. An agent that accepts no orders keeps no records, because no coordinator could correct them. */
 export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, keepsRecords: boolean) {
-  const { engine, host, ledger, settings } = node
+  const { host, ledger, settings } = node
   const listing = makeListing(node)
-  const views = makeViews(engine)
+  const views = makeViews(node)
   const records = yield* makeOwnRecords({ ledger, listing, views, keepsRecords })
   const kept = keepSettings(node)
   const startedAt = new Map<string, number>()
@@ -56,7 +56,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
   const poll = Effect.gen(function* () {
     yield* Effect.ignore(listing.list)
     loads = loadsAfter(loads, listing.last())
-    yield* views.readAll(listing.last())
+    yield* views.follow(listing.last())
     yield* records.followViews
     cpu = yield* Effect.result(host.cpu)
     yield* Deferred.succeed(polled, undefined)
@@ -163,32 +163,4 @@ const localGroups = (replicas: Listed, { intents, records = [] }: Records) => {
     .filter((replica) => replica.isRunning && !learners.has(keyOf(replica)))
     .toSorted((one, other) => Number(lastResort.has(keyOf(other))) - Number(lastResort.has(keyOf(one))))
   return [...new Map(usable.map(({ group, url }) => [group, { name: group, url }])).values()]
-}
-
-/** What each group's local replica says about it. That asks no other node. */
-const makeViews = (engine: OpenEngine) => {
-  const views = new Map<string, LocalView & { readonly self: string }>()
-  const read = Effect.fnUntraced(function* (group: string) {
-    const status = yield* (engine.session().groups?.status(group) ?? Effect.undefined).pipe(
-      Effect.timeout(engineTimeout),
-      Effect.orElseSucceed(() => undefined)
-    )
-    if (status === undefined) return void views.delete(group)
-    const { leader, nonVoters, self, term = 0, voters } = status
-    const [voting, learners] = [voters.map(({ id }) => id), nonVoters.map(({ id }) => id)]
-    const peers = [...voters, ...nonVoters].map(({ address, id }) => ({ name: id, address }))
-    views.set(group, { self, leader, term, voters: voting, learners, peers })
-  })
-  return {
-    read,
-    readAll: (replicas: Listed) => {
-      const running = new Set(replicas.filter(({ isRunning }) => isRunning).map(({ group }) => group))
-      for (const group of views.keys()) if (!running.has(group)) views.delete(group)
-      return Effect.forEach(running, read, { concurrency: 16, discard: true })
-    },
-    of: ({ group, name }: Named): LocalView | undefined => {
-      const view = views.get(group)
-      return view?.self === name ? view : undefined
-    }
-  }
 }

@@ -71,7 +71,11 @@ export const readPlatform = Effect.fnUntraced(function* (engine: OpenEngine, rep
       empty: responding.filter((id) => scope.nodes?.includes(id) === true)
     })
   })
-  yield* (yield* EngineHealth).setReader(engine.name, { ...readerOf(engine.session), readAll })
+  yield* (yield* EngineHealth).setReader(engine.name, {
+    ...readerOf(engine.session),
+    readAll,
+    readRecent: (maxAge) => inspectWithin(engine.session, { maxAge })
+  })
 })
 
 type Ask = (

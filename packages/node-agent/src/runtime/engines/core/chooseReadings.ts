@@ -23,6 +23,8 @@ export interface GroupsSeen {
   readonly reading: EngineReading
   /** The agents beside each member, also those that are gone. */
   readonly agents: ReadonlyMap<string, ReadonlyArray<string>>
+  /** The alarms that the local replicas show, by group. */
+  readonly alarms?: ReadonlyMap<string, ReadonlyArray<string> | undefined>
   /** This agent failed to read these groups, and reports that by itself. */
   readonly hasFailedHere: boolean
 }

@@ -23,13 +23,14 @@ export const GroupObservation = Schema.Struct({
   /** Version of the replica beside the agent, and the last log entry that it has applied. */
   version: Schema.optionalKey(Schema.String),
   applied: Schema.optionalKey(Schema.Finite),
+  alarms: Schema.optionalKey(Schema.Array(Schema.String)),
   /** Expected ms of a write with each voter as leader; only the agent beside the leader knows it. */
   costs: Schema.optionalKey(Schema.Record(Schema.String, Schema.Finite))
 })
 export type GroupObservation = typeof GroupObservation.Type
 
 export const observeGroup = (
-  { applied, electing, group, leader, nonVoters, self, term, version, voters }: GroupStatus,
+  { alarms, applied, electing, group, leader, nonVoters, self, term, version, voters }: GroupStatus,
   costs: GroupObservation["costs"]
 ): GroupObservation => ({
   group,
@@ -41,5 +42,6 @@ export const observeGroup = (
   ...(term === undefined ? {} : { term }),
   ...(version === undefined ? {} : { version }),
   ...(applied === undefined ? {} : { applied }),
+  ...(alarms === undefined ? {} : { alarms }),
   ...(costs === undefined ? {} : { costs })
 })

@@ -13,7 +13,7 @@ export const listTimeout = Duration.millis(3200)
 const engineConcurrency = 16
 
 /** One group, and what the engine said about it. */
-export interface GroupReading {
+interface GroupReading {
   readonly group: string
   readonly status: Result.Result<GroupStatus, EngineProblem>
 }

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
 import {
+  backgroundAgeMillis,
   countEarlyChecks,
   gistOf,
   keptMillis,
@@ -11,6 +12,8 @@ import { blind, observation } from "./observations.ts"
 const size = { heartbeatMillis: 1000, groups: 1, agents: 50 }
 const rest = (hasNewProblem: boolean) => restAfterCheck(size, { earlyChecks: 0, hasNewProblem })
 const hinting = { ...observation("n2"), hints: true }
+const ages = (isReadSingly) =>
+  [1, 45, 100, 1000].map((groups) => backgroundAgeMillis({ groups, isReadSingly }))
 
 describe("the watch over the store", () => {
   it("looks at once after news, and confirms a trouble two heartbeats later", () => {
@@ -33,6 +36,11 @@ describe("the watch over the store", () => {
   it("keeps the observations of many groups for longer", () => {
     const groups = Array.from({ length: 300 }, () => hinting.groups).flat()
     assert.strictEqual(keptMillis([{ ...hinting, groups }], 1, 0), 30_000)
+  })
+
+  it("reads groups less often if each takes requests of its own, but a few as often as a user may ask", () => {
+    assert.deepStrictEqual(ages(true), [1000, 9000, 10_000, 20_000])
+    assert.deepStrictEqual(ages(false), [1000, 1000, 2000, 20_000])
   })
 
   it("takes a new leader or a silent engine for news, but not a write", () => {

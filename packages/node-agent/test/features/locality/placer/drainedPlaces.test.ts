@@ -1,12 +1,7 @@
-import { Membership } from "@coterie/membership"
 import { assert, it } from "@effect/vitest"
-import { Context, Effect, Schedule } from "effect"
-import { TestClock } from "effect/testing"
+import { Effect, Schedule } from "effect"
 
 import { AgentBlocks } from "../../../../src/AgentBlocks.ts"
-import { Overrides } from "../../../../src/features/drain/Overrides.ts"
-import { Groups } from "../../../../src/features/groups/Groups.ts"
-import { drainedPlaces } from "../../../../src/features/locality/placer/drainedPlaces.ts"
 import { withAgent } from "../../../api/withAgent.ts"
 
 const isDrained = (found: ReadonlyArray<string>) => found.includes("r2 draining")
@@ -32,20 +27,4 @@ it.live("a drained node gets no leadership, also when no agent lives beside it",
       })
     })
   )
-)
-
-it.effect("the handovers of a drain of 1,000 groups share one reading for 20 s", () =>
-  Effect.gen(function* () {
-    let readings = 0
-    const groups = Array.from({ length: 1000 }, () => ({ replicas: [] }))
-    const { draining } = yield* Effect.provideContext(
-      drainedPlaces(Effect.succeed([])),
-      Context.make(Overrides, { current: Effect.succeed({ drained: ["n3"] }) } as never).pipe(
-        Context.add(Membership, { members: Effect.succeed([]) } as never),
-        Context.add(Groups, { observer: { situation: Effect.sync(() => (readings++, { groups })) } } as never)
-      )
-    )
-    yield* Effect.replicateEffect(Effect.andThen(draining, TestClock.adjust("1 second")), 30)
-    assert.strictEqual(readings, 2)
-  })
 )

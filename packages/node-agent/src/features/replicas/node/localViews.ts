@@ -1,0 +1,61 @@
+/** What each group's local replica says about it. That asks no other node. */
+import type { GroupStatus } from "@coterie/election"
+import { monotonicMillis } from "@coterie/membership"
+import { Duration, Effect } from "effect"
+
+import type { GroupObservation } from "../../../runtime/engines/groups/GroupObservation.ts"
+import { engineTimeout } from "../../../runtime/engines/groups/readGroups.ts"
+import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
+import type { ObserverUpdates } from "../../groups/observe/GroupObserver.ts"
+import type { Settings } from "../config.ts"
+import type { LocalView } from "../messages.ts"
+import type { Listed } from "./checkedHost.ts"
+
+interface Sources {
+  readonly engine: OpenEngine
+  readonly observer: Pick<ObserverUpdates, "own">
+  readonly settings: Settings
+}
+
+type Seen = GroupObservation | GroupStatus
+
+/** The views change only when the caller asks for that, so that it can keep the ledger in step with them. */
+export const makeViews = ({ engine, observer, settings }: Sources) => {
+  const views = new Map<string, { readonly atMillis: number; readonly seen: Seen | undefined }>()
+  const note = (group: string, atMillis: number, seen: Seen | undefined) => {
+    if ((views.get(group)?.atMillis ?? -Infinity) <= atMillis) views.set(group, { atMillis, seen })
+  }
+  const read = Effect.fnUntraced(function* (group: string) {
+    const atMillis = yield* monotonicMillis
+    const status = yield* (engine.session().groups?.status(group) ?? Effect.undefined).pipe(
+      Effect.timeout(engineTimeout),
+      Effect.orElseSucceed(() => undefined)
+    )
+    note(group, atMillis, status)
+  })
+  return {
+    /** Reads one group now. */
+    read,
+    /** Takes the views from the agent's observation, and reads only the groups that it lacks: their replicas may have just started. */
+    follow: Effect.fnUntraced(function* (replicas: Listed) {
+      const unseen = new Set(replicas.filter(({ isRunning }) => isRunning).map(({ group }) => group))
+      for (const group of views.keys()) if (!unseen.has(group)) views.delete(group)
+      const { groups, seenAtMillis } = yield* observer.own(Duration.toMillis(settings().interval) / 2)
+      for (const seen of groups)
+        if (seen.trouble === undefined && unseen.delete(seen.group)) note(seen.group, seenAtMillis, seen)
+      yield* Effect.forEach(unseen, read, { concurrency: 16, discard: true })
+    }),
+    of: ({ group, name }: { readonly group: string; readonly name: string }): LocalView | undefined => {
+      const seen = views.get(group)?.seen
+      return seen?.self === name ? viewOf(seen) : undefined
+    }
+  }
+}
+
+const viewOf = ({ leader, nonVoters, term = 0, voters }: Seen): LocalView => ({
+  leader,
+  term,
+  voters: voters.map(({ id }) => id),
+  learners: nonVoters.map(({ id }) => id),
+  peers: [...voters, ...nonVoters].map(({ address, id }) => ({ name: id, address }))
+})

@@ -1,0 +1,29 @@
+/** Decides which of a platform's groups a background check inspects: those that have changed, and a few others in turn. */
+import type { GroupsSeen } from "./chooseReadings.ts"
+import { driverIdOf } from "./leadership.ts"
+
+/** What the agents have observed of each group, and since when. */
+export type Observed = ReadonlyMap<string, { readonly text: string; readonly sinceMillis: number }>
+
+/** An inspection takes about a dozen requests for each group, so the pause grows with the node's groups. */
+const [restMillisPerGroup, restMillisMax] = [2500, 200_000]
+
+/** A group has changed if it has another leader, other members or other alarms, or if a member has stopped or begun to respond. */
+export const withObserved = (
+  before: Observed,
+  seen: ReadonlyArray<GroupsSeen>,
+  nowMillis: number
+): Observed =>
+  new Map(
+    seen.flatMap(({ alarms, reading }) =>
+      reading.groups.map((group) => {
+        const id = driverIdOf(group)
+        const [known, text] = [before.get(id), JSON.stringify([group, alarms?.get(id)])]
+        return [id, known?.text === text ? known : { text, sinceMillis: nowMillis }] as const
+      })
+    )
+  )
+
+/** How old a healthy group's inspection may be. `random` is in [0, 1), and keeps the groups from falling due together. */
+export const inspectionAgeMillis = (unchangedMillis: number, ownGroups: number, random: number): number =>
+  Math.min(unchangedMillis, Math.min(restMillisMax, ownGroups * restMillisPerGroup) * (0.5 + random))
