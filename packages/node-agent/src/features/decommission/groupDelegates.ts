@@ -2,16 +2,16 @@
  * The groups of all agents' engines. The agent that leads may have no engine, or a dead one, so it hands a group's work to any agent that can read
  * the group.
  */
-import { type CallFailed, Membership, PeerCall, PeerCalls } from "@coterie/membership"
-import { Effect, Result, Schema, Stream } from "effect"
+import { type CallFailed, Membership, PeerCall } from "@coterie/membership"
+import { Effect, Result, Schema } from "effect"
 
 import { groupPhrase } from "../../core/groupPhrase.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
 import { Consent, Mode, PartReport } from "../../runtime/engines/MemberRemover.ts"
+import { delegate } from "../../runtime/peers/delegate.ts"
 import { gather, livingAgents } from "../../runtime/peers/gather.ts"
 import { GroupIntent } from "../drain/intents/Operation.ts"
 import { Groups } from "../groups/Groups.ts"
-import { abandonWhen } from "./abandonCall.ts"
 import { localGroups } from "./localGroups.ts"
 import type { Fence } from "./makeFence.ts"
 import { type GroupOrder, stepInGroup } from "./parts/groupPart.ts"
@@ -76,28 +76,17 @@ export interface GroupDelegates {
 /** Serves this agent's groups to the others until the scope closes. */
 export const makeGroupDelegates = Effect.fnUntraced(function* (isEnabled: () => boolean, fence: Fence) {
   const membership = yield* Membership
-  // Without the circuit breaker: a check must know whether an agent answers now, not whether it did 10 s ago.
-  const calls = yield* PeerCalls
   const local = yield* localGroups
-  const delegate = { fence, readEngines: (yield* EngineHealth).thorough, observer: (yield* Groups).observer }
-  const serve = Effect.fnUntraced(function* <Request, Reply>(
-    peerCall: PeerCall<Request, Reply, string>,
-    handler: (request: Request) => Effect.Effect<Reply, string>
-  ) {
-    yield* peerCall.serve(calls, handler)
-    const { call } = abandonWhen(peerCall, (agent) => untilGone(membership, agent))
-    return (agent: string, request: Request): Effect.Effect<Reply, CallFailed | string> =>
-      agent === membership.self ? handler(request) : call(calls, agent, request)
-  })
-  const listAt = yield* serve(listCall, (onlyChecks) =>
+  const here = { fence, readEngines: (yield* EngineHealth).thorough, observer: (yield* Groups).observer }
+  const listAt = yield* delegate(listCall, (onlyChecks) =>
     isEnabled() || onlyChecks === true ? local.list : Effect.fail(notEnabled)
   )
-  const membersAt = yield* serve(membersCall, (group) =>
+  const membersAt = yield* delegate(membersCall, (group) =>
     Effect.map(local.read(group), ({ reading }) => reading)
   )
-  const stepAt = yield* serve(stepCall, (order) =>
+  const stepAt = yield* delegate(stepCall, (order) =>
     isEnabled() || order.mode === "check"
-      ? Effect.flatMap(local.read(order.intent.group), (view) => stepInGroup(view, order, delegate))
+      ? Effect.flatMap(local.read(order.intent.group), (view) => stepInGroup(view, order, here))
       : Effect.fail(notEnabled)
   )
   const living = Effect.map(membership.members, livingAgents)
@@ -125,15 +114,6 @@ export const makeGroupDelegates = Effect.fnUntraced(function* (isEnabled: () => 
     members: (group, agents) => anyOf(group, agents, (agent) => membersAt(agent, group))
   } satisfies GroupDelegates
 })
-
-const untilGone = ({ changes }: Membership["Service"], agent: string) =>
-  changes.pipe(
-    Stream.filter(
-      ({ kind, member }) => member.id === agent && ["failed", "left", "restarted"].includes(kind)
-    ),
-    Stream.runHead,
-    Effect.as("its process has ended")
-  )
 
 const notEnabled = "decommission.enabled is not set there, or it is of an older release"
 

@@ -5,7 +5,7 @@ import { Effect, Schedule, Schema, type Scope } from "effect"
 
 import { leaderUnavailable, LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
-import { abandonWhen } from "./abandonCall.ts"
+import { abandonWhen } from "../../runtime/peers/abandonCall.ts"
 import { DecommissionRefused } from "./api.ts"
 import { switchedOff } from "./config.ts"
 import { type Coordinator, makeCoordinator } from "./coordinator.ts"

@@ -1,7 +1,7 @@
 /** Serves the coordinator's calls on this node, and makes them to any node. */
-import { CallFailed, Membership, type PeerCall, PeerCalls } from "@coterie/membership"
-import { Duration, Effect, Stream } from "effect"
+import { Duration, Effect } from "effect"
 
+import { delegate } from "../../../runtime/peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { hostCall, reportCall, stepCall } from "../messages.ts"
 import { followOutages } from "./followOutages.ts"
@@ -13,27 +13,14 @@ export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
 
 /** Serves until the scope closes. */
 export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
-  const membership = yield* Membership
-  const calls = yield* PeerCalls
   // Without keys anyone could send these calls, so no change is accepted where `mode: act` is refused.
   const mayAct = Effect.asVoid((yield* Overrides).required)
   const local = yield* watchLocalReplicas(node, yield* Effect.isSuccess(mayAct))
-  const serve = Effect.fnUntraced(function* <Request, Reply, Failure>(
-    { call, name, serve }: PeerCall<Request, Reply, Failure>,
-    handler: (request: Request) => Effect.Effect<Reply, Failure>,
-    limits?: () => { readonly timeout: Duration.Duration }
-  ) {
-    yield* serve(calls, handler)
-    return (peer: string, request: Request): Effect.Effect<Reply, CallFailed | Failure> =>
-      peer === membership.self
-        ? handler(request)
-        : Effect.raceFirst(untilGone(membership, peer, name), call(calls, peer, request, limits?.()))
-  })
   const outages = yield* followOutages(node.settings)
   const obey = yield* makeOrderHandler(node, local)
   return {
     isShunnedNow: local.isShunnedNow,
-    report: yield* serve(reportCall, (request) =>
+    report: yield* delegate(reportCall, (request) =>
       Effect.isSuccess(mayAct).pipe(
         Effect.flatMap((may) =>
           local.report(may ? request : { ...request, token: undefined, assign: undefined })
@@ -41,14 +28,14 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
         Effect.map((reply) => ({ ...reply, mode: node.settings().mode, outages: outages() }))
       )
     ),
-    host: yield* serve(
+    host: yield* delegate(
       hostCall,
       (request) => Effect.andThen(mayAct, obey(request)),
       () => ({
         timeout: Duration.sum(node.settings().hostTimeout, Duration.seconds(3))
       })
     ),
-    step: yield* serve(stepCall, (request) =>
+    step: yield* delegate(stepCall, (request) =>
       Effect.andThen(request.token === undefined ? Effect.void : mayAct, bounded(stepInGroup(request, node)))
     )
   }
@@ -62,14 +49,4 @@ const bounded = <A>(step: Effect.Effect<A, string>) =>
       duration: "18 seconds",
       orElse: () => Effect.fail("the engine did not respond within 18 s")
     })
-  )
-
-/** A call to an agent that was killed gets no response, and its timeout is too long to wait for. */
-const untilGone = ({ changes }: Membership["Service"], peer: string, name: string) =>
-  changes.pipe(
-    Stream.filter(({ kind, member }) => member.id === peer && ["failed", "left", "restarted"].includes(kind)),
-    Stream.runHead,
-    Effect.andThen(
-      Effect.fail(new CallFailed({ peer, name, kind: "timeout", detail: "its process has ended" }))
-    )
   )
