@@ -17,24 +17,31 @@ import { type NoteFileFailed, openNoteFile, WrittenNote } from "./noteFile.ts"
 
 /** The leader's note on the voters' disks. */
 export const VotersNote = {
-  /** Stores this voter's copy in `file`, and creates its directory if necessary. Fails with `NoteFileFailed` if the file is damaged. */
+  /**
+   * Stores this voter's copy in `file`, and creates its directory if necessary. A further note needs a `name` of lower-case letters, digits
+   * and hyphens, and its own file. Fails with `NoteFileFailed` if the file is damaged.
+   */
   layer: (options: {
     readonly file: string
+    readonly name?: string | undefined
   }): Layer.Layer<LeaderNote, NoteFileFailed, Heartbeats | PeerCalls> =>
     Layer.effect(LeaderNote, make(options))
 }
 
+type Options = Parameters<typeof VotersNote.layer>[0]
+
 /** `list` is the version of the leader's list of voters, unless that is 0. The reply is null if the voter could not answer. */
-const noteCall = PeerCall.make({
-  name: "leader.note",
-  request: Schema.Struct({ ...WrittenNote.fields, list: Schema.optionalKey(Schema.Natural) }),
-  reply: Schema.Union([
-    Schema.TaggedStruct("Keeps", { note: WrittenNote }),
-    Schema.TaggedStruct("Taken", {}),
-    Schema.TaggedStruct("Refused", { promised: Schema.Int }),
-    Schema.Null
-  ])
-})
+const callFor = (name: string | undefined) =>
+  PeerCall.make({
+    name: name === undefined ? "leader.note" : `leader.note.${name}`,
+    request: Schema.Struct({ ...WrittenNote.fields, list: Schema.optionalKey(Schema.Natural) }),
+    reply: Schema.Union([
+      Schema.TaggedStruct("Keeps", { note: WrittenNote }),
+      Schema.TaggedStruct("Taken", {}),
+      Schema.TaggedStruct("Refused", { promised: Schema.Int }),
+      Schema.Null
+    ])
+  })
 
 const leaveUnanswered = (error: unknown) =>
   Effect.as(
@@ -46,7 +53,8 @@ const leaveUnanswered = (error: unknown) =>
 const pauseMax = Duration.seconds(10)
 
 /** Serves this node's copy, and returns how a leader asks any voter. A voter answers only a leader with its own version of the list. */
-const serveVoter = Effect.fnUntraced(function* (file: string, configured: ListedVoters) {
+const serveVoter = Effect.fnUntraced(function* ({ file, name }: Options, configured: ListedVoters) {
+  const noteCall = callFor(name)
   const { intervalMillis, self } = yield* Heartbeats
   const changing = Option.getOrUndefined(yield* Effect.serviceOption(ChangingVoters))
   const calls = yield* PeerCalls
@@ -71,10 +79,10 @@ const serveVoter = Effect.fnUntraced(function* (file: string, configured: Listed
         })
 })
 
-const make = Effect.fnUntraced(function* ({ file }: { readonly file: string }) {
+const make = Effect.fnUntraced(function* (options: Options) {
   const { configured: ids, intervalMillis, self } = yield* Heartbeats
   const configured = { version: 0, ids }
-  const askVoter = yield* serveVoter(file, configured)
+  const askVoter = yield* serveVoter(options, configured)
   const interval = Duration.millis(intervalMillis)
 
   const open = Effect.gen(function* () {

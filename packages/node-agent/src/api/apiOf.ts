@@ -10,6 +10,12 @@ export const CarriesSecrets: Context.Reference<boolean> = Context.Reference(
   { defaultValue: () => false }
 )
 
+/** Marks a group whose requests carry files. Its handlers read the body themselves, and no audit line has it. */
+export const CarriesFiles: Context.Reference<boolean> = Context.Reference(
+  "@coterie/node-agent/api/apiOf/CarriesFiles",
+  { defaultValue: () => false }
+)
+
 /** The first group with the endpoints of the second, which replace those of the same name. */
 export function joinGroups<
   Name extends string,

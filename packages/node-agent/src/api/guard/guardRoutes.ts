@@ -21,7 +21,11 @@ import { type AccessRules, type Asking, isReading, type Refusal, refusalOf } fro
 import { readAsking } from "./readCaller.ts"
 
 /** Guards every route that it is provided to. Fails with `AgentFailed` when the tokens cannot be read. */
-export const guardRoutes = ({ api, cluster }: RuntimeConfig, secretRoutes: ReadonlySet<string>) =>
+export const guardRoutes = (
+  { api, cluster }: RuntimeConfig,
+  secretRoutes: ReadonlySet<string>,
+  fileRoutes: ReadonlySet<string>
+) =>
   HttpRouter.middleware(
     Effect.gen(function* () {
       const tokens = yield* followTokens(api.tokens_file)
@@ -37,12 +41,13 @@ export const guardRoutes = ({ api, cluster }: RuntimeConfig, secretRoutes: Reado
           const request = yield* HttpServerRequest.HttpServerRequest
           const { route } = yield* HttpRouter.RouteContext
           const given = yield* Caller
+          const body = { isSecret: secretRoutes.has(route.path), isFile: fileRoutes.has(route.path) }
           // What another agent hands on was allowed there.
-          if (given.via !== undefined) return yield* audited(handler, given, secretRoutes.has(route.path))
+          if (given.via !== undefined) return yield* audited(handler, given, body)
           const { asking, caller } = readAsking(request, route.path, tokens())
           const refusal = refusalOf(asking, rules)
           if (refusal !== undefined) return yield* refuse(refusal)
-          const response = yield* audited(handler, caller, secretRoutes.has(route.path))
+          const response = yield* audited(handler, caller, body)
           return asking.ownPage === undefined ? response : markReadOnly(response, asking, rules)
         })
     })
@@ -94,13 +99,13 @@ const refuse = Effect.fnUntraced(function* ({ detail, reason }: Refusal) {
 const audited = Effect.fnUntraced(function* <E, R>(
   handler: Effect.Effect<HttpServerResponse.HttpServerResponse, E, R>,
   caller: Caller,
-  isSecret: boolean
+  { isFile, isSecret }: { readonly isFile: boolean; readonly isSecret: boolean }
 ) {
   const request = yield* HttpServerRequest.HttpServerRequest
   const { method, url } = request
   if (isReading(method)) return yield* handler
   // Also where the handler wants none, so that a body without end is refused at once.
-  const body = yield* request.text
+  const body = isFile ? "" : yield* request.text
   const { reason, via, who } = caller
   return yield* handler.pipe(
     Effect.provideService(Caller, caller),

@@ -19,12 +19,14 @@ import { plainLines } from "../../config/files/readArmoured.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { Health } from "../../Health.ts"
 import type { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import { CarriesFiles, CarriesSecrets } from "../apiOf.ts"
 import { ApiServer } from "../ApiServer.ts"
 import { forwardedRequests } from "../forward.ts"
 import { guardRoutes } from "../guard/guardRoutes.ts"
 import { Routes } from "../Routes.ts"
 import { followFiles } from "./followFiles.ts"
-import { mountGroups, secretRoutesIn } from "./mountRoutes.ts"
+import { mountGroups, routesMarked } from "./mountRoutes.ts"
+import { limitBodies } from "./uploads.ts"
 import { useCertificate } from "./useCertificate.ts"
 
 /** Most connections at once; further ones are closed at once. */
@@ -74,8 +76,8 @@ const announce = Effect.fnUntraced(function* (isEncrypted: boolean) {
 })
 
 const listener = ({ ops, tls }: RuntimeConfig["api"]) => {
-  if (tls === undefined) return serveOn(createServer(limits), ops, "api.ops")
-  const server = createTlsServer(limits)
+  if (tls === undefined) return serveOn(limitBodies(createServer(limits)), ops, "api.ops")
+  const server = limitBodies(createTlsServer(limits))
   const followed = followFiles({
     key: "api.tls",
     paths: [tls.cert, tls.key],
@@ -156,7 +158,9 @@ const guardedRoutes = Effect.fnUntraced(function* (config: RuntimeConfig) {
     PrometheusMetrics.layerHttp({ prefix: "coterie" }),
     unknownPaths
   ).pipe(
-    Layer.provide(guardRoutes(config, secretRoutesIn(groups))),
+    Layer.provide(
+      guardRoutes(config, routesMarked(groups, CarriesSecrets), routesMarked(groups, CarriesFiles))
+    ),
     Layer.merge(HttpRouter.addAll(yield* routes.static))
   )
 })

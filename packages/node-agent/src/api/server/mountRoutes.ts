@@ -2,7 +2,7 @@
 import { Context, Layer } from "effect"
 import { type HttpApi, HttpApiBuilder, type HttpApiGroup, HttpApiMiddleware } from "effect/http-api"
 
-import { apiOf, CarriesSecrets, joinGroups } from "../apiOf.ts"
+import { apiOf, joinGroups } from "../apiOf.ts"
 import type { ServedGroup } from "../Routes.ts"
 
 // oxlint-disable typescript/no-unsafe-type-assertion -- `serve` has checked each handler against its endpoint; here the groups are data
@@ -26,11 +26,14 @@ export const mountGroups = (served: ReadonlyArray<ServedGroup>) => {
   )
 }
 
-/** The paths of the groups that are marked with `CarriesSecrets`. */
-export const secretRoutesIn = (served: ReadonlyArray<ServedGroup>): ReadonlySet<string> =>
+/** The paths of the groups that have the mark. */
+export const routesMarked = (
+  served: ReadonlyArray<ServedGroup>,
+  mark: Context.Reference<boolean>
+): ReadonlySet<string> =>
   new Set(
     served
       .map(({ group }) => group as HttpApiGroup.Top)
-      .filter(({ annotations }) => Context.get(annotations, CarriesSecrets))
+      .filter(({ annotations }) => Context.get(annotations, mark))
       .flatMap(({ endpoints }) => Object.values(endpoints).map(({ path }) => path))
   )

@@ -1,7 +1,8 @@
 import { Context, type Effect } from "effect"
 
-import type { LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
+import type { EngineUnavailable, LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
 import type { GroupChangeRefused, PlacementRefused } from "./api.ts"
+import type { EndpointsReport } from "./responses.ts"
 
 /** Resolves once the decision is recorded, with sentences that say what it gives up. */
 type Decided = Effect.Effect<
@@ -28,5 +29,15 @@ export class Replicas extends Context.Service<
     recover(group: string, survivor: { readonly from: string }): Decided
     /** As `coterie group discard GROUP NODE --yes`. */
     discard(group: string, replica: { readonly node: string }): Decided
+    /** As `coterie group create GROUP --detach`. This, `set` and `delete` need a host with a `founder`. */
+    create(group: string, wanted?: { readonly replicas?: number; readonly profile?: string }): Decided
+    /** As `coterie group set GROUP --detach`. */
+    set(group: string, wanted: { readonly replicas: number }): Decided
+    /** As `coterie group delete GROUP --yes`. */
+    delete(group: string): Decided
+    /** As `coterie group endpoints GROUP`. */
+    endpoints(
+      group: string
+    ): Effect.Effect<Omit<typeof EndpointsReport.Type, "schema">, EngineUnavailable | NotThere>
   }
 >()("@coterie/node-agent/features/replicas/Replicas") {}

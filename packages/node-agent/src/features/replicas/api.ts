@@ -13,7 +13,7 @@ export class PlacementRefused extends HttpApiError.Problem<PlacementRefused>()("
   title: "The group cannot be placed"
 }) {}
 
-/** The group cannot be recovered from that node, or cannot do without its replica. */
+/** The change to the group is not possible now. */
 export class GroupChangeRefused extends HttpApiError.Problem<GroupChangeRefused>()("GroupChangeRefused", {
   type: "urn:coterie:group-change-refused",
   status: 409,
@@ -26,7 +26,7 @@ const node = Schema.NonEmptyString.check(Schema.isMaxLength(160)).annotate({
   description: "The id of a node, or the name of a replica"
 })
 
-const changeFields = {
+export const changeFields = {
   id: Schema.optional(Schema.String).annotate({
     description:
       "The group's id, as a dry run returns it. The request is refused if the group has another one."
@@ -34,7 +34,7 @@ const changeFields = {
   dryRun: Schema.optional(Schema.Boolean)
 }
 
-const change = {
+export const change = {
   params: { group },
   success: GroupChangeReport,
   error: [GroupChangeRefused, LeaderUnavailable, MutationRefused, NotThere]
@@ -58,9 +58,11 @@ export const ReplicasApi = HttpApiGroup.make("replicas")
     }).annotateMerge(describe("The nodes and names for the replicas of a new group.")),
     HttpApiEndpoint.post("recover", "/v1/groups/:group/recover", {
       ...change,
-      payload: Schema.Struct({ from: node, ...changeFields })
+      payload: Schema.Struct({ from: Schema.optional(node), ...changeFields })
     }).annotateMerge(
-      describe("Make one node's replica the group, under a new id. The other replicas keep their data.")
+      describe(
+        "Make one node's replica the group, under a new id; the others keep their data. Without `from`, only name the most recent one."
+      )
     ),
     HttpApiEndpoint.post("discard", "/v1/groups/:group/discard", {
       ...change,

@@ -10,7 +10,6 @@ import type { EventLog } from "../../runtime/events/EventLog.ts"
 import { NodeDrainReport } from "../drain/responses.ts"
 import { GroupChangeRefused, PlacementRefused } from "./api.ts"
 import type { Term } from "./coordinator/coordinate.ts"
-import { makePlacer } from "./coordinator/makePlanner.ts"
 import { settleGroup } from "./coordinator/settleGroup.ts"
 import { balancingHolds } from "./core/agenda.ts"
 import { explainGroup } from "./core/explainGroup.ts"
@@ -18,6 +17,9 @@ import { overviewOf, plannedMoves, type Round, runningMoves } from "./core/overv
 import { replicasOn } from "./core/replicasOn.ts"
 import { replicasRules } from "./core/rules.ts"
 import { responds } from "./core/Sources.ts"
+import { createGroup, deleteGroup, endRestore, resizeGroup } from "./list/changeGroup.ts"
+import { createCall, deleteCall, resizeCall, restoredCall, showCall } from "./list/messages.ts"
+import { showGroup } from "./list/showGroup.ts"
 import { GroupChange, Overview, Places } from "./responses.ts"
 import { ReplicasSummary } from "./status.ts"
 
@@ -67,7 +69,7 @@ const settleCall = PeerCall.make({
   request: Schema.Struct({
     action: Schema.Literals(["discard", "recover"]),
     group: Schema.String,
-    node: Schema.String,
+    node: Schema.optional(Schema.String),
     id: Schema.optional(Schema.String),
     dryRun: Schema.optional(Schema.Boolean),
     by: Schema.String
@@ -97,7 +99,7 @@ export const askCoordinator = Effect.fnUntraced(function* (
   const isTransient = Schema.is(LeaderUnavailable)
   const serve = Effect.fnUntraced(function* <Request, Reply, Failure>(
     call: PeerCall<Request, Reply, Failure | LeaderUnavailable>,
-    respond: (round: Term, request: Request) => Effect.Effect<Reply, Failure>
+    respond: (round: Term, request: Request) => Effect.Effect<Reply, NoInfer<Failure> | LeaderUnavailable>
   ) {
     const here = (request: Request) => Effect.flatMap(round, (last) => respond(last, request))
     yield* call.serve(calls, here)
@@ -107,7 +109,8 @@ export const askCoordinator = Effect.fnUntraced(function* (
         ? here(request)
         : Effect.mapError(ask(request), (error) => (isNoLeader(error) ? leaderUnavailable(error) : error))
   })
-  const place = makePlacer()
+  const changing = <A, E>(change: Effect.Effect<A, E, EventLog | Membership>) =>
+    Effect.provideContext(change, services)
   return {
     overview: yield* serve(overviewCall, (last) => Effect.succeed(overviewOf(last))),
     status: yield* serve(statusCall, (last) =>
@@ -124,10 +127,19 @@ export const askCoordinator = Effect.fnUntraced(function* (
     drain: yield* serve(drainCall, (last, { drained, node }) =>
       Effect.succeed(replicasOn(node, drained, last))
     ),
-    place: yield* serve(placeCall, (last, { group, replicas }) => place(group, replicas, last)),
-    settle: yield* serve(settleCall, ({ tools }, request) =>
-      Effect.andThen(maySettle, Effect.provideContext(settleGroup(request, tools), services))
-    )
+    place: yield* serve(placeCall, (last, { group, replicas }) =>
+      last.tools.placer.place(group, replicas, last)
+    ),
+    settle: yield* serve(settleCall, (last, request) =>
+      Effect.andThen(maySettle, changing(settleGroup(request, last)))
+    ),
+    create: yield* serve(createCall, (last, request) => changing(createGroup(request, last))),
+    restored: yield* serve(restoredCall, (last, request) => changing(endRestore(request, last))),
+    resize: yield* serve(resizeCall, (last, request) => changing(resizeGroup(request, last))),
+    delete: yield* serve(deleteCall, (last, request) =>
+      Effect.andThen(maySettle, changing(deleteGroup(request, last)))
+    ),
+    show: yield* serve(showCall, (last, group) => changing(showGroup(group, last)))
   }
 })
 

@@ -1,4 +1,5 @@
-/** Commands that show where replicas are, and which of them move, and commands that settle a doubt about a group. */
+/** Commands that show where replicas are, and which of them move, and commands that create, change and delete groups. */
+import { Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
@@ -10,6 +11,8 @@ import type { Feature } from "../../Feature.ts"
 const queries = () => import("./cli/queries.ts")
 
 const settling = () => import("./cli/settle.ts")
+
+const managing = () => import("./cli/groups.ts")
 
 const group = Argument.String("group").pipe(Argument.withDescription("The name of a group"))
 
@@ -63,8 +66,10 @@ const recoverCommand = Command.make(
     node: Flag.String("from").pipe(
       Flag.withMetavar("NODE"),
       Flag.withDescription(
-        "The node whose replica is the group from now on; the replica must be running and have a leader"
-      )
+        "The node whose replica is the group from now on. Without it, the command only names the most recent one. With a custom host, recover the replica yourself first"
+      ),
+      Flag.optional,
+      Flag.map(Option.getOrUndefined)
     ),
     ...consent
   },
@@ -73,7 +78,10 @@ const recoverCommand = Command.make(
   withHelp({
     description: "Make one node's replica the group, and stop the others without deleting their data",
     uses: changeFlags,
-    examples: { "coterie group recover t2 --from n1": "Accept the survivor that you have recovered on n1" }
+    examples: {
+      "coterie group recover t2": "Name the survivor with the most recent log",
+      "coterie group recover t2 --from n1": "Continue t2 from its replica on n1"
+    }
   })
 )
 
@@ -95,12 +103,99 @@ const discardCommand = Command.make(
   })
 )
 
+const replicas = Flag.Int("replicas").pipe(Flag.withMetavar("N"))
+
+const detach = onOff("detach", "Return as soon as the change is recorded")
+
+const createCommand = Command.make(
+  "create",
+  {
+    group,
+    replicas: replicas.pipe(
+      Flag.withDescription("How many replicas, 3 to 15 (default 3)"),
+      Flag.withDefault(3)
+    ),
+    profile: Flag.String("profile").pipe(
+      Flag.withMetavar("NAME"),
+      Flag.withDescription("The key of replicas.profiles with its program and flags (default: default)"),
+      Flag.withDefault("default")
+    ),
+    from: Flag.String("from").pipe(
+      Flag.withMetavar("BACKUP"),
+      Flag.withDescription("Begin with the data of this backup, which the engine's own tool has written"),
+      Flag.optional,
+      Flag.map(Option.getOrUndefined)
+    ),
+    detach
+  },
+  (wanted) => asking(managing, ({ create }) => create(wanted))
+).pipe(
+  withHelp({
+    description: "Create a group, and wait until it has all of its voters",
+    uses: changeFlags,
+    examples: {
+      "coterie group create acme": "Create an empty group",
+      "coterie group create acme --from acme.db": "Restore a backup"
+    }
+  })
+)
+
+const setCommand = Command.make(
+  "set",
+  { group, replicas: replicas.pipe(Flag.withDescription("How many replicas, 3 to 15")), detach },
+  (wanted) => asking(managing, ({ set }) => set(wanted))
+).pipe(
+  withHelp({
+    description: "Change a group's number of replicas, and wait until it has them",
+    uses: changeFlags,
+    examples: { "coterie group set acme --replicas 5": "Let acme survive the loss of two nodes" }
+  })
+)
+
+const showCommand = Command.make("show", { group }, ({ group }) =>
+  asking(managing, ({ show }) => show(group))
+).pipe(
+  withHelp({
+    description: "Show a group's id and profile, and whether it has all of its voters",
+    uses: readFlags,
+    examples: { "coterie group show acme": "Show acme" }
+  })
+)
+
+const endpointsCommand = Command.make("endpoints", { group }, ({ group }) =>
+  asking(managing, ({ endpoints }) => endpoints(group))
+).pipe(
+  withHelp({
+    description: "Print the addresses for a group's clients, the leader first",
+    uses: readFlags,
+    examples: { "coterie group endpoints acme": "Print the value for etcdctl --endpoints" }
+  })
+)
+
+const deleteCommand = Command.make("delete", { group, ...consent }, (wanted) =>
+  asking(managing, ({ remove }) => remove(wanted))
+).pipe(
+  withHelp({
+    description: "Delete a group with all of its data",
+    uses: changeFlags,
+    examples: { "coterie group delete acme": "Say what is given up, and ask" }
+  })
+)
+
 /** `coterie group` */
 export const groupCommand = Command.make("group").pipe(
   withHelp({
-    description: "Recover a replicated group, or discard one of its replicas",
+    description: "Create, find, resize, recover and delete replicated groups",
     uses: [],
     examples: {}
   }),
-  Command.withSubcommands([recoverCommand, discardCommand])
+  Command.withSubcommands([
+    createCommand,
+    showCommand,
+    endpointsCommand,
+    setCommand,
+    deleteCommand,
+    recoverCommand,
+    discardCommand
+  ])
 )

@@ -7,7 +7,6 @@ import { ReplicaHost } from "@coterie/rebalancer"
 import { Duration, Effect, Layer, Ref } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
-import { Caller } from "../../api/Caller.ts"
 import { MutationRefused } from "../../api/problems.ts"
 import { asOf } from "../../api/responses.ts"
 import { serve } from "../../api/Routes.ts"
@@ -32,6 +31,8 @@ import { movingReplica } from "./coordinator/takeStep.ts"
 import { mayActIn } from "./core/agenda.ts"
 import { runningMoves } from "./core/overview.ts"
 import { noCoordinator, replicasRules } from "./core/rules.ts"
+import { asReport, caller, createRequest, serveGroupList } from "./list/handlers.ts"
+import { serveListNotes } from "./list/storedList.ts"
 import { makeLocateLeaders } from "./locateLeaders.ts"
 import { checkedHost } from "./node/checkedHost.ts"
 import { openLedger } from "./node/ledger.ts"
@@ -40,6 +41,7 @@ import { serveNode } from "./node/serveNode.ts"
 import { makeLastReports } from "./readings/lastReports.ts"
 import { readPlatform } from "./readings/readPlatform.ts"
 import { Replicas } from "./Replicas.ts"
+import type { GroupChange } from "./responses.ts"
 import { replicasStatus } from "./status.ts"
 
 /** The last round. A sentence while this agent coordinates and has none; undefined while it does not coordinate. */
@@ -67,32 +69,58 @@ export const replicasLayer = (config: ReplicasConfig) =>
         yield* followConsent(config)
       )
       yield* serveRoutes(coordinator)
+      const { endpoints } = yield* serveGroupList(coordinator, nodes, reportOf)
       yield* showStatus(coordinator, () => state)
       yield* holdDrains(coordinator)
       yield* (yield* Turns).register(Effect.sync(() => unfinishedMoves(state)))
       yield* (yield* Status).logAtStart({ replicas: settings().mode })
       yield* loopMetrics.register
 
-      const task = coordinate({ nodes, measureAt, host, settings, publish: (next) => void (state = next) })
+      const notes = host.canFound ? yield* serveListNotes : undefined
+      const task = coordinate({
+        nodes,
+        measureAt,
+        host,
+        settings,
+        notes,
+        publish: (next) => void (state = next)
+      })
       const services = yield* Effect.context<Effect.Services<typeof task>>()
       const forget = Effect.sync(() => void (state = undefined))
       yield* (yield* AgentElection).whileLeading(
         Effect.ensuring(Effect.provideContext(task, services), forget)
       )
-      const decide = (action: "discard" | "recover", group: string, node: string) => {
-        const request = { action, group, node, by: "a feature" }
-        return coordinator.settle({ ...request, dryRun: true }).pipe(
-          Effect.flatMap(({ id }) => coordinator.settle({ ...request, id })),
-          Effect.map(({ sentences }) => sentences)
-        )
-      }
-      return {
-        place: (group, replicas) => coordinator.place({ group, replicas }),
-        recover: (group, { from }) => decide("recover", group, from),
-        discard: (group, { node }) => decide("discard", group, node)
-      }
+      return serviceOf(coordinator, endpoints)
     })
   )
+
+/** A feature has no operator to ask, so it takes the id from a dry run. */
+const serviceOf = (
+  coordinator: Coordinator,
+  endpoints: Replicas["Service"]["endpoints"]
+): Replicas["Service"] => {
+  const by = "a feature"
+  const decide = <E>(
+    send: (how: { id?: string | undefined; dryRun?: boolean }) => Effect.Effect<GroupChange, E>
+  ) =>
+    send({ dryRun: true }).pipe(
+      Effect.flatMap(({ id }) => send({ id })),
+      Effect.map(({ sentences }) => sentences)
+    )
+  const settle = (action: SettleRequest["action"], group: string, node: string) =>
+    decide((how) => coordinator.settle({ action, group, node, by, ...how }))
+  return {
+    place: (group, replicas) => coordinator.place({ group, replicas }),
+    recover: (group, { from }) => settle("recover", group, from),
+    discard: (group, { node }) => settle("discard", group, node),
+    create: (group, wanted = {}) =>
+      Effect.map(coordinator.create(createRequest(group, wanted, by)), ({ sentences }) => sentences),
+    set: (group, { replicas }) =>
+      Effect.map(coordinator.resize({ group, replicas, by }), ({ sentences }) => sentences),
+    delete: (group) => decide((how) => coordinator.delete({ group, by, ...how })),
+    endpoints
+  }
+}
 
 /** Acting needs fencing tokens, and a place for drains and pauses. */
 const followSettings = Effect.fnUntraced(function* (config: ReplicasConfig) {
@@ -119,7 +147,7 @@ const followSettings = Effect.fnUntraced(function* (config: ReplicasConfig) {
 /** The key belongs to the feature `decommission`, which the program may lack. */
 type WithConsent = ReplicasConfig & { readonly decommission?: { readonly enabled: boolean } }
 
-/** Returns the check that `recover` and `discard` are allowed. */
+/** Returns the check that `recover`, `discard` and `delete` are allowed. */
 const followConsent = Effect.fnUntraced(function* (config: WithConsent) {
   let consent = config.decommission
   yield* onReload((next: WithConsent) =>
@@ -147,8 +175,7 @@ const hostedEngine = Effect.gen(function* () {
 const serveRoutes = Effect.fnUntraced(function* (coordinator: Coordinator) {
   const node = (yield* CurrentConfig).node.id
   const settle = Effect.fnUntraced(function* (request: Omit<SettleRequest, "by">) {
-    const by = (yield* Caller).who.slice(0, 128)
-    return { schema: "group-change/v1" as const, ...(yield* coordinator.settle({ ...request, by })) }
+    return asReport(yield* coordinator.settle({ ...request, by: yield* caller }))
   })
   yield* serve(ReplicasApi, {
     recover: ({ params, payload: { from, ...payload } }) =>

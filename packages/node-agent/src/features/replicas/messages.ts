@@ -2,6 +2,7 @@
 import { PeerCall } from "@coterie/membership"
 import { Schema } from "effect"
 
+import { DeletedIds } from "./core/listing.ts"
 import { MoveCause } from "./responses.ts"
 
 const Text = Schema.optional(Schema.String)
@@ -21,7 +22,7 @@ const Flag = Schema.optional(Schema.Boolean)
 export const Spec = Schema.Struct({ id: Schema.String, profile: Schema.String, isRebuilt: Flag })
 
 /** One link in the chain of a group's confirmed memberships. */
-const Identity = Schema.Struct({
+export const Identity = Schema.Struct({
   id: Schema.String,
   /** These two order the ids of one name: the fencing token and the clock of the coordinator that made the id. */
   token: Schema.Finite,
@@ -49,7 +50,9 @@ const assignedFields = {
   identity: Schema.optional(Identity),
   /** The last link to which the replica belonged. */
   joined: Schema.optional(Schema.Struct({ id: Schema.String, epoch: Schema.Finite })),
-  isDoubtful: Flag
+  isDoubtful: Flag,
+  /** The number of replicas, once a group of the agents' list is ready. It lets clients in, and restores a lost list. */
+  wanted: Schema.optional(Schema.Natural)
 }
 
 const Assignment = Schema.Struct({ ...assignedFields, hasEnded: Flag })
@@ -157,6 +160,9 @@ const ReportReply = Schema.Struct({
   cpu: Schema.optional(Schema.Finite),
   mode: Text,
   outages: Schema.optional(Schema.Array(Schema.Struct({ group: Schema.String, summary: Schema.String }))),
+  /** The profiles that its host can run, and the groups whose first replica it is building. */
+  profiles: Schema.optional(Names),
+  founding: Schema.optional(Names),
   /** Absent if the caller knows this version. */
   report: Schema.optional(NodeReport)
 })
@@ -170,7 +176,9 @@ const ReportRequest = Schema.Struct({
   /** The node first lists its replicas and reads this group again. */
   refresh: Text,
   /** The node first stores these. */
-  assign: Schema.optional(Schema.Array(Assignment))
+  assign: Schema.optional(Schema.Array(Assignment)),
+  /** All deletions that some node has yet to obey. */
+  deleted: Schema.optional(DeletedIds)
 })
 export type ReportRequest = typeof ReportRequest.Type
 
@@ -199,6 +207,8 @@ const HostRequest = Schema.Struct({
   token: Schema.Finite,
   group: Schema.String,
   order: HostOrder,
+  /** For `Prepare`, in a group of the agents' list. */
+  spec: Schema.optional(Spec),
   ...startFields
 })
 export type HostRequest = typeof HostRequest.Type

@@ -94,7 +94,7 @@ export const PlacementReport = Schema.Struct({
   replicas: Places
 })
 
-/** What `recover` or `discard` does. */
+/** What a change to a group does. */
 export const GroupChange = Schema.Struct({
   group: Schema.String,
   /** The group's id, after the change unless this is a dry run. */
@@ -106,8 +106,41 @@ export const GroupChange = Schema.Struct({
 })
 export type GroupChange = typeof GroupChange.Type
 
-/** The response to `recover` and `discard`. */
+/** The response to a change to a group. */
 export const GroupChangeReport = Schema.Struct({
   schema: Schema.Literal("group-change/v1"),
   ...GroupChange.fields
+})
+
+/** One group, as the coordinator sees it. */
+export const GroupRecord = Schema.Struct({
+  group: Schema.String,
+  id: Text,
+  /** `founding` until a majority of the wanted voters is first confirmed. Only then do clients get its addresses. */
+  state: Schema.Literals(["founding", "ready"]),
+  /** How many it should have. */
+  replicas: Schema.Natural,
+  /** Absent for a group of the host's `wanted`. */
+  profile: Text,
+  /** How many respond. */
+  voters: Schema.Natural,
+  isWhole: Schema.Boolean,
+  step: Text,
+  problem: Text,
+  /** Its founding has stopped, for the reason in `problem`. */
+  hasStalled: Schema.Boolean
+})
+export type GroupRecord = typeof GroupRecord.Type
+
+/** The response of `/v1/groups/:group`. */
+export const GroupRecordReport = Schema.Struct({ schema: Schema.Literal("group/v1"), ...GroupRecord.fields })
+
+/** A group's running voters, the leader first. */
+export const EndpointsReport = Schema.Struct({
+  schema: Schema.Literal("group-endpoints/v1"),
+  group: Schema.String,
+  id: Text,
+  endpoints: Schema.Array(
+    Schema.Struct({ node: Schema.String, name: Schema.String, url: Schema.String, isLeader: Schema.Boolean })
+  )
 })

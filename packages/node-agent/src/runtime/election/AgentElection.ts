@@ -10,6 +10,8 @@ export interface ElectionStrategy<Config = RuntimeConfig> {
   layer(config: Config): Layer.Layer<Election, AgentFailed, ClusterServices>
   /** Where the leader keeps operators' drains, pins and pauses. Without it, the agents accept none. */
   note?(config: Config): Layer.Layer<LeaderNote, AgentFailed, Election | ClusterServices>
+  /** A further register of the same kind, for a feature's own state. */
+  namedNote?(config: Config, name: string): Layer.Layer<LeaderNote, AgentFailed, Election | ClusterServices>
 }
 
 /** Tells which agent leads, and runs work on that agent. With `election.strategy: none`, its `election` is undefined. */
@@ -23,6 +25,8 @@ export class AgentElection extends Context.Service<
     readonly leaderlessMillis: Effect.Effect<number>
     /** The strategy's replicated register, not yet started. */
     readonly note: Layer.Layer<LeaderNote, AgentFailed, ClusterServices> | undefined
+    /** A further register, if the strategy has any. Each voter must start it. */
+    readonly namedNote?: ((name: string) => Layer.Layer<LeaderNote, AgentFailed, ClusterServices>) | undefined
     /** Runs the task whenever this agent leads, until the scope closes. Without an election, every agent runs it. */
     whileLeading(task: Effect.Effect<void>): Effect.Effect<void, never, Scope.Scope>
   }

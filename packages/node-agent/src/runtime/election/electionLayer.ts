@@ -43,11 +43,14 @@ const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strate
   const clusterLeader = yield* makeClusterLeader(election, calls, votes)
   yield* answerFollowers(election, calls, votes)
   yield* recordLeaderEvents(election)
+  const namedNote = strategy.namedNote?.bind(strategy)
   const service: AgentElection["Service"] = {
     election,
     clusterLeader,
     ...(yield* timeLeaderless(election)),
     note: strategy.note?.(config).pipe(Layer.provide(Layer.succeedContext(built))),
+    namedNote:
+      namedNote && ((name) => namedNote(config, name).pipe(Layer.provide(Layer.succeedContext(built)))),
     whileLeading: (task) =>
       campaign(task).pipe(Effect.provideService(Election, election), Effect.forkScoped, Effect.asVoid)
   }

@@ -41,15 +41,8 @@ export const builtInStrategies = (agents: KeptAgents): Readonly<Record<string, E
         ? Layer.provideMerge(markFounder(agents), changingElection(agents, layerFor))
         : layerFor(agents.current())
     },
-    note: (config) =>
-      Layer.unwrap(
-        Effect.map(openStateFolder(config), (folder) =>
-          VotersNote.layer({ file: join(folder, "decisions.json") })
-        )
-      ).pipe(
-        Layer.provide(changingVoters(agents)),
-        Layer.catchTag("NoteFileFailed", (failure) => Layer.effectContext(damagedNote(failure)))
-      )
+    note: (config) => votersNote(config, agents, { file: "decisions.json" }),
+    namedNote: (config, name) => votersNote(config, agents, { file: join("notes", `${name}.json`), name })
   },
   quorum: {
     layer: (config) =>
@@ -58,6 +51,18 @@ export const builtInStrategies = (agents: KeptAgents): Readonly<Record<string, E
         : followed(config, 0)
   }
 })
+
+const votersNote = (
+  config: RuntimeConfig,
+  agents: KeptAgents,
+  { file, name }: Parameters<typeof VotersNote.layer>[0]
+) =>
+  Layer.unwrap(
+    Effect.map(openStateFolder(config), (folder) => VotersNote.layer({ file: join(folder, file), name }))
+  ).pipe(
+    Layer.provide(changingVoters(agents)),
+    Layer.catchTag("NoteFileFailed", (failure) => Layer.effectContext(damagedNote(failure)))
+  )
 
 const listedIn = ({ list, votes }: OwnList) =>
   votes ? { version: list.version, ids: voterIds(list) } : undefined

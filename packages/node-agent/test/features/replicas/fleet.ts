@@ -113,6 +113,9 @@ export const makeFleet = Effect.fnUntraced(function* (
     stop: (id: string) => Scope.close(agents.get(id).scope, Exit.void),
     /** Deletes the ledger of a stopped agent. */
     loseLedger: (id: string) => rmSync(`${stateFolder}/test/${id}/replicas.json`),
+    /** Deletes a stopped agent's copy of the list of groups. */
+    loseList: (id: string) => rmSync(`${stateFolder}/test/${id}/notes`, { recursive: true }),
+    stateFolder,
     /** A request to an agent's API. Returns the status, with the fields of the response. */
     request: (path: string, { at = "n1", body }: { at?: string; body?: object } = {}) =>
       Effect.promise(async () => {

@@ -50,6 +50,10 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     differsIn: [] as string[],
     /** If set before the agents start, the hosts say that they supply the settings. */
     suppliesSettings: false,
+    /** If set before the agents start, the hosts can found groups. By node, their profiles; any other node has `default`. */
+    profiles: undefined as Record<string, string[]> | undefined,
+    /** By node, the index of the last entry in its replicas' logs. */
+    lastIndex: {} as Record<string, number>,
     /** By node: methods that replace those of its host. */
     faults: {} as Record<string, object>,
     /** Every change of members and every call that changes a host. */
@@ -160,6 +164,24 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     state.log.push(`${group}: ${verb} ${name}`)
     return find(group, name)
   }
+  /** These replicas form a cluster of their own, as after the loss of their data or a recovery by hand. Returns a function that lets it grow. */
+  const splitOff = (group: string, names: string[]) => {
+    const cluster = { leader: names[0], term: 1, voters: [...names], learners: [] }
+    for (const one of replicas) if (one.group === group) clusters.set(one, clusterOf(one))
+    for (const name of names) {
+      if (!find(group, name)) replicas.push({ ...addressesOf(group, name), node: name, isRunning: true })
+      clusters.set(find(group, name), cluster)
+    }
+    return () => void groups.set(group, cluster)
+  }
+  const found = async (replica, source) => {
+    let data = source._tag === "survivor" ? `a copy of ${source.replica.name.split(".")[0]}` : ""
+    for await (const chunk of source.bytes ?? []) data += Buffer.from(chunk).toString()
+    if (source._tag === "backup" && !data.startsWith("backup")) throw new Error("the file is no backup")
+    if (source._tag === "survivor") find(replica.group, source.replica.name).isRunning = false
+    splitOff(replica.group, [replica.name])()
+    act(`found with "${data.slice(0, 20)}" of ${data.length} bytes`, replica).isRunning = true
+  }
   const hostOf = (node: string): ReplicaHost["Service"] => {
     const sound = {
       wanted: async () => [...state.wanted].map(([group, count]) => ({ group, replicas: count })),
@@ -167,9 +189,10 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
         replicas.filter((replica) => replica.node === node).map((one) => Object.assign({}, one)),
       disk: async () => undefined,
       cpu: async () => state.cpu,
-      prepare: async (group, name) => {
+      found,
+      prepare: async (group, name, spec) => {
         if (!act("prepare", { group, name }))
-          replicas.push({ ...addressesOf(group, name), node, isRunning: false })
+          replicas.push({ ...addressesOf(group, name), node, isRunning: false, ...(spec && { spec }) })
         return addressesOf(group, name)
       },
       start: async (replica, { role }) => {
@@ -185,7 +208,13 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       name,
       (...given) => ({ ...sound, ...state.faults[node] })[name](...given)
     ]
-    return { ...Object.fromEntries(Object.keys(sound).map(method)), suppliesSettings: state.suppliesSettings }
+    const methods = Object.fromEntries(Object.keys(sound).map(method))
+    const founder = state.profiles && {
+      found: methods.found,
+      profiles: async () => state.profiles[node] ?? ["default"],
+      lastEntry: async () => ({ term: 1, index: state.lastIndex[node] ?? 0 })
+    }
+    return { ...methods, founder, suppliesSettings: state.suppliesSettings }
   }
   const featureFor = (node: string) => {
     const list = Effect.sync(() => [
@@ -230,16 +259,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       replicas.push(...nodes.map((node) => ({ ...addressesOf(group, node), node, isRunning: true })))
       state.wanted.set(group, 3)
     },
-    /** These replicas form a cluster of their own, as after the loss of their data or a recovery by hand. Returns a function that lets it grow. */
-    splitOff: (group: string, names: string[]) => {
-      const cluster = { leader: names[0], term: 1, voters: [...names], learners: [] }
-      for (const one of replicas) if (one.group === group) clusters.set(one, clusterOf(one))
-      for (const name of names) {
-        if (!find(group, name)) replicas.push({ ...addressesOf(group, name), node: name, isRunning: true })
-        clusters.set(find(group, name), cluster)
-      }
-      return () => void groups.set(group, cluster)
-    },
+    splitOff,
     /** For each group, the nodes of its voters and then of any other replica, such as "n1 n2 n3 (n4)". */
     layout: () =>
       Object.fromEntries(

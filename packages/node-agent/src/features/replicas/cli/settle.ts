@@ -4,39 +4,59 @@ import { createInterface } from "node:readline/promises"
 import { Duration, Effect } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
-import { refusedError, usageError } from "../../../cli/exit.ts"
+import { type CliFailure, refusedError, usageError } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { ReplicasApi } from "../api.ts"
 import { GroupChangeReport } from "../responses.ts"
 
-interface Wanted {
-  readonly group: string
-  readonly node: string
+export interface Consent {
   readonly yes: boolean
   readonly dryRun: boolean
 }
 
-/** The coordinator reads the group and inspects its data first. */
-const patience = Duration.seconds(50)
+type Report = typeof GroupChangeReport.Type
 
-export const settle = Effect.fnUntraced(function* (action: "discard" | "recover", wanted: Wanted) {
-  const { group, node } = wanted
-  const send = (common: { readonly id?: string | undefined; readonly dryRun?: boolean }) =>
-    ask(
-      ReplicasApi,
-      ({ replicas }) =>
-        action === "recover"
-          ? replicas.recover({ params: { group }, payload: { ...common, from: node } })
-          : replicas.discard({ params: { group }, payload: { ...common, node } }),
-      patience
-    )
+/** The coordinator may read the group and inspect its data first. */
+export const changePatience = Duration.seconds(50)
+
+/** Prints what a dry run says, asks, and then sends the change with the id that the operator has seen. */
+export const confirmChange = Effect.fnUntraced(function* <R>(
+  { dryRun, yes }: Consent,
+  send: (how: {
+    readonly id?: string | undefined
+    readonly dryRun?: boolean
+  }) => Effect.Effect<Report, CliFailure, R>,
+  outcome: (report: Report, preview: Report) => ReadonlyArray<string>
+) {
   const preview = yield* send({ dryRun: true })
-  if (wanted.dryRun || preview.isDone) return yield* print(preview, preview.sentences)
+  if (dryRun || preview.isDone) return yield* printChange(preview, preview.sentences)
   yield* note(preview.sentences.join("\n"))
-  if (!wanted.yes) yield* confirm
+  if (!yes) yield* confirm
   const report = yield* send({ id: preview.id })
-  yield* print(report, [`recorded; coterie why replicas ${group} shows the progress`])
+  yield* printChange(report, outcome(report, preview))
 })
+
+/** Without a node, `recover` only names a survivor. */
+export const settle = (
+  action: "discard" | "recover",
+  { dryRun, group, node, yes }: Consent & { readonly group: string; readonly node: string | undefined }
+) =>
+  confirmChange(
+    { yes, dryRun: dryRun || node === undefined },
+    (how) =>
+      ask(
+        ReplicasApi,
+        ({ replicas }) =>
+          action === "recover" || node === undefined
+            ? replicas.recover({ params: { group }, payload: { ...how, from: node } })
+            : replicas.discard({ params: { group }, payload: { ...how, node } }),
+        changePatience
+      ),
+    ({ sentences }, preview) => [
+      ...sentences.filter((sentence) => !preview.sentences.includes(sentence)),
+      `recorded; coterie why replicas ${group} shows the progress`
+    ]
+  )
 
 const confirm = Effect.gen(function* () {
   if (!process.stdin.isTTY)
@@ -51,5 +71,5 @@ const confirm = Effect.gen(function* () {
   if (!/^y(es)?$/i.test(response.trim())) return yield* refusedError("nothing was changed")
 })
 
-const print = (report: typeof GroupChangeReport.Type, lines: ReadonlyArray<string>) =>
+export const printChange = (report: Report, lines: ReadonlyArray<string>) =>
   printReport(GroupChangeReport, report, () => lines)

@@ -8,7 +8,7 @@ import type { Assignment, NodeReport, ReportReply, ReportRequest, Version } from
 import type { NodeCalls } from "../node/serveNode.ts"
 
 /** What the coordinator has heard from one member. */
-export interface Contact extends Pick<ReportReply, "mode" | "outages"> {
+export interface Contact extends Pick<ReportReply, "founding" | "mode" | "outages" | "profiles"> {
   /** `lacksFeature`: it is an agent without `replicas`, another kind of process, or still starting. */
   readonly state: "responds" | "silent" | "lacksFeature"
   /** Undefined until it has reported. */
@@ -35,19 +35,24 @@ interface Options {
   /** Each call carries it, so that the nodes refuse earlier coordinators from the first report on. */
   readonly token: number | undefined
   readonly settings: Settings
+  /** Undefined unless the agents keep a list of groups. */
+  readonly deleted?: (() => ReportRequest["deleted"]) | undefined
   readonly onChange: Effect.Effect<unknown>
 }
 
 export const isGone = ({ state }: Member): boolean => state === "dead" || state === "left"
 
 /** Asks until the scope closes. */
-export const collectReports = Effect.fnUntraced(function* ({ nodes, onChange, settings, token }: Options) {
+export const collectReports = Effect.fnUntraced(function* (options: Options) {
+  const { nodes, onChange, settings, token } = options
   const membership = yield* Membership
   const contacts = new Map<string, Contact>()
   const polls = yield* FiberMap.make<string>()
   const ask = Effect.fnUntraced(function* (node: string, first?: Pick<ReportRequest, "assign" | "refresh">) {
+    // Assignments may fill a request.
+    const deleted = first?.assign === undefined ? options.deleted?.() : undefined
     const reply = yield* Effect.result(
-      nodes.report(node, { token, known: contacts.get(node)?.version, ...first })
+      nodes.report(node, { token, known: contacts.get(node)?.version, deleted, ...first })
     )
     const before = contacts.get(node)
     const after =
@@ -55,7 +60,8 @@ export const collectReports = Effect.fnUntraced(function* ({ nodes, onChange, se
         ? heard(node, before, reply.success)
         : ({ ...before, state: reply.failure.reason === "no_answer" ? "lacksFeature" : "silent" } as const)
     contacts.set(node, after)
-    if (after.state !== before?.state || after.version !== before.version) yield* onChange
+    const isNews = after.version !== before?.version || String(after.profiles) !== String(before?.profiles)
+    if (after.state !== before?.state || isNews) yield* onChange
     return after.state === "responds"
   })
   const poll = Effect.fnUntraced(function* (node: string) {

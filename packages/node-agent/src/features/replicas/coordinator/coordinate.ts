@@ -10,11 +10,15 @@ import { Status } from "../../../runtime/status/Status.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Settings } from "../config.ts"
 import { agendaOf, type Task } from "../core/agenda.ts"
+import { isBeingFounded, withoutDeleted } from "../core/followListing.ts"
+import { deletedIdsOf, type Listing } from "../core/listing.ts"
 import type { Round } from "../core/overview.ts"
 import { pictureGroups } from "../core/picture.ts"
 import type { PlannedMove } from "../core/planning.ts"
-import type { Sources } from "../core/Sources.ts"
+import type { Founding, Sources } from "../core/Sources.ts"
 import { afterStep, type Backoff, backOff, type Track, type TrackLimits } from "../core/Track.ts"
+import { makeListKeeper } from "../list/keepList.ts"
+import { type ListNotes, openList } from "../list/storedList.ts"
 import type { Identity } from "../messages.ts"
 import type { CheckedHost } from "../node/checkedHost.ts"
 import type { MeasureAt } from "../node/measureRoundTrips.ts"
@@ -23,7 +27,7 @@ import { collectReports, isGone, type Reports } from "./collectReports.ts"
 import { followRoundTrips } from "./followRoundTrips.ts"
 import { followWanted } from "./followWanted.ts"
 import { makeRecordKeeper } from "./keepRecords.ts"
-import { makePlanner } from "./makePlanner.ts"
+import { makePlacer, makePlanner } from "./makePlanner.ts"
 import { pictureNodes } from "./pictureNodes.ts"
 import { type Orders, readOrders } from "./readOrders.ts"
 import { loopMetrics, makeGauges } from "./recordStep.ts"
@@ -34,6 +38,8 @@ export interface CoordinatorOptions {
   readonly measureAt: MeasureAt
   readonly host: CheckedHost
   readonly settings: Settings
+  /** Undefined unless the host can found groups. */
+  readonly notes?: ListNotes | undefined
   /** Receives each round, or what the coordinator must learn before it can make one. */
   readonly publish: (state: Term | string) => void
 }
@@ -48,6 +54,7 @@ interface Memory {
   readonly tracks: Map<string, Track>
   readonly backoffs: Map<string, Backoff>
   readonly identities: Map<string, Identity>
+  readonly foundings: Map<string, Founding>
   /** Every node that membership has listed, here or at another agent. */
   readonly earlier: Set<string>
   /** The groups whose step is running, and the moves that those steps begin. */
@@ -84,13 +91,28 @@ export const coordinate = Effect.fnUntraced(
 const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake: Effect.Effect<unknown>) {
   const { host, nodes, publish, settings } = options
   const [{ members, self }, { agents }] = [yield* Membership, yield* PeerNetwork]
-  const token = Option.getOrUndefined(yield* Effect.serviceOption(LeaderLease))?.token
-  const reports = yield* collectReports({ nodes, token, settings, onChange: wake })
+  const lease = Option.getOrUndefined(yield* Effect.serviceOption(LeaderLease))
+  const token = lease?.token
+  const stored =
+    options.notes &&
+    lease &&
+    (yield* Effect.provideService(listOnceOpen(options.notes, self, publish), LeaderLease, lease))
+  const deleted =
+    stored && (() => deletedIdsOf([...stored.listings.values()].flatMap((one) => one.deletions ?? [])))
+  const reports = yield* collectReports({ nodes, token, settings, deleted, onChange: wake })
   const roundTrips = yield* followRoundTrips(options, reports, wake)
   const wanted = yield* followWanted(host, settings, wake)
   yield* Effect.forkScoped(Stream.runForEach((yield* Overrides).changes, () => wake))
   const [plan, setGauges, memory] = [makePlanner(), yield* makeGauges, noMemory()]
   const records = yield* makeRecordKeeper({ identities: memory.identities, reports, token, wake })
+  const forget = (group: string) =>
+    Effect.andThen(
+      Effect.sync(() => memory.tracks.delete(group)),
+      wake
+    )
+  const list =
+    stored && (yield* makeListKeeper({ stored, foundings: memory.foundings, settings, forget, wake }))
+  const placer = makePlacer()
   let hasHeardAll = false
   return Effect.gen(function* () {
     hasHeardAll ||= (yield* members).every((member) => isGone(member) || reports.contacts.has(member.id))
@@ -99,7 +121,10 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
       return yield* Effect.fail(hasHeardAll ? "its host's wanted()" : "the nodes' reports")
     const orders = yield* Effect.mapError(readOrders, ({ message }) => `the drains and pauses (${message})`)
     const retired = yield* (yield* Status).retiredMembers
-    const sources = sourcesOf({ memory, reports, orders, settings }, known.groups)
+    const sources = sourcesOf(
+      { memory, reports, orders, settings, retired, all: stored?.listings },
+      known.groups
+    )
     const [now, from] = [yield* monotonicMillis, yield* sources]
     // A copy, so that a move stays visible between the end of its first step and the next round.
     const beginning = new Map(memory.beginning)
@@ -115,15 +140,17 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
     }
     const forgotten = forgetSettled(round, memory)
     const tasks = agendaOf(picture, round.plan, round.policy, { busy: memory.busy, now }).filter(
-      ({ group }) => !forgotten.has(group)
+      ({ group }) => !forgotten.has(group) && !isBeingFounded(group, picture)
     )
     for (const { group, planned } of tasks) {
       memory.busy.add(group)
       if (planned !== undefined) for (const moves of [beginning, memory.beginning]) moves.set(group, planned)
     }
-    const tools = { nodes, reports, records, token, sources }
-    publish({ ...round, tools })
+    const tools = { nodes, reports, records, token, sources, placer, list: list?.keeper }
+    const term = { ...round, tools }
+    publish(term)
     yield* records.afterRound(picture)
+    if (list !== undefined) yield* list.afterRound(term, memory.busy)
     for (const task of tasks)
       yield* Effect.forkScoped(Effect.andThen(runTask(task, tools, memory, settings), wake))
     yield* setGauges(round)
@@ -131,10 +158,22 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   })
 })
 
+const listOnceOpen = (notes: ListNotes, self: string, publish: CoordinatorOptions["publish"]) => {
+  const waiting = `the coordinator ${self} is waiting for the list of groups`
+  publish(`${waiting}, which a majority of the agents' voters must keep`)
+  return Effect.catch(openList(notes), (why) =>
+    Effect.andThen(
+      Effect.sync(() => publish(`${waiting}: ${why}`)),
+      Effect.never
+    )
+  )
+}
+
 const noMemory = (): Memory => ({
   tracks: new Map(),
   backoffs: new Map(),
   identities: new Map(),
+  foundings: new Map(),
   earlier: new Set(),
   busy: new Set(),
   beginning: new Map()
@@ -145,19 +184,29 @@ interface Inputs {
   readonly reports: Reports
   readonly orders: Orders
   readonly settings: Settings
+  readonly retired: ReadonlyArray<string>
+  /** The agents' list. */
+  readonly all: ReadonlyMap<string, Listing> | undefined
 }
 
 const sourcesOf = Effect.fnUntraced(function* (
-  { memory, orders, reports: { contacts }, settings }: Inputs,
-  wanted: Sources["wanted"]
+  { all, memory, orders, reports: { contacts }, retired, settings }: Inputs,
+  byHost: Sources["wanted"]
 ) {
-  const { backoffs, earlier, identities, tracks } = memory
+  const { backoffs, earlier, foundings, identities, tracks } = memory
   const members = yield* (yield* Membership).members
   for (const { id } of members) earlier.add(id)
   for (const { knownNodes = [] } of contacts.values()) for (const id of knownNodes) earlier.add(id)
+  const listed = [...(all ?? [])].filter(([name]) => !byHost.has(name))
+  const deleting = listed.flatMap(([name, { deletions }]) => (deletions ? [[name, deletions] as const] : []))
+  const counts = listed.flatMap(([name, { group }]) => (group ? [[name, group.replicas] as const] : []))
+  const nodes = pictureNodes({ members, earlier, contacts, backoffs, orders, now: yield* monotonicMillis })
   return {
-    nodes: pictureNodes({ members, earlier, contacts, backoffs, orders, now: yield* monotonicMillis }),
-    wanted,
+    nodes: new Map([...nodes].map(([id, node]) => [id, withoutDeleted(node, deleting)])),
+    wanted: counts.length === 0 ? byHost : new Map([...byHost, ...counts]),
+    listings: all && new Map(listed),
+    foundings,
+    retired,
     tracks,
     identities,
     replaceMillis: Duration.toMillis(settings().replaceAfter)

@@ -4,6 +4,7 @@ import { replicaName } from "@coterie/rebalancer/replicas"
 import { Effect, Random } from "effect"
 
 import { PlacementRefused } from "../api.ts"
+import type { ListedGroup } from "../core/listing.ts"
 import type { Round } from "../core/overview.ts"
 import {
   groundsOf,
@@ -41,16 +42,15 @@ type Places = ReadonlyArray<{ readonly node: string; readonly name: string }>
 
 const refuse = (detail: string) => new PlacementRefused({ detail })
 
-/** Returns the function that places a new group. Earlier responses count as load, so that groups created together are spread. */
+export type Placer = ReturnType<typeof makePlacer>
+
+/** Places new groups. Earlier responses count as load, so that groups created together are spread. */
 export const makePlacer = () => {
   const reserved = new Map<string, { readonly places: Places; readonly atMillis: number }>()
-  return Effect.fnUntraced(function* (group: string, count: number, { now, picture }: Round) {
-    const exists = (name: string) => (picture.groups.get(name)?.replicas.length ?? 0) > 0
+  const forgetOld = (now: number) => {
     for (const [name, { atMillis }] of reserved) if (now - atMillis > reservedMillis) reserved.delete(name)
-    if (!isValidCount(count)) return yield* refuse(`a group has 3 to 15 replicas, not ${count}`)
-    const earlier = reserved.get(group)?.places
-    if (earlier?.length === count) return earlier
-    if (exists(group)) return yield* refuse(`group ${group} exists; coterie why replicas ${group} shows it`)
+  }
+  const reserve = Effect.fnUntraced(function* (group: string, count: number, picture: Picture, now: number) {
     const input = snapshotInput(picture)
     const planned = new Set([group, ...input.shards.map(({ name }) => name)])
     const load = input.dimensions.map((_, index) => (index === 0 ? 1 : 0))
@@ -81,4 +81,23 @@ export const makePlacer = () => {
     reserved.set(group, { places, atMillis: now })
     return places
   })
+  return {
+    /** For a host that bootstraps the group itself. */
+    place: Effect.fnUntraced(function* (group: string, count: number, { now, picture }: Round) {
+      forgetOld(now)
+      if (!isValidCount(count)) return yield* refuse(`a group has 3 to 15 replicas, not ${count}`)
+      const earlier = reserved.get(group)?.places
+      if (earlier?.length === count) return earlier
+      if ((picture.groups.get(group)?.replicas.length ?? 0) > 0)
+        return yield* refuse(`group ${group} exists; coterie why replicas ${group} shows it`)
+      return yield* reserve(group, count, picture, now)
+    }),
+    /** For a founding, which ignores whatever an earlier attempt has left. */
+    anew: (group: string, wanted: Pick<ListedGroup, "profile" | "replicas">, { now, picture }: Round) => {
+      forgetOld(now)
+      const groups = new Map([...picture.groups].filter(([name]) => name !== group))
+      const listings = new Map([[group, { group: { id: "", ...wanted } }]])
+      return reserve(group, wanted.replicas, { ...picture, groups, listings }, now)
+    }
+  }
 }

@@ -54,11 +54,13 @@ const asHeard = (member: Member, { backoffs, contacts, now }: Known) => {
   const {
     cpu,
     disk,
+    founding,
     holdings = nothing,
     keepsRecords,
     mode,
     outages,
     problem,
+    profiles,
     state
   } = contacts.get(member.id) ?? { state: "silent" }
   const known = { isListed: state !== "lacksFeature", isStopping: isDraining(member), keepsRecords, holdings }
@@ -73,6 +75,8 @@ const asHeard = (member: Member, { backoffs, contacts, now }: Known) => {
     failure: failureOf(backoff, now),
     mode,
     outages,
+    founding,
+    profiles,
     problem: problem ?? (overdue < lingerMillis ? backoff?.problem : undefined)
   } as const
 }

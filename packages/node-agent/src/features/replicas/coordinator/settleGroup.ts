@@ -2,23 +2,24 @@
 import { listed } from "@coterie/election/rules"
 import { Effect } from "effect"
 
-import { NotThere } from "../../../api/problems.ts"
-import { EventLog } from "../../../runtime/events/EventLog.ts"
-import { GroupChangeRefused } from "../api.ts"
 import { confirmedBy } from "../core/confirm.ts"
 import { keepsMajority, newIdentity, theVoters, withDiscarded } from "../core/identity.ts"
 import type { GroupPicture } from "../core/picture.ts"
 import { nodeOfMember, responds } from "../core/Sources.ts"
+import { announce, noSuchGroup, refuse } from "../list/changeGroup.ts"
+import { nameSurvivor, recoverListed } from "../list/recoverGroup.ts"
 import type { Identity, StepRequest } from "../messages.ts"
 import type { GroupChange } from "../responses.ts"
+import type { Term } from "./coordinate.ts"
 import type { Look } from "./keepRecords.ts"
-import { factsOf, type GroupTools, lookAt, messageOf, readGroup } from "./takeStep.ts"
+import { type GroupTools, lookAt, messageOf, readGroup, readingRequest } from "./takeStep.ts"
 
 /** `node` may also be the name of a replica, for a node that has two. */
 export interface SettleRequest {
   readonly action: "discard" | "recover"
   readonly group: string
-  readonly node: string
+  /** Without it, `recover` only names a survivor. */
+  readonly node?: string | undefined
   /** The id that the operator has seen. */
   readonly id?: string | undefined
   readonly dryRun?: boolean | undefined
@@ -31,21 +32,26 @@ interface Proposal {
   readonly sentences: ReadonlyArray<string>
 }
 
-const refuse = (detail: string) => new GroupChangeRefused({ detail })
-
 /** Succeeds only once a node has the decision on disk. */
-export const settleGroup = Effect.fnUntraced(function* (request: SettleRequest, tools: GroupTools) {
-  const { action, by, dryRun = false, group, node } = request
+export const settleGroup = Effect.fnUntraced(function* (request: SettleRequest, term: Term) {
+  const [{ action, by, dryRun = false, group, node }, { tools }] = [request, term]
   const look = lookAt(group, tools)
   const holders = (yield* look).picture.replicas.map((replica) => replica.node)
   const { nodes } = (yield* look).sources
   yield* Effect.forEach(
-    [...new Set([node, ...holders])].filter((id) => responds(nodes.get(id))),
+    [...new Set([node ?? "", ...holders])].filter((id) => responds(nodes.get(id))),
     (id) => tools.reports.refresh(id, group),
     { concurrency: "unbounded" }
   )
   const before = yield* look
-  yield* checkGroup(request, before.picture)
+  yield* checkGroup({ ...request, dryRun: dryRun || node === undefined }, before.picture)
+  const [{ entry }, { list }] = [before.picture, tools]
+  if (node === undefined)
+    return yield* entry === undefined
+      ? refuse(`recover a replica with the engine's own tools, and name its node with --from`)
+      : nameSurvivor(before, tools)
+  if (action === "recover" && entry !== undefined && list !== undefined)
+    return yield* recoverListed({ ...request, node }, before, { entry, list, term })
   const { identity, sentences } = yield* (action === "recover" ? recover : discard)(node, before, tools)
   const id = before.picture.identity?.id
   if (dryRun || identity === undefined)
@@ -62,15 +68,16 @@ export const settleGroup = Effect.fnUntraced(function* (request: SettleRequest, 
     return yield* refuse(
       "no node has stored the decision yet, so a change of coordinator would undo it; try again"
     )
-  const reason = `${group}: ${by} ${action === "recover" ? "recovered it from" : "discarded the replica on"} ${node}`
-  yield* (yield* EventLog).record({ _tag: "notice", notice: "Replicas", reason })
+  yield* announce(
+    `${group}: ${by} ${action === "recover" ? "recovered it from" : "discarded the replica on"} ${node}`
+  )
   return { group, id: identity.id, isDone: true, sentences } satisfies GroupChange
 })
 
 const checkGroup = Effect.fnUntraced(function* ({ dryRun, group, id }: SettleRequest, picture: GroupPicture) {
   if (picture.wanted === undefined) {
     return yield* picture.replicas.length === 0
-      ? new NotThere({ detail: `there is no group ${group}; coterie replicas lists the groups` })
+      ? noSuchGroup(group)
       : refuse(`the host's wanted() omits group ${group}, so Coterie leaves it alone`)
   }
   const current = picture.identity?.id
@@ -79,11 +86,6 @@ const checkGroup = Effect.fnUntraced(function* ({ dryRun, group, id }: SettleReq
     `group ${group} has ${current === undefined ? "no id" : `the id ${current}`}, and the request has ${id === undefined ? "none" : `the id ${id}`}; a dry run returns the current one`
   )
 })
-
-const readingRequest = ({ picture, sources }: Look): StepRequest => {
-  const { group, wanted = 0 } = picture
-  return { group, facts: factsOf({ group, wanted, mayAct: false }, picture, sources, 0) }
-}
 
 /** The replica that is to go need not respond to the inspection. */
 const inspectionWithout = (name: string, look: Look): StepRequest => {

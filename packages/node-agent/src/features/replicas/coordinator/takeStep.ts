@@ -12,16 +12,21 @@ import { mustStop } from "../core/identify.ts"
 import { type GroupPicture, pictureGroup } from "../core/picture.ts"
 import { responds, type Sources } from "../core/Sources.ts"
 import type { StepResult } from "../core/Track.ts"
-import type { StepReply, StepRequest } from "../messages.ts"
+import type { ListKeeper } from "../list/keepList.ts"
+import type { HostRequest, StepReply, StepRequest } from "../messages.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { Reports } from "./collectReports.ts"
 import type { Look, RecordKeeper } from "./keepRecords.ts"
+import type { Placer } from "./makePlanner.ts"
 import { recordStep } from "./recordStep.ts"
 
 export interface GroupTools {
   readonly nodes: NodeCalls
   readonly reports: Reports
   readonly records: RecordKeeper
+  readonly placer: Placer
+  /** Undefined unless the host can found groups. */
+  readonly list: ListKeeper | undefined
   readonly token: number | undefined
   /** As of now, with the latest reports. */
   readonly sources: Effect.Effect<Sources, never, Membership>
@@ -135,6 +140,11 @@ export const factsOf = (task: Task, picture: GroupPicture, sources: Sources, suf
   }
 }
 
+export const readingRequest = ({ picture, sources }: Look): StepRequest => {
+  const { group, wanted = 0 } = picture
+  return { group, facts: factsOf({ group, wanted, mayAct: false }, picture, sources, 0) }
+}
+
 /** Agents that look for damage come first. Among them, the leader's comes before those of the other voters. */
 const delegatesOf = ({ picture, sources: { nodes } }: Look) => {
   const { doubts, intents, kept, leader, replicas, voters } = picture
@@ -200,7 +210,7 @@ const carryOut = Effect.fnUntraced(function* (
     }
   if (host === undefined || token === undefined) return notDone
   const { command, launch, node, order } = host
-  const call = nodes.host(node, { token, group, order, command, launch })
+  const call = nodes.host(node, { token, group, order, command, launch, spec: specFor(order, picture) })
   const concerned = [node, ...picture.members.flatMap((member) => member.node ?? [])]
   const result = yield* Effect.result(
     planned !== undefined && order._tag === "Prepare"
@@ -216,6 +226,12 @@ const carryOut = Effect.fnUntraced(function* (
   yield* onHostFailure(node, failure)
   return { isDone: false, failure }
 })
+
+const specFor = (order: HostRequest["order"], { entry, replicas }: GroupPicture): HostRequest["spec"] => {
+  if (order._tag !== "Prepare" || entry === undefined) return undefined
+  const isRebuilt = replicas.some(({ isBroken, name }) => name === order.replaces && isBroken === true)
+  return { id: entry.id, profile: entry.profile, ...(isRebuilt && { isRebuilt }) }
+}
 
 /** What `restart` prints while it waits for a move. */
 export const movingReplica = (move: Parameters<typeof describeMove>[0]) =>

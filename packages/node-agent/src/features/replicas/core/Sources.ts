@@ -8,6 +8,7 @@ import {
 
 import type { Identity, NodeReport, ReplicaRecord, ReportReply } from "../messages.ts"
 import type { ReportedReplica } from "./doubts.ts"
+import type { Listing } from "./listing.ts"
 import type { Track } from "./Track.ts"
 
 /** What one node has of one group. */
@@ -19,7 +20,8 @@ export interface Holding {
   readonly records: Array<ReplicaRecord>
 }
 
-export interface NodePicture extends HostState, Pick<ReportReply, "mode" | "outages"> {
+export interface NodePicture
+  extends HostState, Pick<ReportReply, "founding" | "mode" | "outages" | "profiles"> {
   readonly zone?: string | undefined
   readonly disk?: NodeReport["disk"]
   /** Its latest failure as a target, for an hour. */
@@ -34,8 +36,19 @@ export interface NodePicture extends HostState, Pick<ReportReply, "mode" | "outa
   readonly isWrittenOff: boolean
   /** Its agent stores identities and looks for damage. Those of earlier releases do neither. */
   readonly keepsRecords?: boolean | undefined
+  /** The names under which it still has a replica of a deleted group. `holdings` leaves those replicas out. */
+  readonly deleting?: ReadonlySet<string> | undefined
   /** By group. Empty for a dead node. */
   readonly holdings: ReadonlyMap<string, Holding>
+}
+
+/** What the coordinator knows of the attempt to start a group's first replica. */
+export interface Founding {
+  readonly id: string
+  readonly isRunning: boolean
+  readonly failure?: string | undefined
+  /** Since when the group has been seen without a leader. */
+  readonly stalledSince?: number | undefined
 }
 
 /** What the pictures are made from. */
@@ -46,6 +59,11 @@ export interface Sources {
   /** The latest identities that this coordinator has seen, also on nodes that have died since. */
   readonly identities: ReadonlyMap<string, Identity>
   readonly replaceMillis: number
+  /** The agents' list, without the groups that the host wants. `wanted` includes its groups. */
+  readonly listings?: ReadonlyMap<string, Listing> | undefined
+  readonly foundings?: ReadonlyMap<string, Founding> | undefined
+  /** The nodes that have left for good. */
+  readonly retired?: ReadonlyArray<string> | undefined
 }
 
 const noHolding = (): Holding => ({ replicas: [], intents: [], admitted: [], records: [] })

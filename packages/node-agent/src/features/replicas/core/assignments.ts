@@ -37,16 +37,20 @@ const assignmentOf = (
   group: GroupPicture,
   sources: Sources
 ): Assignment | undefined => {
-  const { doubts, identity, kept } = group
+  const { doubts, entry, identity, kept } = group
   const { name, record } = replica
   const isDoubtful = doubts.has(name) || kept.has(name) ? true : undefined
   const joined =
     identity !== undefined && joins(replica, identity, group) && isEstablished(identity, group, sources)
       ? { id: identity.id, epoch: identity.epoch }
       : record?.joined
+  const wanted = entry === undefined || entry.founding !== undefined ? record?.wanted : entry.replicas
   const isCurrent =
-    isDoubtful === record?.isDoubtful && isSame(identity, record?.identity) && isSame(joined, record?.joined)
-  return isCurrent ? undefined : { group: group.group, name, identity, joined, isDoubtful }
+    isDoubtful === record?.isDoubtful &&
+    wanted === record?.wanted &&
+    isSame(identity, record?.identity) &&
+    isSame(joined, record?.joined)
+  return isCurrent ? undefined : { group: group.group, name, identity, joined, isDoubtful, wanted }
 }
 
 const isSame = (one: ReplicaRecord["joined"], other: ReplicaRecord["joined"]): boolean =>

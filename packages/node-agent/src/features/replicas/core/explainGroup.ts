@@ -5,6 +5,7 @@ import { shortDuration } from "../../../core/shortDuration.ts"
 import { balancingHolds } from "./agenda.ts"
 import { describeMove, moveReasons } from "./describeMove.ts"
 import { explainTargets } from "./explainTargets.ts"
+import { foundingProblem } from "./listRules.ts"
 import { groupState, noTarget, obstacleOf, type Round, runningMoves } from "./overview.ts"
 import { type GroupPicture, workingVoters } from "./picture.ts"
 import { nodeOfMember, responds } from "./Sources.ts"
@@ -13,7 +14,10 @@ import { discardCommand, leftAlone, movedVoter, rebuildAdvice, stoppedVoter, way
 /** For `coterie why replicas`. */
 export const explainGroup = (group: GroupPicture, round: Round): ReadonlyArray<string> => {
   const { group: name, members, outage, strays, voters, wanted } = group
-  if (groupState(group) === "unavailable") return explainOutage(group, round)
+  if (groupState(group) === "unavailable")
+    return group.entry?.founding === undefined
+      ? explainOutage(group, round)
+      : [`${name} is being created`, foundingProblem(group, round) ?? "its first replica is starting"]
   const alone = leftAlone(group)
   const where = listed(voters.map(({ name, node }) => node ?? name))
   return [
@@ -47,8 +51,11 @@ const explainOutage = (group: GroupPicture, { picture }: Round): ReadonlyArray<s
   ])
   const survivor = replicas.find((one) => one.view !== undefined) ?? replicas[0]
   const recover = shellLine(["coterie", "group", "recover", name, "--from", survivor?.node ?? "NODE"])
-  if (names.size === 0)
-    return [`no live node has a replica of ${name}; start its nodes, or bootstrap it if it is new`]
+  const [otherwise, ownSteps] =
+    group.entry === undefined
+      ? ["bootstrap it if it is new", "recover a survivor with the engine's own tools, and "]
+      : ["delete it and restore a backup", ""]
+  if (names.size === 0) return [`no live node has a replica of ${name}; start its nodes, or ${otherwise}`]
   return [
     `${name} has no leader that a majority confirms, so nothing is repaired`,
     ...[...names]
@@ -56,7 +63,7 @@ const explainOutage = (group: GroupPicture, { picture }: Round): ReadonlyArray<s
       .map((member) => alone.find((one) => one.name === member)?.why ?? asReported(member, group, picture)),
     ...(track?.kind === "Unreadable" ? [track.summary] : []),
     alone[0] === undefined
-      ? `start its other voters; if they are gone for good, recover a survivor with the engine's own tools, and run ${recover}`
+      ? `start its other voters; if they are gone for good, ${ownSteps}run ${recover}`
       : wayOut(group, alone[0].name)
   ]
 }
@@ -85,6 +92,10 @@ const explainSilence = (
   if (picture.nodes.get(node)?.hasTurn === true)
     return `${silence}, and is not replaced during its restart; if that has stopped, run coterie restart --cancel`
   if (isDead) return `${silence}, and counts as dead`
+  if (
+    group.replicas.some((one) => one.name === name && one.isBroken === true && one.spec?.isRebuilt === true)
+  )
+    return `${name} has broken like the replica that it replaced; fix the cause, and run ${discardCommand(group, name)}`
   if (group.doubts.has(name)) return `${name} is in doubt, and is replaced after ${replaceAfter}`
   if (
     stoppedVoter({ ...group, voters: group.voters.filter((voter) => voter.name === name) }, round) ===

@@ -61,6 +61,7 @@ const sayObjection = (
   { roundTrips }: Picture
 ): string => {
   if (objection._tag === "failed") return `other nodes are tried first, because ${failure?.problem}`
+  if (objection._tag === "noProfile") return `it cannot run the profile ${objection.profile}`
   if (objection._tag === "occupied") return `it still has the replica ${objection.by}`
   if (objection._tag === "noRoom") {
     const room = `only ${sayBytes(Math.max(0, objection.roomBytes))} can be added before it is ${takeUpToPercent}% full`

@@ -17,10 +17,13 @@ export const afterView = (before: ReplicaRecord, view: LocalView): ReplicaRecord
 }
 
 /** An assignment that arrives late changes nothing. */
-export const afterAssignment = (before: ReplicaRecord, { identity, isDoubtful, joined }: Assignment) =>
+export const afterAssignment = (
+  before: ReplicaRecord,
+  { identity, isDoubtful, joined, wanted }: Assignment
+) =>
   before.identity !== undefined && identity !== undefined && isLater(before.identity, identity)
     ? before
-    : withoutSettledJump({ ...before, identity, isDoubtful, joined })
+    : withoutSettledJump({ ...before, identity, isDoubtful, joined, ...(wanted !== undefined && { wanted }) })
 
 /** The agent may only have missed some changes of its group. */
 const withoutSettledJump = (record: ReplicaRecord): ReplicaRecord => {

@@ -5,6 +5,7 @@ import type { LocalView } from "../messages.ts"
 import type { ReportedReplica } from "./doubts.ts"
 import { type Identified, identify, keptStrays, mustStop } from "./identify.ts"
 import { areSame } from "./identity.ts"
+import type { ListedGroup } from "./listing.ts"
 import { type Holding, nodeOfMember, responds, type Sources } from "./Sources.ts"
 import type { Track } from "./Track.ts"
 
@@ -22,6 +23,8 @@ export interface GroupPicture extends Holding, Identified {
   readonly group: string
   /** Undefined if the group is to be left alone. */
   readonly wanted: number | undefined
+  /** Its entry in the agents' list, if they own it. */
+  readonly entry?: ListedGroup | undefined
   readonly leader: string | undefined
   /** Why it fails its clients, by the diagnosis of an agent beside a member. */
   readonly outage: string | undefined
@@ -90,6 +93,7 @@ const combine = (group: string, holdings: ReadonlyArray<Holding>, sources: Sourc
   const picture = {
     group,
     wanted,
+    entry: sources.listings?.get(group)?.group,
     leader,
     outage,
     members,
@@ -167,7 +171,8 @@ const isReplaceable = (
   const host = nodes.get(node)
   if (host === undefined) return silentMillis >= replaceMillis
   const replica = host.holdings.get(group)?.replicas.find((one) => one.name === name)
-  const isLost = replica === undefined || replica.isBroken === true || isDoubtful
+  const needsRebuild = replica?.isBroken === true && replica.spec?.isRebuilt !== true
+  const isLost = replica === undefined || needsRebuild || isDoubtful
   const isGone = host.state === "dead" || host.isDrained || (host.state === "up" && isLost)
   const limit = host.isWrittenOff ? Math.min(writtenOffMillis, replaceMillis) : replaceMillis
   return isGone && !host.hasTurn && silentMillis >= limit

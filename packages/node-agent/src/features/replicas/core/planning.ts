@@ -150,6 +150,7 @@ export const penaltiesFor = (
       judge({
         group: groups[shard],
         wanted: shards[shard]?.wanted ?? 0,
+        profile: picture.listings?.get(shards[shard]?.name ?? "")?.group?.profile,
         replicas: replicas.map(real),
         from: from === undefined ? from : real(from),
         to,
@@ -165,7 +166,8 @@ export const groundsOf = (picture: Picture): unknown => {
   const sizes = room.length === 0 ? [] : [...picture.groups.values()].map(sizeOf)
   const unwanted = [...picture.groups.values()].flatMap(unwantedOn).map(({ group, name }) => [group, name])
   const { slowdownMax, version } = picture.roundTrips ?? {}
-  return [room, sizes, unwanted, failedTargets(picture), version, slowdownMax]
+  const profiles = [...picture.nodes.values()].map((node) => node.profiles)
+  return [room, sizes, unwanted, profiles, failedTargets(picture), version, slowdownMax]
 }
 
 /** `locality` places the leaders, so the plan's moves of leaders are ignored. */

@@ -4,6 +4,7 @@ import { fewOf, type Rule, rule } from "@coterie/election/rules"
 import { about, agentDown } from "../../../runtime/status/core/rules.ts"
 import { groupsThat, hasLasted } from "./findings.ts"
 import { identityRules } from "./identityRules.ts"
+import { listRules } from "./listRules.ts"
 import { groupState, obstacleOf, type Round } from "./overview.ts"
 import { type GroupPicture, workingVoters } from "./picture.ts"
 import { settingsRules } from "./settingsRules.ts"
@@ -79,10 +80,14 @@ const wantedFailing = rule({
   }
 })
 
+const isReady = ({ entry }: GroupPicture) => entry?.founding === undefined
+
 const unavailable = rule({
   code: "replicas.unavailable",
   level: "problem",
-  detect: groupsThat((group, round) => groupState(group) === "unavailable" && hasLasted(group, round)),
+  detect: groupsThat(
+    (group, round) => isReady(group) && groupState(group) === "unavailable" && hasLasted(group, round)
+  ),
   summary: ({ first, named }) =>
     `${named} cannot be read or repaired (${first.group}: ${obstacleOf(first) ?? "it has no leader"})`,
   page: {
@@ -90,7 +95,7 @@ const unavailable = rule({
       "A wanted group has no leader that a majority confirms, or no replica at all. Its members cannot be changed. Other groups go on.",
     seen: "No agent that holds a replica can read the group's members.",
     remedy:
-      "Start the nodes of its voters. If they are lost, recover one survivor with the engine's own tools, and run `coterie group recover`. If the group is new, bootstrap it: Coterie never does."
+      "Start the nodes of its voters. If they are lost, run `coterie group recover`. With a custom host, first recover one survivor with the engine's own tools, and bootstrap a new group yourself."
   }
 })
 
@@ -98,7 +103,8 @@ const tooFew = rule({
   code: "replicas.tooFew",
   level: "problem",
   detect: groupsThat(
-    (group) => groupState(group) !== "unavailable" && workingVoters(group) < (group.wanted ?? 0)
+    (group) =>
+      isReady(group) && groupState(group) !== "unavailable" && workingVoters(group) < (group.wanted ?? 0)
   ),
   summary: ({ isOne, named }) => `${named} ${isOne ? "has" : "have"} fewer working voters than wanted`,
   remedy: ({ first }) => `coterie why replicas ${first.group} says what happens next`,
@@ -197,11 +203,13 @@ const unmanaged = rule({
   code: "replicas.unmanaged",
   level: "note",
   detect: groupsThat(({ wanted }) => wanted === undefined),
-  summary: ({ named }) => `the host's wanted() omits ${named}, so nothing is moved or deleted there`,
+  summary: ({ named }, { picture }) =>
+    `${picture.listings === undefined ? "the host's wanted()" : "the list of groups"} omits ${named}, so nothing is moved or deleted there`,
   page: {
     meaning: "Nodes hold replicas of a group that is not wanted. Coterie never deletes a group.",
     seen: "A host's `list` has the group, and the coordinator's `wanted` does not.",
-    remedy: "Name the group in `wanted`, or delete its replicas yourself."
+    remedy:
+      "Name the group in `wanted`, or delete its replicas yourself. With the built-in host, run `coterie group delete`."
   }
 })
 
@@ -232,6 +240,7 @@ export const replicasRules: ReadonlyArray<Rule<Round>> = [
   stranded,
   stuck,
   ...settingsRules,
+  ...listRules,
   deadAgentVoter,
   modesDiffer,
   unmanaged,

@@ -17,6 +17,9 @@ export interface Surroundings extends Sources {
 export const takesReplicas = ({ hasTurn, isDrained, isStopping, state }: NodePicture): boolean =>
   state === "up" && !isDrained && !hasTurn && !isStopping
 
+export const runsProfile = (node: NodePicture | undefined, profile: string): boolean =>
+  node?.profiles?.includes(profile) === true
+
 export const openMoves = (picture: Surroundings): ReadonlyArray<OpenMove> =>
   [...picture.groups.values()].flatMap((group) => {
     const [move] = group.moves
@@ -30,12 +33,15 @@ export const openMoves = (picture: Surroundings): ReadonlyArray<OpenMove> =>
 export interface Candidate extends Pick<ConsideredMove, "from" | "isRepair" | "replicas" | "to"> {
   readonly group: GroupPicture | undefined
   readonly wanted: number
+  /** Only a group of the agents' list has one. */
+  readonly profile?: string | undefined
   /** What the same plan already sends to the target. */
   readonly arrivingBytes: () => number
 }
 
 /** What speaks against a target, the gravest first. */
 export type Objection =
+  | { readonly _tag: "noProfile"; readonly profile: string }
   | { readonly _tag: "noRoom"; readonly neededBytes: number; readonly roomBytes: number }
   /** The node still has a replica of the group that is broken, discarded or in doubt. */
   | { readonly _tag: "occupied"; readonly by: string; readonly isRepair: boolean }
@@ -47,7 +53,7 @@ const failedPenalty = 1e9
 
 export const penaltyOf = (objection: Objection | undefined): number => {
   if (objection === undefined) return 0
-  if (objection._tag === "noRoom") return Infinity
+  if (objection._tag === "noRoom" || objection._tag === "noProfile") return Infinity
   if (objection._tag === "occupied") return objection.isRepair ? failedPenalty / 2 : Infinity
   return objection._tag === "failed" ? failedPenalty + objection.rank : objection.steps
 }
@@ -59,7 +65,9 @@ export const makeJudge = (picture: Surroundings): Judge => {
   const failed = failedTargets(picture)
   const judgeDistance = picture.roundTrips && makeDistanceJudge(picture, picture.roundTrips)
   return (candidate) => {
-    const { arrivingBytes, group, isRepair, to = "" } = candidate
+    const { arrivingBytes, group, isRepair, profile = group?.entry?.profile, to = "" } = candidate
+    if (profile !== undefined && to !== "" && !runsProfile(picture.nodes.get(to), profile))
+      return { _tag: "noProfile", profile }
     const free = room.get(to)
     if (free !== undefined) {
       const neededBytes = group === undefined ? 0 : sizeOf(group)

@@ -1,5 +1,5 @@
 /** The user's host behind a timeout and a check of each result. Every failure is a sentence that names the method. */
-import type { Replica, ReplicaHost } from "@coterie/rebalancer"
+import type { FoundingSource, Replica, ReplicaHost } from "@coterie/rebalancer"
 import { Duration, Effect, Schema } from "effect"
 
 import { formatDuration, httpOrigin, matching, name } from "../../../config/configValues.ts"
@@ -49,6 +49,12 @@ const Wanted = Schema.Array(Schema.Struct({ group: name(128), replicas: Schema.N
   })
 )
 
+const Names = Schema.Array(Schema.String)
+
+const LastEntry = Schema.Struct({ term: Schema.Finite, index: Schema.Finite })
+
+const noFounder = { found: () => Promise.reject(new Error("its host cannot found a group")) }
+
 const repeated = (names: ReadonlyArray<string>): string | undefined => {
   const seen = new Set<string>()
   return names.find((one) => seen.size === seen.add(one).size)
@@ -87,30 +93,39 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
         ({ message }) => `${method}() returned an invalid result: ${shortened(message)}`
       )
     )
-  const change = (method: "destroy" | "stop") => (replica: Replica) =>
-    call(method, () => host[method](only(replica)), timeoutsLocked)
   const Cpu = Schema.UndefinedOr(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })))
   return {
     wanted: ask("wanted", Wanted, () => host.wanted()),
     list: ask("list", Listed, () => host.list()),
     cpu: ask("cpu", Cpu, async () => host.cpu?.()),
     disk: ask("disk", Schema.UndefinedOr(Disk), async () => host.disk?.()),
-    prepare: (group: string, replica: string) => {
+    prepare: (group: string, replica: string, spec?: typeof Spec.Type) => {
       const same = { ...replicaFields, group: Schema.Literal(group), name: Schema.Literal(replica) }
-      return ask("prepare", Schema.Struct(same), () => host.prepare(group, replica), timeoutsLocked)
+      return ask("prepare", Schema.Struct(same), () => host.prepare(group, replica, spec), timeoutsLocked)
     },
     suppliesSettings: host.suppliesSettings === true,
     /** `hide` takes secrets out of the host's error. */
     start: (replica: Replica, how: Parameters<typeof host.start>[1], hide?: (text: string) => string) =>
       call("start", () => host.start(only(replica), how), timeoutsLocked, hide),
-    stop: change("stop"),
-    destroy: change("destroy")
+    stop: (replica: Replica) => call("stop", () => host.stop(only(replica)), timeoutsLocked),
+    destroy: (replica: Replica, how: { readonly isReplaced: boolean }) =>
+      call("destroy", () => host.destroy(only(replica), how), timeoutsLocked),
+    canFound: host.founder !== undefined,
+    profiles: ask("profiles", Schema.UndefinedOr(Names), async () => host.founder?.profiles()),
+    /** It has no timeout, because an upload takes as long as it takes. */
+    found: (replica: Replica, source: FoundingSource) =>
+      Effect.tryPromise({
+        try: async () => (await (host.founder ?? noFounder).found(only(replica), source)) ?? [],
+        catch: (cause) => shortened(cause instanceof Error ? cause.message : cause, 600)
+      }),
+    lastEntry: (replica: Replica) =>
+      ask("lastEntry", Schema.UndefinedOr(LastEntry), async () => host.founder?.lastEntry(only(replica)))
   }
 }
 
 const only = ({ group, name, peerAddress, url }: Replica): Replica => ({ group, name, url, peerAddress })
 
-const shortened = (text: unknown): string =>
+const shortened = (text: unknown, lengthMax = 300): string =>
   String(text)
     .replaceAll(/[\p{Cc}\s]+/gu, " ")
-    .slice(0, 300)
+    .slice(0, lengthMax)

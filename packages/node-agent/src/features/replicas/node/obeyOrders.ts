@@ -94,7 +94,7 @@ const obey = Effect.fnUntraced(function* (
     case "Retire":
       return yield* stop(job, retire)
     case "Destroy":
-      return yield* destroy(job)
+      return yield* destroy(job, ledger.records())
     case "Stop":
       return yield* stopIfDoubtful(job, ledger.records())
   }
@@ -131,7 +131,7 @@ const prepare = Effect.fnUntraced(function* (
   yield* record(({ intents }) => ({
     intents: [...without(intents, own), { ...own, replaces, cause, stage: "prepared" }]
   }))
-  yield* host.prepare(own.group, own.name)
+  yield* host.prepare(own.group, own.name, job.spec)
   yield* find(job)
 })
 
@@ -155,13 +155,14 @@ const stop = Effect.fnUntraced(function* (job: Job, change: (records: Records) =
 const stopIfDoubtful = (job: Job, { records = [] }: Records) =>
   records.find(isSame(job.own))?.isDoubtful === true ? stop(job, () => ({})) : Effect.void
 
-const destroy = Effect.fnUntraced(function* (job: Job) {
+const destroy = Effect.fnUntraced(function* (job: Job, { records: before = [] }: Records) {
   const { host, local, own, record } = job
   const replica = yield* find(job)
   if (replica.isRunning) return
   // The host may have been slow, so the token is checked again.
   yield* record()
-  yield* host.destroy(replica)
+  const isDiscarded = before.find(isSame(own))?.identity?.discarded.includes(own.name) === true
+  yield* host.destroy(replica, { isReplaced: !isDiscarded })
   const left = yield* local.list
   if (left.some(isSame(own))) return yield* Effect.fail(`list() still shows ${own.name} after destroy()`)
   yield* record(({ admitted, records = [], retired }) => ({

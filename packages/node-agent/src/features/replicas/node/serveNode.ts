@@ -3,7 +3,10 @@ import { Duration, Effect } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import { hostCall, reportCall, stepCall } from "../messages.ts"
+import { makeFounder } from "../list/foundReplica.ts"
+import { foundCall, lastEntryCall } from "../list/messages.ts"
+import { makeDeleter } from "../list/obeyDeletions.ts"
+import { hostCall, reportCall, type ReportReply, type ReportRequest, stepCall } from "../messages.ts"
 import { followOutages } from "./followOutages.ts"
 import { type LocalNode, watchLocalReplicas } from "./localReplicas.ts"
 import { makeOrderHandler } from "./obeyOrders.ts"
@@ -18,14 +21,37 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   const local = yield* watchLocalReplicas(node, yield* Effect.isSuccess(mayAct))
   const outages = yield* followOutages(node.settings)
   const obey = yield* makeOrderHandler(node, local)
+  const { found, founding } = yield* makeFounder(node, local)
+  const deleter = yield* makeDeleter(node, local, (group) => founding().includes(group))
+  const report = Effect.fnUntraced(function* (request: ReportRequest) {
+    const may = yield* Effect.isSuccess(mayAct)
+    if (may && request.deleted !== undefined) yield* deleter.hear(request.deleted)
+    const reply = yield* local.report(may ? request : { ...request, token: undefined, assign: undefined })
+    const own: ReportReply = { ...reply, mode: node.settings().mode, outages: outages() }
+    if (!node.host.canFound) return own
+    const profiles = yield* Effect.orElseSucceed(
+      Effect.timeout(node.host.profiles, "1 second"),
+      () => undefined
+    )
+    return { ...own, founding: founding(), ...(profiles && { profiles }) }
+  })
   return {
     isShunnedNow: local.isShunnedNow,
-    report: yield* delegate(reportCall, (request) =>
-      Effect.isSuccess(mayAct).pipe(
-        Effect.flatMap((may) =>
-          local.report(may ? request : { ...request, token: undefined, assign: undefined })
+    deletedIds: deleter.known,
+    report: yield* delegate(reportCall, report),
+    restore: found,
+    found: yield* delegate(
+      foundCall,
+      (order) => Effect.andThen(mayAct, found(order)),
+      () => ({ timeout: node.settings().giveUpAfter })
+    ),
+    lastEntry: yield* delegate(lastEntryCall, ({ group, name }) =>
+      local.list.pipe(
+        Effect.map((all) => all.find((one) => one.group === group && one.name === name)),
+        Effect.flatMap((replica) =>
+          replica === undefined ? Effect.undefined : node.host.lastEntry(replica)
         ),
-        Effect.map((reply) => ({ ...reply, mode: node.settings().mode, outages: outages() }))
+        Effect.match({ onSuccess: (last) => last ?? null, onFailure: () => null })
       )
     ),
     host: yield* delegate(

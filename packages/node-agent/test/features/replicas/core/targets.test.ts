@@ -77,7 +77,7 @@ describe("round trips", () => {
 
   it.effect("give a new group a near majority", () =>
     Effect.gen(function* () {
-      const places = yield* makePlacer()("new", 3, { now: 0, picture: pictureOf("abcxy", ["abc"]) })
+      const places = yield* makePlacer().place("new", 3, { now: 0, picture: pictureOf("abcxy", ["abc"]) })
       assert.isAtLeast(places.filter(({ node }) => node < "x").length, 2)
     })
   )

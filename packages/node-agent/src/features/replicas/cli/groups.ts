@@ -1,0 +1,128 @@
+/** `coterie group create`, `set`, `show`, `endpoints` and `delete`. */
+import { open } from "node:fs/promises"
+
+import { Duration, Effect, Schedule, Stream } from "effect"
+import { HttpClient, HttpClientRequest } from "effect/http"
+
+import { ask } from "../../../cli/client/askAgent.ts"
+import { type CliFailure, exitCode, refusedError, usageError } from "../../../cli/exit.ts"
+import { note, printReport } from "../../../cli/print/output.ts"
+import { GroupBackupApi, GroupListApi } from "../list/api.ts"
+import { EndpointsReport, type GroupRecord, GroupRecordReport } from "../responses.ts"
+import { changePatience, confirmChange, type Consent, printChange } from "./settle.ts"
+
+interface Wanted {
+  readonly group: string
+  readonly replicas: number
+  readonly profile: string
+  readonly from: string | undefined
+  readonly detach: boolean
+}
+
+export const create = Effect.fnUntraced(function* ({ detach, from, group, ...payload }: Wanted) {
+  const params = { group }
+  const report = yield* from === undefined
+    ? ask(GroupListApi, ({ groupList }) => groupList.create({ params, payload }), changePatience)
+    : upload(from, group, payload)
+  if (detach) return yield* printChange(report, report.sentences)
+  yield* note(report.sentences.join("\n"))
+  yield* untilWhole(group, report.id)
+})
+
+const upload = Effect.fnUntraced(function* (
+  path: string,
+  group: string,
+  wanted: Pick<Wanted, "profile" | "replicas">
+) {
+  const unreadable = (cause: unknown) =>
+    usageError(`cannot read the backup ${path}: ${cause instanceof Error ? cause.message : String(cause)}`)
+  const file = yield* Effect.acquireRelease(
+    Effect.tryPromise({ try: () => open(path), catch: unreadable }),
+    (opened) => Effect.promise(() => opened.close())
+  )
+  if ((yield* Effect.tryPromise({ try: () => file.stat(), catch: unreadable })).isDirectory())
+    return yield* usageError(`${path} is a directory; give the file that the engine's backup has written`)
+  const send = (query: { readonly dryRun?: "true" }, patience: Duration.Duration) =>
+    ask(
+      GroupBackupApi,
+      ({ groupBackups }) => groupBackups.restore({ params: { group }, query: { ...wanted, ...query } }),
+      patience
+    )
+  // A refusal should not have to wait for the whole file.
+  yield* send({ dryRun: "true" }, changePatience)
+  yield* note(`sending ${path}`)
+  const bytes = Stream.fromAsyncIterable<Uint8Array, CliFailure>(file.createReadStream(), unreadable)
+  const withFile = HttpClient.mapRequest(yield* HttpClient.HttpClient, HttpClientRequest.bodyStream(bytes))
+  return yield* Effect.provideService(send({}, Duration.infinity), HttpClient.HttpClient, withFile)
+}, Effect.scoped)
+
+const recordOf = (group: string) =>
+  ask(GroupListApi, ({ groupList }) => groupList.show({ params: { group } }))
+
+const pollMillis = 300
+
+/** The agents may change their leader meanwhile, or this agent may restart. */
+const failuresMax = 100
+
+/** Prints each new step. The id tells the group from a successor. */
+const untilWhole = Effect.fnUntraced(function* (group: string, id: string | undefined) {
+  const goesOn = `the agents go on; coterie group show ${group} shows the progress`
+  const next = Effect.retry(recordOf(group), {
+    while: ({ code }) => code === exitCode.unreachable,
+    times: failuresMax,
+    schedule: Schedule.spaced(pollMillis)
+  })
+  const watch = Effect.gen(function* () {
+    for (let last = ""; ; yield* Effect.sleep(pollMillis)) {
+      const record = yield* next
+      if (record.id !== id)
+        return yield* refusedError(`group ${group} has been replaced meanwhile; ${goesOn}`)
+      if (record.hasStalled) return yield* refusedError(`group ${group} was not created: ${record.problem}`)
+      if (record.isWhole) return record
+      const line = progressOf(record)
+      if (line !== last) yield* note((last = line))
+    }
+  })
+  const record = yield* Effect.onInterrupt(watch, () => note(goesOn))
+  yield* printReport(GroupRecordReport, record, () => [
+    `group ${group} is whole, with ${record.replicas} voters; coterie group endpoints ${group} prints its addresses`
+  ])
+})
+
+const progressOf = ({ problem, replicas, step, voters }: GroupRecord): string =>
+  [`${voters} of ${replicas} voters`, problem ?? step].filter((part) => part !== undefined).join(": ")
+
+export const set = Effect.fnUntraced(function* ({
+  detach,
+  group,
+  replicas
+}: Omit<Wanted, "from" | "profile">) {
+  const report = yield* ask(
+    GroupListApi,
+    ({ groupList }) => groupList.set({ params: { group }, payload: { replicas } }),
+    changePatience
+  )
+  yield* detach ? printChange(report, report.sentences) : untilWhole(group, report.id)
+})
+
+export const show = (group: string) =>
+  Effect.flatMap(recordOf(group), (record) =>
+    printReport(GroupRecordReport, record, () => [
+      `${group} is ${record.state}, with ${progressOf(record)}`,
+      ...(record.id === undefined ? [] : [`id: ${record.id}`]),
+      ...(record.profile === undefined ? [] : [`profile: ${record.profile}`])
+    ])
+  )
+
+export const endpoints = Effect.fnUntraced(function* (group: string) {
+  const report = yield* ask(GroupListApi, ({ groupList }) => groupList.endpoints({ params: { group } }))
+  yield* printReport(EndpointsReport, report, () => [report.endpoints.map(({ url }) => url).join(",")])
+})
+
+export const remove = ({ group, ...consent }: Consent & { readonly group: string }) =>
+  confirmChange(
+    consent,
+    (payload) =>
+      ask(GroupListApi, ({ groupList }) => groupList.delete({ params: { group }, payload }), changePatience),
+    ({ sentences }) => sentences
+  )

@@ -1,0 +1,113 @@
+/** The list follows the nodes' reports: a group becomes ready, a deletion ends, and a group that the list has lost returns to it. */
+import {
+  deletedIdsOf,
+  type Deletion,
+  isDeleted,
+  type ListedGroup,
+  type Listing,
+  union,
+  withId
+} from "./listing.ts"
+import type { GroupPicture } from "./picture.ts"
+import { type Holding, nodeOfMember, type NodePicture, type Sources } from "./Sources.ts"
+
+/** Hides the replicas that must go, so that a successor under the same name never meets them. */
+export const withoutDeleted = (
+  node: NodePicture,
+  deleting: ReadonlyArray<readonly [group: string, deletions: ReadonlyArray<Deletion>]>
+): NodePicture => {
+  const affected = deleting.flatMap(([group, deletions]) => {
+    const [holding, ids] = [node.holdings.get(group), deletedIdsOf(deletions)]
+    const names = (holding?.replicas ?? []).filter((one) => isDeleted(one, ids)).map(({ name }) => name)
+    return holding === undefined || names.length === 0 ? [] : [[group, without(names, holding)] as const]
+  })
+  if (affected.length === 0) return node
+  const holdings = new Map([...node.holdings, ...affected])
+  return { ...node, holdings, deleting: new Set(affected.map(([group]) => group)) }
+}
+
+const without = (names: ReadonlyArray<string>, holding: Holding): Holding => {
+  const others = <A extends { readonly name: string }>(all: ReadonlyArray<A>) =>
+    all.filter(({ name }) => !names.includes(name))
+  const replicas = others(holding.replicas)
+  const admitted = replicas.length === 0 ? [] : holding.admitted
+  return { replicas, admitted, intents: others(holding.intents), records: others(holding.records) }
+}
+
+/** The nodes that have, or may still have, a replica of the group. */
+export const holdersOf = ({ latestIdentity, replicas }: GroupPicture, { nodes }: Sources) => {
+  const { members = [], removed = [] } = latestIdentity ?? {}
+  const names = [...members, ...removed.map(({ name }) => name)]
+  return union(
+    replicas.map(({ node }) => node),
+    names.flatMap((name) => nodeOfMember(name, nodes) ?? [])
+  )
+}
+
+/** The nodes that have neither obeyed the deletion nor left for good. */
+export const awaitedBy = (deletion: Deletion, group: string, { nodes, retired }: Sources) => {
+  const mayHold = (id: string) => {
+    const node = nodes.get(id)
+    return node?.state !== "up" && node?.isWrittenOff !== true && retired?.includes(id) !== true
+  }
+  const holders = [...nodes.values()].filter(({ deleting }) => deleting?.has(group) === true)
+  return union(
+    deletion.nodes.filter(mayHold),
+    holders.map(({ id }) => id)
+  )
+}
+
+/** The nodes on which a deleted group of this name could still serve; empty if the name is free. */
+export const nameHeldBy = (group: string, { deletions = [] }: Listing, sources: Sources) =>
+  deletions.flatMap((deletion) => {
+    const left = awaitedBy(deletion, group, sources).filter((node) => deletion.voters.includes(node))
+    return 2 * left.length < deletion.voters.length ? [] : left
+  })
+
+/** Whether a first replica is being built now, by this coordinator's order or an earlier one's. */
+export const isBeingFounded = (group: string, { foundings, nodes }: Sources): boolean =>
+  foundings?.get(group)?.isRunning === true ||
+  [...nodes.values()].some(({ founding }) => founding?.includes(group) === true)
+
+/** Returns the same listing if nothing has changed. */
+export const followListing = (listing: Listing, picture: GroupPicture, sources: Sources): Listing => {
+  const { group: name } = picture
+  if (listing.group === undefined && listing.deletions === undefined && picture.wanted !== undefined)
+    return listing
+  if (isBeingFounded(name, sources)) return listing
+  const group = listing.group === undefined ? adopted(picture) : followGroup(listing.group, picture, sources)
+  const before = listing.deletions ?? []
+  const after = before.flatMap((deletion) => {
+    const nodes = awaitedBy(deletion, name, sources)
+    if (nodes.length === 0) return []
+    return nodes.join() === deletion.nodes.join() ? deletion : { ...deletion, nodes }
+  })
+  const isSame = group === listing.group && before.every((deletion, index) => deletion === after[index])
+  return isSame ? listing : { group, deletions: after.length === 0 ? undefined : after }
+}
+
+const soundVoters = ({ doubts, identity, replicas }: GroupPicture) =>
+  replicas.filter(({ name }) => identity?.voters.includes(name) === true && !doubts.has(name))
+
+/** Only a voter of a group that has been ready brings it back, never a leftover. */
+const adopted = (picture: GroupPicture): ListedGroup | undefined => {
+  if (picture.wanted !== undefined) return undefined
+  const { record, spec } = soundVoters(picture).find((one) => one.record?.wanted !== undefined) ?? {}
+  return spec && record?.wanted !== undefined
+    ? { id: spec.id, replicas: record.wanted, profile: spec.profile }
+    : undefined
+}
+
+const followGroup = (group: ListedGroup, picture: GroupPicture, sources: Sources): ListedGroup => {
+  const voters = soundVoters(picture)
+  const own = voters.filter(({ spec }) => spec?.id === group.id)
+  if (group.founding !== undefined) {
+    const isReady = 2 * own.length > group.replicas || own.some(({ record }) => record?.wanted !== undefined)
+    return isReady ? { ...group, founding: undefined } : group
+  }
+  // A recovery has failed, or the list has missed one.
+  const spec = own.length === 0 && picture.leader !== undefined ? voters[0]?.spec : undefined
+  return spec === undefined
+    ? group
+    : { ...withId(group, spec.id, holdersOf(picture, sources)), profile: spec.profile }
+}

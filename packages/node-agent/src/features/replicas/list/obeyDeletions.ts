@@ -1,0 +1,60 @@
+/** A node removes its replicas of deleted groups. It goes by the id that its host keeps with the data, never by a name. */
+import type { Replica } from "@coterie/rebalancer"
+import { Effect, FiberHandle } from "effect"
+
+import { type DeletedIds, isDeleted } from "../core/listing.ts"
+import type { LocalNode, LocalReplicas } from "../node/localReplicas.ts"
+import { keyOf } from "../node/ownRecords.ts"
+
+/** `isBusy` says whether the group's first replica is still being built. */
+export const makeDeleter = Effect.fnUntraced(function* (
+  node: LocalNode,
+  local: LocalReplicas,
+  isBusy: (group: string) => boolean
+) {
+  let known: DeletedIds = { deleted: [], abandoned: [] }
+  const sweeping = yield* FiberHandle.make()
+  const remove = (replica: Replica) =>
+    removeReplica(replica, node, local).pipe(
+      Effect.andThen(Effect.logInfo("a replica of a deleted group was removed")),
+      Effect.catch((detail) => Effect.logWarning("a replica of a deleted group is still there", { detail })),
+      Effect.annotateLogs({ event: "replicas.delete", group: replica.group, replica: replica.name })
+    )
+  const sweep = Effect.flatMap(local.list, (listed) => {
+    const records = new Map(node.ledger.records().records?.map((record) => [keyOf(record), record]))
+    const doomed = listed.filter(
+      (one) => !isBusy(one.group) && isDeleted({ ...one, record: records.get(keyOf(one)) }, known)
+    )
+    return Effect.forEach(doomed, remove, { concurrency: 4, discard: true })
+  })
+  return {
+    known: () => known,
+    /** Each of the coordinator's polls repeats the ids, so a failure is tried again. */
+    hear: (ids: DeletedIds): Effect.Effect<unknown> =>
+      Effect.suspend(() => {
+        known = ids
+        return ids.deleted.length + ids.abandoned.length === 0
+          ? Effect.void
+          : FiberHandle.run(sweeping, Effect.ignore(sweep), { onlyIfMissing: true })
+      })
+  }
+})
+
+/** The records go last: until the data is gone, they show that the replica was ready. */
+export const removeReplica = Effect.fnUntraced(function* (
+  replica: Replica,
+  { host, ledger }: LocalNode,
+  local: LocalReplicas
+) {
+  yield* host.stop(replica)
+  yield* host.destroy(replica, { isReplaced: false })
+  const left = yield* local.list
+  const others = <A extends Pick<Replica, "group" | "name">>(all: ReadonlyArray<A>) =>
+    all.filter((one) => keyOf(one) !== keyOf(replica))
+  yield* ledger.update(({ admitted, intents, records = [], retired }) => ({
+    intents: others(intents),
+    retired: others(retired),
+    records: others(records),
+    admitted: admitted.filter((one) => left.some(({ group }) => group === one.group))
+  }))
+})

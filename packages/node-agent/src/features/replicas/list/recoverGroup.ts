@@ -1,0 +1,156 @@
+/** `coterie group recover` for a group of the agents' list. The survivor's host takes the engine's steps, on a copy of its data. */
+import { listed, shellLine } from "@coterie/election/rules"
+import { Effect, Fiber, Option } from "effect"
+
+import type { Term } from "../coordinator/coordinate.ts"
+import type { Look } from "../coordinator/keepRecords.ts"
+import { type GroupTools, lookAt, readGroup, readingRequest } from "../coordinator/takeStep.ts"
+import { type ReportedReplica, votersKnownTo } from "../core/doubts.ts"
+import { holdersOf, isBeingFounded } from "../core/followListing.ts"
+import { type ListedGroup, type Listing, union, withId } from "../core/listing.ts"
+import { responds } from "../core/Sources.ts"
+import { runsProfile } from "../core/targets.ts"
+import type { GroupChange } from "../responses.ts"
+import { announce, orderFor, refuse, tokenToAct } from "./changeGroup.ts"
+import type { ListKeeper } from "./keepList.ts"
+
+interface Request {
+  /** A node, or the name of a replica. */
+  readonly node: string
+  readonly dryRun?: boolean | undefined
+  readonly by: string
+}
+
+/** Less than the timeout of the call. A longer recovery goes on without its caller. */
+const patience = "30 seconds"
+
+export const recoverListed = Effect.fnUntraced(function* (
+  { by, dryRun, node: from }: Request,
+  look: Look,
+  { entry, list, term }: { readonly entry: ListedGroup; readonly list: ListKeeper; readonly term: Term }
+) {
+  const [{ picture, sources }, { tools }] = [look, term]
+  const { group, identity } = picture
+  const done = (...sentences: Array<string>): GroupChange => ({
+    group,
+    id: identity?.id,
+    isDone: true,
+    sentences
+  })
+  if (entry.founding !== undefined)
+    return yield* refuse(`group ${group} has never been ready; repeat coterie group create, or delete it`)
+  if (isBeingFounded(group, sources))
+    return done(`a recovery of ${group} is under way; coterie group show ${group} shows the progress`)
+  const { name, node } = yield* survivorOn(from, look)
+  const isMember = identity?.members.includes(name) === true && !picture.doubts.has(name)
+  if (isMember && (yield* Effect.isSuccess(readGroup(readingRequest(look), tools))))
+    return done(`group ${group} has a quorum, and ${name} belongs to it, so there is nothing to recover`)
+  const token = yield* tokenToAct(term)
+  if (!runsProfile(sources.nodes.get(node), entry.profile))
+    return yield* refuse(`${node} cannot run the profile ${entry.profile}; check its replicas.profiles`)
+  const sentences = yield* whatIsGivenUp(name, look, tools)
+  if (dryRun === true) return { group, id: identity?.id, isDone: false, sentences } satisfies GroupChange
+
+  const first = yield* orderFor({ node, profile: entry.profile, token }, look, tools)
+  const recovered = { ...first.identity, isRecovered: true }
+  const order = { ...first, identity: recovered, survivor: name, wanted: entry.replicas }
+  yield* list.change(group, (listing: Listing) =>
+    listing.group?.id === entry.id
+      ? Effect.succeed({
+          ...listing,
+          group: withId(listing.group, recovered.id, holdersOf(picture, sources))
+        })
+      : Effect.fail(refuse(`group ${group} has just changed; try again`))
+  )
+  const founding = yield* list.launch(node, order, tools)
+  yield* announce(`${group}: ${by} recovered it from ${node}`)
+  const warnings = yield* Fiber.join(founding).pipe(
+    Effect.mapError((why) => refuse(`the recovery has failed, and ${name} keeps its data: ${why}`)),
+    Effect.timeoutOption(patience)
+  )
+  // The other nodes must know before a client asks them.
+  yield* tools.records.store(yield* lookAt(group, tools))
+  const outcome = Option.getOrElse(warnings, () => [`${node} is still copying the data of ${name}`])
+  return {
+    group,
+    id: recovered.id,
+    isDone: true,
+    sentences: [...sentences, ...outcome]
+  } satisfies GroupChange
+})
+
+/** A replica that has never listed any voters has no data, such as the leftover of a recovery that was cut off. */
+const candidatesIn = ({ picture, sources }: Look): ReadonlyArray<ReportedReplica> => {
+  const reachable = picture.replicas.filter(({ node }) => responds(sources.nodes.get(node)))
+  const withData = reachable.filter((replica) => votersKnownTo(replica) !== undefined)
+  const isOutdone = (replica: ReportedReplica) =>
+    !withData.includes(replica) && withData.some(({ node }) => node === replica.node)
+  return reachable.filter((replica) => !isOutdone(replica))
+}
+
+const survivorOn = Effect.fnUntraced(function* (from: string, look: Look) {
+  const { group, identity } = look.picture
+  const named = candidatesIn(look).filter(({ name, node }) => from === name || from === node)
+  const members = named.filter(({ name }) => identity?.members.includes(name) === true)
+  const [survivor, ...more] = members.length > 0 ? members : named
+  if (survivor === undefined)
+    return yield* refuse(`no responding node reports a replica of group ${group} on ${from}`)
+  if (more.length === 0) return survivor
+  const names = listed(named.map(({ name }) => name))
+  return yield* refuse(`${from} has the replicas ${names} of group ${group}; give a replica's name instead`)
+})
+
+/** The members whose logs can be read, the most recent first. Logs of different ids cannot be compared. */
+const byRecency = Effect.fnUntraced(function* (look: Look, { nodes }: GroupTools) {
+  const { doubts, group } = look.picture
+  const all = candidatesIn(look)
+  const members = all.filter(({ name }) => !doubts.has(name))
+  const read = ({ name, node }: ReportedReplica) =>
+    Effect.match(nodes.lastEntry(node, { group, name }), {
+      onSuccess: (last) => (last === null ? [] : [{ name, node, ...last }]),
+      onFailure: () => []
+    })
+  const logs = yield* Effect.forEach(members.length > 0 ? members : all, read, { concurrency: "unbounded" })
+  return logs.flat().toSorted((one, other) => other.term - one.term || other.index - one.index)
+})
+
+const whatIsGivenUp = Effect.fnUntraced(function* (survivor: string, look: Look, tools: GroupTools) {
+  const { group, identity, replicas } = look.picture
+  const all = union(
+    identity?.members ?? [],
+    replicas.map(({ name }) => name)
+  )
+  const others = all.filter((name) => name !== survivor)
+  const logs = yield* byRecency(look, tools)
+  const [best, own] = [logs[0], logs.find(({ name }) => name === survivor)]
+  const isBehind = best && own && (best.term > own.term || best.index > own.index)
+  return [
+    `group ${group} continues from a copy of ${survivor}, under a new id and at new addresses`,
+    ...(others.length === 0
+      ? []
+      : [`this gives up every write that only ${listed(others)} ${others.length === 1 ? "has" : "have"}`]),
+    ...(isBehind === true ? [`${best?.name} on ${best?.node} has a more recent log than ${survivor}`] : []),
+    "Coterie stops the old replicas, and keeps their data until you discard them"
+  ]
+})
+
+/** What `recover` says without `--from`. It changes nothing. */
+export const nameSurvivor = Effect.fnUntraced(function* (look: Look, tools: GroupTools) {
+  const { group } = look.picture
+  const [best, ...others] = yield* byRecency(look, tools)
+  if (best === undefined) {
+    const nodes = union(candidatesIn(look).map(({ node }) => node))
+    return yield* refuse(
+      nodes.length === 0
+        ? `no responding node has a replica of group ${group}; start one of its nodes, or restore a backup`
+        : `no log of group ${group} can be read; choose ${listed(nodes, "or")} with --from`
+    )
+  }
+  const sentences = [
+    ...[best, ...others].map(
+      ({ index, name, node, term }) => `${name} on ${node}: term ${term}, index ${index}`
+    ),
+    `${best.node} has the most recent log; if the other voters are gone for good, run ${shellLine(["coterie", "group", "recover", group, "--from", best.node])}`
+  ]
+  return { group, id: look.picture.identity?.id, isDone: false, sentences } satisfies GroupChange
+})
