@@ -1,4 +1,4 @@
-/** The engine's groups, as other features use them. */
+/** Other features read the engine's groups through this service. */
 import type { ConsensusGroups } from "@coterie/election"
 import { Context, type Effect, type Ref } from "effect"
 

@@ -1,4 +1,4 @@
-/** What the reports on groups need to know from the feature that places their leaders. */
+/** The feature that places leaders tells the reports about groups what it has decided, through this interface. */
 import type { GroupStatus } from "@coterie/election"
 import type { Decision } from "@coterie/locality"
 import type { Effect } from "effect"

@@ -1,4 +1,4 @@
-/** What the routes about groups need from the feature whose engine promotes replicas, and so has primaries instead of elected leaders. */
+/** Some engines promote replicas instead of electing leaders. Their feature serves the routes about groups through this interface. */
 import type { Effect } from "effect"
 
 import type {

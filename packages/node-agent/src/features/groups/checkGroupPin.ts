@@ -1,4 +1,4 @@
-/** Checks the pin of a group's leader in a batch. */
+/** Checks a batch's request to pin a group's leader. */
 import { fewOf } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import type { Decided } from "@coterie/rebalancer"

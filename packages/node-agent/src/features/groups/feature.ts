@@ -1,4 +1,4 @@
-/** An engine's consensus groups: their leaders, the history of those leaders, and manual transfers. */
+/** This feature shows the leaders of an engine's consensus groups, keeps their history, and transfers leadership on request. */
 import type { ConsensusGroups } from "@coterie/election"
 import type { Layer } from "effect"
 

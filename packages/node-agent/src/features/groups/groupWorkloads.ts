@@ -1,4 +1,4 @@
-/** The groups that are led from a node, which a drain waits for. */
+/** Makes a drain wait until the node leads no group. */
 import { Membership } from "@coterie/membership"
 import type { Decided } from "@coterie/rebalancer"
 import { Effect } from "effect"

@@ -1,4 +1,4 @@
-/** The API's responses about the engine; `api/responses.ts` has the conventions. */
+/** These schemas describe the API's responses about the engine. `api/responses.ts` has the conventions. */
 import { EngineMember, Finding } from "@coterie/election"
 import { Decision } from "@coterie/locality"
 import { Schema } from "effect"

@@ -1,4 +1,4 @@
-/** The one place where an agent changes the members of a group, for `decommission` and for `replicas`. */
+/** Every change of a group's members passes through here, for both `decommission` and `replicas`. */
 import type { MemberChange, MembersView } from "@coterie/election"
 import { Effect } from "effect"
 

@@ -1,4 +1,4 @@
-/** The engine's groups in the status. */
+/** Shows the engine's groups in the status. */
 import { plural } from "@coterie/election/rules"
 import { Schema } from "effect"
 

@@ -1,4 +1,4 @@
-/** The engine's groups as tables for `coterie sql`. */
+/** Offers the engine's groups as tables for `coterie sql`. */
 import { EngineMember, MemberSilence } from "@coterie/election"
 
 import type { Engines } from "../../runtime/engines/Engines.ts"

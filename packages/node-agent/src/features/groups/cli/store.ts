@@ -1,4 +1,4 @@
-/** `coterie engine` and `coterie history`: the whole engine, and who led before, from any node. */
+/** `coterie engine` lists the engine's replicas, and `coterie history` its earlier leaders. Both work at any node. */
 import { Effect, Option } from "effect"
 
 import { ask, noteIfUnknown, orCheck } from "../../../cli/client/askAgent.ts"

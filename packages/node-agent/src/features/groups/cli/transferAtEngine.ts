@@ -1,4 +1,4 @@
-/** `coterie leader --engine ADDRESS`. */
+/** `coterie leader --engine ADDRESS` works at the engine directly, without an agent. */
 import type { EngineReading } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 import { Effect, References } from "effect"

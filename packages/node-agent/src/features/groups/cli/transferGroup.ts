@@ -1,4 +1,4 @@
-/** Commands that transfer the leadership of a group, or unpin it. */
+/** These commands transfer the leadership of a group, or unpin it. */
 import { Duration, Effect } from "effect"
 
 import { ask, orEngine } from "../../../cli/client/askAgent.ts"

@@ -1,4 +1,4 @@
-/** `coterie why group` for a shard. */
+/** `coterie why group` explains the choice of a shard's primary. */
 import { Effect } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"

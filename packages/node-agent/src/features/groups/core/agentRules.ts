@@ -1,4 +1,4 @@
-/** What can be wrong with the agents beside an engine. The engine's own faults have the shared rules. */
+/** These rules find faults of the agents beside an engine. The shared rules find the engine's own faults. */
 import { listed, type Rule, rule } from "@coterie/election/rules"
 
 import { noLeaderRule } from "../../../runtime/election/core/leaderless.ts"

@@ -1,4 +1,4 @@
-/** The rules of a manual transfer: which agent carries it out, and how its outcome is reported. */
+/** Decides which agent carries out a manual transfer, and how its outcome is reported. */
 import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
 import type { LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
 import type { ClusterView } from "./clusterView.ts"

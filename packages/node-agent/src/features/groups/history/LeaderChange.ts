@@ -1,4 +1,4 @@
-/** Leader changes and their causes, as sent between agents. A later version may only add fields, and they must be optional. */
+/** Agents send each other leader changes and their causes in this format. A later version may only add fields, and they must be optional. */
 import { Schema } from "effect"
 
 /** Why leadership moved. */

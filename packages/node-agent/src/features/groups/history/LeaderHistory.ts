@@ -1,4 +1,4 @@
-/** The history of leaders, merged from all agents. Each agent keeps it on disk, so it survives a stop of the whole cluster. */
+/** Merges the history of leaders from all agents. Each agent keeps it on disk, so it survives a stop of the whole cluster. */
 import { type Membership, monotonicMillis, PeerCall, type PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 

@@ -1,4 +1,4 @@
-/** The history of leaders on this node's disk: a small file that is replaced as a whole. */
+/** Keeps the history of leaders in a small file on this node, and replaces the whole file at each change. */
 import { readFile } from "node:fs/promises"
 
 import { monotonicMillis } from "@coterie/membership"

@@ -1,4 +1,4 @@
-/** The metrics of the engine's groups. */
+/** Exports metrics about the engine's groups. */
 import { Effect, Metric } from "effect"
 
 import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
@@ -24,7 +24,7 @@ const allGroups = Metric.gauge("store_groups", { description: "Groups of the eng
 const ledHere = Metric.gauge("store_groups_led", {
   description: "Groups that the engine node beside this agent leads"
 })
-const leaderChanges = Metric.counter("store_leader_changes_total", {
+const leaderChangesTotal = Metric.counter("store_leader_changes_total", {
   description: "Times that this agent saw another replica lead a group",
   incremental: true
 })
@@ -44,7 +44,7 @@ export const makeGroupMetrics = () => {
     const changed = groups.filter(
       ({ group, leader }) => leader !== undefined && leader !== (lastLeaders.get(group) ?? leader)
     )
-    yield* Metric.update(leaderChanges, changed.length)
+    yield* Metric.update(leaderChangesTotal, changed.length)
     lastLeaders = new Map(groups.map(({ group, leader }) => [group, leader ?? lastLeaders.get(group)]))
 
     const [worst] = groups.map(countVoters).toSorted((a, b) => a.alive - a.needed - (b.alive - b.needed))

@@ -1,4 +1,4 @@
-/** Merges several agents' reports. Each entry comes from the agent that decides about it. */
+/** Merges several agents' reports. Each entry comes from the agent that is responsible for it. */
 import type { Decision } from "@coterie/locality"
 
 import { type GroupView, outranks } from "../../../runtime/engines/groups/core/groupView.ts"

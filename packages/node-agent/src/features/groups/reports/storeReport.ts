@@ -1,4 +1,4 @@
-/** The whole engine in the shape of the API. */
+/** Builds the API's report about the whole engine. */
 import type { ReplicaGroup } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { DateTime, Effect, Ref } from "effect"
@@ -44,7 +44,7 @@ export const storeReport = Effect.gen(function* () {
     schema: "store/v1",
     node: self,
     asOf: yield* asOfObservations(sights),
-    groups: groups.map((view) => groupReport(view, drains, ageOf)),
+    groups: groups.map((view) => storeGroupReport(view, drains, ageOf)),
     members: reports.flatMap(({ reading }) => reading.members),
     ...(replication.length > 0 && { replication }),
     losses: reports.flatMap(({ diagnosis }) => diagnosis.losses),
@@ -62,7 +62,7 @@ const replicationOf = (groups: ReadonlyArray<ReplicaGroup>): NonNullable<StoreRe
       replicas: copies.map(({ member }) => member).filter((member) => member !== leader)
     }))
 
-const groupReport = (
+const storeGroupReport = (
   view: GroupView,
   drains: (replica: ReplicaView) => boolean,
   ageOf: (group: string, replica: ReplicaView) => number

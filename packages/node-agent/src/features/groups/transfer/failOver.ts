@@ -1,4 +1,4 @@
-/** Answers the requests about primaries, at any agent: the agents' leader carries failovers out. */
+/** Serves requests about primaries. Any agent accepts them, and the agents' leader carries out the failovers. */
 import type { Leadership } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { Duration, Effect, Ref, Schedule } from "effect"

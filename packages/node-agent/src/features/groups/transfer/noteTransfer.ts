@@ -1,4 +1,4 @@
-/** Remembers who asked for a transfer, so that every agent can say why the next leader leads. */
+/** Remembers who asked for a transfer, so that every agent can name the cause of the next change of leader. */
 import { Effect } from "effect"
 
 import { Caller } from "../../../api/Caller.ts"

@@ -1,4 +1,4 @@
-/** Transfers that this agent has just asked for. */
+/** Remembers the transfers that this agent has just requested. */
 import type { TransferOutcome } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Cause, Effect, Exit } from "effect"
@@ -6,7 +6,7 @@ import { Cause, Effect, Exit } from "effect"
 import type { HandOver } from "../history/LeaderChange.ts"
 
 /** A transfer is the cause of what happens within this time. */
-const keptMillis = 20_000
+const causeWindowMillis = 20_000
 /** Maximum number of transfers to publish. */
 const publishedMax = 256
 
@@ -49,7 +49,7 @@ export const makeRecentTransfers = () => {
       }),
     /** Oldest first. */
     recent: Effect.map(monotonicMillis, (nowMillis): ReadonlyArray<HandOver> => {
-      kept = kept.filter(({ atMillis }) => nowMillis - atMillis < keptMillis)
+      kept = kept.filter(({ atMillis }) => nowMillis - atMillis < causeWindowMillis)
       return kept.map(({ handOver }) => handOver)
     })
   }

@@ -1,4 +1,4 @@
-/** Refuses an operator's transfer to a replica that may not lead, or that depends on an unread fact. */
+/** Refuses an operator's transfer if the target may not lead, or if a fact that the transfer depends on could not be read. */
 import { Effect } from "effect"
 
 import { Caller } from "../../../api/Caller.ts"

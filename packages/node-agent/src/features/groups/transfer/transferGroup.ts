@@ -1,4 +1,4 @@
-/** Hands the leadership of a group of the engine over, from any node: the agent beside the leader does it. */
+/** Transfers the leadership of one of the engine's groups. Any agent accepts the request, and the agent beside the leader carries it out. */
 import type { ConsensusError, ConsensusGroups, TransferOutcome } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { Data, Effect, Result, Schedule } from "effect"

@@ -1,4 +1,4 @@
-/** Which members are draining, for a transfer that may follow `drain` or `undrain` at once. */
+/** Finds out which members are draining now, because a transfer may directly follow `drain` or `undrain`. */
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
