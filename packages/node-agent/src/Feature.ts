@@ -34,8 +34,8 @@ export interface Feature {
   readonly reloadable?: ReadonlyArray<string>
   /** Further values of `backend.kind`. */
   readonly engines?: Readonly<Record<string, EngineKind>>
-  /** The feature tells the engine which groups this node has, so `backend` needs no `url`. */
-  readonly findsGroups?: boolean
+  /** The feature tells the engine which groups this node has, so `backend` needs no `url`. With `ifSet`, it does so only if that key is set. */
+  readonly findsGroups?: boolean | { readonly ifSet: string }
   /** Further values of `election.strategy`. */
   readonly elections?: Readonly<Record<string, ElectionStrategy>>
   /**

@@ -2,7 +2,7 @@
 import { commandLine, type CommandsByTask } from "./cli/commandLine.ts"
 import { runMain } from "./cli/process/runMain.ts"
 import { devCommand } from "./dev/command.ts"
-import { builtInFeatures } from "./features/builtIn.ts"
+import { bundledFeatures } from "./features/bundled.ts"
 
 const description = "Checks and maintains a cluster, and keeps its leaders, slots and shards well placed"
 
@@ -10,6 +10,7 @@ const byTask: CommandsByTask = {
   "Without an agent": ["check", "explain", "ok-to-stop", "restart", "leader", "lead", "jobs", "dev"],
   "Set up agents": ["init", "join", "agent", "config", "reload", "keyring", "token"],
   "Inspect the cluster": ["status", "engine", "members", "events", "history", "why", "sql"],
+  "Run replicated groups": ["group", "replicas"],
   "Place leaders": ["groups", "decisions", "rtt", "locality"],
   "Balance slots and shards": ["rebalance", "shards", "shard"],
   "Hold things in place": ["pin", "unpin", "pause", "resume"],
@@ -18,9 +19,9 @@ const byTask: CommandsByTask = {
   "Other names": ["store"]
 }
 
-/** Its command line: the built-in features, and the demo. */
+/** Its command line: the bundled features, and the demo. */
 export const coterie = commandLine(
-  [{ name: "dev", commands: [devCommand] }, ...builtInFeatures],
+  [{ name: "dev", commands: [devCommand] }, ...bundledFeatures],
   { description },
   byTask
 )

@@ -8,6 +8,7 @@ export type EngineName =
   | "rqlite"
   | "etcd"
   | "etcdctl"
+  | "etcdutl"
   | "nats"
   | "redis"
   | "redis8"
@@ -63,6 +64,7 @@ export const engines: Readonly<Record<EngineName, EngineProgram>> = {
     debianPackage: "etcd-client",
     goTool: false
   },
+  etcdutl: { binary: "etcdutl", variable: "ETCDUTL", versionArgument: "version", goTool: true },
   nats: {
     binary: "nats-server",
     variable: "NATS_SERVER",

@@ -1,5 +1,5 @@
 /** Builds the schema of an agent's configuration from the runtime's keys and those of its features. Files, variables and code all decode through it. */
-import { Record, Schema, type Types } from "effect"
+import { Record, Schema, type SchemaAST, type Types } from "effect"
 
 import type { Feature, TypesOf } from "../Feature.ts"
 import { tableOf } from "../featureTable.ts"
@@ -14,6 +14,7 @@ import {
   strategyKey
 } from "./runtimeConfig.ts"
 import { backendKeys } from "./sections/backendSchema.ts"
+import { maySet } from "./sources/decodeConfig.ts"
 
 type Defaulted<S extends Schema.Top> = ReturnType<typeof withDefault<S>>
 
@@ -57,10 +58,13 @@ export function configSchema(features: ReadonlyArray<Feature>): Schema.Codec<Run
 export function configSchema(features: ReadonlyArray<Feature>): Schema.Top {
   const engines = tableOf(features, "backend.kind", (feature) => feature.engines)
   const strategies = Object.keys(tableOf(features, "election.strategy", (feature) => feature.elections))
-  const findsGroups = features.some((feature) => feature.findsGroups === true)
+  const findsGroups = (options: SchemaAST.ParseOptions) =>
+    features.some(({ findsGroups: finds = false }) =>
+      typeof finds === "boolean" ? finds : maySet(options, finds.ifSet)
+    )
   const backends = backendKeys(
     Record.map(engines, ({ keys }) => keys),
-    (engine) => engines[engine.kind]?.check?.(engine, { findsGroups }) ?? [],
+    (engine, options) => engines[engine.kind]?.check?.(engine, { findsGroups: findsGroups(options) }) ?? [],
     Record.map(engines, ({ title }) => title)
   )
   const reserved = { ...clusterKeys, ...backends, ...processKeys }

@@ -4,10 +4,9 @@ import { fileURLToPath } from "node:url"
 import { Effect } from "effect"
 import { assert, expect, it } from "vitest"
 
-import { builtInFeatures } from "../../src/features/builtIn.ts"
+import { bundledFeatures } from "../../src/features/bundled.ts"
 import { levelOf, pageOf } from "../../src/features/check/explain/core/rulePage.ts"
 import { allRules } from "../../src/features/check/explain/runExplain.ts"
-import { replicas } from "../../src/features/replicas/feature.ts"
 import { diagnose } from "../../src/runtime/engines/core/diagnose.ts"
 import { sharedRules } from "../../src/runtime/status/knownRules.ts"
 import { agentCases } from "./agentCases.ts"
@@ -16,7 +15,7 @@ import { sharedCases } from "./sharedCases.ts"
 import { answerOf, casesOf, judge } from "./Suite.ts"
 import { suites } from "./suites.ts"
 
-const rules = await Effect.runPromise(allRules([...builtInFeatures, replicas]))
+const rules = await Effect.runPromise(allRules(bundledFeatures))
 const codes = rules.map(({ code }) => code)
 const ofAgents = (code) =>
   /^(agent|feature|discovery|reads|decommission|restart|slots|primaries|shards|rebalancer|replicas)\./.test(

@@ -2,9 +2,9 @@
 import { expect, it } from "@effect/vitest"
 import { Effect, Schema, SchemaAST } from "effect"
 
-import { AgentConfig, configFrom } from "../../src/AgentConfig.ts"
-import type { Feature } from "../../src/Feature.ts"
-import { builtInFeatures } from "../../src/features/builtIn.ts"
+import { configSchema } from "../../src/config/configSchema.ts"
+import { configFromCode } from "../../src/config/loadConfig.ts"
+import { bundledFeatures as features } from "../../src/features/bundled.ts"
 import { reloadableKeys } from "../../src/runtime/reload/reloadableKeys.ts"
 import { isWithin } from "../../src/runtime/reload/settings.ts"
 import { referencePage, table, withGeneratedPart } from "./generatedPart.ts"
@@ -19,7 +19,7 @@ interface Option {
 }
 
 const isHostPort = (type: SchemaAST.Objects): boolean =>
-  type.propertySignatures.some(({ name }) => name === "host")
+  type.propertySignatures.map(({ name }) => name).join() === "host,port"
 
 /** Every key, in the order of the schema. */
 const optionsOf = (ast: SchemaAST.AST, path: ReadonlyArray<string>): ReadonlyArray<Option> => {
@@ -101,10 +101,10 @@ const defaultAt = (defaults: unknown, path: string): string => {
       defaults
     )
   if (value === undefined) return ""
-  return typeof value === "string" || typeof value === "boolean" ? `\`${String(value)}\`` : "empty"
+  return typeof value === "object" ? "empty" : `\`${String(value)}\``
 }
 
-const features: ReadonlyArray<Feature> = builtInFeatures
+const schema = configSchema(features)
 
 /** The keys that a reload may change, with any kind of `backend`. */
 const reloadable = [
@@ -117,9 +117,9 @@ const reloadable = [
 const isReloadable = ({ path }: Option): boolean => reloadable.some((section) => isWithin(path, section))
 
 it("the page of options says what the schema says", async () => {
-  const config = await Effect.runPromise(configFrom({ cluster: "x" }))
-  const defaults = Schema.encodeSync(AgentConfig)(config)
-  const all = optionsOf(AgentConfig.ast, [])
+  const config = await Effect.runPromise(configFromCode(schema, { cluster: "x" }))
+  const defaults = Schema.encodeSync(schema)(config)
+  const all = optionsOf(schema.ast, [])
   const listed = all.filter((option) => !isRepeated(option, all))
   const options = listed.filter(({ path }) => !hasOwnKeys(path, listed))
   const sections = Map.groupBy(options, ({ path }) => path.split(".")[0])

@@ -1,5 +1,5 @@
 /** The sections `backend` and `backends`. Features add the kinds of engine; the keys of a section depend on its kind. */
-import { Effect, Predicate, Schema } from "effect"
+import { Effect, Predicate, Schema, type SchemaAST } from "effect"
 
 import { identifier, listOf, once, required, withDefault } from "../configValues.ts"
 import { sectionBy } from "./sectionBy.ts"
@@ -7,7 +7,7 @@ import { sectionBy } from "./sectionBy.ts"
 /** The keys of `backend` and `backends`, for engines with these keys and titles by kind. */
 export const backendKeys = <Cases extends Readonly<Record<string, Schema.Struct.Fields>>>(
   cases: Cases,
-  check: (engine: Engine) => ReadonlyArray<Schema.FilterIssue>,
+  check: (engine: Engine, options: SchemaAST.ParseOptions) => ReadonlyArray<Schema.FilterIssue>,
   titles: Readonly<Record<string, string | undefined>> = {}
 ) => {
   // A kind such as "Valkey or Redis" is named after its first engine, so users of the second need a hint.
@@ -15,7 +15,9 @@ export const backendKeys = <Cases extends Readonly<Record<string, Schema.Struct.
     const [, other] = titles[kind]?.split(" or ") ?? []
     return other === undefined ? kind : `${kind} (also for ${other})`
   }
-  const isValid = Schema.makeFilter((engine: unknown) => (isEngine(engine) ? check(engine) : []))
+  const isValid = Schema.makeFilter((engine: unknown, _, options) =>
+    isEngine(engine) ? check(engine, options) : []
+  )
   const only = sectionBy({
     tag: "kind",
     label,

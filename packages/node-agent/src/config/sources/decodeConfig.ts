@@ -1,7 +1,7 @@
 /**
  * Checks a source tree against the schema and words what is wrong for the operator who wrote it.
  */
-import { Result, Schema, SchemaIssue } from "effect"
+import { Result, Schema, type SchemaAST, SchemaIssue } from "effect"
 
 import { nearestWord } from "../../core/nearestWord.ts"
 import { unknownKey } from "../configValues.ts"
@@ -9,47 +9,55 @@ import { type ConfigProblem, originOf, type Path, pathKey, type SourceTree } fro
 
 const formatIssue = SchemaIssue.makeFormatterStandardSchemaV1()
 
+type Options = SchemaAST.ParseOptions & { readonly tree?: SourceTree }
+
+const optionsFor = (tree: SourceTree): Options => ({ errors: "all", onExcessProperty: "error", tree })
+
+/** Lets the check of one section ask about a key of another, even while that one is invalid. Outside of `decodeConfig`, any key may be set. */
+export const maySet = ({ tree }: Options, key: string): boolean =>
+  tree === undefined || (writtenAt(tree, key.split(".")) ?? undefined) !== undefined
+
+const writtenAt = (tree: SourceTree, path: Path): unknown =>
+  path.reduce<unknown>(
+    (inner, segment) =>
+      typeof inner === "object" && inner !== null ? Reflect.get(inner, segment) : undefined,
+    tree.value
+  )
+
 /** The configuration, or everything that is wrong with it in the order of the schema, one problem per key. */
 export const decodeConfig = <Config>(
   schema: Schema.Codec<Config, unknown>,
   tree: SourceTree
 ): Result.Result<Config, ReadonlyArray<ConfigProblem>> =>
-  Result.mapError(
-    Schema.decodeResult(schema)(tree.value, { errors: "all", onExcessProperty: "error" }),
-    ({ issue }) => {
-      const seen = new Set<string>()
-      return formatIssue(issue).issues.flatMap(({ message, path: at = [] }) => {
-        const path = at.map((segment) => (typeof segment === "object" ? segment.key : segment))
-        if (seen.has(pathKey(path))) return []
-        seen.add(pathKey(path))
-        if (!message.startsWith(unknownKey))
-          return [
-            { origin: originOf(tree.origins, path), path, message: `${message}${got(tree, path, message)}` }
-          ]
-        const meant = nearestWord(String(path.at(-1)), message.slice(unknownKey.length).split(", "))
-        // A key that is misspelt is not missing as well.
-        if (meant !== undefined) seen.add(pathKey([...path.slice(0, -1), meant]))
+  Result.mapError(Schema.decodeResult(schema)(tree.value, optionsFor(tree)), ({ issue }) => {
+    const seen = new Set<string>()
+    return formatIssue(issue).issues.flatMap(({ message, path: at = [] }) => {
+      const path = at.map((segment) => (typeof segment === "object" ? segment.key : segment))
+      if (seen.has(pathKey(path))) return []
+      seen.add(pathKey(path))
+      if (!message.startsWith(unknownKey))
         return [
-          {
-            origin: tree.keys.get(pathKey(path)) ?? originOf(tree.origins, path),
-            path,
-            message: meant === undefined ? message : `unknown key; did you mean ${meant}?`
-          }
+          { origin: originOf(tree.origins, path), path, message: `${message}${got(tree, path, message)}` }
         ]
-      })
-    }
-  )
+      const meant = nearestWord(String(path.at(-1)), message.slice(unknownKey.length).split(", "))
+      // A key that is misspelt is not missing as well.
+      if (meant !== undefined) seen.add(pathKey([...path.slice(0, -1), meant]))
+      return [
+        {
+          origin: tree.keys.get(pathKey(path)) ?? originOf(tree.origins, path),
+          path,
+          message: meant === undefined ? message : `unknown key; did you mean ${meant}?`
+        }
+      ]
+    })
+  })
 
 const secretName = /password|secret|token|keys?$/i
 
 /** The value as written, if it helps and is not a secret. */
 const got = (tree: SourceTree, path: Path, message: string): string => {
   if (!message.startsWith("expected") || path.some((segment) => secretName.test(String(segment)))) return ""
-  const value = path.reduce<unknown>(
-    (inner, segment) =>
-      typeof inner === "object" && inner !== null ? Reflect.get(inner, segment) : undefined,
-    tree.value
-  )
+  const value = writtenAt(tree, path)
   if (value === undefined || value === null) return ""
   if (typeof value === "object") return `, got ${Array.isArray(value) ? "a list" : "keys"}`
   const shown = JSON.stringify(value).replace(/\/\/[^/@\s]*@/, "//***@")

@@ -9,6 +9,7 @@ import { recognize } from "./core/recognize.ts"
 
 /** Imported on demand, as each driver costs memory. */
 const sessionLayer = Effect.promise(() => import("./sessionLayer.ts"))
+const processes = Effect.promise(() => import("./hosting/processes.ts"))
 const otherPorts = Effect.promise(() => import("./otherPorts.ts"))
 
 export const etcd = defineEngine({
@@ -40,6 +41,11 @@ export const etcd = defineEngine({
   },
   diagnosis: Effect.map(sessionLayer, ({ diagnosis }) => diagnosis),
   open: (engine, key, options) => Effect.flatMap(sessionLayer, ({ open }) => open(engine, key, options)),
+  hosting: {
+    ownFlags:
+      /^(name|(data|wal)-dir|listen-.*|(initial-)?advertise-.*|initial-cluster.*|discovery.*|proxy|config-file|log-outputs?|(enable-)?log-rotation.*|force-.*|version|h|help)$/,
+    load: (login, key) => Effect.map(processes, ({ etcdProcesses }) => etcdProcesses(login, key))
+  },
   members: (engine, key, options) =>
     Layer.unwrap(Effect.flatMap(sessionLayer, ({ members }) => members(engine, key, options)))
 })

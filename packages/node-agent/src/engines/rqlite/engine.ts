@@ -8,6 +8,7 @@ import { rqliteKeys } from "./config.ts"
 
 /** Imported on demand, as each driver costs memory. */
 const sessionLayer = Effect.promise(() => import("./sessionLayer.ts"))
+const processes = Effect.promise(() => import("./hosting/processes.ts"))
 
 export const rqlite = defineEngine({
   keys: rqliteKeys,
@@ -24,6 +25,11 @@ export const rqlite = defineEngine({
   },
   diagnosis: Effect.map(sessionLayer, ({ diagnosis }) => diagnosis),
   open: (engine, key, options) => Effect.flatMap(sessionLayer, ({ open }) => open(engine, key, options)),
+  hosting: {
+    ownFlags:
+      /^(node-id|(http|raft)(-adv)?-addr|on-disk-path|join|bootstrap-.*|disco-.*|auto-restore|raft-non-voter|raft-cluster-remove-shutdown|version|h|help)$/,
+    load: (login, key) => Effect.map(processes, ({ rqliteProcesses }) => rqliteProcesses(login, key))
+  },
   members: (engine, key, options) =>
     Layer.unwrap(Effect.flatMap(sessionLayer, ({ members }) => members(engine, key, options)))
 })

@@ -8,6 +8,7 @@ import type { Paint } from "../../cli/print/output.ts"
 import type { ClusterServices } from "../cluster/startCluster.ts"
 import type { Rearrange } from "./core/sharedFacts.ts"
 import type { EngineAddress } from "./EngineAddress.ts"
+import type { EngineHosting } from "./EngineHosting.ts"
 import type { PrimariesOffer } from "./EnginePrimaries.ts"
 import type { EngineSession } from "./EngineSession.ts"
 
@@ -65,6 +66,8 @@ export interface EngineKind<Keys extends Schema.Struct.Fields = Schema.Struct.Fi
     key: string,
     options?: OpenOptions
   ): Layer.Layer<GroupMembers, AgentFailed, ClusterServices>
+  /** For built-in engines: how the feature `processHost` runs its replicas. */
+  readonly hosting?: EngineHosting<Values>
   /** For built-in engines: offers the primaries for placement. Default: with `choosesSuccessor` in `handOver`, they are placed by `rank`. */
   readonly primaries?: PrimariesOffer
   /** Whether each of its groups serves every key, so that `SHOW ROUTING` lists them. */

@@ -1,0 +1,82 @@
+/** Requests of the built-in host to one of its own replicas, with the agent's credentials. */
+import { createReadStream } from "node:fs"
+import * as http from "node:http"
+import * as https from "node:https"
+import { pipeline } from "node:stream"
+import { text } from "node:stream/consumers"
+
+import { Effect, Redacted } from "effect"
+
+import { codeOf } from "../runtime/engines/attempt.ts"
+import { groupedOptions } from "./groupedOptions.ts"
+
+/** The engine's section, and its path in the configuration. */
+export interface Access {
+  readonly engine: Parameters<typeof groupedOptions>[0]
+  readonly key: string
+}
+
+interface Response {
+  readonly status: number
+  readonly body: string
+}
+
+/** Undefined if nothing listens there yet. With a `file`, the request is a POST of it. */
+export const askReplica = Effect.fnUntraced(function* ({ engine, key }: Access, url: string, file?: string) {
+  const { auth, tls } = yield* Effect.mapError(groupedOptions(engine, key), ({ message }) => message)
+  const options = {
+    ...tls,
+    key: tls?.key && Redacted.value(tls.key),
+    auth: auth && `${auth.username}:${Redacted.value(auth.password)}`,
+    method: file === undefined ? "GET" : "POST",
+    agent: false
+  }
+  return yield* Effect.callback<Response | undefined, string>((resume, signal) => {
+    const fail = (cause: Error) =>
+      resume(
+        codeOf(cause) === "ECONNREFUSED"
+          ? Effect.undefined
+          : Effect.fail(`the request to ${url} failed: ${cause.message}; check ${key}.tls and the profile`)
+      )
+    const request = (url.startsWith("https:") ? https : http).request(url, { ...options, signal })
+    request.on("error", fail).on("response", (response) => {
+      text(response).then((body) => resume(Effect.succeed({ status: response.statusCode ?? 0, body })), fail)
+    })
+    if (file === undefined) request.end()
+    else pipeline(createReadStream(file), request, () => {})
+  })
+})
+
+/** Opening takes longer the more data a replica has. */
+const openingMinutes = 30
+
+/** A listener may drop a few connections while it starts. */
+const failuresMax = 20
+
+/** Polls a replica that is starting, until a response passes the test. It gives up early on a wrong certificate or wrong credentials. */
+export const awaitResponse = (
+  access: Access,
+  url: string,
+  isAwaited: (body: string) => boolean
+): Effect.Effect<void, string> =>
+  Effect.gen(function* () {
+    const ask = askReplica(access, url).pipe(
+      Effect.timeoutOrElse({ duration: "5 seconds", orElse: () => Effect.undefined }),
+      Effect.filterOrFail(
+        (response) => response === undefined || response.status === 200 || response.status === 503,
+        (response) => `${url} responded with ${response?.status}; check the credentials in ${access.key}`
+      ),
+      Effect.tapError(() => Effect.sleep("100 millis")),
+      Effect.retry({ times: failuresMax })
+    )
+    for (;;) {
+      const response = yield* ask
+      if (response?.status === 200 && isAwaited(response.body)) return
+      yield* Effect.sleep("100 millis")
+    }
+  }).pipe(
+    Effect.timeoutOrElse({
+      duration: `${openingMinutes} minutes`,
+      orElse: () => Effect.fail(`${url} was not ready within ${openingMinutes} minutes`)
+    })
+  )

@@ -1,0 +1,123 @@
+/** How the built-in host runs etcd. */
+import { join } from "node:path"
+
+import { Effect } from "effect"
+
+import type {
+  EngineProcesses,
+  Founding,
+  FoundingData,
+  PlacedReplica,
+  Start
+} from "../../../runtime/engines/EngineHosting.ts"
+import { type Access, awaitResponse } from "../../askReplica.ts"
+import { entriesOf, isSet, listenerFor } from "../../replicaFlags.ts"
+import type { EtcdConfig } from "../config.ts"
+import { checkSnapshot } from "./checkSnapshot.ts"
+import { commitLog, readLog, walPath } from "./logFiles.ts"
+
+export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProcesses => ({
+  program: "etcd",
+  ownVariables: /^ETCD(CTL|UTL)?_(?!UNSUPPORTED_ARCH$)/,
+  restoreSpace: 2,
+  dataMarker: walPath,
+  isSecure: (flags) => isSet(flags, "cert-file") || isSet(flags, "auto-tls"),
+  peersIn: (command) => entriesOf(command, "initial-cluster"),
+  foundingPeers: (replica) => [`${replica.name}=${peerUrlOf(replica)}`],
+  argumentsOf,
+  found: (founding, data) => found(founding, data, { engine: login(), key }),
+  lastEntry: ({ dataDirectory }) => Effect.map(readLog(dataDirectory), ({ last }) => last)
+})
+
+/** The group's list of members fixes the scheme, so a profile decides it only for a group's first replica. */
+const peerUrlOf = ({ flags, peerAddress }: PlacedReplica, peers: ReadonlyArray<string> = []): string =>
+  peers.map((peer) => peer.slice(peer.indexOf("=") + 1)).find((url) => url.endsWith(`//${peerAddress}`)) ??
+  `${isSet(flags, "peer-cert-file") || isSet(flags, "peer-auto-tls") ? "https" : "http"}://${peerAddress}`
+
+const argumentsOf = (replica: PlacedReplica, { peers, reason }: Start): ReadonlyArray<string> => {
+  const peerUrl = peerUrlOf(replica, peers)
+  const listenUrl = (url: string) => `${new URL(url).protocol}//${listenerFor(replica, url)}`
+  return [
+    `--name=${replica.name}`,
+    `--data-dir=${replica.dataDirectory}`,
+    `--listen-client-urls=${listenUrl(replica.url)}`,
+    `--advertise-client-urls=${replica.url}`,
+    `--listen-peer-urls=${listenUrl(peerUrl)}`,
+    `--initial-advertise-peer-urls=${peerUrl}`,
+    `--initial-cluster=${peers.join(",")}`,
+    ...(reason === "found"
+      ? [`--initial-cluster-token=${replica.token}`]
+      : ["--initial-cluster-state=existing"]),
+    ...replica.flags
+  ]
+}
+
+const found = Effect.fnUntraced(function* (founding: Founding, data: FoundingData, access: Access) {
+  const warnings = data._tag === "empty" ? [] : yield* restore(founding, data, access)
+  // Unlike /health, the metric ignores an alarm that came with the data.
+  const hasLeader = (metrics: string) => gaugeOf(metrics, "etcd_server_has_leader") === 1
+  yield* founding.launch(awaitResponse(access, `${founding.replica.url}/metrics`, hasLeader))
+  return warnings
+})
+
+const gaugeOf = (metrics: string, name: string): number =>
+  Number(new RegExp(`^${name} (\\S+)$`, "m").exec(metrics)?.[1])
+
+/** More than the revisions that clients can have seen since the backup: 1,500 writes a second for a week. */
+const revisionBump = 1_000_000_000
+
+/** A restore gives the cluster a new id and forgets its members, which shuts the old ones out. */
+const restore = Effect.fnUntraced(function* (
+  founding: Founding,
+  data: Exclude<FoundingData, { readonly _tag: "empty" }>,
+  access: Access
+) {
+  const { program, replica, scratch } = founding
+  if (data._tag === "backup") yield* checkSnapshot(data.file)
+  const isOld = /Version: 3\.4\./.test(yield* founding.run(program, ["--version"]))
+  const tool = yield* founding.restoreProgram(isOld ? "etcdctl" : "etcdutl")
+  const canBump = (yield* founding.run(tool, ["snapshot", "restore", "--help"])).includes("--bump-revision")
+  if (data._tag === "survivor") {
+    yield* data.copy(join(scratch, "survivor"))
+    yield* replay(founding, join(scratch, "survivor"), access)
+  }
+  yield* founding.run(tool, [
+    "snapshot",
+    "restore",
+    ...(data._tag === "backup"
+      ? [data.file]
+      : [join(scratch, "survivor/member/snap/db"), "--skip-hash-check"]),
+    `--name=${replica.name}`,
+    `--data-dir=${replica.dataDirectory}`,
+    `--initial-cluster=${replica.name}=${peerUrlOf(replica)}`,
+    `--initial-advertise-peer-urls=${peerUrlOf(replica)}`,
+    `--initial-cluster-token=${replica.token}`,
+    ...(canBump ? [`--bump-revision=${revisionBump}`, "--mark-compacted"] : [])
+  ])
+  return canBump
+    ? []
+    : [
+        `${tool} cannot raise the revision before 3.4.27 and 3.5.10, so restart the clients that watch or cache keys`
+      ]
+})
+
+/** Lets etcd apply the whole log of a survivor's copy to its database. It starts no election meanwhile, and commits each entry at once. */
+const replay = Effect.fnUntraced(function* (founding: Founding, copy: string, access: Access) {
+  const { replica } = founding
+  const index = yield* commitLog(copy)
+  const isApplied = (metrics: string) => gaugeOf(metrics, "etcd_server_proposals_applied_total") >= index
+  yield* founding.launch(
+    awaitResponse(access, `${replica.url.replace(/^https/, "http")}/metrics`, isApplied),
+    [
+      `--data-dir=${copy}`,
+      "--listen-client-urls=http://127.0.0.1:0",
+      "--advertise-client-urls=http://127.0.0.1:0",
+      "--listen-peer-urls=http://127.0.0.1:0",
+      `--listen-metrics-urls=http://${listenerFor(replica, replica.url)}`,
+      "--heartbeat-interval=5000",
+      "--election-timeout=50000",
+      "--initial-election-tick-advance=false",
+      "--backend-batch-limit=1"
+    ]
+  )
+})

@@ -1,0 +1,112 @@
+/** How the built-in host runs rqlite. */
+import { createReadStream } from "node:fs"
+import { stat } from "node:fs/promises"
+import { join } from "node:path"
+import { buffer } from "node:stream/consumers"
+
+import { replaceFile } from "@coterie/membership/replaceFile"
+import { Effect, Schema } from "effect"
+
+import { attempt } from "../../../runtime/engines/attempt.ts"
+import type {
+  EngineProcesses,
+  Founding,
+  FoundingData,
+  PlacedReplica,
+  Start
+} from "../../../runtime/engines/EngineHosting.ts"
+import { type Access, askReplica, awaitResponse } from "../../askReplica.ts"
+import { entriesOf, isSet, listenerFor, without } from "../../replicaFlags.ts"
+import type { RqliteConfig } from "../config.ts"
+import { backupProblem, headerBytes } from "./core/backupProblem.ts"
+
+export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineProcesses => ({
+  program: "rqlited",
+  // The file, the database, and its snapshot.
+  restoreSpace: 3,
+  dataMarker: "raft.db",
+  isSecure: (flags) => isSet(flags, "http-cert"),
+  peersIn: (command) => entriesOf(command, "join"),
+  foundingPeers: () => [],
+  argumentsOf: (replica, start) => argumentsOf(replica, start, login().username),
+  found: (founding, data) => found(founding, data, { engine: login(), key }),
+  lastEntry: (replica) => lastEntry(replica, { engine: login(), key })
+})
+
+const argumentsOf = (
+  replica: PlacedReplica,
+  start: Start,
+  user: string | undefined
+): ReadonlyArray<string> => {
+  const { hasData, peers, reason, role } = start
+  // rqlite refuses -cdc-config beside -raft-non-voter.
+  const mayCapture = role === "voter" && (hasData || reason !== "restart")
+  const flags = mayCapture ? replica.flags : without(replica.flags, "cdc-config")
+  // After a restart, a voter stays a voter despite the flag, and a node without peers exits instead of founding a cluster.
+  const isNonVoter = reason === "restart" ? !isSet(flags, "cdc-config") : role === "learner"
+  const needsUser = user !== undefined && isSet(flags, "auth") && !isSet(flags, "join-as")
+  return [
+    `-node-id=${replica.name}`,
+    `-http-addr=${listenerFor(replica, replica.url)}`,
+    `-http-adv-addr=${replica.url.replace(/^\w+:\/\//, "")}`,
+    `-raft-addr=${listenerFor(replica, replica.peerAddress)}`,
+    `-raft-adv-addr=${replica.peerAddress}`,
+    // With -join at a restart, a replica that has been removed would become a member again.
+    ...(reason === "join" ? [`-join=${peers.join(",")}`, ...(needsUser ? [`-join-as=${user}`] : [])] : []),
+    ...(isNonVoter ? ["-raft-non-voter"] : []),
+    ...flags,
+    replica.dataDirectory
+  ]
+}
+
+const foreignKeysWarning =
+  "rqlite ignores foreign keys while it replays a survivor's log; run PRAGMA foreign_key_check on the group"
+
+const found = Effect.fnUntraced(function* (founding: Founding, data: FoundingData, access: Access) {
+  const { dataDirectory, flags, name, peerAddress, url } = founding.replica
+  if (data._tag === "backup") yield* checkBackup(data.file)
+  if (data._tag === "survivor") {
+    yield* data.copy(dataDirectory)
+    const [file, peers] = [join(dataDirectory, "raft/peers.json"), [{ id: name, address: peerAddress }]]
+    yield* attempt(`write ${file}`, () => replaceFile(file, JSON.stringify(peers)))
+  }
+  const ready = awaitResponse(access, `${url}/readyz`, () => true)
+  yield* founding.launch(data._tag === "backup" ? Effect.andThen(ready, boot(url, data.file, access)) : ready)
+  return data._tag === "survivor" && isSet(flags, "fk") ? [foreignKeysWarning] : []
+})
+
+const checkBackup = Effect.fnUntraced(function* (file: string) {
+  const problem = yield* attempt("read the backup", async () =>
+    backupProblem(await buffer(createReadStream(file, { end: headerBytes - 1 })), (await stat(file)).size)
+  )
+  if (problem !== undefined) return yield* Effect.fail(problem)
+})
+
+const boot = Effect.fnUntraced(function* (url: string, file: string, access: Access) {
+  // A refusal in the middle of a large upload would only reset the connection. rqlite checks the permission before the method.
+  if ((yield* askReplica(access, `${url}/boot`))?.status === 401)
+    return yield* Effect.fail(
+      `rqlite refuses to load the backup; give ${access.key}.username the permission load`
+    )
+  const response = yield* askReplica(access, `${url}/boot`, file)
+  if (response?.status !== 200)
+    return yield* Effect.fail(`rqlite did not load the backup: ${response?.body.trim() ?? "it has stopped"}`)
+})
+
+/** Releases differ in whether these are numbers or text. */
+const Count = Schema.Union([Schema.Int, Schema.FiniteFromString])
+
+const Status = Schema.fromJsonString(
+  Schema.Struct({
+    store: Schema.Struct({ raft: Schema.Struct({ last_log_term: Count, last_log_index: Count }) })
+  })
+)
+
+const lastEntry = Effect.fnUntraced(function* ({ url }: PlacedReplica, access: Access) {
+  const response = yield* askReplica(access, `${url}/status`)
+  const { store } = yield* Effect.mapError(
+    Schema.decodeEffect(Status)(response?.body ?? ""),
+    () => `${url} does not show its log`
+  )
+  return { term: store.raft.last_log_term, index: store.raft.last_log_index }
+})

@@ -1,0 +1,37 @@
+/** When a replica that has exited is started again. Times are in ms of a monotonic clock. */
+
+export interface Restarts {
+  /** The starts in a row that have failed. */
+  readonly failures: number
+  /** When the last start was, until it has failed or has proved itself. */
+  readonly startedAt?: number | undefined
+  readonly notBefore: number
+  /** Why the last start failed, if it began no process. */
+  readonly cause?: string | undefined
+}
+
+export const noFailures: Restarts = { failures: 0, notBefore: 0 }
+
+export const failuresMax = 5
+
+/** A start has failed if the process exits within this time. */
+const provenMillis = 30_000
+
+export const afterStart = ({ failures }: Restarts, now: number): Restarts => ({
+  failures,
+  startedAt: now,
+  notBefore: 0
+})
+
+/** It goes on after `failuresMax`, because the cause may pass, as a full disk does. */
+export const afterFailure = ({ failures }: Restarts, now: number, cause?: string): Restarts => ({
+  failures: failures + 1,
+  notBefore: now + Math.min(60_000, 250 * 2 ** failures),
+  cause
+})
+
+export const afterPoll = (restarts: Restarts, isRunning: boolean, now: number): Restarts => {
+  if (restarts.startedAt === undefined) return restarts
+  if (!isRunning) return afterFailure(restarts, now)
+  return now - restarts.startedAt >= provenMillis ? noFailures : restarts
+}

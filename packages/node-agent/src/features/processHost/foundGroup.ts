@@ -1,0 +1,161 @@
+/** Starts a prepared replica as the first of a group. The engine knows the steps; this gives it the data and runs its programs. */
+import { constants, createWriteStream } from "node:fs"
+import { cp, mkdir, rm } from "node:fs/promises"
+import { basename, dirname, join } from "node:path"
+import { pipeline } from "node:stream/promises"
+
+import { formatBytes } from "@coterie/election/rules"
+import type { FoundingSource } from "@coterie/rebalancer"
+import { Effect } from "effect"
+
+import { attempt } from "../../runtime/engines/attempt.ts"
+import type { Founding, FoundingData } from "../../runtime/engines/EngineHosting.ts"
+import { hideValues } from "./core/flags.ts"
+import { logSince, logSize } from "./logFile.ts"
+import { type Disk, diskOf, readDisk, sizeOf } from "./measure.ts"
+import { killProcess } from "./processes.ts"
+import { findProgram, profileNameOf, type Runnable } from "./profiles.ts"
+import type { HostParts, ReplicaHome } from "./replicaHome.ts"
+import type { Supervised } from "./supervise.ts"
+
+export type Source =
+  | Exclude<FoundingSource, { readonly _tag: "survivor" }>
+  | { readonly _tag: "survivor"; readonly survivor: Supervised }
+
+/** Returns the warnings. After a failure, the replica has no process, and a survivor that was running runs again. */
+export const foundGroup = Effect.fnUntraced(function* (parts: HostParts, home: ReplicaHome, source: Source) {
+  const { engine, profiles } = parts
+  const { member, name } = home.record()
+  if (member !== undefined)
+    return yield* Effect.fail(`${name} has been started before, so it cannot found a group`)
+  const profile = yield* profiles.of(home.record())
+  const url = home.record().url.replace(/^https?/, engine.isSecure(profile.flags) ? "https" : "http")
+  const peers = engine.foundingPeers(home.placed(profile.flags))
+  yield* home.save({ url, isFounding: true, member: { role: "voter", peers } })
+  yield* Effect.addFinalizer(({ _tag }) =>
+    _tag === "Success" ? Effect.void : Effect.ignore(killProcess(home.record().process))
+  )
+  const founding = foundingOf(home, profile, yield* scratchIn(home.directory))
+  const warnings = yield* engine.found(founding, yield* dataOf(source, founding.scratch, engine.restoreSpace))
+  yield* home.enable
+  yield* home.save({ isFounding: false, hasHeldData: true })
+  return warnings
+}, Effect.scoped)
+
+const scratchIn = (directory: string) => {
+  const scratch = join(directory, "founding")
+  return Effect.acquireRelease(
+    Effect.as(
+      attempt(`create ${scratch}`, () => mkdir(scratch, { mode: 0o700 })),
+      scratch
+    ),
+    () => Effect.ignore(attempt(`delete ${scratch}`, () => rm(scratch, { recursive: true, force: true })))
+  )
+}
+
+const foundingOf = (home: ReplicaHome, profile: Runnable, scratch: string): Founding => {
+  const log = home.pathOf("log")
+  /** Returns how to wait for the program's end. */
+  const begin = Effect.fnUntraced(function* (program: string, args?: ReadonlyArray<string>) {
+    yield* killProcess(home.record().process)
+    const offset = yield* logSize(log)
+    const { exit } = yield* args === undefined ? home.launch(profile, "found") : home.spawn(program, args)
+    return Effect.gen(function* () {
+      const [code, output] = [yield* exit, yield* logSince(log, offset)]
+      const said = hideValues(errorLineOf(output), profile.flags).slice(0, 300)
+      return { code, output, failure: `${basename(program)} exited with ${code}: ${said}` }
+    })
+  })
+  return {
+    replica: home.placed(profile.flags),
+    scratch,
+    program: profile.program,
+    restoreProgram: Effect.fnUntraced(function* (usualName: string) {
+      const { program, restoreProgram = usualName } = profile
+      const found = yield* findProgram(restoreProgram, [dirname(program)])
+      const key = `replicas.profiles.${profileNameOf(home.record())}.restoreProgram`
+      return found?.path ?? (yield* Effect.fail(`cannot find ${restoreProgram}; install it, or set ${key}`))
+    }),
+    run: Effect.fnUntraced(function* (program: string, args: ReadonlyArray<string>) {
+      const { code, failure, output } = yield* Effect.flatten(begin(program, args))
+      return code === 0 ? output : yield* Effect.fail(failure)
+    }),
+    launch: (until, args) =>
+      Effect.flatMap(begin(profile.program, args), (end) =>
+        Effect.raceFirst(
+          until,
+          Effect.flatMap(end, ({ failure }) => Effect.fail(failure))
+        )
+      )
+  }
+}
+
+/** A program may follow its error with its usage, or with a stack trace. */
+const errorLineOf = (output: string): string => {
+  const lines = output.trim().split("\n")
+  return (
+    lines.find((line) =>
+      /^(Error:|panic:|flag provided|invalid (boolean )?value)|"level":"(fatal|panic)"/.test(line)
+    ) ??
+    lines.at(-1) ??
+    ""
+  ).replace(/^\{"level".*?"msg":|,"stacktrace".*/g, "")
+}
+
+const dataOf = Effect.fnUntraced(function* (source: Source, scratch: string, restoreSpace: number) {
+  if (source._tag === "empty") return source satisfies FoundingData
+  if (source._tag === "survivor") return yield* survivorData(source.survivor)
+  const file = join(scratch, "backup")
+  yield* receive(source.bytes, file, restoreSpace)
+  return { _tag: "backup", file } satisfies FoundingData
+})
+
+/** The other replicas on the disk keep a twentieth of it. */
+const roomOf = ({ freeBytes, totalBytes }: Disk): number => Math.max(0, freeBytes - totalBytes / 20)
+
+const bytesBetweenChecks = 2 ** 20
+
+const receive = Effect.fnUntraced(function* (bytes: AsyncIterable<Uint8Array>, file: string, space: number) {
+  let [size, checkAt] = [0, 0]
+  async function* withinRoom() {
+    for await (const chunk of bytes) {
+      size += chunk.length
+      if (size >= checkAt) {
+        checkAt = size + bytesBetweenChecks
+        const room = roomOf(await readDisk(dirname(file))) + size - chunk.length
+        if (size * space > room)
+          throw new Error(
+            `a restore needs ${space} times its size, and the disk has room for ${formatBytes(room)}`
+          )
+      }
+      yield chunk
+    }
+  }
+  yield* attempt("receive the backup", (signal) =>
+    pipeline(withinRoom(), createWriteStream(file, { mode: 0o600 }), { signal })
+  )
+  if (size === 0) return yield* Effect.fail("the file is empty; give a whole backup of the engine")
+})
+
+const survivorData = Effect.fnUntraced(function* (survivor: Supervised) {
+  const { home } = survivor
+  const [{ isFounding, name }, data] = [home.record(), home.pathOf("data")]
+  if (isFounding || !(yield* home.hasData)) return yield* Effect.fail(`${name} has no data to recover`)
+  // One copy, and the data that the engine makes of it.
+  const [needed, room] = [2 * (yield* sizeOf(data)), roomOf(yield* diskOf(data))]
+  if (needed > room)
+    return yield* Effect.fail(
+      `a recovery needs ${formatBytes(needed)}, and the disk has room for ${formatBytes(room)}`
+    )
+  const wasEnabled = yield* home.isEnabled
+  yield* Effect.addFinalizer(({ _tag }) =>
+    _tag === "Failure" && wasEnabled ? Effect.ignore(survivor.exclusively(home.enable)) : Effect.void
+  )
+  const options = { recursive: true, preserveTimestamps: true, mode: constants.COPYFILE_FICLONE }
+  const copy = (to: string) =>
+    Effect.andThen(
+      survivor.stop,
+      survivor.exclusively(Effect.uninterruptible(attempt(`copy ${data}`, () => cp(data, to, options))))
+    )
+  return { _tag: "survivor", copy } satisfies FoundingData
+})

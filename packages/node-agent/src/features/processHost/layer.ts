@@ -1,0 +1,167 @@
+/** Starts the feature `processHost`. */
+import { resolve } from "node:path"
+
+import { applyRules } from "@coterie/election/rules"
+import { Membership } from "@coterie/membership"
+import { isWildcard } from "@coterie/membership/hostPort"
+import { type Replica, ReplicaHost } from "@coterie/rebalancer"
+import { Effect, FiberSet, Layer } from "effect"
+
+import { AgentFailed } from "../../AgentFailed.ts"
+import { ownAddress } from "../../config/ownAddress.ts"
+import { enginesOf } from "../../config/sections/backendSchema.ts"
+import { hostOf } from "../../core/hostOf.ts"
+import { Engines } from "../../runtime/engines/Engines.ts"
+import { engineAt } from "../../runtime/engines/followLogin.ts"
+import { onReload } from "../../runtime/reload/Reloader.ts"
+import { Status } from "../../runtime/status/Status.ts"
+import { type HostConfig, profilesOf } from "./config.ts"
+import { hostRules } from "./core/rules.ts"
+import { foundGroup } from "./foundGroup.ts"
+import { openHostDirectory } from "./hostDirectory.ts"
+import { type Hosted, hostedReplicas, type HostedReplicas } from "./hostedReplicas.ts"
+import { diskOf, makeCpuMeter } from "./measure.ts"
+import { makeProfiles } from "./profiles.ts"
+import { deleteExpired } from "./removedReplicas.ts"
+import type { HostParts } from "./replicaHome.ts"
+
+export const hostLayer = (config: HostConfig) =>
+  Layer.effect(
+    ReplicaHost,
+    Effect.gen(function* () {
+      const { kind, ...parts } = yield* partsOf(config)
+      const owner = { cluster: config.cluster, node: config.node.id, engine: kind }
+      const directory = yield* Effect.mapError(
+        openHostDirectory(parts.keys, owner),
+        (detail) => new AgentFailed({ key: "replicas.host.directory", detail })
+      )
+      const replicas = yield* hostedReplicas(parts, directory, advertisedHost(config, yield* Membership))
+      yield* reportFindings(replicas, owner.node, [...directory.unreadable.values()])
+      yield* deleteExpired(parts.keys).pipe(
+        Effect.catch((error) => Effect.annotateLogs(Effect.logWarning("replica.notDeleted"), { error })),
+        Effect.andThen(Effect.sleep("5 seconds")),
+        Effect.forever,
+        Effect.forkScoped
+      )
+      const runPromise = yield* FiberSet.makeRuntimePromise()
+      return replicaHost(parts, replicas, (call) =>
+        runPromise(Effect.mapError(call, (why) => new Error(why)))
+      )
+    })
+  )
+
+const partsOf = Effect.fnUntraced(function* (config: HostConfig) {
+  const [{ host }, [only]] = [config.replicas, enginesOf(config)]
+  const hosting = only && (yield* Engines)[only.engine.kind]?.hosting
+  if (host === undefined || only === undefined || hosting === undefined)
+    return yield* new AgentFailed({
+      key: "backend.kind",
+      detail: "must be an engine that replicas.host can run"
+    })
+  let current = config
+  yield* onReload((next: HostConfig) => Effect.succeed(Effect.sync(() => void (current = next))))
+  const engine = yield* hosting.load(() => engineAt(current, only.path), only.path.join("."))
+  return {
+    kind: only.engine.kind,
+    keys: { ...host, directory: resolve(host.directory) },
+    engine,
+    profiles: makeProfiles(() => profilesOf(current), engine.program)
+  }
+})
+
+/** An agent that listens on all addresses may learn its own only from its peers. */
+const advertisedHost = Effect.fnUntraced(function* (
+  config: HostConfig,
+  { members, self }: Membership["Service"]
+) {
+  const learned = (yield* members).find(({ id }) => id === self)?.address
+  const host = [
+    config.replicas.host?.address,
+    hostOf(ownAddress(config)),
+    hostOf(learned),
+    config.peer.listen.host
+  ]
+    .map((one) => one?.replace(/^\[|]$/g, ""))
+    .find((one) => one !== undefined && !isWildcard(one))
+  return host ?? (yield* Effect.fail("this node does not know its own address; set replicas.host.address"))
+})
+
+const reportFindings = (replicas: HostedReplicas, node: string, unreadable: ReadonlyArray<string>) => {
+  const brokenOf = ({ home, state }: Hosted) =>
+    Effect.match(state, {
+      onSuccess: ({ whyBroken: why }) => (why === undefined ? [] : [{ ...only(home.record()), why }]),
+      onFailure: (why) => [{ ...only(home.record()), why }]
+    })
+  const read = Effect.map(
+    Effect.suspend(() => Effect.forEach(replicas.all(), brokenOf)),
+    (broken) => ({ findings: applyRules(hostRules, { node, unreadable, broken: broken.flat() }) })
+  )
+  return Status.use((status) => status.reportFindings("host", { read }))
+}
+
+const only = ({ group, name, peerAddress, url }: Replica): Replica => ({ group, name, url, peerAddress })
+
+const replicaHost = (
+  parts: HostParts,
+  replicas: HostedReplicas,
+  run: <A>(call: Effect.Effect<A, string>) => Promise<A>
+): ReplicaHost["Service"] => {
+  const { engine, keys, profiles } = parts
+  const cpu = makeCpuMeter()
+  const known = (replica: Replica) =>
+    Effect.suspend(() => {
+      const one = replicas.find(replica)
+      return one
+        ? Effect.succeed(one)
+        : Effect.fail(`this node has no replica ${replica.name} of ${replica.group}`)
+    })
+  return {
+    suppliesSettings: true,
+    wanted: async () => [],
+    list: () => run(Effect.forEach(replicas.all(), (one) => listed(parts, one), { concurrency: 8 })),
+    prepare: (group, name, spec) => run(Effect.map(replicas.prepare({ group, name, spec }), only)),
+    start: (replica, { command, role }) =>
+      run(Effect.flatMap(known(replica), (one) => one.start(role, command))),
+    stop: (replica) => run(replicas.find(replica)?.stop ?? Effect.void),
+    restart: (replica) => run(Effect.flatMap(known(replica), (one) => one.restart)),
+    destroy: (replica, how) => run(replicas.destroy(replica, how?.isReplaced === true)),
+    cpu: async () => cpu(),
+    disk: () => run(diskOf(keys.directory)),
+    founder: {
+      profiles: () => run(profiles.names),
+      found: (replica, source) =>
+        run(
+          Effect.gen(function* () {
+            const one = yield* known(replica)
+            const from =
+              source._tag === "survivor"
+                ? { _tag: source._tag, survivor: yield* known(source.replica) }
+                : source
+            return yield* one.found(foundGroup(parts, one.home, from))
+          })
+        ),
+      lastEntry: (replica) =>
+        known(replica).pipe(
+          Effect.flatMap(({ home }) => engine.lastEntry(home.placed([]))),
+          Effect.timeout("10 seconds"),
+          Effect.orElseSucceed(() => undefined),
+          run
+        )
+    }
+  }
+}
+
+const listed = Effect.fnUntraced(function* ({ profiles }: HostParts, { home, sizeBytes, state }: Hosted) {
+  const { isRunning, whyBroken } = yield* state
+  const record = home.record()
+  // A restart would not help a replica whose profile cannot be run.
+  const profile = yield* Effect.orElseSucceed(profiles.of(record), () => undefined)
+  return {
+    ...only(record),
+    spec: record.spec,
+    isRunning,
+    isBroken: whyBroken !== undefined,
+    isOutdated: isRunning && profile !== undefined && profile.version !== record.profileVersion,
+    sizeBytes: yield* Effect.orElseSucceed(sizeBytes, () => undefined)
+  }
+})

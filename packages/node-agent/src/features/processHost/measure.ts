@@ -1,0 +1,57 @@
+/** The load of this node, and the room on its disk. */
+import { lstat, readdir, statfs } from "node:fs/promises"
+import { cpus } from "node:os"
+import { join } from "node:path"
+
+import type { Effect } from "effect"
+
+import { attempt, ifMissing } from "../../runtime/engines/attempt.ts"
+
+export interface Disk {
+  readonly totalBytes: number
+  readonly freeBytes: number
+}
+
+/** As in `df`, the blocks that are reserved for root do not count. */
+export const readDisk = async (directory: string): Promise<Disk> => {
+  const { bavail, bfree, blocks, bsize } = await statfs(directory)
+  return { totalBytes: (blocks - bfree + bavail) * bsize, freeBytes: bavail * bsize }
+}
+
+export const diskOf = (directory: string): Effect.Effect<Disk, string> =>
+  attempt(`measure the disk of ${directory}`, () => readDisk(directory))
+
+/** The bytes that a directory takes on the disk. Its files may come and go meanwhile. */
+export const sizeOf = (directory: string): Effect.Effect<number, string> =>
+  attempt(`measure ${directory}`, () => bytesBelow(directory))
+
+const bytesBelow = async (path: string): Promise<number> => {
+  const file = await lstat(path).catch(ifMissing(undefined))
+  if (file?.isDirectory() !== true) return 512 * (file?.blocks ?? 0)
+  const names = await readdir(path).catch(ifMissing([]))
+  const sizes = await Promise.all(names.map((name) => bytesBelow(join(path, name))))
+  return sizes.reduce((sum, size) => sum + size, 0)
+}
+
+const cpuTimes = () =>
+  cpus().reduce(
+    (sum, { times: { idle, irq, nice, sys, user } }) => ({
+      busy: sum.busy + irq + nice + sys + user,
+      idle: sum.idle + idle
+    }),
+    { busy: 0, idle: 0 }
+  )
+
+/** A shorter sample would only be noise. */
+const sampleMillisMin = 500
+
+/** Returns a function that says how busy the processors have been since its last sample, from 0 to 1. */
+export const makeCpuMeter = (): (() => number) => {
+  let [before, share] = [cpuTimes(), 0]
+  return () => {
+    const now = cpuTimes()
+    const [busy, idle] = [Math.max(0, now.busy - before.busy), Math.max(0, now.idle - before.idle)]
+    if (busy + idle >= sampleMillisMin) [before, share] = [now, busy / (busy + idle)]
+    return share
+  }
+}

@@ -1,0 +1,113 @@
+/** Processes that outlive the agent, and that a later agent can tell from others with the same PID. */
+import { execFile, spawn } from "node:child_process"
+import { once } from "node:events"
+import { open, readFile } from "node:fs/promises"
+import { promisify } from "node:util"
+
+import { Effect, Schema } from "effect"
+
+import { attempt, codeOf } from "../../runtime/engines/attempt.ts"
+
+/** `birth` says when the process began, and in which boot of the machine. */
+export const ProcessId = Schema.Struct({
+  pid: Schema.Int.check(Schema.isGreaterThan(1)),
+  birth: Schema.String
+})
+export type ProcessId = typeof ProcessId.Type
+
+export interface Command {
+  readonly program: string
+  readonly args: ReadonlyArray<string>
+  readonly directory: string
+  readonly environment: Readonly<Record<string, string | undefined>>
+  /** Its output is appended to this file. */
+  readonly log: string
+}
+
+/** The shell becomes the program once it gets a line. If the agent dies first, it exits, so no process runs that is not on record. */
+const gate = 'read -r line && exec "$@" </dev/null'
+
+/** Runs the command once `record` has stored its id. Returns an effect that waits for its exit code, or for the name of a signal. */
+export const spawnRecorded = Effect.fnUntraced(function* (
+  { args, directory, environment, log, program }: Command,
+  record: (id: ProcessId) => Effect.Effect<void, string>
+) {
+  const { child, exit } = yield* attempt(`start ${program}`, async () => {
+    const output = await open(log, "a", 0o600)
+    try {
+      const child = spawn("/bin/sh", ["-c", gate, "sh", program, ...args], {
+        cwd: directory,
+        env: environment,
+        detached: true,
+        stdio: ["pipe", output.fd, output.fd]
+      })
+      const exit = new Promise<number | string>((resolve) =>
+        child.once("exit", (code, signal) => resolve(code ?? String(signal)))
+      )
+      await once(child, "spawn")
+      child.stdin?.on("error", () => {})
+      child.unref()
+      return { child, exit }
+    } finally {
+      await output.close()
+    }
+  })
+  const { pid = 0, stdin } = child
+  yield* birthOf(pid).pipe(
+    Effect.flatMap((birth) =>
+      birth === undefined ? Effect.fail(`${program} was killed as it started`) : record({ pid, birth })
+    ),
+    Effect.onExit(({ _tag }) => Effect.sync(() => stdin?.end(_tag === "Success" ? "\n" : "")))
+  )
+  return { exit: Effect.promise(() => exit) }
+}, Effect.uninterruptible)
+
+export const isAlive = (id: ProcessId | undefined): Effect.Effect<boolean, string> =>
+  id === undefined ? Effect.succeed(false) : Effect.map(birthOf(id.pid), (birth) => birth === id.birth)
+
+/** Well within the default of `replicas.hostTimeout`. rqlite can hang while it shuts down. */
+const gracePeriod = "10 seconds"
+
+/** Returns once the process has ended. */
+export const endProcess = (id: ProcessId | undefined): Effect.Effect<void, string> =>
+  Effect.timeoutOrElse(signalAndWait(id, "SIGTERM"), { duration: gracePeriod, orElse: () => killProcess(id) })
+
+export const killProcess = (id: ProcessId | undefined): Effect.Effect<void, string> =>
+  signalAndWait(id, "SIGKILL")
+
+const signalAndWait = Effect.fnUntraced(function* (id: ProcessId | undefined, signal: NodeJS.Signals) {
+  if (id === undefined || !(yield* isAlive(id))) return
+  // Its whole group gets the signal, because the program may be a script around the server.
+  const sent = yield* Effect.result(
+    attempt(`signal process ${id.pid}`, async () => process.kill(-id.pid, signal))
+  )
+  while (yield* isAlive(id)) yield* Effect.andThen(Effect.fromResult(sent), Effect.sleep("25 millis"))
+})
+
+/** Undefined if no process has that PID. */
+const birthOf = (pid: number): Effect.Effect<string | undefined, string> =>
+  attempt(`inspect process ${pid}`, () => (process.platform === "linux" ? birthInProc(pid) : birthByPs(pid)))
+
+let bootId: string | undefined
+
+const birthInProc = async (pid: number): Promise<string | undefined> => {
+  bootId ??= (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim()
+  const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch((cause: unknown) => {
+    // With `hidepid`, the process of another user cannot be read.
+    if (["EACCES", "ENOENT", "EPERM", "ESRCH"].includes(codeOf(cause))) return ""
+    throw cause
+  })
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ")
+  const [state, threads, startTime] = [fields[0], fields[17], fields[19]]
+  // A zombie holds its files and ports until its last thread has ended.
+  return startTime === undefined || (state === "Z" && threads === "1") ? undefined : `${bootId}/${startTime}`
+}
+
+const birthByPs = (pid: number): Promise<string | undefined> =>
+  promisify(execFile)("/bin/ps", ["-o", "lstart=", "-p", String(pid)], { env: { TZ: "UTC" } }).then(
+    ({ stdout }) => stdout.trim(),
+    (cause: unknown) => {
+      if (codeOf(cause) === "1") return undefined
+      throw cause
+    }
+  )

@@ -1,0 +1,67 @@
+/** Turns a profile into what a replica runs. */
+import { createHash } from "node:crypto"
+import { access, constants, stat } from "node:fs/promises"
+import { delimiter, isAbsolute, resolve } from "node:path"
+
+import { Effect } from "effect"
+
+import { environment } from "../../cli/process/environment.ts"
+import type { Profile } from "./config.ts"
+import { flagsFor } from "./core/flags.ts"
+import type { ReplicaRecord } from "./replicaRecord.ts"
+
+export interface Runnable extends Profile {
+  /** An absolute path. */
+  readonly program: string
+  /** Changes with the flags, and with the program's file. */
+  readonly version: string
+}
+
+export type Profiles = ReturnType<typeof makeProfiles>
+
+export const profileNameOf = ({ spec }: Pick<ReplicaRecord, "spec">): string => spec?.profile ?? "default"
+
+/** `current` returns the profiles as of the last reload. */
+export const makeProfiles = (current: () => ReadonlyMap<string, Profile>, usualProgram: string) => {
+  const runnable = Effect.fnUntraced(function* (name: string): Effect.fn.Return<Runnable, string> {
+    const profile = current().get(name)
+    if (profile === undefined)
+      return yield* Effect.fail(`this node has no profile ${name} in replicas.profiles`)
+    const { program = usualProgram } = profile
+    const found = yield* findProgram(program)
+    if (found === undefined)
+      return yield* Effect.fail(
+        `cannot find ${program}; install it, or set replicas.profiles.${name}.program`
+      )
+    const version = createHash("sha256")
+      .update(JSON.stringify([found, profile.flags]))
+      .digest("hex")
+    return { ...profile, program: found.path, version }
+  })
+  return {
+    names: Effect.suspend(() => Effect.filter(current().keys(), (name) => Effect.isSuccess(runnable(name)))),
+    /** Fails if this node cannot run the replica. */
+    of: Effect.fnUntraced(function* (replica: Pick<ReplicaRecord, "group" | "spec">) {
+      const { group, spec } = replica
+      const profile = yield* runnable(profileNameOf(replica))
+      if (spec === undefined && profile.flags.some((flag) => flag.includes("{id}")))
+        return yield* Effect.fail(
+          `the profile default uses {id}, but group ${group} is not in the agents' list`
+        )
+      return { ...profile, flags: flagsFor(profile.flags, { group, id: spec?.id ?? "" }) }
+    })
+  }
+}
+
+/** Looks in the directories `first`, and then on PATH. */
+export const findProgram = (name: string, first: ReadonlyArray<string> = []) =>
+  Effect.promise(async () => {
+    const directories = [...first, ...(environment["PATH"] ?? "").split(delimiter)].filter(isAbsolute)
+    for (const path of isAbsolute(name) ? [name] : directories.map((directory) => resolve(directory, name))) {
+      const file = await access(path, constants.X_OK)
+        .then(() => stat(path))
+        .catch(() => undefined)
+      if (file?.isFile() === true) return { path, sizeBytes: file.size, changedAt: file.mtimeMs }
+    }
+    return undefined
+  })

@@ -1,0 +1,45 @@
+/** The data of destroyed replicas. A directory's name says when and why it was set aside, so that doing so works on a full disk. */
+import { mkdir, readdir, rename, rm } from "node:fs/promises"
+import { basename, join } from "node:path"
+
+import { Clock, Duration, Effect } from "effect"
+
+import { attempt, ifMissing } from "../../runtime/engines/attempt.ts"
+import type { HostKeys } from "./config.ts"
+import { diskOf } from "./measure.ts"
+
+/** `replaced`: its group has all of its data. `empty`: it never had any. */
+type Cause = "empty" | "removed" | "replaced"
+
+export const removedIn = ({ directory }: HostKeys): string => join(directory, "removed")
+
+export const setAside = Effect.fnUntraced(function* (keys: HostKeys, directory: string, cause: Cause) {
+  const target = join(removedIn(keys), `${basename(directory)}@${yield* Clock.currentTimeMillis}.${cause}`)
+  yield* attempt(`move ${directory} to ${target}`, async () => {
+    await mkdir(removedIn(keys), { recursive: true })
+    await rename(directory, target).catch(ifMissing(undefined))
+  })
+  if (cause === "empty") yield* remove(target)
+})
+
+const remove = (path: string) => attempt(`delete ${path}`, () => rm(path, { recursive: true, force: true }))
+
+/** Below the 90 % at which a node gets no more replicas, so that old data does not keep new replicas away. */
+const shortShare = 0.85
+
+/** Deletes what has been kept for `keepRemoved`. While the disk is short, it also deletes replaced replicas, oldest first. */
+export const deleteExpired = Effect.fnUntraced(function* (keys: HostKeys) {
+  const directory = removedIn(keys)
+  const names = yield* attempt(`read ${directory}`, () => readdir(directory).catch(ifMissing([])))
+  const oldestFirst = names
+    .flatMap((name) => {
+      const [, since, cause] = /@(\d+)\.(empty|removed|replaced)$/.exec(name) ?? []
+      return cause === undefined ? [] : [{ name, cause, since: Number(since) }]
+    })
+    .toSorted((one, other) => one.since - other.since)
+  const isShort = Effect.map(diskOf(directory), (disk) => disk.freeBytes < (1 - shortShare) * disk.totalBytes)
+  const expiredSince = (yield* Clock.currentTimeMillis) - Duration.toMillis(keys.keepRemoved)
+  for (const { cause, name, since } of oldestFirst)
+    if (cause === "empty" || since <= expiredSince || (cause === "replaced" && (yield* isShort)))
+      yield* remove(join(directory, name))
+})

@@ -1,0 +1,106 @@
+/** One replica's directory and process. Its callers take turns; see `supervise.ts`. */
+import { mkdir, rm, stat } from "node:fs/promises"
+import { isIP } from "node:net"
+import { join } from "node:path"
+
+import { replaceFile, syncFolder } from "@coterie/membership/replaceFile"
+import { Effect } from "effect"
+
+import { environment } from "../../cli/process/environment.ts"
+import { attempt, ifMissing } from "../../runtime/engines/attempt.ts"
+import type { EngineProcesses, PlacedReplica, Start } from "../../runtime/engines/EngineHosting.ts"
+import type { HostKeys } from "./config.ts"
+import { writeJson } from "./jsonFile.ts"
+import { spawnRecorded } from "./processes.ts"
+import type { Profiles, Runnable } from "./profiles.ts"
+import { keyOf, replicaFiles, type ReplicaRecord } from "./replicaRecord.ts"
+
+/** What the parts of the host share. */
+export interface HostParts {
+  /** Its `directory` is absolute. */
+  readonly keys: HostKeys
+  readonly engine: EngineProcesses
+  readonly profiles: Profiles
+}
+
+export type ReplicaHome = ReturnType<typeof replicaHome>
+
+export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
+  const { engine, keys } = parts
+  let record = stored
+  const directory = join(keys.directory, keyOf(record))
+  const pathOf = (file: keyof typeof replicaFiles) => join(directory, replicaFiles[file])
+  const save = (change: Partial<ReplicaRecord>) =>
+    Effect.suspend(() => {
+      const next = { ...record, ...change }
+      return Effect.map(writeJson(pathOf("record"), next), () => void (record = next))
+    }).pipe(Effect.uninterruptible)
+  const hasData = exists(join(pathOf("data"), engine.dataMarker))
+  const placed = (flags: ReadonlyArray<string>): PlacedReplica => ({
+    ...record,
+    flags,
+    listen: bracketed(listenAddress(keys, record.peerAddress.replace(/:\d+$/, "").replace(/^\[|]$/g, ""))),
+    dataDirectory: pathOf("data"),
+    token: `${record.spec?.id ?? record.group}-${record.name}`
+  })
+  /** `change` is stored together with the id of the process. */
+  const spawn = Effect.fnUntraced(function* (
+    program: string,
+    args: ReadonlyArray<string>,
+    change: Partial<ReplicaRecord> = {}
+  ) {
+    const temporary = pathOf("temporary")
+    yield* attempt(`create ${temporary}`, () => mkdir(temporary, { recursive: true, mode: 0o700 }))
+    const command = { program, args, directory, log: pathOf("log") }
+    const environment = { ...environmentOf(record, engine), TMPDIR: temporary }
+    return yield* spawnRecorded({ ...command, environment }, (process) => save({ ...change, process }))
+  })
+  return {
+    directory,
+    pathOf,
+    record: () => record,
+    save,
+    hasData,
+    placed,
+    spawn,
+    isEnabled: exists(pathOf("enabled")),
+    enable: attempt(`write to ${directory}`, () => replaceFile(pathOf("enabled"), "")),
+    disable: attempt(`write to ${directory}`, async () => {
+      await rm(pathOf("enabled"), { force: true })
+      await syncFolder(directory).catch(ifMissing(undefined))
+    }),
+    /** Starts the replica's own process. The scheme of its URL follows the profile. */
+    launch: Effect.fnUntraced(function* (profile: Runnable, reason: Start["reason"]) {
+      const { member = { role: "voter", peers: [] } } = record
+      const url = record.url.replace(/^https?/, engine.isSecure(profile.flags) ? "https" : "http")
+      const start = { ...member, reason, hasData: yield* hasData }
+      const args = engine.argumentsOf({ ...placed(profile.flags), url }, start)
+      return yield* spawn(profile.program, args, { url, profileVersion: profile.version })
+    })
+  }
+}
+
+const exists = (path: string): Effect.Effect<boolean, string> =>
+  attempt(`read ${path}`, () => stat(path).then(() => true, ifMissing(false)))
+
+/** The IP address on which a replica with this advertised host listens. */
+export const listenAddress = ({ listen }: HostKeys, host: string): string => {
+  if (listen !== undefined) return listen
+  if (host === "localhost") return "127.0.0.1"
+  return isIP(host) === 0 ? "0.0.0.0" : host
+}
+
+const bracketed = (ip: string): string => (ip.includes(":") ? `[${ip}]` : ip)
+
+/** The agent's own variables may hold its secrets, and those of systemd speak for the agent alone. */
+const agentVariables = /^(COTERIE_|NOTIFY_SOCKET$|JOURNAL_STREAM$|WATCHDOG_|LISTEN_(PID|FD))/
+
+const environmentOf = ({ group, spec }: ReplicaRecord, { ownVariables }: EngineProcesses) => ({
+  ...Object.fromEntries(
+    Object.entries(environment).filter(
+      ([name]) => !agentVariables.test(name) && ownVariables?.test(name) !== true
+    )
+  ),
+  COTERIE_GROUP: group,
+  COTERIE_GROUP_ID: spec?.id
+})

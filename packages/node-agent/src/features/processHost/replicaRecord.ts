@@ -1,0 +1,41 @@
+/** What the host keeps in the directory of a replica. */
+import { Schema } from "effect"
+
+import { ProcessId } from "./processes.ts"
+
+export const replicaFiles = {
+  record: "replica.json",
+  /** It exists while the replica should run. Unlike a change of the record, removing it works on a full disk. */
+  enabled: "enabled",
+  data: "data",
+  log: "log",
+  /** TMPDIR. systemd deletes a service's private /tmp when the agent stops. */
+  temporary: "tmp"
+}
+
+/** A later version may only add fields, and they must be optional. */
+export const ReplicaRecord = Schema.Struct({
+  schema: Schema.Literal("hosted-replica/v1"),
+  group: Schema.String,
+  name: Schema.String,
+  url: Schema.String,
+  peerAddress: Schema.String,
+  spec: Schema.optional(
+    Schema.Struct({ id: Schema.String, profile: Schema.String, isRebuilt: Schema.optional(Schema.Boolean) })
+  ),
+  /** What its last order said. */
+  member: Schema.optional(
+    Schema.Struct({ role: Schema.Literals(["learner", "voter"]), peers: Schema.Array(Schema.String) })
+  ),
+  /** `found` has begun and has not succeeded. */
+  isFounding: Schema.Boolean,
+  hasHeldData: Schema.Boolean,
+  process: Schema.optional(ProcessId),
+  /** The version of the profile with which that process began. */
+  profileVersion: Schema.optional(Schema.String)
+})
+export type ReplicaRecord = typeof ReplicaRecord.Type
+
+/** The name of a replica's directory. */
+export const keyOf = ({ group, name }: Pick<ReplicaRecord, "group" | "name">): string =>
+  `${encodeURIComponent(group)}@${encodeURIComponent(name)}`

@@ -1,0 +1,74 @@
+/** What the built-in host needs to know to run an engine's replicas as processes. Each failure is a sentence for the operator. */
+import type { Replica } from "@coterie/rebalancer"
+import type { Effect } from "effect"
+
+/** A replica with its settings. Its process runs in the parent of `dataDirectory`. */
+export interface PlacedReplica extends Replica {
+  /** The IP address to listen on. An IPv6 address is in brackets. */
+  readonly listen: string
+  readonly dataDirectory: string
+  /** The flags of its profile. */
+  readonly flags: ReadonlyArray<string>
+  /** No other cluster is founded with this token. */
+  readonly token: string
+}
+
+/** Why a process starts. Only `join` may change the group's members, and only `found` may begin a cluster. */
+export interface Start {
+  readonly reason: "found" | "join" | "restart"
+  readonly role: "learner" | "voter"
+  /** As `peersIn` or `foundingPeers` returned them. */
+  readonly peers: ReadonlyArray<string>
+  readonly hasData: boolean
+}
+
+/** A group's first replica, and the means to run programs for it. Running a program ends the one before. */
+export interface Founding {
+  readonly replica: PlacedReplica
+  /** An empty directory on the replica's disk. The host deletes it afterwards. */
+  readonly scratch: string
+  /** The absolute path of the profile's `program`. */
+  readonly program: string
+  /** Finds the profile's `restoreProgram`, or else the program of this name. */
+  restoreProgram(usualName: string): Effect.Effect<string, string>
+  /** Runs a program to its end, and returns the last part of its output. */
+  run(program: string, args: ReadonlyArray<string>): Effect.Effect<string, string>
+  /** Starts `program` and waits for `until`. It fails if the process exits first. Without `args`, the process is the replica. */
+  launch(until: Effect.Effect<void, string>, args?: ReadonlyArray<string>): Effect.Effect<void, string>
+}
+
+/** The data with which a group begins. The engine may change or move it. */
+export type FoundingData =
+  | { readonly _tag: "empty" }
+  | { readonly _tag: "backup"; readonly file: string }
+  /** `copy` stops the survivor, and copies its data to that directory. */
+  | { readonly _tag: "survivor"; copy(directory: string): Effect.Effect<void, string> }
+
+/** How an engine's replicas are started, restored and recovered. */
+export interface EngineProcesses {
+  /** The usual name of its server. */
+  readonly program: string
+  /** Environment variables that would configure its programs. The host does not pass them on. */
+  readonly ownVariables?: RegExp
+  /** The disk space that a restore needs at its peak, as a multiple of the backup's size. */
+  readonly restoreSpace: number
+  /** Whether clients need TLS with these flags. */
+  isSecure(flags: ReadonlyArray<string>): boolean
+  /** The peers that the coordinator's command names. */
+  peersIn(command: ReadonlyArray<string>): ReadonlyArray<string>
+  foundingPeers(replica: PlacedReplica): ReadonlyArray<string>
+  argumentsOf(replica: PlacedReplica, start: Start): ReadonlyArray<string>
+  /** A path below the data directory that exists once a replica has data. */
+  readonly dataMarker: string
+  /** Leaves the replica running as a cluster of one, and returns warnings. */
+  found(founding: Founding, data: FoundingData): Effect.Effect<ReadonlyArray<string>, string>
+  lastEntry(replica: PlacedReplica): Effect.Effect<{ readonly term: number; readonly index: number }, string>
+}
+
+/** An engine's part of the built-in host. */
+export interface EngineHosting<Values = object> {
+  /** Matches the names, without dashes, of the flags that a profile must not set. */
+  readonly ownFlags: RegExp
+  /** `login` returns the engine's section as of the last reload, and `key` is its path. */
+  load(login: () => Values, key: string): Effect.Effect<EngineProcesses>
+}

@@ -1,0 +1,24 @@
+/** Calls of the operating system whose failure is a sentence. */
+import { Effect, Predicate } from "effect"
+
+/** `what` completes "cannot ...". */
+export const attempt = <A>(
+  what: string,
+  run: (signal: AbortSignal) => Promise<A>
+): Effect.Effect<A, string> =>
+  Effect.tryPromise({
+    try: run,
+    catch: (cause) => `cannot ${what}: ${cause instanceof Error ? cause.message : String(cause)}`
+  })
+
+/** The code of a system error, such as ENOENT. */
+export const codeOf = (cause: unknown): string =>
+  Predicate.hasProperty(cause, "code") ? String(cause.code) : ""
+
+/** For `catch`: a missing file gives `fallback`, and any other error stays one. */
+export const ifMissing =
+  <A>(fallback: A) =>
+  (cause: unknown): A => {
+    if (codeOf(cause) === "ENOENT") return fallback
+    throw cause
+  }

@@ -1,0 +1,65 @@
+/** Directories and ports, from `prepare` until the data is deleted. No replica runs here. */
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs"
+import { createServer } from "node:net"
+
+import { assert, it } from "@effect/vitest"
+import { onTestFinished } from "vitest"
+
+import { failureOf, machine, until } from "./machine.ts"
+
+const engine = { kind: "etcd", program: "/bin/sh" }
+const portOf = ({ url }) => Number(new URL(url).port)
+
+it("avoids ports that are in use, and reuses a port as late as possible", async () => {
+  const node = await machine(engine, { portCount: 8 })
+  const other = createServer().listen(Number(node.ports.split("-")[1]), "127.0.0.1")
+  onTestFinished(() => other.close())
+  const prepare = (name) => node.host.prepare("acme", name)
+  const [a, b] = await Promise.all([prepare("a"), prepare("b")])
+  assert.deepStrictEqual(await prepare("a"), a)
+  await node.host.destroy(b)
+  await node.host.destroy(a)
+  await node.boot()
+  const next = [await prepare("c"), await prepare("d"), await prepare("e")]
+  assert.deepStrictEqual(next.slice(1).map(portOf), [b, a].map(portOf))
+  assert.match(await failureOf(prepare("f")), /all in use; widen replicas.host.ports/)
+})
+
+it("takes no replica that it cannot run, or whose names are unsafe", async () => {
+  const node = await machine(engine, { profiles: { gone: { program: "no-such-program" } } })
+  assert.deepStrictEqual(await node.host.founder.profiles(), ["default"])
+  const refusal = (group, id, profile) => failureOf(node.host.prepare(group, "a", { id, profile }))
+  assert.match(await refusal("acme", "1", "gone"), /cannot find no-such-program/)
+  assert.match(await refusal("acme", "1", "large"), /no profile large/)
+  assert.match(await refusal("../acme", "1", "default"), /DNS label/)
+  assert.match(await refusal("acme", "../1", "default"), /id must be/)
+  assert.deepStrictEqual(await node.host.list(), [])
+})
+
+it("keeps the data of a destroyed replica for keepRemoved", async () => {
+  const node = await machine(engine)
+  const [used, unused] = [await node.host.prepare("acme", "a"), await node.host.prepare("acme", "b")]
+  mkdirSync(node.pathOf(used, "data/member/wal"), { recursive: true })
+  for (const replica of [used, unused, used]) await node.host.destroy(replica, { isReplaced: false })
+  await node.boot()
+  assert.deepStrictEqual(await node.host.list(), [])
+  const [kept, ...others] = readdirSync(`${node.directory}/removed`)
+  assert.isEmpty(others)
+  assert.isTrue(existsSync(`${node.directory}/removed/${kept}/data/member/wal`))
+
+  await node.boot({ host: { keepRemoved: "1ms" } })
+  await until("it is deleted", () => readdirSync(`${node.directory}/removed`).length === 0)
+})
+
+it("leaves a replica with a damaged record alone, and refuses another node's directory", async () => {
+  const node = await machine(engine)
+  const [damaged, sound] = [await node.host.prepare("acme", "a"), await node.host.prepare("acme", "b")]
+  writeFileSync(node.pathOf(damaged, "replica.json"), "")
+  await node.boot()
+  assert.deepStrictEqual(
+    (await node.host.list()).map(({ name }) => name),
+    [sound.name]
+  )
+  assert.match(await failureOf(node.host.prepare("acme", "a")), /replica.json is damaged/)
+  assert.match(await failureOf(node.boot({ id: "n2" })), /holds the etcd replicas of n1 in cluster test/)
+})
