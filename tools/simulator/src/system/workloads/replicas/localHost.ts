@@ -22,9 +22,11 @@ export const localHost = (platform: Platform, process: Process): SoundHost => {
     list: async () => platform.replicasOn(host).map(listed),
     cpu: async () => 0.2,
     prepare: async (group, name) =>
-      platform.step(process, group, `prepare ${name}`, (found) =>
-        listed(found.prepare({ host, name }, random.pick([300, 2000, 5000])))
-      ),
+      platform.step(process, group, `prepare ${name}`, (found) => {
+        const replica = found.prepare({ host, name }, random.pick([300, 2000, 5000]))
+        if (isListedForGood(replica, platform)) found.hadAccident = true
+        return listed(replica)
+      }),
     start: (named, { command, role }) =>
       change(named, `start as a ${role}`, (replica, { conditions, joinsAs }) => {
         if (replica.breakage !== undefined || replica.isRunning) return
@@ -46,6 +48,13 @@ export const localHost = (platform: Platform, process: Process): SoundHost => {
       })
   }
 }
+
+/**
+ * A reinstalled machine may hand out the address of a member that nobody replaces. The agents then keep the cancelled replica, so that it
+ * reserves that address, until an operator discards it.
+ */
+const isListedForGood = ({ peerAddress }: Replica, { rules }: Platform): boolean =>
+  [...rules.unwanted].some(({ rightful }) => rightful.members.some((one) => one.peerAddress === peerAddress))
 
 const listed = ({ breakage, group, isRunning, name, peerAddress, url }: Replica) => ({
   group,
