@@ -49,10 +49,14 @@ describe("the real code in the simulator", () => {
 
   // The first catches the mistake `ahead-voter` on rqlite. The second catches `no-continuity` and `deletion-without-proof` on etcd.
   // In the third, the next coordinator does not hear the nodes that have a group's first id.
-  it.for([62, 64, 307_480_049])("keeps its promises with the seed %i of replicas", async (seed, { skip }) => {
-    skip(!isLong, "it runs only with COTERIE_LONG=1")
-    assert.deepStrictEqual((await runSystem({ workload: "replicas", seed })).violations, [])
-  })
+  // In the fourth, a learner first responds after two of its voters have been replaced.
+  it.for([62, 64, 307_480_049, 851_233_030])(
+    "keeps its promises with the seed %i of replicas",
+    async (seed, { skip }) => {
+      skip(!isLong, "it runs only with COTERIE_LONG=1")
+      assert.deepStrictEqual((await runSystem({ workload: "replicas", seed })).violations, [])
+    }
+  )
 
   it("keeps its promises with fresh seeds", async () => {
     const seconds = 3

@@ -3,7 +3,7 @@ import { listed } from "@coterie/election/rules"
 import type { HostedReplica } from "@coterie/rebalancer/replicas"
 
 import type { Identity, NodeReport, ReplicaRecord } from "../messages.ts"
-import { agree, keepsMajority, theVoters } from "./identity.ts"
+import { agree, keepsMajority, mayHaveHad, theVoters } from "./identity.ts"
 
 /** A replica with all that its node reports about it. */
 export interface ReportedReplica
@@ -36,19 +36,11 @@ export const contradictionOf = (replica: ReportedReplica, identity: Identity): s
   return isMerelyOld ? undefined : `${name} lists ${theVoters(known)}, but ${ours}`
 }
 
-/**
- * A node may be away from before its group gets an id until long after its replica's removal. That replica lists only members of the chain, and
- * has no leader. An emptied or recovered one lists fewer than three, or others.
- */
-const missedItsRemoval = (replica: ReportedReplica, { members, removed }: Identity): boolean => {
-  const [known = [], gone] = [votersKnownTo(replica), removed.map(({ name }) => name)]
-  return (
-    gone.includes(replica.name) &&
-    replica.follows === undefined &&
-    known.length >= 3 &&
-    known.every((name) => members.includes(name) || gone.includes(name))
-  )
-}
+/** A node may be away from before its group gets an id until long after its replica's removal. That replica has an old list, and no leader. */
+const missedItsRemoval = (replica: ReportedReplica, identity: Identity): boolean =>
+  identity.removed.some(({ name }) => name === replica.name) &&
+  replica.follows === undefined &&
+  mayHaveHad(identity, votersKnownTo(replica) ?? [])
 
 /** For a group that has no identity yet. Of two clusters that contradict each other, the smaller one or the one without a leader is in doubt. */
 export const rivalryOf = (

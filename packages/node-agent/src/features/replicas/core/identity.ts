@@ -29,6 +29,11 @@ export const keepsMajority = (before: Names, after: Names): boolean =>
 export const agree = (one: Names, other: Names): boolean =>
   keepsMajority(one, other) && keepsMajority(other, one)
 
+/** Whether the chain may once have had these voters. An emptied or recovered replica lists fewer than three, or others. */
+export const mayHaveHad = ({ members, removed }: Identity, voters: Names): boolean =>
+  voters.length >= 3 &&
+  voters.every((name) => members.includes(name) || removed.some((one) => one.name === name))
+
 export const areSame = (one: Names, other: Names): boolean =>
   one.length === other.length && one.every((name) => other.includes(name))
 

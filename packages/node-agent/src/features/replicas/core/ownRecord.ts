@@ -1,11 +1,11 @@
 /** A node keeps a record for each of its replicas. The record follows what the replica says about itself, and what the coordinator assigns. */
 import type { Assignment, LocalView, ReplicaRecord } from "../messages.ts"
-import { agree, isLater, keepsMajority } from "./identity.ts"
+import { agree, isLater, keepsMajority, mayHaveHad } from "./identity.ts"
 
 /** A replica that has not joined yet lists no voters, which says nothing. */
 export const afterView = (before: ReplicaRecord, view: LocalView): ReplicaRecord => {
   if (view.voters.length === 0) return before
-  const earlier = before.voters ?? (before.joined && before.identity?.voters)
+  const earlier = before.voters ?? expectedAtFirst(before, view)
   return withoutSettledJump({
     ...before,
     voters: view.voters.toSorted(),
@@ -15,6 +15,12 @@ export const afterView = (before: ReplicaRecord, view: LocalView): ReplicaRecord
     hasJumped: before.hasJumped ?? (earlier && !keepsMajority(earlier, view.voters) ? true : undefined)
   })
 }
+
+/** The chain may move on before a new replica first responds, so that its first list is already old. */
+const expectedAtFirst = ({ identity, joined }: ReplicaRecord, { leader, voters }: LocalView) =>
+  joined === undefined || identity === undefined || (leader === undefined && mayHaveHad(identity, voters))
+    ? undefined
+    : identity.voters
 
 /** An assignment that arrives late changes nothing. */
 export const afterAssignment = (

@@ -1,6 +1,7 @@
 import { assert, it } from "vitest"
 
 import { contradictionOf } from "../../../../src/features/replicas/core/doubts.ts"
+import { afterView } from "../../../../src/features/replicas/core/ownRecord.ts"
 
 /** It had the voters n1 to n3, and has replaced two of them since. */
 const identity = {
@@ -24,4 +25,13 @@ it("such a replica is in doubt if it has a leader, or lists voters that its grou
   assert.isDefined(doubtAbout(["n1", "n2", "n3"], "n3"))
   assert.isDefined(doubtAbout(["n3"]))
   assert.isDefined(doubtAbout(["n3", "n6", "n7"]))
+})
+
+const jumpsAtFirst = (voters, leader?) =>
+  afterView({ identity, joined: { id: "1" } }, { voters, leader }).hasJumped
+
+it("a new replica whose first list of voters is old has not jumped", () => {
+  assert.isUndefined(jumpsAtFirst(["n1", "n2", "n3"]))
+  assert.isTrue(jumpsAtFirst(["n1", "n2", "n3"], "n3"))
+  assert.isTrue(jumpsAtFirst(["n3"]))
 })
