@@ -54,7 +54,7 @@ export class OnCall {
     const isDisputed = clusters.some((one) => one.foundedBy === "hand")
     const isRecognized = !rightful.isRival && rightful.voters.some((voter) => voter.name === named)
     if (suggested("recover").length > 0 && !isRecognized && (isDisputed || this.#isCalm))
-      return this.#recover(group, leader.name)
+      return this.#recover(group, leader)
     if (!isRecognized) return
     const isCopying = (one: Replica) => one.copyMillis > 0 && rightful.memberOf(one) !== undefined
     const isWrong = (one: Replica) => one.listsOnlyItself || (!rightful.isSound(one) && !isCopying(one))
@@ -91,11 +91,17 @@ export class OnCall {
     return !isStormy && timeline.now > troubleUntilMillis + stepMillis
   }
 
-  async #recover(group: Group, replica: string): Promise<void> {
+  async #recover(group: Group, survivor: Replica): Promise<void> {
     const { clusters, rightful } = group
     // A request that seems to fail may still take effect.
     rightful.isRival = false
-    if (!(await this.#run("recover", group, replica))) return
+    const outcome = await this.#run("recover", group, survivor.name)
+    if (outcome?.includes("stop the other one") === true)
+      for (const other of group.replicas.filter(
+        (one) => one.host === survivor.host && one.cluster !== rightful
+      ))
+        Object.assign(other, { isRunning: false, joining: undefined })
+    if (outcome !== "done") return
     void (async () => {
       do await this.#world.timeline.sleep(1000)
       while (!this.#isCalm)
@@ -103,14 +109,14 @@ export class OnCall {
     })()
   }
 
-  /** Resolves with whether the command has succeeded. */
-  async #run(verb: "recover" | "discard", { name }: Group, replica: string): Promise<boolean> {
+  /** Resolves with `done`, with the refusal, or with undefined if no agent has responded. */
+  async #run(verb: "recover" | "discard", { name }: Group, replica: string): Promise<string | undefined> {
     const { agents } = this.#platform
-    if (agents.length === 0) return false
+    if (agents.length === 0) return undefined
     const agent = this.#world.random.pick(agents)
     const outcome = await ask(agent, async ({ settle }) => (await settle(verb, name, replica)) ?? "done")
     this.#world.log("operator", `${verb} ${name} ${replica}: ${outcome ?? "the agent has ended"}`)
-    return outcome === "done"
+    return outcome
   }
 }
 
