@@ -5,7 +5,9 @@ import type { Process } from "../../world/Process.ts"
 import { drawManner, endAs } from "../misbehave.ts"
 
 /** A host with all its methods. */
-export type SoundHost = Required<Omit<ReplicaHost["Service"], "disk" | "suppliesSettings">>
+export type SoundHost = Required<
+  Omit<ReplicaHost["Service"], "disk" | "founder" | "restart" | "suppliesSettings">
+>
 
 /** `replicas.hostTimeout`. */
 export const hostTimeoutMillis = 2000
