@@ -6,8 +6,9 @@ import { workloadNames } from "../../src/system/workloads/workloads.ts"
 
 const isLong = process.env["COTERIE_LONG"] === "1"
 
-/** One run of `replicas` takes seconds. */
-const names = workloadNames.filter((name) => isLong || name !== "replicas")
+/** One run of each takes seconds. */
+const slow = new Set(["replicas", "tenants"])
+const names = workloadNames.filter((name) => isLong || !slow.has(name))
 
 /** Runs that once broke a promise. A change to a workload gives its seeds other meanings: find them anew by undoing each fix. */
 const onceFailed: Readonly<Record<string, SystemRun>> = {
@@ -60,8 +61,8 @@ describe("the real code in the simulator", () => {
 
   it("keeps its promises with fresh seeds", async () => {
     const seconds = 3
-    // A few runs of `replicas` would use up this time. The nightly search has it.
-    const workloads = workloadNames.filter((name) => name !== "replicas")
+    // A few slow runs would use up this time. The nightly search has them.
+    const workloads = workloadNames.filter((name) => !slow.has(name))
     assert.strictEqual(await failuresOf({ workloads, firstSeed: freshSeed(), runs: Infinity, seconds }), "")
   })
 

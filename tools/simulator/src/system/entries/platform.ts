@@ -35,6 +35,14 @@ export interface Agent {
     group: string,
     replica: string
   ) => Promise<string | undefined>
+  /** `coterie group create`, `set` or `delete`. Resolves as `settle` does. */
+  readonly change: (
+    verb: "create" | "set" | "delete",
+    group: string,
+    replicas: number
+  ) => Promise<string | undefined>
+  /** The addresses for a group's clients; none if the agent refuses. */
+  readonly endpoints: (group: string) => Promise<ReadonlyArray<string>>
 }
 
 /** What an agent finds on its machine. */
@@ -72,6 +80,8 @@ const agent = Effect.fnUntraced(function* (handlers: Handlers) {
   const { required } = yield* Overrides
   const service = yield* Replicas
   const run = Effect.runPromiseWith(yield* Effect.context())
+  const refusalOf = <A, E extends Error>(change: Effect.Effect<A, E>) =>
+    run(Effect.match(change, { onSuccess: () => undefined, onFailure: ({ message }) => message }))
   return {
     token: () =>
       election !== undefined && Effect.runSync(election.isLeader)
@@ -81,11 +91,16 @@ const agent = Effect.fnUntraced(function* (handlers: Handlers) {
       run(Effect.isSuccess(Effect.flatMap(required, (decisions) => decisions.decide(decision)))),
     show: (group) => run(show(group, handlers)),
     settle: (verb, group, node) =>
+      refusalOf(
+        verb === "recover" ? service.recover(group, { from: node }) : service.discard(group, { node })
+      ),
+    change: (verb, group, replicas) => refusalOf(service[verb](group, { replicas })),
+    endpoints: (group) =>
       run(
-        Effect.match(
-          verb === "recover" ? service.recover(group, { from: node }) : service.discard(group, { node }),
-          { onSuccess: () => undefined, onFailure: ({ message }) => message }
-        )
+        Effect.match(service.endpoints(group), {
+          onSuccess: ({ endpoints }) => endpoints.map(({ url }) => url),
+          onFailure: () => []
+        })
       )
   } satisfies Agent
 })

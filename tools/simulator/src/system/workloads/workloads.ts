@@ -6,9 +6,10 @@ import { members } from "./members.ts"
 import { replicas } from "./replicas.ts"
 import { shards } from "./shards.ts"
 import { starved } from "./starved.ts"
+import { tenants } from "./tenants.ts"
 
 /** Every workload that `npm run sim -- system` and CI run. */
-export const workloads = { lead, jobs, starved, members, shards, agents, replicas }
+export const workloads = { lead, jobs, starved, members, shards, agents, replicas, tenants }
 
 /** The name of a workload. */
 export type WorkloadName = keyof typeof workloads

@@ -32,13 +32,22 @@ export const makeDeleter = Effect.fnUntraced(function* (
     /** Each of the coordinator's polls repeats the ids, so a failure is tried again. */
     hear: (ids: DeletedIds): Effect.Effect<unknown> =>
       Effect.suspend(() => {
-        known = ids
+        known = {
+          deleted: latest(known.deleted, ids.deleted),
+          abandoned: latest(known.abandoned, ids.abandoned)
+        }
         return ids.deleted.length + ids.abandoned.length === 0
           ? Effect.void
           : FiberHandle.run(sweeping, Effect.ignore(sweep), { onlyIfMissing: true })
       })
   }
 })
+
+/** An order to prepare a replica may arrive after its group's deletion has ended, so a node remembers this many further ids. */
+const endedMax = 256
+
+const latest = (before: ReadonlyArray<string>, now: ReadonlyArray<string>): ReadonlyArray<string> =>
+  now.length === 0 ? before : [...before.filter((id) => !now.includes(id)).slice(-endedMax), ...now]
 
 /** The records go last: until the data is gone, they show that the replica was ready. */
 export const removeReplica = Effect.fnUntraced(function* (

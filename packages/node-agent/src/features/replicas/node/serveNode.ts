@@ -6,7 +6,14 @@ import { Overrides } from "../../drain/Overrides.ts"
 import { makeFounder } from "../list/foundReplica.ts"
 import { foundCall, lastEntryCall } from "../list/messages.ts"
 import { makeDeleter } from "../list/obeyDeletions.ts"
-import { hostCall, reportCall, type ReportReply, type ReportRequest, stepCall } from "../messages.ts"
+import {
+  hostCall,
+  type HostRequest,
+  reportCall,
+  type ReportReply,
+  type ReportRequest,
+  stepCall
+} from "../messages.ts"
 import { followOutages } from "./followOutages.ts"
 import { type LocalNode, watchLocalReplicas } from "./localReplicas.ts"
 import { makeOrderHandler } from "./obeyOrders.ts"
@@ -23,6 +30,8 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   const obey = yield* makeOrderHandler(node, local)
   const { found, founding } = yield* makeFounder(node, local)
   const deleter = yield* makeDeleter(node, local, (group) => founding().includes(group))
+  // An abandoned founding may turn out to have been ready, and must then grow.
+  const isTooLate = ({ spec }: Pick<HostRequest, "spec">) => deleter.known().deleted.includes(spec?.id ?? "")
   const report = Effect.fnUntraced(function* (request: ReportRequest) {
     const may = yield* Effect.isSuccess(mayAct)
     if (may && request.deleted !== undefined) yield* deleter.hear(request.deleted)
@@ -42,7 +51,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     restore: found,
     found: yield* delegate(
       foundCall,
-      (order) => Effect.andThen(mayAct, found(order)),
+      (order) => Effect.andThen(mayAct, isTooLate(order) ? Effect.succeed([]) : found(order)),
       () => ({ timeout: node.settings().giveUpAfter })
     ),
     lastEntry: yield* delegate(lastEntryCall, ({ group, name }) =>
@@ -56,7 +65,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     ),
     host: yield* delegate(
       hostCall,
-      (request) => Effect.andThen(mayAct, obey(request)),
+      (request) => Effect.andThen(mayAct, isTooLate(request) ? Effect.void : obey(request)),
       () => ({
         timeout: Duration.sum(node.settings().hostTimeout, Duration.seconds(3))
       })

@@ -121,7 +121,7 @@ export class OnCall {
 }
 
 /** Resolves with undefined if the agent ends first. */
-const ask = <A>([process, agent]: readonly [Process, Agent], question: (agent: Agent) => Promise<A>) =>
+export const ask = <A>([process, agent]: readonly [Process, Agent], question: (agent: Agent) => Promise<A>) =>
   Promise.race([
     new Promise<A | undefined>((resolve) =>
       process.post(() => void question(agent).then(resolve, () => resolve(undefined)))

@@ -1,0 +1,46 @@
+/** Four agents keep the list of groups, while an operator creates, resizes, deletes and recovers them, and clients ask for their addresses. */
+import type * as Api from "../entries/platform.ts"
+import type { Workload } from "../Workload.ts"
+import { agentArgs, Platform } from "./replicas/Platform.ts"
+import { Owner } from "./tenants/Owner.ts"
+import { Tenants } from "./tenants/Tenants.ts"
+
+/** The workload. */
+export const tenants: Workload<typeof Api> = {
+  entry: new URL("../entries/platform.ts", import.meta.url),
+  setUp: (world) => {
+    const { random } = world
+    const hosts = ["a", "b", "c", "d"].map((name) => world.addHost(name))
+    const settings = {
+      joinsAs: random.pick(["learner", "voter"] as const),
+      hasFlags: false,
+      badShare: random.pick([0, 0.2]),
+      lateShare: random.pick([0, 0.3])
+    }
+    world.log("run", JSON.stringify(settings))
+    const platform = new Platform(world, settings)
+    platform.configure(hosts, {
+      decommission: { enabled: true },
+      replicas: { mode: "act", interval: "3s", replaceAfter: "20s", giveUpAfter: "15s", hostTimeout: "2s" }
+    })
+    const all = new Tenants(platform)
+    const owner = new Owner(world, all)
+    void Promise.all([owner.work(), owner.beClients()])
+    return {
+      hosts,
+      args: agentArgs,
+      leaseMillis: 4000,
+      leaseName: undefined,
+      stopMillis: 30_000,
+      recoveryMillis: 180_000,
+      main: async (process, api) => {
+        api.main(all.beside(process))
+        if ((await process.ended) !== "SIGKILL" && process.terminated === undefined)
+          world.violate("badExit", `${process.name} ended by itself with exit code ${process.exitCode}`)
+      },
+      leader: () => platform.agents.find(([, { token }]) => token() !== undefined)?.[0],
+      missing: () => (world.isStormy && platform.agents.length > 0 ? undefined : owner.missing()),
+      violations: () => []
+    }
+  }
+}

@@ -1,0 +1,131 @@
+/** The groups of a platform whose agents keep the list: the hosts that found them, and what is promised about each id. */
+import type { FoundingSource, ReplicaHost, ReplicaSpec } from "@coterie/rebalancer"
+
+import type { Surroundings } from "../../entries/platform.ts"
+import type { Process } from "../../world/Process.ts"
+import { erase, type Replica } from "../replicas/Cluster.ts"
+import { foundingCommand } from "../replicas/commands.ts"
+import type { Group } from "../replicas/Group.ts"
+import { localEngine } from "../replicas/localEngine.ts"
+import { localHost } from "../replicas/localHost.ts"
+import type { Platform } from "../replicas/Platform.ts"
+
+type Named = Pick<Replica, "group" | "name">
+
+/** Follows each id from its first replica to its deletion. */
+export class Tenants {
+  readonly platform: Platform
+  readonly #specs = new WeakMap<Replica, ReplicaSpec>()
+  /** By name, its ids in the order in which they first reached a host. */
+  readonly #ids = new Map<string, Array<string>>()
+  /** The ids that a client has been sent to, those that may serve, and those that the operator has given up. */
+  readonly #served = new Set<string>()
+  readonly #recovered = new Set<string>()
+  readonly #givenUp = new Set<string>()
+  /** For each agent and name, the oldest id that the agent may still hand out. */
+  readonly #known = new WeakMap<Process, Map<string, number>>()
+
+  constructor(platform: Platform) {
+    this.platform = platform
+  }
+
+  /** What an agent finds on its machine. */
+  beside(process: Process): Surroundings {
+    const { platform } = this
+    return { host: this.#hostOf(process), engine: localEngine(platform, process), ...platform.watch(process) }
+  }
+
+  /** The operator is about to delete the name. Returns how many ids it has had. */
+  giveUp(name: string): number {
+    const ids = this.#ids.get(name) ?? []
+    for (const id of ids) this.#givenUp.add(id)
+    return ids.length
+  }
+
+  /** From now on, the agent must hand out none of the name's first so many ids. */
+  learn(agent: Process, name: string, count: number): void {
+    const known = this.#known.get(agent) ?? new Map<string, number>()
+    this.#known.set(agent, known.set(name, Math.max(count, known.get(name) ?? 0)))
+  }
+
+  /** Returns the check of an agent's response to a client, by what the agent knows before it is asked. */
+  checkEndpoints(agent: Process, name: string): (urls: ReadonlyArray<string>) => void {
+    const oldest = this.#known.get(agent)?.get(name) ?? 0
+    return (urls) => {
+      for (const replica of this.platform.groups.get(name)?.replicas ?? []) {
+        if (!urls.includes(replica.url)) continue
+        const id = this.#specs.get(replica)?.id ?? ""
+        const place = this.#ids.get(name)?.indexOf(id) ?? 0
+        const violate = (rule: string, why: string) =>
+          agent.world.violate(rule, `${agent.name} sends a client to ${replica.name} of ${name}, ${why}`)
+        if (place < oldest) violate("oldEndpoint", "although it knows of a later id or a deletion")
+        const isSingle = (replica.cluster?.voters.length ?? 0) < 2
+        if (isSingle && !this.#served.has(id) && !this.#recovered.has(id))
+          violate("earlyEndpoint", "before a majority votes")
+        this.#served.add(id)
+        this.learn(agent, name, place)
+      }
+    }
+  }
+
+  #hostOf(process: Process): ReplicaHost["Service"] {
+    const [{ platform }, { host }] = [this, process]
+    const plain = localHost(platform, process)
+    const find = ({ group, name }: Named) => platform.groups.get(group)?.find(host, name)
+    const specOf = (named: Named) => {
+      const replica = find(named)
+      return replica && this.#specs.get(replica)
+    }
+    return {
+      ...plain,
+      wanted: async () => [],
+      list: async () => (await plain.list()).map((one) => Object.assign({}, one, { spec: specOf(one) })),
+      prepare: async (group, name, spec) => {
+        if (!platform.groups.has(group)) platform.create(group, [])
+        const prepared = await plain.prepare(group, name)
+        const [replica, ids = []] = [find(prepared), this.#ids.get(group)]
+        if (replica === undefined || spec === undefined) throw new Error("a listed replica needs a spec")
+        this.#specs.set(replica, spec)
+        this.#ids.set(group, [...new Set([...ids, spec.id])])
+        return prepared
+      },
+      stop: async (named) => {
+        const replica = find(named)
+        if (replica !== undefined) Object.assign(replica, { isRunning: false, joining: undefined })
+      },
+      destroy: async (named) => {
+        const [replica, id = ""] = [find(named), specOf(named)?.id]
+        if (replica === undefined) return
+        const isDispensable = this.#givenUp.has(id) || !(this.#served.has(id) || this.#recovered.has(id))
+        if (!isDispensable) return plain.destroy(named)
+        process.world.log(process.name, `${named.group}: destroy ${named.name}`)
+        erase(replica)
+      },
+      founder: {
+        profiles: async () => ["default"],
+        lastEntry: async (named) => ({ term: 1, index: find(named)?.position ?? 0 }),
+        found: async (named, source) => {
+          const [group, replica] = [platform.groups.get(named.group), find(named)]
+          if (group === undefined || replica === undefined) throw new Error("it is not prepared")
+          await this.#found(process, group, replica, source)
+        }
+      }
+    }
+  }
+
+  async #found(process: Process, group: Group, replica: Replica, source: FoundingSource): Promise<void> {
+    const { host, random, world } = process
+    const id = this.#specs.get(replica)?.id ?? ""
+    const survivor = source._tag === "survivor" ? group.find(host, source.replica.name) : undefined
+    if (survivor !== undefined) survivor.isRunning = false
+    await process.sleep(random.between(10, world.isStormy ? 2500 : 100))
+    if (world.isStormy && random.chance(this.platform.settings.badShare)) throw new Error("it has exited")
+    world.log(process.name, `${group.name}: found ${replica.name} as ${id}, ${source._tag}`)
+    const { cluster, position = 0 } = survivor ?? {}
+    const command = foundingCommand(group, replica, [replica])
+    Object.assign(replica, { isRunning: true, copyMillis: 0, cluster, position, command })
+    const founded = group.found([replica], survivor === undefined ? "platform" : "hand")
+    if (survivor !== undefined) this.#recovered.add(id)
+    if (this.#ids.get(group.name)?.at(-1) === id) group.rightful = founded
+  }
+}
