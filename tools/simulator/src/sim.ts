@@ -42,6 +42,7 @@ import {
 import { shardReport } from "./shards/report.ts"
 import { runShards } from "./shards/run.ts"
 import { readCommand as readSystem, table as systemTable, usage as systemUsage } from "./system/cli.ts"
+import { listAtSize } from "./system/listAtSize.ts"
 import {
   readCommand as readSize,
   replicasAtSize,
@@ -103,6 +104,12 @@ if (args[0] === "membership") {
 } else if (args[0] === "replicas") {
   const command = readSize(args)
   if (typeof command === "string") refuse(command, sizeUsage)
+  else if (command.list)
+    await print(await listAtSize(command), {
+      json: command.json,
+      table: (lines) => lines.join("\n"),
+      replay: () => undefined
+    })
   else
     await print(await replicasAtSize(command), {
       json: command.json,

@@ -1,14 +1,36 @@
-/** Fills the agents' list of groups, and then restarts all agents. */
+/** Fills the agents' list of groups, and then restarts all agents. Most groups come from the nodes' records, since a creation takes a second to simulate. */
 import { bundle } from "./bundle.ts"
 import type * as Api from "./entries/platform.ts"
-import { unsettledGroup } from "./promises/replicas.ts"
+import { ledgerOf, unsettledGroup } from "./promises/replicas.ts"
 import { ask } from "./workloads/replicas/OnCall.ts"
-import { agentArgs, Platform } from "./workloads/replicas/Platform.ts"
+import { agentArgs, founderOn, Platform } from "./workloads/replicas/Platform.ts"
 import { tenants } from "./workloads/tenants.ts"
 import { Tenants } from "./workloads/tenants/Tenants.ts"
 import { World } from "./world/World.ts"
 
 const waitMillisMax = 600_000
+
+/** How many of the groups `create` makes. */
+const createdCount = 10
+
+const inheritAll = (names: ReadonlyArray<string>, all: Tenants, world: World): void => {
+  const { hosts } = world
+  const held = names.flatMap((name, index) => {
+    const homes = [0, 1, 2].flatMap((copy) => hosts[(index + copy) % hosts.length] ?? [])
+    return all.inherit(
+      name,
+      index.toString(16).padStart(14, "0"),
+      homes.map((host) => founderOn(host, world))
+    )
+  })
+  for (const [host, own] of Map.groupBy(held, (one) => one.host)) {
+    const empty = { schema: "replica-ledger/v1", token: 0, intents: [], retired: [], admitted: [] }
+    host.disk.create(ledgerOf(host)).text = JSON.stringify({
+      ...empty,
+      records: own.map(({ record }) => record)
+    })
+  }
+}
 
 /** Returns what has happened, a sentence each. Rejects if a promise is broken, or the groups are not whole in time. */
 export const listAtSize = async (size: { readonly groups: number; readonly nodes: number }) => {
@@ -17,7 +39,7 @@ export const listAtSize = async (size: { readonly groups: number; readonly nodes
   const { timeline } = world
   const hosts = Array.from({ length: size.nodes }, (_, index) => world.addHost(`n${index + 1}`))
   const platform = new Platform(world, { joinsAs: "learner", hasFlags: false, badShare: 0, lateShare: 0 })
-  platform.configure(hosts, { replicas: { mode: "act", movesPerNode: 20 } })
+  platform.configure(hosts, { replicas: { mode: "act" } })
   const all = new Tenants(platform)
   const waitFor = async (missing: () => string | undefined) => {
     for (const endMillis = timeline.now + waitMillisMax; ;) {
@@ -55,18 +77,17 @@ export const listAtSize = async (size: { readonly groups: number; readonly nodes
   const unsettled = () =>
     [...platform.groups.values()].map((one) => unsettledGroup(one, 3, goal)).find(Boolean)
 
+  inheritAll(names.slice(createdCount), all, world)
   await startAgents()
-  const [startMillis, [refusal]] = [timeline.now, await send("create", names)]
+  const [refusal] = await send("create", names.slice(0, createdCount))
   if (refusal !== undefined) throw new Error(refusal)
   await waitFor(unsettled)
-  const seconds = Math.round((timeline.now - startMillis) / 1000)
   for (const process of world.alive) process.end("SIGKILL")
   await startAgents()
   const [lost, [further = "it is created"]] = [await send("set", names), await send("create", ["further"])]
   if (lost.length > 0) throw new Error(lost[0])
   return [
-    `${platform.groups.size} groups were created on ${hosts.length} nodes, and were whole after ${seconds} simulated seconds`,
-    `after a restart of all agents, the list has all ${names.length} of them`,
+    `after a restart of all ${hosts.length} agents, the list has all ${names.length} groups`,
     `one further group: ${further}`
   ]
 }

@@ -108,23 +108,28 @@ export const replicasAtSize = async ({ groups, nodes }: Size): Promise<ReadonlyA
 }
 
 /** How the command is called. */
-export const usage = `usage: npm run sim -- replicas [--groups N] [--nodes N] [--json]
-Counts the calls and readings of the feature replicas, at rest and after a node dies. Default: 1000 groups on 50 nodes.`
+export const usage = `usage: npm run sim -- replicas [--groups N] [--nodes N] [--list] [--json]
+Counts the calls and readings of the feature replicas, at rest and after a node dies. Default: 1000 groups on 50 nodes.
+With --list, it fills the agents' list of groups instead, and restarts the agents.`
 
 /** The command, or a sentence on what is wrong with it. */
-export const readCommand = (args: ReadonlyArray<string>): (Size & { readonly json: boolean }) | string => {
+export const readCommand = (
+  args: ReadonlyArray<string>
+): (Size & { readonly json: boolean; readonly list: boolean }) | string => {
   try {
     const { values } = parseArgs({
       args: args.slice(1),
       options: {
         groups: { type: "string", default: "1000" },
         nodes: { type: "string", default: "50" },
+        list: { type: "boolean", default: false },
         json: { type: "boolean", default: false }
       }
     })
     return {
       groups: whole("groups", values.groups, { minimum: 1, maximum: 100_000 }),
       nodes: whole("nodes", values.nodes, { minimum: 4, maximum: 250 }),
+      list: values.list,
       json: values.json
     }
   } catch (cause) {

@@ -5,7 +5,7 @@ import type { Surroundings } from "../../entries/platform.ts"
 import type { Process } from "../../world/Process.ts"
 import { erase, type Replica } from "../replicas/Cluster.ts"
 import { foundingCommand } from "../replicas/commands.ts"
-import type { Group } from "../replicas/Group.ts"
+import type { Founder, Group } from "../replicas/Group.ts"
 import { localEngine } from "../replicas/localEngine.ts"
 import { localHost } from "../replicas/localHost.ts"
 import type { Platform } from "../replicas/Platform.ts"
@@ -33,6 +33,31 @@ export class Tenants {
   beside(process: Process): Surroundings {
     const { platform } = this
     return { host: this.#hostOf(process), engine: localEngine(platform, process), ...platform.watch(process) }
+  }
+
+  /** A whole group whose list is lost. Returns its replicas, each with the record that its node has. */
+  inherit(name: string, id: string, founders: ReadonlyArray<Founder>) {
+    const { replicas } = this.platform.create(name, founders)
+    const [voters, addresses] = [replicas.map((one) => one.name), replicas.map((one) => one.peerAddress)]
+    const joined = { id, epoch: 1 }
+    const identity = {
+      ...joined,
+      token: 0,
+      serial: 0,
+      voters,
+      members: voters,
+      addresses,
+      removed: [],
+      discarded: []
+    }
+    this.#served.add(id)
+    return replicas.map((replica) => {
+      this.#specs.set(replica, { id, profile: "default" })
+      return {
+        host: replica.host,
+        record: { group: name, name: replica.name, identity, joined, wanted: voters.length }
+      }
+    })
   }
 
   /** The operator is about to delete the name. Returns how many ids it has had. */
