@@ -34,7 +34,7 @@ export const serveListNotes = Effect.gen(function* () {
   if (namedNote === undefined)
     return yield* new AgentFailed({
       key: "election.strategy",
-      detail: "must be leased, because the agents' voters keep the list of groups"
+      detail: "must be voters, because the agents' voters keep the list of groups"
     })
   const names = Array.from({ length: pageCount }, (_, page) => `groups-${page}`)
   return yield* Effect.forEach(names, (name) =>
