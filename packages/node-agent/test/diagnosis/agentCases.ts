@@ -26,14 +26,15 @@ const group = {
   voters: [voter],
   replicas: [voter]
 }
-const round = (ofGroup, fields = {}, ofNode = {}) => ({
+const round = (ofGroup, fields = {}, ofNode = {}, ofPicture = {}) => ({
   now: 60_000,
   policy: { mode: "act" },
   plan: { stranded: new Set() },
   agentVoters: [],
   picture: {
     groups: new Map([["g", { ...group, ...ofGroup }]]),
-    nodes: new Map([["a", { id: "a", state: "up", ...ofNode }]])
+    nodes: new Map([["a", { id: "a", state: "up", ...ofNode }]]),
+    ...ofPicture
   },
   ...fields
 })
@@ -144,6 +145,26 @@ export const agentCases = [
     "without --listen-metrics-urls"
   ],
   ["replicas.flagsUnread", lacking({ isUnread: true }), "without copied flags"],
+  [
+    "replicas.foundingStalled",
+    round(
+      { entry: { founding: { source: "empty" } } },
+      {},
+      {},
+      { foundings: new Map([["g", { failure: "it has exited" }]]) }
+    ),
+    "it has exited"
+  ],
+  [
+    "replicas.deleting",
+    round({}, {}, { state: "dead" }, { listings: new Map([["g", { deletions: [{ nodes: ["a"] }] }]]) }),
+    "the deletion of g is waiting for a"
+  ],
+  [
+    "replicas.brokenAgain",
+    round({ replicas: [{ ...voter, isBroken: true, spec: { isRebuilt: true } }] }),
+    "(g: a-1)"
+  ],
   ["replicas.deadAgentVoter", round({}, { agentVoters: ["b"] }), "agent b is down"],
   ["replicas.unmanaged", round({ wanted: undefined }), "omits group g"],
   ["replicas.foreignMember", round({ members: [{ name: "x" }] }), "(x)"],

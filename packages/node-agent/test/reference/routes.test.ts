@@ -3,6 +3,8 @@ import { expect, it } from "@effect/vitest"
 import { OpenApi } from "effect/http-api"
 
 import { neededRole } from "../../src/api/guard/core/access.ts"
+import { ReplicasApi } from "../../src/features/replicas/api.ts"
+import { GroupBackupApi, GroupListApi } from "../../src/features/replicas/list/api.ts"
 import { AgentApi } from "../../src/index.ts"
 import { plain, referencePage, table, withGeneratedPart } from "./generatedPart.ts"
 
@@ -14,7 +16,7 @@ interface BodySchema {
   readonly anyOf?: ReadonlyArray<BodySchema>
 }
 
-const { components, paths, tags } = OpenApi.fromApi(AgentApi)
+const { components, paths, tags } = OpenApi.fromApi(AgentApi.add(ReplicasApi, GroupListApi, GroupBackupApi))
 
 const fieldsOf = ({ $ref, anyOf = [], properties = {} }: BodySchema = {}): Array<string> =>
   $ref === undefined

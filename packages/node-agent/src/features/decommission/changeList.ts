@@ -8,6 +8,7 @@ import { type AgentList, voterIds } from "../../runtime/agents/core/ownList.ts"
 import type { KeptAgents } from "../../runtime/agents/keepList.ts"
 import type { AgentsExchange } from "../../runtime/agents/spreadList.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { type PartReport, pending } from "../../runtime/engines/MemberRemover.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"
 import { gather } from "../../runtime/peers/gather.ts"
@@ -54,6 +55,11 @@ const wonUnder = Effect.map(
   (lease) => Option.getOrUndefined(lease)?.voters?.version
 )
 
+const areNotesWritten = Effect.gen(function* () {
+  const [{ namedNotes }, lease] = [yield* AgentElection, yield* Effect.serviceOption(LeaderLease)]
+  return Option.isNone(lease) || namedNotes?.areOpenIn(lease.value.term) !== false
+})
+
 /** Takes the next step, if there is one, and returns whether there was. Agents of the operations in `ended` are taken out. */
 export const stepInList = Effect.fnUntraced(function* (
   store: OperationStore,
@@ -71,6 +77,7 @@ export const stepInList = Effect.fnUntraced(function* (
   const changes = yield* wantedChanges({ agents, exchange }, all, ended)
   const next = changes && nextList(own, changes)
   if (next === undefined || next.peers.length > heartbeatPeersMax || !(yield* canChangeList)) return false
+  if (!(yield* areNotesWritten)) return true
   const confirmed = yield* store.agents.change((now) => (now?.version === stored?.version ? next : now))
   if (confirmed?.version !== next.version) return true
   return yield* Effect.as(Effect.andThen(record(confirmed), exchange.announce(confirmed)), true)

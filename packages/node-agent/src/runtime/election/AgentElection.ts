@@ -25,8 +25,14 @@ export class AgentElection extends Context.Service<
     readonly leaderlessMillis: Effect.Effect<number>
     /** The strategy's replicated register, not yet started. */
     readonly note: Layer.Layer<LeaderNote, AgentFailed, ClusterServices> | undefined
-    /** A further register, if the strategy has any. Each voter must start it. */
-    readonly namedNote?: ((name: string) => Layer.Layer<LeaderNote, AgentFailed, ClusterServices>) | undefined
+    /** Further registers, if the strategy has any. Each voter must start each of them, and each leader must open it. */
+    readonly namedNotes?:
+      | {
+          layer(name: string): Layer.Layer<LeaderNote, AgentFailed, ClusterServices>
+          /** The voters don't change until this is true of the leader's term. */
+          areOpenIn(term: number): boolean
+        }
+      | undefined
     /** Runs the task whenever this agent leads, until the scope closes. Without an election, every agent runs it. */
     whileLeading(task: Effect.Effect<void>): Effect.Effect<void, never, Scope.Scope>
   }

@@ -9,6 +9,7 @@ import { withholdLeadership } from "../drain.ts"
 import { EventLog } from "../events/EventLog.ts"
 import { AgentElection, type ElectionStrategy } from "./AgentElection.ts"
 import { timeLeaderless } from "./missingLeader.ts"
+import { trackNotes } from "./namedNotes.ts"
 import { builtInStrategies } from "./strategies.ts"
 
 /** `strategies` are those of the features. */
@@ -49,8 +50,9 @@ const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strate
     clusterLeader,
     ...(yield* timeLeaderless(election)),
     note: strategy.note?.(config).pipe(Layer.provide(Layer.succeedContext(built))),
-    namedNote:
-      namedNote && ((name) => namedNote(config, name).pipe(Layer.provide(Layer.succeedContext(built)))),
+    namedNotes:
+      namedNote &&
+      trackNotes((name) => namedNote(config, name).pipe(Layer.provide(Layer.succeedContext(built)))),
     whileLeading: (task) =>
       campaign(task).pipe(Effect.provideService(Election, election), Effect.forkScoped, Effect.asVoid)
   }

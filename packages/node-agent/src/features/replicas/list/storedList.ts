@@ -30,15 +30,15 @@ export type ListNotes = ReadonlyArray<LeaderNote["Service"]>
 
 /** Keeps this voter's copies until the scope closes. */
 export const serveListNotes = Effect.gen(function* () {
-  const { namedNote } = yield* AgentElection
-  if (namedNote === undefined)
+  const { namedNotes } = yield* AgentElection
+  if (namedNotes === undefined)
     return yield* new AgentFailed({
       key: "election.strategy",
       detail: "must be voters, because the agents' voters keep the list of groups"
     })
   const names = Array.from({ length: pageCount }, (_, page) => `groups-${page}`)
   return yield* Effect.forEach(names, (name) =>
-    Effect.map(Layer.build(namedNote(name)), Context.get(LeaderNote))
+    Effect.map(Layer.build(namedNotes.layer(name)), Context.get(LeaderNote))
   )
 })
 

@@ -1,0 +1,21 @@
+/** A leader writes each note again when it opens it. The voters may change only after that, or a note could stay behind on the old ones. */
+import { LeaderLease, LeaderNote } from "@coterie/election"
+import { Context, Effect, Layer } from "effect"
+
+/** `layerOf` makes the note of a name. `areOpenIn` says whether this agent has opened all of its notes in the term. */
+export const trackNotes = <E, R>(layerOf: (name: string) => Layer.Layer<LeaderNote, E, R>) => {
+  const openedIn = new Map<string, number | undefined>()
+  const tracked = Effect.fnUntraced(function* (name: string) {
+    const { open } = Context.get(yield* Layer.build(layerOf(name)), LeaderNote)
+    openedIn.set(name, undefined)
+    return LeaderNote.of({
+      open: Effect.tap(open, () =>
+        Effect.map(Effect.service(LeaderLease), ({ term }) => openedIn.set(name, term))
+      )
+    })
+  })
+  return {
+    layer: (name: string) => Layer.effect(LeaderNote, tracked(name)),
+    areOpenIn: (term: number): boolean => [...openedIn.values()].every((opened) => opened === term)
+  }
+}
