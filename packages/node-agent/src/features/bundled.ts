@@ -8,7 +8,7 @@ import { processHost } from "./processHost/feature.ts"
 import { type ReplicasConfig, replicasProblems } from "./replicas/config.ts"
 import { replicas } from "./replicas/feature.ts"
 
-type Config = HostConfig & ReplicasConfig
+type Config = HostConfig & ReplicasConfig & { readonly rebalancer: { readonly enabled: boolean } }
 
 const hasHost = ({ replicas }: HostConfig): boolean => replicas.host !== undefined
 
@@ -19,8 +19,13 @@ const needsHost = ({ replicas }: Config): boolean =>
 const optionalHost: Feature = {
   ...processHost,
   check: (config: Config, kinds) => (hasHost(config) || needsHost(config) ? hostProblems(config, kinds) : []),
-  layer: (config: Config, parts) =>
-    (hasHost(config) ? processHost.layer?.(config, parts) : undefined) ?? Layer.empty
+  layer: async (config: Config, parts) => {
+    const host = hasHost(config) ? await processHost.layer?.(config, parts) : undefined
+    if (host === undefined || config.rebalancer.enabled) return host ?? Layer.empty
+    // `coterie rebalance` is the command for slots and shards.
+    const { offLayer } = await import("./rebalancer/offLayer.ts")
+    return Layer.merge(host, offLayer("this agent balances replicas; coterie replicas shows their moves"))
+  }
 }
 
 const optionalReplicas: Feature = {

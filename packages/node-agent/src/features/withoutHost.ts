@@ -1,9 +1,12 @@
 /** What `coterie` says about replicas while it has no host. */
-import { Layer } from "effect"
+import { Effect, Layer } from "effect"
 
 import { serveNotThere } from "../api/Routes.ts"
 import { ReplicasApi } from "./replicas/api.ts"
+import { GroupBackupApi, GroupListApi } from "./replicas/list/api.ts"
 
 export const offLayer = Layer.effectDiscard(
-  serveNotThere(ReplicasApi, "this agent runs no replicas; set replicas.host")
+  Effect.forEach([ReplicasApi, GroupListApi, GroupBackupApi], (routes) =>
+    serveNotThere(routes, "this agent runs no replicas; set replicas.host")
+  )
 )

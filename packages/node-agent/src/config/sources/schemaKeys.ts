@@ -77,6 +77,12 @@ const isText = (ast: SchemaAST.AST): boolean => {
 export const fileContentAt = (schema: Schema.Top, path: Path): unknown =>
   schemaAt(schema, path)?.annotations?.["content"]
 
+/** Whether a reload must not log the value, although `config show` prints it. */
+export const mayHoldSecretsAt = (schema: Schema.Top, path: Path): boolean => {
+  const ast = schemaAt(schema, path)
+  return ast !== undefined && SchemaAST.resolve(ast)?.["mayHoldSecrets"] === true
+}
+
 /** The minimum length of the secret that the file at this path holds; undefined unless the key is `x_file` beside a `Secret` named `x`. */
 export const secretLengthAt = (schema: Schema.Top, path: Path): number | undefined => {
   const [, secret] = /^(.+)_file$/.exec(String(path.at(-1))) ?? []

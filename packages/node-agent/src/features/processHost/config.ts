@@ -63,7 +63,7 @@ const host = section({
 const Profile = section({
   program: optional(Program, "The engine's server program. Default: its usual name, on PATH."),
   flags: withDefault(
-    listOf(matching(/^[^\0]*$/, "a flag such as --name=value"), 200),
+    listOf(matching(/^[^\0]*$/, "a flag such as --name=value"), 200).annotate({ mayHoldSecrets: true }),
     [],
     "Its flags, each as one word. `{group}` and `{id}` stand for the group's name and id."
   ),

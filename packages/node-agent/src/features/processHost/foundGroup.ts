@@ -29,9 +29,8 @@ export const foundGroup = Effect.fnUntraced(function* (parts: HostParts, home: R
   if (member !== undefined)
     return yield* Effect.fail(`${name} has been started before, so it cannot found a group`)
   const profile = yield* profiles.of(home.record())
-  const url = home.record().url.replace(/^https?/, engine.isSecure(profile.flags) ? "https" : "http")
   const peers = engine.foundingPeers(home.placed(profile.flags))
-  yield* home.save({ url, isFounding: true, member: { role: "voter", peers } })
+  yield* home.save({ isFounding: true, member: { role: "voter", peers } })
   yield* Effect.addFinalizer(({ _tag }) =>
     _tag === "Success" ? Effect.void : Effect.ignore(killProcess(home.record().process))
   )

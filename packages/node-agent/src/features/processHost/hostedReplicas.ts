@@ -48,7 +48,7 @@ export const hostedReplicas = Effect.fnUntraced(function* (
     const held = [...all.values()].map(({ home }) => portOf(home.record()))
     const record = yield* newRecord(parts, wanted, yield* address, { held, used: directory.usedPorts() })
     yield* directory.noteUse(portOf(record))
-    yield* replicaHome(parts, record).save({})
+    yield* replicaHome(parts, record).create
     yield* add(record)
     return record
   }, turn.withPermits(1))

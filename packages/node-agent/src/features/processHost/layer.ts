@@ -38,7 +38,9 @@ export const hostLayer = (config: HostConfig) =>
       const replicas = yield* hostedReplicas(parts, directory, advertisedHost(config, yield* Membership))
       yield* reportFindings(replicas, owner.node, [...directory.unreadable.values()])
       yield* deleteExpired(parts.keys).pipe(
-        Effect.catch((error) => Effect.annotateLogs(Effect.logWarning("replica.notDeleted"), { error })),
+        Effect.catch((detail) =>
+          Effect.logWarning("the data of a removed replica is still there", { detail })
+        ),
         Effect.andThen(Effect.sleep("5 seconds")),
         Effect.forever,
         Effect.forkScoped
@@ -142,7 +144,7 @@ const replicaHost = (
         ),
       lastEntry: (replica) =>
         known(replica).pipe(
-          Effect.flatMap(({ home }) => engine.lastEntry(home.placed([]))),
+          Effect.flatMap(({ home }) => engine.lastEntry(home.record(), home.pathOf("data"))),
           Effect.timeout("10 seconds"),
           Effect.orElseSucceed(() => undefined),
           run

@@ -36,8 +36,10 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
       return Effect.map(writeJson(pathOf("record"), next), () => void (record = next))
     }).pipe(Effect.uninterruptible)
   const hasData = exists(join(pathOf("data"), engine.dataMarker))
+  /** The replica as it would start with these flags, which decide the scheme of its URL. */
   const placed = (flags: ReadonlyArray<string>): PlacedReplica => ({
     ...record,
+    url: record.url.replace(/^https?/, engine.isSecure(flags) ? "https" : "http"),
     flags,
     listen: bracketed(listenAddress(keys, record.peerAddress.replace(/:\d+$/, "").replace(/^\[|]$/g, ""))),
     dataDirectory: pathOf("data"),
@@ -63,19 +65,24 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
     hasData,
     placed,
     spawn,
+    create: Effect.andThen(
+      attempt(`create ${directory}`, () =>
+        mkdir(directory, { recursive: true, mode: 0o700 }).then(() => syncFolder(keys.directory))
+      ),
+      save({})
+    ),
     isEnabled: exists(pathOf("enabled")),
     enable: attempt(`write to ${directory}`, () => replaceFile(pathOf("enabled"), "")),
     disable: attempt(`write to ${directory}`, async () => {
       await rm(pathOf("enabled"), { force: true })
       await syncFolder(directory).catch(ifMissing(undefined))
     }),
-    /** Starts the replica's own process. The scheme of its URL follows the profile. */
-    launch: Effect.fnUntraced(function* (profile: Runnable, reason: Start["reason"]) {
+    /** Starts the replica's own process. */
+    launch: Effect.fnUntraced(function* ({ flags, program, version }: Runnable, reason: Start["reason"]) {
       const { member = { role: "voter", peers: [] } } = record
-      const url = record.url.replace(/^https?/, engine.isSecure(profile.flags) ? "https" : "http")
-      const start = { ...member, reason, hasData: yield* hasData }
-      const args = engine.argumentsOf({ ...placed(profile.flags), url }, start)
-      return yield* spawn(profile.program, args, { url, profileVersion: profile.version })
+      const replica = placed(flags)
+      const args = engine.argumentsOf(replica, { ...member, reason, hasData: yield* hasData })
+      return yield* spawn(program, args, { url: replica.url, profileVersion: version })
     })
   }
 }

@@ -77,11 +77,8 @@ const makeRunner = ({ engine, profiles }: HostParts, home: ReplicaHome) => {
       const [runs, now] = [yield* isRunning, yield* monotonicMillis]
       restarts = afterPoll(restarts, runs, now)
       if (runs || now < restarts.notBefore || (yield* hasLostData)) return
-      yield* Effect.annotateLogs(Effect.logInfo("replica.starting"), {
-        group,
-        name,
-        failures: restarts.failures
-      })
+      const fields = { event: "replicas.restart", group, replica: name, failures: restarts.failures }
+      yield* Effect.annotateLogs(Effect.logInfo("starting a replica that is not running"), fields)
       yield* launch("restart")
     }),
     start: Effect.fnUntraced(function* (role: "learner" | "voter", command: ReadonlyArray<string>) {

@@ -62,7 +62,10 @@ export interface EngineProcesses {
   readonly dataMarker: string
   /** Leaves the replica running as a cluster of one, and returns warnings. */
   found(founding: Founding, data: FoundingData): Effect.Effect<ReadonlyArray<string>, string>
-  lastEntry(replica: PlacedReplica): Effect.Effect<{ readonly term: number; readonly index: number }, string>
+  lastEntry(
+    replica: Replica,
+    dataDirectory: string
+  ): Effect.Effect<{ readonly term: number; readonly index: number }, string>
 }
 
 /** An engine's part of the built-in host. */

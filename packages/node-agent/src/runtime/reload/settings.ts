@@ -3,7 +3,7 @@ import { Effect, Equal, Predicate, Redacted, Schema } from "effect"
 
 import { readArmoured } from "../../config/files/readArmoured.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
-import { fileContentAt } from "../../config/sources/schemaKeys.ts"
+import { fileContentAt, mayHoldSecretsAt } from "../../config/sources/schemaKeys.ts"
 import type { Path } from "../../config/sources/SourceTree.ts"
 
 interface Setting {
@@ -30,8 +30,9 @@ export const settingsOf = Effect.fnUntraced(function* (
   config: RuntimeConfig
 ) {
   const settings = new Map<string, Setting>()
-  for (const { path, ...setting } of leaves(asWritten(schema, config), config, [])) {
+  for (const { path, shown, value } of leaves(asWritten(schema, config), config, [])) {
     const key = path.join(".")
+    const setting = { value, shown: Array.isArray(value) && mayHoldSecretsAt(schema, path) ? "***" : shown }
     const isPem = /^backends?\./.test(key) && fileContentAt(schema, path) === "pem"
     const text = isPem ? yield* Effect.orElseSucceed(readArmoured(setting.shown), () => "") : undefined
     settings.set(key, text === undefined ? setting : { ...setting, contents: Redacted.make(text) })

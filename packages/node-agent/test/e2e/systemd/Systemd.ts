@@ -36,6 +36,7 @@ export const bootSystemd = async (
     mkdirSync(dirname(join(root, path)), { recursive: true })
     writeFileSync(join(root, path), text)
   }
+  mkdirSync(join(root, "opt"), { recursive: true })
   install(root)
   const group = join(ownControlGroup(), basename(root))
   mkdirSync(group)

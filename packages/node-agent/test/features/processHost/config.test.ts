@@ -1,12 +1,14 @@
 /** The host's keys, in `coterie` and in a custom agent. */
 import { assert, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Context, Effect, Layer } from "effect"
 
-import { makeAgent } from "../../../src/compose.ts"
+import { ApiServer, makeAgent } from "../../../src/compose.ts"
 import { builtInFeatures } from "../../../src/features/builtIn.ts"
 import { bundledFeatures } from "../../../src/features/bundled.ts"
 import { processHost } from "../../../src/features/processHost/feature.ts"
 import { replicas } from "../../../src/features/replicas/feature.ts"
+import { temporaryFolder } from "../../temporaryFolder.ts"
+import { forTest } from "./machine.ts"
 
 const coterie = makeAgent(bundledFeatures)
 const host = { directory: "replicas" }
@@ -56,3 +58,21 @@ it.each([{ ports: "29999-20000" }, { ports: "20000-70000" }, { address: "0.0.0.0
     assert.match(problems, /replicas.host.(ports|address): expected/)
   }
 )
+
+it("without replicas.host, the routes for replicas and groups name that key", async () => {
+  const folder = await forTest(temporaryFolder)
+  const config = await Effect.runPromise(
+    coterie.configFrom({
+      cluster: "test",
+      node: { stateFolder: folder },
+      api: { ops: "127.0.0.1:0" },
+      membership: { mode: "static" },
+      election: { strategy: "none" }
+    })
+  )
+  const { url } = Context.get(await forTest(Layer.build(coterie.layer(config))), ApiServer)
+  const text = async (path) => (await fetch(url + path)).text()
+  for (const path of ["/v1/replicas", "/v1/groups/acme", "/v1/groups/acme/endpoints"])
+    assert.include(await text(path), "set replicas.host")
+  assert.notInclude(await text("/v1/status"), "replicas")
+})

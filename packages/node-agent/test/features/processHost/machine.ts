@@ -14,14 +14,14 @@ import {
 import { Context, Effect, Exit, Layer, Scope } from "effect"
 import { onTestFinished } from "vitest"
 
-import { makeAgent } from "../../../src/compose.ts"
+import { defineFeature, makeAgent } from "../../../src/compose.ts"
 import { drain } from "../../../src/features/drain/feature.ts"
 import { groups } from "../../../src/features/groups/feature.ts"
 import { processHost } from "../../../src/features/processHost/feature.ts"
-import { replicas } from "../../../src/features/replicas/feature.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
-export const platform = makeAgent([drain, groups, processHost, replicas])
+/** The tests stand in for the feature `replicas`. */
+const platform = makeAgent([drain, groups, processHost, defineFeature({ name: "test", findsGroups: true })])
 
 export const until = (what, holds) =>
   pollUntil(async () => ((await holds()) ? undefined : what), { timeoutMillis: 60_000 })

@@ -26,7 +26,7 @@ export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProce
   foundingPeers: (replica) => [`${replica.name}=${peerUrlOf(replica)}`],
   argumentsOf,
   found: (founding, data) => found(founding, data, { engine: login(), key }),
-  lastEntry: ({ dataDirectory }) => Effect.map(readLog(dataDirectory), ({ last }) => last)
+  lastEntry: (_, dataDirectory) => Effect.map(readLog(dataDirectory), ({ last }) => last)
 })
 
 /** The group's list of members fixes the scheme, so a profile decides it only for a group's first replica. */

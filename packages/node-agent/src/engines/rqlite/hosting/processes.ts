@@ -30,7 +30,7 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
   foundingPeers: () => [],
   argumentsOf: (replica, start) => argumentsOf(replica, start, login().username),
   found: (founding, data) => found(founding, data, { engine: login(), key }),
-  lastEntry: (replica) => lastEntry(replica, { engine: login(), key })
+  lastEntry: ({ url }) => lastEntry(url, { engine: login(), key })
 })
 
 const argumentsOf = (
@@ -102,7 +102,7 @@ const Status = Schema.fromJsonString(
   })
 )
 
-const lastEntry = Effect.fnUntraced(function* ({ url }: PlacedReplica, access: Access) {
+const lastEntry = Effect.fnUntraced(function* (url: string, access: Access) {
   const response = yield* askReplica(access, `${url}/status`)
   const { store } = yield* Effect.mapError(
     Schema.decodeEffect(Status)(response?.body ?? ""),
