@@ -4,7 +4,7 @@
 export const featureOfCommand: ReadonlyMap<string, string> = new Map(
   Object.entries({
     check: ["check", "explain"],
-    decommission: ["decommission", "recommission", "replace"],
+    decommission: ["decommission", "recommission", "recover-quorum", "replace"],
     drain: ["drain", "undrain", "pause", "resume", "pin", "unpin"],
     groups: ["groups", "history", "engine", "store", "pin group", "unpin group"],
     init: ["init", "join"],

@@ -6,6 +6,7 @@ import { assert, it } from "@effect/vitest"
 
 import { newSwimKey } from "../../src/config/sections/swimKey.ts"
 import type { KeptList } from "../../src/runtime/agents/core/ownList.ts"
+import { LeaderReport } from "../../src/runtime/election/responses.ts"
 import { agreedLeader, makeLead } from "./AgentCluster.ts"
 import {
   configFile,
@@ -189,4 +190,35 @@ it("agents join, leave and lose their folders without an edit, and an edit still
   }
   await untilListed(["n2", "n3"])
   assert.include(await at("n3", "drain"), "paused")
+}, 180_000)
+
+it("the last voter goes on alone, and two lost ones that return together follow it", async () => {
+  const { agent, agents, allow, at, begin, kill, stateOf, untilListed, write } = await makeAgents()
+  for (const id of founders) await write(id, founders)
+  await allow("n1").then(() => Promise.all(founders.map(begin)))
+  await agreedLeader(agents)
+  await at("n1", "pause --for 1h")
+  assert.include(await at("n2", "recover-quorum --yes", 5), "set decommission.enabled: true")
+  await Promise.all(["n2", "n3"].map(kill))
+  await eventually(() => at("n1", "recover-quorum --yes"), Boolean)
+  assert.match(agent("n1").stderr(), /"audit".*gave up the votes of n2 and n3/)
+  const { term } = await agent("n1").read(LeaderReport, "/leader")
+
+  // While the survivor is down, the lost voters elect a leader with their old list, and it changes the overrides.
+  await kill("n1")
+  for (const id of ["n2", "n3"]) await allow(id).then(() => begin(id))
+  await agreedLeader(agents)
+  await at("n2", "resume")
+  assert.isBelow((await agent("n2").read(LeaderReport, "/leader")).term, term)
+
+  await begin("n1")
+  await untilListed(founders)
+  await kill("n1")
+  await eventually(
+    () => agreedLeader(agents),
+    (leader) => leader !== "n1"
+  )
+  assert.isAbove((await agent("n2").read(LeaderReport, "/leader")).term, term)
+  assert.include(await at("n3", "drain"), "paused")
+  assert.deepStrictEqual((await keptIn(stateOf("n3"))).list?.recovery?.lost, ["n2", "n3"])
 }, 180_000)

@@ -34,8 +34,13 @@ export const LeaderDecisions = {
   /** Takes part until its scope closes. An election without fencing tokens is a defect (`OptionInvalid`). */
   layer: Layer.effect(
     Decisions,
-    Effect.suspend(() => make())
-  )
+    Effect.suspend(() => make(() => 0))
+  ),
+  /**
+   * As `layer`, for a note that may have lost its latest changes. A new leader raises the version to `versionMin` and clears the record, so that
+   * no node keeps a copy from before the loss.
+   */
+  layerFrom: (versionMin: () => number) => Layer.effect(Decisions, make(versionMin))
 }
 
 /** How long a question waits for a leader that can answer: longer than most changes of leadership. */
@@ -52,7 +57,7 @@ const decisionsCall = PeerCall.make({
   timeout: "3 seconds"
 })
 
-const make = Effect.fnUntraced(function* () {
+const make = Effect.fnUntraced(function* (versionMin: () => number) {
   const election = yield* Election
   const { self } = election
   if (election.termsFence === false) {
@@ -60,7 +65,7 @@ const make = Effect.fnUntraced(function* () {
     return yield* Effect.die(new OptionInvalid({ of: "LeaderDecisions", option: "Election", detail }))
   }
   const copy = yield* makeCopy
-  const { changeIntent, decideHere } = yield* decideAsLeader(election, copy.adopt)
+  const { changeIntent, decideHere } = yield* decideAsLeader(election, copy.adopt, versionMin)
   const calls = yield* PeerCalls
   yield* decisionsCall.serve(calls, decideHere, () =>
     Effect.fail(

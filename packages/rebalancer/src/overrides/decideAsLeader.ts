@@ -55,9 +55,10 @@ export interface DecisionAnswer extends Decided {
  */
 export const decideAsLeader = Effect.fnUntraced(function* (
   election: Election["Service"],
-  publish: (text: string) => Effect.Effect<void>
+  publish: (text: string) => Effect.Effect<void>,
+  versionMin: () => number
 ) {
-  const { open } = yield* LeaderNote
+  const open = Effect.tap((yield* LeaderNote).open, (found) => raiseVersion(found, versionMin()))
   /** Set while this node leads and has read the note. */
   let note: OpenNote | undefined
   let made: ReadonlyArray<{ readonly version: number; readonly atMillis: number }> = []
@@ -116,6 +117,21 @@ export const decideAsLeader = Effect.fnUntraced(function* (
     )
   return { decideHere, changeIntent }
 })
+
+/** A note that cannot be read is left as it is, and fails each request. */
+const raiseVersion = (note: OpenNote, version: number) =>
+  version === 0
+    ? Effect.void
+    : note.change((text) =>
+        readOverrides(text).pipe(
+          Effect.flatMap((decided) =>
+            decided.version < version
+              ? writeOverrides(text, { ...decided, version, record: [] })
+              : Effect.succeed(text)
+          ),
+          Effect.orElseSucceed(() => text)
+        )
+      )
 
 /** Equal to the length of the record. */
 const agesMax = 20

@@ -4,7 +4,7 @@ import { HttpApiEndpoint, HttpApiError, HttpApiGroup, OpenApi } from "effect/htt
 
 import { describe } from "../../api/parameters.ts"
 import { LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
-import { DecommissionReport, DecommissionRequest, DecommissionsReport } from "./responses.ts"
+import { DecommissionReport, DecommissionRequest, DecommissionsReport, QuorumRecoveryReport, QuorumRecoveryRequest } from "./responses.ts"
 
 /** The operation is not safe, or another one is in progress; nothing was changed. `detail` has a line for each blocker. */
 export class DecommissionRefused extends HttpApiError.Problem<DecommissionRefused>()("DecommissionRefused", {
@@ -42,3 +42,22 @@ export const DecommissionGroup = HttpApiGroup.make("decommission")
     )
   )
   .annotateMerge(OpenApi.annotations({ description: "Nodes that leave for good." }))
+
+/** The agents have a majority, or it is not clear which of them are gone; nothing was changed. */
+export class RecoveryRefused extends HttpApiError.Problem<RecoveryRefused>()("RecoveryRefused", {
+  type: "urn:coterie:recovery-refused",
+  status: 409,
+  title: "The agents' quorum cannot be recovered now"
+}) {}
+
+export const QuorumGroup = HttpApiGroup.make("quorum")
+  .add(
+    HttpApiEndpoint.post("recover", "/v1/quorum/recover", {
+      payload: QuorumRecoveryRequest,
+      success: QuorumRecoveryReport,
+      error: [MutationRefused, RecoveryRefused]
+    }).annotateMerge(
+      describe("Make the surviving agents the only voters. It needs no leader, and is refused while there is one.")
+    )
+  )
+  .annotateMerge(OpenApi.annotations({ description: "The agents' own majority." }))

@@ -108,3 +108,23 @@ export const recommissionCommand = Command.make("recommission", { node: node("no
     examples: { "coterie recommission n4": "Let n4 take work again" }
   })
 )
+
+/** `coterie recover-quorum` */
+export const recoverQuorumCommand = Command.make(
+  "recover-quorum",
+  {
+    yes: onOff("yes", "Go ahead without asking"),
+    dryRun: onOff("dry-run", "Only print what would be given up")
+  },
+  (wanted) =>
+    asking(
+      () => import("./cli/recoverQuorum.ts"),
+      ({ recoverQuorum }) => recoverQuorum(wanted)
+    )
+).pipe(
+  withHelp({
+    description: "Make the surviving agents the only voters, after most voters are lost for good",
+    uses: changeFlags,
+    examples: { "coterie recover-quorum --dry-run": "Show which voters would be given up" }
+  })
+)

@@ -6,7 +6,7 @@ export const decommissionSections = {
     enabled: withDefault(
       Switch,
       false,
-      "Allow `coterie decommission` and `replace`, which change the engines' members. Set it on every agent. If you turn it off, a running operation waits."
+      "Allow `coterie decommission` and `replace`, which change the engines' members, and `recover-quorum`. Set it on every agent. If you turn it off, a running operation waits."
     )
   }
 }

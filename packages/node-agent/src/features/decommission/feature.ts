@@ -6,16 +6,16 @@ import { defineFeature, type Runtime } from "../../Feature.ts"
 import type { Overrides } from "../drain/Overrides.ts"
 import type { Workloads } from "../drain/Workloads.ts"
 import type { Groups } from "../groups/Groups.ts"
-import { decommissionCommand, recommissionCommand, replaceCommand } from "./commands.ts"
+import { decommissionCommand, recommissionCommand, recoverQuorumCommand, replaceCommand } from "./commands.ts"
 import { decommissionSections } from "./config.ts"
 import { decommissionStatus } from "./status.ts"
 
-/** Adds `coterie decommission`, `replace` and `recommission`. Needs `drain` and `groups`; list it after `shards`. */
+/** Adds `coterie decommission`, `replace`, `recommission` and `recover-quorum`. Needs `drain` and `groups`; list it after `shards`. */
 export const decommission = defineFeature({
   name: "decommission",
   config: decommissionSections,
   reloadable: ["decommission.enabled"],
-  commands: [decommissionCommand, replaceCommand, recommissionCommand],
+  commands: [decommissionCommand, replaceCommand, recommissionCommand, recoverQuorumCommand],
   status: [decommissionStatus],
   tables: async () => (await import("./tables.ts")).decommissionTables,
   rules: async () => (await import("./core/rules.ts")).decommissionRules,

@@ -4,6 +4,8 @@ import { Effect, Layer } from "effect"
 import { AgentFailed } from "../../AgentFailed.ts"
 import { serveNotThere } from "../../api/Routes.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
+import { termFloor } from "../../runtime/agents/core/ownList.ts"
+import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
 import { openIntents } from "../drain/intents/Intents.ts"
@@ -15,6 +17,7 @@ import { makeLeaderRequests } from "./leaderRequests.ts"
 import { makeFence } from "./makeFence.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
 import { makeOperationStore } from "./OperationStore.ts"
+import { serveQuorumRecovery } from "./recoverQuorum.ts"
 
 type Config = ConfigWith<typeof decommissionSections>
 
@@ -24,6 +27,7 @@ export const decommissionLayer = (config: Config) =>
     Effect.gen(function* () {
       let isEnabled = false
       const prepare = yield* serve(() => isEnabled).pipe(Effect.catch(serveNothing))
+      yield* serveQuorumRecovery(() => isEnabled)
       const prepareSwitch = Effect.fnUntraced(function* ({ decommission: { enabled } }: Config) {
         const start = enabled ? yield* prepare : Effect.void
         return Effect.andThen(
@@ -41,7 +45,9 @@ const serve = Effect.fnUntraced(function* (isEnabled: () => boolean) {
   const { election, intents } = yield* openIntents
   const { all } = yield* OpenEngines
   const removing = all.filter(({ session }) => session().removal !== undefined)
-  const drivers = { groups: yield* makeGroupDelegates(isEnabled, makeFence(election)), removing }
+  const { agents } = yield* PeerNetwork
+  const fence = makeFence(election, () => termFloor(agents.current()))
+  const drivers = { groups: yield* makeGroupDelegates(isEnabled, fence), removing }
   const { ask, start } = yield* makeLeaderRequests(makeOperationStore(intents), election, isEnabled).pipe(
     Effect.provideService(MemberDrivers, drivers)
   )

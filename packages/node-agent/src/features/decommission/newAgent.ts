@@ -2,7 +2,7 @@
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
-import { voterIds } from "../../runtime/agents/core/ownList.ts"
+import { leavesVote, voterIds } from "../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import { Reloader } from "../../runtime/reload/Reloader.ts"
@@ -20,8 +20,8 @@ export const voteHandover = Effect.fnUntraced(function* (
   replacement: Operation["replacement"]
 ): Effect.fn.Return<VoteHandover, never, Membership | PeerNetwork> {
   const { agents, agentsExchange: exchange } = yield* PeerNetwork
-  const voters = voterIds(agents.current().list)
-  if (replacement === undefined || !voters.includes(node) || voters.includes(replacement.name))
+  const { list } = agents.current()
+  if (replacement === undefined || !leavesVote(list, node) || voterIds(list).includes(replacement.name))
     return undefined
   const isRunning = livingAgents(yield* (yield* Membership).members).includes(replacement.name)
   if (exchange === undefined || !isRunning || !(yield* canChangeList)) return undefined
@@ -44,7 +44,7 @@ export const planAgents = Effect.fnUntraced(function* (
   const known = [...list.peers, ...(yield* (yield* Membership).members)]
   const addressOf = (agent: string) =>
     known.find(({ address, id }) => id === agent && address !== undefined)?.address
-  const isVoter = voterIds(list).includes(node)
+  const isVoter = leavesVote(list, node)
   const old = addressOf(node)
   // The list may know a dead voter by its id alone. Its successor then gets the port of this agent.
   const model = old ?? (isVoter ? addressOf(agents.part.self) : undefined)

@@ -60,8 +60,8 @@ export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted, survey: 
 /** Membership forgets a dead agent when all others restart. Their list still has it. */
 const knownAgents = (members: ReadonlyArray<Member>) =>
   PeerNetwork.useSync(({ agents }) => {
-    const { peers, voters } = agents.current().list
-    return [...new Set([...members, ...peers, ...voters].map(({ id }) => id))]
+    const { peers, recovery, voters } = agents.current().list
+    return [...new Set([...[...members, ...peers, ...voters].map(({ id }) => id), ...(recovery?.lost ?? [])])]
   })
 
 /** A name that only an engine's group knows cannot be drained. */

@@ -56,3 +56,24 @@ export const DecommissionsReport = Schema.Struct({
   ...head,
   operations: Schema.Array(Progress)
 })
+
+/** Asks to go on without the voters that do not respond. */
+export const QuorumRecoveryRequest = Schema.Struct({
+  lost: Schema.optional(Schema.Array(Schema.String)).annotate({
+    description: "The voters to give up, as a dry run returns them. The request is refused if others are gone."
+  }),
+  dryRun: Schema.optional(Schema.Boolean)
+})
+
+/** What a recovery of the agents' quorum would do, or has done. */
+export const QuorumRecoveryReport = Schema.Struct({
+  schema: Schema.Literal("quorum-recovery/v1"),
+  /** `unchanged`: an earlier request has recovered the quorum. */
+  state: Schema.Literals(["planned", "recovered", "unchanged"]),
+  /** The surviving voters, and the agents that get a vote once those have a leader. */
+  voters: Schema.Array(Schema.String),
+  lost: Schema.Array(Schema.String),
+  /** Absent until the survivors have elected one. */
+  leader: Schema.optional(Schema.String),
+  sentences: Schema.Array(Schema.String)
+})

@@ -7,7 +7,9 @@ import { Context, Duration, Effect, Layer, Option, Result, Schedule, Stream } fr
 
 import { arePeersProven } from "../../config/peerTrust.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { termFloor } from "../../runtime/agents/core/ownList.ts"
 import { isDraining } from "../../runtime/cluster/memberLabels.ts"
+import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import type { Overrides } from "./Overrides.ts"
@@ -73,9 +75,9 @@ const openDecisions = Effect.gen(function* () {
     return Result.fail(
       "agents without keys do not accept commands from each other; set membership.keys_file on all nodes"
     )
-  const built = yield* Layer.build(
-    Layer.provide(LeaderDecisions.layer, [note, Layer.succeed(Election, election)])
-  )
+  const { agents } = yield* PeerNetwork
+  const decisions = LeaderDecisions.layerFrom(() => termFloor(agents.current()))
+  const built = yield* Layer.build(Layer.provide(decisions, [note, Layer.succeed(Election, election)]))
   return Result.succeed(Context.get(built, Decisions))
 }).pipe(Effect.map((opened): Result.Result<Decisions["Service"], string> => opened))
 

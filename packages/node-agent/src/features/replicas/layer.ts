@@ -10,6 +10,8 @@ import { AgentFailed } from "../../AgentFailed.ts"
 import { MutationRefused } from "../../api/problems.ts"
 import { asOf } from "../../api/responses.ts"
 import { serve } from "../../api/Routes.ts"
+import { termFloor } from "../../runtime/agents/core/ownList.ts"
+import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
@@ -54,7 +56,10 @@ export const replicasLayer = (config: ReplicasConfig) =>
       const settings = yield* followSettings(config)
       const engine = yield* hostedEngine
       const host = checkedHost(yield* ReplicaHost, settings)
-      const ledger = yield* openLedger(join(yield* openStateFolder(config), "replicas.json"))
+      const { agents } = yield* PeerNetwork
+      const ledger = yield* openLedger(join(yield* openStateFolder(config), "replicas.json"), () =>
+        termFloor(agents.current())
+      )
       const { locateLeaders, observer } = yield* Groups
       const measureAt = yield* serveRoundTrips
       const nodes = yield* serveNode({ host, ledger, engine, observer, settings })

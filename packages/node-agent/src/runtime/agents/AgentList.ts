@@ -6,7 +6,10 @@ import { Schema } from "effect"
 export const AgentList = Schema.Struct({
   version: Schema.Natural,
   peers: Schema.Array(Schema.Struct({ id: NodeId, address: Schema.optional(Schema.String) })),
-  voters: Schema.Array(Schema.Struct({ id: NodeId, folder: Schema.optional(Schema.String) }))
+  voters: Schema.Array(Schema.Struct({ id: NodeId, folder: Schema.optional(Schema.String) })),
+  recovery: Schema.optional(
+    Schema.Struct({ term: Schema.Natural, lost: Schema.Array(NodeId), votersBefore: Schema.Natural })
+  )
 })
 
 /** What an agent tells the leader about itself. `folder` is absent unless it is meant to vote. */

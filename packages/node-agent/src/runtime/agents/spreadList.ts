@@ -1,4 +1,4 @@
-/** How a stored list of agents reaches every agent, and how an agent asks for its place in it. Nothing is sent until there is such a list. */
+/** How a stored list of agents reaches every agent, and how an agent asks for its place in it. Nothing is sent until there is such a list, or an agent fails. */
 import {
   type CallFailed,
   Heartbeats,
@@ -178,8 +178,13 @@ const keepInTouch = Effect.fnUntraced(function* (
   report: Effect.Effect<AgentReport, string>
 ) {
   const { intervalMillis } = yield* Heartbeats
-  const { members } = yield* Membership
-  if (!agents.part.joins) yield* Stream.runHead(Stream.filter(agents.changes, ({ list }) => list.version > 0))
+  const { changes, members } = yield* Membership
+  // Agents that seem to have failed may have stored a first list without this one.
+  const reasons = Stream.merge(
+    Stream.filter(agents.changes, ({ list }) => list.version > 0),
+    Stream.filter(changes, ({ member }) => member.state === "dead")
+  )
+  if (!agents.part.joins) yield* Stream.runHead(reasons)
   const listsAll = agents.config().membership.mode === "heartbeat"
   const round = Effect.gen(function* () {
     const own = agents.current()

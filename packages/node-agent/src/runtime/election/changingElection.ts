@@ -3,7 +3,7 @@ import { Election, LeadershipLost } from "@coterie/election"
 import { Context, Deferred, Effect, Exit, Layer, Scope, Stream, SubscriptionRef } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
-import type { OwnList } from "../agents/core/ownList.ts"
+import { type OwnList, termFloor } from "../agents/core/ownList.ts"
 import type { KeptAgents } from "../agents/keepList.ts"
 import type { ClusterServices } from "../cluster/startCluster.ts"
 
@@ -15,7 +15,10 @@ interface Role {
   readonly replaced: Deferred.Deferred<void>
 }
 
-/** A voter keeps its election over changes of the list, as it must remember to whom it has lent its vote. */
+/**
+ * A voter keeps its election over changes of the list, as it must remember to whom it has lent its vote. After a recovery it starts again, with
+ * a higher promise, and waits out that vote as after any restart.
+ */
 export const changingElection = (
   agents: KeptAgents,
   layerFor: (own: OwnList) => Layer.Layer<Election, AgentFailed, ClusterServices>
@@ -34,7 +37,8 @@ export const changingElection = (
       const role = yield* SubscriptionRef.make<Role>(yield* begin(agents.current()))
       const follow = Effect.fnUntraced(function* (own: OwnList) {
         const before = yield* SubscriptionRef.get(role)
-        if (own === before.own || (own.votes && before.own.votes)) return
+        const goesOn = own.votes && before.own.votes && termFloor(own) <= termFloor(before.own)
+        if (own === before.own || goesOn) return
         yield* Scope.close(before.scope, Exit.void)
         const next = Effect.suspend(() => begin(agents.current())).pipe(
           Effect.tapError(({ message }) => Effect.delay(Effect.logError(message), "5 seconds")),

@@ -23,7 +23,8 @@ export const timeLeaderless = Effect.fnUntraced(function* (election: Election["S
 
 /** Undefined while the agents have a leader, are still within the time of an election, or elect none. */
 export const missingLeader = Effect.fnUntraced(function* (gone: ReadonlyArray<{ readonly id: string }>) {
-  const config = (yield* PeerNetwork).agents.config()
+  const { agents } = yield* PeerNetwork
+  const config = agents.config()
   const { election, leaderlessMillis } = yield* AgentElection
   if (election === undefined) return undefined
   const { alive, needed, present } = yield* quorumNow(election)
@@ -36,6 +37,7 @@ export const missingLeader = Effect.fnUntraced(function* (gone: ReadonlyArray<{ 
     alive,
     needed,
     electsByStore: electsByStore(config),
-    missing: gone.map(({ id }) => id).filter((id) => hasVote(config, id))
+    missing: gone.map(({ id }) => id).filter((id) => hasVote(config, id)),
+    isRecoverable: agents.canChange && "decommission" in config
   } satisfies NoLeader
 })

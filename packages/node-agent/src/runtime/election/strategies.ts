@@ -9,6 +9,7 @@ import {
   layerSuspendClock,
   LeasedQuorumElection,
   type NoteFileFailed,
+  PromiseStore,
   type PromiseStoreFailed,
   QuorumElection,
   VotersNote,
@@ -22,7 +23,7 @@ import { Duration, Effect, Layer, Stream } from "effect"
 import { AgentFailed } from "../../AgentFailed.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { hasVote, votersOf } from "../../config/voters.ts"
-import { type OwnList, voterIds } from "../agents/core/ownList.ts"
+import { type OwnList, termFloor, voterIds } from "../agents/core/ownList.ts"
 import type { KeptAgents } from "../agents/keepList.ts"
 import { openStateFolder } from "../stateFolder.ts"
 import type { ElectionStrategy } from "./AgentElection.ts"
@@ -33,10 +34,10 @@ import { markFounder } from "./markFounder.ts"
 export const builtInStrategies = (agents: KeptAgents): Readonly<Record<string, ElectionStrategy>> => ({
   leased: {
     layer: (config) => {
-      const layerFor = ({ list, version, votes }: OwnList) =>
-        votes
-          ? Layer.provide(leased(config), changingVoters(agents))
-          : followed(agents.config(), agents.part.joins && version === 0 ? undefined : list.version)
+      const layerFor = (own: OwnList) =>
+        own.votes
+          ? Layer.provide(leased(config, termFloor(own)), changingVoters(agents))
+          : followed(agents.config(), agents.part.joins && own.version === 0 ? undefined : own.list.version)
       return agents.canChange
         ? Layer.provideMerge(markFounder(agents), changingElection(agents, layerFor))
         : layerFor(agents.current())
@@ -95,7 +96,7 @@ const followed = (config: RuntimeConfig, listVersion: number | undefined) => {
   )
 }
 
-const leased = (config: RuntimeConfig) => {
+const leased = (config: RuntimeConfig, floor: number) => {
   const { cooldown, lease } = config.election
   return LeasedQuorumElection.layer({
     cooldown,
@@ -104,13 +105,28 @@ const leased = (config: RuntimeConfig) => {
     defer: Duration.times(config.membership.interval, 0.5)
   }).pipe(
     Layer.provide(HeartbeatLeaseTransport.layer),
-    Layer.provide(Layer.unwrap(Effect.map(openStateFolder(config), promiseIn))),
+    Layer.provide(promiseAtLeast(floor)),
+    Layer.provide(storedPromise(config)),
     Layer.provide(layerSuspendClock),
     Layer.catchTag("PromiseStoreFailed", (failure) => Layer.effectContext(damaged(failure)))
   )
 }
 
-const promiseIn = (folder: string) => FilePromiseStore.layer(join(folder, "promise.json"))
+/** The highest term for which this agent has voted. */
+export const storedPromise = (config: RuntimeConfig): Layer.Layer<PromiseStore, AgentFailed> =>
+  Layer.unwrap(
+    Effect.map(openStateFolder(config), (folder) => FilePromiseStore.layer(join(folder, "promise.json")))
+  )
+
+/** The floor needs no saving, because it is on disk with the list. */
+const promiseAtLeast = (floor: number) =>
+  Layer.effect(
+    PromiseStore,
+    PromiseStore.useSync((store) => ({
+      ...store,
+      load: Effect.map(store.load, (promised) => Math.max(promised, floor))
+    }))
+  )
 
 /** The file must not simply be deleted: a node that forgot its promise could help to elect a second leader. */
 const damaged = ({ message }: PromiseStoreFailed) =>

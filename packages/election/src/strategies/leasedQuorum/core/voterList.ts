@@ -10,6 +10,8 @@
  * 6. The first list names no directory for a voter that was unreachable. That vote stays with the founder: the directory that has voted for a
  *    leader of the configured list, and so holds all that the voter has promised. An empty directory cannot become a founder later, because
  *    the configured list elects nobody once a majority has left it. The next change names the founder's directory.
+ * 7. When a majority is lost for good, an operator may store a list of the survivors without a leader. Its version, and the promise of every voter
+ *    under it, leap past all that the lost voters can reach. Until those hear of the list, they can still elect a leader among themselves.
  */
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 

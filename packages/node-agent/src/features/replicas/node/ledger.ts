@@ -39,8 +39,8 @@ export interface Ledger {
   update(change: Change): Effect.Effect<void, string>
 }
 
-/** Fails if the file is unreadable: without its token, a deposed coordinator could delete data. */
-export const openLedger = Effect.fnUntraced(function* (path: string) {
+/** Fails if the file is unreadable: without its token, a deposed coordinator could delete data. Tokens below `floor` are refused too. */
+export const openLedger = Effect.fnUntraced(function* (path: string, floor: () => number = () => 0) {
   let content = yield* Effect.tryPromise(() => readFile(path, "utf8").catch(emptyIfMissing)).pipe(
     Effect.flatMap(Schema.decodeUnknownEffect(Schema.fromJsonString(Content))),
     Effect.mapError(
@@ -71,7 +71,12 @@ export const openLedger = Effect.fnUntraced(function* (path: string) {
   return {
     records: () => Struct.omit(content, ["schema", "starts", "token"]),
     starts: () => content.starts ?? [],
-    admit: (token, change) => withLock(() => admit(token, change)),
+    admit: (token, change) =>
+      withLock(() =>
+        token < floor()
+          ? Effect.fail("the coordinator was elected by voters that coterie recover-quorum has given up")
+          : admit(token, change)
+      ),
     update: (change) => withLock(() => admit(content.token, change))
   } satisfies Ledger
 })

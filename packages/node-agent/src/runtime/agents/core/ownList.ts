@@ -7,9 +7,19 @@ export interface Peer {
   readonly address?: string | undefined
 }
 
+/** The latest `coterie recover-quorum`. Every later list keeps it. */
+interface Recovery {
+  /** All later terms are above this one, and the lost voters reach none as high. */
+  readonly term: number
+  /** The voters that it has taken out. */
+  readonly lost: ReadonlyArray<string>
+  readonly votersBefore: number
+}
+
 /** The agents' peers and voters. Version 0 is the list of a configuration. Without an election by votes there are no voters. */
 export interface AgentList extends VoterList {
   readonly peers: ReadonlyArray<Peer>
+  readonly recovery?: Recovery | undefined
 }
 
 /** What an agent keeps on disk, once the list has begun to change. */
@@ -43,6 +53,19 @@ export interface OwnList {
 }
 
 export const voterIds = ({ voters }: VoterList): ReadonlyArray<string> => voters.map(({ id }) => id)
+
+/** Fencing tokens below this one belong to leaders from before a recovery. */
+export const termFloor = ({ list }: OwnList): number => list.recovery?.term ?? 0
+
+/** The nodes that have lost their vote in a recovery, until the voters are as many as before it. */
+export const stillLost = (list: AgentList): ReadonlyArray<string> =>
+  list.recovery === undefined || list.voters.length >= list.recovery.votersBefore
+    ? []
+    : list.recovery.lost.filter((id) => !voterIds(list).includes(id))
+
+/** Whether a node's replacement gets a vote. */
+export const leavesVote = (list: AgentList, node: string): boolean =>
+  [...voterIds(list), ...stillLost(list)].includes(node)
 
 const haveSameVoters = (one: AgentList, other: AgentList): boolean =>
   voterIds(one).toSorted().join(" ") === voterIds(other).toSorted().join(" ")

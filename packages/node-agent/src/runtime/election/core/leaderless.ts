@@ -16,6 +16,8 @@ export interface NoLeader {
   readonly electsByStore?: boolean
   /** Voters that are gone. */
   readonly missing: ReadonlyArray<string>
+  /** Whether `coterie recover-quorum` works with these agents. */
+  readonly isRecoverable?: boolean
 }
 
 /** Any `count` of the names: "n2 or n3", "2 of n2, n3 and n4", or "n2 and n3" if all are needed. */
@@ -27,7 +29,7 @@ const someOf = (names: ReadonlyArray<string>, count: number): string => {
 const inquire = "run coterie why leader, which shows what each voter is waiting for"
 
 const explain = (
-  { alive, electsByStore = false, missing, needed }: NoLeader,
+  { alive, electsByStore = false, isRecoverable = false, missing, needed }: NoLeader,
   running: ReadonlyArray<{ readonly id: string }>
 ) => {
   if (electsByStore && alive < needed)
@@ -39,9 +41,12 @@ const explain = (
   const stopped = missing.filter((voter) => running.every(({ id }) => id !== voter))
   const count = needed - alive - (missing.length - stopped.length)
   if (count <= 0) return undefined
+  const orRecover = isRecoverable
+    ? `; if ${stopped.length === 1 ? "it is" : "they are"} gone for good, run coterie recover-quorum`
+    : ""
   return {
     why: `as ${alive} of them ${alive === 1 ? "answers" : "answer"} and ${needed} are needed`,
-    remedy: stopped.length === 0 ? inquire : `start ${someOf(stopped, count)}`
+    remedy: stopped.length === 0 ? inquire : `start ${someOf(stopped, count)}${orRecover}`
   }
 }
 
@@ -65,6 +70,6 @@ export const noLeaderRule = rule({
       "The agents have no leader, so they neither balance nor accept drains, pins and decommissions. The engine keeps serving.",
     seen: "Fewer than a majority of the voters respond, the lease store fails, or an election takes longer than a lease and three heartbeats.",
     remedy:
-      "Start the missing agents, or fix the lease store. `coterie why leader` shows what each voter is waiting for."
+      "Start the missing agents, or fix the lease store. `coterie why leader` shows what each voter is waiting for. If most voters are gone for good, run `coterie recover-quorum`."
   }
 })

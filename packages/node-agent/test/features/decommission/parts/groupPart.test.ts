@@ -18,7 +18,7 @@ const members = ["n1", "n2", "n3", "n4"].map((name) => ({
 const delegateAt = (leadership) => {
   const noted = []
   const delegate = {
-    fence: makeFence({ leadership: Effect.succeed(leadership) }),
+    fence: makeFence({ leadership: Effect.succeed(leadership) }, () => 0),
     readEngines: Effect.succeed([]),
     observer: {
       noteHandOver: (one) => Effect.sync(() => (noted.push(one), () => Effect.sync(() => noted.pop())))
