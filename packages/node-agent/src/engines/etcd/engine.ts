@@ -37,7 +37,14 @@ export const etcd = defineEngine({
       Effect.flatMap(sessionLayer, ({ answersOverGrpc }) => answersOverGrpc(engine, timeout)),
     explainSilence: (engine, timeout) =>
       Effect.flatMap(sessionLayer, ({ explainSilence }) => explainSilence(engine, timeout)),
-    configFor: (url, access) => ({ url, ...access })
+    configFor: (url, access) => ({ url, ...access }),
+    profileFlags: (tls) => [
+      // Without compaction, a group grows until it refuses writes.
+      "--auto-compaction-retention=1h",
+      ...["--", "--peer-"].flatMap((prefix) =>
+        (tls ? [`cert-file=${tls.cert}`, `key-file=${tls.key}`, `trusted-ca-file=${tls.ca}`, "client-cert-auth"] : []).map((flag) => prefix + flag)
+      )
+    ]
   },
   diagnosis: Effect.map(sessionLayer, ({ diagnosis }) => diagnosis),
   open: (engine, key, options) => Effect.flatMap(sessionLayer, ({ open }) => open(engine, key, options)),

@@ -21,6 +21,10 @@ export const rqlite = defineEngine({
     peerPort: { name: "Raft", offset: 1 },
     recognize: (answer, isSecure) => (/^x-rqlite-version:/im.test(answer) ? { isSecure } : undefined),
     configFor: (url, access) => ({ url, ...access }),
+    profileFlags: (tls) =>
+      ["-http-", "-node-"].flatMap((prefix) =>
+        (tls ? [`cert=${tls.cert}`, `key=${tls.key}`, `ca-cert=${tls.ca}`, "verify-client"] : []).map((flag) => prefix + flag)
+      ),
     rights: "the permissions status and ready"
   },
   diagnosis: Effect.map(sessionLayer, ({ diagnosis }) => diagnosis),

@@ -24,18 +24,13 @@ export const keysFile = "coterie.keys"
 export const schemaFile = "coterie.schema.json"
 
 /** JSON's strings are valid in YAML, whatever they hold. */
-const quoted = (text: string): string => JSON.stringify(text)
+export const quoted = (text: string): string => JSON.stringify(text)
 
 /** A short, commented file. It advises, and moves nothing. */
 export const configText = ({ backendAt, cluster, kind, places, settings }: Fleet, own: AgentPlace): string =>
   [
-    `# yaml-language-server: $schema=${schemaFile}`,
-    "# `coterie config show -c FILE` lists every key, and `coterie reload` applies a change.",
-    `cluster: ${quoted(cluster)}`,
-    `node: { id: ${quoted(own.id)} }`,
-    `api: { ops: "127.0.0.1:${own.apiPort}" } # commands, probes and metrics`,
-    `peer: { listen: ${quoted(`${listenHost(own.host)}:${own.peerPort}`)} } # the other agents connect here, over TCP`,
-    ...membershipLines(places),
+    ...commonLines(cluster, own, [`api: { ops: "127.0.0.1:${own.apiPort}" } # commands, probes and metrics`]),
+    ...membershipLines(places, places.length > meshPeersMax ? 5 : undefined),
     "backend: # the node that this agent looks after",
     `  kind: ${kind}`,
     ...entries(backendAt(own.url)).map((entry) => `  ${entry}`),
@@ -43,26 +38,37 @@ export const configText = ({ backendAt, cluster, kind, places, settings }: Fleet
     ""
   ].join("\n")
 
+/** The lines that begin every file. */
+export const commonLines = (cluster: string, own: AgentPlace, api: ReadonlyArray<string>): ReadonlyArray<string> => [
+  `# yaml-language-server: $schema=${schemaFile}`,
+  "# `coterie config show -c FILE` lists every key, and `coterie reload` applies a change.",
+  `cluster: ${quoted(cluster)}`,
+  `node: { id: ${quoted(own.id)} }`,
+  ...api,
+  `peer: { listen: ${quoted(`${listenHost(own.host)}:${own.peerPort}`)} } # the other agents connect here, over TCP`
+]
+
 /** A name may resolve to loopback on its own machine, so the agent listens on every address. */
-const listenHost = (host: string): string => {
+export const listenHost = (host: string): string => {
   if (isIP(bare(host)) !== 0) return host
   return isLocal(host) ? "127.0.0.1" : "0.0.0.0"
 }
 
-const membershipLines = (places: ReadonlyArray<AgentPlace>): ReadonlyArray<string> => {
-  const isLong = places.length > meshPeersMax
+/** Without `voterCount`, every agent votes. */
+export const membershipLines = (places: ReadonlyArray<AgentPlace>, voterCount: number | undefined): ReadonlyArray<string> => {
+  const namesVoters = voterCount !== undefined
   // One for each host first, so that the loss of a host costs few votes.
-  const voters = places.toSorted((a, b) => a.apiPort - b.apiPort).slice(0, 5)
+  const voters = places.toSorted((a, b) => a.apiPort - b.apiPort).slice(0, voterCount)
   return [
     "membership:",
-    ...(isLong ? ["  mode: heartbeat"] : []),
+    ...(namesVoters ? ["  mode: heartbeat"] : []),
     `  keys_file: ${keysFile} # secret; the same file for every agent`,
     "  peers: # the same list for every agent",
     ...places.map(
       ({ host, id, peerPort }) =>
         `    - { id: ${quoted(id)}, address: ${quoted(`http://${host}:${peerPort}`)} }`
     ),
-    ...(isLong ? [`election: { voters: [${voters.map(({ id }) => quoted(id)).join(", ")}] }`] : [])
+    ...(namesVoters ? [`election: { voters: [${voters.map(({ id }) => quoted(id)).join(", ")}] }`] : [])
   ]
 }
 

@@ -2,7 +2,7 @@ import { Argument, type Command, Flag } from "effect/cli"
 
 import { onOff } from "../../cli/onOff.ts"
 import { identifier } from "../../config/configValues.ts"
-import { addressFlags } from "../../direct/contact/flags.ts"
+import { addressFlags, textFlag } from "../../direct/contact/flags.ts"
 
 const folder = Flag.String("folder").pipe(
   Flag.withAlias("directory"),
@@ -34,6 +34,23 @@ export const initFlags = {
       (port) => `expected 1 to 64000, got ${port}`
     )
   ),
+  platform: textFlag(
+    "platform",
+    "ENGINE",
+    "Write the files for a new platform, whose agents run the replicas of etcd or rqlite; --tls-ca, --tls-cert and --tls-key then name files on its machines"
+  ),
+  nodes: Flag.String("node").pipe(
+    Flag.withMetavar("ID=HOST"),
+    Flag.withDescription("With --platform: a machine; repeat it for each, at least three times"),
+    Flag.atLeast(0)
+  ),
+  program: textFlag("program", "PATH", "With --platform: the engine's program (default: its usual name, on PATH)"),
+  replicaDirectory: textFlag(
+    "replica-directory",
+    "DIRECTORY",
+    "With --platform: where replicas keep their data (default /var/lib/coterie/replicas)"
+  ),
+  replicaPorts: textFlag("replica-ports", "RANGE", "With --platform: the ports for replicas (default 20000-29999)"),
   ...addressFlags
 }
 
@@ -52,6 +69,9 @@ export const joinFlags = {
     Flag.withDescription("An agent of the cluster, or the new one; repeat it for each"),
     Flag.atLeast(0)
   ),
+  like: textFlag("like", "FILE", "Copy this file of another agent, with the new id and addresses; needs --host"),
+  host: textFlag("host", "HOST", "With --like: the new machine's IP address or host name"),
+  isVoter: onOff("voter", "With --like: give the agent a vote, although the file names its election.voters"),
   folder
 }
 

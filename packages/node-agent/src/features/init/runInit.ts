@@ -49,6 +49,8 @@ const needsTcp = "agents reach an engine over TCP; give HOST:PORT in place of th
 /** Writes the files, and prints the next step. */
 export const runInit = Effect.fnUntraced(
   function* (features: ReadonlyArray<Feature>, flags: InitFlags) {
+    if (flags.nodes.length > 0 || [flags.program, flags.replicaDirectory, flags.replicaPorts].some(Option.isSome))
+      return yield* usageError("--node, --program, --replica-directory and --replica-ports need --platform ENGINE")
     const { endpoints } = yield* readEndpoints(features, flags)
     if (endpoints.targets.some(isSocket)) return yield* usageError(needsTcp)
     const contact = yield* atAnyMember(endpoints, Effect.succeed)
@@ -63,7 +65,7 @@ export const runInit = Effect.fnUntraced(
       cluster: Option.getOrElse(flags.cluster, () => kind.name),
       kind: kind.name,
       backendAt: (url: string) => kind.address.configFor(url, access, contact.urls),
-      settings: [...replaceLines(features, flags), ...(advice?.settings ?? [])],
+      settings: [...replaceLines(features, flags.allowsReplace), ...(advice?.settings ?? [])],
       places
     }
     const inFolder = (file: NewFile): NewFile => ({ ...file, path: join(flags.folder, file.path) })
@@ -74,10 +76,6 @@ export const runInit = Effect.fnUntraced(
       ...shared,
       inFolder({ path: schemaFile, text: jsonSchemaText(configSchema(features)) })
     ])
-    const earlier = yield* earlierState(
-      fleet.cluster,
-      places.map(({ id }) => id)
-    )
     const report = {
       schema: "init/v1",
       engine: kind.name,
@@ -95,11 +93,7 @@ export const runInit = Effect.fnUntraced(
               `only the first ${agentsMax} of ${members.length} members have an agent; more need SWIM (membership.seeds)`
             ]
           : []),
-        ...(earlier === undefined
-          ? []
-          : [
-              `the new agents would take over the voters and drains of earlier ones, from ${earlier}; delete that directory if those agents are gone for good, or else choose another --cluster`
-            ]),
+        ...(yield* earlierStateNotes(fleet.cluster, places)),
         ...notes
       ]
     } as const
@@ -109,8 +103,20 @@ export const runInit = Effect.fnUntraced(
   Effect.provideService(References.MinimumLogLevel, "None")
 )
 
+/** Warns if agents with these names have run on this machine. */
+export const earlierStateNotes = (cluster: string, places: ReadonlyArray<{ readonly id: string }>) =>
+  Effect.map(
+    earlierState(cluster, places.map(({ id }) => id)),
+    (earlier) =>
+      earlier === undefined
+        ? []
+        : [
+            `the new agents would take over the voters and drains of earlier ones, from ${earlier}; delete that directory if those agents are gone for good, or else choose another --cluster`
+          ]
+  )
+
 /** An agent without the feature `locality` would refuse its section. */
-const leaderAdvice = (features: ReadonlyArray<Feature>): InitAdvice | undefined =>
+export const leaderAdvice = (features: ReadonlyArray<Feature>): InitAdvice | undefined =>
   features.some(({ config = {} }) => "locality" in config)
     ? {
         settings: [
@@ -121,9 +127,10 @@ const leaderAdvice = (features: ReadonlyArray<Feature>): InitAdvice | undefined 
       }
     : undefined
 
-const replaceLines = (
+/** Likewise for the feature `decommission`. */
+export const replaceLines = (
   features: ReadonlyArray<Feature>,
-  { allowsReplace }: InitFlags
+  allowsReplace: boolean
 ): ReadonlyArray<string> =>
   features.some(({ config = {} }) => "decommission" in config)
     ? [

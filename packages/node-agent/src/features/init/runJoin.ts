@@ -2,15 +2,15 @@
 import { join } from "node:path"
 
 import { shellLine } from "@coterie/election/rules"
-import { Effect, Predicate, Schema } from "effect"
+import { Effect, Option, Schema } from "effect"
 import { Document } from "yaml"
 
-import { usageError } from "../../cli/exit.ts"
 import { printReport } from "../../cli/print/output.ts"
 import { configSchema } from "../../config/configSchema.ts"
-import { configFromCode } from "../../config/loadConfig.ts"
 import { shapeAt } from "../../config/sources/schemaKeys.ts"
 import type { Feature } from "../../Feature.ts"
+import { checkWritten, split, usage } from "./checkInput.ts"
+import { copyModel } from "./copyModel.ts"
 import type { JoinFlags } from "./flags.ts"
 import { writeAll } from "./writeAll.ts"
 
@@ -20,21 +20,21 @@ const JoinReport = Schema.Struct({
   file: Schema.String
 })
 
-const usage = (detail: string) => usageError(`${detail}; no file was written`)
-
-/** Splits at the first equals sign. */
-const split = (text: string) => {
-  const [name = "", ...rest] = text.split("=")
-  return [name, rest.length === 0 ? undefined : rest.join("=")] as const
+const emptyDocument = (): Document => {
+  const document = new Document({})
+  document.commentBefore =
+    " `coterie config show -c FILE` lists every key, and `coterie reload` applies a change."
+  return document
 }
 
 /** Checks the settings, writes the file, and prints the next step. */
 export const runJoin = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, flags: JoinFlags) {
   const { folder, id } = flags
   const schema = configSchema(features)
-  const document = new Document({})
-  document.commentBefore =
-    " `coterie config show -c FILE` lists every key, and `coterie reload` applies a change."
+  if (Option.isNone(flags.like) && (Option.isSome(flags.host) || flags.isVoter))
+    return yield* usage("--host and --voter need --like FILE")
+  const model = Option.isSome(flags.like) ? yield* copyModel(flags.like.value, flags) : undefined
+  const document = model?.document ?? emptyDocument()
   document.setIn(["node", "id"], id)
   for (const [key, value] of flags.settings.map(split)) {
     const path = key.split(".").map((part) => (/^\d{1,2}$/.test(part) ? Number(part) : part))
@@ -51,12 +51,10 @@ export const runJoin = Effect.fnUntraced(function* (features: ReadonlyArray<Feat
   const peers = flags.peers
     .map(split)
     .map(([peer, address]) => (address === undefined ? { id: peer } : { id: peer, address }))
-  document.setIn(["membership", "peers"], peers)
+  const copied = model?.peers.filter((one) => peers.every((peer) => peer.id !== one.id)) ?? []
+  document.setIn(["membership", "peers"], [...copied, ...peers])
   document.setIn(["membership", "join"], true)
-  const written: unknown = document.toJS()
-  yield* Effect.mapError(configFromCode(schema, Predicate.isObject(written) ? written : {}), ({ problems }) =>
-    usage(problems.join("; "))
-  )
+  yield* checkWritten(schema, document.toJS())
   const file = join(folder, `coterie-${encodeURIComponent(id)}.yaml`)
   yield* writeAll([{ path: file, text: document.toString() }])
   yield* printReport(JoinReport, { schema: "join/v1", id, file }, () => [

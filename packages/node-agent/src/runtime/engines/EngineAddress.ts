@@ -19,6 +19,13 @@ export interface Recognized {
   readonly mayBeOtherPort?: boolean | undefined
 }
 
+/** The absolute paths of a CA, and of a machine's certificate and key. */
+export interface TlsFiles {
+  readonly ca: string
+  readonly cert: string
+  readonly key: string
+}
+
 /** What `init` writes and prints for an engine. */
 export interface InitAdvice {
   /** Lines of YAML that end each file. */
@@ -85,4 +92,6 @@ export interface EngineAddress<Values = object> {
   readonly loginHint?: string
   /** Default: `locality` in the mode `advise` for an engine with groups, and nothing for any other. */
   readonly advice?: InitAdvice
+  /** The flags of the profile that `init --platform` writes. With `tls`, clients and peers need a certificate of its CA. */
+  profileFlags?(tls: TlsFiles | undefined): ReadonlyArray<string>
 }

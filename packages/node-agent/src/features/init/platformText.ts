@@ -1,0 +1,66 @@
+/** The text of the configuration of one machine of a new platform. */
+import { isIPv6 } from "node:net"
+
+import type { TlsFiles } from "../../runtime/engines/EngineAddress.ts"
+import { commonLines, membershipLines, quoted } from "./configText.ts"
+import type { AgentPlace } from "./core/agentPlaces.ts"
+import { bare, isLocal } from "./findMembers.ts"
+
+/** What the files of all machines share. */
+export interface Platform {
+  readonly cluster: string
+  readonly kind: string
+  readonly places: ReadonlyArray<AgentPlace>
+  readonly directory: string
+  readonly ports: string
+  readonly program: string | undefined
+  readonly flags: ReadonlyArray<string>
+  readonly tls: TlsFiles | undefined
+  /** The lines that end each file. */
+  readonly settings: ReadonlyArray<string>
+}
+
+/** The hashes of the API's tokens. */
+export const tokensFile = "coterie.tokens"
+
+export const platformText = (platform: Platform, own: AgentPlace): string => {
+  const { cluster, kind, places, settings, tls } = platform
+  return [
+    ...commonLines(cluster, own, apiLines(own, tls)),
+    // Named voters let further machines join without a vote.
+    ...membershipLines(places, places.length < 5 ? 3 : 5),
+    "backend: # the engine of the replicas, and how the agents connect to them",
+    `  kind: ${kind}`,
+    ...(tls ? [`  tls: { ca: ${quoted(tls.ca)}, cert: ${quoted(tls.cert)}, key: ${quoted(tls.key)} }`] : []),
+    ...replicasLines(platform, own),
+    ...settings,
+    ""
+  ].join("\n")
+}
+
+/** Tokens must not cross the network in plain text, so the API stays on loopback without a certificate. */
+const apiLines = ({ apiPort, host }: AgentPlace, tls: TlsFiles | undefined): ReadonlyArray<string> => {
+  const everywhere = isIPv6(bare(host)) ? "[::]" : "0.0.0.0"
+  const listens = tls === undefined ? "127.0.0.1" : isLocal(host) ? host : everywhere
+  return [
+    "api: # commands, probes and metrics",
+    `  ops: "${listens}:${apiPort}"`,
+    `  tokens_file: ${tokensFile} # callers on other machines need a token`,
+    ...(tls ? [`  tls: { cert: ${quoted(tls.cert)}, key: ${quoted(tls.key)} }`] : [])
+  ]
+}
+
+const replicasLines = (
+  { directory, flags, ports, program }: Platform,
+  { host, id }: AgentPlace
+): ReadonlyArray<string> => [
+  "replicas:",
+  "  mode: act # the agents create, repair and move replicas",
+  // Nodes on loopback addresses share one disk.
+  `  host: { directory: ${quoted(isLocal(host) ? `${directory}/${id}` : directory)}, ports: ${quoted(ports)} }`,
+  "  profiles: # after a change, run `coterie reload` on each machine, and then `coterie restart` once",
+  "    default:",
+  ...(program === undefined ? [] : [`      program: ${quoted(program)}`]),
+  flags.length === 0 ? "      flags: []" : "      flags:",
+  ...flags.map((flag) => `        - ${quoted(flag)}`)
+]

@@ -1,0 +1,84 @@
+import { readdir, readFile, stat } from "node:fs/promises"
+import { join } from "node:path"
+
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+import { parse } from "yaml"
+
+import { hashToken } from "../../../src/config/files/apiTokens.ts"
+import { callProgram } from "../../cli/callProgram.ts"
+import { temporaryFolder } from "../../temporaryFolder.ts"
+
+const three = "--node n1=10.0.0.1 --node n2=db2.example --node n3=fd00::3"
+const tls = "--tls-ca /pki/ca.pem --tls-cert /pki/node.pem --tls-key /pki/node.key"
+
+const inFolder = (test: (tools) => Promise<void>) =>
+  Effect.flatMap(temporaryFolder, (folder) => {
+    const text = (name: string) => readFile(join(folder, name), "utf8")
+    const run = (line: string) => callProgram(`${line} --folder ${folder}`)
+    const config = async (id: string) => parse(await text(`coterie-${id}.yaml`))
+    return Effect.promise(() => test({ config, folder, run, text }))
+  })
+
+it.live("init --platform writes files that an agent accepts, and a token that they know", () =>
+  inFolder(async ({ config, folder, run, text }) => {
+    assert.match((await run(`init --platform etcd ${three}`)).out, /the replicas have no TLS/)
+    for (const id of ["n1", "n2", "n3"]) {
+      const { code, err } = await callProgram(`config check -c ${folder}/coterie-${id}.yaml`)
+      assert.strictEqual(code, 0, err)
+    }
+    const { api, decommission, replicas } = await config("n2")
+    assert.deepStrictEqual([api.ops, decommission.enabled, replicas.mode], ["127.0.0.1:7480", true, "act"])
+    assert.deepStrictEqual(replicas.profiles.default.flags, ["--auto-compaction-retention=1h"])
+    assert.include(await text("coterie.tokens"), hashToken((await text("operator.token")).trim()))
+    assert.strictEqual((await stat(join(folder, "operator.token"))).mode & 0o777, 0o600)
+    assert.match((await run(`init --platform etcd ${three}`)).err, /already exist/)
+  })
+)
+
+it.live("join --like moves a file to a new machine, which votes only if asked to", () =>
+  inFolder(async ({ config, folder, run }) => {
+    await run(`init --platform rqlite ${three} ${tls}`)
+    const like = `--like ${folder}/coterie-n1.yaml`
+    await run(`join n4 ${like} --host 10.0.0.4 node.zone=b`)
+    await run(`join n5 ${like} --host db5.example --voter`)
+    const [n1, n4, n5] = await Promise.all(["n1", "n4", "n5"].map(config))
+    assert.include(n1.replicas.profiles.default.flags, "-node-ca-cert=/pki/ca.pem")
+    assert.deepStrictEqual(n4, {
+      ...n1,
+      node: { id: "n4", zone: "b" },
+      peer: { listen: "10.0.0.4:7481" },
+      membership: {
+        ...n1.membership,
+        peers: [...n1.membership.peers, { id: "n4", address: "http://10.0.0.4:7481" }],
+        join: true
+      }
+    })
+    assert.deepStrictEqual(n5.election.voters, ["n1", "n2", "n3", "n5"])
+    assert.match((await run(`join n6 ${like} --host db2.example`)).err, /n2 has the host db2.example/)
+  })
+)
+
+it.live.each([
+  [`init --platform nats ${three}`, "must be etcd or rqlite"],
+  ["init --platform etcd --node n1=10.0.0.1", "at least three machines"],
+  [`init --platform etcd ${three} --node n4`, "expected --node ID=HOST"],
+  [`init --platform etcd ${three} --node n4=10.0.0.4:2379`, "without a port"],
+  [`init --platform etcd ${three} --node n4=10.0.0.1`, "two nodes have the host"],
+  [`init --platform etcd ${three} --node n4=127.0.0.1`, "cannot reach a loopback address"],
+  [`init --platform etcd ${three} --node N1=10.0.0.4`, "distinct ids"],
+  [`init --platform etcd ${three} --tls-ca /ca.pem`, "together"],
+  [`init --platform etcd ${three} ${tls.replace("/pki/ca", "ca")}`, "absolute path"],
+  [`init --platform etcd ${three} --replica-ports 80-81`, "replicas.host.ports"],
+  [`init --platform etcd ${three} 127.0.0.1:1`, "contacts no engine"],
+  [`init ${three}`, "need --platform"],
+  ["join n4 --host 10.0.0.4", "need --like"],
+  ["join n4 --like missing.yaml", "needs --host"],
+  ["join n4 --like missing.yaml --host 10.0.0.4", "missing.yaml"]
+])("%s is refused, and writes nothing", ([line, reason]) =>
+  inFolder(async ({ folder, run }) => {
+    const { code, err } = await run(line)
+    assert.include(err, reason)
+    assert.deepStrictEqual([code, await readdir(folder)], [2, []])
+  })
+)
