@@ -4,7 +4,13 @@ import { HttpApiEndpoint, HttpApiError, HttpApiGroup, OpenApi } from "effect/htt
 
 import { describe } from "../../api/parameters.ts"
 import { LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
-import { DecommissionReport, DecommissionRequest, DecommissionsReport, QuorumRecoveryReport, QuorumRecoveryRequest } from "./responses.ts"
+import {
+  DecommissionReport,
+  DecommissionRequest,
+  DecommissionsReport,
+  QuorumRecoveryReport,
+  QuorumRecoveryRequest
+} from "./responses.ts"
 
 /** The operation is not safe, or another one is in progress; nothing was changed. `detail` has a line for each blocker. */
 export class DecommissionRefused extends HttpApiError.Problem<DecommissionRefused>()("DecommissionRefused", {
@@ -57,7 +63,9 @@ export const QuorumGroup = HttpApiGroup.make("quorum")
       success: QuorumRecoveryReport,
       error: [MutationRefused, RecoveryRefused]
     }).annotateMerge(
-      describe("Make the surviving agents the only voters. It needs no leader, and is refused while there is one.")
+      describe(
+        "Make the surviving agents the only voters. It needs no leader, and is refused while there is one."
+      )
     )
   )
   .annotateMerge(OpenApi.annotations({ description: "The agents' own majority." }))

@@ -57,7 +57,10 @@ export const serveQuorumRecovery = Effect.fnUntraced(function* (isEnabled: () =>
     recover: Effect.fnUntraced(function* ({ payload }) {
       if (!hasVoters) return yield* refuse(noVoters)
       if (!isEnabled()) return yield* new MutationRefused({ detail: switchedOff })
-      return { schema: "quorum-recovery/v1" as const, ...(yield* lock.withPermit(recover(exchange, payload))) }
+      return {
+        schema: "quorum-recovery/v1" as const,
+        ...(yield* lock.withPermit(recover(exchange, payload)))
+      }
     })
   })
 })
@@ -89,7 +92,11 @@ const askSurvivors = Effect.gen(function* () {
   const own = { agent: self, value: yield* Effect.mapError(standing, refuse) }
   const survivors = [own, ...answers].map(({ agent, value }): Survivor => {
     const member = members.find(({ id }) => id === agent)
-    const known = { id: agent, address: member?.address, isDraining: member !== undefined && isDraining(member) }
+    const known = {
+      id: agent,
+      address: member?.address,
+      isDraining: member !== undefined && isDraining(member)
+    }
     return Object.assign(known, value)
   })
   return { self, living, survivors }
@@ -105,7 +112,13 @@ const recover = Effect.fnUntraced(function* (
   if ("recovered" in plan) {
     const [voters, lost] = [voterIds(plan.recovered), stillLost(plan.recovered)]
     const sentences = ["the agents have already recovered their quorum; nothing was changed"]
-    return { state: "unchanged", voters, lost, leader: (yield* leadership).leader, sentences } satisfies Report
+    return {
+      state: "unchanged",
+      voters,
+      lost,
+      leader: (yield* leadership).leader,
+      sentences
+    } satisfies Report
   }
   const { appointees, keepers, lost } = plan
   const voters = [...keepers.map(({ id }) => id), ...appointees]

@@ -44,6 +44,7 @@ import { makeLastReports } from "./readings/lastReports.ts"
 import { readPlatform } from "./readings/readPlatform.ts"
 import { Replicas } from "./Replicas.ts"
 import type { GroupChange } from "./responses.ts"
+import { serveRestarts } from "./restart/serveRestarts.ts"
 import { replicasStatus } from "./status.ts"
 
 /** The last round. A sentence while this agent coordinates and has none; undefined while it does not coordinate. */
@@ -75,6 +76,7 @@ export const replicasLayer = (config: ReplicasConfig) =>
       )
       yield* serveRoutes(coordinator)
       const { endpoints } = yield* serveGroupList(coordinator, nodes, reportOf)
+      yield* serveRestarts(host)
       yield* showStatus(coordinator, () => state)
       yield* holdDrains(coordinator)
       yield* (yield* Turns).register(Effect.sync(() => unfinishedMoves(state)))

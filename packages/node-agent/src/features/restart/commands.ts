@@ -18,7 +18,7 @@ export const restartCommand = (features: ReadonlyArray<Feature>) =>
       words: Argument.String("word").pipe(
         Argument.withMetavar("NODE... -- COMMAND"),
         Argument.withDescription(
-          "The nodes to restart (default: all), and the command that restarts one node. The command runs on this machine, without a shell; {node}, {host}, {zone}, {port} and {agent} are filled in"
+          "The nodes to restart (default: all), and the command that restarts one node. The command runs on this machine, without a shell; {node}, {host}, {zone}, {port} and {agent} are filled in. On a platform, leave it out to restart the replicas whose profile has changed"
         ),
         Argument.atLeast(0)
       ),
@@ -59,14 +59,15 @@ export const restartCommand = (features: ReadonlyArray<Feature>) =>
   ).pipe(
     withHelp({
       description: "Restart the engine's nodes one at a time, with your command",
-      usage: "[NODE...] [flags] -- COMMAND...",
+      usage: "[NODE...] [flags] [-- COMMAND...]",
       uses: changeFlags,
       examples: {
         "coterie restart --engine 10.0.0.1:2379 -- ssh {host} sudo systemctl restart etcd":
           "Restart every member, without agents",
         "coterie restart --dry-run -- ssh {host} sudo systemctl restart etcd":
           "Ask the agents, and only print the order and the commands",
-        "coterie restart n2 n3 -- docker restart {node}": "Restart two nodes"
+        "coterie restart n2 n3 -- docker restart {node}": "Restart two nodes",
+        "coterie restart": "On a platform, apply a changed profile to all replicas"
       }
     })
   )

@@ -29,6 +29,7 @@ export const recoverQuorum = Effect.fnUntraced(function* (wanted: {
   if (report.leader !== undefined) return yield* print(report)
   return yield* new CliFailure({
     code: exitCode.underWay,
-    detail: "the surviving agents are the only voters now, but have no leader yet; coterie why leader says why"
+    detail:
+      "the surviving agents are the only voters now, but have no leader yet; coterie why leader says why"
   })
 })

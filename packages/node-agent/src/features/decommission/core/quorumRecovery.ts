@@ -99,7 +99,10 @@ export const recoveredList = (
     recovery: {
       term,
       lost: [...new Set([...stillLost(before), ...lost])],
-      votersBefore: Math.max(before.voters.length, stillLost(before).length > 0 ? (before.recovery?.votersBefore ?? 0) : 0)
+      votersBefore: Math.max(
+        before.voters.length,
+        stillLost(before).length > 0 ? (before.recovery?.votersBefore ?? 0) : 0
+      )
     }
   }
 }

@@ -2,6 +2,7 @@
 import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
 import { about, agentDown } from "../../../runtime/status/core/rules.ts"
+import { outdated } from "./outdatedRule.ts"
 import { groupsThat, hasLasted } from "./findings.ts"
 import { identityRules } from "./identityRules.ts"
 import { listRules } from "./listRules.ts"
@@ -241,6 +242,7 @@ export const replicasRules: ReadonlyArray<Rule<Round>> = [
   stuck,
   ...settingsRules,
   ...listRules,
+  outdated,
   deadAgentVoter,
   modesDiffer,
   unmanaged,

@@ -119,7 +119,10 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
         catch: (cause) => shortened(cause instanceof Error ? cause.message : cause, 600)
       }),
     lastEntry: (replica: Replica) =>
-      ask("lastEntry", Schema.UndefinedOr(LastEntry), async () => host.founder?.lastEntry(only(replica)))
+      ask("lastEntry", Schema.UndefinedOr(LastEntry), async () => host.founder?.lastEntry(only(replica))),
+    restart:
+      host.restart &&
+      ((replica: Replica) => call("restart", async () => host.restart?.(only(replica)), timeoutsLocked))
   }
 }
 

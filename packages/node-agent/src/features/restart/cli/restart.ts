@@ -16,10 +16,11 @@ import { progressFor, progressOfCommand, selectNodes } from "../core/progress.ts
 import { requestOf } from "../core/requestOf.ts"
 import type { View } from "../core/RestartRequest.ts"
 import { type RestartProgress, RestartReport } from "../responses.ts"
-import { makeAgentsAccess } from "./agentsAccess.ts"
+import { type Asking, makeAgentsAccess } from "./agentsAccess.ts"
 import { askLeavingNode, askRestart } from "./askAgents.ts"
 import type { ClusterAccess } from "./ClusterAccess.ts"
 import { holdTurn } from "./holdTurn.ts"
+import { askOutdated, dueReplicas, interruptedReplica, newProfileCommand, restartReplicas } from "./outdatedReplicas.ts"
 import { checkPlan, showPlan } from "./showPlan.ts"
 import { type Run, takeSteps } from "./takeSteps.ts"
 
@@ -52,18 +53,17 @@ export const restart = Effect.fnUntraced(
     // The parser drops the `--`.
     const args = yield* (yield* Stdio.Stdio).args
     const template = args.includes("--") ? args.slice(args.indexOf("--") + 1) : []
-    if (template.length === 0 || template[0] === "")
-      return yield* usageError(
-        "the command is missing; for example: coterie restart -- ssh {host} systemctl restart etcd"
-      )
+    if (template[0] === "" || (template.length === 0 && (args.includes("--") || wantsEngine(engine))))
+      return yield* usageError(noCommand)
     if (wanted.ignored.length > 0) {
       const { requireKnownCodes } = yield* Effect.promise(() => import("../../check/requireKnownCodes.ts"))
       yield* requireKnownCodes(features, wanted.ignored)
     }
-    if (!wantsEngine(engine)) return yield* withAgents(wanted, template)
+    if (template.length === 0) return yield* rollProfiles(wanted)
+    if (!wantsEngine(engine)) return yield* withAgents(wanted, byCommand(wanted, template))
     const { openEngineAccess } = yield* Effect.promise(() => import("./engineAccess.ts"))
     const { access, view } = yield* openEngineAccess(features, engine, template)
-    const { names, runFrom } = yield* prepare(wanted, template, view)
+    const { names, runFrom } = yield* prepare(wanted, byCommand<never>(wanted, template), view)
     const run = runFrom(access, { done: [], left: names })
     return yield* dryRun ? showPlan(run) : Effect.andThen(checkPlan(run), restartAll(run))
   },
@@ -72,14 +72,66 @@ export const restart = Effect.fnUntraced(
   Effect.provideService(References.MinimumLogLevel, "None")
 )
 
+const noCommand = "the command is missing; for example: coterie restart -- ssh {host} systemctl restart etcd"
+
 const forget = Effect.flatMap(
   askRestart((routes) => routes.cancel()),
   (report) => printReport(RestartReport, report, () => ["the next restart starts over"])
 )
 
-const withAgents = Effect.fnUntraced(function* (wanted: RestartArguments, template: ReadonlyArray<string>) {
+/** Which nodes restart, and how. */
+interface Method<R> extends Pick<Run<R>, "restartByHost"> {
+  readonly by: Scope
+  /** An unfinished restart goes on only if this is the same. */
+  readonly hash: string
+  /** The command of each node that is to restart. */
+  commandsIn(view: View): ReturnType<typeof commandsFor>
+}
+
+const byCommand = <R>(wanted: RestartArguments, template: ReadonlyArray<string>): Method<R> => {
+  const by = Option.getOrElse(wanted.by, () => scopeOf(template))
+  return {
+    by,
+    hash: createHash("sha256").update(JSON.stringify([by, template])).digest("hex").slice(0, 16),
+    commandsIn: (view) => {
+      const nodes = selectNodes(view.nodes, wanted.words.slice(0, -template.length))
+      return "mistake" in nodes ? nodes : commandsFor(template, nodes, by)
+    }
+  }
+}
+
+/** Only a platform's agents can restart without a command. */
+const rollProfiles = Effect.fnUntraced(function* (wanted: RestartArguments) {
+  const outdated = yield* Effect.mapError(askOutdated, (failure) =>
+    failure.code === exitCode.unreachable
+      ? usageError(`${noCommand}\na platform needs no command, but ${failure.detail}`)
+      : failure
+  )
+  if (outdated === undefined) return yield* usageError(noCommand)
+  const { unfinished } = yield* askRestart((routes) => routes.show())
+  if (wanted.words.length === 0 && outdated.length === 0 && interruptedReplica(unfinished) === undefined)
+    return yield* nothingToRestart
+  return yield* withAgents(wanted, {
+    by: Option.getOrElse(wanted.by, (): Scope => "node"),
+    hash: newProfileCommand(),
+    commandsIn: (view) => {
+      const nodes = selectNodes(view.nodes, wanted.words)
+      return "mistake" in nodes
+        ? nodes
+        : new Map(dueReplicas(nodes, outdated, unfinished).map(({ name }) => [name, []]))
+    },
+    restartByHost: restartReplicas
+  })
+})
+
+const nothingToRestart = printReport(Restarted, { schema: "restarted/v1", nodes: [] }, () => [
+  "no replica runs with an earlier version of its profile, so nothing was restarted"
+])
+
+const withAgents = Effect.fnUntraced(function* (wanted: RestartArguments, method: Method<Asking>) {
   const access = makeAgentsAccess()
-  const { names, runFrom } = yield* prepare(wanted, template, yield* orEngine(access.read("thorough")))
+  const { names, runFrom } = yield* prepare(wanted, method, yield* orEngine(access.read("thorough")))
+  if (names.length === 0) return yield* nothingToRestart
   const { unfinished } = yield* askRestart((routes) => routes.show())
   const expected = progressFor(names, unfinished)
   const isTaken = unfinished?.silentMs !== undefined
@@ -103,12 +155,12 @@ const withAgents = Effect.fnUntraced(function* (wanted: RestartArguments, templa
 })
 
 /** The names of the nodes, and the run that starts from a given progress. */
-const prepare = Effect.fnUntraced(function* (
+const prepare = Effect.fnUntraced(function* <Needs>(
   wanted: RestartArguments,
-  template: ReadonlyArray<string>,
+  method: Method<Needs>,
   first: View
 ) {
-  const { acceptsLoss, acceptsUnchecked, allowsDowntime, ignored, wait: limit, words } = wanted
+  const { acceptsLoss, acceptsUnchecked, allowsDowntime, ignored, wait: limit } = wanted
   const waived = (seen: View): View => ({ ...seen, reading: waiveIgnored(seen.reading, ignored) })
   const view = waived(first)
   if (view.nodes.length === 0)
@@ -116,20 +168,15 @@ const prepare = Effect.fnUntraced(function* (
       code: exitCode.unreachable,
       detail: "no engine can be read; coterie status says why"
     })
-  const nodes = selectNodes(view.nodes, words.slice(0, -template.length))
-  if ("mistake" in nodes) return yield* usageError(nodes.mistake)
-  const by = Option.getOrElse(wanted.by, () => scopeOf(template))
-  const commands = commandsFor(template, nodes, by)
+  const { by, hash, restartByHost } = method
+  const commands = method.commandsIn(view)
   if ("mistake" in commands) return yield* usageError(commands.mistake)
-  const hash = createHash("sha256")
-    .update(JSON.stringify([by, template]))
-    .digest("hex")
-    .slice(0, 16)
-  const runFrom = <R>(access: ClusterAccess<R>, stored: RestartProgress): Run<R> => {
+  const runFrom = <R>(access: ClusterAccess<R>, stored: RestartProgress): Run<Needs | R> => {
     const progress = progressOfCommand(stored, hash)
     return {
       access: { ...access, read: (reading) => Effect.map(access.read(reading), waived) },
       commands,
+      restartByHost,
       limit,
       view,
       progress,

@@ -20,7 +20,7 @@ import { changedLeaders, leadersIn, leadersToRemember } from "../core/originalLe
 import { countTurns, type PlannedTurn } from "../core/planTurns.ts"
 import { stoppedAt } from "../core/progress.ts"
 import type { RestartRequest, View } from "../core/RestartRequest.ts"
-import type { RestartProgress } from "../responses.ts"
+import type { RestartNode, RestartProgress } from "../responses.ts"
 import type { ClusterAccess } from "./ClusterAccess.ts"
 import { runProgram } from "./runProgram.ts"
 import { NotYet, patiently, timedOut } from "./waiting.ts"
@@ -30,6 +30,8 @@ export interface Run<R> {
   readonly access: ClusterAccess<R>
   /** By node. */
   readonly commands: ReadonlyMap<string, ReadonlyArray<string>>
+  /** Takes the place of `commands` on a platform whose hosts restart the replicas. */
+  readonly restartByHost?: ((nodes: ReadonlyArray<RestartNode>) => Effect.Effect<void, CliFailure, R>) | undefined
   /** Maximum time for each step. */
   readonly limit: Duration.Duration
   request: RestartRequest
@@ -251,7 +253,7 @@ const runCommands = Effect.fnUntraced(function* <R>(
   run: Run<R>,
   { forfeited, members, nodes, notes }: PlannedTurn
 ) {
-  const { commands, limit, view } = run
+  const { view } = run
   for (const text of notes) yield* note(printable(`  note: ${text}`))
   const before = view.nodes.map((node) =>
     nodes.includes(node.name) ? { ...node, runId: node.runId ?? run.runIds?.[node.name] } : node
@@ -274,22 +276,30 @@ const runCommands = Effect.fnUntraced(function* <R>(
   )
   if (stopsPrimary || named.some(({ runId }) => runId === undefined))
     yield* Effect.forkScoped(Effect.forever(Effect.delay(Effect.ignore(look(run, "fresh")), "500 millis")))
-  // The nodes of a host may share one command.
-  for (const [line, command] of new Map(
-    nodes.map((name) => commands.get(name) ?? []).map((words) => [shellLine(words), words])
-  )) {
-    yield* note(printable(`  running ${line}`))
-    yield* Effect.timeoutOrElse(runProgram(command), {
-      duration: limit,
-      orElse: () => Effect.fail(timedOut(limit, "the command has not ended"))
-    })
-  }
+  yield* restartNodes({ ...run, view }, nodes)
   const endedAtMillis = yield* monotonicMillis
   run.request = { ...run.request, result: run.request.result && { ...run.request.result, endedAtMillis } }
   const succeeded = Object.fromEntries(named.map(({ name, runId = "" }) => [name, runId]))
   // The command may have stopped the agent. If this is not stored, a later run only repeats the command.
   yield* Effect.ignore(save(run, { started: { ...started, succeeded } }, Duration.zero))
 }, Effect.scoped)
+
+const restartNodes = Effect.fnUntraced(function* <R>(
+  { commands, limit, restartByHost, view }: Run<R>,
+  names: ReadonlyArray<string>
+) {
+  const nodes = view.nodes.filter(({ name }) => names.includes(name))
+  const inTime = (work: Effect.Effect<void, CliFailure, R>, what: string) =>
+    Effect.timeoutOrElse(work, { duration: limit, orElse: () => Effect.fail(timedOut(limit, what)) })
+  if (restartByHost !== undefined) return yield* inTime(restartByHost(nodes), "the replicas have not restarted")
+  // The nodes of a host may share one command.
+  for (const [line, command] of new Map(
+    names.map((name) => commands.get(name) ?? []).map((words) => [shellLine(words), words])
+  )) {
+    yield* note(printable(`  running ${line}`))
+    yield* inTime(runProgram(command), "the command has not ended")
+  }
+})
 
 const endTurn = Effect.fnUntraced(function* <R>(run: Run<R>, limit = run.limit) {
   const { nodes = [] } = run.request.turn ?? {}

@@ -1,0 +1,58 @@
+/** `coterie restart` without a command: which of a platform's replicas it restarts, and how. */
+import { randomUUID } from "node:crypto"
+
+import { fewOf } from "@coterie/election/rules"
+import { Duration, Effect } from "effect"
+import { HttpClientError } from "effect/http"
+
+import { ask } from "../../../cli/client/askAgent.ts"
+import { note } from "../../../cli/print/output.ts"
+import { printable } from "../../../cli/print/table.ts"
+import { ProfilesApi } from "../../replicas/restart/api.ts"
+import type { RestartNode, RestartProgress } from "../responses.ts"
+
+const isMissingRoute = (error: unknown): boolean =>
+  HttpClientError.isHttpClientError(error) && error.response?.status === 404
+
+/** The names of the outdated replicas; undefined if the agent runs no platform. It prints which nodes were not checked. */
+export const askOutdated = Effect.gen(function* () {
+  const report = yield* ask(ProfilesApi, ({ profiles }) =>
+    Effect.catchIf(profiles.outdated(), isMissingRoute, () => Effect.undefined)
+  )
+  for (const { node, reason } of report?.unchecked ?? [])
+    yield* note(printable(`not checked: the replicas on ${node}; ${reason}`))
+  return report?.nodes.flatMap(({ replicas }) => replicas.map(({ name }) => name))
+})
+
+const commandPrefix = "profile "
+
+/** Each run has its own, so none trusts what an earlier one has done: the profile may have changed again since. */
+export const newProfileCommand = (): string => commandPrefix + randomUUID()
+
+/** The replica at which an earlier run without a command has stopped. */
+export const interruptedReplica = (unfinished: RestartProgress | undefined): string | undefined =>
+  unfinished?.command?.startsWith(commandPrefix) === true ? unfinished.started?.node : undefined
+
+/** Of these replicas, the outdated ones, and those of a turn that has not ended. Those may be down, and are then not outdated. */
+export const dueReplicas = (
+  replicas: ReadonlyArray<RestartNode>,
+  outdated: ReadonlyArray<string>,
+  unfinished: RestartProgress | undefined
+): ReadonlyArray<RestartNode> => {
+  const stopped = interruptedReplica(unfinished) === undefined ? undefined : unfinished
+  const [inTurn, left] = [stopped?.inTurn ?? [], stopped?.left ?? []]
+  return replicas.filter(({ name }) => outdated.includes(name) || (left.includes(name) && inTurn.includes(name)))
+}
+
+/** Has each node's host restart these replicas. The turn's own limit ends the wait. */
+export const restartReplicas = Effect.fnUntraced(function* (replicas: ReadonlyArray<RestartNode>) {
+  for (const [id, own] of Map.groupBy(replicas, ({ name, platformNode = name }) => platformNode)) {
+    const names = own.map(({ name }) => name)
+    yield* note(printable(`  restarting ${fewOf(names)} with the current profile`))
+    yield* ask(
+      ProfilesApi,
+      ({ profiles }) => profiles.restart({ params: { id }, payload: { replicas: names } }),
+      Duration.days(1)
+    )
+  }
+})
