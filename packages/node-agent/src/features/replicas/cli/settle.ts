@@ -1,10 +1,8 @@
 /** `coterie group recover` and `discard`. Each first prints what a dry run says, and then asks. */
-import { createInterface } from "node:readline/promises"
-
 import { Duration, Effect } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
-import { type CliFailure, refusedError, usageError } from "../../../cli/exit.ts"
+import { confirm } from "../../../cli/confirm.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { ReplicasApi } from "../api.ts"
 import { GroupChangeReport } from "../responses.ts"
@@ -57,19 +55,6 @@ export const settle = (
       `recorded; coterie why replicas ${group} shows the progress`
     ]
   )
-
-const confirm = Effect.gen(function* () {
-  if (!process.stdin.isTTY)
-    return yield* usageError("nothing was changed; add --yes to go ahead without a terminal")
-  const response = yield* Effect.acquireUseRelease(
-    Effect.sync(() => createInterface({ input: process.stdin, output: process.stderr })),
-    // Ctrl-C and Ctrl-D reject.
-    (terminal) =>
-      Effect.promise((signal) => terminal.question("Go ahead? [y/N] ", { signal }).catch(() => "")),
-    (terminal) => Effect.sync(() => terminal.close())
-  )
-  if (!/^y(es)?$/i.test(response.trim())) return yield* refusedError("nothing was changed")
-})
 
 export const printChange = (report: Report, lines: ReadonlyArray<string>) =>
   printReport(GroupChangeReport, report, () => lines)
