@@ -88,7 +88,7 @@ const onPlatform = (engine: "etcd" | "rqlite", test) =>
     Effect.promise(async () => test(await startPlatform(engine, files)))
   )
 
-it.live.skipIf(!requireEngine("etcd"))(
+it.live.skipIf(!requireEngine("etcd", "platform setup").available)(
   "a harmful profile stops after one node, and the fixed one reaches all replicas",
   () =>
     onPlatform("etcd", async ({ coterie, processes, running, says, setFlag }) => {
@@ -113,7 +113,7 @@ it.live.skipIf(!requireEngine("etcd"))(
   300_000
 )
 
-it.live.skipIf(!requireEngine("rqlite"))(
+it.live.skipIf(!requireEngine("rqlite", "platform setup").available)(
   "one node's replicas restart alone, and a further machine joins",
   () =>
     onPlatform("rqlite", async ({ begin, coterie, fileOf, folder, processes, running, says, setFlag }) => {

@@ -42,7 +42,10 @@ export const etcd = defineEngine({
       // Without compaction, a group grows until it refuses writes.
       "--auto-compaction-retention=1h",
       ...["--", "--peer-"].flatMap((prefix) =>
-        (tls ? [`cert-file=${tls.cert}`, `key-file=${tls.key}`, `trusted-ca-file=${tls.ca}`, "client-cert-auth"] : []).map((flag) => prefix + flag)
+        (tls
+          ? [`cert-file=${tls.cert}`, `key-file=${tls.key}`, `trusted-ca-file=${tls.ca}`, "client-cert-auth"]
+          : []
+        ).map((flag) => prefix + flag)
       )
     ]
   },

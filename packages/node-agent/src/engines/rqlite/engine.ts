@@ -23,7 +23,9 @@ export const rqlite = defineEngine({
     configFor: (url, access) => ({ url, ...access }),
     profileFlags: (tls) =>
       ["-http-", "-node-"].flatMap((prefix) =>
-        (tls ? [`cert=${tls.cert}`, `key=${tls.key}`, `ca-cert=${tls.ca}`, "verify-client"] : []).map((flag) => prefix + flag)
+        (tls ? [`cert=${tls.cert}`, `key=${tls.key}`, `ca-cert=${tls.ca}`, "verify-client"] : []).map(
+          (flag) => prefix + flag
+        )
       ),
     rights: "the permissions status and ready"
   },

@@ -12,11 +12,15 @@ export const initCommand = (features: ReadonlyArray<Feature>) =>
     Effect.gen(function* () {
       if (Option.isNone(flags.platform))
         return yield* (yield* Effect.promise(() => import("./runInit.ts"))).runInit(features, flags)
-      return yield* (yield* Effect.promise(() => import("./runPlatformInit.ts"))).runPlatformInit(features, flags)
+      return yield* (yield* Effect.promise(() => import("./runPlatformInit.ts"))).runPlatformInit(
+        features,
+        flags
+      )
     })
   ).pipe(
     withHelp({
-      description: "Write an agent's configuration for each member of an engine, or each machine of a new platform; overwrites nothing",
+      description:
+        "Write an agent's configuration for each member of an engine, or each machine of a new platform; overwrites nothing",
       uses: directFlags,
       examples: {
         "coterie init 10.0.0.1:2379": "Write the files for an etcd cluster",
@@ -42,7 +46,8 @@ export const joinCommand = (features: ReadonlyArray<Feature>) =>
       examples: {
         "coterie join n4 cluster=prod --peer n1=10.0.0.1:7481 --peer n4=10.0.0.4:7481":
           "Write the file of agent n4; coterie replace prints the whole command for you",
-        "coterie join n4 --like coterie-n1.yaml --host 10.0.0.4": "Write the file of a further machine of a platform"
+        "coterie join n4 --like coterie-n1.yaml --host 10.0.0.4":
+          "Write the file of a further machine of a platform"
       }
     })
   )

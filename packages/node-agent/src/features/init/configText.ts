@@ -39,7 +39,11 @@ export const configText = ({ backendAt, cluster, kind, places, settings }: Fleet
   ].join("\n")
 
 /** The lines that begin every file. */
-export const commonLines = (cluster: string, own: AgentPlace, api: ReadonlyArray<string>): ReadonlyArray<string> => [
+export const commonLines = (
+  cluster: string,
+  own: AgentPlace,
+  api: ReadonlyArray<string>
+): ReadonlyArray<string> => [
   `# yaml-language-server: $schema=${schemaFile}`,
   "# `coterie config show -c FILE` lists every key, and `coterie reload` applies a change.",
   `cluster: ${quoted(cluster)}`,
@@ -55,7 +59,10 @@ export const listenHost = (host: string): string => {
 }
 
 /** Without `voterCount`, every agent votes. */
-export const membershipLines = (places: ReadonlyArray<AgentPlace>, voterCount: number | undefined): ReadonlyArray<string> => {
+export const membershipLines = (
+  places: ReadonlyArray<AgentPlace>,
+  voterCount: number | undefined
+): ReadonlyArray<string> => {
   const namesVoters = voterCount !== undefined
   // One for each host first, so that the loss of a host costs few votes.
   const voters = places.toSorted((a, b) => a.apiPort - b.apiPort).slice(0, voterCount)

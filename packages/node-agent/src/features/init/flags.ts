@@ -44,13 +44,21 @@ export const initFlags = {
     Flag.withDescription("With --platform: a machine; repeat it for each, at least three times"),
     Flag.atLeast(0)
   ),
-  program: textFlag("program", "PATH", "With --platform: the engine's program (default: its usual name, on PATH)"),
+  program: textFlag(
+    "program",
+    "PATH",
+    "With --platform: the engine's program (default: its usual name, on PATH)"
+  ),
   replicaDirectory: textFlag(
     "replica-directory",
     "DIRECTORY",
     "With --platform: where replicas keep their data (default /var/lib/coterie/replicas)"
   ),
-  replicaPorts: textFlag("replica-ports", "RANGE", "With --platform: the ports for replicas (default 20000-29999)"),
+  replicaPorts: textFlag(
+    "replica-ports",
+    "RANGE",
+    "With --platform: the ports for replicas (default 20000-29999)"
+  ),
   ...addressFlags
 }
 
@@ -69,7 +77,11 @@ export const joinFlags = {
     Flag.withDescription("An agent of the cluster, or the new one; repeat it for each"),
     Flag.atLeast(0)
   ),
-  like: textFlag("like", "FILE", "Copy this file of another agent, with the new id and addresses; needs --host"),
+  like: textFlag(
+    "like",
+    "FILE",
+    "Copy this file of another agent, with the new id and addresses; needs --host"
+  ),
   host: textFlag("host", "HOST", "With --like: the new machine's IP address or host name"),
   isVoter: onOff("voter", "With --like: give the agent a vote, although the file names its election.voters"),
   folder

@@ -49,8 +49,13 @@ const needsTcp = "agents reach an engine over TCP; give HOST:PORT in place of th
 /** Writes the files, and prints the next step. */
 export const runInit = Effect.fnUntraced(
   function* (features: ReadonlyArray<Feature>, flags: InitFlags) {
-    if (flags.nodes.length > 0 || [flags.program, flags.replicaDirectory, flags.replicaPorts].some(Option.isSome))
-      return yield* usageError("--node, --program, --replica-directory and --replica-ports need --platform ENGINE")
+    if (
+      flags.nodes.length > 0 ||
+      [flags.program, flags.replicaDirectory, flags.replicaPorts].some(Option.isSome)
+    )
+      return yield* usageError(
+        "--node, --program, --replica-directory and --replica-ports need --platform ENGINE"
+      )
     const { endpoints } = yield* readEndpoints(features, flags)
     if (endpoints.targets.some(isSocket)) return yield* usageError(needsTcp)
     const contact = yield* atAnyMember(endpoints, Effect.succeed)
@@ -106,7 +111,10 @@ export const runInit = Effect.fnUntraced(
 /** Warns if agents with these names have run on this machine. */
 export const earlierStateNotes = (cluster: string, places: ReadonlyArray<{ readonly id: string }>) =>
   Effect.map(
-    earlierState(cluster, places.map(({ id }) => id)),
+    earlierState(
+      cluster,
+      places.map(({ id }) => id)
+    ),
     (earlier) =>
       earlier === undefined
         ? []

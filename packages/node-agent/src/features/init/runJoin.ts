@@ -20,21 +20,20 @@ const JoinReport = Schema.Struct({
   file: Schema.String
 })
 
-const emptyDocument = (): Document => {
-  const document = new Document({})
+const startingPoint = Effect.fnUntraced(function* (flags: JoinFlags) {
+  if (Option.isSome(flags.like)) return yield* copyModel(flags.like.value, flags)
+  if (Option.isSome(flags.host) || flags.isVoter) return yield* usage("--host and --voter need --like FILE")
+  const document: Document = new Document({})
   document.commentBefore =
     " `coterie config show -c FILE` lists every key, and `coterie reload` applies a change."
-  return document
-}
+  return { document, peers: [] }
+})
 
 /** Checks the settings, writes the file, and prints the next step. */
 export const runJoin = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, flags: JoinFlags) {
   const { folder, id } = flags
   const schema = configSchema(features)
-  if (Option.isNone(flags.like) && (Option.isSome(flags.host) || flags.isVoter))
-    return yield* usage("--host and --voter need --like FILE")
-  const model = Option.isSome(flags.like) ? yield* copyModel(flags.like.value, flags) : undefined
-  const document = model?.document ?? emptyDocument()
+  const { document, peers: known } = yield* startingPoint(flags)
   document.setIn(["node", "id"], id)
   for (const [key, value] of flags.settings.map(split)) {
     const path = key.split(".").map((part) => (/^\d{1,2}$/.test(part) ? Number(part) : part))
@@ -51,7 +50,7 @@ export const runJoin = Effect.fnUntraced(function* (features: ReadonlyArray<Feat
   const peers = flags.peers
     .map(split)
     .map(([peer, address]) => (address === undefined ? { id: peer } : { id: peer, address }))
-  const copied = model?.peers.filter((one) => peers.every((peer) => peer.id !== one.id)) ?? []
+  const copied = known.filter((one) => peers.every((peer) => peer.id !== one.id))
   document.setIn(["membership", "peers"], [...copied, ...peers])
   document.setIn(["membership", "join"], true)
   yield* checkWritten(schema, document.toJS())

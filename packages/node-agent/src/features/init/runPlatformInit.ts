@@ -37,7 +37,10 @@ const PlatformReport = Schema.Struct({
 })
 
 /** Writes the files, and prints the next step. */
-export const runPlatformInit = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, flags: InitFlags) {
+export const runPlatformInit = Effect.fnUntraced(function* (
+  features: ReadonlyArray<Feature>,
+  flags: InitFlags
+) {
   const schema = configSchema(features)
   if (shapeAt(schema, ["replicas", "host"]) === undefined)
     return yield* usage("--platform needs the built-in host, which this program lacks")
@@ -156,7 +159,9 @@ const describePlatform = (
     ...agents.map(({ file }) => `  coterie agent -c ${shellLine([file])}`),
     ...(tls === undefined
       ? []
-      : [`Each machine needs ${tls.ca}, and its own certificate for servers and clients in ${tls.cert} and ${tls.key}.`]),
+      : [
+          `Each machine needs ${tls.ca}, and its own certificate for servers and clients in ${tls.cert} and ${tls.key}.`
+        ]),
     `Keep ${tokenFile} to yourself. Then create a group${tls === undefined ? `, on ${agents[0]?.id}` : ""}:`,
     `  ${shellLine(["coterie", "--endpoint", agents[0]?.endpoint ?? "", ...access])} group create NAME`
   ]

@@ -48,6 +48,7 @@ const fileFor = (key: string) => `coterie.${key.replace(/^(membership|backend)\.
 /** The command, and what the operator must know about it. */
 export const joinCommand = (facts: JoinFacts) => {
   const { address, id, peers, settings, voters } = facts
+  if (settings.has("replicas.host.directory")) return joinLike(facts)
   const shared = [...settings].filter(([key]) => !isOwn.test(key))
   const secrets = shared.flatMap(([key, value]) => (value === "***" ? [key.replace(/\.\d+$/, "")] : []))
   const inline = [...new Set(secrets)].filter((key) => !settings.has(`${key}_file`))
@@ -82,6 +83,20 @@ export const joinCommand = (facts: JoinFacts) => {
     ]
   }
 }
+
+/** A platform's profiles may hold secrets, so the command copies a file and names no value. */
+const joinLike = ({ address, id, settings, voters }: JoinFacts) => ({
+  name: id,
+  command: [
+    "coterie",
+    "join",
+    id,
+    `--like=coterie-${settings.get("node.id") ?? "OTHER"}.yaml`,
+    `--host=${hostIn(address) ?? id}`,
+    ...(voters.includes(id) ? ["--voter"] : [])
+  ],
+  notes: ["--like takes the file of any running agent. The new machine needs the files that it names."]
+})
 
 /** The new agent listens as the leader does, moved to its own host and ports. */
 const moved = (

@@ -3,6 +3,7 @@ import { Duration, Effect } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
 import { confirm } from "../../../cli/confirm.ts"
+import type { CliFailure } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { ReplicasApi } from "../api.ts"
 import { GroupChangeReport } from "../responses.ts"

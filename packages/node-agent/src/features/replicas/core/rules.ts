@@ -2,10 +2,10 @@
 import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
 import { about, agentDown } from "../../../runtime/status/core/rules.ts"
-import { outdated } from "./outdatedRule.ts"
 import { groupsThat, hasLasted } from "./findings.ts"
 import { identityRules } from "./identityRules.ts"
 import { listRules } from "./listRules.ts"
+import { outdated } from "./outdatedRule.ts"
 import { groupState, obstacleOf, type Round } from "./overview.ts"
 import { type GroupPicture, workingVoters } from "./picture.ts"
 import { settingsRules } from "./settingsRules.ts"

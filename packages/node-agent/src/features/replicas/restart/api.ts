@@ -7,11 +7,14 @@ import { describe } from "../../../api/parameters.ts"
 import { MutationRefused } from "../../../api/problems.ts"
 
 /** Some of the node's replicas may have been restarted, and some may be down. */
-export class ReplicaRestartFailed extends HttpApiError.Problem<ReplicaRestartFailed>()("ReplicaRestartFailed", {
-  type: "urn:coterie:replica-restart-failed",
-  status: 500,
-  title: "The replicas did not restart"
-}) {}
+export class ReplicaRestartFailed extends HttpApiError.Problem<ReplicaRestartFailed>()(
+  "ReplicaRestartFailed",
+  {
+    type: "urn:coterie:replica-restart-failed",
+    status: 500,
+    title: "The replicas did not restart"
+  }
+) {}
 
 export const NamedReplicas = Schema.Array(Schema.Struct({ group: Schema.String, name: Schema.String }))
 
@@ -32,7 +35,9 @@ export const ProfilesApi = HttpApiGroup.make("profiles")
       success: Schema.Struct({ schema: Schema.Literal("restarted-replicas/v1"), replicas: NamedReplicas }),
       error: [MutationRefused, ReplicaRestartFailed]
     }).annotateMerge(
-      describe("Restart a node's replicas with their current profile. The node must have its turn in a rolling restart.")
+      describe(
+        "Restart a node's replicas with their current profile. The node must have its turn in a rolling restart."
+      )
     )
   )
   .annotateMerge(OpenApi.annotations({ description: "Changed profiles of replicas." }))

@@ -58,7 +58,9 @@ export const serveRestarts = Effect.fnUntraced(function* (host: CheckedHost) {
             if (typeof error === "string") return [{ node, reason: error }]
             return error.reason === "no_answer" ? [] : [{ node, reason: error.message }]
           }),
-          ...all.flatMap(({ id, state }) => (state === "dead" ? [{ node: id, reason: "its agent is down" }] : []))
+          ...all.flatMap(({ id, state }) =>
+            state === "dead" ? [{ node: id, reason: "its agent is down" }] : []
+          )
         ]
       }
     }),
@@ -66,20 +68,29 @@ export const serveRestarts = Effect.fnUntraced(function* (host: CheckedHost) {
       (id === self
         ? restart(names)
         : Effect.catchTag(restartCall.call(calls, id, names), "CallFailed", ({ message }) =>
-            Effect.fail(new ReplicaRestartFailed({ detail: `${message}; the replicas on ${id} may have restarted` }))
+            Effect.fail(
+              new ReplicaRestartFailed({ detail: `${message}; the replicas on ${id} may have restarted` })
+            )
           )
       ).pipe(Effect.map((replicas) => ({ schema: "restarted-replicas/v1" as const, replicas })))
   })
 })
+
+const refuse = (detail: string) => new MutationRefused({ detail })
 
 /** An engine that refuses a flag exits within this time. */
 const exitTime = "2 seconds"
 
 const restartsAtOnce = 8
 
-const restartHere = Effect.fnUntraced(function* (host: CheckedHost, self: string, names: ReadonlyArray<string>) {
-  const refuse = (detail: string) => new MutationRefused({ detail })
-  const orFail = Effect.mapError((detail: string) => new ReplicaRestartFailed({ detail: `${self}: ${detail}` }))
+const restartHere = Effect.fnUntraced(function* (
+  host: CheckedHost,
+  self: string,
+  names: ReadonlyArray<string>
+) {
+  const orFail = Effect.mapError(
+    (detail: string) => new ReplicaRestartFailed({ detail: `${self}: ${detail}` })
+  )
   const { restart } = host
   if (restart === undefined)
     return yield* refuse(`the host on ${self} has no restart(); give coterie restart a command`)

@@ -41,7 +41,9 @@ export const dueReplicas = (
 ): ReadonlyArray<RestartNode> => {
   const stopped = interruptedReplica(unfinished) === undefined ? undefined : unfinished
   const [inTurn, left] = [stopped?.inTurn ?? [], stopped?.left ?? []]
-  return replicas.filter(({ name }) => outdated.includes(name) || (left.includes(name) && inTurn.includes(name)))
+  return replicas.filter(
+    ({ name }) => outdated.includes(name) || (left.includes(name) && inTurn.includes(name))
+  )
 }
 
 /** Has each node's host restart these replicas. The turn's own limit ends the wait. */

@@ -20,7 +20,13 @@ import { type Asking, makeAgentsAccess } from "./agentsAccess.ts"
 import { askLeavingNode, askRestart } from "./askAgents.ts"
 import type { ClusterAccess } from "./ClusterAccess.ts"
 import { holdTurn } from "./holdTurn.ts"
-import { askOutdated, dueReplicas, interruptedReplica, newProfileCommand, restartReplicas } from "./outdatedReplicas.ts"
+import {
+  askOutdated,
+  dueReplicas,
+  interruptedReplica,
+  newProfileCommand,
+  restartReplicas
+} from "./outdatedReplicas.ts"
 import { checkPlan, showPlan } from "./showPlan.ts"
 import { type Run, takeSteps } from "./takeSteps.ts"
 
@@ -92,7 +98,10 @@ const byCommand = <R>(wanted: RestartArguments, template: ReadonlyArray<string>)
   const by = Option.getOrElse(wanted.by, () => scopeOf(template))
   return {
     by,
-    hash: createHash("sha256").update(JSON.stringify([by, template])).digest("hex").slice(0, 16),
+    hash: createHash("sha256")
+      .update(JSON.stringify([by, template]))
+      .digest("hex")
+      .slice(0, 16),
     commandsIn: (view) => {
       const nodes = selectNodes(view.nodes, wanted.words.slice(0, -template.length))
       return "mistake" in nodes ? nodes : commandsFor(template, nodes, by)

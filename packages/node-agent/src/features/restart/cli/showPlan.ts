@@ -62,7 +62,9 @@ const showProblems = <R>(run: Run<R>, reasons: ReadonlyArray<string>) => {
 
 /** A turn hands over before it runs its command. */
 const missingPrograms = <R>({ commands, request, restartByHost }: Run<R>): ReadonlyArray<string> =>
-  restartByHost === undefined ? request.left.flatMap((node) => whyNotRunnable(commands.get(node) ?? []) ?? []) : []
+  restartByHost === undefined
+    ? request.left.flatMap((node) => whyNotRunnable(commands.get(node) ?? []) ?? [])
+    : []
 
 /** Leaders restart last, so a missing right would otherwise show only after all others have restarted. It does not repeat the causes of `blockers`. */
 const checkHandOvers = Effect.fnUntraced(function* <R>(
@@ -141,7 +143,10 @@ export const showPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
     [
       ...(done.length === 0 ? [] : [`an earlier run has restarted ${fewOf(done)}`]),
       ...plan.flatMap(({ members, moves, nodes, notes, reasons }, index) => {
-        const lines = run.restartByHost === undefined ? new Set(nodes.map((node) => shellLine(commands.get(node) ?? []))) : [`restart ${fewOf(nodes)} with the current profile`]
+        const lines =
+          run.restartByHost === undefined
+            ? new Set(nodes.map((node) => shellLine(commands.get(node) ?? [])))
+            : [`restart ${fewOf(nodes)} with the current profile`]
         const first = moves.length === 0 ? "" : `, after ${plural(moves.length, "handover")}`
         return [`${index + 1}. ${fewOf(members)}${first}: ${[...lines].join("; ")}`].concat(
           reasons.flatMap((reason) => {

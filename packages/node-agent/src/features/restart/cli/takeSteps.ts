@@ -31,7 +31,9 @@ export interface Run<R> {
   /** By node. */
   readonly commands: ReadonlyMap<string, ReadonlyArray<string>>
   /** Takes the place of `commands` on a platform whose hosts restart the replicas. */
-  readonly restartByHost?: ((nodes: ReadonlyArray<RestartNode>) => Effect.Effect<void, CliFailure, R>) | undefined
+  readonly restartByHost?:
+    | ((nodes: ReadonlyArray<RestartNode>) => Effect.Effect<void, CliFailure, R>)
+    | undefined
   /** Maximum time for each step. */
   readonly limit: Duration.Duration
   request: RestartRequest
@@ -291,7 +293,8 @@ const restartNodes = Effect.fnUntraced(function* <R>(
   const nodes = view.nodes.filter(({ name }) => names.includes(name))
   const inTime = (work: Effect.Effect<void, CliFailure, R>, what: string) =>
     Effect.timeoutOrElse(work, { duration: limit, orElse: () => Effect.fail(timedOut(limit, what)) })
-  if (restartByHost !== undefined) return yield* inTime(restartByHost(nodes), "the replicas have not restarted")
+  if (restartByHost !== undefined)
+    return yield* inTime(restartByHost(nodes), "the replicas have not restarted")
   // The nodes of a host may share one command.
   for (const [line, command] of new Map(
     names.map((name) => commands.get(name) ?? []).map((words) => [shellLine(words), words])
