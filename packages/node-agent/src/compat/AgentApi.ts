@@ -3,7 +3,7 @@ import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
 import { Schema } from "effect"
 
 import { apiOf, joinGroups } from "../api/apiOf.ts"
-import { DecommissionGroup } from "../features/decommission/api.ts"
+import { DecommissionGroup, QuorumGroup } from "../features/decommission/api.ts"
 import { decommissionStatus } from "../features/decommission/status.ts"
 import { OverridesApi } from "../features/drain/api.ts"
 import { overridesStatus } from "../features/drain/status.ts"
@@ -71,6 +71,7 @@ export const AgentApi = apiOf(
   steering,
   ShardsGroup,
   DecommissionGroup,
+  QuorumGroup,
   RestartApi,
   ReadsGroup,
   ReloadGroup

@@ -68,3 +68,15 @@ it("an agent that keeps its name and its host keeps its address", () => {
   const old = "http://127.0.0.3:7481"
   assert.strictEqual(newAgentAddress(old, "127.0.0.3", ["http://127.0.0.1:7481"]), old)
 })
+
+it("a platform's new agent copies a file, so the command shows no flag of a profile", () => {
+  const settings = {
+    "node.id": "n1",
+    "replicas.host.directory": "/data",
+    "replicas.profiles.default.flags.0": "--token=s3cr3t"
+  }
+  assert.strictEqual(
+    commandFor(settings, "http://10.0.0.4:7481").command.join(" "),
+    "coterie join n4 --like=coterie-n1.yaml --host=10.0.0.4 --voter"
+  )
+})
