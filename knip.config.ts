@@ -58,6 +58,7 @@ export default {
         "src/deployments/seedProcess.ts",
         "src/diagnosis/seedProcess.ts",
         "src/election/redis/contender.ts",
+        "src/replicas/builtIn/seedProcess.ts",
         "src/shards/host.ts",
         "src/stores/replica.ts",
         "src/valkey/agent.ts"

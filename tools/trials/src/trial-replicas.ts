@@ -1,6 +1,7 @@
 /**
  * `npm run trial:replicas -- --engine E --seed N`: `examples/platform.ts` moves the replicas of real groups while nodes come, go and fail, and
- * the engines show what it has done. Needs root. Ends with 1 if a promise is broken.
+ * the engines show what it has done. With `--built-in`, the single executable runs the groups' whole life. Needs root. Ends with 1 if a
+ * promise is broken.
  */
 import { parseArgs } from "node:util"
 
@@ -9,11 +10,16 @@ import { locate, missingFor } from "@coterie/tools-engines"
 import { seedsOf } from "./harness/seedsOf.ts"
 import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
-import { accidentKinds, engineNames, planSeed } from "./replicas/core/planSeed.ts"
+import { planSteps, stepKinds } from "./replicas/builtIn/core/planSteps.ts"
+import { builtInTable, describeBuiltInSeed } from "./replicas/builtIn/report.ts"
+import { runBuiltInSeeds } from "./replicas/builtIn/runSeeds.ts"
+import { accidentKinds, type EngineName, engineNames, planSeed } from "./replicas/core/planSeed.ts"
 import { describeSeed, tablesOf } from "./replicas/report.ts"
-import { runSeeds, type TrialOptions } from "./replicas/runSeeds.ts"
+import { runSeeds } from "./replicas/runSeeds.ts"
 
-const usage = `usage: npm run trial:replicas -- [--engine ${engineNames.join("|")}]... [--seed N | --seed FIRST-LAST] [--groups N] [--rounds N] [--accidents none | KIND,...] [--parallel N] [--keep]`
+const usage = `usage: npm run trial:replicas -- [--engine ${engineNames.join("|")}]... [--seed N | --seed FIRST-LAST] [--groups N] [--parallel N] [--keep]
+  with the example's host: [--rounds N] [--accidents none | KIND,...]
+  with --built-in:         [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]`
 
 const engineNamed = (given: string) => {
   const engine = engineNames.find((name) => name === given)
@@ -22,30 +28,50 @@ const engineNamed = (given: string) => {
   return engine
 }
 
-const accidentNamed = (given: string) => {
-  const kind = accidentKinds.find((name) => name === given)
-  if (kind === undefined) throw new Error(`--accidents takes ${accidentKinds.join(", ")}, not "${given}"`)
-  return kind
-}
+const kindsOf = <Kind extends string>(flag: string, kinds: ReadonlyArray<Kind>, list: string | undefined) =>
+  list?.split(",").map((given) => {
+    const kind = kinds.find((name) => name === given)
+    if (kind === undefined) throw new Error(`--${flag} takes ${kinds.join(", ")}, not "${given}"`)
+    return kind
+  })
 
-const readCommand = (): TrialOptions => {
-  const { values } = parseArgs({
+const readFlags = () =>
+  parseArgs({
     options: {
       engine: { type: "string", multiple: true, default: [...engineNames] },
       seed: { type: "string", default: "1-5" },
-      groups: { type: "string", default: "12" },
-      rounds: { type: "string", default: "3" },
-      accidents: { type: "string" },
+      groups: { type: "string" },
       parallel: { type: "string", default: "1" },
-      keep: { type: "boolean", default: false }
+      keep: { type: "boolean", default: false },
+      rounds: { type: "string" },
+      accidents: { type: "string" },
+      "built-in": { type: "boolean" },
+      steps: { type: "string" },
+      megabytes: { type: "string" },
+      oldest: { type: "boolean" },
+      program: { type: "string" }
     }
-  })
-  const missing = missingFor("network-namespaces")
-  if (missing !== undefined) throw new Error(`the trial needs network namespaces: ${missing}`)
+  }).values
+
+type Flags = ReturnType<typeof readFlags>
+
+/** Runs the seeds, prints the results, and gives each seed's failures. */
+type Trial = () => Promise<ReadonlyArray<{ readonly failures: ReadonlyArray<string> }>>
+
+const optionsOf = <P>(flags: Flags, plan: (engine: EngineName, seed: number) => P) => {
+  const engines = flags.engine.map(engineNamed)
+  return {
+    plans: seedsOf(flags.seed).flatMap((seed) => engines.map((engine) => plan(engine, seed))),
+    parallel: wholeNumber("parallel", flags.parallel),
+    keeps: flags.keep
+  }
+}
+
+const withExample = (flags: Flags): Trial => {
   const size = {
-    groups: wholeNumber("groups", values.groups),
-    rounds: wholeNumber("rounds", values.rounds),
-    accidents: values.accidents === "none" ? [] : values.accidents?.split(",").map(accidentNamed)
+    groups: wholeNumber("groups", flags.groups ?? "12"),
+    rounds: wholeNumber("rounds", flags.rounds ?? "3"),
+    accidents: flags.accidents === "none" ? [] : kindsOf("accidents", accidentKinds, flags.accidents)
   }
   if (new Set(size.accidents).size < (size.accidents?.length ?? 0))
     throw new Error("--accidents takes each kind once")
@@ -53,15 +79,44 @@ const readCommand = (): TrialOptions => {
     throw new Error(
       `--groups is a multiple of 4, so that the first four nodes begin in balance, not ${size.groups}`
     )
-  const engines = values.engine.map(engineNamed)
-  return {
-    plans: seedsOf(values.seed).flatMap((seed) => engines.map((engine) => planSeed(engine, seed, size))),
-    parallel: wholeNumber("parallel", values.parallel),
-    keeps: values.keep
+  const options = optionsOf(flags, (engine, seed) => planSeed(engine, seed, size))
+  return async () => {
+    const results = await untilSignal(runSeeds({ ...options, onResult: (one) => console.log(describeSeed(one)) }))
+    console.log(`\n${tablesOf(results)}`)
+    return results
   }
 }
 
-const orUsage = (): TrialOptions => {
+const withBuiltIn = (flags: Flags): Trial => {
+  const steps = kindsOf("steps", stepKinds, flags.steps)
+  const size = {
+    groups: wholeNumber("groups", flags.groups ?? "2"),
+    megabytes: steps?.includes("move") === true ? wholeNumber("megabytes", flags.megabytes ?? "1000") : 0,
+    steps
+  }
+  const options = optionsOf(flags, (engine, seed) => planSteps(engine, seed, size))
+  const programs = { program: flags.program, isOldest: flags.oldest }
+  return async () => {
+    const results = await untilSignal(
+      runBuiltInSeeds({ ...options, ...programs, onResult: (one) => console.log(describeBuiltInSeed(one)) })
+    )
+    console.log(`\n${builtInTable(results)}`)
+    return results
+  }
+}
+
+const readCommand = (): Trial => {
+  const flags = readFlags()
+  const missing = missingFor("network-namespaces")
+  if (missing !== undefined) throw new Error(`the trial needs network namespaces: ${missing}`)
+  const isBuiltIn = flags["built-in"] === true
+  const foreign = isBuiltIn ? ["rounds", "accidents"] : ["steps", "megabytes", "oldest", "program"]
+  const wrong = foreign.find((flag) => flag in flags)
+  if (wrong !== undefined) throw new Error(`--${wrong} ${isBuiltIn ? "excludes" : "needs"} --built-in`)
+  return isBuiltIn ? withBuiltIn(flags) : withExample(flags)
+}
+
+const orUsage = (): Trial => {
   try {
     return readCommand()
   } catch (cause) {
@@ -70,8 +125,5 @@ const orUsage = (): TrialOptions => {
   }
 }
 
-const results = await untilSignal(
-  runSeeds({ ...orUsage(), onResult: (result) => console.log(describeSeed(result)) })
-)
-console.log(`\n${tablesOf(results)}`)
+const results = await orUsage()()
 process.exitCode = results.every(({ failures }) => failures.length === 0) ? 0 : 1

@@ -7,7 +7,7 @@ import { pollUntil } from "@coterie/tools-engines"
 import type { Timeline } from "../valkey/chaos/Timeline.ts"
 import type { GroupHistory, MembersReading, Protected } from "./core/brokenPromises.ts"
 import { compareVoters, type Copy, lacking, valueOf } from "./core/compareVoters.ts"
-import { commandAt, type Engine } from "./engines.ts"
+import type { Engine } from "./engines.ts"
 
 const writeEveryMs = 200
 const readEveryMs = 1000
@@ -26,6 +26,8 @@ export class Tenant {
   readonly foreignMembers: Array<Protected> = []
   /** When each write was acknowledged. */
   readonly acknowledgedMs: Array<number> = []
+  /** Why each of the other writes failed. */
+  readonly failures: Array<string> = []
   readonly #engine: Engine
   readonly #timeline: Timeline
   readonly #acknowledged = new Set<string>()
@@ -133,7 +135,7 @@ export class Tenant {
     const copyAt = async ({ name, url }: Replica) => ({
       name,
       values: await this.#engine.read(url),
-      command: await commandAt(url)
+      command: await this.#engine.command(url)
     })
     let [copies, differences]: [Array<Copy>, Array<string>] = [[], []]
     const compare = async () => {
@@ -200,7 +202,7 @@ export class Tenant {
       if (url === undefined) continue
       busy.add(url)
       void this.#write(url)
-        .catch(() => undefined)
+        .catch((error: unknown) => this.failures.push(String(error)))
         .finally(() => busy.delete(url))
     }
   }

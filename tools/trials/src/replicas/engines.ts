@@ -1,5 +1,6 @@
 /** What the trial asks of each engine. It uses none of Coterie's drivers. */
-import { Agent, type IncomingMessage, request } from "node:http"
+import http, { type IncomingMessage } from "node:http"
+import https from "node:https"
 
 import type { Replica } from "@coterie/rebalancer"
 
@@ -21,6 +22,8 @@ export interface Engine {
   readonly confirm: (url: string) => Promise<unknown>
   /** This replica's own list. */
   readonly members: (url: string) => Promise<Omit<MembersReading, "askedMs">>
+  /** The command line of the process that answers at this URL. */
+  readonly command: (url: string) => Promise<ReadonlyArray<string>>
   /** Lets a learner in, as an operator does. Gives its command, and a function that removes it. */
   readonly admit: (
     learner: Replica,
@@ -30,30 +33,37 @@ export interface Engine {
   readonly vitalFile: string
 }
 
-/** `fetch` costs several times as much, and the judge must keep up on a busy machine. */
-const agent = new Agent({ keepAlive: true })
-
 /** Sends JSON if there is a body, and parses the response. A redirection is a failure. */
-export const ask = async <Answer>(
-  url: string,
-  body?: unknown,
-  method = body === undefined ? "GET" : "POST"
-): Promise<Answer> => {
-  const json = body === undefined ? "" : JSON.stringify(body)
-  const headers = { "content-type": "application/json", "content-length": Buffer.byteLength(json) }
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const sent = request(url, { agent, method, headers, timeout: 5000 }, resolve)
-    sent.on("error", reject).on("timeout", () => sent.destroy(new Error(`${url}: no response within 5 s`)))
-    sent.end(json)
-  })
-  let text = ""
-  for await (const chunk of response) text += String(chunk)
-  if (response.statusCode !== 200) throw new Error(`${url}: ${response.statusCode} ${text}`)
-  return JSON.parse(text || "{}") as Answer
-}
+export type Ask = <Answer>(url: string, body?: unknown, method?: string) => Promise<Answer>
 
-/** The command line of the process that answers at this URL. Both engines publish it. */
-export const commandAt = async (url: string): Promise<ReadonlyArray<string>> =>
+/** `fetch` costs several times as much, and the judge must keep up on a busy machine. */
+export const askThrough =
+  (agent: http.Agent, authorization?: string): Ask =>
+  async <Answer>(url: string, body?: unknown, method = body === undefined ? "GET" : "POST") => {
+    const json = body === undefined ? "" : JSON.stringify(body)
+    const headers = {
+      "content-type": "application/json",
+      "content-length": Buffer.byteLength(json),
+      ...(authorization !== undefined && { authorization })
+    }
+    const { request } = url.startsWith("https:") ? https : http
+    const response = await new Promise<IncomingMessage>((resolve, reject) => {
+      const sent = request(url, { agent, method, headers, timeout: 5000 }, resolve)
+      sent.on("error", reject).on("timeout", () => sent.destroy(new Error(`${url}: no response within 5 s`)))
+      sent.end(json)
+    })
+    let text = ""
+    for await (const chunk of response) text += String(chunk)
+    if (response.statusCode !== 200) throw new Error(`${url}: ${response.statusCode} ${text}`)
+    return JSON.parse(text || "{}") as Answer
+  }
+
+const askPlainly = askThrough(new http.Agent({ keepAlive: true }))
+
+export { askPlainly as ask }
+
+/** Both engines publish it. */
+const commandAt = async (ask: Ask, url: string): Promise<ReadonlyArray<string>> =>
   (await ask<{ cmdline: Array<string> }>(`${url}/debug/vars`)).cmdline
 
 const etcdAt = ({ name, peerAddress, url }: Replica): string =>
@@ -67,7 +77,7 @@ interface EtcdMember {
   readonly isLearner?: boolean
 }
 
-const etcd: Engine = {
+const etcd = (ask: Ask): Engine => ({
   flagsOf: (serial) => [`--auto-compaction-retention=${serial}h`, `--max-txn-ops=${200 + serial}`],
   bootstrap: (self, voters, flags) =>
     `${etcdAt(self)} ${flags.join(" ")} --initial-cluster-token=${self.group}
@@ -86,6 +96,7 @@ const etcd: Engine = {
       members.filter(({ isLearner = false }) => isLearner === areLearners).map(({ ID, name = ID }) => name)
     return { voters: named(false), learners: named(true) }
   },
+  command: (url) => commandAt(ask, url),
   admit: async (learner, voter) => {
     const { member, members } = await ask<{ member: EtcdMember; members: Array<EtcdMember> }>(
       `${voter.url}/v3/cluster/member/add`,
@@ -98,10 +109,10 @@ const etcd: Engine = {
     }
   },
   vitalFile: "*/member/snap/db"
-}
+})
 
 /** rqlite reports a failed statement with status 200. */
-const runSql = async (url: string, ...statements: ReadonlyArray<string>) => {
+export const runSql = async (ask: Ask, url: string, ...statements: ReadonlyArray<string>) => {
   type Answer = { error?: string; results?: Array<{ error?: string; values?: Array<[string]> }> }
   const { error, results = [] } = await ask<Answer>(url, statements)
   const failure = error ?? results.find((result) => result.error !== undefined)?.error
@@ -112,20 +123,21 @@ const runSql = async (url: string, ...statements: ReadonlyArray<string>) => {
 const rqliteAt = ({ name, peerAddress, url }: Replica): string =>
   `rqlited -node-id=${name} -http-addr=${new URL(url).host} -raft-addr=${peerAddress}`
 
-const rqlite: Engine = {
+const rqlite = (ask: Ask): Engine => ({
   flagsOf: (serial) => [`-auto-vacuum-int=${serial}h`, `-write-queue-capacity=${2000 + serial}`],
   bootstrap: (self, voters, flags) =>
     `${rqliteAt(self)} ${flags.join(" ")}
       -bootstrap-expect=${voters.length} -join=${voters.map((voter) => voter.peerAddress).join()} data`,
   write: (url, value, isLarge = false) =>
     runSql(
+      ask,
       `${url}/db/execute`,
       "CREATE TABLE IF NOT EXISTS w (value, padding)",
       `INSERT INTO w VALUES ('${value}', zeroblob(${isLarge ? largeWriteBytes : 0}))`
     ),
-  read: async (url) => (await runSql(`${url}/db/query?level=none`, "SELECT value FROM w")).flat(),
+  read: async (url) => (await runSql(ask, `${url}/db/query?level=none`, "SELECT value FROM w")).flat(),
   // Only the leader answers this without a redirection.
-  confirm: (url) => runSql(`${url}/db/query?level=strong&redirect`, "SELECT 1"),
+  confirm: (url) => runSql(ask, `${url}/db/query?level=strong&redirect`, "SELECT 1"),
   members: async (url) => {
     type Status = { store: { nodes: Array<{ id: string; suffrage: string }> } }
     const { nodes } = (await ask<Status>(`${url}/status`)).store
@@ -133,12 +145,16 @@ const rqlite: Engine = {
       nodes.filter(({ suffrage }) => /^voter$/i.test(suffrage) === areVoters).map(({ id }) => id)
     return { voters: named(true), learners: named(false) }
   },
+  command: (url) => commandAt(ask, url),
   admit: async (learner, voter) => ({
     command: `${rqliteAt(learner)} -raft-non-voter -join=${voter.peerAddress} data`,
     remove: (url) => ask(`${url}/remove`, { id: learner.name }, "DELETE")
   }),
   vitalFile: "*/raft.db"
-}
+})
 
-/** By name. */
-export const engines: Record<EngineName, Engine> = { etcd, rqlite }
+/** By name, for a client that sends its requests in this way. */
+export const enginesThrough: Record<EngineName, (ask: Ask) => Engine> = { etcd, rqlite }
+
+/** By name, without TLS and credentials. */
+export const engines: Record<EngineName, Engine> = { etcd: etcd(askPlainly), rqlite: rqlite(askPlainly) }

@@ -4,7 +4,7 @@ import { type History, necessaryMoves, pausesOf } from "./core/brokenPromises.ts
 import type { Plan, Round } from "./core/planSeed.ts"
 import type { SeedResult } from "./runSeeds.ts"
 
-const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
+export const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 
 const describeRound = ({ change, faults }: Round): string => {
   const named = faults.map((fault) => `${fault.kind} of ${"node" in fault ? fault.node : "the coordinator"}`)
@@ -18,13 +18,19 @@ const describePlan = ({ accidents, engine, isCareless, rounds }: Plan): string =
     ...rounds.map(describeRound)
   ].join("; ")
 
-/** The seed's plan and verdict. A failure also says where the logs are. */
-export const describeSeed = ({ failures, folder, plan, seconds: took }: SeedResult): string =>
+/** The seed's verdict, and what it did. A failure also says where the logs are. */
+export const describeVerdict = (
+  { failures, folder, plan, seconds: took }: SeedResult<Pick<Plan, "engine" | "seed">, unknown>,
+  story: string
+): string =>
   [
-    `${plan.engine} ${plan.seed}: ${failures.length === 0 ? "passed" : "FAILED"} in ${Math.round(took)} s: ${describePlan(plan)}`,
+    `${plan.engine} ${plan.seed}: ${failures.length === 0 ? "passed" : "FAILED"} in ${Math.round(took)} s: ${story}`,
     ...failures.map((failure) => `  ${failure}`),
     ...(failures.length === 0 ? [] : [`  see ${folder}/timeline.log`])
   ].join("\n")
+
+/** The seed's verdict and plan. */
+export const describeSeed = (result: SeedResult): string => describeVerdict(result, describePlan(result.plan))
 
 const joinCells = ({ join }: History): ReadonlyArray<string> =>
   join === undefined
@@ -37,7 +43,8 @@ const joinCells = ({ join }: History): ReadonlyArray<string> =>
         seconds(join.longestPauseMs)
       ]
 
-const seedCells = ({ groups, moves, outages }: History): ReadonlyArray<string> => [
+/** Moves, acknowledged writes, lost writes and the longest pause. */
+export const seedCells = ({ groups, moves, outages }: History): ReadonlyArray<string> => [
   String(moves),
   String(groups.reduce((sum, { acknowledgedMs }) => sum + acknowledgedMs.length - 1, 0)),
   String(groups.reduce((sum, { lost }) => sum + lost, 0)),

@@ -1,0 +1,262 @@
+/** The machines and groups of one seed: what the trial sees of them, and the faults that it can cause. */
+import { globSync } from "node:fs"
+import { setTimeout as pause } from "node:timers/promises"
+
+import { pollUntil, type PollTimeout } from "@coterie/tools-engines"
+
+import type { Timeline } from "../../valkey/chaos/Timeline.ts"
+import { type GroupHistory, nodeOf, type Outage } from "../core/brokenPromises.ts"
+import type { Engine } from "../engines.ts"
+import { Unsettled } from "../Platform.ts"
+import { Tenant } from "../Tenant.ts"
+import type { AgentRestart, Direction, Ending, History, LargeMove } from "./core/judge.ts"
+import type { Fault } from "./core/planSteps.ts"
+import { Machine, type Running } from "./Machine.ts"
+import { type SeedJob, Site } from "./Site.ts"
+
+/** A group that exists, with its client. */
+export interface Group {
+  readonly name: string
+  readonly tenant: Tenant
+  wanted: number
+}
+
+/** What the trial reads of `GET /v1/replicas`. */
+interface Report {
+  readonly coordinator: string
+  readonly moves: ReadonlyArray<object>
+  readonly planned: ReadonlyArray<object>
+}
+
+/** Counts round. */
+export const itemOf = <A>(items: ReadonlyArray<A>, choice: number): A => items[choice % items.length] as A
+
+const listed = (items: ReadonlyArray<string>): string => items.toSorted().join(", ")
+
+/** It has five machines, which are still off. */
+export class Fleet {
+  readonly site: Site
+  readonly engine: Engine
+  readonly timeline: Timeline
+  readonly machines: ReadonlyArray<Machine>
+  readonly groups: Map<string, Group> = new Map()
+  /** Every replica that has ever run, by its URL. The host reuses no port within a seed. */
+  readonly seen: Map<string, Running> = new Map()
+  readonly endings: Array<Ending> = []
+  readonly restarts: Array<AgentRestart> = []
+  readonly largeMoves: Array<LargeMove> = []
+  readonly #names = new Set<string>()
+  readonly #directions: Array<Direction> = []
+  readonly #outages: Array<{ -readonly [Key in keyof Outage]: Outage[Key] }> = []
+  readonly #finished: Array<GroupHistory> = []
+  readonly #patienceMs: number
+
+  constructor(job: SeedJob, timeline: Timeline) {
+    this.site = new Site(job)
+    this.timeline = timeline
+    this.engine = { ...this.site.engine, command: async (url) => this.seen.get(url)?.command ?? [] }
+    this.#patienceMs = 120_000 + 300 * job.plan.megabytes
+    this.machines = ["n1", "n2", "n3", "n4", "n5"].map((id) => new Machine(id, job.folder, job.coterie))
+    for (const machine of this.machines) {
+      this.site.install(machine)
+      void this.#keepAsking(machine)
+    }
+    setInterval(() => this.#observe(), 250)
+  }
+
+  get running(): ReadonlyArray<Running> {
+    return this.machines.flatMap(({ replicas }) => replicas)
+  }
+
+  get machinesOn(): ReadonlyArray<Machine> {
+    return this.machines.filter(({ isOn }) => isOn)
+  }
+
+  /** The machine with this id, or the one that holds the replica with this name. */
+  machineOf(name: string): Machine {
+    return this.machines.find(({ id }) => id === nodeOf(name)) as Machine
+  }
+
+  start(machine: Machine): Promise<void> {
+    return machine.start((url) => this.site.askAgent(`${url}/health/startup`))
+  }
+
+  /** The machine counts as out until the cluster is next at rest. */
+  powerOff(machine: Machine): Promise<void> {
+    this.timeline.note(`${machine.id} is off`)
+    this.#beginOutage(machine)
+    return machine.powerOff()
+  }
+
+  /** Drops the packets between it and the other machines, while clients reach both sides. Returns the repair. */
+  cut(machine: Machine): () => void {
+    const others = this.machines.filter((other) => other !== machine)
+    const repairs = [machine.dropPacketsTo(others), ...others.map((other) => other.dropPacketsTo([machine]))]
+    const outage = this.#beginOutage(machine)
+    return () => {
+      for (const repair of repairs) repair()
+      outage.toMs = this.timeline.now()
+    }
+  }
+
+  /** Resolves once the fault is over. */
+  async strike(fault: Fault | undefined): Promise<void> {
+    if (fault === undefined) return
+    const { afterMs, choice, forMs, kind } = fault
+    await pause(afterMs)
+    const machine = kind === "crash" ? await this.#coordinator() : itemOf(this.machinesOn, choice)
+    this.timeline.note(`${kind} at ${machine.id}`)
+    if (kind === "cut") await pause(forMs, this.cut(machine)).then((repair) => repair())
+    else if (kind === "kill") {
+      this.#beginOutage(machine)
+      for (const { pid } of machine.replicas.slice(0, 1)) process.kill(pid, "SIGKILL")
+    } else {
+      await (kind === "crash" ? machine.crashAgent() : this.powerOff(machine))
+      await pause(forMs)
+      await this.start(machine)
+    }
+    this.timeline.note(`the ${kind} is over`)
+  }
+
+  /** Types the command at one machine after the other until it succeeds, or fails with `isDone`. Gives the machine that answered. */
+  async command(line: string, choice: number, isDone?: RegExp): Promise<Machine> {
+    let attempt = choice
+    return this.eventually(`coterie ${line} did not succeed`, async () => {
+      const machine = itemOf(this.machinesOn, attempt++)
+      const note = (text: string) => this.timeline.note(`${machine.id}$ coterie ${line}: ${text.trim()}`)
+      note("begins")
+      await machine.coterie(line).then(note, async (error: Error) => {
+        note(`FAILS: ${error.message}`)
+        if (isDone?.test(error.message) !== true) await pause(1000).then(() => Promise.reject(error))
+      })
+      return machine
+    })
+  }
+
+  /** Starts a client for a group that has just been created. */
+  async adopt(name: string, at: Machine): Promise<void> {
+    this.#names.add(name)
+    const voters = await this.eventually(`${name} cannot be used`, async () => {
+      const replicas = await this.replicasOf(name, at)
+      await this.site.addUsers(replicas[0]?.url ?? "")
+      return replicas
+    })
+    // A successor's writes differ from those of the deleted group.
+    const lives = this.endings.filter(({ group }) => group === name).length
+    const founding = { group: name + "'".repeat(lives), flags: this.site.flags, voters }
+    this.groups.set(name, { name, tenant: new Tenant(founding, this.engine, this.timeline), wanted: 3 })
+  }
+
+  /** Stops its client, after a last audit. */
+  async release({ name, tenant }: Group): Promise<void> {
+    this.#finished.push(await tenant.finish())
+    this.groups.delete(name)
+  }
+
+  /** What this machine's agent tells a client. */
+  async direction({ id: node, url }: Machine, group: string): Promise<Direction> {
+    type Answer = { id?: string; endpoints: Array<{ url: string }> }
+    const askedMs = this.timeline.now()
+    const { endpoints, id } = await this.site
+      .askAgent<Answer>(`${url}/v1/groups/${group}/endpoints`)
+      .catch((error: Error): Answer | Promise<never> =>
+        error.message.includes(": 404 ") ? { endpoints: [] } : Promise.reject(error)
+      )
+    return { node, group, askedMs, id, urls: endpoints.map((endpoint) => endpoint.url) }
+  }
+
+  /** The replicas to which this machine's agent sends a client. Rejects if there is none. */
+  async replicasOf(group: string, at: Machine): Promise<ReadonlyArray<Running>> {
+    const { urls } = await this.direction(at, group)
+    const replicas = urls.flatMap((url) => this.seen.get(url) ?? [])
+    if (replicas.length === 0) throw new Error(`${at.id} gives the endpoints [${listed(urls)}]`)
+    return replicas
+  }
+
+  /** Waits until every group is whole, only their voters run, every agent sends clients to those, and Coterie has nothing left to do. */
+  async settle(): Promise<void> {
+    await this.until("the cluster did not come to rest", () => this.#unrest())
+    for (const outage of this.#outages) outage.toMs = Math.min(outage.toMs, this.timeline.now())
+    this.timeline.note(`at rest: ${this.machines.map(({ id, replicas }) => `${id} ${replicas.length}`).join(", ")}`)
+  }
+
+  /** Stops all clients. */
+  async finish(unsettled: string | undefined): Promise<History> {
+    await Promise.all([...this.groups.values()].map((group) => this.release(group)))
+    const { endings, largeMoves, restarts } = this
+    const [groups, outages, directions, moves] = [this.#finished, this.#outages, this.#directions, this.seen.size]
+    return { groups, outages, join: undefined, moves, unsettled, directions, endings, restarts, largeMoves }
+  }
+
+  /** Repeats the request until it succeeds. */
+  async eventually<A>(failure: string, request: () => Promise<A>): Promise<A> {
+    let result: A | undefined
+    await this.until(failure, async () => void (result = await request()))
+    return result as A
+  }
+
+  /** A failure also says what the coordinator is doing. */
+  async until(failure: string, look: () => Promise<string | undefined>): Promise<void> {
+    await pollUntil(look, { timeoutMillis: this.#patienceMs }).catch(async ({ reason }: PollTimeout) => {
+      this.timeline.note(`the coordinator reports ${await this.#report().then(JSON.stringify, String)}`)
+      this.timeline.note(await itemOf(this.machinesOn, 0).coterie("status").catch(String))
+      throw new Unsettled(`${failure}: ${reason}`)
+    })
+  }
+
+  async #unrest(): Promise<string | undefined> {
+    const voters = new Set<string>()
+    for (const { name, tenant, wanted } of this.groups.values()) {
+      const { members } = tenant
+      if (members === undefined || this.timeline.now() - members.askedMs > 5000) return `${name} has no majority`
+      const names = [...members.voters, ...members.learners]
+      if (new Set(members.voters.map(nodeOf)).size !== wanted || names.length !== wanted)
+        return `${name} has the members ${listed(names)}`
+      for (const { url } of tenant.voters) voters.add(url)
+    }
+    const { running } = this
+    const stray = running.find(({ url }) => !voters.has(url))
+    if (stray !== undefined) return `${stray.name} of ${stray.group} still runs`
+    if (running.length !== voters.size) return `${running.length} processes run for ${voters.size} voters`
+    for (const machine of this.machinesOn)
+      for (const name of this.#names) {
+        const [{ urls }, own] = [await this.direction(machine, name), this.groups.get(name)?.tenant.voters ?? []]
+        if (listed(urls) !== listed(own.map(({ url }) => url)))
+          return `${machine.id} sends clients of ${name} to [${listed(urls)}]`
+      }
+    const { moves, planned } = await this.#report()
+    return moves.length + planned.length === 0 ? undefined : "the coordinator is not done"
+  }
+
+  #report(): Promise<Report> {
+    return this.site.askAgent<Report>(`${this.machinesOn[0]?.url}/v1/replicas`)
+  }
+
+  async #coordinator(): Promise<Machine> {
+    const { coordinator } = await this.eventually("the agents have no coordinator", () => this.#report())
+    return this.machineOf(coordinator)
+  }
+
+  #beginOutage({ id }: Machine) {
+    const outage = { node: id, fromMs: this.timeline.now(), toMs: Number.MAX_SAFE_INTEGER }
+    this.#outages.push(outage)
+    return outage
+  }
+
+  async #keepAsking(machine: Machine): Promise<void> {
+    for (;;) {
+      await pause(500)
+      for (const name of machine.isOn ? this.#names : [])
+        this.#directions.push(...[await this.direction(machine, name).catch(() => [])].flat())
+    }
+  }
+
+  #observe(): void {
+    for (const replica of this.running) this.seen.set(replica.url, replica)
+    for (const { name, tenant } of this.groups.values())
+      tenant.observe(
+        [...this.seen.values()].filter(({ group }) => group === name),
+        ({ url }) => globSync(`${this.seen.get(url)?.home}/${this.engine.vitalFile}`).length > 0
+      )
+  }
+}

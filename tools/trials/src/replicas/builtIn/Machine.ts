@@ -1,0 +1,161 @@
+/** One machine: namespaces of its own for the network, mounts and processes. It sees only its own /etc/coterie and /var/lib/coterie. */
+import { execFile, execFileSync } from "node:child_process"
+import fs from "node:fs"
+import { join } from "node:path"
+import { promisify } from "node:util"
+
+import type { Replica } from "@coterie/rebalancer"
+import { EngineProcess, pollUntil } from "@coterie/tools-engines"
+
+/** A replica's process, as the kernel shows it. */
+export interface Running extends Replica {
+  readonly pid: number
+  readonly command: ReadonlyArray<string>
+  /** Its working directory, as the trial sees it. */
+  readonly home: string
+}
+
+const ip = (line: string): string => execFileSync("ip", line.split(" "), { encoding: "utf8" })
+
+/** The address of a machine such as n1. */
+export const addressOf = (id: string): string => `10.87.0.${id.slice(1)}`
+
+/** Makes the switch, at which the trial has an address too. Call it once, inside the seed's namespaces. */
+export const startNetwork = (): void => {
+  execFileSync("mount", ["-t", "tmpfs", "tmpfs", "/run"])
+  ip("link add switch up type bridge")
+  ip(`address add ${addressOf("n254")}/24 dev switch`)
+}
+
+/** Process 1 of a machine. It hides the other machines' disks, and then only reaps. */
+const boot = `mount -t tmpfs tmpfs /run && mkdir /run/etc && cp -a /etc/ld.so.* /etc/passwd /run/etc && cp -a "$1/etc" /run/etc/coterie &&
+  mount --bind /run/etc /etc && mount --bind "$1/lib" /var/lib && mount -t tmpfs tmpfs "$1/.." && touch /run/booted && sleep infinity; exit`
+
+/** It is off at first. */
+export class Machine {
+  readonly id: string
+  readonly url: string
+  /** Its /etc/coterie, from the next boot on. */
+  readonly etc: string
+  readonly #disk: string
+  readonly #coterie: ReadonlyArray<string>
+  readonly #log: string
+  readonly #power: EngineProcess
+  #agent: EngineProcess | undefined
+
+  /** `coterie` is the program's command. Its log goes into the directory, and its disk below that. */
+  constructor(id: string, folder: string, coterie: ReadonlyArray<string>) {
+    this.id = id
+    this.url = `https://${addressOf(id)}:7480`
+    this.#disk = join(folder, "disks", id)
+    this.etc = join(this.#disk, "etc")
+    this.#coterie = coterie
+    this.#log = join(folder, `${id}.log`)
+    for (const path of ["etc", "lib/coterie"]) fs.mkdirSync(join(this.#disk, path), { recursive: true })
+    ip(`netns add ${id}`)
+    ip(`link add ${id} up master switch type veth peer name eth0 netns ${id}`)
+    ip(`-netns ${id} address add ${addressOf(id)}/24 dev eth0`)
+    for (const link of ["lo", "eth0"]) ip(`-netns ${id} link set ${link} up`)
+    const command = ["unshare", "--pid", "--mount-proc", "--kill-child", "sh", "-c", boot, "sh", this.#disk] as const
+    this.#power = new EngineProcess({ id, command, namespace: id, logPath: this.#log })
+  }
+
+  get isOn(): boolean {
+    return this.#power.pid !== undefined
+  }
+
+  /** Boots if it is off, starts the agent, and waits until that has started. */
+  async start(hasStarted: (url: string) => Promise<unknown>): Promise<void> {
+    this.#power.start()
+    const hasBooted = () => this.#run(["test", "-e", "/run/booted"]).then(() => undefined)
+    await pollUntil(hasBooted, { timeoutMillis: 30_000 })
+    // The agent ends with nsenter, which is the process that the trial can kill.
+    const words = ["setpriv", "--pdeathsig=KILL", ...this.#coterie, "agent", "-c", "/etc/coterie/coterie.yaml"]
+    const agent = new EngineProcess({ id: this.id, command: this.#inside(words), logPath: this.#log })
+    this.#agent = agent
+    agent.start()
+    const look = async () => (agent.exit === undefined ? hasStarted(this.url).then(() => undefined) : undefined)
+    await pollUntil(look, { timeoutMillis: 90_000, intervalMillis: 200 })
+    if (agent.exit !== undefined) throw new Error(`${this.id} did not start:\n${agent.logTail(5)}`)
+  }
+
+  /** Kills the agent and leaves the replicas running. */
+  async crashAgent(): Promise<void> {
+    await this.#agent?.kill()
+  }
+
+  /** Kills every process at once. */
+  async powerOff(): Promise<void> {
+    await this.#power.kill()
+    await pollUntil(() => this.#pids()[0], { timeoutMillis: 30_000 })
+    await this.crashAgent()
+  }
+
+  /** Runs a command of `coterie` here, and gives what it printed. Rejects if it fails. */
+  coterie(line: string): Promise<string> {
+    return this.#run([...this.#coterie, ...line.split(" ")])
+  }
+
+  /** Drops its packets to these machines without a word. Returns the repair. */
+  dropPacketsTo(others: ReadonlyArray<Machine>): () => void {
+    const neighbours = others.map(({ id }) => `${addressOf(id)} dev eth0`)
+    for (const neighbour of neighbours)
+      ip(`-netns ${this.id} neighbour replace ${neighbour} lladdr 02:00:00:00:00:00 nud permanent`)
+    return () => neighbours.forEach((neighbour) => ip(`-netns ${this.id} neighbour del ${neighbour}`))
+  }
+
+  /** The replicas that run now. */
+  get replicas(): ReadonlyArray<Running> {
+    return this.#pids().flatMap((pid) => {
+      try {
+        return this.#replicaOf(pid)
+      } catch {
+        return [] // It has just ended.
+      }
+    })
+  }
+
+  #replicaOf(pid: string): ReadonlyArray<Running> {
+    const command = fs.readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0")
+    if (!/(etcd|rqlited)$/.test(command[0] ?? "")) return []
+    const flag = (pattern: RegExp) => command.flatMap((word) => pattern.exec(word)?.[1] ?? [])[0]
+    const name = flag(/^-+(?:name|node-id)=(.+)/)
+    const address = flag(/^-+(?:listen-client-urls=https:\/\/|http-addr=)(.+)/)
+    if (name === undefined || address === undefined) return []
+    const directory = fs.readlinkSync(`/proc/${pid}/cwd`)
+    const group = /\bt\d+\b/.exec(directory)?.[0] ?? ""
+    const home = directory.replace("/var", this.#disk)
+    return [{ group, name, url: `https://${address}`, peerAddress: "", pid: Number(pid), command, home }]
+  }
+
+  /** Those that are in its network namespace. */
+  #pids(): ReadonlyArray<string> {
+    const own = `net:[${fs.statSync(`/run/netns/${this.id}`).ino}]`
+    return fs.readdirSync("/proc").filter((pid) => {
+      try {
+        return /^\d/.test(pid) && fs.readlinkSync(`/proc/${pid}/ns/net`) === own
+      } catch {
+        return false
+      }
+    })
+  }
+
+  #inside(words: ReadonlyArray<string>): readonly [string, ...ReadonlyArray<string>] {
+    const at = `/proc/${this.#power.pid}/ns`
+    return ["nsenter", `--net=${at}/net`, `--mount=${at}/mnt`, `--pid=${at}/pid_for_children`, ...words]
+  }
+
+  async #run(words: ReadonlyArray<string>): Promise<string> {
+    const [program, ...rest] = this.#inside(words)
+    const env = {
+      ...process.env,
+      COTERIE_ENDPOINT: this.url,
+      COTERIE_CA_FILE: "/etc/coterie/ca.pem",
+      COTERIE_TOKEN_FILE: "/etc/coterie/token"
+    }
+    return promisify(execFile)(program, rest, { env }).then(
+      ({ stdout }) => stdout,
+      (error: { stdout: string; stderr: string }) => Promise.reject(new Error(`${error.stdout}${error.stderr}`.trim()))
+    )
+  }
+}

@@ -1,0 +1,161 @@
+/** The certificates, credentials and configuration of one seed, and clients that hold them. */
+import { execFileSync } from "node:child_process"
+import { randomBytes } from "node:crypto"
+import fs from "node:fs"
+import { Agent } from "node:https"
+import { join } from "node:path"
+
+import { keptConnections } from "../../harness/keptConnections.ts"
+import { agentVoters, type EngineName, replaceAfterMs } from "../core/planSeed.ts"
+import { type Ask, askThrough, enginesThrough, runSql } from "../engines.ts"
+import type { Plan } from "./core/planSteps.ts"
+import { addressOf, type Machine } from "./Machine.ts"
+
+/** What the process of one seed is told. */
+export interface SeedJob {
+  readonly plan: Plan
+  /** The command that runs `coterie`. */
+  readonly coterie: readonly [string, ...ReadonlyArray<string>]
+  readonly folder: string
+}
+
+const password = randomBytes(12).toString("hex")
+const [ca, cert, key] = ["/etc/coterie/ca.pem", "/etc/coterie/node.pem", "/etc/coterie/node.key"]
+
+/** Clients and peers need a certificate. */
+const flags: Record<EngineName, ReadonlyArray<string>> = {
+  etcd: [
+    ...["--", "--peer-"].flatMap((of) => [
+      `${of}cert-file=${cert}`,
+      `${of}key-file=${key}`,
+      `${of}trusted-ca-file=${ca}`,
+      `${of}client-cert-auth`
+    ]),
+    "--bcrypt-cost=4",
+    "--auto-compaction-retention=1h",
+    "--quota-backend-bytes=8000000000"
+  ],
+  rqlite: [
+    ...["-http", "-node"].flatMap((of) => [
+      `${of}-cert=${cert}`,
+      `${of}-key=${key}`,
+      `${of}-ca-cert=${ca}`,
+      `${of}-verify-client`
+    ]),
+    "-auth=/etc/coterie/users.json",
+    "-join-as=root"
+  ]
+}
+
+/** Every request to an engine or an agent needs TLS and credentials. */
+export class Site {
+  /** Of every replica. */
+  readonly flags: ReadonlyArray<string>
+  readonly askAgent: Ask
+  readonly askEngine: Ask
+  readonly #engine: EngineName
+  /** Holds the files that all machines get. */
+  readonly #shared: string
+  readonly #folder: string
+  readonly #connections: Agent
+
+  constructor({ coterie: [program, ...words], folder, plan }: SeedJob) {
+    this.#engine = plan.engine
+    this.flags = flags[plan.engine]
+    this.#folder = folder
+    this.#shared = join(folder, "shared")
+    fs.mkdirSync(this.#shared)
+    const write = (name: string, text: string) => fs.writeFileSync(join(this.#shared, name), text, { mode: 0o600 })
+    const create = ["token", "create", "trial", "--role", "operator", "--file", join(this.#shared, "tokens")]
+    const token = execFileSync(program, [...words, ...create], { encoding: "utf8", stdio: "pipe" }).trim()
+    write("token", token)
+    write("keys", randomBytes(32).toString("base64"))
+    write("password", password)
+    write("users.json", JSON.stringify([{ username: "root", password, perms: ["all"] }]))
+    this.#openssl("-subj /CN=ca -out shared/ca.pem -keyout ca.key")
+    this.#issue("judge", addressOf("n254"))
+    const read = (name: string) => fs.readFileSync(join(folder, name))
+    const tls = { ca: read("shared/ca.pem"), cert: read("judge.pem"), key: read("judge.key") }
+    this.#connections = new Agent({ keepAlive: true, ...tls })
+    this.askAgent = askThrough(this.#connections, `Bearer ${token}`)
+    this.askEngine =
+      plan.engine === "etcd" ? this.#askEtcd() : askThrough(this.#connections, `Basic ${btoa(`root:${password}`)}`)
+  }
+
+  get engine(): ReturnType<(typeof enginesThrough)[EngineName]> {
+    return enginesThrough[this.#engine](this.askEngine)
+  }
+
+  /** Writes the machine's /etc/coterie. */
+  install({ etc, id }: Machine): void {
+    fs.cpSync(this.#shared, etc, { recursive: true })
+    this.#issue(join(etc, "node"), addressOf(id))
+    const config = {
+      cluster: "trial",
+      node: { id, stateFolder: "/var/lib/coterie/state" },
+      api: { ops: `${addressOf(id)}:7480`, tls: { cert, key }, tokens_file: "tokens" },
+      peer: { listen: `${addressOf(id)}:7481` },
+      membership: {
+        mode: "swim",
+        keys_file: "keys",
+        peers: agentVoters.map((voter) => ({ id: voter, address: `${addressOf(voter)}:7481` }))
+      },
+      backend: { kind: this.#engine, username: "root", password_file: "password", tls: { ca, cert, key } },
+      decommission: { enabled: true },
+      replicas: {
+        mode: "act",
+        interval: "2s",
+        replaceAfter: `${replaceAfterMs}ms`,
+        // The judge must see at once what the host deletes.
+        host: { directory: "/var/lib/coterie/replicas", ports: "20000-29999", keepRemoved: "1s" },
+        profiles: { default: { program: this.#engine === "etcd" ? "etcd" : "rqlited", flags: this.flags } }
+      }
+    }
+    fs.writeFileSync(join(etc, "coterie.yaml"), JSON.stringify(config, undefined, 2))
+  }
+
+  /** A new etcd has no users, so its operator adds them. It may be repeated. rqlite's users come from the profile. */
+  async addUsers(url: string): Promise<void> {
+    if (this.#engine !== "etcd") return
+    const call = (path: string, body: object) =>
+      askThrough(this.#connections)(`${url}/v3/auth/${path}`, body).catch(() => undefined)
+    await call("user/add", { name: "root", password })
+    await call("role/add", { name: "root" })
+    await call("user/grant", { user: "root", role: "root" })
+    await call("enable", {})
+    await this.engine.confirm(url)
+  }
+
+  /** Writes a megabyte that cannot be compressed, and that the audit ignores. */
+  writeMegabyte(url: string, serial: number): Promise<unknown> {
+    const bytes = randomBytes(1_000_000)
+    return this.#engine === "etcd"
+      ? this.askEngine(`${url}/v3/kv/put`, { key: btoa(`large/${serial}`), value: bytes.toString("base64") })
+      : runSql(
+          this.askEngine,
+          `${url}/db/execute`,
+          "CREATE TABLE IF NOT EXISTS large (serial PRIMARY KEY, value)",
+          `REPLACE INTO large VALUES (${serial}, x'${bytes.toString("hex")}')`
+        )
+  }
+
+  /** Keeps a token for each replica. */
+  #askEtcd(): Ask {
+    const authenticate = (origin: string) =>
+      askThrough(this.#connections)<{ token: string }>(`${origin}/v3/auth/authenticate`, { name: "root", password })
+    const withToken = keptConnections(authenticate, () => undefined)
+    return (url, body, method) =>
+      withToken(new URL(url).origin, ({ token }) => askThrough(this.#connections, token)(url, body, method))
+  }
+
+  /** With authentication on, etcd's gateway refuses a CommonName. */
+  #issue(path: string, address: string): void {
+    const signed = "-CA shared/ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE"
+    this.#openssl(`-subj /O=trial ${signed} -addext subjectAltName=IP:${address} -out ${path}.pem -keyout ${path}.key`)
+  }
+
+  #openssl(line: string): void {
+    const request = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 365 ${line}`
+    execFileSync("openssl", request.split(" "), { cwd: this.#folder, stdio: "ignore" })
+  }
+}

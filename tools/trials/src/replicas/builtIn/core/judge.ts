@@ -1,0 +1,80 @@
+/** Adds the promises about a group's life cycle to those about its moves. */
+import { brokenPromises, type History as MovesHistory } from "../../core/brokenPromises.ts"
+
+/** What an agent told a client that asked for a group's endpoints. One client asks each agent, one request after the other. */
+export interface Direction {
+  readonly node: string
+  readonly group: string
+  readonly askedMs: number
+  /** Absent if the agent said that there is no such group. */
+  readonly id: string | undefined
+  readonly urls: ReadonlyArray<string>
+}
+
+/** A deletion or a recovery. */
+export interface Ending {
+  readonly group: string
+  /** The id and the replicas that the group had until then. */
+  readonly id: string
+  readonly urls: ReadonlyArray<string>
+  /** When the operator first gave the command. */
+  readonly fromMs: number
+  /** The agent that said that the command had succeeded. */
+  readonly confirmed: { readonly node: string; readonly atMs: number }
+}
+
+/** What happened to the replicas and the writes while all agents were killed and started again. */
+export interface AgentRestart {
+  readonly writes: number
+  readonly failures: ReadonlyArray<string>
+  /** Each replica's name and process id. */
+  readonly before: ReadonlyArray<string>
+  readonly after: ReadonlyArray<string>
+}
+
+/** The move of a large group's leading replica, from the drain until the cluster was at rest. */
+export interface LargeMove {
+  readonly megabytes: number
+  readonly ms: number
+  readonly longestPauseMs: number
+}
+
+/** What happened in a seed. `unsettled` also tells of a process that a deletion has left behind. */
+export interface History extends MovesHistory {
+  readonly directions: ReadonlyArray<Direction>
+  readonly endings: ReadonlyArray<Ending>
+  readonly restarts: ReadonlyArray<AgentRestart>
+  readonly largeMoves: ReadonlyArray<LargeMove>
+}
+
+/** An agent knows of an ending once it has confirmed the command, or has answered without the old id. */
+const misdirections = ({ confirmed, fromMs, group, id, urls }: Ending, all: ReadonlyArray<Direction>) => {
+  const since = all.filter((direction) => direction.group === group && direction.askedMs > fromMs)
+  return [...Map.groupBy(since, ({ node }) => node)].flatMap(([node, directions]) => {
+    const knowsMs = Math.min(
+      node === confirmed.node ? confirmed.atMs : Infinity,
+      directions.find((direction) => direction.id !== id)?.askedMs ?? Infinity
+    )
+    const wrong = directions.find((one) => one.askedMs >= knowsMs && one.urls.some((url) => urls.includes(url)))
+    return wrong === undefined
+      ? []
+      : `${node} sent a client to the old replicas of ${group} at ${(wrong.askedMs / 1000).toFixed(1)} s, though it knew of their end`
+  })
+}
+
+const brokenInRestart = ({ after, before, failures, writes }: AgentRestart): ReadonlyArray<string> => [
+  ...before
+    .filter((process) => !after.includes(process))
+    .map((process) => `${process} did not outlive the restart of the agents`),
+  ...(failures.length > 0
+    ? [`${failures.length} writes failed during the restart of the agents: ${failures[0]}`]
+    : []),
+  ...(writes === 0 ? ["no write was acknowledged during the restart of the agents"] : [])
+]
+
+/** One sentence for each broken promise. */
+export const judge = (history: History): ReadonlyArray<string> => [
+  ...brokenPromises(history),
+  ...history.endings.flatMap((ending) => misdirections(ending, history.directions)),
+  ...history.restarts.flatMap(brokenInRestart)
+]

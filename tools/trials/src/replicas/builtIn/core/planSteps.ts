@@ -1,0 +1,73 @@
+/** Turns a seed into the operator's commands, and the faults that strike while they run. Equal seeds give equal plans. */
+import { drawFrom } from "../../../harness/randomNumbers.ts"
+import type { EngineName } from "../../core/planSeed.ts"
+
+/** What the operator does. `steps.ts` describes each. */
+export const stepKinds = ["create", "grow", "shrink", "delete", "recover", "restartAgents", "move"] as const
+
+/** One of them. */
+export type StepKind = (typeof stepKinds)[number]
+
+const faultKinds = ["crash", "reboot", "cut", "kill"] as const
+
+/** A crash hits the coordinator's agent, a reboot and a cut hit a whole node, and a kill hits one replica's process. */
+export interface Fault {
+  readonly kind: (typeof faultKinds)[number]
+  /** Counts from the start of the command. */
+  readonly afterMs: number
+  readonly forMs: number
+  readonly choice: number
+}
+
+/** Where the replicas are is known only when it begins, so `choice` selects the group and the node then. */
+export interface Step {
+  readonly kind: StepKind
+  readonly choice: number
+  readonly fault?: Fault
+}
+
+/** One run, on five machines. */
+export interface Plan {
+  readonly engine: EngineName
+  readonly seed: number
+  /** They are created before the first step. */
+  readonly groups: number
+  /** What the step `move` first writes into its group. */
+  readonly megabytes: number
+  readonly steps: ReadonlyArray<Step>
+}
+
+/** Without `steps`, the seed has every kind but `move`, in an order of its own. */
+export interface Size extends Pick<Plan, "groups" | "megabytes"> {
+  readonly steps?: ReadonlyArray<StepKind> | undefined
+}
+
+/** These steps measure, so nothing else may disturb the writes. */
+const undisturbed: ReadonlySet<StepKind> = new Set(["restartAgents", "move"])
+
+/** The kinds of fault take turns. */
+export const planSteps = (engine: EngineName, seed: number, { groups, megabytes, steps }: Size): Plan => {
+  const draw = drawFrom(seed)
+  const blocks: ReadonlyArray<ReadonlyArray<StepKind>> = [
+    ["create"],
+    ["grow", "shrink"],
+    ["delete"],
+    ["recover"],
+    ["restartAgents"]
+  ]
+  const shuffled = blocks
+    .map((kinds) => ({ kinds, place: draw.next() }))
+    .toSorted((one, other) => one.place - other.place)
+    .flatMap(({ kinds }) => kinds)
+  const faultOf = (index: number): Fault => {
+    const kind = faultKinds[(seed + index) % faultKinds.length] ?? "crash"
+    const forMs = kind === "cut" ? 2000 + draw.below(10_000) : draw.below(2000)
+    return { kind, afterMs: draw.below(4000), forMs, choice: draw.below(60) }
+  }
+  const stepOf = (kind: StepKind, index: number): Step => ({
+    kind,
+    choice: draw.below(60),
+    ...(!undisturbed.has(kind) && { fault: faultOf(index) })
+  })
+  return { engine, seed, groups, megabytes, steps: (steps ?? shuffled).map(stepOf) }
+}

@@ -1,0 +1,37 @@
+/** What the trial prints for the built-in host. */
+import { markdownTable } from "../../harness/table.ts"
+import { describeVerdict, seconds, seedCells } from "../report.ts"
+import type { SeedResult } from "../runSeeds.ts"
+import type { History } from "./core/judge.ts"
+import type { Plan, Step } from "./core/planSteps.ts"
+
+type Result = SeedResult<Plan, History>
+
+const describeStep = ({ fault, kind }: Step): string => (fault === undefined ? kind : `${kind} with a ${fault.kind}`)
+
+const measurements = ({ largeMoves, restarts }: History): ReadonlyArray<string> => [
+  ...restarts.map(
+    ({ after, before, failures, writes }) =>
+      `all agents restarted: ${before.filter((one) => after.includes(one)).length} of ${before.length} replicas ran on, and ${failures.length} of ${writes + failures.length} writes failed`
+  ),
+  ...largeMoves.map(
+    ({ longestPauseMs, megabytes, ms }) =>
+      `${megabytes} MB moved in ${seconds(ms)}; the longest pause of writes was ${seconds(longestPauseMs)}`
+  )
+]
+
+/** The seed's verdict, plan and measurements. */
+export const describeBuiltInSeed = (result: Result): string =>
+  [
+    describeVerdict(result, result.plan.steps.map(describeStep).join("; ")),
+    ...(result.history === undefined ? [] : measurements(result.history))
+  ].join("\n  ")
+
+/** A row for each seed. */
+export const builtInTable = (results: ReadonlyArray<Result>): string =>
+  markdownTable(
+    ["seed", "replicas", "writes", "lost", "longest pause", "requests for endpoints"],
+    results.flatMap(({ history, plan }) =>
+      history ? [[`${plan.engine} ${plan.seed}`, ...seedCells(history), String(history.directions.length)]] : []
+    )
+  )

@@ -1,0 +1,56 @@
+/** Runs plans with `coterie` itself and its built-in host. */
+import { execFileSync } from "node:child_process"
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join, resolve } from "node:path"
+
+import { engines, locate, locateOther } from "@coterie/tools-engines"
+import { Effect, type Scope } from "effect"
+
+import { runPlans, type TrialOptions } from "../runSeeds.ts"
+import { type History, judge } from "./core/judge.ts"
+import type { Plan } from "./core/planSteps.ts"
+import type { SeedJob } from "./Site.ts"
+
+/** Which programs run. */
+export interface Programs {
+  /** The path of an executable, or "sources". Default: an executable that is built for this run. */
+  readonly program?: string | undefined
+  /** The oldest supported etcd runs instead of the newest. */
+  readonly isOldest?: boolean | undefined
+}
+
+const nodeAgent = resolve(import.meta.dirname, "../../../../../packages/node-agent")
+
+const commandOf = Effect.fnUntraced(function* (
+  program: string | undefined
+): Effect.fn.Return<SeedJob["coterie"], never, Scope.Scope> {
+  if (program === "sources") return [process.execPath, "--conditions=@coterie/source", join(nodeAgent, "src/bin.ts")]
+  if (program !== undefined) return [resolve(program)]
+  const folder = yield* Effect.acquireRelease(
+    Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-executable-"))),
+    (path) => Effect.sync(() => rmSync(path, { recursive: true }))
+  )
+  execFileSync(process.execPath, [join(nodeAgent, "buildExecutable.ts"), folder], { stdio: "pipe" })
+  return [join(folder, "coterie")]
+})
+
+/** Gives the results in the order of the plans. */
+export const runBuiltInSeeds = Effect.fnUntraced(function* (options: TrialOptions<Plan, History> & Programs) {
+  const coterie = yield* commandOf(options.program)
+  return yield* runPlans(options, {
+    seedProcess: new URL("seedProcess.ts", import.meta.url),
+    prepare: (plan, folder) => {
+      const bin = join(folder, "bin")
+      mkdirSync(bin)
+      const server = (options.isOldest === true ? undefined : locateOther(plan.engine)) ?? locate(plan.engine)
+      symlinkSync(server ?? "missing", join(bin, engines[plan.engine].binary))
+      return {
+        job: { plan, coterie, folder } satisfies SeedJob,
+        variables: [`PATH=${bin}:${process.env["PATH"]}`],
+        minutes: 15 + plan.megabytes / 50
+      }
+    },
+    judge
+  })
+}, Effect.scoped)

@@ -1,0 +1,42 @@
+/** The process of one seed, inside its namespaces. Its argument is a `SeedJob` as JSON. It writes `history.json` into the job's folder. */
+import { writeFileSync } from "node:fs"
+import { join } from "node:path"
+
+import { Timeline } from "../../valkey/chaos/Timeline.ts"
+import { Unsettled } from "../Platform.ts"
+import type { History } from "./core/judge.ts"
+import { Fleet } from "./Fleet.ts"
+import { startNetwork } from "./Machine.ts"
+import type { SeedJob } from "./Site.ts"
+import { createGroup, steps } from "./steps.ts"
+
+const job = JSON.parse(process.argv[2] ?? "") as SeedJob
+const { folder, plan } = job
+const timeline = new Timeline(join(folder, "timeline.log"))
+
+const runSeed = async (fleet: Fleet): Promise<History> => {
+  try {
+    await Promise.all(fleet.machines.map((machine) => fleet.start(machine)))
+    await Promise.all(Array.from({ length: plan.groups }, (_, index) => createGroup(fleet, `t${index + 1}`, index)))
+    await fleet.settle()
+    for (const step of plan.steps) {
+      timeline.note(`step: ${step.kind}`)
+      await steps[step.kind](fleet, step, plan)
+      await fleet.settle()
+      await Promise.all([...fleet.groups.values()].map(({ tenant }) => tenant.audit()))
+    }
+    return await fleet.finish(undefined)
+  } catch (error) {
+    if (!(error instanceof Unsettled)) throw error
+    return fleet.finish(error.message)
+  }
+}
+
+try {
+  startNetwork()
+  writeFileSync(join(folder, "history.json"), JSON.stringify(await runSeed(new Fleet(job, timeline))))
+} catch (error) {
+  console.error(String(error))
+}
+// The kernel ends every other process of the namespace with this one.
+process.exit()
