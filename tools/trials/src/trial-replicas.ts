@@ -81,7 +81,9 @@ const withExample = (flags: Flags): Trial => {
     )
   const options = optionsOf(flags, (engine, seed) => planSeed(engine, seed, size))
   return async () => {
-    const results = await untilSignal(runSeeds({ ...options, onResult: (one) => console.log(describeSeed(one)) }))
+    const results = await untilSignal(
+      runSeeds({ ...options, onResult: (one) => console.log(describeSeed(one)) })
+    )
     console.log(`\n${tablesOf(results)}`)
     return results
   }

@@ -177,14 +177,21 @@ export class Fleet {
   async settle(): Promise<void> {
     await this.until("the cluster did not come to rest", () => this.#unrest())
     for (const outage of this.#outages) outage.toMs = Math.min(outage.toMs, this.timeline.now())
-    this.timeline.note(`at rest: ${this.machines.map(({ id, replicas }) => `${id} ${replicas.length}`).join(", ")}`)
+    this.timeline.note(
+      `at rest: ${this.machines.map(({ id, replicas }) => `${id} ${replicas.length}`).join(", ")}`
+    )
   }
 
   /** Stops all clients. */
   async finish(unsettled: string | undefined): Promise<History> {
     await Promise.all([...this.groups.values()].map((group) => this.release(group)))
     const { endings, largeMoves, restarts } = this
-    const [groups, outages, directions, moves] = [this.#finished, this.#outages, this.#directions, this.seen.size]
+    const [groups, outages, directions, moves] = [
+      this.#finished,
+      this.#outages,
+      this.#directions,
+      this.seen.size
+    ]
     return { groups, outages, join: undefined, moves, unsettled, directions, endings, restarts, largeMoves }
   }
 
@@ -208,7 +215,8 @@ export class Fleet {
     const voters = new Set<string>()
     for (const { name, tenant, wanted } of this.groups.values()) {
       const { members } = tenant
-      if (members === undefined || this.timeline.now() - members.askedMs > 5000) return `${name} has no majority`
+      if (members === undefined || this.timeline.now() - members.askedMs > 5000)
+        return `${name} has no majority`
       const names = [...members.voters, ...members.learners]
       if (new Set(members.voters.map(nodeOf)).size !== wanted || names.length !== wanted)
         return `${name} has the members ${listed(names)}`
@@ -220,7 +228,10 @@ export class Fleet {
     if (running.length !== voters.size) return `${running.length} processes run for ${voters.size} voters`
     for (const machine of this.machinesOn)
       for (const name of this.#names) {
-        const [{ urls }, own] = [await this.direction(machine, name), this.groups.get(name)?.tenant.voters ?? []]
+        const [{ urls }, own] = [
+          await this.direction(machine, name),
+          this.groups.get(name)?.tenant.voters ?? []
+        ]
         if (listed(urls) !== listed(own.map(({ url }) => url)))
           return `${machine.id} sends clients of ${name} to [${listed(urls)}]`
       }

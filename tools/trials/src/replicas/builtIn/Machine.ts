@@ -56,7 +56,17 @@ export class Machine {
     ip(`link add ${id} up master switch type veth peer name eth0 netns ${id}`)
     ip(`-netns ${id} address add ${addressOf(id)}/24 dev eth0`)
     for (const link of ["lo", "eth0"]) ip(`-netns ${id} link set ${link} up`)
-    const command = ["unshare", "--pid", "--mount-proc", "--kill-child", "sh", "-c", boot, "sh", this.#disk] as const
+    const command = [
+      "unshare",
+      "--pid",
+      "--mount-proc",
+      "--kill-child",
+      "sh",
+      "-c",
+      boot,
+      "sh",
+      this.#disk
+    ] as const
     this.#power = new EngineProcess({ id, command, namespace: id, logPath: this.#log })
   }
 
@@ -70,11 +80,19 @@ export class Machine {
     const hasBooted = () => this.#run(["test", "-e", "/run/booted"]).then(() => undefined)
     await pollUntil(hasBooted, { timeoutMillis: 30_000 })
     // The agent ends with nsenter, which is the process that the trial can kill.
-    const words = ["setpriv", "--pdeathsig=KILL", ...this.#coterie, "agent", "-c", "/etc/coterie/coterie.yaml"]
+    const words = [
+      "setpriv",
+      "--pdeathsig=KILL",
+      ...this.#coterie,
+      "agent",
+      "-c",
+      "/etc/coterie/coterie.yaml"
+    ]
     const agent = new EngineProcess({ id: this.id, command: this.#inside(words), logPath: this.#log })
     this.#agent = agent
     agent.start()
-    const look = async () => (agent.exit === undefined ? hasStarted(this.url).then(() => undefined) : undefined)
+    const look = async () =>
+      agent.exit === undefined ? hasStarted(this.url).then(() => undefined) : undefined
     await pollUntil(look, { timeoutMillis: 90_000, intervalMillis: 200 })
     if (agent.exit !== undefined) throw new Error(`${this.id} did not start:\n${agent.logTail(5)}`)
   }
@@ -155,7 +173,8 @@ export class Machine {
     }
     return promisify(execFile)(program, rest, { env }).then(
       ({ stdout }) => stdout,
-      (error: { stdout: string; stderr: string }) => Promise.reject(new Error(`${error.stdout}${error.stderr}`.trim()))
+      (error: { stdout: string; stderr: string }) =>
+        Promise.reject(new Error(`${error.stdout}${error.stderr}`.trim()))
     )
   }
 }

@@ -65,7 +65,8 @@ export class Site {
     this.#folder = folder
     this.#shared = join(folder, "shared")
     fs.mkdirSync(this.#shared)
-    const write = (name: string, text: string) => fs.writeFileSync(join(this.#shared, name), text, { mode: 0o600 })
+    const write = (name: string, text: string) =>
+      fs.writeFileSync(join(this.#shared, name), text, { mode: 0o600 })
     const create = ["token", "create", "trial", "--role", "operator", "--file", join(this.#shared, "tokens")]
     const token = execFileSync(program, [...words, ...create], { encoding: "utf8", stdio: "pipe" }).trim()
     write("token", token)
@@ -79,7 +80,9 @@ export class Site {
     this.#connections = new Agent({ keepAlive: true, ...tls })
     this.askAgent = askThrough(this.#connections, `Bearer ${token}`)
     this.askEngine =
-      plan.engine === "etcd" ? this.#askEtcd() : askThrough(this.#connections, `Basic ${btoa(`root:${password}`)}`)
+      plan.engine === "etcd"
+        ? this.#askEtcd()
+        : askThrough(this.#connections, `Basic ${btoa(`root:${password}`)}`)
   }
 
   get engine(): ReturnType<(typeof enginesThrough)[EngineName]> {
@@ -142,7 +145,10 @@ export class Site {
   /** Keeps a token for each replica. */
   #askEtcd(): Ask {
     const authenticate = (origin: string) =>
-      askThrough(this.#connections)<{ token: string }>(`${origin}/v3/auth/authenticate`, { name: "root", password })
+      askThrough(this.#connections)<{ token: string }>(`${origin}/v3/auth/authenticate`, {
+        name: "root",
+        password
+      })
     const withToken = keptConnections(authenticate, () => undefined)
     return (url, body, method) =>
       withToken(new URL(url).origin, ({ token }) => askThrough(this.#connections, token)(url, body, method))
@@ -151,7 +157,9 @@ export class Site {
   /** With authentication on, etcd's gateway refuses a CommonName. */
   #issue(path: string, address: string): void {
     const signed = "-CA shared/ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE"
-    this.#openssl(`-subj /O=trial ${signed} -addext subjectAltName=IP:${address} -out ${path}.pem -keyout ${path}.key`)
+    this.#openssl(
+      `-subj /O=trial ${signed} -addext subjectAltName=IP:${address} -out ${path}.pem -keyout ${path}.key`
+    )
   }
 
   #openssl(line: string): void {

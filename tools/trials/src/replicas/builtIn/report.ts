@@ -7,7 +7,8 @@ import type { Plan, Step } from "./core/planSteps.ts"
 
 type Result = SeedResult<Plan, History>
 
-const describeStep = ({ fault, kind }: Step): string => (fault === undefined ? kind : `${kind} with a ${fault.kind}`)
+const describeStep = ({ fault, kind }: Step): string =>
+  fault === undefined ? kind : `${kind} with a ${fault.kind}`
 
 const measurements = ({ largeMoves, restarts }: History): ReadonlyArray<string> => [
   ...restarts.map(
@@ -32,6 +33,8 @@ export const builtInTable = (results: ReadonlyArray<Result>): string =>
   markdownTable(
     ["seed", "replicas", "writes", "lost", "longest pause", "requests for endpoints"],
     results.flatMap(({ history, plan }) =>
-      history ? [[`${plan.engine} ${plan.seed}`, ...seedCells(history), String(history.directions.length)]] : []
+      history
+        ? [[`${plan.engine} ${plan.seed}`, ...seedCells(history), String(history.directions.length)]]
+        : []
     )
   )

@@ -25,7 +25,8 @@ const nodeAgent = resolve(import.meta.dirname, "../../../../../packages/node-age
 const commandOf = Effect.fnUntraced(function* (
   program: string | undefined
 ): Effect.fn.Return<SeedJob["coterie"], never, Scope.Scope> {
-  if (program === "sources") return [process.execPath, "--conditions=@coterie/source", join(nodeAgent, "src/bin.ts")]
+  if (program === "sources")
+    return [process.execPath, "--conditions=@coterie/source", join(nodeAgent, "src/bin.ts")]
   if (program !== undefined) return [resolve(program)]
   const folder = yield* Effect.acquireRelease(
     Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-executable-"))),

@@ -17,7 +17,9 @@ const timeline = new Timeline(join(folder, "timeline.log"))
 const runSeed = async (fleet: Fleet): Promise<History> => {
   try {
     await Promise.all(fleet.machines.map((machine) => fleet.start(machine)))
-    await Promise.all(Array.from({ length: plan.groups }, (_, index) => createGroup(fleet, `t${index + 1}`, index)))
+    await Promise.all(
+      Array.from({ length: plan.groups }, (_, index) => createGroup(fleet, `t${index + 1}`, index))
+    )
     await fleet.settle()
     for (const step of plan.steps) {
       timeline.note(`step: ${step.kind}`)

@@ -19,7 +19,14 @@ export const createGroup = async (fleet: Fleet, name: string, choice: number): P
   fleet.adopt(name, await fleet.command(`group create ${name}`, choice))
 
 /** Gives the command during the step's fault, and records which replicas it ends. */
-const end = async (fleet: Fleet, group: string, { choice, fault }: Step, id: string, line: string, isDone?: RegExp) => {
+const end = async (
+  fleet: Fleet,
+  group: string,
+  { choice, fault }: Step,
+  id: string,
+  line: string,
+  isDone?: RegExp
+) => {
   const urls = [...fleet.seen.values()].flatMap((replica) => (replica.group === group ? replica.url : []))
   const fromMs = fleet.timeline.now()
   const command = async () => {
@@ -44,15 +51,28 @@ const create: Run = async (fleet, { choice, fault }) => {
   await Promise.all([createGroup(fleet, `t${fleet.groups.size + 1}`, choice), fleet.strike(fault)])
 }
 
-const resize = async (fleet: Fleet, group: Group, replicas: number, { choice, fault }: Step): Promise<void> => {
+const resize = async (
+  fleet: Fleet,
+  group: Group,
+  replicas: number,
+  { choice, fault }: Step
+): Promise<void> => {
   group.wanted = replicas
-  await Promise.all([fleet.command(`group set ${group.name} --replicas ${replicas}`, choice), fleet.strike(fault)])
+  await Promise.all([
+    fleet.command(`group set ${group.name} --replicas ${replicas}`, choice),
+    fleet.strike(fault)
+  ])
 }
 
 const grow: Run = (fleet, step) => resize(fleet, groupOf(fleet, step.choice), 5, step)
 
 const shrink: Run = (fleet, step) =>
-  resize(fleet, [...fleet.groups.values()].find(({ wanted }) => wanted > 3) ?? groupOf(fleet, step.choice), 3, step)
+  resize(
+    fleet,
+    [...fleet.groups.values()].find(({ wanted }) => wanted > 3) ?? groupOf(fleet, step.choice),
+    3,
+    step
+  )
 
 /** One of the group's machines is down, and returns only after a new group has taken the name. */
 const deleteGroup: Run = async (fleet, step) => {
@@ -62,8 +82,9 @@ const deleteGroup: Run = async (fleet, step) => {
   await fleet.release(group)
   await fleet.powerOff(absent)
   await end(fleet, name, step, id, `group delete ${name} --yes`, /no group|deleted/)
-  await fleet.until(`the deletion of ${name} left a process`, async () =>
-    fleet.running.find((replica) => replica.group === name)?.name
+  await fleet.until(
+    `the deletion of ${name} left a process`,
+    async () => fleet.running.find((replica) => replica.group === name)?.name
   )
   await createGroup(fleet, name, step.choice)
   await bringBack(fleet, [absent])
@@ -88,8 +109,16 @@ const recover: Run = async (fleet, step) => {
   await Promise.all(lost.map((machine) => fleet.powerOff(machine)))
   repair()
   const held = await fleet.engine.read(survivor.url)
-  const at = await end(fleet, group.name, step, id, `group recover ${group.name} --from ${nodeOf(survivor.name)} --yes`)
-  const voters = await fleet.eventually(`${group.name} has no endpoint`, () => fleet.replicasOf(group.name, at))
+  const at = await end(
+    fleet,
+    group.name,
+    step,
+    id,
+    `group recover ${group.name} --from ${nodeOf(survivor.name)} --yes`
+  )
+  const voters = await fleet.eventually(`${group.name} has no endpoint`, () =>
+    fleet.replicasOf(group.name, at)
+  )
   group.tenant.beginAgain(voters, held)
   await fleet.until(`${group.name} did not grow again`, async () =>
     group.tenant.voters.length >= 3 ? undefined : `it has ${group.tenant.voters.length} voters`
@@ -130,7 +159,10 @@ const move: Run = async (fleet, { choice }, { megabytes }) => {
   })
   const startMs = fleet.timeline.now()
   await fleet.command(`drain ${leaderNode}`, choice)
-  await fleet.until(`${name} did not leave ${leaderNode}`, async () => fleet.machineOf(leaderNode).replicas[0]?.name)
+  await fleet.until(
+    `${name} did not leave ${leaderNode}`,
+    async () => fleet.machineOf(leaderNode).replicas[0]?.name
+  )
   await fleet.settle()
   const endMs = fleet.timeline.now()
   const acknowledgedMs = [startMs, ...tenant.acknowledgedMs.filter((atMs) => atMs > startMs), endMs]
@@ -140,4 +172,12 @@ const move: Run = async (fleet, { choice }, { megabytes }) => {
 }
 
 /** By kind. */
-export const steps: Record<StepKind, Run> = { create, grow, shrink, delete: deleteGroup, recover, restartAgents, move }
+export const steps: Record<StepKind, Run> = {
+  create,
+  grow,
+  shrink,
+  delete: deleteGroup,
+  recover,
+  restartAgents,
+  move
+}

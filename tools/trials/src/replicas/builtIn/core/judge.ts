@@ -55,7 +55,9 @@ const misdirections = ({ confirmed, fromMs, group, id, urls }: Ending, all: Read
       node === confirmed.node ? confirmed.atMs : Infinity,
       directions.find((direction) => direction.id !== id)?.askedMs ?? Infinity
     )
-    const wrong = directions.find((one) => one.askedMs >= knowsMs && one.urls.some((url) => urls.includes(url)))
+    const wrong = directions.find(
+      (one) => one.askedMs >= knowsMs && one.urls.some((url) => urls.includes(url))
+    )
     return wrong === undefined
       ? []
       : `${node} sent a client to the old replicas of ${group} at ${(wrong.askedMs / 1000).toFixed(1)} s, though it knew of their end`

@@ -5,7 +5,13 @@ import { judge } from "../../../../src/replicas/builtIn/core/judge.ts"
 const calm = { groups: [], outages: [], moves: 0, directions: [], endings: [], restarts: [], largeMoves: [] }
 
 describe("after a deletion or a recovery that n1 has confirmed at 2 s", () => {
-  const ending = { group: "t1", id: "old", urls: ["a", "b"], fromMs: 1000, confirmed: { node: "n1", atMs: 2000 } }
+  const ending = {
+    group: "t1",
+    id: "old",
+    urls: ["a", "b"],
+    fromMs: 1000,
+    confirmed: { node: "n1", atMs: 2000 }
+  }
   const verdictOn = (node, ...answers) =>
     judge({
       ...calm,
@@ -20,7 +26,14 @@ describe("after a deletion or a recovery that n1 has confirmed at 2 s", () => {
 
   it.each([
     ["has confirmed it", "n1", [[3000, "old", "a"]]],
-    ["has said that the group is gone", "n2", [[1500, undefined], [3000, "old", "a"]]],
+    [
+      "has said that the group is gone",
+      "n2",
+      [
+        [1500, undefined],
+        [3000, "old", "a"]
+      ]
+    ],
     ["gives the new id", "n2", [[3000, "new", "c", "b"]]]
   ])("an agent that %s must not", (_, node, answers) => {
     assert.deepStrictEqual(verdictOn(node, ...answers), [
