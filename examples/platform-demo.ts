@@ -1,5 +1,5 @@
-/** `npm run platform`: runs the nodes of platform.ts on this machine, each as a process group, and lets you add and kill them. */
-import { type ChildProcess, spawn, spawnSync } from "node:child_process"
+/** `npm run platform`: runs several nodes of `coterie` on this machine, with an etcd for each tenant, and lets you add and kill them. */
+import { type ChildProcess, execFileSync, spawn, spawnSync } from "node:child_process"
 import { randomBytes } from "node:crypto"
 import { once } from "node:events"
 import fs from "node:fs"
@@ -7,17 +7,48 @@ import { tmpdir } from "node:os"
 import { createInterface } from "node:readline"
 import { setTimeout as sleep } from "node:timers/promises"
 
-import { configOf, createTenant } from "./platform.ts"
-
 const help = `  add                 start another node
   kill n2, start n2   cut a node's power, and boot it again
-  replicas, status, drain n3 --wait, or any other command of the agent (--help lists them)
+  replicas, status, group create stark, drain n3 --wait, or any other command (--help lists them)
 Ctrl-C stops every node and deletes its data.`
 
 const prompt = "platform> "
-const program = [...process.execArgv, `${import.meta.dirname}/platform.ts`]
+const program = [...process.execArgv, `${import.meta.dirname}/../packages/node-agent/src/bin.ts`]
 const nodes = ["n1", "n2", "n3", "n4"]
+const tenants = ["acme", "globex", "hooli", "initech", "umbrella", "wonka"]
 const running = new Map<string, ChildProcess>()
+
+const ip = process.env["PLATFORM_IP"] ?? "127.0.0.1"
+const portOf = (node: string) => 20_000 + 1000 * Number(node.slice(1))
+
+const configOf = (node: string) => ({
+  cluster: "platform",
+  node: { id: node, stateFolder: "state" },
+  api: { ops: `${ip}:${portOf(node)}` },
+  peer: { listen: `${ip}:${portOf(node) + 1}` },
+  // These three elect the coordinator. Every other node finds the cluster through them.
+  membership: {
+    peers: ["n1", "n2", "n3"].map((id) => ({ id, address: `${ip}:${portOf(id) + 1}` })),
+    profile: "local",
+    mode: "swim",
+    keys_file: "keys"
+  },
+  backend: { kind: "etcd" },
+  // This also allows `group delete`, `group recover` and `group discard`.
+  decommission: { enabled: true },
+  // The waits are short, so that you can watch. In production, keep the defaults.
+  replicas: {
+    mode: "act",
+    interval: "1s",
+    replaceAfter: "10s",
+    host: {
+      directory: `${directory}/${node}`,
+      ports: `${portOf(node) + 2}-${portOf(node) + 999}`,
+      keepRemoved: "0s"
+    }
+  },
+  locality: { mode: "act", maxDetour: "50ms", interval: "5s", persistence: "10s", settle: "10s" }
+})
 
 const urlOf = (node: string) => `http://${configOf(node).api.ops}`
 
@@ -26,8 +57,6 @@ const hasStarted = (node: string) => fs.readFileSync(`${node}.log`, "utf8").incl
 
 const start = async (node: string) => {
   fs.writeFileSync(`${node}.json`, JSON.stringify(configOf(node), undefined, 2))
-  // Process ids mean nothing after a loss of power.
-  for (const file of fs.globSync(`${node}/*.pid`)) fs.rmSync(file)
   const log = fs.openSync(`${node}.log`, "w")
   const agent = spawn(process.execPath, [...program, "agent", "--config", `${node}.json`], {
     detached: true,
@@ -41,20 +70,41 @@ const start = async (node: string) => {
   process.exit(1)
 }
 
+/** Replicas outlive their agent, so a power cut must end them too. Their command lines name the node's directory. */
 const kill = (node: string) => {
-  const pid = running.get(node)?.pid
+  running.get(node)?.kill("SIGKILL")
   running.delete(node)
-  try {
-    if (pid !== undefined) process.kill(-pid, "SIGKILL")
-  } catch {
-    // All of its processes have ended.
+  const processes = execFileSync("ps", ["-axww", "-o", "pid=,args="], { encoding: "utf8" }).split("\n")
+  for (const line of processes.filter((one) => one.includes(`--data-dir=${directory}/${node}/`))) {
+    try {
+      process.kill(Number.parseInt(line), "SIGKILL")
+    } catch {
+      // It has just ended.
+    }
   }
+}
+
+/** Runs a command of `coterie` against the node's agent, and gives its exit code. */
+const coterie = async (node: string, words: ReadonlyArray<string>, output: "ignore" | "inherit") => {
+  const env = { ...process.env, COTERIE_ENDPOINT: urlOf(node) }
+  const command = spawn(process.execPath, [...program, ...words], { env, stdio: ["ignore", output, output] })
+  await once(command, "exit")
+  return command.exitCode
+}
+
+/** Repeating the command is harmless, and it fails until the agents have elected their coordinator. */
+const createTenant = async (tenant: string) => {
+  for (const output of ["ignore", "ignore", "ignore", "inherit"] as const) {
+    if ((await coterie("n1", ["group", "create", tenant], output)) === 0)
+      return console.log(`${tenant} is ready`)
+    await sleep(2000)
+  }
+  process.exit(1)
 }
 
 const add = async () => {
   const node = `n${nodes.length + 1}`
   nodes.push(node)
-  fs.mkdirSync(node)
   await start(node)
 }
 
@@ -68,10 +118,7 @@ const obey = async (words: ReadonlyArray<string>) => {
     else if (verb === "kill") kill(node)
     else await (running.has(node) ? console.log(`${node} is running already`) : start(node))
   } else if (first === undefined) console.log("no node is running; try: start n1")
-  else {
-    const env = { ...process.env, COTERIE_ENDPOINT: urlOf(first) }
-    await once(spawn(process.execPath, [...program, ...words], { env, stdio: ["ignore", 1, 2] }), "exit")
-  }
+  else await coterie(first, words, "inherit")
 }
 
 if (spawnSync("etcd", ["--version"]).status !== 0) {
@@ -93,10 +140,8 @@ process.on("exit", () => {
 
 console.log(`Starting six tenants on four nodes in ${directory}`)
 fs.writeFileSync("keys", randomBytes(32).toString("base64"), { mode: 0o600 })
-for (const node of nodes) fs.mkdirSync(node)
-for (const [index, tenant] of ["acme", "globex", "hooli", "initech", "umbrella", "wonka"].entries())
-  await createTenant(tenant, nodes.toSpliced(index % nodes.length, 1))
 await Promise.all(nodes.map(start))
+await Promise.all(tenants.map(createTenant))
 
 console.log(`\nOpen one of these pages, and type a command:\n${help}\n`)
 process.stdout.write(prompt)

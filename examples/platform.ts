@@ -1,10 +1,12 @@
 /**
- * A platform that runs a replicated etcd for each tenant. You start and stop the processes, and Coterie
- * decides where they belong. This program runs on every node; docs/developers/platform.md is the tour.
+ * A custom host: this program runs on every node of a platform with a replicated etcd for each tenant. You start and stop the processes,
+ * and Coterie decides where they belong. docs/developers/platform.md explains it.
  *
- *   npm run platform      # four nodes and six tenants on this machine
+ *   node examples/platform.ts agent --config n1.json
+ *   node examples/platform.ts create acme n1.json      # on one node, once for each tenant
  */
 import { spawn } from "node:child_process"
+import { randomInt } from "node:crypto"
 import { once } from "node:events"
 import fs from "node:fs"
 import { setTimeout as sleep } from "node:timers/promises"
@@ -18,6 +20,7 @@ import { members } from "@coterie/node-agent/features/members"
 import { replicas } from "@coterie/node-agent/features/replicas"
 import { ui } from "@coterie/node-agent/features/ui"
 import { type Replica, ReplicaHost } from "@coterie/rebalancer"
+import { replicaName } from "@coterie/rebalancer/replicas"
 import { Effect, Layer } from "effect"
 
 // 1. The host runs one node's replicas. Here they are plain processes; yours may be containers.
@@ -69,6 +72,7 @@ const processHost = (node: string, address: { host: string; port: number }) => {
       const child = spawn(program, args, { cwd: home(replica), stdio: ["ignore", log, log] })
       fs.closeSync(log)
       await once(child, "spawn")
+      child.unref()
       fs.writeFileSync(`${home(replica)}.pid`, String(child.pid))
       // These flags of rqlite are for this start only: with -join, a replica that was removed would join again.
       const kept = flags.filter((flag) => !/^-(join=|bootstrap|raft-non-voter)/.test(flag))
@@ -95,7 +99,7 @@ const processHost = (node: string, address: { host: string; port: number }) => {
       if (replica.command !== undefined) await host.start(replica, { command: replica.command })
     return host
   }
-  return { ...host, boot, save }
+  return { ...host, boot }
 }
 
 // 2. The agent: gossip, an elected coordinator, replicas, placement of leaders, and the web UI.
@@ -107,43 +111,22 @@ const host = defineFeature({
 
 const agent = makeAgent([members, drain, groups, locality, host, replicas, decommission, ui])
 
-const ip = process.env["PLATFORM_IP"] ?? "127.0.0.1"
-const portOf = (node: string) => 20_000 + 1000 * Number(node.slice(1))
+// 3. You create each tenant, once: start one replica on this node, and Coterie adds the others.
 
-export const configOf = (node: string) => ({
-  cluster: "platform",
-  node: { id: node, stateFolder: "state" },
-  api: { ops: `${ip}:${portOf(node)}` },
-  peer: { listen: `${ip}:${portOf(node) + 1}` },
-  // These three elect the coordinator. Every other node finds the cluster through them.
-  membership: {
-    peers: ["n1", "n2", "n3"].map((id) => ({ id, address: `${ip}:${portOf(id) + 1}` })),
-    profile: "local",
-    mode: "swim",
-    keys_file: "keys"
-  },
-  backend: { kind: "etcd" },
-  // This also allows `group recover` and `group discard`.
-  decommission: { enabled: true },
-  // The waits are short, so that you can watch. In production, keep the defaults.
-  replicas: { mode: "act", interval: "1s", replaceAfter: "10s" },
-  locality: { mode: "act", maxDetour: "50ms", interval: "5s", persistence: "10s", settle: "10s" }
-})
-
-// 3. You create each tenant, once. Coterie never bootstraps a group, so it cannot create one twice.
-
-const hostOf = (node: string) => processHost(node, { host: ip, port: portOf(node) })
-
-export const createTenant = async (group: string, nodes: ReadonlyArray<string>) => {
-  const voters = await Promise.all(nodes.map((node) => hostOf(node).prepare(group, node)))
-  const cluster = voters.map(({ name, peerAddress }) => `${name}=http://${peerAddress}`).join(",")
-  for (const voter of voters) {
-    const command = `etcd --name=${voter.name} --initial-cluster=${cluster}
-      --listen-client-urls=${voter.url} --listen-peer-urls=http://${voter.peerAddress}
-      --advertise-client-urls=${voter.url} --initial-advertise-peer-urls=http://${voter.peerAddress}`
-    await hostOf(voter.name).save({ ...voter, command: command.split(/\s+/) }) // It starts at the next boot.
-  }
-  await write("tenants.json", [...(read("tenants.json") ?? []), { group, replicas: nodes.length }])
+const createTenant = async (group: string, configFile: string) => {
+  const { api, node } = read(configFile)
+  const tenants: Array<{ group: string }> = read("tenants.json") ?? []
+  if (tenants.some((tenant) => tenant.group === group)) throw new Error(`${group} exists already`)
+  const { hostname, port } = new URL(`http://${api.ops}`)
+  const own = processHost(node.id, { host: hostname, port: Number(port) })
+  const first = await own.prepare(group, replicaName(node.id, randomInt(2 ** 32)))
+  const peerUrl = `http://${first.peerAddress}`
+  const command = `etcd --name=${first.name} --initial-cluster=${first.name}=${peerUrl}
+    --listen-client-urls=${first.url} --listen-peer-urls=${peerUrl}
+    --advertise-client-urls=${first.url} --initial-advertise-peer-urls=${peerUrl}`
+  await own.start(first, { command: command.split(/\s+/) })
+  await write("tenants.json", [...tenants, { group, replicas: 3 }])
+  console.log(`${group} begins at ${first.url}`)
 }
 
 // Files stand in for your database, and for your process supervisor.
@@ -167,4 +150,6 @@ function signal(pidFile: string, name: "SIGTERM" | "SIGKILL" | 0) {
   }
 }
 
-if (import.meta.main) agent.main({ name: "platform" })
+const [verb, tenant = "", configFile = ""] = process.argv.slice(2)
+if (verb === "create") await createTenant(tenant, configFile)
+else agent.main({ name: "platform" })

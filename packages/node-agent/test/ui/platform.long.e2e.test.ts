@@ -61,7 +61,7 @@ it.skipIf(!hasBrowser || !requireEngine("etcd", "the example of a platform").ava
     )
 
     const directory = /nodes in (\S+)/.exec(output)[1]
-    const urls = globSync(`${directory}/*/*.replica`).map(
+    const urls = globSync(`${directory}/*/*/replica.json`).map(
       (file) => new URL(JSON.parse(readFileSync(file, "utf8")).url)
     )
     const serving = async () =>

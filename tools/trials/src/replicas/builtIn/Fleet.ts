@@ -118,18 +118,23 @@ export class Fleet {
     this.timeline.note(`the ${kind} is over`)
   }
 
-  /** Types the command at one machine after the other until it succeeds, or fails with `isDone`. Gives the machine that answered. */
-  async command(line: string, choice: number, isDone?: RegExp): Promise<Machine> {
+  /** Types the command at one machine after the other, until it has done its work. Gives the machine that said so. */
+  async command(line: string, choice: number): Promise<Machine> {
     let attempt = choice
     return this.eventually(`coterie ${line} did not succeed`, async () => {
       const machine = itemOf(this.machinesOn, attempt++)
-      const note = (text: string) => this.timeline.note(`${machine.id}$ coterie ${line}: ${text.trim()}`)
+      const note = (text: string) => this.timeline.note(`${machine.id}$ coterie ${line}: ${text}`)
       note("begins")
-      await machine.coterie(line).then(note, async (error: Error) => {
-        note(`FAILS: ${error.message}`)
-        if (isDone?.test(error.message) !== true) await pause(1000).then(() => Promise.reject(error))
-      })
-      return machine
+      const { code, output } = await machine.coterie(line)
+      note(`exits with ${code}\n${output}`)
+      // An attempt whose response was lost may have deleted the group, or begun its recovery.
+      const isDone =
+        code === 0
+          ? !/under way|still copying/.test(output)
+          : /delete/.test(line) && /there is no group/.test(output)
+      if (isDone) return machine
+      await pause(1000)
+      throw new Error(output)
     })
   }
 
@@ -160,7 +165,7 @@ export class Fleet {
     const { endpoints, id } = await this.site
       .askAgent<Answer>(`${url}/v1/groups/${group}/endpoints`)
       .catch((error: Error): Answer | Promise<never> =>
-        error.message.includes(": 404 ") ? { endpoints: [] } : Promise.reject(error)
+        /: 404 .*there is no group/.test(error.message) ? { endpoints: [] } : Promise.reject(error)
       )
     return { node, group, askedMs, id, urls: endpoints.map((endpoint) => endpoint.url) }
   }
@@ -206,7 +211,7 @@ export class Fleet {
   async until(failure: string, look: () => Promise<string | undefined>): Promise<void> {
     await pollUntil(look, { timeoutMillis: this.#patienceMs }).catch(async ({ reason }: PollTimeout) => {
       this.timeline.note(`the coordinator reports ${await this.#report().then(JSON.stringify, String)}`)
-      this.timeline.note(await itemOf(this.machinesOn, 0).coterie("status").catch(String))
+      this.timeline.note((await itemOf(this.machinesOn, 0).coterie("status")).output)
       throw new Unsettled(`${failure}: ${reason}`)
     })
   }

@@ -2,7 +2,6 @@
 import { execFile, execFileSync } from "node:child_process"
 import fs from "node:fs"
 import { join } from "node:path"
-import { promisify } from "node:util"
 
 import type { Replica } from "@coterie/rebalancer"
 import { EngineProcess, pollUntil } from "@coterie/tools-engines"
@@ -13,6 +12,12 @@ export interface Running extends Replica {
   readonly command: ReadonlyArray<string>
   /** Its working directory, as the trial sees it. */
   readonly home: string
+}
+
+/** How a command ended, and all that it printed. */
+interface Outcome {
+  readonly code: unknown
+  readonly output: string
 }
 
 const ip = (line: string): string => execFileSync("ip", line.split(" "), { encoding: "utf8" })
@@ -77,7 +82,8 @@ export class Machine {
   /** Boots if it is off, starts the agent, and waits until that has started. */
   async start(hasStarted: (url: string) => Promise<unknown>): Promise<void> {
     this.#power.start()
-    const hasBooted = () => this.#run(["test", "-e", "/run/booted"]).then(() => undefined)
+    const hasBooted = () =>
+      this.#run(["test", "-e", "/run/booted"]).then(({ code, output }) => (code === 0 ? undefined : output))
     await pollUntil(hasBooted, { timeoutMillis: 30_000 })
     // The agent ends with nsenter, which is the process that the trial can kill.
     const words = [
@@ -109,8 +115,8 @@ export class Machine {
     await this.crashAgent()
   }
 
-  /** Runs a command of `coterie` here, and gives what it printed. Rejects if it fails. */
-  coterie(line: string): Promise<string> {
+  /** Runs a command of `coterie` here. */
+  coterie(line: string): Promise<Outcome> {
     return this.#run([...this.#coterie, ...line.split(" ")])
   }
 
@@ -163,7 +169,7 @@ export class Machine {
     return ["nsenter", `--net=${at}/net`, `--mount=${at}/mnt`, `--pid=${at}/pid_for_children`, ...words]
   }
 
-  async #run(words: ReadonlyArray<string>): Promise<string> {
+  #run(words: ReadonlyArray<string>): Promise<Outcome> {
     const [program, ...rest] = this.#inside(words)
     const env = {
       ...process.env,
@@ -171,10 +177,13 @@ export class Machine {
       COTERIE_CA_FILE: "/etc/coterie/ca.pem",
       COTERIE_TOKEN_FILE: "/etc/coterie/token"
     }
-    return promisify(execFile)(program, rest, { env }).then(
-      ({ stdout }) => stdout,
-      (error: { stdout: string; stderr: string }) =>
-        Promise.reject(new Error(`${error.stdout}${error.stderr}`.trim()))
-    )
+    return new Promise((resolve) => {
+      execFile(program, rest, { env, timeout: 120_000 }, (error, stdout, stderr) =>
+        resolve({
+          code: error === null ? 0 : (error.code ?? error.signal),
+          output: `${stderr}${stdout}`.trim()
+        })
+      )
+    })
   }
 }

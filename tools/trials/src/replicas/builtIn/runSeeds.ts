@@ -46,6 +46,9 @@ export const runBuiltInSeeds = Effect.fnUntraced(function* (options: TrialOption
       mkdirSync(bin)
       const server = (options.isOldest === true ? undefined : locateOther(plan.engine)) ?? locate(plan.engine)
       symlinkSync(server ?? "missing", join(bin, engines[plan.engine].binary))
+      // etcd 3.4 restores with etcdctl, and later versions with etcdutl.
+      for (const tool of ["etcdctl", "etcdutl"] as const)
+        symlinkSync(locate(tool) ?? "missing", join(bin, tool))
       return {
         job: { plan, coterie, folder } satisfies SeedJob,
         variables: [`PATH=${bin}:${process.env["PATH"]}`],

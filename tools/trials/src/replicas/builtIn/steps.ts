@@ -19,18 +19,11 @@ export const createGroup = async (fleet: Fleet, name: string, choice: number): P
   fleet.adopt(name, await fleet.command(`group create ${name}`, choice))
 
 /** Gives the command during the step's fault, and records which replicas it ends. */
-const end = async (
-  fleet: Fleet,
-  group: string,
-  { choice, fault }: Step,
-  id: string,
-  line: string,
-  isDone?: RegExp
-) => {
+const end = async (fleet: Fleet, group: string, { choice, fault }: Step, id: string, line: string) => {
   const urls = [...fleet.seen.values()].flatMap((replica) => (replica.group === group ? replica.url : []))
   const fromMs = fleet.timeline.now()
   const command = async () => {
-    const at = await fleet.command(line, choice, isDone)
+    const at = await fleet.command(line, choice)
     fleet.endings.push({ group, id, urls, fromMs, confirmed: { node: at.id, atMs: fleet.timeline.now() } })
     return at
   }
@@ -81,7 +74,7 @@ const deleteGroup: Run = async (fleet, step) => {
   const [id, absent] = [await idOf(fleet, group), fleet.machineOf(itemOf(tenant.voters, step.choice).name)]
   await fleet.release(group)
   await fleet.powerOff(absent)
-  await end(fleet, name, step, id, `group delete ${name} --yes`, /no group|deleted/)
+  await end(fleet, name, step, id, `group delete ${name} --yes`)
   await fleet.until(
     `the deletion of ${name} left a process`,
     async () => fleet.running.find((replica) => replica.group === name)?.name
