@@ -35,7 +35,7 @@ const isAlive = (pid: number): boolean => {
 const nameOf = (of: number | string) => `${prefix}${process.pid}-${of}`
 
 /** So many machines that reach each other, and nothing else, until the end. Needs the capability `network-namespaces`. */
-export const connectMachines = (count: number, atEnd: Lifetime): ReadonlyArray<Machine> => {
+export const connectMachines = (count: number, atEnd: Lifetime, subnet = "10.88.0"): ReadonlyArray<Machine> => {
   removeStale()
   const add = (of: number | string) => {
     ip("netns", "add", nameOf(of))
@@ -47,7 +47,7 @@ export const connectMachines = (count: number, atEnd: Lifetime): ReadonlyArray<M
   ip(...bridge, "set", "br0", "up")
   return Array.from({ length: count }, (_, index) => {
     const [name, port] = [nameOf(index), `port${index}`]
-    const address = `10.88.0.${index + 1}`
+    const address = `${subnet}.${index + 1}`
     add(index)
     const peer = ["peer", "name", port, "netns", nameOf("switch")]
     ip("link", "add", "eth0", "netns", name, "type", "veth", ...peer)

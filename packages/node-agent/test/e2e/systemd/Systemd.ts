@@ -7,6 +7,7 @@ import { basename, dirname, join } from "node:path"
 
 import { eventually } from "../AgentProcess.ts"
 import { lifetimeNow } from "../lifetime.ts"
+import type { Machine } from "../Machines.ts"
 
 /** What any service needs, and the journal. */
 const baseFiles = {
@@ -24,11 +25,19 @@ const baseFiles = {
 /** Runs a line of the shell there as root, and gives its exit code and all that it wrote. */
 export type Shell = (line: string) => Promise<{ readonly code: unknown; readonly output: string }>
 
+/** `pid` is that of its process 1. */
+interface Booted {
+  readonly shell: Shell
+  readonly pid: string
+  readonly powerOff: () => Promise<unknown>
+}
+
 /** Boots with these files below `etc`, `opt` and `units`; `install` adds more to that folder, and `bin` for `/usr/local/bin`. Ends with the test or the file. */
 export const bootSystemd = async (
   files: Readonly<Record<string, string>>,
-  install: (root: string) => void
-): Promise<Shell> => {
+  install: (root: string) => void,
+  network: Pick<Machine, "within"> = { within: ["unshare", "--net"] }
+): Promise<Booted> => {
   const atEnd = lifetimeNow()
   const root = mkdtempSync(join(tmpdir(), "coterie-systemd-"))
   chmodSync(root, 0o755)
@@ -41,15 +50,18 @@ export const bootSystemd = async (
   const group = join(ownControlGroup(), basename(root))
   mkdirSync(group)
 
-  const namespaces = "--pid --mount --net --uts --ipc --cgroup --mount-proc --kill-child"
-  const boot = `echo $$ > "$1/cgroup.procs" && exec setpriv --pdeathsig KILL unshare ${namespaces} sh "$2" "$3"`
+  const namespaces = "--pid --mount --uts --ipc --cgroup --mount-proc --kill-child"
+  const boot = `echo $$ > "$1/cgroup.procs" && exec ${network.within.join(" ")} setpriv --pdeathsig KILL unshare ${namespaces} sh "$2" "$3"`
   const child = spawn("sh", ["-c", boot, "sh", group, join(import.meta.dirname, "boot.sh"), root], {
     stdio: ["ignore", "ignore", "inherit"]
   })
   const ended = once(child, "exit")
-  atEnd(async () => {
+  const powerOff = () => {
     child.kill("SIGKILL")
-    await ended
+    return ended
+  }
+  atEnd(async () => {
+    await powerOff()
     // A control group can be removed once its last process has gone.
     await eventually(
       async () => execFileSync("find", [group, "-depth", "-type", "d", "-delete"], { stdio: "ignore" }),
@@ -74,7 +86,7 @@ export const bootSystemd = async (
     () => shell("systemctl is-active systemd-journald"),
     ({ code }) => code === 0
   )
-  return shell
+  return { shell, pid: init, powerOff }
 }
 
 const isSystemd = (pid: string): boolean => readFileSync(`/proc/${pid}/comm`, "utf8") === "systemd\n"
