@@ -94,7 +94,7 @@ describe.skipIf(!canBoot)("the unit under a real systemd", () => {
     `journalctl -o cat _SYSTEMD_INVOCATION_ID=${await property("InvocationID")}`
 
   beforeAll(async () => {
-    shell = await bootSystemd(files, install(await builtExecutable()))
+    shell = (await bootSystemd(files, install(await builtExecutable()))).shell
     await must(
       "cd /etc/coterie && umask 077 && coterie keyring generate > swim.keys && chown coterie swim.keys"
     )
