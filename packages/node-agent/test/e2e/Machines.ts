@@ -35,7 +35,11 @@ const isAlive = (pid: number): boolean => {
 const nameOf = (of: number | string) => `${prefix}${process.pid}-${of}`
 
 /** So many machines that reach each other, and nothing else, until the end. Needs the capability `network-namespaces`. */
-export const connectMachines = (count: number, atEnd: Lifetime, subnet = "10.88.0"): ReadonlyArray<Machine> => {
+export const connectMachines = (
+  count: number,
+  atEnd: Lifetime,
+  subnet = "10.88.0"
+): ReadonlyArray<Machine> => {
   removeStale()
   const add = (of: number | string) => {
     ip("netns", "add", nameOf(of))

@@ -103,7 +103,9 @@ it.skipIf(gates.some(({ available }) => !available))(
 
     for (const { text, title } of sections) {
       for (const number of losses[title] ?? []) await machines[number - 1].powerOff()
-      for (const [, commands, shown = ""] of text.matchAll(/^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?/gms)) {
+      for (const [, commands, shown = ""] of text.matchAll(
+        /^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?/gms
+      )) {
         const works = (output) => !output.includes("FAILED: ") && missing(shown, output).length === 0
         const output = await eventually(
           () => type(commands),

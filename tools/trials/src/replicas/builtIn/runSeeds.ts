@@ -51,7 +51,8 @@ export const runBuiltInSeeds = Effect.fnUntraced(function* (options: TrialOption
         symlinkSync(locate(tool) ?? "missing", join(bin, tool))
       return {
         job: { plan, coterie, folder } satisfies SeedJob,
-        variables: [`PATH=${bin}:${process.env["PATH"]}`],
+        // The machines have no file of CAs.
+        variables: ["NODE_EXTRA_CA_CERTS=", `PATH=${bin}:${process.env["PATH"]}`],
         minutes: 15 + plan.megabytes / 50
       }
     },
