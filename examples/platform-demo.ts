@@ -41,6 +41,8 @@ const configOf = (node: string) => ({
     mode: "act",
     interval: "1s",
     replaceAfter: "10s",
+    // All nodes share this machine, and should balance even if it is busy.
+    backpressureCpu: "100%",
     host: {
       directory: `${directory}/${node}`,
       ports: `${portOf(node) + 2}-${portOf(node) + 999}`,

@@ -45,7 +45,8 @@ export class Fleet {
   readonly endings: Array<Ending> = []
   readonly restarts: Array<AgentRestart> = []
   readonly largeMoves: Array<LargeMove> = []
-  readonly #names = new Set<string>()
+  /** The groups for whose endpoints a client keeps asking each agent. */
+  readonly watched: Set<string> = new Set()
   readonly #directions: Array<Direction> = []
   readonly #outages: Array<{ -readonly [Key in keyof Outage]: Outage[Key] }> = []
   readonly #finished: Array<GroupHistory> = []
@@ -61,7 +62,7 @@ export class Fleet {
       this.site.install(machine)
       void this.#keepAsking(machine)
     }
-    setInterval(() => this.#observe(), 250)
+    setInterval(() => this.#observe(), 500)
   }
 
   get running(): ReadonlyArray<Running> {
@@ -140,7 +141,6 @@ export class Fleet {
 
   /** Starts a client for a group that has just been created. */
   async adopt(name: string, at: Machine): Promise<void> {
-    this.#names.add(name)
     const voters = await this.eventually(`${name} cannot be used`, async () => {
       const replicas = await this.replicasOf(name, at)
       await this.site.addUsers(replicas[0]?.url ?? "")
@@ -209,7 +209,7 @@ export class Fleet {
 
   /** A failure also says what the coordinator is doing. */
   async until(failure: string, look: () => Promise<string | undefined>): Promise<void> {
-    await pollUntil(look, { timeoutMillis: this.#patienceMs }).catch(async ({ reason }: PollTimeout) => {
+    await pollUntil(look, { timeoutMillis: this.#patienceMs, intervalMillis: 500 }).catch(async ({ reason }: PollTimeout) => {
       this.timeline.note(`the coordinator reports ${await this.#report().then(JSON.stringify, String)}`)
       this.timeline.note((await itemOf(this.machinesOn, 0).coterie("status")).output)
       throw new Unsettled(`${failure}: ${reason}`)
@@ -232,12 +232,9 @@ export class Fleet {
     if (stray !== undefined) return `${stray.name} of ${stray.group} still runs`
     if (running.length !== voters.size) return `${running.length} processes run for ${voters.size} voters`
     for (const machine of this.machinesOn)
-      for (const name of this.#names) {
-        const [{ urls }, own] = [
-          await this.direction(machine, name),
-          this.groups.get(name)?.tenant.voters ?? []
-        ]
-        if (listed(urls) !== listed(own.map(({ url }) => url)))
+      for (const [name, { tenant }] of this.groups) {
+        const { urls } = await this.direction(machine, name)
+        if (listed(urls) !== listed(tenant.voters.map(({ url }) => url)))
           return `${machine.id} sends clients of ${name} to [${listed(urls)}]`
       }
     const { moves, planned } = await this.#report()
@@ -261,8 +258,8 @@ export class Fleet {
 
   async #keepAsking(machine: Machine): Promise<void> {
     for (;;) {
-      await pause(500)
-      for (const name of machine.isOn ? this.#names : [])
+      await pause(1000)
+      for (const name of machine.isOn ? this.watched : [])
         this.#directions.push(...[await this.direction(machine, name).catch(() => [])].flat())
     }
   }

@@ -108,6 +108,8 @@ export class Site {
       replicas: {
         mode: "act",
         interval: "2s",
+        // All machines share the processors.
+        backpressureCpu: "100%",
         replaceAfter: `${replaceAfterMs}ms`,
         // The judge must see at once what the host deletes.
         host: { directory: "/var/lib/coterie/replicas", ports: "20000-29999", keepRemoved: "1s" },

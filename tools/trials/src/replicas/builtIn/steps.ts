@@ -21,6 +21,7 @@ export const createGroup = async (fleet: Fleet, name: string, choice: number): P
 /** Gives the command during the step's fault, and records which replicas it ends. */
 const end = async (fleet: Fleet, group: string, { choice, fault }: Step, id: string, line: string) => {
   const urls = [...fleet.seen.values()].flatMap((replica) => (replica.group === group ? replica.url : []))
+  fleet.watched.add(group)
   const fromMs = fleet.timeline.now()
   const command = async () => {
     const at = await fleet.command(line, choice)
@@ -57,7 +58,7 @@ const resize = async (
   ])
 }
 
-const grow: Run = (fleet, step) => resize(fleet, groupOf(fleet, step.choice), 5, step)
+const grow: Run = (fleet, step) => resize(fleet, groupOf(fleet, step.choice), 4 + (step.choice % 2), step)
 
 const shrink: Run = (fleet, step) =>
   resize(
