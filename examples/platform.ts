@@ -55,6 +55,7 @@ const processHost = (node: string, address: { host: string; port: number }) => {
     async prepare(group, name) {
       const known = installed().find((replica) => replica.group === group && replica.name === name)
       if (known !== undefined) return known
+      fs.mkdirSync(node, { recursive: true })
       // No port is used twice, so a client with an old address cannot reach another tenant.
       fs.appendFileSync(`${node}/ports`, `${group}@${name}\n`)
       const port = address.port + 2 * fs.readFileSync(`${node}/ports`, "utf8").split("\n").length

@@ -8,7 +8,7 @@ import { runSeeds } from "../../src/replicas/runSeeds.ts"
 const suite = "the trial of replicas"
 const gates = [requireCapability("network-namespaces", suite), requireEngine("rqlite", suite)]
 
-// The test of the example moves replicas of etcd.
+// The test of the demo moves replicas of etcd.
 it.live.skipIf(gates.some(({ available }) => !available))(
   "rqlite's replicas follow a join, a death and a return, although the coordinator crashes during the repair",
   () =>

@@ -1,0 +1,22 @@
+import { requireCapability, requireEngine } from "@coterie/tools-engines"
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+
+import { planSteps } from "../../../src/replicas/builtIn/core/planSteps.ts"
+import { describeBuiltInSeed } from "../../../src/replicas/builtIn/report.ts"
+import { runBuiltInSeeds } from "../../../src/replicas/builtIn/runSeeds.ts"
+
+const suite = "the trial of the built-in host"
+const gates = [requireCapability("network-namespaces", suite), requireEngine("rqlite", suite)]
+
+// The test of the operator's guide runs etcd.
+it.live.skipIf(gates.some(({ available }) => !available))(
+  "groups of rqlite are created, resized, deleted and recovered during faults",
+  () =>
+    Effect.gen(function* () {
+      const plan = planSteps("rqlite", 1, { groups: 2, megabytes: 0 })
+      const [result] = yield* runBuiltInSeeds({ plans: [plan], parallel: 1 })
+      assert.isEmpty(result.failures, describeBuiltInSeed(result))
+    }),
+  960_000
+)
