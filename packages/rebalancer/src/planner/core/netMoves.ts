@@ -24,18 +24,24 @@ export const netMoves = (layout: Layout): NetMoves => {
   for (let row = 0; row < home.length; row++) {
     if (home[row] === start[row]) continue
     const shard = Math.floor(row / copies)
-    if (copies === 1)
+    if (copies === 1 || movesAlone(layout, row))
       addMove(layout, moves, {
         shard,
         isHandOver: false,
         from: start[row]!,
         to: home[row]!,
-        leads: true
+        leads: row % copies === 0
       })
     else addMovesOfShard(layout, moves, shard)
     row = shard * copies + copies - 1
   }
   return moves
+}
+
+/** Whether this copy has a new node, and the shard's later rows are unchanged. That is the usual case, and it needs no pairing. */
+const movesAlone = ({ copies, home, start }: Layout, row: number): boolean => {
+  for (let later = row + 1; later % copies !== 0; later++) if (home[later] !== start[later]) return false
+  return home[row]! >= 0
 }
 
 /** A shard needs at most one move for each row that changed, and one handover. */

@@ -17,6 +17,8 @@ export const makeRehearsal = (before: Layout, moves: NetMoves): Rehearsal | unde
   const layout: Layout = {
     ...before,
     ...standingOf(before),
+    // These rules need no loads, and looking up each shard's load is slow in a large cluster.
+    dimensions: 0,
     guests: guests.map(() => []),
     rules: { ...rules, limits: undefined }
   }
