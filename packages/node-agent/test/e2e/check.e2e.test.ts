@@ -5,6 +5,10 @@ import { dirname, join } from "node:path"
 import { createServer as createSecureServer } from "node:tls"
 
 import {
+  EngineProcess,
+  listens,
+  locate,
+  pollUntil,
   requireEngine,
   selfSigned,
   startEtcdCluster,
@@ -39,6 +43,20 @@ const listening = async (server: Server) => {
   await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve))
   lifetimeNow()(async () => server.close())
   return `127.0.0.1:${(server.address() as AddressInfo).port}`
+}
+
+/** Returns the address of a server without routes or JetStream. */
+const startStandaloneNats = async (id: string) => {
+  const [port] = await freePorts(1)
+  const server = new EngineProcess({
+    id,
+    command: [locate("nats") ?? "false", "--addr=127.0.0.1", `--port=${port}`, `--name=${id}`],
+    logPath: await configFile("")
+  })
+  server.start()
+  lifetimeNow()(() => server.kill())
+  await pollUntil(() => listens(port), { timeoutMillis: 30_000 })
+  return `127.0.0.1:${port}`
 }
 
 it.skipIf(lacks("etcd"))(
@@ -191,6 +209,23 @@ it.skipIf(lacks("nats"))(
         })
       })
     )
+)
+
+it.skipIf(lacks("nats")).for(["n1", "n2"])(
+  "two standalone NATS servers, called n1 and %s, are not ok in either order",
+  long,
+  async (name) => {
+    const [one, other] = [await startStandaloneNats("n1"), await startStandaloneNats(name)]
+    await checkUntil(0, [one, one.replace("127.0.0.1", "localhost")])
+    for (const [first, second] of [
+      [one, other],
+      [other, one]
+    ])
+      expect(await check([first, second])).toMatchObject({
+        code: 4,
+        stdout: expect.stringContaining(`does not include ${second} [check.otherCluster]`)
+      })
+  }
 )
 
 it.skipIf(lacks("valkey"))(
