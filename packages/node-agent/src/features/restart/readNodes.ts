@@ -23,7 +23,8 @@ export const readNodes = Effect.fnUntraced(function* (wanted: "fresh" | "thoroug
   const { engine, observer } = yield* Groups
   // Asked first, so that the reading shows the outcome of a move that has just ended.
   const move = wanted === "thorough" ? yield* (yield* Turns).obstacle : undefined
-  const read: Effect.Effect<ReadonlyArray<NamedReading>> = (yield* EngineHealth)[wanted ?? "fresh"]
+  const health = yield* EngineHealth
+  const read: Effect.Effect<ReadonlyArray<NamedReading>> = health[wanted ?? "fresh"]
   const [engines, seen] = yield* Effect.all([read, observer.fresh], { concurrency: 2 })
   // Such an engine cannot be given a successor.
   const views = engine?.capabilities.targeted === false ? [] : seen.groups
@@ -36,6 +37,9 @@ export const readNodes = Effect.fnUntraced(function* (wanted: "fresh" | "thoroug
       agent: agents.find(({ id }) => isCalled(node, id))
     })
   )
+  // A node without a run id shows its restart only while it is down, which may be shorter than a reading is kept.
+  if (wanted === "fresh" && nodes.some(({ answers, runId }) => answers && runId === undefined))
+    yield* health.forget
   const facts = wanted && {
     reading,
     routes: yield* routesOf(engines, views),

@@ -65,6 +65,8 @@ export class EngineHealth extends Context.Service<
     readonly latest: Effect.Effect<ReadonlyArray<EngineReport>>
     /** Reads the engines now, for a caller that has seen a change. A platform reads only the groups that are unwell or have changed. */
     readonly recheck: Effect.Effect<ReadonlyArray<EngineReport>>
+    /** Drops this agent's own reading, so that the next `fresh` asks the members again. */
+    readonly forget: Effect.Effect<void>
     /** Replaces the reader of the engine of this name: for a feature that reads the engine anyway, and knows more. */
     setReader(name: string, reader: EngineReader): Effect.Effect<void>
     setGroups(source: GroupsSource): Effect.Effect<void>

@@ -86,6 +86,7 @@ export const makeEngineHealth = Effect.gen(function* () {
     about,
     latest: Effect.suspend(() => (last === undefined ? atRest : Effect.succeed(last.reports))),
     recheck: Effect.andThen(shared.forget, check("known", 1000)),
+    forget: shared.forget,
     setReader: (name, reader) =>
       Effect.sync(
         () => void readers.set(name, { readThoroughly: readers.get(name)?.readThoroughly, ...reader })

@@ -7,6 +7,7 @@ import { TestClock } from "effect/testing"
 
 import { layerWithBlocks } from "../../../src/compat/Agent.ts"
 import { okToStopReport } from "../../../src/features/okToStop/layer.ts"
+import { readNodes } from "../../../src/features/restart/readNodes.ts"
 import { configFrom } from "../../../src/index.ts"
 import { diagnose } from "../../../src/runtime/engines/core/diagnose.ts"
 import { mergeReadings, withUncheckedMembers } from "../../../src/runtime/engines/core/mergeReadings.ts"
@@ -186,6 +187,20 @@ it.effect("agents at rest seldom read the members, and still record a state that
     yield* pass(50)
     const events = yield* Context.get(agents[0], EventLog).recent({ limit: 100 })
     assert.include(JSON.stringify(events), "m2 is slow")
+  })
+)
+
+it.effect("a restart sees a short stop of a member that reports no start time", () =>
+  Effect.gen(function* () {
+    let reached = names
+    const { agents } = yield* startAgents(() => reading(reached))
+    const poll = Effect.map(Effect.provideContext(readNodes("fresh"), agents[0]), ({ nodes }) =>
+      nodes.flatMap(({ answers, name }) => (answers ? [] : [name]))
+    )
+    assert.deepStrictEqual(yield* poll, [])
+    reached = ["m1", "m3"]
+    yield* TestClock.adjust("200 millis")
+    assert.deepStrictEqual(yield* poll, ["m2"])
   })
 )
 

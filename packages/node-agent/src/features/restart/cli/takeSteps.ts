@@ -276,8 +276,9 @@ const runCommands = Effect.fnUntraced(function* <R>(
   const stopsPrimary = view.reading.groups.some(
     ({ leader = "", rule }) => rule === "promotion" && members.includes(leader)
   )
-  if (stopsPrimary || named.some(({ runId }) => runId === undefined))
-    yield* Effect.forkScoped(Effect.forever(Effect.delay(Effect.ignore(look(run, "fresh")), "500 millis")))
+  const lacksRunId = named.some(({ runId }) => runId === undefined)
+  const poll = Effect.delay(Effect.ignore(look(run, "fresh")), lacksRunId ? "100 millis" : "500 millis")
+  if (stopsPrimary || lacksRunId) yield* Effect.forkScoped(Effect.forever(poll))
   yield* restartNodes({ ...run, view }, nodes)
   const endedAtMillis = yield* monotonicMillis
   run.request = { ...run.request, result: run.request.result && { ...run.request.result, endedAtMillis } }

@@ -153,7 +153,11 @@ const awaitReturn = (
     if (!isNamed && !(answers && turn.members.includes(name))) return []
     if (now === undefined) return [`the engine does not list ${name}`]
     if (isNamed && now.answers && !hasRestarted(runId, now, seenDown.includes(name)))
-      return [`${name} has not restarted: the same process still answers`]
+      return [
+        runId === undefined
+          ? `${name} was not seen to stop: it reports no start time, so the command must keep it down for a few seconds`
+          : `${name} has not restarted: the same process still answers`
+      ]
     if (now.trouble !== undefined) return [now.trouble]
     const primary = primaryLeftBy(name, groups, reading.groups)
     if (primary !== undefined)

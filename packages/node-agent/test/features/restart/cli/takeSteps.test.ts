@@ -58,6 +58,14 @@ it.live("does not take a node that was slow just before the command for restarte
   })
 )
 
+it.effect("does not claim that the same process answers if the node reports no start time", () =>
+  Effect.gen(function* () {
+    const { reading, ...view } = viewOf("n2", "old")
+    const nodes = nodesOf({ ...reading, members: [{ name: "n1" }, { name: "n2" }] })
+    assert.match(yield* restart([{ ...view, reading, nodes }]), /n1 was not seen to stop\n.*no start time/)
+  }).pipe(withVirtualTime)
+)
+
 it.live("a restart by host counts turns, as its dry run does", () =>
   Effect.gen(function* () {
     const members = ["a1", "a2", "b1", "b2", "c1", "c2"].map((name) => ({
