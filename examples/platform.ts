@@ -28,6 +28,24 @@ import { Effect, Layer } from "effect"
 /** A replica as its node records it. It has a command for as long as it should run. */
 type Installed = Replica & { readonly command?: ReadonlyArray<string> | undefined }
 
+/** Without `-join`, an rqlite that has lost its data would found a cluster. With this flag it exits, and a voter stays a voter. */
+const guardOf = (home: string, program: string, flags: ReadonlyArray<string>) => {
+  const has = (name: string) => flags.some((flag) => flag.split("=")[0] === name)
+  if (program !== "rqlited" || has("-join")) return []
+  // rqlite refuses the flag beside -cdc-config, so such a replica gets it only if its data is gone.
+  const hasData = fs.globSync(`${home}/*/raft.db`).length > 0
+  return has("-cdc-config") && hasData ? [] : ["-raft-non-voter"]
+}
+
+/** Reads the disk that is mounted at the node's directory. The demo's nodes share your disk, so they report none. */
+const diskOf = (node: string) => {
+  if (!fs.existsSync(node) || fs.statSync(node).dev === fs.statSync(".").dev) return undefined
+  return async () => {
+    const { bavail, blocks, bsize } = await fs.promises.statfs(node)
+    return { totalBytes: blocks * bsize, freeBytes: bavail * bsize }
+  }
+}
+
 const processHost = (node: string, address: { host: string; port: number }) => {
   const home = ({ group, name }: Replica) => `${node}/${group}@${name}`
   const save = (replica: Installed) => write(`${home(replica)}.replica`, replica)
@@ -36,21 +54,18 @@ const processHost = (node: string, address: { host: string; port: number }) => {
   /** It has exited by itself. A host with a supervisor would first restart it a few times. */
   const isBroken = (replica: Installed) =>
     replica.command !== undefined && fs.existsSync(`${home(replica)}.pid`) && !isRunning(replica)
-
-  /** Without `-join`, an rqlite that has lost its data would found a cluster. With this flag it exits, and a voter stays a voter. */
-  const guardOf = (replica: Replica, program: string, flags: ReadonlyArray<string>) => {
-    const has = (name: string) => flags.some((flag) => flag.split("=")[0] === name)
-    if (program !== "rqlited" || has("-join")) return []
-    // rqlite refuses the flag beside -cdc-config, so such a replica gets it only if its data is gone.
-    const hasData = fs.globSync(`${home(replica)}/*/raft.db`).length > 0
-    return has("-cdc-config") && hasData ? [] : ["-raft-non-voter"]
-  }
+  const disk = diskOf(node)
+  const sizeOf = (replica: Replica) => disk && bytesIn(home(replica))
 
   const host = {
     wanted: async () => read("tenants.json") ?? [],
 
     list: async () =>
-      installed().map((one) => Object.assign(one, { isRunning: isRunning(one), isBroken: isBroken(one) })),
+      installed().map((one) =>
+        Object.assign(one, { isRunning: isRunning(one), isBroken: isBroken(one), sizeBytes: sizeOf(one) })
+      ),
+
+    ...(disk && { disk }),
 
     async prepare(group, name) {
       const known = installed().find((replica) => replica.group === group && replica.name === name)
@@ -69,7 +84,7 @@ const processHost = (node: string, address: { host: string; port: number }) => {
       if (isRunning(replica)) return
       fs.mkdirSync(home(replica), { recursive: true })
       const log = fs.openSync(`${home(replica)}/log`, "a")
-      const args = [...guardOf(replica, program, flags), ...flags]
+      const args = [...guardOf(home(replica), program, flags), ...flags]
       const child = spawn(program, args, { cwd: home(replica), stdio: ["ignore", log, log] })
       fs.closeSync(log)
       await once(child, "spawn")
@@ -139,6 +154,12 @@ function read(file: string) {
 async function write(file: string, value: unknown) {
   await fs.promises.writeFile(`${file}.new`, JSON.stringify(value, undefined, 2))
   await fs.promises.rename(`${file}.new`, file)
+}
+
+/** An engine may delete a file at any time. */
+function bytesIn(directory: string) {
+  const files = fs.globSync(`${directory}/**`).map((file) => fs.statSync(file, { throwIfNoEntry: false }))
+  return files.reduce((sum, file) => sum + 512 * (file?.blocks ?? 0), 0)
 }
 
 /** Whether the process in the file was there to get the signal. */
