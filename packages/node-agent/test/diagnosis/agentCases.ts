@@ -165,7 +165,11 @@ export const agentCases = [
     round({ replicas: [{ ...voter, isBroken: true, spec: { isRebuilt: true } }] }),
     "(g: a-1)"
   ],
-  ["replicas.outdated", round({ replicas: [{ ...voter, group: "g", node: "a", isOutdated: true }] }), "g on a"],
+  [
+    "replicas.outdated",
+    round({ replicas: [{ ...voter, group: "g", node: "a", isOutdated: true }] }),
+    "g on a"
+  ],
   ["replicas.deadAgentVoter", round({}, { agentVoters: ["b"] }), "agent b is down"],
   ["replicas.unmanaged", round({ wanted: undefined }), "omits group g"],
   ["replicas.foreignMember", round({ members: [{ name: "x" }] }), "(x)"],

@@ -209,11 +209,13 @@ export class Fleet {
 
   /** A failure also says what the coordinator is doing. */
   async until(failure: string, look: () => Promise<string | undefined>): Promise<void> {
-    await pollUntil(look, { timeoutMillis: this.#patienceMs, intervalMillis: 500 }).catch(async ({ reason }: PollTimeout) => {
-      this.timeline.note(`the coordinator reports ${await this.#report().then(JSON.stringify, String)}`)
-      this.timeline.note((await itemOf(this.machinesOn, 0).coterie("status")).output)
-      throw new Unsettled(`${failure}: ${reason}`)
-    })
+    await pollUntil(look, { timeoutMillis: this.#patienceMs, intervalMillis: 500 }).catch(
+      async ({ reason }: PollTimeout) => {
+        this.timeline.note(`the coordinator reports ${await this.#report().then(JSON.stringify, String)}`)
+        this.timeline.note((await itemOf(this.machinesOn, 0).coterie("status")).output)
+        throw new Unsettled(`${failure}: ${reason}`)
+      }
+    )
   }
 
   async #unrest(): Promise<string | undefined> {

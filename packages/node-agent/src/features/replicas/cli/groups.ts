@@ -11,7 +11,7 @@ import { GroupBackupApi, GroupListApi } from "../list/api.ts"
 import { EndpointsReport, type GroupRecord, GroupRecordReport } from "../responses.ts"
 import { changePatience, confirmChange, type Consent, printChange } from "./settle.ts"
 
-interface Wanted {
+interface GroupFlags {
   readonly group: string
   readonly replicas: number
   readonly profile: string
@@ -19,7 +19,7 @@ interface Wanted {
   readonly detach: boolean
 }
 
-export const create = Effect.fnUntraced(function* ({ detach, from, group, ...payload }: Wanted) {
+export const create = Effect.fnUntraced(function* ({ detach, from, group, ...payload }: GroupFlags) {
   const params = { group }
   const report = yield* from === undefined
     ? ask(GroupListApi, ({ groupList }) => groupList.create({ params, payload }), changePatience)
@@ -32,7 +32,7 @@ export const create = Effect.fnUntraced(function* ({ detach, from, group, ...pay
 const upload = Effect.fnUntraced(function* (
   path: string,
   group: string,
-  wanted: Pick<Wanted, "profile" | "replicas">
+  wanted: Pick<GroupFlags, "profile" | "replicas">
 ) {
   const unreadable = (cause: unknown) =>
     usageError(`cannot read the backup ${path}: ${cause instanceof Error ? cause.message : String(cause)}`)
@@ -96,7 +96,7 @@ export const set = Effect.fnUntraced(function* ({
   detach,
   group,
   replicas
-}: Omit<Wanted, "from" | "profile">) {
+}: Omit<GroupFlags, "from" | "profile">) {
   const report = yield* ask(
     GroupListApi,
     ({ groupList }) => groupList.set({ params: { group }, payload: { replicas } }),

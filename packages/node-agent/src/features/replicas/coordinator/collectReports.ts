@@ -30,7 +30,7 @@ export interface Reports {
   assign(node: string, assignments: ReadonlyArray<Assignment>): Effect.Effect<void>
 }
 
-interface Options {
+interface CollectOptions {
   readonly nodes: NodeCalls
   /** Each call carries it, so that the nodes refuse earlier coordinators from the first report on. */
   readonly token: number | undefined
@@ -43,7 +43,7 @@ interface Options {
 export const isGone = ({ state }: Member): boolean => state === "dead" || state === "left"
 
 /** Asks until the scope closes. */
-export const collectReports = Effect.fnUntraced(function* (options: Options) {
+export const collectReports = Effect.fnUntraced(function* (options: CollectOptions) {
   const { nodes, onChange, settings, token } = options
   const membership = yield* Membership
   const contacts = new Map<string, Contact>()

@@ -18,7 +18,7 @@ interface Link {
 const recentMax = 3
 const refreshMillis = 300_000
 
-const keyOf = (one: string, other: string) => (one < other ? `${one} ${other}` : `${other} ${one}`)
+const linkKey = (one: string, other: string) => (one < other ? `${one} ${other}` : `${other} ${one}`)
 
 /** Measures until the scope closes. Its result is undefined while this agent places no leaders, since nothing then uses a fast quorum. */
 export const followRoundTrips = Effect.fnUntraced(function* (
@@ -34,9 +34,9 @@ export const followRoundTrips = Effect.fnUntraced(function* (
   const ask = Effect.fnUntraced(function* (node: string, peers: ReadonlyArray<string>, askedAt: number) {
     const times = yield* Effect.orElseSucceed(measureAt(node, peers), () => undefined)
     for (const peer of peers) {
-      const { attempts = 0, recent = [] } = links.get(keyOf(node, peer)) ?? {}
+      const { attempts = 0, recent = [] } = links.get(linkKey(node, peer)) ?? {}
       const latest = [...recent, times?.[peer] ?? []].flat().slice(-recentMax)
-      links.set(keyOf(node, peer), { recent: latest, askedAt, attempts: attempts + 1 })
+      links.set(linkKey(node, peer), { recent: latest, askedAt, attempts: attempts + 1 })
     }
   })
   const pass = Effect.gen(function* () {
@@ -52,7 +52,7 @@ export const followRoundTrips = Effect.fnUntraced(function* (
   const whilePlacing = Effect.flatMap(placer, (found) => (found === undefined ? Effect.void : pass))
   yield* Effect.forkScoped(Effect.forever(Effect.andThen(pause, whilePlacing)))
   const between = (one: string, other: string) => {
-    const recent = links.get(keyOf(one, other))?.recent ?? []
+    const recent = links.get(linkKey(one, other))?.recent ?? []
     return recent.length === 0 ? undefined : Math.min(...recent)
   }
   return Effect.gen(function* () {
@@ -72,7 +72,7 @@ export const followRoundTrips = Effect.fnUntraced(function* (
 const dueLinks = (nodes: ReadonlyArray<string>, links: ReadonlyMap<string, Link>, now: number) => {
   const due = nodes.flatMap((one, first) =>
     nodes.slice(first + 1).flatMap((other, gap) => {
-      const { askedAt = 0, attempts = 0, recent = [] } = links.get(keyOf(one, other)) ?? {}
+      const { askedAt = 0, attempts = 0, recent = [] } = links.get(linkKey(one, other)) ?? {}
       if (recent.length === recentMax && now - askedAt < refreshMillis) return []
       return [
         (gap + attempts) % 2 === 0

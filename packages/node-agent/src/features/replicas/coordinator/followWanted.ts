@@ -6,7 +6,7 @@ import type { CheckedHost } from "../node/checkedHost.ts"
 import { loopMetrics } from "./recordStep.ts"
 
 /** The number of replicas by group. After a failure it is the last list that the host gave, or empty. */
-interface Wanted {
+interface WantedGroups {
   readonly groups: ReadonlyMap<string, number>
   readonly problem: string | undefined
 }
@@ -21,7 +21,7 @@ export const followWanted = Effect.fnUntraced(function* (
   settings: Settings,
   onResult: Effect.Effect<unknown>
 ) {
-  let wanted: Wanted | undefined
+  let wanted: WantedGroups | undefined
   const ask = Effect.gen(function* () {
     const result = yield* Effect.result(host.wanted)
     if (Result.isFailure(result)) {

@@ -11,7 +11,7 @@ import type { Sources } from "../core/Sources.ts"
 import type { Assignment, Identity } from "../messages.ts"
 import type { Reports } from "./collectReports.ts"
 
-interface Options {
+interface KeepRecordsOptions {
   readonly identities: Map<string, Identity>
   readonly reports: Reports
   readonly token: number | undefined
@@ -31,7 +31,7 @@ export type RecordKeeper = Effect.Success<ReturnType<typeof makeRecordKeeper>>
 const requestBytesMax = 48_000
 
 /** Calls that are under way end with the scope. */
-export const makeRecordKeeper = Effect.fnUntraced(function* ({ identities, reports, token, wake }: Options) {
+export const makeRecordKeeper = Effect.fnUntraced(function* ({ identities, reports, token, wake }: KeepRecordsOptions) {
   const sending = yield* FiberMap.make<string>()
   const origin = Effect.all({ now: monotonicMillis, random: Random.nextInt }).pipe(
     Effect.map((drawn): Origin => ({ ...drawn, token }))

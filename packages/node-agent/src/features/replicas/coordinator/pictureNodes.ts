@@ -45,7 +45,7 @@ export const pictureNodes = (known: Known): ReadonlyMap<string, NodePicture> => 
 
 const nothing: NodePicture["holdings"] = new Map()
 
-const failureOf = (backoff: Backoff | undefined, now: number): NodePicture["failure"] =>
+const pendingFailure = (backoff: Backoff | undefined, now: number): NodePicture["failure"] =>
   backoff === undefined || now > backoff.untilMillis + distrustMillis
     ? undefined
     : { problem: backoff.problem, atMillis: backoff.untilMillis - backoff.forMillis }
@@ -72,7 +72,7 @@ const asHeard = (member: Member, { backoffs, contacts, now }: Known) => {
     state: problem !== undefined || overdue < 0 ? "failing" : "up",
     cpu,
     disk,
-    failure: failureOf(backoff, now),
+    failure: pendingFailure(backoff, now),
     mode,
     outages,
     founding,

@@ -48,12 +48,12 @@ const assignmentOf = (
   const isCurrent =
     isDoubtful === record?.isDoubtful &&
     wanted === record?.wanted &&
-    isSame(identity, record?.identity) &&
-    isSame(joined, record?.joined)
+    isSameJoin(identity, record?.identity) &&
+    isSameJoin(joined, record?.joined)
   return isCurrent ? undefined : { group: group.group, name, identity, joined, isDoubtful, wanted }
 }
 
-const isSame = (one: ReplicaRecord["joined"], other: ReplicaRecord["joined"]): boolean =>
+const isSameJoin = (one: ReplicaRecord["joined"], other: ReplicaRecord["joined"]): boolean =>
   one?.id === other?.id && one?.epoch === other?.epoch
 
 /**

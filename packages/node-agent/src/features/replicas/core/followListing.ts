@@ -19,14 +19,14 @@ export const withoutDeleted = (
   const affected = deleting.flatMap(([group, deletions]) => {
     const [holding, ids] = [node.holdings.get(group), deletedIdsOf(deletions)]
     const names = (holding?.replicas ?? []).filter((one) => isDeleted(one, ids)).map(({ name }) => name)
-    return holding === undefined || names.length === 0 ? [] : [[group, without(names, holding)] as const]
+    return holding === undefined || names.length === 0 ? [] : [[group, withoutNames(names, holding)] as const]
   })
   if (affected.length === 0) return node
   const holdings = new Map([...node.holdings, ...affected])
   return { ...node, holdings, deleting: new Set(affected.map(([group]) => group)) }
 }
 
-const without = (names: ReadonlyArray<string>, holding: Holding): Holding => {
+const withoutNames = (names: ReadonlyArray<string>, holding: Holding): Holding => {
   const others = <A extends { readonly name: string }>(all: ReadonlyArray<A>) =>
     all.filter(({ name }) => !names.includes(name))
   const replicas = others(holding.replicas)

@@ -16,13 +16,13 @@ export interface ReportedGroup {
   readonly readers: ReadonlyArray<string>
 }
 
-type Reports = ReadonlyMap<
+type ReportedNodes = ReadonlyMap<
   string,
   { readonly holdings: ReadonlyMap<string, Holding>; readonly responds: boolean }
 >
 
 /** In order of name. */
-export const reportedGroups = (reports: Reports): ReadonlyArray<ReportedGroup> => {
+export const reportedGroups = (reports: ReportedNodes): ReadonlyArray<ReportedGroup> => {
   const all = [...reports.values()].flatMap(({ holdings }) =>
     [...holdings.values()].flatMap(({ replicas }) => replicas)
   )

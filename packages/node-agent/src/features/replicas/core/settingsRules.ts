@@ -6,9 +6,9 @@ import { groupsThat } from "./findings.ts"
 import type { Round } from "./overview.ts"
 import type { GroupPicture } from "./picture.ts"
 
-type Names = (settings: ReplicaSettings) => ReadonlyArray<string>
+type FlagsOf = (settings: ReplicaSettings) => ReadonlyArray<string>
 
-const exampleIn = ({ replicas }: GroupPicture, namesOf: Names) =>
+const exampleIn = ({ replicas }: GroupPicture, namesOf: FlagsOf) =>
   replicas
     .flatMap(({ isRetired, name, settings }) =>
       isRetired || settings === undefined ? [] : [{ name, names: namesOf(settings) }]
@@ -16,7 +16,7 @@ const exampleIn = ({ replicas }: GroupPicture, namesOf: Names) =>
     .find(({ names }) => names.length > 0)
 
 /** One case for all groups with a replica that lacks something, with the first such replica. */
-const lacking = (namesOf: Names) => (round: Round) =>
+const lacking = (namesOf: FlagsOf) => (round: Round) =>
   groupsThat((group) => exampleIn(group, namesOf) !== undefined)(round).map(({ first, members, named }) => {
     const { name = "", names = [] } = exampleIn(first, namesOf) ?? {}
     return { members, named, example: `${first.group}: ${name} runs without ${fewOf(names)}` }

@@ -11,7 +11,7 @@ export type Founder = Effect.Success<ReturnType<typeof makeFounder>>
 export const makeFounder = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
   const scope = yield* Effect.scope
   /** By the replica's name. It outlasts the founding, so that a doubled order cannot found the group twice. */
-  const orders = new Map<string, { readonly group: string; readonly fiber: Founding }>()
+  const orders = new Map<string, { readonly group: string; readonly fiber: FoundingFiber }>()
   return {
     /** Returns the host's warnings, and goes on when its caller gives up. A failure leaves no replica behind. */
     found: Effect.fnUntraced(function* (order: FoundingOrder, backup?: AsyncIterable<Uint8Array>) {
@@ -27,7 +27,7 @@ export const makeFounder = Effect.fnUntraced(function* (node: LocalNode, local: 
   }
 })
 
-type Founding = Fiber.Fiber<ReadonlyArray<string>, string>
+type FoundingFiber = Fiber.Fiber<ReadonlyArray<string>, string>
 
 const found = Effect.fnUntraced(function* (
   order: FoundingOrder,
@@ -38,7 +38,7 @@ const found = Effect.fnUntraced(function* (
   const { group, name, spec, token, wanted } = order
   const { host, ledger } = node
   yield* ledger.admit(token)
-  const source = yield* sourceOf(order, backup, local)
+  const source = yield* firstData(order, backup, local)
   const replica = yield* host.prepare(group, name, spec)
   const begin = Effect.gen(function* () {
     // The record comes first, so that no coordinator takes the replica for a rival, or gives it another id.
@@ -56,7 +56,7 @@ const found = Effect.fnUntraced(function* (
   return warnings
 })
 
-const sourceOf = Effect.fnUntraced(function* (
+const firstData = Effect.fnUntraced(function* (
   { group, survivor }: FoundingOrder,
   bytes: AsyncIterable<Uint8Array> | undefined,
   local: LocalReplicas

@@ -15,7 +15,7 @@ import type { GroupChange } from "../responses.ts"
 import { GroupBackupApi, GroupListApi } from "./api.ts"
 import { noSuchGroup, refuse } from "./changeGroup.ts"
 
-interface Wanted {
+interface RequestedGroup {
   readonly replicas?: number | undefined
   readonly profile?: string | undefined
 }
@@ -25,7 +25,7 @@ export const caller = Effect.map(Effect.service(Caller), ({ who }) => who.slice(
 export const asReport = ({ group, id, isDone, sentences }: GroupChange) =>
   ({ schema: "group-change/v1", group, id, isDone, sentences }) as const
 
-export const createRequest = (group: string, { profile = "default", replicas = 3 }: Wanted, by: string) => ({
+export const createRequest = (group: string, { profile = "default", replicas = 3 }: RequestedGroup, by: string) => ({
   group,
   replicas,
   profile,

@@ -13,7 +13,7 @@ import { createGroup } from "./changeGroup.ts"
 import type { FoundingOrder } from "./messages.ts"
 import type { StoredList } from "./storedList.ts"
 
-interface Options {
+interface KeepListOptions {
   readonly stored: StoredList
   readonly foundings: Map<string, Founding>
   readonly settings: Settings
@@ -22,7 +22,7 @@ interface Options {
   readonly wake: Effect.Effect<unknown>
 }
 
-export interface ListKeeper extends StoredList, Pick<Options, "forget"> {
+export interface ListKeeper extends StoredList, Pick<KeepListOptions, "forget"> {
   /** Sends the order. The outcome is also kept for `show`. */
   launch(
     node: string,
@@ -34,7 +34,7 @@ export interface ListKeeper extends StoredList, Pick<Options, "forget"> {
 const once = { onlyIfMissing: true }
 
 /** Work that is under way ends with the scope. */
-export const makeListKeeper = Effect.fnUntraced(function* (options: Options) {
+export const makeListKeeper = Effect.fnUntraced(function* (options: KeepListOptions) {
   const { forget, foundings, settings, stored, wake } = options
   const scope = yield* Effect.scope
   const updates = yield* FiberMap.make<string>()

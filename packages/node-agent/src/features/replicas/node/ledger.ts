@@ -17,7 +17,7 @@ const Content = Schema.Struct({
 })
 
 type Stored = Omit<typeof Content.Type, "schema" | "token">
-type Change = (stored: Stored) => Partial<Stored>
+type LedgerChange = (stored: Stored) => Partial<Stored>
 
 const empty: typeof Content.Type = {
   schema: "replica-ledger/v1",
@@ -34,9 +34,9 @@ export interface Ledger {
    * Fails with a sentence if a later coordinator has been here, or the disk fails. Otherwise the token and the changed records are on disk
    * when it returns.
    */
-  admit(token: number, change?: Change): Effect.Effect<void, string>
+  admit(token: number, change?: LedgerChange): Effect.Effect<void, string>
   /** As `admit`, for a change that no coordinator has asked for. */
-  update(change: Change): Effect.Effect<void, string>
+  update(change: LedgerChange): Effect.Effect<void, string>
 }
 
 /** Fails if the file is unreadable: without its token, a deposed coordinator could delete data. Tokens below `floor` are refused too. */
@@ -52,7 +52,7 @@ export const openLedger = Effect.fnUntraced(function* (path: string, floor: () =
     )
   )
   const lock = yield* Semaphore.make(1)
-  const admit = Effect.fnUntraced(function* (token: number, change?: Change) {
+  const admit = Effect.fnUntraced(function* (token: number, change?: LedgerChange) {
     if (token < content.token)
       return yield* Effect.fail(
         `it has seen the fencing token ${content.token}, and the coordinator has ${token}; if the election has lost its state, delete ${path} and restart the agent`

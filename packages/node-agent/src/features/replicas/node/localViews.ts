@@ -11,7 +11,7 @@ import type { Settings } from "../config.ts"
 import type { LocalView } from "../messages.ts"
 import type { Listed } from "./checkedHost.ts"
 
-interface Sources {
+interface ViewInputs {
   readonly engine: OpenEngine
   readonly observer: Pick<ObserverUpdates, "own">
   readonly settings: Settings
@@ -20,7 +20,7 @@ interface Sources {
 type Seen = GroupObservation | GroupStatus
 
 /** The views change only when the caller asks for that, so that it can keep the ledger in step with them. */
-export const makeViews = ({ engine, observer, settings }: Sources) => {
+export const makeViews = ({ engine, observer, settings }: ViewInputs) => {
   const views = new Map<string, { readonly atMillis: number; readonly seen: Seen | undefined }>()
   const note = (group: string, atMillis: number, seen: Seen | undefined) => {
     if ((views.get(group)?.atMillis ?? -Infinity) <= atMillis) views.set(group, { atMillis, seen })

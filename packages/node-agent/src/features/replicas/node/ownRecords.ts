@@ -8,11 +8,11 @@ import type { Assignment, LocalView, Records, ReplicaRecord } from "../messages.
 import type { Ledger } from "./ledger.ts"
 
 type Named = Pick<ReplicaRecord, "group" | "name">
-type Change = (records: Records) => Partial<Records>
+type RecordsChange = (records: Records) => Partial<Records>
 
 export const keyOf = ({ group, name }: Named): string => `${group} ${name}`
 
-interface Options {
+interface OwnRecordsOptions {
   readonly ledger: Ledger
   readonly listing: { last(): ReadonlyArray<Named>; tellDrivers(): void }
   readonly views: { read(group: string): Effect.Effect<void>; of(replica: Named): LocalView | undefined }
@@ -24,7 +24,7 @@ export const makeOwnRecords = Effect.fnUntraced(function* ({
   ledger,
   listing,
   views
-}: Options) {
+}: OwnRecordsOptions) {
   const { members } = yield* Membership
   return {
     reported: () => (keepsRecords ? (ledger.records().records ?? []) : undefined),
@@ -59,7 +59,7 @@ const withViews =
     replicas: ReadonlyArray<Named & { readonly view: LocalView | undefined }>,
     nodes: ReadonlySet<string>,
     keepsRecords: boolean
-  ): Change =>
+  ): RecordsChange =>
   (before) => {
     const [records, known] = [byKey(before.records), new Set(before.knownNodes)]
     for (const { group, name, view } of replicas) {
@@ -79,7 +79,7 @@ const withViews =
 
 /** The host may have listed a replica since the coordinator ended its record, or have deleted it since an assignment. */
 const withAssignments =
-  (assignments: ReadonlyArray<Assignment>, listed: ReadonlyArray<Named>): Change =>
+  (assignments: ReadonlyArray<Assignment>, listed: ReadonlyArray<Named>): RecordsChange =>
   (before) => {
     const [records, present] = [byKey(before.records), new Set(listed.map(keyOf))]
     for (const assignment of assignments) {
