@@ -130,7 +130,7 @@ const agent = makeAgent([members, drain, groups, locality, host, replicas, decom
 // 3. You create each tenant, once: start one replica on this node, and Coterie adds the others.
 
 const createTenant = async (group: string, configFile: string) => {
-  const { api, node } = read(configFile)
+  const { api, node }: { api: { ops: string }; node: { id: string } } = read(configFile)
   const tenants: Array<{ group: string }> = read("tenants.json") ?? []
   if (tenants.some((tenant) => tenant.group === group)) throw new Error(`${group} exists already`)
   const { hostname, port } = new URL(`http://${api.ops}`)

@@ -101,7 +101,7 @@ const defaultAt = (defaults: unknown, path: string): string => {
       defaults
     )
   if (value === undefined) return ""
-  return typeof value === "object" ? "empty" : `\`${String(value)}\``
+  return typeof value === "object" ? "empty" : `\`${value as string}\``
 }
 
 const schema = configSchema(features)

@@ -2,14 +2,14 @@
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
+import { hostIn, newAgentAddress } from "../../core/agentAddress.ts"
 import { leavesVote, voterIds } from "../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import { Reloader } from "../../runtime/reload/Reloader.ts"
 import type { Operation } from "../drain/intents/Operation.ts"
 import { canChangeList } from "./changeList.ts"
-import { joinCommand, newAgentAddress } from "./core/joinCommand.ts"
-import { hostIn } from "./core/replacementAddress.ts"
+import { joinCommand } from "./core/joinCommand.ts"
 
 /** How the replacement's agent can get the node's vote. Undefined if there is no vote to pass on, or if that agent has or will ask for one. */
 export type VoteHandover = "byAppointment" | "impossible" | undefined

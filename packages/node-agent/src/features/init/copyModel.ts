@@ -5,7 +5,7 @@ import { Effect, Option, Schema } from "effect"
 import { type Document, parseDocument } from "yaml"
 
 import { readBounded } from "../../config/files/readBounded.ts"
-import { newAgentAddress } from "../decommission/core/joinCommand.ts"
+import { newAgentAddress } from "../../core/agentAddress.ts"
 import { hostIn, usage } from "./checkInput.ts"
 import { listenHost } from "./configText.ts"
 import { bare, isLocal } from "./findMembers.ts"

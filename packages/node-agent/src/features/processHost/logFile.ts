@@ -18,9 +18,13 @@ export const boundLog = Effect.fnUntraced(function* (log: string) {
   const size = yield* logSize(log)
   if (size <= logBytesMax) return
   const end = () => createReadStream(log, { start: size - logBytesMax, end: size - 1 })
-  yield* attempt(`rotate ${log}`, () =>
-    pipeline(end(), createWriteStream(`${log}.1`, { mode: 0o600 })).finally(() => truncate(log))
-  )
+  yield* attempt(`rotate ${log}`, async () => {
+    try {
+      await pipeline(end(), createWriteStream(`${log}.1`, { mode: 0o600 }))
+    } finally {
+      await truncate(log)
+    }
+  })
 })
 
 /** At most the last 16 KiB that were written after `offset`. */

@@ -44,7 +44,7 @@ import { makeLastReports } from "./readings/lastReports.ts"
 import { readPlatform } from "./readings/readPlatform.ts"
 import { Replicas } from "./Replicas.ts"
 import type { GroupChange } from "./responses.ts"
-import { serveRestarts } from "./restart/serveRestarts.ts"
+import { serveRestarts } from "./serveRestarts.ts"
 import { replicasStatus } from "./status.ts"
 
 /** The last round. A sentence while this agent coordinates and has none; undefined while it does not coordinate. */

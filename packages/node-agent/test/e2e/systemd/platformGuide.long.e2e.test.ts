@@ -71,7 +71,7 @@ const openWorkstation = ({ within: [program, ...words] }, executable, machines) 
   const env = { HOME: home, TMPDIR: home, PATH: `${home}:${process.env["PATH"]}` }
   const shell = spawn(program, [...words, "bash"], { cwd: directory, env, detached: true })
   onTestFinished(() => {
-    process.kill(-shell.pid, "SIGKILL")
+    process.kill(-Number(shell.pid), "SIGKILL")
     rmSync(home, { recursive: true, force: true, maxRetries: 5 })
   })
   shell.stdin.write("trap 'echo \"FAILED: $BASH_COMMAND\"' ERR\n")

@@ -12,7 +12,7 @@ import { backupOf, failureOf, forTest, machine, until } from "./machine.ts"
 const mebibytes = (count) => Buffer.alloc(count * 2 ** 20)
 
 const onSmallDisk = async () => {
-  const directory = await forTest(
+  const directory: string = await forTest(
     Effect.tap(temporaryFolder, (folder) =>
       Effect.acquireRelease(
         Effect.sync(() => execFileSync("mount", ["-t", "tmpfs", "-o", "size=20m", "tmpfs", folder])),

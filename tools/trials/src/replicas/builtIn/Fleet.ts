@@ -127,7 +127,7 @@ export class Fleet {
       const note = (text: string) => this.timeline.note(`${machine.id}$ coterie ${line}: ${text}`)
       note("begins")
       const { code, output } = await machine.coterie(line)
-      note(`exits with ${code}\n${output}`)
+      note(`exits with ${String(code)}\n${output}`)
       // An attempt whose response was lost may have deleted the group, or begun its recovery.
       const isDone =
         code === 0

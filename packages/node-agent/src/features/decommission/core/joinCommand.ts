@@ -1,8 +1,8 @@
 /** The `coterie join` command for a new agent: the leading agent's settings, with the new agent's addresses. */
 import { listed } from "@coterie/election/rules"
 
+import { hostIn, portIn, withPlace } from "../../../core/agentAddress.ts"
 import type { Peer } from "../../../runtime/agents/core/ownList.ts"
-import { hostIn } from "./replacementAddress.ts"
 
 export interface JoinFacts {
   /** The values that the leader's configuration sets, by key. Secrets are `***`. */
@@ -15,28 +15,6 @@ export interface JoinFacts {
   readonly voters: ReadonlyArray<string>
   /** The new member's client address in each group. */
   readonly members: ReadonlyArray<{ readonly group: string; readonly clientAddress: string }>
-}
-
-const portIn = (address: string): number => Number(/:(\d+)\/?$/.exec(address)?.[1] ?? 0)
-const withPlace = (address: string, place: string): string =>
-  address.replace(/^(\w+:\/\/)?[^/]*/, `$1${place}`)
-
-/** All loopback addresses are one machine, whose agents all answer commands on 127.0.0.1. */
-const machineOf = (address: string) => hostIn(address)?.replace(/^(127\.[\d.]+|localhost|\[::1\])$/, "")
-
-/** The old agent's port on the new host, or the next one that no agent has on that machine, ten apart as with `init`. */
-export const newAgentAddress = (
-  old: string,
-  host: string,
-  taken: ReadonlyArray<string | undefined>
-): string => {
-  if (hostIn(old) === host && !taken.includes(old)) return old
-  const ports = new Set(
-    taken.flatMap((one = "") => (machineOf(one) === machineOf(host) ? [portIn(one)] : []))
-  )
-  let port = portIn(old)
-  while (ports.has(port)) port += 10
-  return withPlace(old, `${host}:${port}`)
 }
 
 /** Keys that describe one agent, or that the command sets itself. */

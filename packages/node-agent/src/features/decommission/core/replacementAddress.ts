@@ -36,9 +36,3 @@ export const replacementAddress = (
 }
 
 const portIn = (address: string): string | undefined => /:(\d+)$/.exec(address)?.[1]
-
-/** The host of `host:port` or of a URL, IPv6 in brackets; undefined for none and for "all addresses". */
-export const hostIn = (address = ""): string | undefined => {
-  const host = /^(?:\w+:\/\/)?(\[[^\]]+\]|[^:/]+)/.exec(address)?.[1]
-  return host === "0.0.0.0" || host === "[::]" ? undefined : host
-}

@@ -136,7 +136,9 @@ const isRepeated = Effect.fnUntraced(function* (request: CreateRequest, listing:
     if (count >= groupsMax) return yield* refuse(`the list is full at ${groupsMax} groups; delete one first`)
     return false
   }
-  const wasReady = picture.replicas.some(({ record, spec }) => spec?.id === group.id && record?.wanted)
+  const wasReady = picture.replicas.some(
+    ({ record, spec }) => spec?.id === group.id && (record?.wanted ?? 0) > 0
+  )
   const isStalled = groupState(picture) === "unavailable" && !isBeingFounded(name, sources) && !wasReady
   if (group.founding !== undefined && isStalled) {
     if (group.founding.source === "empty" || backupAt !== undefined) return false

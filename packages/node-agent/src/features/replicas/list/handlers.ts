@@ -25,7 +25,11 @@ export const caller = Effect.map(Effect.service(Caller), ({ who }) => who.slice(
 export const asReport = ({ group, id, isDone, sentences }: GroupChange) =>
   ({ schema: "group-change/v1", group, id, isDone, sentences }) as const
 
-export const createRequest = (group: string, { profile = "default", replicas = 3 }: RequestedGroup, by: string) => ({
+export const createRequest = (
+  group: string,
+  { profile = "default", replicas = 3 }: RequestedGroup,
+  by: string
+) => ({
   group,
   replicas,
   profile,

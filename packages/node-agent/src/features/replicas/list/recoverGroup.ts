@@ -129,7 +129,7 @@ const whatIsGivenUp = Effect.fnUntraced(function* (survivor: string, look: Look,
     ...(others.length === 0
       ? []
       : [`this gives up every write that only ${listed(others)} ${others.length === 1 ? "has" : "have"}`]),
-    ...(isBehind === true ? [`${best?.name} on ${best?.node} has a more recent log than ${survivor}`] : []),
+    ...(isBehind === true ? [`${best.name} on ${best.node} has a more recent log than ${survivor}`] : []),
     "Coterie stops the old replicas, and keeps their data until you discard them"
   ]
 })

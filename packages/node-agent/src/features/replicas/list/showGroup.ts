@@ -21,7 +21,8 @@ export const showGroup = Effect.fnUntraced(function* (group: string, term: Term)
     entry === undefined ||
     (identity?.voters.includes(name) === true &&
       replicas.some(
-        (one) => one.name === name && one.record?.identity?.epoch === identity.epoch && one.record.wanted
+        (one) =>
+          one.name === name && one.record?.identity?.epoch === identity.epoch && (one.record.wanted ?? 0) > 0
       ))
   const isWhole =
     entry?.founding === undefined &&

@@ -5,10 +5,10 @@ import { fewOf } from "@coterie/election/rules"
 import { Duration, Effect } from "effect"
 import { HttpClientError } from "effect/http"
 
+import { ProfilesApi } from "../../../api/profiles.ts"
 import { ask } from "../../../cli/client/askAgent.ts"
 import { note } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
-import { ProfilesApi } from "../../replicas/restart/api.ts"
 import type { RestartNode, RestartProgress } from "../responses.ts"
 
 const isMissingRoute = (error: unknown): boolean =>

@@ -1,6 +1,7 @@
 import { assert, it } from "vitest"
 
-import { joinCommand, newAgentAddress } from "../../../../src/features/decommission/core/joinCommand.ts"
+import { newAgentAddress } from "../../../../src/core/agentAddress.ts"
+import { joinCommand } from "../../../../src/features/decommission/core/joinCommand.ts"
 
 const commandFor = (settings: Record<string, string>, address: string) =>
   joinCommand({

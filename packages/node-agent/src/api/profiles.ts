@@ -3,8 +3,8 @@ import { NodeId } from "@coterie/membership"
 import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiError, HttpApiGroup, OpenApi } from "effect/http-api"
 
-import { describe } from "../../../api/parameters.ts"
-import { MutationRefused } from "../../../api/problems.ts"
+import { describe } from "./parameters.ts"
+import { MutationRefused } from "./problems.ts"
 
 /** Some of the node's replicas may have been restarted, and some may be down. */
 export class ReplicaRestartFailed extends HttpApiError.Problem<ReplicaRestartFailed>()(

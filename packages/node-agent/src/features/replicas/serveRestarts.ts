@@ -3,14 +3,14 @@ import { fewOf } from "@coterie/election/rules"
 import { type CallFailed, Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
-import { MutationRefused } from "../../../api/problems.ts"
-import { serve } from "../../../api/Routes.ts"
-import { EventLog } from "../../../runtime/events/EventLog.ts"
-import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
-import { Overrides } from "../../drain/Overrides.ts"
-import { Turns } from "../../drain/Turns.ts"
-import type { CheckedHost, Listed } from "../node/checkedHost.ts"
-import { NamedReplicas, ProfilesApi, ReplicaNames, ReplicaRestartFailed } from "./api.ts"
+import { MutationRefused } from "../../api/problems.ts"
+import { NamedReplicas, ProfilesApi, ReplicaNames, ReplicaRestartFailed } from "../../api/profiles.ts"
+import { serve } from "../../api/Routes.ts"
+import { EventLog } from "../../runtime/events/EventLog.ts"
+import { gather, livingAgents } from "../../runtime/peers/gather.ts"
+import { Overrides } from "../drain/Overrides.ts"
+import { Turns } from "../drain/Turns.ts"
+import type { CheckedHost, Listed } from "./node/checkedHost.ts"
 
 const limits = { isSlow: true, replyBytesMax: 1_048_576 } as const
 
