@@ -6,6 +6,7 @@ import { ask } from "./workloads/replicas/OnCall.ts"
 import { agentArgs, founderOn, Platform } from "./workloads/replicas/Platform.ts"
 import { tenants } from "./workloads/tenants.ts"
 import { Tenants } from "./workloads/tenants/Tenants.ts"
+import type { Host } from "./world/Host.ts"
 import { World } from "./world/World.ts"
 
 const waitMillisMax = 600_000
@@ -13,8 +14,12 @@ const waitMillisMax = 600_000
 /** How many of the groups `create` makes. */
 const createdCount = 10
 
-const inheritAll = (names: ReadonlyArray<string>, all: Tenants, world: World): void => {
-  const { hosts } = world
+const inheritAll = (
+  names: ReadonlyArray<string>,
+  all: Tenants,
+  hosts: ReadonlyArray<Host>,
+  world: World
+): void => {
   const held = names.flatMap((name, index) => {
     const homes = [0, 1, 2].flatMap((copy) => hosts[(index + copy) % hosts.length] ?? [])
     return all.inherit(
@@ -77,7 +82,7 @@ export const listAtSize = async (size: { readonly groups: number; readonly nodes
   const unsettled = () =>
     [...platform.groups.values()].map((one) => unsettledGroup(one, 3, goal)).find(Boolean)
 
-  inheritAll(names.slice(createdCount), all, world)
+  inheritAll(names.slice(createdCount), all, hosts, world)
   await startAgents()
   const [refusal] = await send("create", names.slice(0, createdCount))
   if (refusal !== undefined) throw new Error(refusal)
