@@ -26,6 +26,9 @@ const gates = [
 /** The machines that lose their power before a section begins. */
 const losses = { "Replace a dead machine": [2], "Recover from a lost quorum": [3, 4] }
 
+/** After this section, the group has none of its former addresses. */
+const moves = "Move replicas while a client writes"
+
 /** The page tells its reader to repeat these, or to wait first. */
 const mayRepeat = /^coterie (replicas|replace|group show|recover-quorum)\b/
 
@@ -43,7 +46,7 @@ const bootMachine = (machine, executable) =>
   bootSystemd(
     { "etc/passwd": "root:x:0:0::/:/bin/sh\n", "etc/group": "root:x:0:\n", "etc/login.defs": "" },
     (root) => {
-      for (const directory of ["opt", "etc/systemd"]) mkdirSync(join(root, directory))
+      mkdirSync(join(root, "etc/systemd"))
       symlinkSync("/run/test/units", join(root, "etc/systemd/system"))
       const programs = { coterie: executable, etcd: locateOther("etcd"), etcdutl: locate("etcdutl") }
       for (const [name, path] of Object.entries(programs))
@@ -98,11 +101,13 @@ it.skipIf(gates.some(({ available }) => !available))(
     const sections = page.split(/^## /m).map((text) => ({ title: text.split("\n")[0], text }))
     assert.includeMembers(
       sections.map(({ title }) => title),
-      Object.keys(losses)
+      [...Object.keys(losses), moves]
     )
+    const endpoints = async () => (await type("coterie group endpoints acme\n")).trim().split(",")
 
     for (const { text, title } of sections) {
       for (const number of losses[title] ?? []) await machines[number - 1].powerOff()
+      const before = title === moves ? await endpoints() : undefined
       for (const [, commands, shown = ""] of text.matchAll(
         /^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?/gms
       )) {
@@ -113,6 +118,7 @@ it.skipIf(gates.some(({ available }) => !available))(
         )
         assert.isTrue(works(output), `${commands}${output}`)
       }
+      if (before !== undefined) assert.strictEqual(new Set([...before, ...(await endpoints())]).size, 6)
     }
 
     // The page allows for a write that is in flight at each of the three moves.

@@ -45,7 +45,7 @@ it.skipIf(!canBoot)(
   { timeout: 300_000 },
   async () => {
     const executable = await builtExecutable()
-    const shell = await bootSystemd(files, (root) => {
+    const { shell } = await bootSystemd(files, (root) => {
       cpSync(executable, join(root, "bin/coterie"))
       for (const name of ["etcd", "etcdctl"])
         cpSync(locate(name), join(root, "bin", name), { dereference: true })
