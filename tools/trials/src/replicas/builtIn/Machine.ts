@@ -82,8 +82,9 @@ export class Machine {
   /** Boots if it is off, starts the agent, and waits until that has started. */
   async start(hasStarted: (url: string) => Promise<unknown>): Promise<void> {
     this.#power.start()
+    // It looks from outside, because a process that entered too early would become process 1, and its exit would end the machine.
     const hasBooted = () =>
-      this.#run(["test", "-e", "/run/booted"]).then(({ code, output }) => (code === 0 ? undefined : output))
+      fs.existsSync(`/proc/${this.#power.pid}/root/run/booted`) ? undefined : `${this.id} has not booted`
     await pollUntil(hasBooted, { timeoutMillis: 30_000 })
     // The agent ends with nsenter, which is the process that the trial can kill.
     const words = [
