@@ -33,7 +33,7 @@ export default {
       entry: ["page/main.tsx", "src/executable/start.ts", "test/*.example.ts", "test/support/*.program.ts"],
       project: ["page/**/*.{ts,tsx}", "src/**/*.ts", "test/**/*.ts"],
       ignoreDependencies: ["postject"],
-      ignoreBinaries: ["script", "ip", "ldd", "nsenter", "prlimit"]
+      ignoreBinaries: ["script", "ip", "ldd", "mount", "nsenter", "prlimit", "umount"]
     },
     "packages/locality": { entry: [...oldSources("locality")], project: ["src/**/*.ts", "test/**/*.ts"] },
     "tools/*": { entry: ["src/*.ts"], project: ["**/*.ts"] },
@@ -58,7 +58,6 @@ export default {
         "src/deployments/seedProcess.ts",
         "src/diagnosis/seedProcess.ts",
         "src/election/redis/contender.ts",
-        "src/replicas/builtIn/seedProcess.ts",
         "src/shards/host.ts",
         "src/stores/replica.ts",
         "src/valkey/agent.ts"

@@ -20,6 +20,7 @@ export const limitBodies = <S extends Server>(server: S): S => {
       if (!response.headersSent) socket.write("HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\r\n")
       socket.destroy()
     }
+    // oxlint-disable-next-line no-restricted-globals -- This replaces a timer of Node's server, outside any fiber.
     deadlines.set(request, setTimeout(cut, millis).unref())
     request.once("end", () => clearTimeout(deadlines.get(request)))
   })

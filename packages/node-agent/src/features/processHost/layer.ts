@@ -88,12 +88,13 @@ const advertisedHost = Effect.fnUntraced(function* (
   return host ?? (yield* Effect.fail("this node does not know its own address; set replicas.host.address"))
 })
 
+const brokenOf = ({ home, state }: Hosted) =>
+  Effect.match(state, {
+    onSuccess: ({ whyBroken: why }) => (why === undefined ? [] : [{ ...only(home.record()), why }]),
+    onFailure: (why) => [{ ...only(home.record()), why }]
+  })
+
 const reportFindings = (replicas: HostedReplicas, node: string, unreadable: ReadonlyArray<string>) => {
-  const brokenOf = ({ home, state }: Hosted) =>
-    Effect.match(state, {
-      onSuccess: ({ whyBroken: why }) => (why === undefined ? [] : [{ ...only(home.record()), why }]),
-      onFailure: (why) => [{ ...only(home.record()), why }]
-    })
   const read = Effect.map(
     Effect.suspend(() => Effect.forEach(replicas.all(), brokenOf)),
     (broken) => ({ findings: applyRules(hostRules, { node, unreadable, broken: broken.flat() }) })

@@ -26,10 +26,11 @@ import { Groups } from "../groups/Groups.ts"
 import { ReplicasApi } from "./api.ts"
 import { askCoordinator, type Coordinator } from "./askCoordinator.ts"
 import type { ReplicasConfig } from "./config.ts"
-import { coordinate, type Term } from "./coordinator/coordinate.ts"
+import { coordinate } from "./coordinator/coordinate.ts"
 import { loopMetrics } from "./coordinator/recordStep.ts"
 import type { SettleRequest } from "./coordinator/settleGroup.ts"
 import { movingReplica } from "./coordinator/takeStep.ts"
+import type { Term } from "./coordinator/Term.ts"
 import { mayActIn } from "./core/agenda.ts"
 import { runningMoves } from "./core/overview.ts"
 import { noCoordinator, replicasRules } from "./core/rules.ts"
@@ -102,18 +103,19 @@ export const replicasLayer = (config: ReplicasConfig) =>
   )
 
 /** A feature has no operator to ask, so it takes the id from a dry run. */
+const decide = <E>(
+  send: (how: { id?: string | undefined; dryRun?: boolean }) => Effect.Effect<GroupChange, E>
+) =>
+  send({ dryRun: true }).pipe(
+    Effect.flatMap(({ id }) => send({ id })),
+    Effect.map(({ sentences }) => sentences)
+  )
+
 const serviceOf = (
   coordinator: Coordinator,
   endpoints: Replicas["Service"]["endpoints"]
 ): Replicas["Service"] => {
   const by = "a feature"
-  const decide = <E>(
-    send: (how: { id?: string | undefined; dryRun?: boolean }) => Effect.Effect<GroupChange, E>
-  ) =>
-    send({ dryRun: true }).pipe(
-      Effect.flatMap(({ id }) => send({ id })),
-      Effect.map(({ sentences }) => sentences)
-    )
   const settle = (action: SettleRequest["action"], group: string, node: string) =>
     decide((how) => coordinator.settle({ action, group, node, by, ...how }))
   return {

@@ -2,7 +2,7 @@
 import { PeerCall } from "@coterie/membership"
 import { Schema } from "effect"
 
-import { DeletedIds } from "./core/listing.ts"
+import { DeletedIds } from "./list/Listing.ts"
 import { MoveCause } from "./responses.ts"
 
 const Text = Schema.optional(Schema.String)

@@ -84,7 +84,7 @@ const openWorkstation = ({ within: [program, ...words] }, executable, machines) 
     let output = ""
     for (let line = await lines.next(); line.done !== true && line.value !== "END"; line = await lines.next())
       output += `${line.value}\n`
-    console.log(`$ ${commands}${output}`)
+    process.stdout.write(`$ ${commands}${output}`)
     return output
   }
 }
@@ -95,7 +95,7 @@ it.skipIf(gates.some(({ available }) => !available))(
     const executable = await builtExecutable()
     const places = connectMachines(5, lifetimeNow(), "10.0.0")
     const machines = await Promise.all(
-      places.slice(0, 4).map(async (place) => ({ ...place, ...(await bootMachine(place, executable)) }))
+      places.slice(0, 4).map(async (place) => Object.assign({}, place, await bootMachine(place, executable)))
     )
     const type = openWorkstation(places[4], executable, machines)
     const sections = page.split(/^## /m).map((text) => ({ title: text.split("\n")[0], text }))

@@ -12,17 +12,18 @@ const flagsOf = ({ kind }) =>
     ? ["-raft-timeout=200ms", "-raft-election-timeout=200ms", "-raft-leader-lease-timeout=200ms"]
     : ["--heartbeat-interval=40", "--election-timeout=200"]
 
-for (const engine of [...etcdVersions, rqlite])
-  describe.skipIf(!engine.available)(engine.name, () => {
-    const start = () => machine(engine, { flags: flagsOf(engine) })
-    const joined = async ({ host }, first, name) => {
-      const replica = await host.prepare("acme", name)
-      await engine.join(host, first, replica)
-      return replica
-    }
+const start = (engine) => machine(engine, { flags: flagsOf(engine) })
 
+const joined = async (engine, { host }, first, name) => {
+  const replica = await host.prepare("acme", name)
+  await engine.join(host, first, replica)
+  return replica
+}
+
+for (const engine of [...etcdVersions, rqlite])
+  describe.skipIf(!engine.available)(`${engine.name}`, () => {
     it("restores a whole backup, and refuses any other file", async () => {
-      const node = await start()
+      const node = await start(engine)
       const first = await node.found("first")
       await engine.write(first, "a")
       const backup = await engine.backup(first)
@@ -44,14 +45,14 @@ for (const engine of [...etcdVersions, rqlite])
       assert.deepStrictEqual(await engine.keys(restored), ["a"])
       assert.deepStrictEqual(await engine.members(restored), ["restored"])
       assert.strictEqual(restored.warnings.length, engine.name.includes(" 3.4.") ? 1 : 0)
-      await holds(engine, await joined(node, restored, "second"), ["a"])
+      await holds(engine, await joined(engine, node, restored, "second"), ["a"])
     })
 
     it("recovers a survivor with all that it had applied: killed, without a quorum, or stopped", async () => {
-      const node = await start()
+      const node = await start(engine)
       const first = await node.found("first")
       await engine.write(first, "a")
-      const lost = await joined(node, first, "lost")
+      const lost = await joined(engine, node, first, "lost")
       await holds(engine, lost, ["a"])
       const before = await node.host.founder.lastEntry(first)
 
@@ -83,7 +84,7 @@ for (const engine of [...etcdVersions, rqlite])
       assert.deepStrictEqual(await engine.members(alone), ["alone"])
       await node.host.stop(alone)
       const last = await node.found("last", { _tag: "survivor", replica: alone })
-      await holds(engine, await joined(node, last, "second"), ["a", "b", "c"])
+      await holds(engine, await joined(engine, node, last, "second"), ["a", "b", "c"])
     })
   })
 

@@ -54,18 +54,19 @@ export const isAlive = (pid) => {
   }
 }
 
+const pidIn = (file) => JSON.parse(readFileSync(file, "utf8")).process?.pid
+
 /** `boot` ends the agent and starts the next one, with other keys if it gets any. The replicas end with the test. */
 export const machine = async ({ kind, program }, given = {}) => {
   const folder: string = await forTest(temporaryFolder)
   const directory = join(folder, "replicas")
   const ports = await portRange(given.portCount ?? 12)
   const pathOf = ({ group, name }, file = "") => join(directory, `${group}@${name}`, file)
-  const pidIn = (file) => JSON.parse(readFileSync(file, "utf8")).process?.pid
+  const isOurs = (pid) => isAlive(pid) && readlinkSync(`/proc/${pid}/cwd`).startsWith(folder)
   let scope = Scope.makeUnsafe()
   const halt = () => Effect.runPromise(Scope.close(scope, Exit.void))
   onTestFinished(async () => {
     await halt()
-    const isOurs = (pid) => isAlive(pid) && readlinkSync(`/proc/${pid}/cwd`).startsWith(folder)
     const pids = globSync(`${directory}/*/replica.json`)
       .filter((file) => readFileSync(file)[0] === 123)
       .map(pidIn)

@@ -196,7 +196,7 @@ describe("delete", () => {
 it.effect("recover serves from a copy of the survivor, and keeps the old replicas until a deletion", () =>
   Effect.gen(function* () {
     const { has, powerOff, powerOn, replicas, run, says, state } = yield* withAcme("voter")
-    const old = replicas.map(({ url }) => url)
+    const old = new Set(replicas.map(({ url }) => url))
     assert.match(yield* run("group recover acme --from n1 --yes"), /has a quorum.*nothing to recover/)
     state.lastIndex = { n2: 7 }
     assert.match(yield* run("group recover acme"), /n2 has the most recent log/)
@@ -204,15 +204,15 @@ it.effect("recover serves from a copy of the survivor, and keeps the old replica
     yield* says("why replicas acme", /gone for good, run coterie group recover acme --from n1/, "n1")
     assert.match(yield* run("group recover acme --from n1 --yes", "n1"), /^0: .*continues from a copy of n1/)
     const [first, ...more] = urls(yield* says("group endpoints acme", /http/, "n1"))
-    assert.deepStrictEqual([old.includes(first), more], [false, []])
+    assert.deepStrictEqual([old.has(first), more], [false, []])
     assert.match(yield* run("group recover acme --from n1 --yes", "n1"), /nothing to recover/)
 
     yield* powerOn("n2", "n3")
     for (const at of three)
-      assert.isEmpty(urls(yield* run("group endpoints acme", at)).filter((url) => old.includes(url)))
+      assert.isEmpty(urls(yield* run("group endpoints acme", at)).filter((url) => old.has(url)))
     yield* says("group show acme", /ready, with 3 of 3 voters\n/)
     assert.deepStrictEqual(
-      replicas.filter(({ url }) => old.includes(url)).map(({ isRunning }) => isRunning),
+      replicas.filter(({ url }) => old.has(url)).map(({ isRunning }) => isRunning),
       [false, false, false]
     )
     yield* run("group delete acme --yes")

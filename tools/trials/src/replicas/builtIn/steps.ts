@@ -19,7 +19,12 @@ export const createGroup = async (fleet: Fleet, name: string, choice: number): P
   fleet.adopt(name, await fleet.command(`group create ${name}`, choice))
 
 /** Gives the command during the step's fault, and records which replicas it ends. */
-const end = async (fleet: Fleet, group: string, { choice, fault }: Step, id: string, line: string) => {
+const end = async (
+  fleet: Fleet,
+  { group, id }: { readonly group: string; readonly id: string },
+  { choice, fault }: Step,
+  line: string
+) => {
   const urls = [...fleet.seen.values()].flatMap((replica) => (replica.group === group ? replica.url : []))
   fleet.watched.add(group)
   const fromMs = fleet.timeline.now()
@@ -75,7 +80,7 @@ const deleteGroup: Run = async (fleet, step) => {
   const [id, absent] = [await idOf(fleet, group), fleet.machineOf(itemOf(tenant.voters, step.choice).name)]
   await fleet.release(group)
   await fleet.powerOff(absent)
-  await end(fleet, name, step, id, `group delete ${name} --yes`)
+  await end(fleet, { group: name, id }, step, `group delete ${name} --yes`)
   await fleet.until(
     `the deletion of ${name} left a process`,
     async () => fleet.running.find((replica) => replica.group === name)?.name
@@ -105,9 +110,8 @@ const recover: Run = async (fleet, step) => {
   const held = await fleet.engine.read(survivor.url)
   const at = await end(
     fleet,
-    group.name,
+    { group: group.name, id },
     step,
-    id,
     `group recover ${group.name} --from ${nodeOf(survivor.name)} --yes`
   )
   const voters = await fleet.eventually(`${group.name} has no endpoint`, () =>

@@ -15,8 +15,9 @@ const hashBytes = 32
 
 const remedy = "give the whole, uncompressed file that etcdctl snapshot save has written"
 
+const read = <A>(run: (signal: AbortSignal) => Promise<A>) => attempt("read the backup", run)
+
 export const checkSnapshot = Effect.fnUntraced(function* (file: string) {
-  const read = <A>(run: (signal: AbortSignal) => Promise<A>) => attempt("read the backup", run)
   const magic = yield* read(() => buffer(createReadStream(file, { start: 16, end: 19 })))
   if (!magic.equals(boltMagic)) return yield* Effect.fail(`the file is not a backup of etcd; ${remedy}`)
   const isWhole = yield* read(async (signal) => {

@@ -52,10 +52,11 @@ const argumentsOf = (replica: PlacedReplica, { peers, reason }: Start): Readonly
   ]
 }
 
+/** Unlike /health, the metric ignores an alarm that came with the data. */
+const hasLeader = (metrics: string) => gaugeOf(metrics, "etcd_server_has_leader") === 1
+
 const found = Effect.fnUntraced(function* (founding: Founding, data: FoundingData, access: Access) {
   const warnings = data._tag === "empty" ? [] : yield* restore(founding, data, access)
-  // Unlike /health, the metric ignores an alarm that came with the data.
-  const hasLeader = (metrics: string) => gaugeOf(metrics, "etcd_server_has_leader") === 1
   yield* founding.launch(awaitResponse(access, `${founding.replica.url}/metrics`, hasLeader))
   return warnings
 })

@@ -2,7 +2,7 @@
 import { LeaderLease } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
-import { Duration, Effect, Option, Queue, Stream } from "effect"
+import { Duration, Effect, Option, Queue, Result, Stream } from "effect"
 
 import { voterIds } from "../../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
@@ -11,14 +11,15 @@ import { Overrides } from "../../drain/Overrides.ts"
 import type { Settings } from "../config.ts"
 import { agendaOf, type Task } from "../core/agenda.ts"
 import { isBeingFounded, withoutDeleted } from "../core/followListing.ts"
-import { deletedIdsOf, type Listing } from "../core/listing.ts"
+import { deletedIdsOf } from "../core/listing.ts"
 import type { Round } from "../core/overview.ts"
 import { pictureGroups } from "../core/picture.ts"
 import type { PlannedMove } from "../core/planning.ts"
 import type { Founding, Sources } from "../core/Sources.ts"
 import { afterStep, type Backoff, backOff, type Track, type TrackLimits } from "../core/Track.ts"
 import { makeListKeeper } from "../list/keepList.ts"
-import { type ListNotes, openList } from "../list/storedList.ts"
+import type { Listing } from "../list/Listing.ts"
+import { type ListNotes, openList, type StoredList } from "../list/storedList.ts"
 import type { Identity } from "../messages.ts"
 import type { CheckedHost } from "../node/checkedHost.ts"
 import type { MeasureAt } from "../node/measureRoundTrips.ts"
@@ -31,7 +32,8 @@ import { makePlacer, makePlanner } from "./makePlanner.ts"
 import { pictureNodes } from "./pictureNodes.ts"
 import { type Orders, readOrders } from "./readOrders.ts"
 import { loopMetrics, makeGauges } from "./recordStep.ts"
-import { type GroupTools, takeStep } from "./takeStep.ts"
+import { takeStep } from "./takeStep.ts"
+import type { GroupTools, Term } from "./Term.ts"
 
 export interface CoordinatorOptions {
   readonly nodes: NodeCalls
@@ -42,11 +44,6 @@ export interface CoordinatorOptions {
   readonly notes?: ListNotes | undefined
   /** Receives each round, or what the coordinator must learn before it can make one. */
   readonly publish: (state: Term | string) => void
-}
-
-/** The last round, and the means to act on a group between rounds. */
-export interface Term extends Round {
-  readonly tools: GroupTools
 }
 
 /** What one term of a coordinator keeps in memory. */
@@ -93,23 +90,15 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   const [{ members, self }, { agents }] = [yield* Membership, yield* PeerNetwork]
   const lease = Option.getOrUndefined(yield* Effect.serviceOption(LeaderLease))
   const token = lease?.token
-  const stored =
-    options.notes &&
-    lease &&
-    (yield* Effect.provideService(listOnceOpen(options.notes, self, publish), LeaderLease, lease))
-  const deleted =
-    stored && (() => deletedIdsOf([...stored.listings.values()].flatMap((one) => one.deletions ?? [])))
+  const stored = lease && (yield* Effect.provideService(listOnceOpen(options, self), LeaderLease, lease))
+  const deleted = stored && (() => deletedIn(stored))
   const reports = yield* collectReports({ nodes, token, settings, deleted, onChange: wake })
   const roundTrips = yield* followRoundTrips(options, reports, wake)
   const wanted = yield* followWanted(host, settings, wake)
   yield* Effect.forkScoped(Stream.runForEach((yield* Overrides).changes, () => wake))
   const [plan, setGauges, memory] = [makePlanner(), yield* makeGauges, noMemory()]
   const records = yield* makeRecordKeeper({ identities: memory.identities, reports, token, wake })
-  const forget = (group: string) =>
-    Effect.andThen(
-      Effect.sync(() => memory.tracks.delete(group)),
-      wake
-    )
+  const forget = (group: string) => Effect.suspend(() => Effect.as(wake, memory.tracks.delete(group)))
   const list =
     stored && (yield* makeListKeeper({ stored, foundings: memory.foundings, settings, forget, wake }))
   const placer = makePlacer()
@@ -158,16 +147,19 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   })
 })
 
-const listOnceOpen = (notes: ListNotes, self: string, publish: CoordinatorOptions["publish"]) => {
+/** Undefined unless the host can found groups. */
+const listOnceOpen = Effect.fnUntraced(function* ({ notes, publish }: CoordinatorOptions, self: string) {
+  if (notes === undefined) return undefined
   const waiting = `the coordinator ${self} is waiting for the list of groups`
   publish(`${waiting}, which a majority of the agents' voters must keep`)
-  return Effect.catch(openList(notes), (why) =>
-    Effect.andThen(
-      Effect.sync(() => publish(`${waiting}: ${why}`)),
-      Effect.never
-    )
-  )
-}
+  const opened = yield* Effect.result(openList(notes))
+  if (Result.isSuccess(opened)) return opened.success
+  publish(`${waiting}: ${opened.failure}`)
+  return yield* Effect.never
+})
+
+const deletedIn = ({ listings }: StoredList) =>
+  deletedIdsOf([...listings.values()].flatMap(({ deletions = [] }) => deletions))
 
 const noMemory = (): Memory => ({
   tracks: new Map(),

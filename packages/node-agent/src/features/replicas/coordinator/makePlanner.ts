@@ -4,7 +4,6 @@ import { replicaName } from "@coterie/rebalancer/replicas"
 import { Effect, Random } from "effect"
 
 import { PlacementRefused } from "../api.ts"
-import type { ListedGroup } from "../core/listing.ts"
 import type { Round } from "../core/overview.ts"
 import {
   groundsOf,
@@ -14,6 +13,7 @@ import {
   replicaPlan,
   snapshotInput
 } from "../core/planning.ts"
+import type { ListedGroup } from "../list/Listing.ts"
 import { isValidCount } from "./followWanted.ts"
 
 /** The effort keeps a plan for unequal loads under about 100 ms. */

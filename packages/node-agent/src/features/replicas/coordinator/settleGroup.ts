@@ -10,9 +10,9 @@ import { announce, noSuchGroup, refuse } from "../list/changeGroup.ts"
 import { nameSurvivor, recoverListed } from "../list/recoverGroup.ts"
 import type { Identity, StepRequest } from "../messages.ts"
 import type { GroupChange } from "../responses.ts"
-import type { Term } from "./coordinate.ts"
 import type { Look } from "./keepRecords.ts"
-import { type GroupTools, lookAt, messageOf, readGroup, readingRequest } from "./takeStep.ts"
+import { lookAt, messageOf, readGroup, readingRequest } from "./takeStep.ts"
+import type { GroupTools, Term } from "./Term.ts"
 
 /** `node` may also be the name of a replica, for a node that has two. */
 export interface SettleRequest {
@@ -56,8 +56,22 @@ export const settleGroup = Effect.fnUntraced(function* (request: SettleRequest, 
   const id = before.picture.identity?.id
   if (dryRun || identity === undefined)
     return { group, id, isDone: identity === undefined, sentences } satisfies GroupChange
+  yield* storeDecision(request, identity, before, tools)
+  yield* announce(
+    `${group}: ${by} ${action === "recover" ? "recovered it from" : "discarded the replica on"} ${node}`
+  )
+  return { group, id: identity.id, isDone: true, sentences } satisfies GroupChange
+})
+
+const storeDecision = Effect.fnUntraced(function* (
+  { action, group }: SettleRequest,
+  identity: Identity,
+  before: Look,
+  tools: GroupTools
+) {
+  const look = lookAt(group, tools)
   const now = (yield* look).picture.identity
-  if (action === "discard" && (now?.id !== id || now?.epoch !== identity.epoch - 1))
+  if (action === "discard" && (now?.id !== before.picture.identity?.id || now?.epoch !== identity.epoch - 1))
     return yield* refuse(`the members of group ${group} have just changed; try again`)
   yield* tools.records.remember(group, identity)
   yield* tools.records.store(yield* look)
@@ -68,10 +82,6 @@ export const settleGroup = Effect.fnUntraced(function* (request: SettleRequest, 
     return yield* refuse(
       "no node has stored the decision yet, so a change of coordinator would undo it; try again"
     )
-  yield* announce(
-    `${group}: ${by} ${action === "recover" ? "recovered it from" : "discarded the replica on"} ${node}`
-  )
-  return { group, id: identity.id, isDone: true, sentences } satisfies GroupChange
 })
 
 const checkGroup = Effect.fnUntraced(function* ({ dryRun, group, id }: SettleRequest, picture: GroupPicture) {

@@ -12,25 +12,10 @@ import { mustStop } from "../core/identify.ts"
 import { type GroupPicture, pictureGroup } from "../core/picture.ts"
 import { responds, type Sources } from "../core/Sources.ts"
 import type { StepResult } from "../core/Track.ts"
-import type { ListKeeper } from "../list/keepList.ts"
 import type { HostRequest, StepReply, StepRequest } from "../messages.ts"
-import type { NodeCalls } from "../node/serveNode.ts"
-import type { Reports } from "./collectReports.ts"
-import type { Look, RecordKeeper } from "./keepRecords.ts"
-import type { Placer } from "./makePlanner.ts"
+import type { Look } from "./keepRecords.ts"
 import { recordStep } from "./recordStep.ts"
-
-export interface GroupTools {
-  readonly nodes: NodeCalls
-  readonly reports: Reports
-  readonly records: RecordKeeper
-  readonly placer: Placer
-  /** Undefined unless the host can found groups. */
-  readonly list: ListKeeper | undefined
-  readonly token: number | undefined
-  /** As of now, with the latest reports. */
-  readonly sources: Effect.Effect<Sources, never, Membership>
-}
+import type { GroupTools } from "./Term.ts"
 
 interface StepTools extends GroupTools {
   readonly onHostFailure: (node: string, problem: string) => Effect.Effect<void>

@@ -6,9 +6,9 @@ import {
   type ReplicaIntent
 } from "@coterie/rebalancer/replicas"
 
+import type { Listing } from "../list/Listing.ts"
 import type { Identity, NodeReport, ReplicaRecord, ReportReply } from "../messages.ts"
 import type { ReportedReplica } from "./doubts.ts"
-import type { Listing } from "./listing.ts"
 import type { Track } from "./Track.ts"
 
 /** What one node has of one group. */

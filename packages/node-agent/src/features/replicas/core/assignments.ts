@@ -38,18 +38,19 @@ const assignmentOf = (
   sources: Sources
 ): Assignment | undefined => {
   const { doubts, entry, identity, kept } = group
-  const { name, record } = replica
+  const { name } = replica
+  const record: Partial<ReplicaRecord> = replica.record ?? {}
   const isDoubtful = doubts.has(name) || kept.has(name) ? true : undefined
   const joined =
     identity !== undefined && joins(replica, identity, group) && isEstablished(identity, group, sources)
       ? { id: identity.id, epoch: identity.epoch }
-      : record?.joined
-  const wanted = entry === undefined || entry.founding !== undefined ? record?.wanted : entry.replicas
+      : record.joined
+  const wanted = entry === undefined || entry.founding !== undefined ? record.wanted : entry.replicas
   const isCurrent =
-    isDoubtful === record?.isDoubtful &&
-    wanted === record?.wanted &&
-    isSameJoin(identity, record?.identity) &&
-    isSameJoin(joined, record?.joined)
+    isDoubtful === record.isDoubtful &&
+    wanted === record.wanted &&
+    isSameJoin(identity, record.identity) &&
+    isSameJoin(joined, record.joined)
   return isCurrent ? undefined : { group: group.group, name, identity, joined, isDoubtful, wanted }
 }
 

@@ -1,8 +1,9 @@
+import type { DeletedIds } from "../list/Listing.ts"
 /** Decides from the nodes' reports alone where a group's clients may go. */
 import type { Identity } from "../messages.ts"
 import type { ReportedReplica } from "./doubts.ts"
 import { isLater } from "./identity.ts"
-import { type DeletedIds, isDeleted } from "./listing.ts"
+import { isDeleted } from "./listing.ts"
 import { isShunned } from "./ownRecord.ts"
 
 interface Reported {
@@ -19,6 +20,8 @@ export type Located =
       readonly voters: ReadonlyArray<ReportedReplica>
     }
 
+const isFounding = ({ record, spec }: ReportedReplica) => spec !== undefined && record?.wanted === undefined
+
 export const locateGroup = (reports: ReadonlyArray<Reported>, deleted: DeletedIds): Located => {
   const alive = ({ replicas }: Reported) => replicas.filter((replica) => !isDeleted(replica, deleted))
   const all = reports.flatMap(alive)
@@ -34,7 +37,6 @@ export const locateGroup = (reports: ReadonlyArray<Reported>, deleted: DeletedId
         !identity.discarded.includes(name) &&
         record?.joined?.id === identity.id
   const voters = all.filter(isVoter)
-  const isFounding = ({ record, spec }: ReportedReplica) => spec !== undefined && record?.wanted === undefined
   if (voters.length > 0 && voters.every(isFounding)) return { _tag: "founding" }
   const current = new Set(reports.filter(({ isCurrent }) => isCurrent).flatMap(alive))
   const serving = voters.filter((one) => current.has(one) && one.isRunning && !isShunned(one.record))

@@ -1,41 +1,5 @@
-/** The agents' list has a listing for each name: the group that has the name now, and the deletions that nodes have yet to obey. */
-import { Schema } from "effect"
-
-const Names = Schema.Array(Schema.String)
-
-const ListedGroup = Schema.Struct({
-  id: Schema.String,
-  replicas: Schema.Natural,
-  profile: Schema.String,
-  /** Its source and first node, until a majority of the wanted voters is first confirmed. */
-  founding: Schema.optional(
-    Schema.Struct({ source: Schema.Literals(["empty", "backup"]), node: Schema.String })
-  ),
-  /** The ids that recoveries have voided, and the nodes that had replicas then. A deletion must reach those too. */
-  earlier: Schema.optional(Schema.Struct({ ids: Names, nodes: Names }))
-})
-export type ListedGroup = typeof ListedGroup.Type
-
-const Deletion = Schema.Struct({
-  ids: Names,
-  /** The nodes that may still have a replica. */
-  nodes: Names,
-  /** The nodes of the voters. Until a majority of them has obeyed, the rest could still serve. */
-  voters: Names,
-  /** No operator has asked for it: a founding was given up. A list may be out of date, so this spares a replica that has been ready. */
-  isAbandoned: Schema.optional(Schema.Boolean)
-})
-export type Deletion = typeof Deletion.Type
-
-export const Listing = Schema.Struct({
-  group: Schema.optional(ListedGroup),
-  deletions: Schema.optional(Schema.Array(Deletion))
-})
-export type Listing = typeof Listing.Type
-
-/** The ids whose replicas must go. An id is never used again, so this stays true whoever says it. */
-export const DeletedIds = Schema.Struct({ deleted: Names, abandoned: Names })
-export type DeletedIds = typeof DeletedIds.Type
+/** How a listing changes, and which replicas its deletions concern. */
+import type { DeletedIds, Deletion, ListedGroup, Listing } from "../list/Listing.ts"
 
 export const deletedIdsOf = (deletions: ReadonlyArray<Deletion>): DeletedIds => ({
   deleted: deletions.flatMap(({ ids, isAbandoned }) => (isAbandoned === true ? [] : ids)),

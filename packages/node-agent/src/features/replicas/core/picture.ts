@@ -1,11 +1,11 @@
 /** Combines the nodes' reports, and the last reading where there is one, into the coordinator's picture of each group. */
 import { type HostedReplica, nodeOfReplica, type ReplicaIntent } from "@coterie/rebalancer/replicas"
 
+import type { ListedGroup } from "../list/Listing.ts"
 import type { LocalView } from "../messages.ts"
 import type { ReportedReplica } from "./doubts.ts"
 import { type Identified, identify, keptStrays, mustStop } from "./identify.ts"
 import { areSame } from "./identity.ts"
-import type { ListedGroup } from "./listing.ts"
 import { type Holding, nodeOfMember, responds, type Sources } from "./Sources.ts"
 import type { Track } from "./Track.ts"
 
@@ -171,12 +171,15 @@ const isReplaceable = (
   const host = nodes.get(node)
   if (host === undefined) return silentMillis >= replaceMillis
   const replica = host.holdings.get(group)?.replicas.find((one) => one.name === name)
-  const needsRebuild = replica?.isBroken === true && replica.spec?.isRebuilt !== true
-  const isLost = replica === undefined || needsRebuild || isDoubtful
+  const isLost = replica === undefined || needsRebuild(replica) || isDoubtful
   const isGone = host.state === "dead" || host.isDrained || (host.state === "up" && isLost)
   const limit = host.isWrittenOff ? Math.min(writtenOffMillis, replaceMillis) : replaceMillis
   return isGone && !host.hasTurn && silentMillis >= limit
 }
+
+/** A rebuilt replica that breaks again is left to the operator. */
+const needsRebuild = ({ isBroken, spec }: ReportedReplica): boolean =>
+  isBroken === true && spec?.isRebuilt !== true
 
 /** The voters that respond. */
 export const workingVoters = ({ voters }: GroupPicture): number => voters.filter(({ isUp }) => isUp).length

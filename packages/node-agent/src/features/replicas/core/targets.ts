@@ -65,19 +65,22 @@ export const makeJudge = (picture: Surroundings): Judge => {
   const failed = failedTargets(picture)
   const judgeDistance = picture.roundTrips && makeDistanceJudge(picture, picture.roundTrips)
   return (candidate) => {
-    const { arrivingBytes, group, isRepair, profile = group?.entry?.profile, to = "" } = candidate
+    const { group, isRepair, profile = group?.entry?.profile, to = "" } = candidate
     if (profile !== undefined && to !== "" && !runsProfile(picture.nodes.get(to), profile))
       return { _tag: "noProfile", profile }
-    const free = room.get(to)
-    if (free !== undefined) {
-      const neededBytes = group === undefined ? 0 : sizeOf(group)
-      const roomBytes = free < neededBytes ? free : free - arrivingBytes()
-      if (roomBytes < neededBytes) return { _tag: "noRoom", neededBytes, roomBytes }
-    }
+    const tooSmall = lackOfRoom(room.get(to), candidate)
+    if (tooSmall !== undefined) return tooSmall
     if (isRepair && failed.includes(to)) return { _tag: "failed", rank: failed.indexOf(to) }
     const by = group && unwantedOn(group).find(({ node }) => node === to)?.name
     return by === undefined ? judgeDistance?.(candidate) : { _tag: "occupied", by, isRepair }
   }
+}
+
+const lackOfRoom = (free: number | undefined, { arrivingBytes, group }: Candidate): Objection | undefined => {
+  if (free === undefined) return undefined
+  const neededBytes = group === undefined ? 0 : sizeOf(group)
+  const roomBytes = free < neededBytes ? free : free - arrivingBytes()
+  return roomBytes < neededBytes ? { _tag: "noRoom", neededBytes, roomBytes } : undefined
 }
 
 /** A node's agent reads one replica of a group, so a new one would hide a doubtful one from `recover`. */

@@ -6,17 +6,18 @@ import { Effect, Random, Schedule } from "effect"
 import { NotThere } from "../../../api/problems.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
 import { GroupChangeRefused } from "../api.ts"
-import type { Term } from "../coordinator/coordinate.ts"
 import { isValidCount } from "../coordinator/followWanted.ts"
 import type { Look } from "../coordinator/keepRecords.ts"
-import { type GroupTools, lookAt } from "../coordinator/takeStep.ts"
+import { lookAt } from "../coordinator/takeStep.ts"
+import type { GroupTools, Term } from "../coordinator/Term.ts"
 import { awaitedBy, holdersOf, isBeingFounded, nameHeldBy } from "../core/followListing.ts"
 import { newIdentity } from "../core/identity.ts"
-import { isGroupName, type ListedGroup, type Listing, union, withDeletion } from "../core/listing.ts"
+import { isGroupName, union, withDeletion } from "../core/listing.ts"
 import { groupState } from "../core/overview.ts"
 import { nodeOfMember, responds, type Sources } from "../core/Sources.ts"
 import { runsProfile, takesReplicas } from "../core/targets.ts"
 import type { GroupChange } from "../responses.ts"
+import type { ListedGroup, Listing } from "./Listing.ts"
 import type { CreateRequest, DeleteRequest, FoundingOrder } from "./messages.ts"
 
 const groupsMax = 1000
@@ -117,27 +118,30 @@ export const createGroup = Effect.fnUntraced(function* (
   return { group, id, isDone: true, sentences, order: backupAt === undefined ? undefined : order }
 })
 
+const deleteCommand = (name: string) => shellLine(["coterie", "group", "delete", name])
+
+const checkFree = Effect.fnUntraced(function* (name: string, listing: Listing, { picture, sources }: Look) {
+  const holders = nameHeldBy(name, listing, sources)
+  if (holders.length > 0)
+    return yield* refuse(
+      `the deleted group ${name} could still serve on ${listed(holders)}; start or decommission ${holders.length === 1 ? "that node" : "those nodes"}, or choose another name`
+    )
+  if (picture.replicas.length > 0)
+    return yield* refuse(
+      `${fewOf(holdersOf(picture, sources))} may have replicas of ${name}; run ${deleteCommand(name)}`
+    )
+  const count = [...(sources.listings?.values() ?? [])].filter((one) => one.group !== undefined).length
+  if (count >= groupsMax) return yield* refuse(`the list is full at ${groupsMax} groups; delete one first`)
+})
+
 /** Whether the group exists as the request wants it. Fails if the name is taken in any other way. */
 const isRepeated = Effect.fnUntraced(function* (request: CreateRequest, listing: Listing, look: Look) {
   const { backupAt, group: name, profile, replicas } = request
   const [{ group }, { picture, sources }] = [listing, look]
-  const remove = shellLine(["coterie", "group", "delete", name])
-  if (group === undefined) {
-    const holders = nameHeldBy(name, listing, sources)
-    if (holders.length > 0)
-      return yield* refuse(
-        `the deleted group ${name} could still serve on ${listed(holders)}; start or decommission ${holders.length === 1 ? "that node" : "those nodes"}, or choose another name`
-      )
-    if (picture.replicas.length > 0)
-      return yield* refuse(
-        `${fewOf(holdersOf(picture, sources))} may have replicas of ${name}; run ${remove}`
-      )
-    const count = [...(sources.listings?.values() ?? [])].filter((one) => one.group !== undefined).length
-    if (count >= groupsMax) return yield* refuse(`the list is full at ${groupsMax} groups; delete one first`)
-    return false
-  }
+  const remove = deleteCommand(name)
+  if (group === undefined) return yield* Effect.as(checkFree(name, listing, look), false)
   const wasReady = picture.replicas.some(
-    ({ record, spec }) => spec?.id === group.id && (record?.wanted ?? 0) > 0
+    ({ record, spec }) => spec?.id === group.id && record?.wanted !== undefined
   )
   const isStalled = groupState(picture) === "unavailable" && !isBeingFounded(name, sources) && !wasReady
   if (group.founding !== undefined && isStalled) {

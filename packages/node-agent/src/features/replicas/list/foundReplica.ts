@@ -6,8 +6,6 @@ import type { LocalNode, LocalReplicas } from "../node/localReplicas.ts"
 import type { FoundingOrder } from "./messages.ts"
 import { removeReplica } from "./obeyDeletions.ts"
 
-export type Founder = Effect.Success<ReturnType<typeof makeFounder>>
-
 export const makeFounder = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
   const scope = yield* Effect.scope
   /** By the replica's name. It outlasts the founding, so that a doubled order cannot found the group twice. */

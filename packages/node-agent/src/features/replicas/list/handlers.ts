@@ -36,6 +36,9 @@ export const createRequest = (
   by
 })
 
+const asCaller = <E>(request: (by: string) => Effect.Effect<GroupChange, E>) =>
+  Effect.map(Effect.flatMap(caller, request), asReport)
+
 export const serveGroupList = Effect.fnUntraced(function* (
   coordinator: Coordinator,
   nodes: NodeCalls,
@@ -43,8 +46,6 @@ export const serveGroupList = Effect.fnUntraced(function* (
 ) {
   const endpoints = yield* makeEndpoints(nodes, reportOf)
   const restore = yield* makeRestore(coordinator, nodes)
-  const asCaller = <E>(request: (by: string) => Effect.Effect<GroupChange, E>) =>
-    Effect.map(Effect.flatMap(caller, request), asReport)
   yield* serve(GroupListApi, {
     create: ({ params, payload }) =>
       asCaller((by) => coordinator.create(createRequest(params.group, payload, by))),

@@ -1,41 +1,30 @@
 /** The coordinator keeps the list in step with the nodes, sends the orders to found, and begins a stalled empty founding again. */
-import { Duration, Effect, Fiber, FiberMap, Result } from "effect"
+import { Duration, Effect, FiberMap, Result } from "effect"
 
 import type { Settings } from "../config.ts"
-import type { Term } from "../coordinator/coordinate.ts"
-import { type GroupTools, lookAt, messageOf } from "../coordinator/takeStep.ts"
+import { lookAt, messageOf } from "../coordinator/takeStep.ts"
+import type { ListKeeper, Term } from "../coordinator/Term.ts"
 import { followListing, isBeingFounded } from "../core/followListing.ts"
 import { stallMillis } from "../core/listRules.ts"
 import { groupState, type Round } from "../core/overview.ts"
-import { pictureGroup } from "../core/picture.ts"
-import type { Founding } from "../core/Sources.ts"
+import { type GroupPicture, pictureGroup } from "../core/picture.ts"
+import type { Founding, Sources } from "../core/Sources.ts"
 import { createGroup } from "./changeGroup.ts"
-import type { FoundingOrder } from "./messages.ts"
 import type { StoredList } from "./storedList.ts"
 
 interface KeepListOptions {
   readonly stored: StoredList
   readonly foundings: Map<string, Founding>
   readonly settings: Settings
-  /** Drops the last reading of a name whose group has been replaced, and starts a round. */
-  readonly forget: (group: string) => Effect.Effect<unknown>
+  readonly forget: ListKeeper["forget"]
   readonly wake: Effect.Effect<unknown>
-}
-
-export interface ListKeeper extends StoredList, Pick<KeepListOptions, "forget"> {
-  /** Sends the order. The outcome is also kept for `show`. */
-  launch(
-    node: string,
-    order: FoundingOrder,
-    tools: GroupTools
-  ): Effect.Effect<Fiber.Fiber<ReadonlyArray<string>, string>>
 }
 
 const once = { onlyIfMissing: true }
 
 /** Work that is under way ends with the scope. */
 export const makeListKeeper = Effect.fnUntraced(function* (options: KeepListOptions) {
-  const { forget, foundings, settings, stored, wake } = options
+  const { forget, foundings, stored, wake } = options
   const scope = yield* Effect.scope
   const updates = yield* FiberMap.make<string>()
   const keeper: ListKeeper = {
@@ -60,26 +49,6 @@ export const makeListKeeper = Effect.fnUntraced(function* (options: KeepListOpti
     })
   }
 
-  /** Returns whether an empty founding has waited long enough to begin again. */
-  const watchFounding = (name: string, { now, picture }: Round): boolean => {
-    const { founding, id } = stored.listings.get(name)?.group ?? {}
-    const [group, known] = [picture.groups.get(name), foundings.get(name)]
-    if (known?.isRunning === true || isBeingFounded(name, picture)) return false
-    if (founding === undefined || id === undefined || group === undefined) return false
-    if (groupState(group) !== "unavailable") {
-      foundings.delete(name)
-      return false
-    }
-    const before = known?.id === id ? known : { id, isRunning: false }
-    const { failure, stalledSince = now } = before
-    foundings.set(name, { ...before, stalledSince })
-    // The order may have been lost with the last coordinator.
-    const isLost =
-      failure === undefined && group.replicas.length === 0 && picture.nodes.get(founding.node)?.state === "up"
-    const patience = isLost ? stallMillis : Math.max(stallMillis, Duration.toMillis(settings().replaceAfter))
-    return founding.source === "empty" && now - stalledSince >= patience
-  }
-
   /** `busy` are the groups whose step is running, and may yet prepare a replica. */
   const afterRound = Effect.fnUntraced(function* (term: Term, busy: ReadonlySet<string>) {
     const { now, picture, tools } = term
@@ -95,7 +64,7 @@ export const makeListKeeper = Effect.fnUntraced(function* (options: KeepListOpti
       if (listing.group === undefined && busy.has(name)) continue
       const next = followListing(listing, picture.groups.get(name) ?? pictureGroup(name, picture), picture)
       if (next !== listing) yield* FiberMap.run(updates, name, Effect.ignore(follow(name)), once)
-      else if (watchFounding(name, term) && listing.group !== undefined) {
+      else if (watchFounding(name, term, options) && listing.group !== undefined) {
         const { id, profile, replicas } = listing.group
         foundings.set(name, { ...foundings.get(name), id, isRunning: false, stalledSince: now })
         const again = createGroup({ group: name, profile, replicas, by: "the coordinator" }, term, id)
@@ -105,3 +74,30 @@ export const makeListKeeper = Effect.fnUntraced(function* (options: KeepListOpti
   })
   return { keeper, afterRound }
 })
+
+/** Returns whether an empty founding has waited long enough to begin again. */
+const watchFounding = (name: string, { now, picture }: Round, options: KeepListOptions): boolean => {
+  const { foundings, settings, stored } = options
+  const [listed, group, known] = [
+    stored.listings.get(name)?.group,
+    picture.groups.get(name),
+    foundings.get(name)
+  ]
+  if (known?.isRunning === true || isBeingFounded(name, picture)) return false
+  if (listed?.founding === undefined || group === undefined) return false
+  const { founding, id } = listed
+  if (groupState(group) !== "unavailable") {
+    foundings.delete(name)
+    return false
+  }
+  const before = known?.id === id ? known : { id, isRunning: false }
+  const { failure, stalledSince = now } = before
+  foundings.set(name, { ...before, stalledSince })
+  const isLost = failure === undefined && mayBeLost(founding.node, group, picture)
+  const patience = isLost ? stallMillis : Math.max(stallMillis, Duration.toMillis(settings().replaceAfter))
+  return founding.source === "empty" && now - stalledSince >= patience
+}
+
+/** The order may have been lost with the last coordinator. */
+const mayBeLost = (node: string, { replicas }: GroupPicture, { nodes }: Sources): boolean =>
+  replicas.length === 0 && nodes.get(node)?.state === "up"

@@ -2,9 +2,10 @@
 import type { Replica } from "@coterie/rebalancer"
 import { Effect, FiberHandle } from "effect"
 
-import { type DeletedIds, isDeleted } from "../core/listing.ts"
+import { isDeleted } from "../core/listing.ts"
 import type { LocalNode, LocalReplicas } from "../node/localReplicas.ts"
 import { keyOf } from "../node/ownRecords.ts"
+import type { DeletedIds } from "./Listing.ts"
 
 /** `isBusy` says whether the group's first replica is still being built. */
 export const makeDeleter = Effect.fnUntraced(function* (

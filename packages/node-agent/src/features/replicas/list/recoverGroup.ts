@@ -2,17 +2,17 @@
 import { listed, shellLine } from "@coterie/election/rules"
 import { Effect, Fiber, Option } from "effect"
 
-import type { Term } from "../coordinator/coordinate.ts"
 import type { Look } from "../coordinator/keepRecords.ts"
-import { type GroupTools, lookAt, readGroup, readingRequest } from "../coordinator/takeStep.ts"
+import { lookAt, readGroup, readingRequest } from "../coordinator/takeStep.ts"
+import type { GroupTools, ListKeeper, Term } from "../coordinator/Term.ts"
 import { type ReportedReplica, votersKnownTo } from "../core/doubts.ts"
 import { holdersOf, isBeingFounded } from "../core/followListing.ts"
-import { type ListedGroup, type Listing, union, withId } from "../core/listing.ts"
+import { union, withId } from "../core/listing.ts"
 import { responds } from "../core/Sources.ts"
 import { runsProfile } from "../core/targets.ts"
 import type { GroupChange } from "../responses.ts"
 import { announce, orderFor, refuse, tokenToAct } from "./changeGroup.ts"
-import type { ListKeeper } from "./keepList.ts"
+import type { ListedGroup, Listing } from "./Listing.ts"
 
 interface Request {
   /** A node, or the name of a replica. */

@@ -1,52 +1,60 @@
 /** One group's record, and how far it is from whole. */
 import { Effect } from "effect"
 
-import type { Term } from "../coordinator/coordinate.ts"
 import { lookAt } from "../coordinator/takeStep.ts"
+import type { Term } from "../coordinator/Term.ts"
 import { isBeingFounded } from "../core/followListing.ts"
 import { foundingProblem } from "../core/listRules.ts"
 import { groupState, noTarget, obstacleOf } from "../core/overview.ts"
-import { workingVoters } from "../core/picture.ts"
+import { type GroupPicture, workingVoters } from "../core/picture.ts"
 import type { GroupRecord } from "../responses.ts"
 import { noSuchGroup } from "./changeGroup.ts"
 
 /** Looks at the latest reports, because the last round may be older than the request that has created the group. */
 export const showGroup = Effect.fnUntraced(function* (group: string, term: Term) {
   const { picture, sources } = yield* lookAt(group, term.tools)
-  const { entry, identity, replicas, track, voters, wanted } = picture
+  const { entry, identity, wanted } = picture
   if (wanted === undefined) return yield* noSuchGroup(group)
-  const [working, isBuilding] = [workingVoters(picture), isBeingFounded(group, sources)]
-  // Clients get an address only once its node has the record.
-  const isServed = (name: string) =>
-    entry === undefined ||
-    (identity?.voters.includes(name) === true &&
-      replicas.some(
-        (one) =>
-          one.name === name && one.record?.identity?.epoch === identity.epoch && (one.record.wanted ?? 0) > 0
-      ))
-  const isWhole =
-    entry?.founding === undefined &&
-    !isBuilding &&
-    groupState(picture) !== "unavailable" &&
-    working === wanted &&
-    voters.length === wanted &&
-    voters.every(({ name }) => isServed(name))
+  const isBuilding = isBeingFounded(group, sources)
+  const isWhole = !isBuilding && hasAllVoters(picture)
+  const { obstacle, step } = progressOf(picture, isBuilding)
   const stalled = foundingProblem(picture, { ...term, picture: { ...term.picture, ...sources } })
-  const problem =
-    stalled ??
-    (term.plan.stranded.has(group) ? noTarget : undefined) ??
-    (isBuilding || (entry?.founding !== undefined && working === 0) ? undefined : obstacleOf(picture))
-  const step = isBuilding || working === 0 ? "starting its first replica" : track?.summary
   return {
     group,
     id: entry?.id ?? identity?.id,
     state: entry?.founding === undefined ? "ready" : "founding",
     replicas: wanted,
     profile: entry?.profile,
-    voters: working,
+    voters: workingVoters(picture),
     isWhole,
-    step: isWhole || (working === 0 && !isBuilding && entry?.founding === undefined) ? undefined : step,
-    problem,
+    step: isWhole ? undefined : step,
+    problem: stalled ?? (term.plan.stranded.has(group) ? noTarget : obstacle),
     hasStalled: stalled !== undefined
   } satisfies GroupRecord
 })
+
+const progressOf = (
+  picture: GroupPicture,
+  isBuilding: boolean
+): { step?: string | undefined; obstacle?: string | undefined } => {
+  const hasVoters = workingVoters(picture) > 0
+  if (isBuilding || (!hasVoters && picture.entry?.founding !== undefined))
+    return { step: "starting its first replica" }
+  return { step: hasVoters ? picture.track?.summary : undefined, obstacle: obstacleOf(picture) }
+}
+
+const hasAllVoters = (picture: GroupPicture): boolean =>
+  picture.entry?.founding === undefined &&
+  groupState(picture) !== "unavailable" &&
+  workingVoters(picture) === picture.wanted &&
+  picture.voters.length === picture.wanted &&
+  picture.voters.every(({ name }) => isServed(name, picture))
+
+/** Clients get an address only once its node has the record. */
+const isServed = (voter: string, { entry, identity, replicas }: GroupPicture): boolean =>
+  entry === undefined ||
+  (identity?.voters.includes(voter) === true &&
+    replicas.some(
+      ({ name, record }) =>
+        name === voter && record?.identity?.epoch === identity.epoch && record.wanted !== undefined
+    ))

@@ -6,7 +6,7 @@ import { AgentFailed } from "../../../AgentFailed.ts"
 import { LeaderUnavailable } from "../../../api/problems.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { GroupChangeRefused } from "../api.ts"
-import { Listing } from "../core/listing.ts"
+import { Listing } from "./Listing.ts"
 
 /** Stored data depends on this number, and on `pageOf`. */
 const pageCount = 16
