@@ -5,7 +5,7 @@ set -eu
 root=$1
 
 mount -t tmpfs tmpfs /run
-mkdir /run/test /run/dev /run/empty
+mkdir /run/test /run/dev /run/sys /run/empty
 cp -a "$root"/. /run/test
 cp -an /etc/ld.so.* /etc/os-release /etc/alternatives /run/test/etc 2>/dev/null || true
 mount --bind /run/test/etc /etc
@@ -22,7 +22,9 @@ mount --bind /run/dev /dev
 mount -t devpts -o newinstance devpts /dev/pts
 ln -s pts/ptmx /dev/ptmx
 
-mount -t sysfs -o ro sysfs /sys
+# After `ip netns exec`, /sys is this network's sysfs already, and the kernel refuses to mount it there again.
+mount -t sysfs -o ro sysfs /run/sys
+mount --bind /run/sys /sys
 mount -t cgroup2 cgroup2 /sys/fs/cgroup
 mount --bind -o ro /proc/sys /proc/sys
 mount -o remount,bind,ro /

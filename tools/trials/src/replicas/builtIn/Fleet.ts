@@ -148,7 +148,7 @@ export class Fleet {
     })
     // A successor's writes differ from those of the deleted group.
     const lives = this.endings.filter(({ group }) => group === name).length
-    const founding = { group: name + "'".repeat(lives), flags: this.site.flags, voters }
+    const founding = { group: name + "+".repeat(lives), flags: this.site.flags, voters }
     this.groups.set(name, { name, tenant: new Tenant(founding, this.engine, this.timeline), wanted: 3 })
   }
 

@@ -139,6 +139,8 @@ const earlyRemovals = ({ group, readings }: GroupHistory, outages: ReadonlyArray
 
 const brokenInGroup = (history: GroupHistory, outages: ReadonlyArray<Outage>): ReadonlyArray<string> => [
   ...history.differences,
+  // Pauses count from the first write, and a group without writes can lose none.
+  ...(history.acknowledgedMs.length > 1 ? [] : [`${history.group} never took a write`]),
   ...deletedMembers(history),
   ...deletedLastCopies(history),
   ...removedForeignMembers(history),

@@ -47,6 +47,10 @@ describe("the judge of the trial of replicas", () => {
     )
   })
 
+  it("finds a group whose client has stopped without one acknowledged write", () => {
+    assert.deepStrictEqual(judge({ acknowledgedMs: [60_000] }), ["t1 never took a write"])
+  })
+
   it.each(["n1", "n4.a"])("finds that the data of %s was deleted before a reading that lists it", (name) => {
     assert.deepStrictEqual(judge({ deletions: [{ name, atMs: 500 }] }), [
       `the data of ${name} was deleted at 0.5 s, while it was a member of t1`
