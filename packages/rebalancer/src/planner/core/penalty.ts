@@ -1,5 +1,6 @@
 /** Lets a caller bring in what a snapshot cannot say, such as the distance between nodes. */
 import type { Layout, Rules } from "./layoutModel.ts"
+import { show } from "./shapes.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
 
 /** A change to one shard that the planner is considering. */
@@ -34,7 +35,18 @@ export const indexPenalty =
       if (node >= 0) replicas.push(nodes[node]!.id)
     }
     const arriving = () => arrivingAt(layout, to).filter((other) => other !== shard)
-    return penaltyOf({ shard, replicas, from: nodes[from]?.id, to: nodes[to]?.id, isRepair, arriving })
+    const penalty = penaltyOf({
+      shard,
+      replicas,
+      from: nodes[from]?.id,
+      to: nodes[to]?.id,
+      isRepair,
+      arriving
+    })
+    if (penalty >= 0) return penalty
+    throw new RangeError(
+      `penaltyOf has returned ${show(penalty)}: it must return a number of at least 0, or Infinity`
+    )
   }
 
 /** Whether the shard had a copy on the node before the plan. */

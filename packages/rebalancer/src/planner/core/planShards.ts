@@ -24,6 +24,7 @@ import { relieve } from "./relieve.ts"
 import { type Mended, repair } from "./repair.ts"
 import { type Search, startSearch } from "./search.ts"
 import { type PlannerSettings, withDefaults } from "./settings.ts"
+import { show } from "./shapes.ts"
 import { shed } from "./shed.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
 import { isOutOfBalance, unease } from "./trigger.ts"
@@ -39,7 +40,12 @@ export interface PlanShardsSettings extends Partial<PlannerSettings> {
 /** Plans from a valid snapshot. Equal snapshots and settings give equal plans on every machine. */
 export const planShards = (snapshot: ClusterSnapshot, changes?: PlanShardsSettings): ExplainedPlan => {
   const plain = makeLayout(snapshot)
-  const penalty = changes?.penaltyOf && indexPenalty(snapshot, changes.penaltyOf)
+  const penaltyOf = changes?.penaltyOf ?? undefined
+  if (penaltyOf !== undefined && typeof penaltyOf !== "function")
+    throw new RangeError(
+      `the planner's setting penaltyOf is ${show(penaltyOf)}: it must be a function of a move`
+    )
+  const penalty = penaltyOf && indexPenalty(snapshot, penaltyOf)
   const layout = penalty ? { ...plain, rules: { ...plain.rules, penalty } } : plain
   return planLayout({ snapshot, layout, bounds: lowerBounds(layout) }, withDefaults(changes))
 }

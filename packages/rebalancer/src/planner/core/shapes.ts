@@ -54,8 +54,11 @@ const tenantLists = { shards: "[0, 1]", requires: '["ssd"]', forbids: '["ssd"]' 
 
 /** The fields that a snapshot and the input of `makeSnapshot` share. */
 const findSharedFault = (fields: Fields): Fault => {
-  const { dimensions, nodes, pending, pins, resting, tenants } = fields
+  const { amounts, dimensions, nodes, pending, pins, resting, tenants } = fields
   if (!isList(dimensions)) return wrong("dimensions", dimensions, 'a list, such as ["bytes"]')
+  // The name of a single dimension has always worked.
+  if (!isList(amounts ?? []) && typeof amounts !== "string")
+    return wrong("amounts", amounts, 'a list, such as ["bytes"]')
   if (!isList(resting ?? [])) return wrong("resting", resting, "a list of shards, such as [0]")
   return (
     findEntryFault(

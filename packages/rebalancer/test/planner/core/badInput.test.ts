@@ -28,6 +28,7 @@ describe("the planner's input", () => {
     [withNode({ limit: 100 }), "limit of a is 100: it must be a list"],
     [withNode({ capacity: ["8"] }), 'capacity of a has "8": it must be a finite number'],
     [withNode({ capacity: [Infinity] }), "capacity of a has Infinity"],
+    [{ amounts: 5 }, "amounts is 5: it must be a list"],
     [{ pins: { 0: "a" } }, 'pins is {"0":"a"}: it must be a list'],
     [{ pending: [{ shard: 0, target: "b" }] }, "pending[0] has no to"],
     [{ tenants: [{ shards: [0], requires: "ssd" }] }, 'requires of tenant 0 is "ssd"']
@@ -56,6 +57,15 @@ describe("the planner's settings", () => {
       assert.throws(() => planShards(snapshot, settings), RangeError, message)
       assert.throws(() => makeSteadyPlanner(settings), RangeError, message)
     }
+  )
+
+  it.each([
+    [5, "setting penaltyOf is 5: it must be a function"],
+    [() => undefined, "penaltyOf has returned undefined"],
+    [() => Number.NaN, "penaltyOf has returned NaN"],
+    [() => -1, "penaltyOf has returned -1"]
+  ])("are refused with the penaltyOf %s", (penaltyOf, message) =>
+    assert.throws(() => planShards(snapshot, { penaltyOf }), RangeError, message)
   )
 
   it("have their defaults where they are undefined", () => {
