@@ -6,7 +6,7 @@ import { fieldsOf, listOf, textOf } from "./replies.ts"
 type Digest = (text: string) => string
 
 /** Other words, such as `sanitize-payload`, come and go with the server's version. */
-const ruleStart = /^([-+~&(]|%|db=)/
+const ruleStart = /^([-+~&(]|%|db=|resetdbs$)/
 
 /** Reads `ACL LIST`. */
 export const readAccess = (reply: unknown, digest: Digest): Readonly<Record<string, UserAccess>> =>
@@ -26,7 +26,7 @@ export const readAccess = (reply: unknown, digest: Digest): Readonly<Record<stri
 
 /** A pattern names an application's keys or channels. */
 const hidden = (rule: string, digest: Digest): string => {
-  if (/^([-+]|db=|[~&]\*$)/.test(rule)) return rule
+  if (/^([-+]|db=|resetdbs$|[~&]\*$)/.test(rule)) return rule
   if (!rule.startsWith("("))
     return rule.replace(/^(.*?[~&])(.*)/, (_, kind: string, pattern: string) => kind + digest(pattern))
   const words = rule
@@ -48,7 +48,7 @@ export const readDefaultPassword = (
 /** The rule that makes any other grant of its kind needless. */
 const widest = (rule: string): string => ({ "+": "+@all", "&": "&*" })[rule.charAt(0)] ?? "~*"
 
-const isDenial = (rule: string): boolean => /^(-|db=)/.test(rule)
+const isDenial = (rule: string): boolean => /^(-|db=|resetdbs$)/.test(rule)
 
 /**
  * What a client that works with `wanted` might lack with `own`; undefined if nothing. Further passwords and grants do no harm. Rules about
@@ -69,8 +69,9 @@ export const lackOf = (
     rules.filter((rule) => comparesCommands || !/^[-+(]/.test(rule))
   const [has, needs] = [compared(own), compared(wanted)]
   const isCovered = (rule: string) =>
+    // A selector is hidden whole, so it may grant anything.
     rule.startsWith("(")
-      ? ["+@all", "~*"].every((one) => has.includes(one))
+      ? ["+@all", "~*", "&*"].every((one) => has.includes(one)) && !has.some(isDenial)
       : has.includes(widest(rule)) && !(rule.startsWith("+") && has.some(isDenial))
   const lacksGrant = needs.some((rule) => !isDenial(rule) && !has.includes(rule) && !isCovered(rule))
   return lacksGrant || has.some((rule) => isDenial(rule) && !needs.includes(rule)) ? "permission" : undefined

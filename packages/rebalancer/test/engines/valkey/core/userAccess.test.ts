@@ -22,6 +22,10 @@ it.each([
   ["on nopass ~* +@all", "on nopass ~* +@all -@write", "permission"],
   ["on nopass ~* &news +@all", "on nopass ~* resetchannels +@all", "permission"],
   ["on nopass -@all (~a:* +set)", "on nopass -@all (~b:* +set)", "permission"],
+  ["on nopass ~* +@all (&news +subscribe)", "on nopass ~* +@all", "permission"],
+  ["on nopass ~* &* +@all -del (~tmp:* +del)", "on nopass ~* &* +@all -del", "permission"],
+  ["on nopass -@all (~a:* +set)", "on nopass ~* &* +@all", undefined],
+  ["on nopass ~* alldbs +@all", "on nopass ~* resetdbs +@all", "permission"],
   ["on nopass %R~a:* -@all +get", "on nopass ~* +@all", undefined],
   ["on nopass ~a ~b -@all +get +set", "on sanitize-payload nopass ~b ~a alldbs -@all +set +get", undefined]
 ])("a primary has %j and its replica %j, so the replica lacks: %s", (primary, replica, lack) =>
