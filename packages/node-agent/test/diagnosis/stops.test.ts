@@ -3,6 +3,7 @@ import { Effect } from "effect"
 import { assert, describe, it } from "vitest"
 
 import { reportOf } from "../../src/features/check/reportOf.ts"
+import { newFaults } from "../../src/features/restart/core/newFaults.ts"
 import { nextStep } from "../../src/features/restart/core/nextStep.ts"
 import { combineReadings, nodesOf } from "../../src/features/restart/core/nodesOf.ts"
 import { requestOf } from "../../src/features/restart/core/requestOf.ts"
@@ -57,6 +58,17 @@ it.each([
   )
   assert.isNotEmpty(cases)
   assert.strictEqual(changes.length > 0, isWaived)
+})
+
+it("a NATS certificate that expires blocks no stop, but a restart that rolls one out takes it for new", async () => {
+  const suite = suites.find(({ folders }) => folders[0] === "nats")
+  const judged = await Promise.all(casesOf(suite).map(({ recording }) => judge(suite, recording)))
+  const { reading } = judged.find((one) =>
+    one.reading.findings.some(({ code }) => code === "nats.certificateExpires")
+  )
+  assert.isTrue(okToStop(reading, { nodes: ["n1"] }).isOk)
+  const request = requestOf({ by: "node" }, { done: [], left: ["n2"] }, viewOf({ ...reading, findings: [] }))
+  assert.match(JSON.stringify(newFaults(request, reading)), /the certificate of n2/)
 })
 
 for (const suite of suites)

@@ -11,7 +11,6 @@ const expiryMillis = 7 * 24 * 3600 * 1000
 const certificateExpires = rule({
   code: "nats.certificateExpires",
   level: "problem",
-  atStop: "tolerated",
   detect: ({ system }: NatsFacts) =>
     (system?.servers ?? []).flatMap(({ data: { tls_cert_not_after: expiry }, server }) => {
       // Both times are the server's own.
