@@ -228,7 +228,8 @@ const GroupFacts = Schema.Struct({
       id: Schema.String,
       state: Schema.Literals(["up", "failing", "unreachable", "dead"]),
       isDrained: Schema.Boolean,
-      hasTurn: Schema.Boolean
+      hasTurn: Schema.Boolean,
+      isFull: Flag
     })
   ),
   replicas: Schema.Array(

@@ -62,3 +62,42 @@ it.effect("a small disk gets only the groups that fit, and sheds one when it is 
     assert.strictEqual(copies(), 3)
   }).pipe(quickly)
 )
+
+/** Two groups, and an empty n4 whose disk has `freeBytes` of 1,000. */
+const besideDisk = Effect.fnUntraced(function* (sizeBytes: number | undefined) {
+  const fleet = yield* makeFleet("learner")
+  for (const group of ["t1", "t2"]) fleet.create(group, near)
+  for (const replica of fleet.replicas) Object.assign(replica, { sizeBytes })
+  const disk = { totalBytes: 1000, freeBytes: 1000 }
+  fleet.state.faults["n4"] = { disk: async () => ({ ...disk }) }
+  const hasTaken = (step: string) => until(Effect.sync(fleet.steps), (all) => all.includes(`t1: ${step}`))
+  return { ...fleet, disk, hasTaken }
+})
+
+it.effect("a move ends before its vote if the target's disk fills during the copy", () =>
+  Effect.gen(function* () {
+    const { disk, hasTaken, start, state, steps } = yield* besideDisk(10)
+    state.isCopying = true
+    yield* start(...near, "n4")
+    yield* hasTaken("start learner n4'")
+    disk.freeBytes = 1
+    yield* Effect.sleep("6 seconds")
+    state.isCopying = false
+    yield* hasTaken("destroy n4'")
+    assert.notMatch(steps().join(), /Promote/)
+  }).pipe(quickly)
+)
+
+it.effect("a replica of unknown size is not shed, because it would come back", () =>
+  Effect.gen(function* () {
+    const { disk, hasTaken, start, steps } = yield* besideDisk(undefined)
+    yield* start(...near, "n4")
+    yield* hasTaken("Promote n4'")
+    disk.freeBytes = 1
+    yield* Effect.sleep("20 seconds")
+    assert.lengthOf(
+      steps().filter((step) => step.includes("prepare")),
+      1
+    )
+  }).pipe(quickly)
+)

@@ -111,6 +111,7 @@ const whyCancelled = (move: Move, group: Group): string | undefined => {
   if (group.facts.givenUp.includes(name)) return "it makes no progress"
   if (target.state === "dead") return `${node} is dead`
   if (target.isDrained) return `${node} is drained`
+  if (lacksRoom(move, group)) return `the disk of ${node} is nearly full`
   if (stage !== "prepared" && replica === undefined && target.state === "up") return `${node} has lost it`
   // Its data belongs to a member id that never comes back.
   if (stage !== "prepared" && member === undefined && group.reading.joinsAs === "learner")
@@ -120,6 +121,10 @@ const whyCancelled = (move: Move, group: Group): string | undefined => {
   if (twin !== undefined && member?.isVoter !== true) return `${node} already has the voter ${twin.name}`
   return isNeeded(move, group) ? undefined : "it is no longer needed"
 }
+
+/** A group that lacks a voter is better off with one on a nearly full disk. */
+const lacksRoom = ({ member, node }: Move, { dead, facts, hostOf, voters }: Group): boolean =>
+  hostOf(node).isFull === true && member?.isVoter !== true && voters.length - dead.length >= facts.wanted
 
 /** A drain may have been taken back, or a dead voter may have returned. */
 const isNeeded = ({ cause, member, old }: Move, { dead, facts, voters }: Group): boolean => {

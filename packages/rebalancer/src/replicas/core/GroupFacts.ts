@@ -51,6 +51,8 @@ export interface HostState {
   readonly isDrained: boolean
   /** It is being restarted. */
   readonly hasTurn: boolean
+  /** Its disk is nearly full. A move to it is cancelled before the vote, unless the group lacks a voter. */
+  readonly isFull?: boolean | undefined
 }
 
 /** The input of `nextReplicaStep`. All of it must be older than the reading. */

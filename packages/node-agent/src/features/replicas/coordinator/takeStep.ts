@@ -7,6 +7,7 @@ import { Turns } from "../../drain/Turns.ts"
 import { groupThatLists } from "../core/addresses.ts"
 import type { Task } from "../core/agenda.ts"
 import { describeMove } from "../core/describeMove.ts"
+import { excessOf, sizeOf } from "../core/diskRoom.ts"
 import { votersKnownTo } from "../core/doubts.ts"
 import { mustStop } from "../core/identify.ts"
 import { type GroupPicture, pictureGroup } from "../core/picture.ts"
@@ -109,7 +110,11 @@ export const factsOf = (task: Task, picture: GroupPicture, sources: Sources, suf
     wanted: task.wanted,
     nodes: [...sources.nodes.values()]
       .filter(({ hasTurn, id }) => hasTurn || concerned.has(id))
-      .map(({ hasTurn, id, isDrained, state }) => ({ id, state, isDrained, hasTurn })),
+      .map((node) => {
+        const { hasTurn, id, isDrained, state } = node
+        // Without a size, the planner would choose the same target again.
+        return { id, state, isDrained, hasTurn, isFull: excessOf(node) > 0 && sizeOf(picture) > 0 }
+      }),
     replicas: replicasFor(picture, sources),
     intents,
     admitted,

@@ -21,6 +21,10 @@ export const roundedSize = (bytes: number | undefined): number | undefined => {
   return Math.ceil(bytes / step) * step
 }
 
+/** The bytes that a node must free. It is positive only if its disk is nearly full. */
+export const excessOf = ({ disk }: NodePicture): number =>
+  disk === undefined ? 0 : (1 - shedAbove) * disk.totalBytes - disk.freeBytes
+
 /** A new replica grows as large as the group's largest. 0 if no host reports a size. */
 export const sizeOf = ({ replicas }: GroupPicture): number =>
   Math.max(0, ...replicas.map(({ sizeBytes = 0 }) => sizeBytes))
@@ -54,18 +58,19 @@ export const roomOf = (
 
 /**
  * The next replica to leave a nearly full node: the smallest that is enough, or else the largest. `mayGo` are those that another node can take.
- * They leave one at a time, and each is deleted before the disk is judged again.
+ * They leave one at a time, and each is deleted before the disk is judged again. A replica of unknown size stays: it would seem to fit
+ * again, and come back.
  */
 export const groupToShed = (
-  { disk, id, state }: NodePicture,
+  node: NodePicture,
   groups: ReadonlyArray<GroupPicture>,
   mayGo: (group: GroupPicture) => boolean
 ): GroupPicture | undefined => {
-  const excess = disk === undefined ? 0 : (1 - shedAbove) * disk.totalBytes - disk.freeBytes
+  const [{ id, state }, excess] = [node, excessOf(node)]
   if (excess <= 0 || state !== "up") return undefined
-  if (groups.some(({ strays }) => strays.some(({ node }) => node === id))) return undefined
+  if (groups.some(({ strays }) => strays.some((one) => one.node === id))) return undefined
   const smallestFirst = groups
-    .filter((group) => group.voters.some(({ node }) => node === id) && mayGo(group))
+    .filter((group) => group.voters.some((one) => one.node === id) && sizeOf(group) > 0 && mayGo(group))
     .toSorted((one, other) => sizeOn(one, id) - sizeOn(other, id))
   return smallestFirst.find((group) => sizeOn(group, id) >= excess) ?? smallestFirst.at(-1)
 }

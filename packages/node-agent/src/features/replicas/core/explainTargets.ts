@@ -65,7 +65,9 @@ const sayObjection = (
   if (objection._tag === "occupied") return `it still has the replica ${objection.by}`
   if (objection._tag === "noRoom") {
     const room = `only ${sayBytes(Math.max(0, objection.roomBytes))} can be added before it is ${takeUpToPercent}% full`
-    return `the replica needs ${sayBytes(objection.neededBytes)}, but the disk is ${disk && sayDisk(disk)}, and ${room}`
+    const need =
+      objection.neededBytes === 0 ? "" : `the replica needs ${sayBytes(objection.neededBytes)}, but `
+    return `${need}the disk is ${disk && sayDisk(disk)}, and ${room}`
   }
   const missing = roundTrips === undefined ? [] : unmeasuredLinks([...replicas, id], roundTrips)
   return missing.length > 0
