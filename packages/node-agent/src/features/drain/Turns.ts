@@ -18,6 +18,8 @@ export class Turns extends Context.Service<
   {
     /** Every name of the nodes that are in their turn. It may be 1 s old, so it is only for planning. */
     readonly nodes: Effect.Effect<ReadonlySet<string>>
+    /** The same names, as the agents' leader gives them now. Undefined if no leader responds, or if it cannot read the restart. */
+    readonly confirmed: Effect.Effect<ReadonlyArray<string> | undefined>
     /** Says why a move of these nodes must wait, or returns `undefined`. It asks the agents' leader. */
     whyNotNow(nodes: RunningMove["nodes"]): Effect.Effect<string | undefined>
     /** Runs the step unless one of the move's nodes is in its turn. A restart waits until the step has ended. */

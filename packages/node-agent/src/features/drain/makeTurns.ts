@@ -29,7 +29,10 @@ const firstIn = (turn: ReadonlyArray<string>, nodes: RunningMove["nodes"]): stri
 
 /** Answers the other agents until the scope closes. */
 export const makeTurns = Effect.gen(function* () {
-  const read = yield* openTurn
+  const ask = yield* openTurn
+  // Leaders must leave a stopping node even while the agents have no leader, or one of an earlier release. A turn's drain still holds then,
+  // and no loop starts a move without the leader.
+  const read = Effect.map(ask, (turn) => turn ?? [])
   const running = new Set<{ readonly move: RunningMove }>()
   const sources: Array<Effect.Effect<ReadonlyArray<RunningMove>>> = []
   const askForMoves = yield* shareMoves(
@@ -60,6 +63,7 @@ export const makeTurns = Effect.gen(function* () {
     })
   return {
     nodes,
+    confirmed: Effect.orElseSucceed(ask, () => undefined),
     whyNotNow,
     guard: Effect.fnUntraced(function* <A, E, R>(move: RunningMove, step: Effect.Effect<A, E, R>) {
       const entry = { move }
@@ -83,10 +87,10 @@ export const makeTurns = Effect.gen(function* () {
 
 const unknownTurn = (cause: string): string => `it is not known whether a node is being restarted: ${cause}`
 
-/** Returns how to read the names of the nodes that are in their turn. That fails with a sentence if the leader cannot read its own store. */
+/** Returns how to read the names of the nodes that are in their turn. That gives undefined without a leader, and fails with a sentence if the leader cannot read its own store. */
 const openTurn = Effect.gen(function* () {
   const opened = yield* Effect.result(openIntents)
-  const none: Effect.Effect<ReadonlyArray<string>, string> = Effect.succeed([])
+  const none: Effect.Effect<ReadonlyArray<string> | undefined, string> = Effect.succeed([])
   if (Result.isFailure(opened)) return none
   const { election, intents } = opened.success
   const calls = yield* PeerCalls
@@ -96,9 +100,7 @@ const openTurn = Effect.gen(function* () {
       onFailure: ({ message }) => message
     })
   yield* turnCall.serve(calls, here)
-  // Leaders must leave a stopping node even while the agents have no leader, or one of an earlier release. A turn's drain still holds then,
-  // and no loop starts a move without the leader.
-  return Effect.catchTag(askLeader(turnCall, { election, calls, here })(), "NoLeader", () => none)
+  return Effect.catchTag(askLeader(turnCall, { election, calls, here })(), "NoLeader", () => Effect.undefined)
 })
 
 /** Serves this agent's moves. Returns how to find a move of any agent that concerns a turn. */

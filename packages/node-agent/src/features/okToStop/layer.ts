@@ -6,6 +6,7 @@ import { NotThere } from "../../api/problems.ts"
 import { serve } from "../../api/Routes.ts"
 import type { Selection } from "../../runtime/engines/core/answerStop.ts"
 import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
+import { Overrides } from "../drain/Overrides.ts"
 import { Turns } from "../drain/Turns.ts"
 import { answerFor } from "./answerFor.ts"
 import { OkToStopApi, type OkToStopReport, SelectionInvalid } from "./api.ts"
@@ -36,6 +37,15 @@ const keptTime = Duration.seconds(2)
 export const okToStopReport = (selection: Selection) =>
   Effect.andThen(answer(selection, "fresh"), Effect.delay(answer(selection, "thorough"), keptTime))
 
+/** Only the agents' leader knows the turns, and a restart's command may stop it. But a turn drains its node, and every agent knows the drains. */
+const restarting: Effect.Effect<Pick<Selection, "inTurn" | "mayBeInTurn">> = Effect.gen(function* () {
+  const [turns, overrides] = [yield* Effect.serviceOption(Turns), yield* Effect.serviceOption(Overrides)]
+  // An agent without the feature `drain` knows no restarts.
+  if (Option.isNone(turns) || Option.isNone(overrides)) return {}
+  const inTurn = yield* turns.value.confirmed
+  return inTurn === undefined ? { mayBeInTurn: (yield* overrides.value.current).drained } : { inTurn }
+})
+
 const answer = Effect.fnUntraced(function* (selection: Selection, reading: "fresh" | "thorough") {
   const { hosts, nodes, zones } = selection
   const isOfNodes = nodes.length > 0 && hosts.length + zones.length === 0
@@ -43,10 +53,7 @@ const answer = Effect.fnUntraced(function* (selection: Selection, reading: "fres
   const engines = yield* (yield* EngineHealth).about(scope)
   if (engines.length === 0)
     return yield* new NotThere({ detail: "no agent manages an engine; set backend.kind" })
-  // An agent without the feature `drain` knows no restarts.
-  const turns = yield* Effect.serviceOption(Turns)
-  const inTurn = Option.isSome(turns) ? [...(yield* turns.value.nodes)] : []
-  const found = yield* answerFor(engines, { ...selection, inTurn })
+  const found = yield* answerFor(engines, { ...selection, ...(yield* restarting) })
   if ("mistake" in found) return yield* new SelectionInvalid({ detail: found.mistake })
   return { schema: "ok-to-stop/v1", ...found } satisfies OkToStopReport
 })

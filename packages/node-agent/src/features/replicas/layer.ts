@@ -241,16 +241,15 @@ const holdDrains = (coordinator: Coordinator) =>
     workloads.register({
       kind: "replicas",
       isCounted: true,
+      // A dry run asks about a node that is not drained yet.
       on: (node, { drained }) =>
-        drained.includes(node)
-          ? coordinator
-              .drain({ node, drained })
-              .pipe(
-                Effect.catch(({ message }) =>
-                  Effect.succeed([{ kind: "replicas", name: "its replicas", waitsFor: message }])
-                )
-              )
-          : Effect.succeed([])
+        coordinator
+          .drain({ node, drained: [...drained, node] })
+          .pipe(
+            Effect.catch(({ message }) =>
+              Effect.succeed([{ kind: "replicas", name: "its replicas", waitsFor: message }])
+            )
+          )
     })
   )
 

@@ -15,6 +15,7 @@ import { mergeReadings, unreachedMembers, withUncheckedMembers } from "./core/me
 import type { EngineHealth, EngineReader, EngineReport, GroupsSource, ReadingScope } from "./EngineHealth.ts"
 import { type OpenEngine, OpenEngines } from "./OpenEngines.ts"
 import { makeReadChanges } from "./readChanges.ts"
+import { type Ages, shareAges } from "./shareAges.ts"
 import { readerOf, shareReadings } from "./shareReadings.ts"
 import { reportEngineProblems } from "./watchEngines.ts"
 
@@ -43,12 +44,12 @@ export const makeEngineHealth = Effect.gen(function* () {
   const { all: engines } = yield* OpenEngines
   const readers = readersOf(engines)
   const shared = yield* shareReadings(readers)
-  const judge = makeJudge(readers, engines, yield* Status)
+  const { ages, judge } = makeJudge(readers, engines, yield* Status)
   const readChanges = makeReadChanges(readers)
   const news = Latch.makeUnsafe()
   let groups: GroupsSource = { fresh: Effect.succeed([]), known: Effect.succeed([]) }
   let last: { readonly atMillis: number; readonly reports: ReadonlyArray<EngineReport> } | undefined
-  const platform = yield* onPlatform({ readers, engines, groups: () => groups.fresh, ask: shared.ask })
+  const platform = yield* onPlatform({ readers, engines, groups: () => groups.fresh, ask: shared.ask, ages })
 
   const read = Effect.fnUntraced(function* (
     view: keyof GroupsSource,
@@ -105,6 +106,8 @@ interface PlatformParts {
   readonly groups: () => GroupsSource["fresh"]
   readonly ask: (agent: string, maxAgeMillis: number, isThorough?: boolean) => ReturnType<Peers["ask"]>
   readonly engines: ReadonlyArray<OpenEngine>
+  /** What this agent's background checks have counted. */
+  readonly ages: Effect.Effect<Ages>
 }
 
 /** Returns a function that gives the readings of all groups, or undefined unless the agent is part of a platform. These are taken only on request. */
@@ -121,13 +124,19 @@ const onPlatform = Effect.fnUntraced(function* (parts: PlatformParts) {
     )
     return [yield* complete({ name, reading, seen, isOfGroups: false }, peers)]
   })
-  const status = yield* Status
-  let [judge, judgedAtMillis] = [makeJudge(parts.readers, parts.engines, status), -Infinity]
+  const [status, agesOfAll] = [yield* Status, yield* shareAges(parts.ages)]
+  let [{ judge }, judgedAtMillis] = [makeJudge(parts.readers, parts.engines, status), -Infinity]
   const check = Effect.gen(function* () {
     const nowMillis = yield* monotonicMillis
-    if (nowMillis - judgedAtMillis > gapMillisMax) judge = makeJudge(parts.readers, parts.engines, status)
+    if (nowMillis - judgedAtMillis > gapMillisMax)
+      judge = makeJudge(parts.readers, parts.engines, status).judge
     judgedAtMillis = nowMillis
-    return yield* judge(yield* about({}))
+    const readings = yield* about({})
+    const reports = yield* judge(readings)
+    const dependsOnAge = reports
+      .flatMap(({ diagnosis }) => diagnosis.findings)
+      .some(({ level, problemAfterMillis }) => level === "note" && problemAfterMillis !== undefined)
+    return dependsOnAge ? yield* judge(readings, yield* agesOfAll) : reports
   })
   const { get: fresh } = yield* makeSteadyCache(check, "1 second")
   return () => reader() && { fresh, about }
@@ -190,11 +199,16 @@ const makeJudge = (
   status: Status["Service"]
 ) => {
   let sinceMillis: ReadonlyMap<string, number> = new Map()
-  return Effect.fnUntraced(function* (readings: ReadonlyArray<NamedReading>) {
+  const ages = Effect.map(monotonicMillis, (nowMillis): Ages =>
+    Array.from(sinceMillis, ([key, millis]) => [key, nowMillis - millis])
+  )
+  const judge = Effect.fnUntraced(function* (readings: ReadonlyArray<NamedReading>, told: Ages = []) {
     const retired = yield* status.retiredMembers
     const mutedCodes = yield* status.mutedCodes
     const nowMillis = yield* monotonicMillis
-    const since = (key: string) => sinceMillis.get(key) ?? nowMillis
+    const longest = new Map(told.toSorted(([, one], [, other]) => one - other))
+    const since = (key: string) =>
+      Math.min(sinceMillis.get(key) ?? nowMillis, nowMillis - (longest.get(key) ?? 0))
     const reports = readings.map(({ label, name, reading }): EngineReport => {
       const diagnosis = diagnose(reading, {
         ageOf: (finding) => nowMillis - since(keyOf(name, finding)),
@@ -212,4 +226,5 @@ const makeJudge = (
     sinceMillis = new Map(keys.map((key) => [key, since(key)]))
     return reports
   })
+  return { ages, judge }
 }

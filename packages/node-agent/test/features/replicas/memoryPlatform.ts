@@ -17,8 +17,8 @@ import { groupOf } from "../../support/engineReadings.ts"
 const addressesOf = (group: string, name: string) => ({
   group,
   name,
-  url: `http://${name.replace(".", "-")}.${group}:1`,
-  peerAddress: `${name}.${group}:2`
+  url: `http://${name.replace(".", "-")}.${group.replace(":", "-")}:1`,
+  peerAddress: `${name}.${group.replace(":", "-")}:2`
 })
 
 const noLeader = new Unavailable({ detail: "no leader" })
@@ -40,6 +40,8 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     cpu: 0,
     /** If set before the agents start, the engine has a diagnosis, which finds the members on these nodes damaged. */
     damaged: undefined as string[] | undefined,
+    /** What the diagnosis finds besides, by group. */
+    findings: {} as Record<string, object>,
     /** If set, the engine copies these flags and leaves out these listeners. */
     launch: undefined as { flags?: object[]; listeners: string[] } | undefined,
     /** What the engine says when it is asked whether a new replica has opened its data. */
@@ -156,7 +158,10 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
           const more = learners.map((member) => ({ member, canLead: false, state: "current", differsIn }))
           return Object.assign(group, { copies: group.copies.concat(more) })
         }),
-        findings: damaged.length === 0 ? [] : [{ ...finding, members: damaged }],
+        findings: [
+          ...(damaged.length === 0 ? [] : [{ ...finding, members: damaged }]),
+          ...read.flatMap((name) => state.findings[name] ?? [])
+        ],
         unchecked: []
       }
     })

@@ -67,3 +67,74 @@ it.effect("at rest all features share one poll, and an alarm causes an inspectio
     assert.deepStrictEqual([...state.inspectedAtOnce], ["t7"])
   }).pipe(quickly)
 )
+
+it.effect("a node may not stop while it may hold a group that no report shows", () =>
+  Effect.gen(function* () {
+    const { create, request, says, start, state, stop } = yield* makeFleet("learner", { mode: "advise" })
+    create("near", three)
+    create("far", ["n3", "n4", "n5"])
+    state.damaged = []
+    for (const node of ["n3", "n4", "n5"])
+      state.faults[node] = { list: () => Promise.reject(new Error("down")) }
+    yield* start(...three, "n4", "n5")
+    yield* says("status", /on 5 nodes/)
+    const reasons = (query: string) =>
+      Effect.map(request(`/v1/ok-to-stop?${query}`), (answer) => answer.reasons.join())
+    const hidden = /could not check whether a group has all its replicas on n3, n4 and n5/
+    assert.match(yield* reasons("node=n4&node=n5"), hidden)
+    assert.strictEqual(yield* reasons("node=n4&acceptUnchecked=true"), "")
+    assert.strictEqual(yield* reasons("node=n1"), "")
+
+    yield* Effect.forEach(["n3", "n4", "n5"], stop)
+    assert.match(yield* reasons("node=n3"), hidden)
+    assert.strictEqual(yield* reasons("node=n4&acceptUnchecked=true"), "")
+  }).pipe(quickly)
+)
+
+it.effect("a note that has lasted is a problem at every agent, also at its first status", () =>
+  Effect.gen(function* () {
+    const { run, state } = yield* twoGroups
+    const slow = { code: "memory.slow", level: "note", summary: "n4 is slow", members: ["n4"] }
+    state.findings["far"] = { ...slow, problemAfterMillis: 10_000 }
+    assert.match(yield* run("status", "n1"), /note: .*n4 is slow/)
+    yield* Effect.sleep("70 seconds")
+    for (const at of ["n1", "n4", "n5"]) assert.match(yield* run("status", at), /! .*n4 is slow/)
+  }).pipe(quickly)
+)
+
+it.effect("an outage is shown for its group, also if the name has a colon", () =>
+  Effect.gen(function* () {
+    const { create, says, start, state } = yield* makeFleet("learner", { mode: "advise" })
+    for (const group of ["tenant", "tenant:7"]) create(group, three)
+    state.damaged = []
+    const full = { code: "memory.full", level: "outage", summary: "it is full", members: [] }
+    state.findings["tenant:7"] = { ...full, subject: "group tenant:7: quota" }
+    yield* start(...three)
+    assert.notMatch(yield* says("replicas", /tenant:7 .*it is full/), /tenant .*it is full/)
+  }).pipe(quickly)
+)
+
+it.effect("a node in its turn counts as stopped also while the agents have no leader", () =>
+  Effect.gen(function* () {
+    const { cutOff, giveTurn, mayStop } = yield* twoGroups
+    yield* giveTurn("n3")
+    yield* Effect.sleep("3 seconds")
+    cutOff("n1")
+    yield* Effect.sleep("20 seconds")
+    assert.match((yield* mayStop("n4", "n5")).reasons.join(), /far would stop[^]*counts as stopped: n3/)
+  }).pipe(quickly)
+)
+
+it.effect("a drain counts a node's replicas in a dry run too, and those that its host cannot list", () =>
+  Effect.gen(function* () {
+    const { create, run, says, start, state } = yield* makeFleet("learner", { mode: "advise" })
+    create("near", three)
+    create("far", ["n3", "n4", "n5"])
+    for (const node of ["n3", "n4", "n5"])
+      state.faults[node] = { list: () => Promise.reject(new Error("down")) }
+    yield* start(...three, "n4", "n5")
+    yield* says("status", /2 groups on 5 nodes[^]*n4 gets no replicas/)
+    assert.match(yield* run("drain n4"), /still there: 1 replica/)
+    assert.match(yield* run("drain n1 --dry-run"), /1 replica would stay/)
+  }).pipe(quickly)
+)

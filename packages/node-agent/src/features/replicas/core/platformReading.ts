@@ -1,5 +1,6 @@
 /** Makes one reading of a platform out of several agents' readings. Every agent chooses the same readers, and so gives the same answer. */
 import type { EngineMember, EngineReading, Unchecked } from "@coterie/election"
+import { fewOf } from "@coterie/election/rules"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 
 import type { ReadingScope } from "../../../runtime/engines/EngineHealth.ts"
@@ -18,8 +19,21 @@ export interface ReportedGroup {
 
 type ReportedNodes = ReadonlyMap<
   string,
-  { readonly holdings: ReadonlyMap<string, Holding>; readonly responds: boolean }
+  {
+    readonly holdings: ReadonlyMap<string, Holding>
+    readonly responds: boolean
+    readonly isFailing?: boolean | undefined
+  }
 >
+
+/** Those of these nodes about whose replicas nothing is known. */
+export const blindNodes = (nodes: ReadonlyArray<string>, reports: ReportedNodes): ReadonlyArray<string> =>
+  nodes.filter((node) => {
+    const report = reports.get(node)
+    if (report === undefined) return true
+    const hasListed = [...report.holdings.values()].some(({ replicas }) => replicas.length > 0)
+    return !hasListed && (!report.responds || report.isFailing === true)
+  })
 
 /** In order of name. */
 export const reportedGroups = (reports: ReportedNodes): ReadonlyArray<ReportedGroup> => {
@@ -67,20 +81,29 @@ export const groupsIn = (
 export const withGroupNamed = (reading: EngineReading, asked: ReadonlyArray<string>): EngineReading => {
   if (asked.length !== 1) return reading
   const title = `group ${asked[0]}`
+  // A driver has named it already if it has tried further groups.
   const findings = reading.findings.map((finding) =>
-    Object.assign({}, finding, {
-      subject: finding.subject === undefined ? title : `${title}: ${finding.subject}`,
-      summary: `${title}: ${finding.summary}`
-    })
+    finding.subject?.startsWith("group ") === true
+      ? finding
+      : Object.assign({}, finding, {
+          subject: finding.subject === undefined ? title : `${title}: ${finding.subject}`,
+          summary: `${title}: ${finding.summary}`
+        })
   )
   return { ...reading, findings }
 }
 
-/** `empty` are nodes that were asked about, and may hold no replica at all. */
+interface PlatformNodes {
+  readonly nodes: ReadonlySet<string>
+  /** Those that were asked about, and may hold no replica at all. */
+  readonly empty: ReadonlyArray<string>
+  readonly blind: ReadonlyArray<string>
+}
+
 export const joinReadings = (
   parts: ReadonlyArray<EngineReading>,
   unread: ReadonlyArray<ReportedGroup>,
-  { empty, nodes }: { readonly empty: ReadonlyArray<string>; readonly nodes: ReadonlySet<string> }
+  { blind, empty, nodes }: PlatformNodes
 ): EngineReading => {
   const unknown = unread.flatMap(({ holders }) => holders.map(({ name }) => ({ name })))
   const byName = Map.groupBy([...parts.flatMap(({ members }) => members), ...unknown], ({ name }) => name)
@@ -88,7 +111,11 @@ export const joinReadings = (
   const idle = empty
     .filter((id) => !members.some(({ node }) => node === id))
     .map((id) => ({ name: id, node: id }))
-  const unchecked = [...parts.flatMap((part) => part.unchecked), ...unread.map(unreadGroup)]
+  const unchecked = [
+    ...parts.flatMap((part) => part.unchecked),
+    ...unread.map(unreadGroup),
+    ...unseenGroups(blind, [...members, ...idle])
+  ]
   return {
     members: [...members, ...idle].toSorted((one, other) => (one.name < other.name ? -1 : 1)),
     groups: parts.flatMap(({ groups }) => groups).toSorted((one, other) => (one.name < other.name ? -1 : 1)),
@@ -112,6 +139,19 @@ const onNode = (member: EngineMember, nodes: ReadonlySet<string>): EngineMember 
     node,
     aliases: node === member.name ? member.aliases : [...(member.aliases ?? []), node]
   }
+}
+
+/** A group has at least this many replicas, so on fewer blind nodes none can hide from all reports. */
+const replicasMin = 3
+
+const unseenGroups = (
+  blind: ReadonlyArray<string>,
+  members: ReadonlyArray<EngineMember>
+): ReadonlyArray<Unchecked> => {
+  const stop = members.filter(({ node = "" }) => blind.includes(node)).map(({ name }) => name)
+  if (blind.length < replicasMin || stop.length === 0) return []
+  const what = `whether a group has all its replicas on ${fewOf(blind.toSorted())}`
+  return [{ what, needs: "an agent there whose host lists its replicas", blocks: { stop: stop.toSorted() } }]
 }
 
 const unreadGroup = ({ group, holders }: ReportedGroup): Unchecked => ({

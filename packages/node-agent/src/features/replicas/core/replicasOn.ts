@@ -4,7 +4,7 @@ import { plural } from "@coterie/election/rules"
 import type { Workload } from "../../drain/responses.ts"
 import { obstacleOf, type Round } from "./overview.ts"
 import type { GroupPicture } from "./picture.ts"
-import { nodeOfMember, responds } from "./Sources.ts"
+import { nodeOfMember } from "./Sources.ts"
 
 /** A restart's drain moves no replica. `drained` may hold drains that are only being checked. */
 export const replicasOn = (
@@ -21,8 +21,8 @@ export const replicasOn = (
     (group) =>
       [...group.members, ...group.replicas, ...group.intents].some((one) => one.node === node) ||
       picture.beginning.get(group.group)?.to === node ||
-      // Only a node that reports can show that it has no part in a group that cannot be read.
-      (group.members.length === 0 && !responds(own) && mayHaveMemberOn(node, group, picture))
+      // Only a node whose host lists its replicas can show that it has no part in a group that cannot be read.
+      (group.members.length === 0 && own?.state !== "up" && mayHaveMemberOn(node, group, picture))
   )
   const whyStays = ({ identity, kept, members, replicas, voters, wanted }: GroupPicture) => {
     if (wanted === undefined) return "the host's wanted() omits their groups: name them there, or delete them"

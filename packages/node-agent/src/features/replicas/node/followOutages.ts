@@ -2,6 +2,7 @@
 import type { EngineReading } from "@coterie/election"
 import { Effect } from "effect"
 
+import { groupOfFinding } from "../../../runtime/engines/core/groupOfFinding.ts"
 import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import type { Settings } from "../config.ts"
 
@@ -17,12 +18,10 @@ export const followOutages = Effect.fnUntraced(function* (settings: Settings) {
   return () => outages
 })
 
-/** In a reading of several groups, each subject begins with its group. */
 const outagesIn = ({ findings, groups }: EngineReading) =>
   findings
     .filter(({ impairs, level }) => level === "outage" && impairs !== "view")
-    .flatMap(({ subject = "", summary }) => {
-      const group =
-        /^group ([^\s:]+)/.exec(subject)?.[1] ?? (groups.length === 1 ? groups[0]?.name : undefined)
-      return group === undefined ? [] : [{ group, summary }]
+    .flatMap((finding) => {
+      const group = groupOfFinding(finding, groups) ?? (groups.length === 1 ? groups[0] : undefined)
+      return group === undefined ? [] : [{ group: group.name, summary: finding.summary }]
     })

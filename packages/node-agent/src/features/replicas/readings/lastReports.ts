@@ -11,6 +11,8 @@ export interface LastReport {
   readonly holdings: ReadonlyMap<string, Holding>
   /** Whether the node responded to the last request. */
   readonly responds: boolean
+  /** Its host fails, so it may have replicas that it has never listed. */
+  readonly isFailing?: boolean | undefined
 }
 
 export interface ReportWanted {
@@ -47,9 +49,11 @@ export const makeLastReports = (nodes: NodeCalls) => {
         Effect.orElseSucceed(() => undefined)
       )
       const holdings = reply?.report === undefined ? entry.last.holdings : holdingsOf(node, reply.report)
+      const isFailing =
+        reply?.report === undefined ? entry.last.isFailing : reply.report.problem !== undefined
       entry.atMillis = yield* monotonicMillis
       entry.version = reply?.version ?? entry.version
-      entry.last = { holdings, responds: reply !== undefined }
+      entry.last = { holdings, responds: reply !== undefined, isFailing }
       return entry.last
     })
     return entry.lock.withPermit(get)

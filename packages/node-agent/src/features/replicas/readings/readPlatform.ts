@@ -3,12 +3,15 @@ import { EngineReading } from "@coterie/election"
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { Array as Arr, Effect, Schema } from "effect"
 
+import { versionLabel } from "../../../runtime/cluster/memberLabels.ts"
 import { driverIdOf } from "../../../runtime/engines/core/leadership.ts"
 import { EngineHealth, type ReadingScope } from "../../../runtime/engines/EngineHealth.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import { inspectWithin, readerOf } from "../../../runtime/engines/shareReadings.ts"
 import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
+import { Status } from "../../../runtime/status/Status.ts"
 import {
+  blindNodes,
   groupsIn,
   joinReadings,
   type ReportedGroup,
@@ -37,6 +40,7 @@ const readersMax = 2
 export const readPlatform = Effect.fnUntraced(function* (engine: OpenEngine, reportOf: LastReports) {
   if (engine.session().inspect === undefined) return
   const [{ members, self }, calls] = [yield* Membership, yield* PeerCalls]
+  const { retiredMembers } = yield* Status
   const inspect = (groups: ReadonlyArray<string>, readsData: boolean) =>
     Effect.map(inspectWithin(engine.session, { readsData, groups }), (reading) =>
       withGroupNamed(reading, groups)
@@ -54,11 +58,8 @@ export const readPlatform = Effect.fnUntraced(function* (engine: OpenEngine, rep
       reportOf(node, () => ({ maxAgeMillis: isThorough ? 0 : 1000 }))
     )
     const nodes = new Set(all.map(({ id }) => id))
-    let unread = groupsIn(
-      reportedGroups(new Map(answers.map(({ agent, value }) => [agent, value]))),
-      scope,
-      nodes
-    )
+    const reports = new Map(answers.map(({ agent, value }) => [agent, value]))
+    let unread = groupsIn(reportedGroups(reports), scope, nodes)
     const parts: Array<EngineReading> = []
     for (let turn = 0; turn < readersMax && unread.length > 0; turn++) {
       parts.push(...(yield* askReaders(unread, turn, isThorough, ask)))
@@ -66,15 +67,28 @@ export const readPlatform = Effect.fnUntraced(function* (engine: OpenEngine, rep
       unread = unread.filter(({ group }) => !read.has(group))
     }
     const responding = answers.filter(({ value }) => value.responds).map(({ agent }) => agent)
+    const retired = yield* retiredMembers
+    const agents = all.filter(
+      ({ id, metadata }) => metadata[versionLabel] !== undefined && !retired.includes(id)
+    )
+    const blind = blindNodes(
+      agents.map(({ id }) => id),
+      reports
+    )
     return joinReadings(parts, unread, {
       nodes,
-      empty: responding.filter((id) => scope.nodes?.includes(id) === true)
+      blind,
+      empty: [...new Set([...responding, ...blind])].filter((id) => scope.nodes?.includes(id) === true)
     })
   })
   yield* (yield* EngineHealth).setReader(engine.name, {
     ...readerOf(engine.session),
     readAll,
-    readRecent: (maxAge) => inspectWithin(engine.session, { maxAge })
+    // A finding must have the same key here as in `readAll`, or other agents could not use its age.
+    readRecent: (maxAge) =>
+      Effect.map(inspectWithin(engine.session, { maxAge }), (reading) =>
+        withGroupNamed(reading, reading.groups.map(driverIdOf))
+      )
   })
 })
 

@@ -22,6 +22,8 @@ export interface Selection {
   readonly ignored?: ReadonlyArray<string> | undefined
   /** Names of the members that have their turn in a restart. They may go down at any moment, so they count as stopped. */
   readonly inTurn?: ReadonlyArray<string> | undefined
+  /** The drained nodes, while the turns cannot be read. They count as stopped too. */
+  readonly mayBeInTurn?: ReadonlyArray<string> | undefined
 }
 
 /** The answer for the members that a selection names. */
@@ -106,17 +108,23 @@ export const answerStop = (
 const judge = (
   reading: EngineReading,
   members: ReadonlyArray<string>,
-  { acceptsUnchecked = false, ignored, inTurn = [] }: Selection
+  { acceptsUnchecked = false, ignored, inTurn = [], mayBeInTurn = [] }: Selection
 ): Omit<StopVerdict, "isOk"> => {
-  const restarting = reading.members
-    .filter((member) => !members.includes(member.name) && inTurn.some((name) => isCalled(member, name)))
-    .map(({ name }) => name)
+  const othersAmong = (names: ReadonlyArray<string>) =>
+    reading.members
+      .filter((member) => !members.includes(member.name) && names.some((name) => isCalled(member, name)))
+      .map(({ name }) => name)
+  const [restarting, drained] = [othersAmong(inTurn), othersAmong(mayBeInTurn)]
   const judged = waiveIgnored(acceptsUnchecked ? waiveUnread(reading) : reading, ignored)
-  const { isOk, notes, reasons } = okToStop(judged, [...members, ...restarting])
+  const { isOk, notes, reasons } = okToStop(judged, [...members, ...restarting, ...drained])
   const turns = restarting.map(
     (name) =>
       `${name} has its turn in a restart, so it counts as stopped until it is back or the restart is cancelled`
   )
+  if (drained.length > 0)
+    turns.push(
+      `the agents' leader does not say whether a restart is running, so what is drained counts as stopped: ${fewOf(drained)}`
+    )
   return isOk
     ? { reasons, notes: [...turns, ...notes] }
     : { reasons: [...reasons, ...turns, ...unwaived(findingsOf(judged), ignored)], notes }

@@ -10,6 +10,7 @@
 import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
 import { applyRules, resolve } from "@coterie/election/rules"
 
+import { groupOfFinding } from "./groupOfFinding.ts"
 import { possibleSuccessors, whyMayNotLead } from "./mayLead.ts"
 import { groupRules } from "./rules/groups.ts"
 import { outOfReach } from "./rules/reading.ts"
@@ -56,7 +57,16 @@ export const okToStop = (
   const led = needed.filter(({ leader, rule }) => rule !== "vote" && leader !== undefined && gone.has(leader))
   // A stop cannot worsen the outage of a Raft group that has no replica on these members.
   const concerned = needed.filter((group) => group.rule !== "quorum" || isAffected(group))
-  const findings = findingsOf({ ...reading, groups: concerned })
+  const isElsewhere = (finding: Finding) => {
+    const group = groupOfFinding(finding, reading.groups)
+    return group !== undefined && group.copies.length > 0 && !isAffected(group)
+  }
+  const findings = findingsOf({ ...reading, groups: concerned }).filter(
+    (finding) =>
+      (finding.level !== "outage" && finding.impairs !== "view") ||
+      finding.members.some((member) => gone.has(member)) ||
+      !isElsewhere(finding)
+  )
   const rejoining = rejoinFaults(reading, affected, gone)
   const outages = resolve(
     findings.filter(({ atStop }) => atStop !== "safe" && atStop !== "tolerated")

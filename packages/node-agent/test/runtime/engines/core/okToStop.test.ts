@@ -295,6 +295,17 @@ describe("what bears on a stop", () => {
       "n2"
     ]))
 
+  it.each([{ level: "outage" }, { impairs: "view" }])(
+    "so does a driver's finding about one group, with %o",
+    (fields) => {
+      const other = groupOf("db:2", { n3: "current", n4: "current", n5: "current" })
+      const findings = [
+        { ...finding(undefined, ["n4"], "it is full"), subject: "group db:2: quota", ...fields }
+      ]
+      assert.deepStrictEqual(mayStop({ ...readingOf(five, group, other), findings }), ["n1", "n2"])
+    }
+  )
+
   it("a member that has its turn in a restart counts as stopped", () => {
     const reading = readingOf(three, group)
     assert.deepStrictEqual(mayStop(reading, { inTurn: ["n2"] }), ["n2"])
