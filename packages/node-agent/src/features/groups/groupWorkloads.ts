@@ -6,7 +6,7 @@ import { Effect } from "effect"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import type { Workload } from "../drain/responses.ts"
-import type { WorkloadSource } from "../drain/Workloads.ts"
+import { Workloads, type WorkloadSource } from "../drain/Workloads.ts"
 import { checkGroupPin } from "./checkGroupPin.ts"
 import { nodesOfReplica } from "./core/planNodes.ts"
 import { unreadGroups } from "./core/unreadGroups.ts"
@@ -22,10 +22,20 @@ export const groupWorkloads = Effect.gen(function* () {
   const { all: engines } = yield* OpenEngines
   const isPlatform = () => engines.some((engine) => engine.isHosted())
   const kind = "group"
-  const on = Effect.fnUntraced(function* (node: string, { drained }: Decided) {
+  const workloads = yield* Workloads
+  /** On a platform, the move of a leader's replica hands its leadership over. */
+  const replicasLeave = Effect.fnUntraced(function* (node: string, decided: Decided) {
+    const source = (yield* workloads.sources).find((one) => one.kind === "replicas")
+    const held = source === undefined ? [] : yield* source.on(node, decided)
+    return held.length > 0 && held.every(({ stays }) => stays === undefined)
+  })
+  const on = Effect.fnUntraced(function* (node: string, decided: Decided) {
+    const { drained } = decided
     const all = yield* members
     const nodesOf = nodesOfReplica(all)
     const ownPlacer = node === self ? yield* placer : undefined
+    const isByHand =
+      ownPlacer?.evacuates === false && !(isPlatform() && (yield* replicasLeave(node, decided)))
     const view = yield* observer.situation
     const led = view.groups.flatMap(({ group, replicas }): ReadonlyArray<Workload> => {
       const leader = replicas.find(({ role }) => role === "leader")
@@ -35,7 +45,7 @@ export const groupWorkloads = Effect.gen(function* () {
         return [
           { kind, name: group, stays: `${leader.id} has no live agent to move its leaders: start its agent` }
         ]
-      if (ownPlacer?.evacuates === false) return [{ kind, name: group, stays: byHand }]
+      if (isByHand && leader.agents.length > 0) return [{ kind, name: group, stays: byHand }]
       const others = replicas.filter((replica) => replica !== leader && replica.role !== "nonVoter")
       if (others.length > 0 && others.every((other) => nodesOf(other).some((id) => drained.includes(id))))
         return [{ kind, name: group, stays: "every other voter is drained too: undrain one" }]

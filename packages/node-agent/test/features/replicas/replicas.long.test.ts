@@ -2,6 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
+import { locality } from "../../../src/features/locality/feature.ts"
 import { hostCall, reportCall, stepCall } from "../../../src/features/replicas/messages.ts"
 import { makeFleet, oneGroup, quickly, three, until } from "./fleet.ts"
 
@@ -32,6 +33,21 @@ it.effect("a drain moves a leading replica through a learner, and ends when its 
     yield* Effect.sleep("20 seconds")
     assert.strictEqual(state.readings, readings, "at rest, no group's members are read")
   }).pipe(quickly)
+)
+
+it.effect(
+  "a drain's dry run names the replicas, and asks for a transfer only if the leader's replica stays",
+  () =>
+    Effect.gen(function* () {
+      const { create, layout, run, says, startWith } = yield* makeFleet("learner")
+      create("t1", ["n3", "n1", "n2"])
+      yield* startWith([locality], ...three)
+      yield* says("drain n3 --dry-run", /group t1 and 1 replica would stay[^]*--transfer/)
+      yield* startWith([locality], "n4")
+      yield* says("drain n3 --dry-run", /would move group t1 and 1 replica$/)
+      assert.match(yield* run("drain n3 --wait"), /^0: /)
+      assert.deepStrictEqual(layout(), { t1: "n1 n2 n4" })
+    }).pipe(quickly)
 )
 
 it.effect(
