@@ -144,7 +144,10 @@ const reasonToRest = (
 ): ExplainedPlan["rest"] => {
   if (!layout.open.includes(1)) return { _tag: "noEligibleTarget" }
   const fullest = Math.max(...balance.map(({ before }) => before))
-  const detail = hot[0] === undefined || unmet === waiting ? unmet : sayHotNode(hot[0])
+  const [hottest] = hot
+  // An unmet constraint says more than a hot node for which no particular reason is known.
+  const isUnmetFirst = unmet === waiting || (unmet !== undefined && hottest?.reason._tag === "noBetterHome")
+  const detail = hottest === undefined || isUnmetFirst ? unmet : sayHotNode(hottest)
   if (detail !== undefined) return { _tag: "nothingToMove", detail }
   if (fullest === 0) return { _tag: "idle" }
   return { _tag: "balanced", spread: fullest - 1, allowed: Math.max(settings.start, fullest - 1) }

@@ -77,7 +77,7 @@ export type StayReason =
   | { readonly _tag: "shardsRest"; readonly shards: number }
   /** It may be noise; the next readings tell. */
   | { readonly _tag: "uncertain" }
-  /** No other node may or can take any of its shards without becoming as full. */
+  /** Moving any of its shards would gain too little, or break a rule such as a limit or a failure domain. */
   | { readonly _tag: "noBetterHome" }
 
 /** A node that carries too much even with every move done. */

@@ -19,7 +19,7 @@ export const sayHotNode = ({ dimension, node, ratio, reason, unit = "shard" }: H
     case "uncertain":
       return `${hot}: this may be noise, and the next readings will tell`
     case "noBetterHome":
-      return `${hot}: no other node may take one of its ${unit}s without becoming as full`
+      return `${hot}: moving one of its ${unit}s would gain too little, or break a rule such as a limit or a failure domain`
   }
 }
 

@@ -204,7 +204,7 @@ const wantedOf = ({ name, wanted }: SnapshotShard, id: number): number => {
   if (wanted === undefined) return 0
   if (Number.isInteger(wanted) && wanted >= 1 && wanted <= wantedMax) return wanted
   throw new RangeError(
-    `wanted of shard ${name ?? id} is ${wanted}: it must be a whole number from 1 to ${wantedMax}`
+    `wanted of shard ${name ?? id} is ${show(wanted)}: it must be a whole number from 1 to ${wantedMax}`
   )
 }
 

@@ -17,6 +17,7 @@ describe("the planner's input", () => {
       "load of shard t is 7: it must be a list with one number for each dimension, such as [7]"
     ],
     [withShard({ load: undefined }), "load of shard t is undefined"],
+    [withShard({ wanted: "3" }), 'wanted of shard t is "3"'],
     [withShard({ followerLoad: 1 }), "followerLoad of shard t is 1"],
     [withShard({ replicas: "a" }), 'replicas of shard t is "a": it must be a list of node ids'],
     [withShard({ replicas: [{ id: "a" }] }), "it must be a list of node ids"],
@@ -34,6 +35,13 @@ describe("the planner's input", () => {
     [{ tenants: [{ shards: [0], requires: "ssd" }] }, 'requires of tenant 0 is "ssd"']
   ])("is refused with %j", (fields, message) => {
     assert.throws(() => planShards(makeSnapshot({ ...input, ...fields })), message)
+  })
+
+  it("is told of a limit that was meant as a fraction, although a node is hot too", () => {
+    const nodes = input.nodes.map(({ id }) => ({ id, capacity: [100], limit: [0.85] }))
+    const { hot, rest } = planShards(makeSnapshot({ ...input, nodes }))
+    assert.lengthOf(hot, 1)
+    assert.include(rest.detail, "a is over its limit of bytes")
   })
 
   it("must go through makeSnapshot", () => {
