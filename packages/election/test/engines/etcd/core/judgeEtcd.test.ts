@@ -417,6 +417,16 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     assert.strictEqual(groups[0]?.isFailingOver === true, isComing)
   })
 
+  it("says that a database is over a lowered quota, and advises the quota of the others", () => {
+    const lowered = withMetrics({ quotaBytes: 2 ** 19 })
+    const grown = withStatus({ sizeBytes: 6e5, usedBytes: 6e5 })
+    const [finding] = read({ n2: (state) => lowered(grown(state)) }).findings.filter(
+      ({ code }) => code === "etcd.nearQuota"
+    )
+    assert.include(finding?.summary, "the database of n2 has reached its quota")
+    assert.strictEqual(finding?.remedy, "restart n2 with the larger --quota-backend-bytes of n1 and n3")
+  })
+
   it("gives the size of each database and its quota", () =>
     assert.deepStrictEqual(read({}).members[0]?.storage, {
       usedBytes: status.sizeBytes,

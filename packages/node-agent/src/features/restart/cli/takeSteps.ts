@@ -17,7 +17,7 @@ import { failureLines, findingLines } from "../core/failureLines.ts"
 import { usualReturnMillis, waitedMillis } from "../core/knownFaults.ts"
 import { displaced, nextStep } from "../core/nextStep.ts"
 import { changedLeaders, leadersIn, leadersToRemember } from "../core/originalLeaders.ts"
-import { countTurns, type PlannedTurn } from "../core/planTurns.ts"
+import { countTurns, type PlannedTurn, turnsOf } from "../core/planTurns.ts"
 import { stoppedAt } from "../core/progress.ts"
 import type { RestartRequest, View } from "../core/RestartRequest.ts"
 import type { RestartNode, RestartProgress } from "../responses.ts"
@@ -60,7 +60,7 @@ export const takeSteps = <R>(run: Run<R>) => {
   const hasBegun = () => run.request.turn !== undefined || run.request.done.length > doneBefore
   const stopped = () => {
     const { done, left, turn } = run.request
-    const at = turn?.nodes[0] ?? left[0]
+    const at = (turn ?? turnsOf(run.request, run.view)[0])?.nodes[0] ?? left[0]
     const where =
       at === undefined ? "not all leaders are back where they were; " : stoppedAt(at, run.progress)
     const isOver = at === undefined && displaced(run.request, run.view).length === 0

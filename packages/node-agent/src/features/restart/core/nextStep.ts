@@ -70,7 +70,8 @@ const compare = (request: RestartRequest, { reading }: View): RestartStep | unde
   const reasons = lasting.map(({ sentence, waiver }) =>
     [`new since the restart began: ${sentence}`, waiver ?? []].flat().join("; ")
   )
-  return { _tag: "Abort", reasons }
+  const wayOut = `fix this before you go on, because the next run takes it for an old problem; if a new setting has caused it, correct the setting and restart ${fewOf(request.done)} again`
+  return { _tag: "Abort", reasons: [...reasons, wayOut] }
 }
 
 const hasBegun = ({ done, turn }: RestartRequest): boolean => done.length > 0 || turn !== undefined

@@ -60,7 +60,10 @@ const firstClear = (
 }
 
 /** Unwell nodes come first, then those that lead least: a replica can follow an older primary, but not always a newer one. */
-const turnsOf = ({ by, interrupted, left, turn }: RestartRequest, { nodes }: View): ReadonlyArray<Turn> => {
+export const turnsOf = (
+  { by, interrupted, left, turn }: RestartRequest,
+  { nodes }: View
+): ReadonlyArray<Turn> => {
   const places = Map.groupBy(nodes, (node) => turnPlaceOf(node, by))
   const weighed = [...places.values()].flatMap((together) => {
     const leadCount = together.reduce((sum, node) => sum + node.leadCount, 0)

@@ -115,7 +115,10 @@ const whyStopped = (
     return `, because the engine is set to refuse writes with fewer than ${needed} copies${isChained ? ", and the replica of a replica does not count" : ""}`
   if (groups.some((group) => survives({ ...group, copies: group.copies.map(asCurrent) }, gone))) return ""
   if (groups.every(({ copies }) => copies.every(({ member }) => gone.has(member))))
-    return ", because no copy would remain"
+    return groups.every(({ rule }) => rule === "vote")
+      ? ", because no other member votes"
+      : ", because no copy would remain"
+  if (groups.every(({ rule }) => rule === "promotion")) return ", because no replica can take over"
   return groups.every(({ rule }) => rule !== "promotion") ? ", because no majority would remain" : ""
 }
 

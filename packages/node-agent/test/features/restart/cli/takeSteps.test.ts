@@ -3,6 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import { TestConsole } from "effect/testing"
 
+import { CliFailure, exitCode } from "../../../../src/cli/exit.ts"
 import { takeSteps } from "../../../../src/features/restart/cli/takeSteps.ts"
 import { nodesOf } from "../../../../src/features/restart/core/nodesOf.ts"
 import { requestOf } from "../../../../src/features/restart/core/requestOf.ts"
@@ -126,6 +127,27 @@ it.live("names a leader that does not return", () =>
   }).pipe(Effect.provide(TestConsole.layer))
 )
 
+it.effect("stops at the node whose turn is next, and not at the first that is left", () =>
+  Effect.gen(function* () {
+    const view = viewOf("n1", "old")
+    const progress = { done: [], left: ["n1", "n2"] }
+    const run = {
+      access: { howToGoOn: () => "go on" },
+      limit: Duration.seconds(2),
+      request: requestOf(plainTerms, progress, view),
+      view,
+      progress
+    }
+    // A turn ends, and then the cluster refuses the credentials.
+    run.access.read = () =>
+      Effect.suspend(() => {
+        run.request = { ...run.request, done: ["n0"] }
+        return Effect.fail(new CliFailure({ code: exitCode.refused, detail: "refused" }))
+      })
+    assert.include((yield* Effect.flip(takeSteps(run))).detail, "stopped at n2; go on")
+  }).pipe(withVirtualTime)
+)
+
 const count = (text, part) => text.split(part).length - 1
 
 it.effect(
@@ -147,6 +169,8 @@ it.effect(
         "  n1 is full [x.quota]",
         "  raise it",
         "  --ignore x.quota accepts that",
+        "fix this before you go on, because the next run takes it for an old problem",
+        "  if a new setting has caused it, correct the setting and restart n1 again",
         "restarted n1"
       ])
     }).pipe(withVirtualTime)

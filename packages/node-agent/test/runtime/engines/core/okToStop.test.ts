@@ -38,6 +38,17 @@ describe("okToStop", () => {
     ])
   })
 
+  it("says why the only primary may not stop", () => {
+    const group = groupOf("db", { n1: "current", n2: "current" }, { rule: "promotion" })
+    const copies = group.copies.map((copy) => ({ ...copy, canLead: copy.member === "n1" }))
+    assert.deepStrictEqual(whyNot({ ...group, copies }, "n1"), [
+      "group db would stop, because no replica can take over"
+    ])
+    assert.deepStrictEqual(whyNot(vote("n1"), "n1"), [
+      "group primaries would stop, because no other member votes"
+    ])
+  })
+
   it("does not ask a member of a vote to catch up", () => {
     const group = groupOf("primaries", { ...current, n5: "unknown" }, { rule: "vote" })
     assert.deepStrictEqual(whyNot(group, "n2"), [

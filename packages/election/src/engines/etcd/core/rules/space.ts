@@ -84,7 +84,9 @@ const noSpace = rule({
 const isFragmented = (member: EtcdRunning): boolean => shareOf(member, "usedBytes") < noteShare
 
 const shrink = (member: EtcdRunning, facts: EtcdFacts): Advice =>
-  isFragmented(member) ? advise(facts, "defragment it", [[member], "defrag"]) : { remedy: makeRoom }
+  isFragmented(member)
+    ? advise(facts, "defragment it", [[member], "defrag"])
+    : { remedy: raiseQuota(facts.running) ?? makeRoom }
 
 const nearQuota = rule({
   code: "etcd.nearQuota",
@@ -97,8 +99,8 @@ const nearQuota = rule({
         level: shareOf(member, "sizeBytes") >= (isFragmented(member) ? 1 : problemShare) ? "problem" : "note",
         member
       })),
-  summary: ({ member: { last, name } }) =>
-    `the database of ${name} is close to its quota of ${formatBytes(quotaOf(last) ?? 0, "MiB")}, at which the whole cluster refuses writes`,
+  summary: ({ member }) =>
+    `the database of ${member.name} ${shareOf(member, "sizeBytes") >= 1 ? "has reached" : "is close to"} its quota of ${formatBytes(quotaOf(member.last) ?? 0, "MiB")}, at which the whole cluster refuses writes`,
   remedy: ({ member }, facts) => shrink(member, facts).remedy,
   command: ({ member }, facts) => shrink(member, facts).command,
   page: {

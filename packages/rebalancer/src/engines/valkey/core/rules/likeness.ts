@@ -101,7 +101,7 @@ const missingUser = rule({
       "user"
     )
   },
-  summary: ({ members, missing }) => `the ${missing} of most primaries cannot log in at ${fewOf(members)}`,
+  summary: ({ members, missing }) => `the ${missing} cannot log in at ${fewOf(members)}`,
   remedy:
     "users are not replicated: copy the rules from ACL LIST on a primary with ACL SETUSER, and keep them with ACL SAVE or CONFIG REWRITE",
   page: {
