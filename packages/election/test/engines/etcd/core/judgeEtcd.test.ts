@@ -420,7 +420,7 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
   it("says that a database is over a lowered quota, and advises the quota of the others", () => {
     const lowered = withMetrics({ quotaBytes: 2 ** 19 })
     const grown = withStatus({ sizeBytes: 6e5, usedBytes: 6e5 })
-    const [finding] = read({ n2: (state) => lowered(grown(state)) }).findings.filter(
+    const finding = read({ n2: (state) => lowered(grown(state)) }).findings.find(
       ({ code }) => code === "etcd.nearQuota"
     )
     assert.include(finding?.summary, "the database of n2 has reached its quota")
