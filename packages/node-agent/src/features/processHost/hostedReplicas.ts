@@ -61,7 +61,7 @@ export const hostedReplicas = Effect.fnUntraced(function* (
       if (all.get(keyOf(replica)) !== one) return
       const { hasHeldData, isFounding, process } = home.record()
       if (yield* isAlive(process)) return yield* Effect.fail(`${replica.name} is running; stop it first`)
-      const hasData = !isFounding && (hasHeldData || (yield* home.hasData))
+      const hasData = !isFounding && (hasHeldData || (yield* Effect.orElseSucceed(home.hasData, () => true)))
       yield* setAside(parts.keys, home.directory, hasData ? (isReplaced ? "replaced" : "removed") : "empty")
       all.delete(keyOf(replica))
       yield* FiberMap.remove(watches, keyOf(replica))

@@ -78,10 +78,12 @@ export const killProcess = (id: ProcessId | undefined): Effect.Effect<void, stri
 const signalAndWait = Effect.fnUntraced(function* (id: ProcessId | undefined, signal: NodeJS.Signals) {
   if (id === undefined || !(yield* isAlive(id))) return
   // Its whole group gets the signal, because the program may be a script around the server.
-  const sent = yield* Effect.result(
-    attempt(`signal process ${id.pid}`, async () => process.kill(-id.pid, signal))
-  )
+  const send = (one: NodeJS.Signals) =>
+    attempt(`signal process ${id.pid}`, async () => process.kill(-id.pid, one))
+  const sent = yield* Effect.result(send(signal))
   while (yield* isAlive(id)) yield* Effect.andThen(Effect.fromResult(sent), Effect.sleep("25 millis"))
+  // A script may end before its server, which nothing could find later. The PID is not reused while its group has a member.
+  yield* Effect.ignore(send("SIGKILL"))
 })
 
 /** Undefined if no process has that PID. */

@@ -104,7 +104,12 @@ const makeRunner = ({ engine, profiles }: HostParts, home: ReplicaHome) => {
       if (yield* isRunning) return { isRunning: true, whyBroken: undefined }
       const { cause = `it has exited ${restarts.failures} times; see ${home.pathOf("log")}` } = restarts
       const failing = restarts.failures >= failuresMax ? cause : undefined
-      return { isRunning: false, whyBroken: (yield* hasLostData) ? dataGone : failing }
+      // Data that cannot be read must not fail the list of all replicas.
+      const whyBroken = yield* Effect.match(hasLostData, {
+        onSuccess: (isLost) => (isLost ? dataGone : failing),
+        onFailure: (why) => why
+      })
+      return { isRunning: false, whyBroken }
     })
   }
 }

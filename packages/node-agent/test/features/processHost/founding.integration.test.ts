@@ -38,7 +38,10 @@ for (const engine of [...etcdVersions, rqlite])
         await refusal("short", backup.subarray(0, -4096)),
         /^the backup is cut off.*; give the whole/
       )
-      for (const name of ["empty", "other", "short"]) await node.host.destroy({ group: "acme", name })
+      const zeroed = Buffer.from(backup).fill(0, backup.length / 2)
+      assert.match(await refusal("zeroed", zeroed), /^the backup is .*damaged/)
+      for (const name of ["empty", "other", "short", "zeroed"])
+        await node.host.destroy({ group: "acme", name })
       assert.deepStrictEqual(readdirSync(`${node.directory}/removed`), [])
 
       const restored = await node.found("restored", backupOf(backup.subarray(0, 9), backup.subarray(9)))

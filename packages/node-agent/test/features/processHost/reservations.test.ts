@@ -1,11 +1,11 @@
-/** Directories and ports, from `prepare` until the data is deleted. No replica runs here. */
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs"
+/** Directories and ports, from `prepare` until the data is deleted. No engine runs here. */
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
 import { createServer } from "node:net"
 
 import { assert, it } from "@effect/vitest"
 import { onTestFinished } from "vitest"
 
-import { failureOf, machine, until } from "./machine.ts"
+import { failureOf, isAlive, machine, until } from "./machine.ts"
 
 const engine = { kind: "etcd", program: "/bin/sh" }
 const portOf = ({ url }) => Number(new URL(url).port)
@@ -62,4 +62,27 @@ it("leaves a replica with a damaged record alone, and refuses another node's dir
   )
   assert.match(await failureOf(node.host.prepare("acme", "a")), /replica.json is damaged/)
   assert.match(await failureOf(node.boot({ id: "n2" })), /holds the etcd replicas of n1 in cluster test/)
+})
+
+it("reports a replica whose data cannot be read as broken, and sets its directory aside", async () => {
+  const node = await machine(engine)
+  const replica = await node.host.prepare("acme", "a")
+  symlinkSync("data", node.pathOf(replica, "data"))
+  assert.isTrue((await node.stateOf(replica)).isBroken)
+  await node.host.destroy(replica)
+  assert.lengthOf(readdirSync(`${node.directory}/removed`), 1)
+})
+
+it("ends a server that outlasts the script around it", async () => {
+  const node = await machine(engine)
+  const program = `${node.folder}/script`
+  writeFileSync(program, `#!/bin/sh\nsh -c 'trap "" TERM; echo $$; exec sleep 90'\nexit\n`, { mode: 0o700 })
+  await node.boot({ profiles: { default: { program } } })
+  const replica = await node.host.prepare("acme", "a")
+  await node.host.start(replica, { role: "voter", command: ["etcd", "--initial-cluster=a=http://a:1"] })
+  const server = () => Number.parseInt(readFileSync(node.pathOf(replica, "log"), "utf8"))
+  await until("the server runs", () => server() > 0)
+  assert.isTrue(isAlive(server()))
+  await node.host.stop(replica)
+  await until("the server has ended", () => !isAlive(server()))
 })

@@ -18,7 +18,7 @@ import type {
 import { type Access, askReplica, awaitResponse } from "../../askReplica.ts"
 import { entriesOf, isSet, listenerFor, without } from "../../replicaFlags.ts"
 import type { RqliteConfig } from "../config.ts"
-import { backupProblem, headerBytes } from "./core/backupProblem.ts"
+import { backupProblem, damageProblem, headerBytes } from "./core/backupProblem.ts"
 
 export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineProcesses => ({
   program: "rqlited",
@@ -91,6 +91,10 @@ const boot = Effect.fnUntraced(function* (url: string, file: string, access: Acc
   const response = yield* askReplica(access, `${url}/boot`, file)
   if (response?.status !== 200)
     return yield* Effect.fail(`rqlite did not load the backup: ${response?.body.trim() ?? "it has stopped"}`)
+  // Unlike a snapshot of etcd, the file has no checksum, and rqlite reads only its header.
+  const checked = yield* askReplica(access, `${url}/db/query?level=none&q=PRAGMA+quick_check(1)`)
+  const problem = damageProblem(checked?.body ?? "")
+  if (problem !== undefined) return yield* Effect.fail(problem)
 })
 
 /** Releases differ in whether these are numbers or text. */

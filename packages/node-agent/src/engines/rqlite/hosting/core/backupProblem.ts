@@ -14,3 +14,9 @@ export const backupProblem = (header: Uint8Array, sizeBytes: number): string | u
   const isWhole = sizeBytes % pageBytes === 0 && sizeBytes >= pageBytes * fields.getUint32(28)
   return isWhole ? undefined : `the backup is cut off; ${remedy}`
 }
+
+/** Why a backup is damaged, by what `PRAGMA quick_check` has said. A connection that only reads misjudges full-text indexes. */
+export const damageProblem = (verdict: string): string | undefined =>
+  /malformed|not a database|\*\*\* in database/.test(verdict) && !/fts\d/i.test(verdict)
+    ? "the backup is damaged, as it fails PRAGMA quick_check; give another one, or repair it with sqlite3's .recover"
+    : undefined
