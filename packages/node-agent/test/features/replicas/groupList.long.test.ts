@@ -4,36 +4,8 @@ import { writeFileSync } from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { makeFleet, oneGroup, quickly, three, until } from "./fleet.ts"
-
-const emptyPlatform = Effect.fnUntraced(function* (
-  joinsAs: "learner" | "voter",
-  nodes: string[],
-  profiles: Record<string, string[]> = {}
-) {
-  const fleet = yield* makeFleet(joinsAs)
-  fleet.state.profiles = profiles
-  yield* fleet.start(...nodes)
-  yield* fleet.says("status", new RegExp(`0 groups on ${nodes.length} nodes`))
-  const powerOff = (...ids: string[]) =>
-    Effect.forEach(ids, (id) => (fleet.state.down.add(id), fleet.stop(id)), { discard: true })
-  const powerOn = (...ids: string[]) =>
-    Effect.forEach(ids, (id) => (fleet.state.down.delete(id), fleet.start(id)), { discard: true })
-  const has = (count: number) =>
-    until(
-      Effect.sync(() => fleet.replicas.length),
-      (now) => now === count
-    )
-  return { ...fleet, powerOff, powerOn, has }
-})
-
-const withAcme = Effect.fnUntraced(function* (joinsAs: "learner" | "voter") {
-  const fleet = yield* emptyPlatform(joinsAs, three)
-  assert.match(yield* fleet.run("group create acme"), /^0: [^]*acme is whole, with 3 voters/)
-  return fleet
-})
-
-const urls = (said: string) => said.match(/http:\/\/[^,\s]+/g) ?? []
+import { oneGroup, quickly, three, until } from "./fleet.ts"
+import { emptyPlatform, urls, withAcme } from "./listedFleet.ts"
 
 describe("create", () => {
   it.effect.each(["learner", "voter"] as const)(

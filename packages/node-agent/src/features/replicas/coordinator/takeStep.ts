@@ -56,9 +56,12 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
 })
 
 /** Needs no reading, because the group may be unreadable for as long as these replicas disturb it. */
-const stopVoided = ({ group, identity, replicas }: GroupPicture, { nodes, reports, token }: StepTools) =>
+const stopVoided = (
+  { entry, group, identity, replicas }: GroupPicture,
+  { nodes, reports, token }: StepTools
+) =>
   Effect.forEach(
-    replicas.filter((replica) => mustStop(replica, identity)),
+    replicas.filter((replica) => mustStop(replica, identity, entry)),
     Effect.fnUntraced(function* ({ name, node }) {
       if (token === undefined || reports.contacts.get(node)?.state !== "responds") return
       const step = `stop ${name}, which the recovery has left behind`

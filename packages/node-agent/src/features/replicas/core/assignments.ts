@@ -1,6 +1,7 @@
 /** Compares the nodes' records with the coordinator's picture, and says which records must change. */
 import type { Assignment, Identity, ReplicaRecord } from "../messages.ts"
 import { hasOtherId, type ReportedReplica } from "./doubts.ts"
+import { isGivenUp } from "./followListing.ts"
 import { agree, keepsMajority } from "./identity.ts"
 import type { GroupPicture } from "./picture.ts"
 import { type NodePicture, nodeOfMember, responds, type Sources } from "./Sources.ts"
@@ -22,9 +23,20 @@ export const assignmentsAt = (
   )
   return [
     ...ended.map((record) => ({ group: name, name: record.name, hasEnded: true })),
-    ...(isManaged ? holding.replicas.flatMap((replica) => assignmentOf(replica, group, sources) ?? []) : [])
+    ...holding.replicas.flatMap(
+      (replica) => (isManaged ? assignmentOf(replica, group, sources) : leftoverOf(replica, sources)) ?? []
+    )
   ]
 }
+
+/** Its group may have been deleted. The record keeps clients away, and the group out of the list, also after `coterie recommission`. */
+const leftoverOf = (
+  { group, name, node, record, spec }: ReportedReplica,
+  sources: Sources
+): Assignment | undefined =>
+  spec !== undefined && record !== undefined && record.isDoubtful !== true && isGivenUp(node, sources)
+    ? { group, name, identity: record.identity, joined: record.joined, isDoubtful: true }
+    : undefined
 
 /** By node, without the nodes whose records of the group are current. */
 export const assignmentsOf = (group: GroupPicture, sources: Sources) =>

@@ -12,6 +12,7 @@ import {
   theVoters,
   withoutRemovalOf
 } from "./identity.ts"
+import { isVoided } from "./listing.ts"
 import type { GroupPicture } from "./picture.ts"
 import { mayExist, nodeOfMember, responds, type Sources } from "./Sources.ts"
 
@@ -99,11 +100,11 @@ const continues = ({ voters }: Confirmed, identity: Identity, { doubts, replicas
   )
 
 const whyNoFirstId = ({ members, voters }: Confirmed, group: GroupPicture): string | undefined => {
-  const { intents, replicas, wanted = 0 } = group
+  const { entry, intents, replicas, wanted = 0 } = group
   const found = `it has no id yet, and its reading has ${theVoters(voters)}`
   for (const replica of replicas) {
     const { isRetired, name } = replica
-    if (isRetired || intents.some((intent) => intent.name === name)) continue
+    if (isRetired || isVoided(replica, entry) || intents.some((intent) => intent.name === name)) continue
     const known = votersKnownTo(replica)
     if (known !== undefined && !keepsMajority(known, voters))
       return `${found}, but ${name} lists ${theVoters(known)}`

@@ -38,11 +38,9 @@ export const holdersOf = ({ latestIdentity, replicas }: GroupPicture, { nodes }:
 }
 
 /** The nodes that have neither obeyed the deletion nor left for good. */
-export const awaitedBy = (deletion: Deletion, group: string, { nodes, retired }: Sources) => {
-  const mayHold = (id: string) => {
-    const node = nodes.get(id)
-    return node?.state !== "up" && node?.isWrittenOff !== true && retired?.includes(id) !== true
-  }
+export const awaitedBy = (deletion: Deletion, group: string, sources: Sources) => {
+  const { nodes } = sources
+  const mayHold = (id: string) => nodes.get(id)?.state !== "up" && !isGivenUp(id, sources)
   const holders = [...nodes.values()].filter(({ deleting }) => deleting?.has(group) === true)
   return union(
     deletion.nodes.filter(mayHold),
@@ -68,7 +66,10 @@ export const followListing = (listing: Listing, picture: GroupPicture, sources: 
   if (listing.group === undefined && listing.deletions === undefined && picture.wanted !== undefined)
     return listing
   if (isBeingFounded(name, sources)) return listing
-  const group = listing.group === undefined ? adopted(picture) : followGroup(listing.group, picture, sources)
+  const group =
+    listing.group === undefined
+      ? reportedGroup(picture, sources)
+      : followGroup(listing.group, picture, sources)
   const before = listing.deletions ?? []
   const after = before.flatMap((deletion) => {
     const nodes = awaitedBy(deletion, name, sources)
@@ -82,13 +83,24 @@ export const followListing = (listing: Listing, picture: GroupPicture, sources: 
 const soundVoters = ({ doubts, identity, replicas }: GroupPicture) =>
   replicas.filter(({ name }) => identity?.voters.includes(name) === true && !doubts.has(name))
 
-/** Only a voter of a group that has been ready brings it back, never a leftover. */
-const adopted = (picture: GroupPicture): ListedGroup | undefined => {
-  if (picture.wanted !== undefined) return undefined
-  const { record, spec } = soundVoters(picture).find((one) => one.record?.wanted !== undefined) ?? {}
-  return spec && record?.wanted !== undefined
-    ? { id: spec.id, replicas: record.wanted, profile: spec.profile }
-    : undefined
+/** A node that was given up for good may have missed a deletion, which has ended without it. */
+export const isGivenUp = (node: string, { nodes, retired }: Sources): boolean =>
+  nodes.get(node)?.isWrittenOff === true || retired?.includes(node) === true
+
+/** The group that the nodes show. Only a voter of a group that has been ready counts, never a leftover. */
+const reportedGroup = (picture: GroupPicture, sources: Sources): ListedGroup | undefined => {
+  const { doubts, identity, replicas } = picture
+  if (picture.entry === undefined && picture.wanted !== undefined) return undefined
+  const witnesses =
+    identity === undefined ? replicas.filter(({ name }) => !doubts.has(name)) : soundVoters(picture)
+  for (const { follows, node, record, spec, view } of witnesses) {
+    // Without its records, a group still shows by a leader and three voters that it has been ready.
+    const voters = identity === undefined && follows !== undefined ? (view?.voters.length ?? 0) : 0
+    const wanted = voters >= 3 ? (record?.wanted ?? voters) : identity && record?.wanted
+    if (spec && wanted !== undefined && record?.isDoubtful !== true && !isGivenUp(node, sources))
+      return { id: spec.id, replicas: wanted, profile: spec.profile }
+  }
+  return undefined
 }
 
 const followGroup = (group: ListedGroup, picture: GroupPicture, sources: Sources): ListedGroup => {
@@ -96,11 +108,26 @@ const followGroup = (group: ListedGroup, picture: GroupPicture, sources: Sources
   const own = voters.filter(({ spec }) => spec?.id === group.id)
   if (group.founding !== undefined) {
     const isReady = 2 * own.length > group.replicas || own.some(({ record }) => record?.wanted !== undefined)
-    return isReady ? { ...group, founding: undefined } : group
+    if (isReady) return { ...group, founding: undefined }
+    // The list may have missed that a later founding has succeeded. To begin again would give that group up.
+    const ready = own.length === 0 ? reportedGroup(picture, sources) : undefined
+    return ready === undefined
+      ? group
+      : { ...ready, earlier: withId(group, ready.id, [group.founding.node]).earlier }
   }
+  if (
+    group.isRecovering === true &&
+    picture.identity?.id === group.id &&
+    own.some(({ follows }) => follows !== undefined)
+  )
+    return { ...group, isRecovering: undefined, voided: group.earlier?.ids }
   // A recovery has failed, or the list has missed one.
   const spec = own.length === 0 && picture.leader !== undefined ? voters[0]?.spec : undefined
   return spec === undefined
     ? group
-    : { ...withId(group, spec.id, holdersOf(picture, sources)), profile: spec.profile }
+    : {
+        ...withId(group, spec.id, holdersOf(picture, sources)),
+        profile: spec.profile,
+        isRecovering: undefined
+      }
 }

@@ -1,8 +1,10 @@
 /** Finds a group's current identity among the nodes' records, and the replicas that must be left alone. */
+import type { ListedGroup } from "../list/Listing.ts"
 import type { Identity } from "../messages.ts"
 import { groupThatLists } from "./addresses.ts"
 import { contradictionOf, missingProofOf, type ReportedReplica, rivalryOf } from "./doubts.ts"
 import { isLater } from "./identity.ts"
+import { isVoided } from "./listing.ts"
 import { type Holding, mayExist, type Sources } from "./Sources.ts"
 
 export interface Identified {
@@ -24,9 +26,12 @@ export const identify = (
   // A host may delete a group and create it again between two polls.
   const identity = latest?.voters.some((name) => mayExist(group, name, sources)) === true ? latest : undefined
   const doubts = new Map<string, string>()
+  const entry = sources.listings?.get(group)?.group
+  const rivals = replicas.filter((replica) => !isVoided(replica, entry))
   for (const replica of replicas) {
-    const doubt = identity === undefined ? rivalryOf(replica, replicas) : contradictionOf(replica, identity)
-    if (doubt !== undefined) doubts.set(replica.name, doubt)
+    const doubt = identity === undefined ? rivalryOf(replica, rivals) : contradictionOf(replica, identity)
+    if (!rivals.includes(replica)) doubts.set(replica.name, `a recovery has left ${replica.name} behind`)
+    else if (doubt !== undefined) doubts.set(replica.name, doubt)
   }
   return { identity, latestIdentity: latest, doubts }
 }
@@ -56,11 +61,12 @@ export const keptStrays = (
 
 /** After a recovery, a replica of an earlier id must not serve, or pull the survivor back. */
 export const mustStop = (
-  { isRunning, name, record }: ReportedReplica,
-  identity: Identity | undefined
-): boolean =>
-  isRunning &&
-  identity?.isRecovered === true &&
-  !identity.members.includes(name) &&
-  record?.isDoubtful === true &&
-  record.joined?.id !== identity.id
+  replica: ReportedReplica,
+  identity: Identity | undefined,
+  entry?: ListedGroup
+): boolean => {
+  const { isRunning, name, record } = replica
+  const isLeftBehind =
+    identity?.isRecovered === true && !identity.members.includes(name) && record?.joined?.id !== identity.id
+  return isRunning && record?.isDoubtful === true && (isLeftBehind || isVoided(replica, entry))
+}

@@ -15,6 +15,9 @@ export const isDeleted = ({ record, spec }: Held, { abandoned, deleted }: Delete
   spec !== undefined &&
   (deleted.includes(spec.id) || (abandoned.includes(spec.id) && record?.wanted === undefined))
 
+export const isVoided = ({ spec }: Held, group: ListedGroup | undefined): boolean =>
+  spec !== undefined && group?.voided?.includes(spec.id) === true
+
 export const union = (...lists: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray<string> =>
   [...new Set(lists.flat())].toSorted()
 

@@ -21,8 +21,11 @@ const handleOf = ({ replicas }: GroupPicture, name: string): string => {
 export const discardCommand = (group: GroupPicture, name: string): string =>
   shellLine(["coterie", "group", "discard", group.group, handleOf(group, name)])
 
-const recoverCommand = (group: GroupPicture, name: string): string =>
-  shellLine(["coterie", "group", "recover", group.group, "--from", handleOf(group, name)])
+/** In a group of the agents' list, only its own name chooses a replica that is in doubt. */
+const recoverCommand = (group: GroupPicture, name: string): string => {
+  const from = group.entry === undefined ? handleOf(group, name) : name
+  return shellLine(["coterie", "group", "recover", group.group, "--from", from])
+}
 
 /** `discard` needs a confirmed group, so without one the operator must choose a side with `recover`. */
 export const wayOut = (group: GroupPicture, name: string): string => {

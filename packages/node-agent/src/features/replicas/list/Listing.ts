@@ -11,8 +11,12 @@ const ListedGroup = Schema.Struct({
   founding: Schema.optional(
     Schema.Struct({ source: Schema.Literals(["empty", "backup"]), node: Schema.String })
   ),
-  /** The ids that recoveries have voided, and the nodes that had replicas then. A deletion must reach those too. */
-  earlier: Schema.optional(Schema.Struct({ ids: Names, nodes: Names }))
+  /** Its other ids, also those of failed recoveries, and the nodes that had replicas then. A deletion must reach those too. */
+  earlier: Schema.optional(Schema.Struct({ ids: Names, nodes: Names })),
+  /** A recovery has been ordered, and has not been seen to serve. If it has failed, the group goes on under the id before. */
+  isRecovering: Schema.optional(Schema.Boolean),
+  /** The ids that a successful recovery has left behind. The recovered replicas know that too, but their nodes may be down. */
+  voided: Schema.optional(Names)
 })
 export type ListedGroup = typeof ListedGroup.Type
 
@@ -33,6 +37,6 @@ export const Listing = Schema.Struct({
 })
 export type Listing = typeof Listing.Type
 
-/** The ids whose replicas must go. An id is never used again, so this stays true whoever says it. */
+/** The ids whose replicas must go. An id is never used again, so this stays true for good. */
 export const DeletedIds = Schema.Struct({ deleted: Names, abandoned: Names })
 export type DeletedIds = typeof DeletedIds.Type

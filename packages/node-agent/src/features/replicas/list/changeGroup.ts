@@ -93,6 +93,10 @@ export const createGroup = Effect.fnUntraced(function* (
   const token = yield* tokenToAct(term)
   let founded: { readonly node: string; readonly order: FoundingOrder } | undefined
   const begin = Effect.fnUntraced(function* (listing: Listing) {
+    // A restore begins without an order from here, so only its node knows whether it is under way.
+    const first = listing.group?.founding?.node
+    if (first !== undefined && responds((yield* tools.sources).nodes.get(first)))
+      yield* tools.reports.refresh(first, group)
     const look = yield* lookAt(group, tools)
     if (stalled !== undefined && listing.group?.id !== stalled) return listing
     if (yield* isRepeated(request, listing, look)) return listing
@@ -179,7 +183,7 @@ const abandoning = (listing: Listing, { founding, id }: ListedGroup, { picture, 
   return withDeletion(listing, { ids: [id], nodes, voters: [], isAbandoned: true })
 }
 
-/** A restore that has failed leaves no group behind. */
+/** A restore that has failed leaves no group behind. Fails if the group is no longer the one that was restored. */
 export const endRestore = Effect.fnUntraced(function* (
   { group, hasFailed, id }: { readonly group: string; readonly id: string; readonly hasFailed: boolean },
   term: Term
@@ -195,6 +199,8 @@ export const endRestore = Effect.fnUntraced(function* (
     )
   )
   yield* list.forget(group)
+  if (list.listings.get(group)?.group?.id !== id)
+    return yield* refuse(`nothing was restored: group ${group} has been deleted or created again meanwhile`)
 })
 
 export const noSuchGroup = (group: string) =>

@@ -1,6 +1,6 @@
 /** Serves the routes of the groups' life cycle. */
 import { Membership } from "@coterie/membership"
-import { Effect, Exit, Fiber } from "effect"
+import { Effect, Fiber } from "effect"
 
 import { Caller } from "../../../api/Caller.ts"
 import { EngineUnavailable, NotThere } from "../../../api/problems.ts"
@@ -76,15 +76,16 @@ const makeRestore = Effect.fnUntraced(function* (coordinator: Coordinator, nodes
   ) {
     const { order, ...change } = yield* coordinator.create({ ...request, backupAt: self })
     if (order === undefined) return change
-    const tell = (exit: Exit.Exit<unknown, unknown>) =>
-      Effect.ignore(
-        coordinator.restored({ group: order.group, id: order.spec.id, hasFailed: Exit.isFailure(exit) })
-      )
-    // A caller that leaves ends the upload, and the coordinator must still learn of that.
-    const restoring = yield* Effect.forkIn(Effect.onExit(nodes.restore(order, bytes), tell), scope)
-    const warnings = yield* Effect.mapError(Fiber.join(restoring), (why) =>
-      refuse(`nothing was restored: ${why}`)
+    const tell = (hasFailed: boolean) =>
+      coordinator.restored({ group: order.group, id: order.spec.id, hasFailed })
+    const restoring = nodes.restore(order, bytes).pipe(
+      Effect.mapError((why) => refuse(`nothing was restored: ${why}`)),
+      Effect.onError(() => Effect.ignore(tell(true))),
+      // The next coordinator finds the replica by itself.
+      Effect.tap(() => Effect.catchTag(tell(false), "LeaderUnavailable", () => Effect.void))
     )
+    // A caller that leaves ends the upload, and the coordinator must still learn of that.
+    const warnings = yield* Fiber.join(yield* Effect.forkIn(restoring, scope))
     return { ...change, sentences: [...change.sentences, ...warnings] }
   })
 })

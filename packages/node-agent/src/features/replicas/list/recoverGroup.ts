@@ -7,7 +7,7 @@ import { lookAt, readGroup, readingRequest } from "../coordinator/takeStep.ts"
 import type { GroupTools, ListKeeper, Term } from "../coordinator/Term.ts"
 import { type ReportedReplica, votersKnownTo } from "../core/doubts.ts"
 import { holdersOf, isBeingFounded } from "../core/followListing.ts"
-import { union, withId } from "../core/listing.ts"
+import { isVoided, union, withId } from "../core/listing.ts"
 import { responds } from "../core/Sources.ts"
 import { runsProfile } from "../core/targets.ts"
 import type { GroupChange } from "../responses.ts"
@@ -41,10 +41,17 @@ export const recoverListed = Effect.fnUntraced(function* (
     return yield* refuse(`group ${group} has never been ready; repeat coterie group create, or delete it`)
   if (isBeingFounded(group, sources))
     return done(`a recovery of ${group} is under way; coterie group show ${group} shows the progress`)
-  const { name, node } = yield* survivorOn(from, look)
+  const survivor = yield* survivorOn(from, look)
+  const { name, node } = survivor
   const isMember = identity?.members.includes(name) === true && !picture.doubts.has(name)
-  if (isMember && (yield* Effect.isSuccess(readGroup(readingRequest(look), tools))))
+  const hasQuorum = yield* Effect.isSuccess(readGroup(readingRequest(look), tools))
+  if (isMember && hasQuorum)
     return done(`group ${group} has a quorum, and ${name} belongs to it, so there is nothing to recover`)
+  // The recovered replica may have moved on, so that a repeated command finds only the old one on its node.
+  if (from !== name && (hasQuorum || isVoided(survivor, entry)))
+    return yield* refuse(
+      `group ${group} has gone on without ${name}, the replica on ${node}; to go back to its data and give up all later writes, run ${recoverFrom(group, name)}`
+    )
   const token = yield* tokenToAct(term)
   if (!runsProfile(sources.nodes.get(node), entry.profile))
     return yield* refuse(`${node} cannot run the profile ${entry.profile}; check its replicas.profiles`)
@@ -58,7 +65,7 @@ export const recoverListed = Effect.fnUntraced(function* (
     listing.group?.id === entry.id
       ? Effect.succeed({
           ...listing,
-          group: withId(listing.group, recovered.id, holdersOf(picture, sources))
+          group: { ...withId(listing.group, recovered.id, holdersOf(picture, sources)), isRecovering: true }
         })
       : Effect.fail(refuse(`group ${group} has just changed; try again`))
   )
@@ -79,6 +86,13 @@ export const recoverListed = Effect.fnUntraced(function* (
   } satisfies GroupChange
 })
 
+const recoverFrom = (group: string, from: string) =>
+  shellLine(["coterie", "group", "recover", group, "--from", from])
+
+/** The replicas that pass the test, or all of them if none does. */
+const preferring = (all: ReadonlyArray<ReportedReplica>, test: (replica: ReportedReplica) => boolean) =>
+  all.some(test) ? all.filter(test) : all
+
 /** A replica that has never listed any voters has no data, such as the leftover of a recovery that was cut off. */
 const candidatesIn = ({ picture, sources }: Look): ReadonlyArray<ReportedReplica> => {
   const reachable = picture.replicas.filter(({ node }) => responds(sources.nodes.get(node)))
@@ -89,10 +103,10 @@ const candidatesIn = ({ picture, sources }: Look): ReadonlyArray<ReportedReplica
 }
 
 const survivorOn = Effect.fnUntraced(function* (from: string, look: Look) {
-  const { group, identity } = look.picture
+  const { entry, group, identity } = look.picture
   const named = candidatesIn(look).filter(({ name, node }) => from === name || from === node)
-  const members = named.filter(({ name }) => identity?.members.includes(name) === true)
-  const [survivor, ...more] = members.length > 0 ? members : named
+  const current = preferring(named, (replica) => !isVoided(replica, entry))
+  const [survivor, ...more] = preferring(current, ({ name }) => identity?.members.includes(name) === true)
   if (survivor === undefined)
     return yield* refuse(`no responding node reports a replica of group ${group} on ${from}`)
   if (more.length === 0) return survivor
@@ -102,15 +116,15 @@ const survivorOn = Effect.fnUntraced(function* (from: string, look: Look) {
 
 /** The members whose logs can be read, the most recent first. Logs of different ids cannot be compared. */
 const byRecency = Effect.fnUntraced(function* (look: Look, { nodes }: GroupTools) {
-  const { doubts, group } = look.picture
-  const all = candidatesIn(look)
-  const members = all.filter(({ name }) => !doubts.has(name))
+  const { doubts, entry, group } = look.picture
+  const current = preferring(candidatesIn(look), (replica) => !isVoided(replica, entry))
+  const members = preferring(current, ({ name }) => !doubts.has(name))
   const read = ({ name, node }: ReportedReplica) =>
     Effect.match(nodes.lastEntry(node, { group, name }), {
       onSuccess: (last) => (last === null ? [] : [{ name, node, ...last }]),
       onFailure: () => []
     })
-  const logs = yield* Effect.forEach(members.length > 0 ? members : all, read, { concurrency: "unbounded" })
+  const logs = yield* Effect.forEach(members, read, { concurrency: "unbounded" })
   return logs.flat().toSorted((one, other) => other.term - one.term || other.index - one.index)
 })
 
@@ -136,7 +150,7 @@ const whatIsGivenUp = Effect.fnUntraced(function* (survivor: string, look: Look,
 
 /** What `recover` says without `--from`. It changes nothing. */
 export const nameSurvivor = Effect.fnUntraced(function* (look: Look, tools: GroupTools) {
-  const { group } = look.picture
+  const { entry, group, replicas } = look.picture
   const [best, ...others] = yield* byRecency(look, tools)
   if (best === undefined) {
     const nodes = union(candidatesIn(look).map(({ node }) => node))
@@ -146,11 +160,13 @@ export const nameSurvivor = Effect.fnUntraced(function* (look: Look, tools: Grou
         : `no log of group ${group} can be read; choose ${listed(nodes, "or")} with --from`
     )
   }
+  const isOld = replicas.some((replica) => replica.name === best.name && isVoided(replica, entry))
   const sentences = [
+    ...(isOld ? ["these replicas are from before the last recovery, and lack all writes since then"] : []),
     ...[best, ...others].map(
       ({ index, name, node, term }) => `${name} on ${node}: term ${term}, index ${index}`
     ),
-    `${best.node} has the most recent log; if the other voters are gone for good, run ${shellLine(["coterie", "group", "recover", group, "--from", best.node])}`
+    `${best.node} has the most recent log; if the other voters are gone for good, run ${recoverFrom(group, isOld ? best.name : best.node)}`
   ]
   return { group, id: look.picture.identity?.id, isDone: false, sentences } satisfies GroupChange
 })

@@ -35,6 +35,8 @@ export interface Ledger {
    * when it returns.
    */
   admit(token: number, change?: LedgerChange): Effect.Effect<void, string>
+  /** Whether `admit` would refuse the token. It needs no write, so it also works on a full disk. */
+  isDeposed(token: number): boolean
   /** As `admit`, for a change that no coordinator has asked for. */
   update(change: LedgerChange): Effect.Effect<void, string>
 }
@@ -77,6 +79,7 @@ export const openLedger = Effect.fnUntraced(function* (path: string, floor: () =
           ? Effect.fail("the coordinator was elected by voters that coterie recover-quorum has given up")
           : admit(token, change)
       ),
+    isDeposed: (token) => token < Math.max(floor(), content.token),
     update: (change) => withLock(() => admit(content.token, change))
   } satisfies Ledger
 })

@@ -34,7 +34,8 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   const isTooLate = ({ spec }: Pick<HostRequest, "spec">) => deleter.known().deleted.includes(spec?.id ?? "")
   const report = Effect.fnUntraced(function* (request: ReportRequest) {
     const may = yield* Effect.isSuccess(mayAct)
-    if (may && request.deleted !== undefined) yield* deleter.hear(request.deleted)
+    const { deleted, token = 0 } = request
+    if (may && deleted !== undefined && !node.ledger.isDeposed(token)) yield* deleter.hear(deleted)
     const reply = yield* local.report(may ? request : { ...request, token: undefined, assign: undefined })
     const own: ReportReply = { ...reply, mode: node.settings().mode, outages: outages() }
     if (!node.host.canFound) return own

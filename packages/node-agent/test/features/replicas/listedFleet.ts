@@ -1,0 +1,48 @@
+/** A fleet whose agents keep the list of groups. */
+import { assert } from "@effect/vitest"
+import { Effect } from "effect"
+
+import { makeFleet, three, until } from "./fleet.ts"
+
+export const emptyPlatform = Effect.fnUntraced(function* (
+  joinsAs: "learner" | "voter",
+  nodes: string[],
+  profiles: Record<string, string[]> = {}
+) {
+  const fleet = yield* makeFleet(joinsAs)
+  fleet.state.profiles = profiles
+  yield* fleet.start(...nodes)
+  yield* fleet.says("status", new RegExp(`0 groups on ${nodes.length} nodes`))
+  const powerOff = (...ids: string[]) =>
+    Effect.forEach(ids, (id) => (fleet.state.down.add(id), fleet.stop(id)), { discard: true })
+  const powerOn = (...ids: string[]) =>
+    Effect.forEach(ids, (id) => (fleet.state.down.delete(id), fleet.start(id)), { discard: true })
+  const has = (count: number) =>
+    until(
+      Effect.sync(() => fleet.replicas.length),
+      (now) => now === count
+    )
+  /** The node's next founding waits until the returned promise is settled. */
+  const holdFounding = (node: string) => {
+    const [gate, { founder }] = [Promise.withResolvers<void>(), fleet.hostOf(node)]
+    const held = { ...gate, hasBegun: false }
+    fleet.state.faults[node] = {
+      found: async (...given) => {
+        held.hasBegun = true
+        fleet.state.faults[node] = {}
+        await gate.promise
+        return founder.found(...given)
+      }
+    }
+    return held
+  }
+  return { ...fleet, powerOff, powerOn, has, holdFounding }
+})
+
+export const withAcme = Effect.fnUntraced(function* (joinsAs: "learner" | "voter") {
+  const fleet = yield* emptyPlatform(joinsAs, three)
+  assert.match(yield* fleet.run("group create acme"), /^0: [^]*acme is whole, with 3 voters/)
+  return fleet
+})
+
+export const urls = (said: string) => said.match(/http:\/\/[^,\s]+/g) ?? []
