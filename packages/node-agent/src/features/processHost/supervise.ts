@@ -2,7 +2,14 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Exit, Fiber, Semaphore } from "effect"
 
-import { afterFailure, afterPoll, afterStart, failuresMax, noFailures } from "./core/restarts.ts"
+import {
+  afterFailure,
+  afterPoll,
+  afterStart,
+  failuresMax,
+  noFailures,
+  type Restarts
+} from "./core/restarts.ts"
 import { boundLog } from "./logFile.ts"
 import { endProcess, isAlive } from "./processes.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
@@ -52,8 +59,7 @@ const makeRunner = ({ engine, profiles }: HostParts, home: ReplicaHome) => {
   const { group, name } = home.record()
   const isRunning = Effect.suspend(() => isAlive(home.record().process))
   const shouldRun = Effect.map(home.isEnabled, (isEnabled) => isEnabled && !home.record().isFounding)
-  const hasLostData = Effect.map(home.hasData, (hasData) => !hasData && home.record().hasHeldData)
-  const dataGone = `its data in ${home.pathOf("data")} is gone`
+  const [hasLostData, dataGone] = [lostDataIn(home), dataGoneIn(home)]
   const runnable = Effect.gen(function* () {
     if (home.record().isFounding) return yield* Effect.fail(`${name} has not finished founding its group`)
     if (yield* hasLostData) return yield* Effect.fail(`${name} cannot start, because ${dataGone}`)
@@ -98,18 +104,25 @@ const makeRunner = ({ engine, profiles }: HostParts, home: ReplicaHome) => {
       restarts = noFailures
       yield* launch("restart")
     }),
-    /** `whyBroken` is set for a replica that cannot run. */
-    state: Effect.gen(function* () {
-      if (home.record().isFounding) return { isRunning: false, whyBroken: undefined }
-      if (yield* isRunning) return { isRunning: true, whyBroken: undefined }
-      const { cause = `it has exited ${restarts.failures} times; see ${home.pathOf("log")}` } = restarts
-      const failing = restarts.failures >= failuresMax ? cause : undefined
-      // Data that cannot be read must not fail the list of all replicas.
-      const whyBroken = yield* Effect.match(hasLostData, {
-        onSuccess: (isLost) => (isLost ? dataGone : failing),
-        onFailure: (why) => why
-      })
-      return { isRunning: false, whyBroken }
-    })
+    state: Effect.suspend(() => stateOf(home, restarts))
   }
 }
+
+const dataGoneIn = (home: ReplicaHome) => `its data in ${home.pathOf("data")} is gone`
+
+const lostDataIn = (home: ReplicaHome) =>
+  Effect.map(home.hasData, (hasData) => !hasData && home.record().hasHeldData)
+
+/** `whyBroken` is set for a replica that cannot run. */
+const stateOf = Effect.fnUntraced(function* (home: ReplicaHome, restarts: Restarts) {
+  if (home.record().isFounding) return { isRunning: false, whyBroken: undefined }
+  if (yield* isAlive(home.record().process)) return { isRunning: true, whyBroken: undefined }
+  const { cause = `it has exited ${restarts.failures} times; see ${home.pathOf("log")}` } = restarts
+  const failing = restarts.failures >= failuresMax ? cause : undefined
+  // Data that cannot be read must not fail the list of all replicas.
+  const whyBroken = yield* Effect.match(lostDataIn(home), {
+    onSuccess: (isLost) => (isLost ? dataGoneIn(home) : failing),
+    onFailure: (why) => why
+  })
+  return { isRunning: false, whyBroken }
+})

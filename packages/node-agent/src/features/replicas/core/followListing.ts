@@ -87,17 +87,29 @@ const soundVoters = ({ doubts, identity, replicas }: GroupPicture) =>
 export const isGivenUp = (node: string, { nodes, retired }: Sources): boolean =>
   nodes.get(node)?.isWrittenOff === true || retired?.includes(node) === true
 
-/** The group that the nodes show. Only a voter of a group that has been ready counts, never a leftover. */
+/** The replicas that show that their group has been ready, each with its number of replicas. */
+const readyReplicas = (picture: GroupPicture) => {
+  if (picture.identity !== undefined)
+    return soundVoters(picture).map((replica) => ({ replica, wanted: replica.record?.wanted }))
+  // All records may be lost. A leader and three voters show it too.
+  return picture.replicas.flatMap((replica) => {
+    const voters = replica.view?.voters.length ?? 0
+    const isReady = voters >= 3 && replica.follows !== undefined && !picture.doubts.has(replica.name)
+    return isReady ? [{ replica, wanted: replica.record?.wanted ?? voters }] : []
+  })
+}
+
+/** The group that the nodes show. Only one that has been ready counts, never a leftover. */
 const reportedGroup = (picture: GroupPicture, sources: Sources): ListedGroup | undefined => {
-  const { doubts, identity, replicas } = picture
   if (picture.entry === undefined && picture.wanted !== undefined) return undefined
-  const witnesses =
-    identity === undefined ? replicas.filter(({ name }) => !doubts.has(name)) : soundVoters(picture)
-  for (const { follows, node, record, spec, view } of witnesses) {
-    // Without its records, a group still shows by a leader and three voters that it has been ready.
-    const voters = identity === undefined && follows !== undefined ? (view?.voters.length ?? 0) : 0
-    const wanted = voters >= 3 ? (record?.wanted ?? voters) : identity && record?.wanted
-    if (spec && wanted !== undefined && record?.isDoubtful !== true && !isGivenUp(node, sources))
+  for (const { replica, wanted } of readyReplicas(picture)) {
+    const { node, record, spec } = replica
+    if (
+      spec !== undefined &&
+      wanted !== undefined &&
+      record?.isDoubtful !== true &&
+      !isGivenUp(node, sources)
+    )
       return { id: spec.id, replicas: wanted, profile: spec.profile }
   }
   return undefined
