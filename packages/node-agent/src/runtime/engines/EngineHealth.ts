@@ -65,7 +65,7 @@ export class EngineHealth extends Context.Service<
     readonly latest: Effect.Effect<ReadonlyArray<EngineReport>>
     /** Reads the engines now, for a caller that has seen a change. A platform reads only the groups that are unwell or have changed. */
     readonly recheck: Effect.Effect<ReadonlyArray<EngineReport>>
-    /** Drops this agent's own reading, so that the next `fresh` asks the members again. */
+    /** Makes the next `fresh` ask the members again, also those that it reads through other agents. */
     readonly forget: Effect.Effect<void>
     /** Replaces the reader of the engine of this name: for a feature that reads the engine anyway, and knows more. */
     setReader(name: string, reader: EngineReader): Effect.Effect<void>

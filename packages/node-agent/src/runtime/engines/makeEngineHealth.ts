@@ -77,7 +77,13 @@ export const makeEngineHealth = Effect.gen(function* () {
     yield* news.open
     return reports
   })
-  const { get: fresh } = yield* makeSteadyCache(check("fresh", 1000), 0)
+  let hasForgotten = false
+  const checkAfresh = Effect.suspend(() => {
+    const maxAgeMillis = hasForgotten ? 0 : 1000
+    hasForgotten = false
+    return check("fresh", maxAgeMillis)
+  })
+  const { get: fresh } = yield* makeSteadyCache(checkAfresh, 0)
   const atRest = check("known", restingAgeMillis)
   const about = (scope: ReadingScope): Effect.Effect<ReadonlyArray<NamedReading>> =>
     platform()?.about(scope) ?? (scope.isThorough === true ? read("fresh", 0, true) : fresh)
@@ -87,7 +93,7 @@ export const makeEngineHealth = Effect.gen(function* () {
     about,
     latest: Effect.suspend(() => (last === undefined ? atRest : Effect.succeed(last.reports))),
     recheck: Effect.andThen(shared.forget, check("known", 1000)),
-    forget: shared.forget,
+    forget: Effect.map(shared.forget, () => void (hasForgotten = true)),
     setReader: (name, reader) =>
       Effect.sync(
         () => void readers.set(name, { readThoroughly: readers.get(name)?.readThoroughly, ...reader })
@@ -119,9 +125,7 @@ const onPlatform = Effect.fnUntraced(function* (parts: PlatformParts) {
     if (readAll === undefined) return []
     const [reading, [seen]] = yield* Effect.all([readAll(scope), parts.groups()], { concurrency: 2 })
     // Even a thorough reading borrows a quick one: it only tells whether the member runs.
-    const peers = peersOf(self, yield* members, (agent) =>
-      parts.ask(agent, scope.isThorough === true ? 0 : 1000)
-    )
+    const peers = peersOf(self, yield* members, (agent) => parts.ask(agent, 1000))
     return [yield* complete({ name, reading, seen, isOfGroups: false }, peers)]
   })
   const [status, agesOfAll] = [yield* Status, yield* shareAges(parts.ages)]

@@ -71,7 +71,7 @@ export const shareReadings = Effect.fnUntraced(function* (readers: ReadonlyMap<s
     last = { atMillis, readings: yield* Effect.forEach(readers, readOne, { concurrency: "unbounded" }) }
     return last.readings
   })
-  const { forget, get: own } = yield* makeSteadyCache(readAll, "1 second")
+  const { forget, get: own, noOlderThan } = yield* makeSteadyCache(readAll, "1 second")
   // One at a time, so that many callers cannot overload the members.
   const thorough = Effect.suspend(() =>
     Effect.forEach(
@@ -85,7 +85,9 @@ export const shareReadings = Effect.fnUntraced(function* (readers: ReadonlyMap<s
       ? Effect.map(thorough, successesOf)
       : Effect.flatMap(monotonicMillis, (nowMillis) =>
           Effect.map(
-            last !== undefined && nowMillis - last.atMillis < maxAgeMs ? Effect.succeed(last.readings) : own,
+            last !== undefined && nowMillis - last.atMillis < maxAgeMs
+              ? Effect.succeed(last.readings)
+              : noOlderThan(Math.min(maxAgeMs, 1000)),
             successesOf
           )
         )

@@ -198,6 +198,8 @@ it.effect("a restart sees a short stop of a member that reports no start time", 
       nodes.flatMap(({ answers, name }) => (answers ? [] : [name]))
     )
     assert.deepStrictEqual(yield* poll, [])
+    // The agent beside the member has just seen it run.
+    yield* Context.get(agents[1], EngineHealth).recheck
     reached = ["m1", "m3"]
     yield* TestClock.adjust("200 millis")
     assert.deepStrictEqual(yield* poll, ["m2"])
