@@ -38,7 +38,7 @@ export const readNodes = Effect.fnUntraced(function* (wanted: "fresh" | "thoroug
     })
   )
   // A node without a run id shows its restart only while it is down, which may be shorter than a reading is kept.
-  if (wanted === "fresh" && nodes.some(({ answers, runId }) => answers && runId === undefined))
+  if (wanted !== undefined && nodes.some(({ answers, runId }) => answers && runId === undefined))
     yield* health.forget
   const facts = wanted && {
     reading,

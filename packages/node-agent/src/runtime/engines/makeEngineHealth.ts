@@ -56,6 +56,7 @@ export const makeEngineHealth = Effect.gen(function* () {
     maxAgeMillis: number,
     isThorough?: boolean
   ) {
+    const direct = yield* shared.direct
     const [own, seen] = yield* platform() === undefined
       ? Effect.all([isThorough === true ? shared.thorough : shared.own, groups[view]], { concurrency: 2 })
       : Effect.flatMap(groups.known, (known) => Effect.zip(readChanges(known), Effect.succeed(known)))
@@ -65,9 +66,7 @@ export const makeEngineHealth = Effect.gen(function* () {
       own.length > 0 ? [] : all.filter(({ metadata }) => (metadata[serverLabel] ?? noServer) !== noServer)
     const borrowed = yield* borrow([...lendersFor(own, seen), ...withServer.map(({ id }) => id)], peers)
     const chosen = chooseReadings({ self, own, borrowed, seen })
-    return yield* Effect.forEach(chosen, (one) => complete(one, peers), {
-      concurrency: "unbounded"
-    })
+    return yield* Effect.forEach(chosen, (one) => complete(one, peers, direct), { concurrency: "unbounded" })
   })
   const check = Effect.fnUntraced(function* (view: keyof GroupsSource, maxAgeMillis: number) {
     const atMillis = yield* monotonicMillis
@@ -77,13 +76,7 @@ export const makeEngineHealth = Effect.gen(function* () {
     yield* news.open
     return reports
   })
-  let hasForgotten = false
-  const checkAfresh = Effect.suspend(() => {
-    const maxAgeMillis = hasForgotten ? 0 : 1000
-    hasForgotten = false
-    return check("fresh", maxAgeMillis)
-  })
-  const { get: fresh } = yield* makeSteadyCache(checkAfresh, 0)
+  const { get: fresh } = yield* makeSteadyCache(check("fresh", 1000), 0)
   const atRest = check("known", restingAgeMillis)
   const about = (scope: ReadingScope): Effect.Effect<ReadonlyArray<NamedReading>> =>
     platform()?.about(scope) ?? (scope.isThorough === true ? read("fresh", 0, true) : fresh)
@@ -93,7 +86,7 @@ export const makeEngineHealth = Effect.gen(function* () {
     about,
     latest: Effect.suspend(() => (last === undefined ? atRest : Effect.succeed(last.reports))),
     recheck: Effect.andThen(shared.forget, check("known", 1000)),
-    forget: Effect.map(shared.forget, () => void (hasForgotten = true)),
+    forget: shared.expectStop,
     setReader: (name, reader) =>
       Effect.sync(
         () => void readers.set(name, { readThoroughly: readers.get(name)?.readThoroughly, ...reader })
@@ -162,13 +155,17 @@ const borrow = (lenders: ReadonlyArray<string>, { ask, living, self }: Peers) =>
   return lender === undefined ? Effect.succeed([]) : Effect.orElseSucceed(ask(lender), () => [])
 }
 
-/** For each member that is unreachable from here, uses the reading of the agent beside it. */
-const complete = Effect.fnUntraced(function* (chosen: ChosenReading, { ask, living, members }: Peers) {
+/** For each member that is unreachable from here, uses the reading of the agent beside it, unless the member is among `direct`. */
+const complete = Effect.fnUntraced(function* (
+  chosen: ChosenReading,
+  { ask, living, members }: Peers,
+  direct: ReadonlyArray<string> = []
+) {
   const { isOfGroups, label, name, reading, seen } = chosen
   const observed = new Map(seen?.reading.members.map((member) => [member.name, member]))
   const wanted = (isOfGroups ? [] : unreachedMembers(reading)).flatMap((member) => {
     const agent = agentsBeside(member, members, seen).find(({ id }) => living.has(id))?.id
-    const isDown = observed.get(member.name)?.silence !== undefined
+    const isDown = observed.get(member.name)?.silence !== undefined || direct.includes(member.name)
     return agent === undefined || isDown ? [] : [{ member: member.name, agent }]
   })
   const { answers } = yield* gather(new Set(wanted.map(({ agent }) => agent)), ask)

@@ -62,6 +62,9 @@ export const readOne = ([name, { label, read }]: readonly [
         Effect.catchCause((cause) => Effect.succeed({ name, label, failure: String(Cause.squash(cause)) }))
       )
 
+/** How long after a restart's last request a member may stop, in ms. */
+const expectedMillis = 10_000
+
 /** Answers the other agents until the scope closes. */
 export const shareReadings = Effect.fnUntraced(function* (readers: ReadonlyMap<string, EngineReader>) {
   const { calls } = yield* PeerNetwork
@@ -92,12 +95,26 @@ export const shareReadings = Effect.fnUntraced(function* (readers: ReadonlyMap<s
           )
         )
   )
+  let expected = { untilMillis: -Infinity, reached: [] as ReadonlyArray<string> }
+  const isExpecting = Effect.map(monotonicMillis, (nowMillis) => nowMillis < expected.untilMillis)
   return {
+    /** Prepares for a stop so short that an earlier or later reading of another agent would hide it. */
+    expectStop: Effect.flatMap(monotonicMillis, (nowMillis) => {
+      const reached = successesOf(last?.readings ?? [])
+        .flatMap(({ reading }) => reading.members)
+        .flatMap(({ name, silence }) => (silence === undefined ? [name] : []))
+      expected = { untilMillis: nowMillis + expectedMillis, reached }
+      return forget
+    }),
+    /** While a stop is expected, the members that this agent has just reached, and so needs no other agent for. */
+    direct: Effect.map(isExpecting, (is) => (is ? expected.reached : [])),
     /** At most 1 s old; after `forget` it is new. */
     own,
     forget,
     thorough,
     ask: (agent: string, maxAgeMs: number, isThorough?: boolean) =>
-      readingsCall.call(calls, agent, { maxAgeMs, isThorough })
+      Effect.flatMap(isExpecting, (is) =>
+        readingsCall.call(calls, agent, { maxAgeMs: is ? 0 : maxAgeMs, isThorough })
+      )
   }
 })

@@ -206,6 +206,21 @@ it.effect("a restart sees a short stop of a member that reports no start time", 
   })
 )
 
+it.effect.each([
+  ["that is back before the agent beside it is asked", names, ["m1", "m3"], names],
+  ["that only the agent beside it reaches", ["m1"], ["m1"], []]
+])("the first poll of a restart sees the stop of a member %s", ([, before, after, beside]) =>
+  Effect.gen(function* () {
+    let seen = { m1: before, m2: names, m3: names }
+    const { agents } = yield* startAgents((member) => reading(seen[member]))
+    yield* Context.get(agents[1], EngineHealth).recheck
+    yield* Effect.provideContext(readNodes("thorough"), agents[0])
+    seen = { ...seen, m1: after, m2: beside }
+    const { nodes } = yield* Effect.provideContext(readNodes("fresh"), agents[0])
+    assert.isFalse(nodes.find(({ name }) => name === "m2").answers)
+  })
+)
+
 it.effect.each([true, false])(
   "ok-to-stop answers %s just after a member's state has changed to that",
   (isUp) =>

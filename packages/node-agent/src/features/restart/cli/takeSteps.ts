@@ -2,7 +2,7 @@
 import type { Finding } from "@coterie/election"
 import { fewOf, listed, shellLine } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
-import { Cause, Duration, Effect, Exit, Result } from "effect"
+import { Cause, Duration, Effect, Exit, Fiber, Result } from "effect"
 
 import { afterChange, CliFailure, exitCode, refusedError } from "../../../cli/exit.ts"
 import { note } from "../../../cli/print/output.ts"
@@ -278,13 +278,19 @@ const runCommands = Effect.fnUntraced(function* <R>(
   )
   const lacksRunId = named.some(({ runId }) => runId === undefined)
   const poll = Effect.delay(Effect.ignore(look(run, "fresh")), lacksRunId ? "100 millis" : "500 millis")
-  if (stopsPrimary || lacksRunId) yield* Effect.forkScoped(Effect.forever(poll))
+  let isPolling = stopsPrimary || lacksRunId
+  const polling = yield* Effect.forkScoped(
+    isPolling ? Effect.repeat(poll, { while: () => isPolling }) : Effect.void
+  )
   yield* restartNodes({ ...run, view }, nodes)
   const endedAtMillis = yield* monotonicMillis
   run.request = { ...run.request, result: run.request.result && { ...run.request.result, endedAtMillis } }
   const succeeded = Object.fromEntries(named.map(({ name, runId = "" }) => [name, runId]))
   // The command may have stopped the agent. If this is not stored, a later run only repeats the command.
   yield* Effect.ignore(save(run, { started: { ...started, succeeded } }, Duration.zero))
+  // A slow poll may be the only one that has seen the node down.
+  isPolling = false
+  if (lacksRunId) yield* Fiber.join(polling)
 }, Effect.scoped)
 
 const restartNodes = Effect.fnUntraced(function* <R>(

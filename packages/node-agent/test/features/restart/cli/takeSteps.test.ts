@@ -67,6 +67,36 @@ it.effect("does not claim that the same process answers if the node reports no s
   }).pipe(withVirtualTime)
 )
 
+it.effect("keeps a slow poll that has seen a node without a start time down", () =>
+  Effect.gen(function* () {
+    const { reading, ...rest } = viewOf("n2", "old")
+    const view = {
+      ...rest,
+      reading,
+      nodes: nodesOf({ ...reading, members: [{ name: "n1" }, { name: "n2" }] })
+    }
+    const progress = { done: [], left: ["n1"] }
+    let isDown = false
+    const done = yield* takeSteps({
+      access: {
+        read: () => (isDown ? Effect.delay(Effect.succeed(viewOf("n2")), "3 seconds") : Effect.succeed(view)),
+        howToGoOn: () => "go on"
+      },
+      restartByHost: () =>
+        Effect.gen(function* () {
+          isDown = true
+          yield* Effect.sleep("2 seconds")
+          isDown = false
+        }),
+      limit: Duration.seconds(20),
+      request: requestOf(plainTerms, progress, view),
+      view,
+      progress
+    })
+    assert.deepStrictEqual(done, ["n1"])
+  }).pipe(withVirtualTime)
+)
+
 it.live("a restart by host counts turns, as its dry run does", () =>
   Effect.gen(function* () {
     const members = ["a1", "a2", "b1", "b2", "c1", "c2"].map((name) => ({
