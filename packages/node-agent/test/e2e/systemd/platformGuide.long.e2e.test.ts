@@ -97,8 +97,6 @@ it.skipIf(gates.some(({ available }) => !available))(
     const machines = await Promise.all(
       places.slice(0, 4).map(async (place) => Object.assign({}, place, await bootMachine(place, executable)))
     )
-    // Vitest shows this only if the test fails.
-    onTestFinished(async () => console.log((await machines[0].shell("journalctl -o cat -n 150")).output))
     const type = openWorkstation(places[4], executable, machines)
     const sections = page.split(/^## /m).map((text) => ({ title: text.split("\n")[0], text }))
     assert.includeMembers(
