@@ -14,7 +14,7 @@ const byTask: CommandsByTask = {
   "Place leaders": ["groups", "decisions", "rtt", "locality"],
   "Balance slots and shards": ["rebalance", "shards", "shard"],
   "Hold things in place": ["pin", "unpin", "pause", "resume"],
-  "Take nodes out": ["drain", "undrain", "replace", "decommission", "recommission"],
+  "Take nodes out": ["drain", "undrain", "replace", "decommission", "recommission", "recover-quorum"],
   "About this program": ["help", "version", "completion"],
   "Other names": ["store"]
 }

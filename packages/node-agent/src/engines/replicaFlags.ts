@@ -4,7 +4,7 @@ import type { PlacedReplica } from "../runtime/engines/EngineHosting.ts"
 const partsOf = (flag: string) => /^--?([^=]+)(?:=(.*))?$/s.exec(flag)?.slice(1) ?? []
 
 /** The value of a flag; the last one counts. A bare switch has the value "true". */
-const valueOf = (flags: ReadonlyArray<string>, name: string): string | undefined => {
+export const valueOf = (flags: ReadonlyArray<string>, name: string): string | undefined => {
   const found = flags.map(partsOf).findLast(([one]) => one === name)
   return found && (found.at(1) ?? "true")
 }

@@ -68,11 +68,6 @@ export const agentCases = [
   ["agent.rejectsUs", gone({ refuses: true }), "n2 is running but rejects"],
   ["agent.missing", gone({ unwatched: ["r2"] }), "r2 has no live agent"],
   ["agent.mixedKeys", [ring("n1", "old"), ring("n2", "new"), { node: "n3" }], "(old on n1; new on n2)"],
-  [
-    "replicas.cannotRun",
-    { broken: [{ group: "g", name: "a-1", why: "boom" }] },
-    "a-1 of group g cannot run: boom"
-  ],
   ["replicas.unreadableRecord", { node: "a", unreadable: ["x is damaged"] }, "x is damaged"],
   ["feature.unreadable", { part: "backups", error: "boom" }, "backups cannot be read: boom"],
   ["feature.problem", { level: "problem", sentences: ["the backup failed"] }, "the backup failed"],
@@ -118,6 +113,11 @@ export const agentCases = [
   ["shards.cannotAddOrDrop", planned({ drops: [{ node: "a", shard: 7 }] }), "cannot drop shard 7 on a"],
   ["replicas.noCoordinator", "no leader", "no leader"],
   ["replicas.hostFailing", round({}, {}, { problem: "its disk is full" }), "its disk is full"],
+  [
+    "replicas.cannotRun",
+    round({ replicas: [{ ...voter, group: "g", node: "a", isBroken: true, problem: "boom" }] }),
+    "a-1 of group g cannot run on a: boom"
+  ],
   ["replicas.notListed", round({ replicas: [], track: { reading: {}, stepSince: 0 } }), "(g: a-1)"],
   ["replicas.wantedFailing", round({}, { coordinator: "a", wantedProblem: "it threw" }), "it threw"],
   ["replicas.unavailable", round({ leader: undefined }), "group g cannot be read or repaired"],

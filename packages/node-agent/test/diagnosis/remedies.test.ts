@@ -10,6 +10,7 @@ import { ApiServer, defineFeature, makeAgent, Status } from "../../src/compose.t
 import { featureOfCommand } from "../../src/core/missingCommands.ts"
 import { builtInFeatures } from "../../src/features/builtIn.ts"
 import { allRules } from "../../src/features/check/explain/runExplain.ts"
+import { processHost } from "../../src/features/processHost/feature.ts"
 import { replicas } from "../../src/features/replicas/feature.ts"
 import { sentenceOf } from "../../src/runtime/status/core/sentencesOf.ts"
 import { noteMissingCommands } from "../../src/runtime/status/noteMissingCommands.ts"
@@ -20,7 +21,7 @@ import { sharedCases } from "./sharedCases.ts"
 import { casesOf, judge } from "./Suite.ts"
 import { suites } from "./suites.ts"
 
-const all = [...new Set([...builtInFeatures, replicas])]
+const all = [...new Set([...builtInFeatures, processHost, replicas])]
 const only = (...names) => all.filter(({ name }) => names.includes(name))
 const whole = commandLine(all)
 

@@ -52,6 +52,8 @@ export class ReplicaHost extends Context.Service<
           readonly isRunning: boolean
           /** It cannot run on the data that it has. Coterie rebuilds such a voter after `replicas.replaceAfter`. */
           readonly isBroken?: boolean | undefined
+          /** Why it is not running, such as the last error in its log. Every agent's `status` shows it, so it must hold no secret. */
+          readonly problem?: string | undefined
           /** It runs with an earlier version of its profile. */
           readonly isOutdated?: boolean | undefined
           readonly spec?: ReplicaSpec | undefined

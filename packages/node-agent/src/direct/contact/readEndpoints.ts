@@ -98,7 +98,11 @@ const onlyWithAddresses = (defaults: ReadonlyArray<Defaults>, file: string | und
   if (found.length === 1) return Effect.succeed(found[0])
   if (file !== undefined)
     return Effect.fail(
-      usageError(`${file} has ${found.length === 0 ? "no" : "more than one"} engine with a url; ${noAddress}`)
+      usageError(
+        found.length === 0
+          ? `${file} has no engine with a url; ${noAddress}; on a platform, coterie status checks all groups`
+          : `${file} has more than one engine with a url; ${noAddress}`
+      )
     )
   const names = found.flatMap(({ addresses }) => addresses?.source ?? [])
   return Effect.fail(

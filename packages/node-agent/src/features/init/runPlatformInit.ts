@@ -107,7 +107,9 @@ const readPlatform = Effect.fnUntraced(function* (features: ReadonlyArray<Featur
 const readTls = Effect.fnUntraced(function* (flags: InitFlags) {
   const { addresses, config, endpoint, passwordFile, urls, username } = flags
   if ([...urls, ...addresses, ...endpoint].length > 0 || [config, username, passwordFile].some(Option.isSome))
-    return yield* usage("--platform contacts no engine, so it takes no address, configuration or credentials")
+    return yield* usage(
+      "--platform contacts no engine, so it takes no address, configuration or credentials; for an engine with accounts, add backend.username and backend.password_file to the files that it writes"
+    )
   const given = [flags.tlsCa, flags.tlsCert, flags.tlsKey].filter(Option.isSome).map(({ value }) => value)
   const [ca, cert, key] = given
   if (given.length === 0) return undefined

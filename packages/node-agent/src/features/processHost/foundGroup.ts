@@ -10,7 +10,7 @@ import { Effect } from "effect"
 
 import { attempt } from "../../runtime/engines/attempt.ts"
 import type { Founding, FoundingData } from "../../runtime/engines/EngineHosting.ts"
-import { hideValues } from "./core/flags.ts"
+import { errorIn } from "./core/errorIn.ts"
 import { logSince, logSize } from "./logFile.ts"
 import { type Disk, diskOf, readDisk, sizeOf } from "./measure.ts"
 import { killProcess } from "./processes.ts"
@@ -61,7 +61,7 @@ const foundingOf = (home: ReplicaHome, profile: Runnable, scratch: string): Foun
     const { exit } = yield* args === undefined ? home.launch(profile, "found") : home.spawn(program, args)
     return Effect.gen(function* () {
       const [code, output] = [yield* exit, yield* logSince(log, offset)]
-      const said = hideValues(errorLineOf(output), profile.flags).slice(0, 300)
+      const said = errorIn(output, profile.flags)
       return { code, output, failure: `${basename(program)} exited with ${code}: ${said}` }
     })
   })
@@ -87,18 +87,6 @@ const foundingOf = (home: ReplicaHome, profile: Runnable, scratch: string): Foun
         )
       )
   }
-}
-
-/** A program may follow its error with its usage, or with a stack trace. */
-const errorLineOf = (output: string): string => {
-  const lines = output.trim().split("\n")
-  return (
-    lines.find((line) =>
-      /^(Error:|panic:|flag provided|invalid (boolean )?value)|"level":"(fatal|panic)"/.test(line)
-    ) ??
-    lines.at(-1) ??
-    ""
-  ).replace(/^\{"level".*?"msg":|,"stacktrace".*/g, "")
 }
 
 const dataOf = Effect.fnUntraced(function* (source: Source, scratch: string, restoreSpace: number) {

@@ -36,7 +36,7 @@ export const hostLayer = (config: HostConfig) =>
         (detail) => new AgentFailed({ key: "replicas.host.directory", detail })
       )
       const replicas = yield* hostedReplicas(parts, directory, advertisedHost(config, yield* Membership))
-      yield* reportFindings(replicas, owner.node, [...directory.unreadable.values()])
+      yield* reportFindings(owner.node, [...directory.unreadable.values()])
       yield* deleteExpired(parts.keys).pipe(
         Effect.catch((detail) =>
           Effect.logWarning("the data of a removed replica is still there", { detail })
@@ -88,17 +88,8 @@ const advertisedHost = Effect.fnUntraced(function* (
   return host ?? (yield* Effect.fail("this node does not know its own address; set replicas.host.address"))
 })
 
-const brokenOf = ({ home, state }: Hosted) =>
-  Effect.match(state, {
-    onSuccess: ({ whyBroken: why }) => (why === undefined ? [] : [{ ...only(home.record()), why }]),
-    onFailure: (why) => [{ ...only(home.record()), why }]
-  })
-
-const reportFindings = (replicas: HostedReplicas, node: string, unreadable: ReadonlyArray<string>) => {
-  const read = Effect.map(
-    Effect.suspend(() => Effect.forEach(replicas.all(), brokenOf)),
-    (broken) => ({ findings: applyRules(hostRules, { node, unreadable, broken: broken.flat() }) })
-  )
+const reportFindings = (node: string, unreadable: ReadonlyArray<string>) => {
+  const read = Effect.succeed({ findings: applyRules(hostRules, { node, unreadable }) })
   return Status.use((status) => status.reportFindings("host", { read }))
 }
 
@@ -154,7 +145,10 @@ const replicaHost = (
   }
 }
 
-const listed = Effect.fnUntraced(function* ({ profiles }: HostParts, { home, sizeBytes, state }: Hosted) {
+const listed = Effect.fnUntraced(function* (
+  { profiles }: HostParts,
+  { home, lastFailure, sizeBytes, state }: Hosted
+) {
   const { isRunning, whyBroken } = yield* state
   const record = home.record()
   // A restart would not help a replica whose profile cannot be run.
@@ -164,6 +158,7 @@ const listed = Effect.fnUntraced(function* ({ profiles }: HostParts, { home, siz
     spec: record.spec,
     isRunning,
     isBroken: whyBroken !== undefined,
+    problem: isRunning ? undefined : (whyBroken ?? (yield* lastFailure)),
     isOutdated: isRunning && profile !== undefined && profile.version !== record.profileVersion,
     sizeBytes: yield* Effect.orElseSucceed(sizeBytes, () => undefined)
   }

@@ -2,6 +2,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Exit, Fiber, Semaphore } from "effect"
 
+import { errorIn } from "./core/errorIn.ts"
 import {
   afterFailure,
   afterPoll,
@@ -10,8 +11,9 @@ import {
   noFailures,
   type Restarts
 } from "./core/restarts.ts"
-import { boundLog } from "./logFile.ts"
+import { boundLog, logSince, logSize } from "./logFile.ts"
 import { endProcess, isAlive } from "./processes.ts"
+import type { Runnable } from "./profiles.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 
 const pollInterval = "500 millis"
@@ -28,6 +30,7 @@ export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: Re
     /** Runs until it is interrupted. A poll that fails is repeated; `list` fails for the same causes. */
     watch: Effect.forever(Effect.andThen(turn.withPermit(poll), Effect.sleep(pollInterval))),
     state: runner.state,
+    lastFailure: runner.lastFailure,
     start: (role: "learner" | "voter", command: ReadonlyArray<string>) =>
       turn.withPermit(runner.start(role, command)),
     restart: turn.withPermit(runner.restart),
@@ -54,9 +57,26 @@ export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: Re
   }
 })
 
-const makeRunner = ({ engine, profiles }: HostParts, home: ReplicaHome) => {
-  let restarts = noFailures
-  const { group, name } = home.record()
+/** Quotes only what the latest process has written, and hides the values of the flags that it had. */
+const watchExits = (home: ReplicaHome) => {
+  const log = home.pathOf("log")
+  let last: { readonly offset: number; readonly flags: ReadonlyArray<string> } | undefined
+  return {
+    launch: Effect.fnUntraced(function* (profile: Runnable, reason: "join" | "restart") {
+      last = { offset: yield* Effect.orElseSucceed(logSize(log), () => 0), flags: profile.flags }
+      return yield* home.launch(profile, reason)
+    }),
+    describe: Effect.gen(function* () {
+      const { flags = [], offset } = last ?? {}
+      const output = offset === undefined ? "" : yield* Effect.orElseSucceed(logSince(log, offset), () => "")
+      const line = errorIn(output, flags)
+      return line === "" ? `it has exited; see ${log}` : `it has exited, and ${log} says: ${line}`
+    })
+  }
+}
+
+const conditionsOf = (profiles: HostParts["profiles"], home: ReplicaHome) => {
+  const { name } = home.record()
   const isRunning = Effect.suspend(() => isAlive(home.record().process))
   const shouldRun = Effect.map(home.isEnabled, (isEnabled) => isEnabled && !home.record().isFounding)
   const [hasLostData, dataGone] = [lostDataIn(home), dataGoneIn(home)]
@@ -65,8 +85,16 @@ const makeRunner = ({ engine, profiles }: HostParts, home: ReplicaHome) => {
     if (yield* hasLostData) return yield* Effect.fail(`${name} cannot start, because ${dataGone}`)
     return yield* profiles.of(home.record())
   })
+  return { isRunning, shouldRun, hasLostData, runnable }
+}
+
+const makeRunner = ({ engine, profiles }: HostParts, home: ReplicaHome) => {
+  let restarts = noFailures
+  const { group, name } = home.record()
+  const { hasLostData, isRunning, runnable, shouldRun } = conditionsOf(profiles, home)
+  const exits = watchExits(home)
   const launch = Effect.fnUntraced(function* (reason: "join" | "restart") {
-    const result = yield* Effect.result(Effect.flatMap(runnable, (profile) => home.launch(profile, reason)))
+    const result = yield* Effect.result(Effect.flatMap(runnable, (profile) => exits.launch(profile, reason)))
     const now = yield* monotonicMillis
     restarts =
       result._tag === "Success" ? afterStart(restarts, now) : afterFailure(restarts, now, result.failure)
@@ -104,7 +132,13 @@ const makeRunner = ({ engine, profiles }: HostParts, home: ReplicaHome) => {
       restarts = noFailures
       yield* launch("restart")
     }),
-    state: Effect.suspend(() => stateOf(home, restarts))
+    /** Why the last start has failed, also before the replica counts as broken. */
+    lastFailure: Effect.suspend(() =>
+      restarts.failures === 0 || restarts.cause !== undefined
+        ? Effect.succeed(restarts.cause)
+        : exits.describe
+    ),
+    state: Effect.suspend(() => stateOf(home, restarts, exits.describe))
   }
 }
 
@@ -114,11 +148,14 @@ const lostDataIn = (home: ReplicaHome) =>
   Effect.map(home.hasData, (hasData) => !hasData && home.record().hasHeldData)
 
 /** `whyBroken` is set for a replica that cannot run. */
-const stateOf = Effect.fnUntraced(function* (home: ReplicaHome, restarts: Restarts) {
+const stateOf = Effect.fnUntraced(function* (
+  home: ReplicaHome,
+  restarts: Restarts,
+  lastExit: Effect.Effect<string>
+) {
   if (home.record().isFounding) return { isRunning: false, whyBroken: undefined }
   if (yield* isAlive(home.record().process)) return { isRunning: true, whyBroken: undefined }
-  const { cause = `it has exited ${restarts.failures} times; see ${home.pathOf("log")}` } = restarts
-  const failing = restarts.failures >= failuresMax ? cause : undefined
+  const failing = restarts.failures >= failuresMax ? (restarts.cause ?? (yield* lastExit)) : undefined
   // Data that cannot be read must not fail the list of all replicas.
   const whyBroken = yield* Effect.match(lostDataIn(home), {
     onSuccess: (isLost) => (isLost ? dataGoneIn(home) : failing),

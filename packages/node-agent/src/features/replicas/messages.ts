@@ -135,6 +135,7 @@ const NodeReport = Schema.Struct({
       isRunning: Schema.Boolean,
       isStarting: Schema.Boolean,
       isBroken: Flag,
+      problem: Text,
       isOutdated: Flag,
       spec: Schema.optional(Spec),
       settings: Schema.optional(ReplicaSettings),

@@ -28,6 +28,8 @@ export const Overview = Schema.Struct({
       state: Schema.Literals(["up", "unreachable", "dead", "draining", "restarting", "failing"]),
       zone: Text,
       cpu: Schema.optional(Schema.Finite),
+      /** How full the disk of its replicas is, from 0 to 1. */
+      diskUsed: Schema.optional(Schema.Finite),
       /** Its voters. */
       replicas: Schema.Natural,
       leaders: Schema.Natural,

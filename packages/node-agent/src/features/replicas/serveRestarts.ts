@@ -107,7 +107,8 @@ const restartHere = Effect.fnUntraced(function* (
   yield* orFail(Effect.forEach(replicas, restart, { concurrency: restartsAtOnce, discard: true }))
   const exited = (yield* Effect.delay(listed, exitTime)).filter(({ isRunning }) => !isRunning)
   if (exited.length === 0) return named(replicas)
+  const why = exited.find(({ problem }) => problem !== undefined)?.problem ?? "read the replica's log"
   return yield* new ReplicaRestartFailed({
-    detail: `${fewOf(exited.map(({ name }) => name))} exited right after the restart; read the replica's log on ${self}, fix the profile, and run coterie reload`
+    detail: `${fewOf(exited.map(({ name }) => name))} exited right after the restart; on ${self}, ${why}; fix the profile, and run coterie reload`
   })
 })

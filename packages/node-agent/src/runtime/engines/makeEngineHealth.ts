@@ -216,7 +216,8 @@ const makeJudge = (
         muted: mutedCodes,
         retired,
         rearrange: readers.get(name)?.rearrange,
-        ifGone: ifGone(engines.find((engine) => engine.name === name))
+        ifGone: ifGone(engines.find((engine) => engine.name === name)),
+        isHosted: engines.some((engine) => engine.name === name && engine.isHosted())
       })
       return { name, label, reading, diagnosis }
     })

@@ -35,7 +35,7 @@ const mayRepeat = /^coterie (replicas|replace|group show|recover-quorum)\b/
 /** Loads, and the number of writes, differ from run to run. */
 const steady = (text) =>
   text
-    .replaceAll(/ +(\d+%|-)$|^ *\d+ (?=OK)/gm, "")
+    .replaceAll(/( +(\d+%|-))+$|^ *\d+ (?=OK)/gm, "")
     .replaceAll(/ +/g, " ")
     .split("\n")
 

@@ -39,7 +39,8 @@ it.skipIf(!rqlite.available)("restores and grows rqlite with the agent's credent
   const [user, reader] = ["agent", "reader"].map((username) => ({ username, password: "secret" }))
   const users = [
     { ...user, perms: ["all"] },
-    { ...reader, perms: ["ready"] }
+    { ...reader, perms: ["ready", "join", "join-read-only", "remove"] },
+    { ...user, username: "joiner", perms: ["ready", "join", "remove"] }
   ]
   writeFileSync(`${node.folder}/users.json`, JSON.stringify(users))
   const flags = [
@@ -47,6 +48,10 @@ it.skipIf(!rqlite.available)("restores and grows rqlite with the agent's credent
     `-node-ca-cert=${certificate}`,
     ...["http", "node"].flatMap((side) => [`-${side}-cert=${certificate}`, `-${side}-key=${key}`])
   ]
+  await node.boot({ flags, backend: { tls: { ca: certificate } } })
+  assert.match(await failureOf(node.found("anonymous")), /has -auth, so set backend.username/)
+  await node.boot({ flags, backend: { ...user, username: "joiner", tls: { ca: certificate } } })
+  assert.match(await failureOf(node.found("alone")), /give joiner the permission join-read-only in/)
   await node.boot({ flags, backend: { ...reader, tls: { ca: certificate } } })
   assert.match(await failureOf(node.found("refused", backupOf(backup))), /the permission load/)
 

@@ -31,7 +31,8 @@ describe("create", () => {
         "group create acme --replicas 5": /5 replicas need 5 nodes/,
         "group create acme --profile huge":
           /no node can run the profile huge; the nodes have big and default/,
-        "group create acme --profile big": /only n1 can take one/,
+        "group create acme --profile big":
+          /only n1 can take one; n2 and n3: the profile or its program is missing/,
         "group set acme --replicas 3": /there is no group acme/,
         "group delete acme --yes": /there is no group acme/,
         "group endpoints acme": /there is no group acme/
@@ -42,6 +43,27 @@ describe("create", () => {
         assert.notMatch(said, /^0/)
       }
       assert.deepStrictEqual(state.log, [])
+    }).pipe(quickly)
+  )
+
+  it.effect("names a node whose disk is too full", () =>
+    Effect.gen(function* () {
+      const { run, says, state } = yield* emptyPlatform("learner", three)
+      state.faults["n3"] = { disk: async () => ({ totalBytes: 1e9, freeBytes: 7e7 }) }
+      yield* says("replicas", /CPU +DISK\n[^]*n3 .* 93%/)
+      assert.match(yield* run("group create acme"), /n3: the disk is 93% full/)
+    }).pipe(quickly)
+  )
+
+  it.effect("says at every agent why a replica cannot run, and how to rebuild it", () =>
+    Effect.gen(function* () {
+      const { replicas, run, says } = yield* withAcme("voter")
+      const replica = replicas.find(({ node }) => node === "n3")
+      Object.assign(replica, { isRunning: false, isBroken: true, problem: "its data is gone" })
+      const finding = /n3\S* of group acme cannot run on n3: its data is gone/
+      yield* says("status", finding)
+      for (const at of three) assert.match(yield* run("status", at), finding)
+      yield* says("why replicas acme", /is not running: its data is gone/)
     }).pipe(quickly)
   )
 

@@ -1,6 +1,6 @@
 /** How the built-in host runs rqlite. */
 import { createReadStream } from "node:fs"
-import { stat } from "node:fs/promises"
+import { readFile, stat } from "node:fs/promises"
 import { join } from "node:path"
 import { buffer } from "node:stream/consumers"
 
@@ -16,9 +16,10 @@ import type {
   Start
 } from "../../../runtime/engines/EngineHosting.ts"
 import { type Access, askReplica, awaitResponse } from "../../askReplica.ts"
-import { entriesOf, isSet, listenerFor, without } from "../../replicaFlags.ts"
+import { entriesOf, isSet, listenerFor, valueOf, without } from "../../replicaFlags.ts"
 import type { RqliteConfig } from "../config.ts"
 import { backupProblem, damageProblem, headerBytes } from "./core/backupProblem.ts"
+import { usersProblem } from "./usersProblem.ts"
 
 export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineProcesses => ({
   program: "rqlited",
@@ -64,6 +65,8 @@ const foreignKeysWarning =
 
 const found = Effect.fnUntraced(function* (founding: Founding, data: FoundingData, access: Access) {
   const { dataDirectory, flags, name, peerAddress, url } = founding.replica
+  // A recovery is of use even if the group cannot grow yet.
+  if (data._tag !== "survivor") yield* checkUsers(flags, access)
   if (data._tag === "backup") yield* checkBackup(data.file)
   if (data._tag === "survivor") {
     yield* data.copy(dataDirectory)
@@ -79,6 +82,15 @@ const checkBackup = Effect.fnUntraced(function* (file: string) {
   const problem = yield* attempt("read the backup", async () =>
     backupProblem(await buffer(createReadStream(file, { end: headerBytes - 1 })), (await stat(file)).size)
   )
+  if (problem !== undefined) return yield* Effect.fail(problem)
+})
+
+/** With `-join-as`, the operator has chosen a user of their own for the joins. */
+const checkUsers = Effect.fnUntraced(function* (flags: ReadonlyArray<string>, { engine, key }: Access) {
+  const file = valueOf(flags, "auth")
+  if (file === undefined || isSet(flags, "join-as")) return
+  const text = yield* Effect.promise(() => readFile(file, "utf8").catch(() => ""))
+  const problem = usersProblem(text, engine.username, key)
   if (problem !== undefined) return yield* Effect.fail(problem)
 })
 

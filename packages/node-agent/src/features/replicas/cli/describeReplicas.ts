@@ -13,13 +13,14 @@ const rowsMax = 30
 
 /** The nodes, the groups with those that need attention first, and the moves. */
 export const describeReplicas = (overview: Overview, paint: Paint): ReadonlyArray<string> => {
-  const nodes = overview.nodes.map(({ cpu, leaders, node, replicas, state, zone = none }) => [
+  const hasDisks = overview.nodes.some(({ diskUsed }) => diskUsed !== undefined)
+  const nodes = overview.nodes.map(({ cpu, diskUsed, leaders, node, replicas, state, zone = none }) => [
     node,
     state === "up" ? state : paint.bad(state),
     zone,
     String(replicas),
     String(leaders),
-    cpu === undefined ? none : `${Math.round(cpu * 100)}%`
+    ...(hasDisks ? [cpu, diskUsed] : [cpu]).map(percent)
   ])
   const groups = overview.groups
     .toSorted((one, other) => Number(one.state === "ok") - Number(other.state === "ok"))
@@ -30,13 +31,21 @@ export const describeReplicas = (overview: Overview, paint: Paint): ReadonlyArra
       problem
     ])
   return [
-    ...tableLines(["NODE", "STATE", "ZONE", "REPLICAS", "LEADERS", "CPU"].map(paint.strong), nodes),
+    ...tableLines(
+      ["NODE", "STATE", "ZONE", "REPLICAS", "LEADERS", "CPU", ...(hasDisks ? ["DISK"] : [])].map(
+        paint.strong
+      ),
+      nodes
+    ),
     "",
     ...shortTable(["GROUP", "STATE", "REPLICAS", ""], groups, paint),
     "",
     ...describeMoves(overview, paint)
   ]
 }
+
+const percent = (share: number | undefined): string =>
+  share === undefined ? none : `${Math.round(share * 100)}%`
 
 const describeReplica = ({
   isUp,

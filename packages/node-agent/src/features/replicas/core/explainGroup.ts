@@ -27,6 +27,9 @@ export const explainGroup = (group: GroupPicture, round: Round): ReadonlyArray<s
       : `it should have ${plural(wanted, "voter")}, and ${workingVoters(group)} respond`,
     ...(outage === undefined ? [] : [outage]),
     ...voters.filter(({ isUp }) => !isUp).map((voter) => explainSilence(voter, group, round)),
+    ...group.replicas.flatMap((one) =>
+      one.isRunning || one.problem === undefined ? [] : `${one.name} is not running: ${one.problem}`
+    ),
     ...members.flatMap((one) =>
       one.node === undefined ? `${one.name} is named after no node, so it is never changed` : []
     ),
@@ -74,7 +77,8 @@ const asReported = (name: string, { replicas }: GroupPicture, { nodes }: Round["
   if (node === undefined) return `${name} is named after no node, so nothing is known about it`
   if (!responds(nodes.get(node))) return `the agent beside ${name} does not respond`
   if (replica === undefined) return `the host of ${node} no longer lists ${name}`
-  if (!replica.isRunning) return `${name} is not running`
+  if (!replica.isRunning)
+    return `${name} is not running${replica.problem === undefined ? "" : `: ${replica.problem}`}`
   if (replica.view === undefined) return `${name} is running, and does not respond`
   return `${name} responds, and ${replica.follows === undefined ? "has no leader" : `follows ${replica.follows}`}`
 }

@@ -1,12 +1,12 @@
 /** For `coterie why replicas`: why nodes were passed over, and what distance costs a group. */
 import { fewOf } from "@coterie/election/rules"
 
-import { sayDisk, takeUpToPercent } from "./diskRoom.ts"
+import { roomOf, sayDisk, takeUpToPercent } from "./diskRoom.ts"
 import type { GroupPicture } from "./picture.ts"
 import { nodesOf, type Picture, type ReplicaPlan } from "./planning.ts"
 import { fastestQuorum, slowdown, unmeasuredLinks } from "./quorumTime.ts"
 import type { NodePicture } from "./Sources.ts"
-import { makeJudge, type Objection, openMoves, penaltyOf, takesReplicas } from "./targets.ts"
+import { makeJudge, type Objection, openMoves, penaltyOf, runsProfile, takesReplicas } from "./targets.ts"
 
 /** At most this many reasons are given. */
 const reasonsMax = 8
@@ -48,6 +48,24 @@ export const explainTargets = (
   ]
 }
 
+/** For each node that cannot take a replica of a new group, why it cannot. */
+export const whyUnable = (profile: string, { nodes }: Pick<Picture, "nodes">): ReadonlyArray<string> => {
+  const room = roomOf(nodes, [])
+  const reasonAgainst = (node: NodePicture): string | undefined => {
+    if (!takesReplicas(node)) return sayState(node)
+    if (!runsProfile(node, profile)) return "the profile or its program is missing"
+    return node.disk !== undefined && (room.get(node.id) ?? 0) < 0
+      ? `the disk is ${sayDisk(node.disk)}`
+      : undefined
+  }
+  const present = [...nodes.values()].filter(({ isListed }) => isListed)
+  return [...Map.groupBy(present, reasonAgainst)]
+    .flatMap(([reason, same]) =>
+      reason === undefined ? [] : `${fewOf(same.map(({ id }) => id))}: ${reason}`
+    )
+    .slice(0, reasonsMax)
+}
+
 const sayState = ({ hasTurn, isDrained, isStopping, problem, state }: NodePicture): string => {
   if (hasTurn || isStopping) return hasTurn ? "restarting" : "stopping"
   if (isDrained) return "drained"
@@ -76,7 +94,7 @@ const sayObjection = (
 }
 
 const sayBytes = (bytes: number): string =>
-  bytes >= 2 ** 30 ? `${(bytes / 2 ** 30).toFixed(1)} GiB` : `${Math.round(bytes / 2 ** 20)} MiB`
+  bytes >= 2 ** 30 ? `${(bytes / 2 ** 30).toFixed(1)} GiB` : `${Math.ceil(bytes / 2 ** 20)} MiB`
 
 const sayShedding = (
   { group }: GroupPicture,

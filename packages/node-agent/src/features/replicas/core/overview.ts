@@ -41,7 +41,9 @@ export const overviewOf = (round: Round): Overview => {
     const leaders = roles.filter((role) => role === "leader").length
     const replicas = leaders + roles.filter((role) => role === "voter").length
     const state = node === undefined ? ("dead" as const) : stateOf(node)
-    return { node: id, state, zone: node?.zone, cpu: node?.cpu, replicas, leaders, problem: node?.problem }
+    const { cpu, disk, problem, zone } = node ?? {}
+    const diskUsed = disk && 1 - disk.freeBytes / disk.totalBytes
+    return { node: id, state, zone, cpu, diskUsed, replicas, leaders, problem }
   })
   return {
     coordinator,

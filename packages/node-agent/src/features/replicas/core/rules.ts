@@ -2,6 +2,7 @@
 import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
 import { about, agentDown } from "../../../runtime/status/core/rules.ts"
+import { cannotRun } from "./cannotRunRule.ts"
 import { groupsThat, hasLasted } from "./findings.ts"
 import { identityRules } from "./identityRules.ts"
 import { listRules } from "./listRules.ts"
@@ -138,11 +139,12 @@ const stranded = rule({
   level: "problem",
   detect: groupsThat(({ group }, { plan }) => plan.stranded.has(group)),
   summary: ({ named }) => `no node can take a new replica of ${named}`,
-  remedy: "add a node, or undrain one",
+  remedy: ({ first }) =>
+    `add a node, or see coterie why replicas ${first.group} for what rules the others out`,
   page: {
     meaning: "A group needs a new replica, and keeps the voters that it has.",
-    seen: "Every node that has no replica of the group is dead, drained, restarting or failing.",
-    remedy: "Add a node, or undrain one."
+    seen: "Every node that has no replica of the group is dead, drained, restarting or failing, lacks its profile, or has no room on its disk.",
+    remedy: "Add a node, or fix the cause that `coterie why replicas` names."
   }
 })
 
@@ -232,6 +234,7 @@ const foreignMember = rule({
 
 export const replicasRules: ReadonlyArray<Rule<Round>> = [
   hostFailing,
+  cannotRun,
   notListed,
   wantedFailing,
   unavailable,

@@ -10,6 +10,7 @@ import { isValidCount } from "../coordinator/followWanted.ts"
 import type { Look } from "../coordinator/keepRecords.ts"
 import { lookAt } from "../coordinator/takeStep.ts"
 import type { GroupTools, Term } from "../coordinator/Term.ts"
+import { whyUnable } from "../core/explainTargets.ts"
 import { awaitedBy, holdersOf, isBeingFounded, nameHeldBy } from "../core/followListing.ts"
 import { newIdentity } from "../core/identity.ts"
 import { isGroupName, union, withDeletion } from "../core/listing.ts"
@@ -66,13 +67,14 @@ const enoughNodes = Effect.fnUntraced(function* (replicas: number, profile: stri
   const profiles = union(...all.map((node) => node.profiles ?? []))
   if (!profiles.includes(profile))
     return yield* refuse(
-      `no node can run the profile ${profile}; ${profiles.length > 0 ? `the nodes have ${listed(profiles)}` : "check replicas.profiles, and that its program is installed"}`
+      `no node can run the profile ${profile}; ${profiles.length > 0 ? `the nodes have ${listed(profiles)}; ` : ""}check replicas.profiles, and that its program is installed`
     )
   const able = all.filter((node) => takesReplicas(node) && runsProfile(node, profile)).map(({ id }) => id)
   if (able.length >= replicas) return able
   const which = able.length === 0 ? "none" : `only ${listed(able)}`
+  const reasons = whyUnable(profile, { nodes })
   return yield* refuse(
-    `${replicas} replicas need ${replicas} nodes with the profile ${profile}, and ${which} can take one; add a node, or undrain one`
+    `${replicas} replicas need ${replicas} nodes with the profile ${profile}, and ${which} can take one; ${reasons.length === 0 ? "add a node" : reasons.join("; ")}`
   )
 })
 
@@ -117,7 +119,9 @@ export const createGroup = Effect.fnUntraced(function* (
   }
   const { node, order } = founded
   if (backupAt === undefined) yield* list.launch(node, order, tools)
-  yield* announce(`${group}: ${by} created it${backupAt === undefined ? "" : " from a backup"} on ${node}`)
+  yield* announce(
+    `${group}: ${by} ${backupAt === undefined ? "created it" : "began to restore it from a backup"} on ${node}`
+  )
   const sentences = [`group ${group} begins on ${node}, with the id ${order.spec.id}`]
   return { group, id, isDone: true, sentences, order: backupAt === undefined ? undefined : order }
 })
@@ -172,7 +176,7 @@ const firstNode = Effect.fnUntraced(function* (request: CreateRequest, look: Loo
       `${backupAt} cannot take a replica of the profile ${profile}; send the backup to the agent of ${listed(able.slice(0, 3), "or")}`
     )
   const places = yield* Effect.mapError(term.tools.placer.anew(group, { replicas, profile }, term), (error) =>
-    refuse(error.message)
+    refuse([error.message, ...whyUnable(profile, look.sources)].join("; "))
   )
   // A node on which the last attempt has failed is then not chosen every time.
   return backupAt ?? places[yield* Random.nextIntBetween(0, places.length - 1)]?.node ?? ""

@@ -28,6 +28,7 @@ const Listed = Schema.Array(
     ...replicaFields,
     isRunning: Schema.Boolean,
     isBroken: Schema.optional(Schema.Boolean),
+    problem: Schema.optional(Schema.String),
     isOutdated: Schema.optional(Schema.Boolean),
     spec: Schema.optional(Spec),
     load: Schema.optional(Load),

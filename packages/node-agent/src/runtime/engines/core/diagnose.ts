@@ -2,6 +2,7 @@
 import type { EngineReading, Finding } from "@coterie/election"
 import { applyRules, resolve, type ResolveOptions } from "@coterie/election/rules"
 
+import { withGroupRecovery } from "./hostedRemedies.ts"
 import { titleOf } from "./leadership.ts"
 import { unreadableRule } from "./rules/reading.ts"
 import { type RemedyOptions, sharedFacts } from "./sharedFacts.ts"
@@ -35,10 +36,11 @@ export const mutable = (codes: ReadonlyArray<string>): ReadonlyArray<string> =>
 export const diagnose = (reading: EngineReading, options: DiagnoseOptions = {}): EngineDiagnosis => {
   const accepted = mutable(options.muted ?? [])
   const facts = sharedFacts(reading, options, accepted)
-  const { findings, muted } = resolve(
-    [...applyRules(firstRules, facts), ...reading.findings, ...applyRules(lastRules, facts)],
-    { ...options, muted: accepted }
-  )
+  const all = [...applyRules(firstRules, facts), ...reading.findings, ...applyRules(lastRules, facts)]
+  const { findings, muted } = resolve(options.isHosted === true ? withGroupRecovery(all, reading) : all, {
+    ...options,
+    muted: accepted
+  })
   return {
     verdict: findings.every(({ level }) => level === "note") ? "ok" : "degraded",
     findings,

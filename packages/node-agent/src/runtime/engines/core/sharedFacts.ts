@@ -15,6 +15,8 @@ export interface RemedyOptions {
   readonly rearrange?: Rearrange | undefined
   /** What to do about a member that is gone for good, where the engine names no command. */
   readonly ifGone?: ((member: string) => string | undefined) | undefined
+  /** The members are replicas of a platform: hosts start them, and `coterie group` recovers them. */
+  readonly isHosted?: boolean | undefined
   /** The nodes that are being decommissioned, or have been, by the names that operators gave. */
   readonly retired?: ReadonlyArray<string> | undefined
 }

@@ -3,6 +3,7 @@ import type { EngineMember, Finding, MemberSilence, ReplicaGroup, SilenceCause }
 import { rule } from "@coterie/election/rules"
 
 import { namesOf } from "../agentsBeside.ts"
+import { hostedStart } from "../hostedRemedies.ts"
 import type { SharedFacts } from "../sharedFacts.ts"
 import { groupNames, survives, takesPart, votersOf } from "../survival.ts"
 
@@ -94,6 +95,8 @@ export const silent = rule({
     const node = facts.retired?.find((name) => namesOf(member).includes(name))
     if (node !== undefined)
       return `it is being decommissioned, so leave it down; coterie decommission ${node} --dead takes it out`
+    if (facts.isHosted === true && cause === "refused" && member.isReachedByPeers !== true)
+      return hostedStart(member.name, facts.reading)
     const { remedy } = explanations[cause](member)
     const wayOut = wayOutOf(facts, member, cause)
     return (
