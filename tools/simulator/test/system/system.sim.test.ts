@@ -59,6 +59,13 @@ describe("the real code in the simulator", () => {
     }
   )
 
+  // A learner is removed while its agent is away, and still lists the only voter of the new group.
+  it("keeps its promises with a learner that misses its group's growth", async ({ skip }) => {
+    skip(!isLong, "it runs only with COTERIE_LONG=1")
+    const run: SystemRun = { workload: "tenants", seed: 417_552_009, stopAt: 1118 }
+    assert.deepStrictEqual((await runSystem(run)).violations, [])
+  })
+
   it("keeps its promises with fresh seeds", async () => {
     const seconds = 3
     // A few slow runs would use up this time. The nightly search has them.

@@ -40,7 +40,7 @@ export const contradictionOf = (replica: ReportedReplica, identity: Identity): s
 const missedItsRemoval = (replica: ReportedReplica, identity: Identity): boolean =>
   identity.removed.some(({ name }) => name === replica.name) &&
   replica.follows === undefined &&
-  mayHaveHad(identity, votersKnownTo(replica) ?? [])
+  mayHaveHad(identity, votersKnownTo(replica) ?? [], replica.name)
 
 /** For a group that has no identity yet. Of two clusters that contradict each other, the smaller one or the one without a leader is in doubt. */
 export const rivalryOf = (

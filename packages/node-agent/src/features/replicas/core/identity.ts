@@ -29,9 +29,12 @@ export const keepsMajority = (before: Names, after: Names): boolean =>
 export const agree = (one: Names, other: Names): boolean =>
   keepsMajority(one, other) && keepsMajority(other, one)
 
-/** Whether the chain may once have had these voters. An emptied or recovered replica lists fewer than three, or others. */
-export const mayHaveHad = ({ members, removed }: Identity, voters: Names): boolean =>
-  voters.length >= 3 &&
+/**
+ * Whether the chain may once have had the voters that this replica lists. An emptied or recovered replica lists others, or itself among fewer
+ * than three. A learner of a growing group lists fewer too, but not itself.
+ */
+export const mayHaveHad = ({ members, removed }: Identity, voters: Names, replica: string): boolean =>
+  (voters.length >= 3 || (voters.length > 0 && !voters.includes(replica))) &&
   voters.every((name) => members.includes(name) || removed.some((one) => one.name === name))
 
 export const areSame = (one: Names, other: Names): boolean =>

@@ -17,8 +17,10 @@ export const afterView = (before: ReplicaRecord, view: LocalView): ReplicaRecord
 }
 
 /** The chain may move on before a new replica first responds, so that its first list is already old. */
-const expectedAtFirst = ({ identity, joined }: ReplicaRecord, { leader, voters }: LocalView) =>
-  joined === undefined || identity === undefined || (leader === undefined && mayHaveHad(identity, voters))
+const expectedAtFirst = ({ identity, joined, name }: ReplicaRecord, { leader, voters }: LocalView) =>
+  joined === undefined ||
+  identity === undefined ||
+  (leader === undefined && mayHaveHad(identity, voters, name))
     ? undefined
     : identity.voters
 
