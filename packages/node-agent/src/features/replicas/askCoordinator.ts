@@ -2,7 +2,7 @@
 import { askLeader, Finding, NoLeader } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
 import { type Membership, monotonicMillis, PeerCall, PeerCalls } from "@coterie/membership"
-import { Effect, Schema } from "effect"
+import { Effect, Schedule, Schema } from "effect"
 
 import { LeaderUnavailable, leaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
@@ -96,14 +96,14 @@ export const askCoordinator = Effect.fnUntraced(function* (
       ? Effect.fail(new LeaderUnavailable({ detail: state }))
       : Effect.succeed({ ...state, now })
   })
-  const isTransient = Schema.is(LeaderUnavailable)
   const serve = Effect.fnUntraced(function* <Request, Reply, Failure>(
     call: PeerCall<Request, Reply, Failure | LeaderUnavailable>,
     respond: (round: Term, request: Request) => Effect.Effect<Reply, NoInfer<Failure> | LeaderUnavailable>
   ) {
     const here = (request: Request) => Effect.flatMap(round, (last) => respond(last, request))
     yield* call.serve(calls, here)
-    const ask = election && askLeader(call, { election, calls, here, patience: "1 second", isTransient })
+    const ask =
+      election && (changes.has(call) ? askAcrossFailover : askBriefly)(call, { election, calls, here })
     return (request: Request): Effect.Effect<Reply, Failure | LeaderUnavailable> =>
       ask === undefined
         ? here(request)
@@ -143,7 +143,37 @@ export const askCoordinator = Effect.fnUntraced(function* (
   }
 })
 
+const changes = new Set<object>([settleCall, createCall, resizeCall, deleteCall])
+
 const isNoLeader = Schema.is(NoLeader)
+const isTransient = Schema.is(LeaderUnavailable)
+
+const askBriefly = <Request, Reply, Failure>(
+  call: PeerCall<Request, Reply, Failure | LeaderUnavailable>,
+  options: Parameters<typeof askLeader<Request, Reply, Failure | LeaderUnavailable>>[1]
+) => askLeader(call, { ...options, patience: "1 second", isTransient })
+
+/** A lost coordinator never responds. Instead of waiting for its long timeout, a change goes to the next one, which needs some seconds to start. */
+const askAcrossFailover: typeof askBriefly = (peerCall, options) => {
+  const replaced = new LeaderUnavailable({ detail: "the coordinator has changed" })
+  const successorOf = (peer: string) =>
+    Effect.repeat(options.election.leadership, {
+      until: ({ leader = peer }) => leader !== peer,
+      schedule: Schedule.spaced("500 millis")
+    })
+  const call: typeof peerCall.call = (calls, peer, ...rest) =>
+    Effect.raceFirst(
+      peerCall.call(calls, peer, ...rest),
+      Effect.andThen(successorOf(peer), Effect.fail(replaced))
+    )
+  const first = askLeader(
+    { ...peerCall, call },
+    { ...options, patience: "1 second", isTransient: (error) => error !== replaced && isTransient(error) }
+  )
+  const again = askLeader(peerCall, { ...options, patience: "15 seconds", isTransient })
+  return (request) =>
+    first(request).pipe(Effect.catch((error) => (error === replaced ? again(request) : Effect.fail(error))))
+}
 
 const summaryOf = (round: Round): typeof ReplicasSummary.Type => {
   const { picture, plan, policy } = round

@@ -2,7 +2,7 @@
 import { writeFileSync } from "node:fs"
 
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Duration, Effect } from "effect"
 
 import { oneGroup, quickly, three, until } from "./fleet.ts"
 import { emptyPlatform, urls, withAcme } from "./listedFleet.ts"
@@ -233,5 +233,18 @@ it.effect("a rebuilt voter that breaks too is not rebuilt again", () =>
     yield* says("status", /a rebuilt voter of group acme has broken too/)
     yield* Effect.sleep("40 seconds")
     assert.lengthOf(state.log, steps)
+  }).pipe(quickly)
+)
+
+it.effect("a command that was sent to a lost coordinator goes on with the next one", () =>
+  Effect.gen(function* () {
+    const { cutOff, request, run, says } = yield* emptyPlatform("learner", three, {}, three)
+    yield* says("group create acme", /is whole/)
+    const { coordinator } = yield* request("/v1/replicas")
+    const at = three.find((id) => id !== coordinator)
+    cutOff(coordinator)
+    const [time, said] = yield* Effect.timed(run("group set acme --replicas 3 --detach", at))
+    assert.match(said, /^0: /)
+    assert.isBelow(Duration.toSeconds(time), 30)
   }).pipe(quickly)
 )

@@ -7,9 +7,10 @@ import { makeFleet, three, until } from "./fleet.ts"
 export const emptyPlatform = Effect.fnUntraced(function* (
   joinsAs: "learner" | "voter",
   nodes: string[],
-  profiles: Record<string, string[]> = {}
+  profiles: Record<string, string[]> = {},
+  voters = ["n1"]
 ) {
-  const fleet = yield* makeFleet(joinsAs)
+  const fleet = yield* makeFleet(joinsAs, {}, true, voters)
   fleet.state.profiles = profiles
   yield* fleet.start(...nodes)
   yield* fleet.says("status", new RegExp(`0 groups on ${nodes.length} nodes`))
