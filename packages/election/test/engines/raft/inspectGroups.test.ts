@@ -82,7 +82,7 @@ it.effect("a healthy group is asked again only when its reading is too old, and 
     }
     const clusters = { a: counted("a"), b: counted("b"), sick: counted("sick", true) }
     const first = yield* inspect(clusters)
-    const askedAfter = Effect.fnUntraced(function* (seconds, options) {
+    const askedAfter = Effect.fnUntraced(function* (seconds: number, options?: object) {
       asked.length = 0
       yield* TestClock.adjust(Duration.seconds(seconds))
       assert.deepStrictEqual(yield* inspect(clusters, undefined, options), first)

@@ -5,7 +5,7 @@ import { applyRules } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import { isWildcard } from "@coterie/membership/hostPort"
 import { type Replica, ReplicaHost } from "@coterie/rebalancer"
-import { Effect, FiberSet, Layer } from "effect"
+import { Cause, Effect, FiberSet, Layer } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { ownAddress } from "../../config/ownAddress.ts"
@@ -47,7 +47,7 @@ export const hostLayer = (config: HostConfig) =>
       )
       const runPromise = yield* FiberSet.makeRuntimePromise()
       return replicaHost(parts, replicas, (call) =>
-        runPromise(Effect.mapError(call, (why) => new Error(why)))
+        runPromise(Effect.mapError(call, (why) => new Cause.UnknownError(undefined, why)))
       )
     })
   )

@@ -117,7 +117,7 @@ it.effect("an outage is shown for its group, also if the name has a colon", () =
 it.effect("a node in its turn counts as stopped also while the agents have no leader", () =>
   Effect.gen(function* () {
     const { cutOff, giveTurn, mayStop } = yield* twoGroups
-    yield* giveTurn("n3")
+    yield* Effect.asVoid(giveTurn("n3"))
     yield* Effect.sleep("3 seconds")
     cutOff("n1")
     yield* Effect.sleep("20 seconds")

@@ -174,7 +174,7 @@ it.effect("stops at the node whose turn is next, and not at the first that is le
         run.request = { ...run.request, done: ["n0"] }
         return Effect.fail(new CliFailure({ code: exitCode.refused, detail: "refused" }))
       })
-    assert.include((yield* Effect.flip(takeSteps(run))).detail, "stopped at n2; go on")
+    assert.include((yield* Effect.flip(takeSteps<never>(run))).detail, "stopped at n2; go on")
   }).pipe(withVirtualTime)
 )
 
