@@ -51,7 +51,8 @@ describe("the real code in the simulator", () => {
   // The first catches the mistake `ahead-voter` on rqlite. The second catches `no-continuity` and `deletion-without-proof` on etcd.
   // In the third, the next coordinator does not hear the nodes that have a group's first id.
   // In the fourth, a learner first responds after two of its voters have been replaced.
-  it.for([62, 64, 307_480_049, 851_233_030])(
+  // In the fifth, an operator recovers from a replica that is named as its node, beside a newer one.
+  it.for([62, 64, 307_480_049, 851_233_030, 903_114_199])(
     "keeps its promises with the seed %i of replicas",
     async (seed, { skip }) => {
       skip(!isLong, "it runs only with COTERIE_LONG=1")

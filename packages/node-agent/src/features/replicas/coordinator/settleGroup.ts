@@ -103,10 +103,15 @@ const inspectionWithout = (name: string, look: Look): StepRequest => {
   return { group, facts: { ...facts, distrusted: [...(facts.distrusted ?? []), name] }, inspects: true }
 }
 
+/** A replica may be named as its node. A finding then gives that name, which must not choose the replica's successor on the same node. */
+const namesReplica = (name: string, { kept }: GroupPicture): boolean => kept.has(name)
+
 const recover = Effect.fnUntraced(function* (from: string, look: Look, tools: GroupTools) {
   const { picture, sources } = look
   const { doubts, group, identity, latestIdentity, replicas } = picture
-  const named = replicas.filter(({ name, node }) => from === name || from === node)
+  const named = replicas.filter(
+    ({ name, node }) => from === name || (from === node && !namesReplica(from, picture))
+  )
   const node = named[0]?.node
   if (node === undefined)
     return yield* refuse(`no responding node reports a replica of group ${group} on ${from}`)
@@ -190,14 +195,13 @@ const discard = Effect.fnUntraced(function* (node: string, look: Look, tools: Gr
 
 /** A dead node reports nothing, so its member is known only from the identity. */
 const replicaOn = Effect.fnUntraced(function* (wanted: string, { picture, sources }: Look) {
-  const { group, identity, kept, replicas } = picture
+  const { group, identity, replicas } = picture
   const members = (identity?.members ?? []).map((name) => ({ name, node: nodeOfMember(name, sources.nodes) }))
   const all = [...replicas, ...members].filter(({ node }) => node !== undefined)
   const names = [
     ...new Set(all.filter(({ name, node }) => wanted === node || wanted === name).map(({ name }) => name))
   ]
-  // A finding names the node for a replica that is named as its node, so that one must not be mistaken for its successor.
-  const [name, ...more] = names.includes(wanted) && kept.has(wanted) ? [wanted] : names
+  const [name, ...more] = names.includes(wanted) && namesReplica(wanted, picture) ? [wanted] : names
   if (name === undefined) return yield* refuse(`no replica of group ${group} is known on ${wanted}`)
   if (more.length > 0)
     return yield* refuse(
