@@ -278,6 +278,7 @@ describe("everything else", () => {
           "/v1/members/{id}/decommission",
           "/v1/members/{id}/decommission/cancel",
           "/v1/decommissions",
+          "/v1/quorum/recover",
           "/v1/restart",
           "/v1/restart/hand-over",
           "/v1/restart/nodes",

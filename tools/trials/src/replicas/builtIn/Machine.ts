@@ -83,8 +83,8 @@ export class Machine {
   async start(hasStarted: (url: string) => Promise<unknown>): Promise<void> {
     this.#power.start()
     // It looks from outside, because a process that entered too early would become process 1, and its exit would end the machine.
-    const hasBooted = () =>
-      fs.existsSync(`/proc/${this.#power.pid}/root/run/booted`) ? undefined : `${this.id} has not booted`
+    const root = `/proc/${this.#power.pid}/root`
+    const hasBooted = () => (fs.existsSync(`${root}/run/booted`) ? undefined : `${this.id} has not booted`)
     await pollUntil(hasBooted, { timeoutMillis: 30_000 })
     // The agent ends with nsenter, which is the process that the trial can kill.
     const words = [

@@ -1,5 +1,5 @@
-import type { DeletedIds } from "../list/Listing.ts"
 /** Decides from the nodes' reports alone where a group's clients may go. */
+import type { DeletedIds } from "../list/Listing.ts"
 import type { Identity } from "../messages.ts"
 import type { ReportedReplica } from "./doubts.ts"
 import { isLater } from "./identity.ts"

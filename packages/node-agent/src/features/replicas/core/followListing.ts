@@ -1,5 +1,5 @@
-import type { Deletion, ListedGroup, Listing } from "../list/Listing.ts"
 /** The list follows the nodes' reports: a group becomes ready, a deletion ends, and a group that the list has lost returns to it. */
+import type { Deletion, ListedGroup, Listing } from "../list/Listing.ts"
 import { deletedIdsOf, isDeleted, union, withId } from "./listing.ts"
 import type { GroupPicture } from "./picture.ts"
 import { type Holding, nodeOfMember, type NodePicture, type Sources } from "./Sources.ts"

@@ -37,7 +37,7 @@ export const diagnose = (reading: EngineReading, options: DiagnoseOptions = {}):
   const accepted = mutable(options.muted ?? [])
   const facts = sharedFacts(reading, options, accepted)
   const all = [...applyRules(firstRules, facts), ...reading.findings, ...applyRules(lastRules, facts)]
-  const { findings, muted } = resolve(options.isHosted === true ? withGroupRecovery(all, reading) : all, {
+  const { findings, muted } = resolve(options.isHosted === true ? all.map(withGroupRecovery) : all, {
     ...options,
     muted: accepted
   })

@@ -15,16 +15,11 @@ export const hostedStart = (name: string, { groups }: EngineReading): string => 
     : `${start}, or rebuild it with ${shellLine(["coterie", "group", "discard", driverIdOf(group), name])}`
 }
 
-/** A group's `recovery` ends with the engine's steps for a forced recovery, and the engine's other findings quote the same steps. */
-export const withGroupRecovery = (
-  findings: ReadonlyArray<Finding>,
-  { groups }: EngineReading
-): ReadonlyArray<Finding> => {
-  const steps = /gone for good, (.+)$/.exec(groups[0]?.recovery ?? "")?.[1]
-  if (steps === undefined) return findings
-  return findings.map((finding) =>
-    finding.remedy?.includes(steps) === true
-      ? { ...finding, remedy: finding.remedy.replace(steps, "run coterie group recover GROUP") }
-      : finding
-  )
-}
+/** The remedies of these findings end with the engine's steps for a forced recovery. */
+const lostQuorum = /^group\.no(Quorum|Copy)$|\.isolated$/
+
+const groupRecovery =
+  "start the machines and agents of the missing voters, and check the network to them; only if they are gone for good, run coterie group recover GROUP"
+
+export const withGroupRecovery = (finding: Finding): Finding =>
+  lostQuorum.test(finding.code) ? { ...finding, remedy: groupRecovery } : finding

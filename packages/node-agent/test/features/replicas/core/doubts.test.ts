@@ -21,6 +21,10 @@ it("a removed replica that was away when its group got an id is merely old", () 
   assert.isUndefined(doubtAbout(["n1", "n2", "n3"]))
 })
 
+it("a removed learner that still lists the first voter of its group is merely old", () => {
+  assert.isUndefined(doubtAbout(["n1"]))
+})
+
 it("such a replica is in doubt if it has a leader, or lists voters that its group never had together", () => {
   assert.isDefined(doubtAbout(["n1", "n2", "n3"], "n3"))
   assert.isDefined(doubtAbout(["n3"]))
@@ -28,10 +32,11 @@ it("such a replica is in doubt if it has a leader, or lists voters that its grou
 })
 
 const jumpsAtFirst = (voters, leader?) =>
-  afterView({ identity, joined: { id: "1" } }, { voters, leader }).hasJumped
+  afterView({ name: "n3", identity, joined: { id: "1" } }, { voters, leader }).hasJumped
 
 it("a new replica whose first list of voters is old has not jumped", () => {
   assert.isUndefined(jumpsAtFirst(["n1", "n2", "n3"]))
   assert.isTrue(jumpsAtFirst(["n1", "n2", "n3"], "n3"))
   assert.isTrue(jumpsAtFirst(["n3"]))
+  assert.isUndefined(jumpsAtFirst(["n1"]))
 })
