@@ -237,6 +237,7 @@ describe.skipIf(!canRun)("the single executable, in a read-only root without Nod
     const flags: Readonly<Record<string, string>> = {
       "config check": "-c /data/n2.yaml",
       "config show": "-c /data/n2.yaml",
+      "group set": "--replicas 3",
       jobs: "--store sqlite:/data/jobs.db",
       join: "--folder /data/joined",
       replace: "--with 2",
