@@ -17,6 +17,6 @@ it.each(["etcd", "rqlite"])("a hosted %s is neither started nor recovered by han
   const byHand = /peers\.json|--force-new-cluster|if it exits, read its log/
   assert.match(remedies(false), byHand)
   assert.notMatch(remedies(true), byHand)
-  assert.include(remedies(true), "only if they are gone for good, run coterie group recover GROUP")
+  assert.include(remedies(true), "only if they are gone for good, run coterie group recover default")
   assert.match(remedies(true), /or rebuild it with coterie group discard default \w/)
 })

@@ -37,10 +37,8 @@ export const diagnose = (reading: EngineReading, options: DiagnoseOptions = {}):
   const accepted = mutable(options.muted ?? [])
   const facts = sharedFacts(reading, options, accepted)
   const all = [...applyRules(firstRules, facts), ...reading.findings, ...applyRules(lastRules, facts)]
-  const { findings, muted } = resolve(options.isHosted === true ? all.map(withGroupRecovery) : all, {
-    ...options,
-    muted: accepted
-  })
+  const found = options.isHosted === true ? all.map((finding) => withGroupRecovery(finding, reading)) : all
+  const { findings, muted } = resolve(found, { ...options, muted: accepted })
   return {
     verdict: findings.every(({ level }) => level === "note") ? "ok" : "degraded",
     findings,

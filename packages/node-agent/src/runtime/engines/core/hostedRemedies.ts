@@ -18,8 +18,16 @@ export const hostedStart = (name: string, { groups }: EngineReading): string => 
 /** The remedies of these findings end with the engine's steps for a forced recovery. */
 const lostQuorum = /^group\.no(Quorum|Copy)$|\.isolated$/
 
-const groupRecovery =
-  "start the machines and agents of the missing voters, and check the network to them; only if they are gone for good, run coterie group recover GROUP"
-
-export const withGroupRecovery = (finding: Finding): Finding =>
-  lostQuorum.test(finding.code) ? { ...finding, remedy: groupRecovery } : finding
+/** One finding covers all groups that lack the same voters, so the command can name a group only if there is just one. */
+export const withGroupRecovery = (finding: Finding, { groups }: EngineReading): Finding => {
+  if (!lostQuorum.test(finding.code)) return finding
+  const [group, ...others] = groups.filter(
+    ({ copies, leader }) =>
+      leader === undefined && copies.some(({ member }) => finding.members.includes(member))
+  )
+  const name = group === undefined || others.length > 0 ? "GROUP" : driverIdOf(group)
+  return {
+    ...finding,
+    remedy: `start the machines and agents of the missing voters, and check the network to them; only if they are gone for good, run ${shellLine(["coterie", "group", "recover", name])}`
+  }
+}
