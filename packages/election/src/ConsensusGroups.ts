@@ -7,7 +7,7 @@ import { Context, type Duration, type Effect, Schema } from "effect"
 
 import type { EngineReading } from "./EngineReading.ts"
 
-/** A replica of a group as the engine configures it. */
+/** Describes a replica as the engine's configuration of its group lists it. */
 export interface Replica {
   /** The name that operators use for the node: its id, or the member's name in etcd. It is unique in the group, and never parsed. */
   readonly id: string
@@ -15,7 +15,7 @@ export interface Replica {
   readonly address: string
 }
 
-/** A group as the local engine node reports it. Reading it is cheap, because no peer is probed. */
+/** Holds what the local engine node reports about a group. Reading it is cheap, because no peer is probed. */
 export interface GroupStatus {
   readonly group: string
   /** The local engine node. */

@@ -172,7 +172,7 @@ export const ReplicaGroup = Schema.Struct({
 /** Data, or a vote, that members hold together. */
 export type ReplicaGroup = typeof ReplicaGroup.Type
 
-/** Something that an operator must act on, or should know. */
+/** A finding tells an operator about a problem to fix, or a fact to know. */
 export const Finding = Schema.Struct({
   /** Identifies the kind of finding in the manual, in JSON and in metric labels, such as "etcd.noSpace". */
   code: Schema.String,
@@ -226,7 +226,7 @@ export const Finding = Schema.Struct({
   /** With `problemAfterMillis`: the note becomes an outage instead. */
   becomesOutage: Schema.optional(Schema.Boolean)
 })
-/** Something that an operator must act on, or should know. */
+/** A finding tells an operator about a problem to fix, or a fact to know. */
 export type Finding = typeof Finding.Type
 
 const MemberNames = Schema.optional(Schema.Array(Schema.String))
@@ -256,7 +256,7 @@ export const Unchecked = Schema.Struct({
 /** Something that a reading could not check. */
 export type Unchecked = typeof Unchecked.Type
 
-/** What an engine's members report about themselves and each other. Taking a reading writes nothing. */
+/** A reading holds what an engine's members report about themselves and each other. Taking a reading writes nothing. */
 export const EngineReading = Schema.Struct({
   members: Schema.Array(EngineMember),
   groups: Schema.Array(ReplicaGroup),
@@ -264,5 +264,5 @@ export const EngineReading = Schema.Struct({
   findings: Schema.Array(Finding),
   unchecked: Schema.Array(Unchecked)
 })
-/** What an engine's members report about themselves and each other. */
+/** A reading holds what an engine's members report about themselves and each other. */
 export type EngineReading = typeof EngineReading.Type

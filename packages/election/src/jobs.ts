@@ -27,7 +27,7 @@ export { type RunResult } from "./jobs/jobRunner.ts"
 export { type JobStatus } from "./jobs/jobStatus.ts"
 export { type Leading } from "./lead/promiseWork.ts"
 
-/** The scheduled jobs of an application, in one of its replicas. */
+/** `openJobs` returns this handle, through which one replica runs the application's scheduled jobs. */
 export interface Jobs {
   /**
    * Call it in every replica at each tick. One call runs `job` with `{ signal, token, check }`, and then resolves with `"here"` or rejects

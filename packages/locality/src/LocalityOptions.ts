@@ -22,7 +22,7 @@ export const PolicyName = Schema.Literals(["nearestPeer", "quorumLatency", "stat
 /** Name of a policy. */
 export type PolicyName = typeof PolicyName.Type
 
-/** How leaders are watched and moved. Give all nodes the same options, although nothing breaks if they differ. */
+/** These options say how leaders are watched and moved. Give all nodes the same options, although nothing breaks if they differ. */
 export const LocalityOptions = Schema.Struct({
   /** The time between two passes over all groups, 10 ms to 1 day. The first pass comes within a second of the start. Default 90 s. */
   interval: duration("90 seconds"),

@@ -9,7 +9,7 @@ import type { ReadTarget } from "./reads/openEngine.ts"
 import { ReadFailed } from "./reads/ReadFailed.ts"
 import type { ReadsOptionsInput } from "./reads/ReadsOptions.ts"
 
-/** Which replica to read from, and how to reach it. `Reads.layer` takes the same options, except `logger`. */
+/** These options say which replica to read from, and how to reach it. `Reads.layer` takes the same options, except `logger`. */
 type OpenReadsOptions = ReadsOptionsInput & LoggerOption
 
 /** `run` passes this to your function, to say where and how to read. */
@@ -18,7 +18,7 @@ export interface AbortableTarget extends ReadTarget {
   readonly signal: AbortSignal
 }
 
-/** How fresh and how large a cache is, and how it is filled. */
+/** These options say how fresh and how large a cache is, and how it is filled. */
 interface CacheOptions<Key, A> extends CacheLimits {
   /** Reads the value of one key, as `load(key, target)`. The value must depend only on the key and the database. */
   readonly load: (key: Key, target: AbortableTarget) => Promise<A> | A

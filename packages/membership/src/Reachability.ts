@@ -70,7 +70,7 @@ const Options = Schema.Struct({
     timeProblem({ probeInterval, probeTimeout }, { endless: true })
   )
 )
-/** When a peer counts as unreachable, and how it is probed. */
+/** These options say when a peer counts as unreachable, and how it is probed. */
 export type ReachabilityOptions = (typeof Options)["~type.make.in"]
 
 /** Tracks whether calls to each peer get through. */

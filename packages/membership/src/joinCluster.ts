@@ -30,7 +30,7 @@ export interface ClusterChange {
   readonly reason: string
 }
 
-/** This process as a member of a cluster. */
+/** `joinCluster` returns this handle, through which a process follows the members and leaves the cluster. */
 export interface Cluster {
   /** The address that other members can give in their `seeds`. */
   readonly address: string

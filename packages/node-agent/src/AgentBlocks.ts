@@ -14,7 +14,7 @@ import type { LeaderHistory } from "./features/groups/history/LeaderHistory.ts"
 import type { GroupObserver } from "./features/groups/observe/GroupObserver.ts"
 import type { Events } from "./runtime/events/EventLog.ts"
 
-/** The running services of one node. A service that is off is undefined. */
+/** Holds the running services of one node. A service that is off is undefined. */
 export class AgentBlocks extends Context.Service<
   AgentBlocks,
   {

@@ -22,7 +22,7 @@ import type { Status } from "./runtime/status/Status.ts"
 import type { StatusField } from "./runtime/status/StatusField.ts"
 import type { FeatureTables } from "./tables/Table.ts"
 
-/** What a feature adds to the agent. Only `name` is required. */
+/** A feature declares what it adds to the agent. Only `name` is required. */
 export interface Feature {
   /** The name of the feature, which must be unique in an agent. */
   readonly name: string

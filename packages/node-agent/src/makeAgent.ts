@@ -12,7 +12,7 @@ import type { ConfigInput } from "./config/sources/configInput.ts"
 import type { Feature, Runtime, TypesOf } from "./Feature.ts"
 import type { GivenTransports } from "./runtime/cluster/startCluster.ts"
 
-/** An agent with the chosen features. Its configuration accepts only the keys of the runtime and of those features. */
+/** `makeAgent` returns this agent, which has the chosen features. Its configuration accepts only the keys of the runtime and of those features. */
 export interface CustomAgent<F> {
   /** Checks a configuration that is given in code. Fails with `ConfigInvalid`. */
   configFrom(input: ConfigInput<ConfigSchema<F>>): Effect.Effect<ConfigOf<F>, ConfigInvalid>

@@ -59,7 +59,7 @@ export type RunShardsOptions<
     readonly signal?: AbortSignal | undefined
   }
 
-/** The shards as this process sees them. */
+/** `runShards` returns this handle, through which a process finds and calls the owners of shards. */
 export interface RunningShards<
   Question = Schema.Json,
   Answer = Schema.Json,

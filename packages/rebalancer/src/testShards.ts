@@ -56,7 +56,7 @@ export type TestShardsOptions<
     ) => unknown
   }
 
-/** The hosts of a test. */
+/** `testShards` returns this handle, through which a test controls its hosts. */
 export interface TestShards<
   Question = Schema.Json,
   Answer = Schema.Json,

@@ -15,7 +15,7 @@ import { signerOf } from "./core/runs.ts"
 import { manualEntryOf } from "./core/ticks.ts"
 import { readRuns, readTicks } from "./jobNotes.ts"
 
-/** The last run of a job. Times are in ISO 8601, by the clock of the process that ran it. What is not known is `null`. */
+/** Describes the last run of a job. Times are in ISO 8601, by the clock of the process that ran it. What is not known is `null`. */
 export const JobStatus = Schema.Struct({
   /** The name of the job's lease, `APPLICATION.JOB`. */
   name: Schema.String,
@@ -35,7 +35,7 @@ export const JobStatus = Schema.Struct({
   /** When the last successful run ended. */
   lastSuccess: Schema.NullOr(Schema.String)
 })
-/** The last run of a job. */
+/** Describes the last run of a job. */
 export type JobStatus = typeof JobStatus.Type
 
 /** The store of this URL, opened so that it creates no file and no table. */

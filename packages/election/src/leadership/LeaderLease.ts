@@ -19,7 +19,7 @@ export class LeadershipLost extends Schema.TaggedError<LeadershipLost>()("Leader
   }
 }
 
-/** One period of this node's leadership. */
+/** A lease covers one period of this node's leadership. */
 export class LeaderLease extends Context.Service<
   LeaderLease,
   {

@@ -34,7 +34,7 @@ export class CallFailed extends Schema.TaggedError<CallFailed>()("CallFailed", {
   }
 }
 
-/** One request to one peer. */
+/** Describes one request to one peer. */
 export interface Question {
   /** Selects the peer's handler; see `PayloadName`. */
   readonly name: string

@@ -17,7 +17,7 @@ import { type DocumentInvalid, type DocumentTooLarge, makeDocumentCodec, Revisio
 import { type Divergence, makeDocumentCopy, type Versioned, type VersionNotNewer } from "./documentCopy.ts"
 import { makeDocumentPull, pullLoop } from "./documentPull.ts"
 
-/** A node's copy of a document. */
+/** Holds this node's copy of a document. */
 export interface VersionedDocument<A> {
   readonly current: Effect.Effect<Versioned<A>>
   /** Versions adopted from now on, whether written here or pulled; a slow reader loses the oldest. */

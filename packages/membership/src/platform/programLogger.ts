@@ -6,7 +6,7 @@ import { Cause, Layer, Logger, type LogLevel, Predicate, References } from "effe
 
 import { OptionInvalid } from "./options.ts"
 
-/** A logger with pino's order of arguments: fields, then the message. An error is in the field `err`. */
+/** This logger takes its arguments in pino's order: fields, then the message. An error is in the field `err`. */
 export interface ProgramLogger {
   info(fields: Record<string, unknown>, message: string): void
   warn(fields: Record<string, unknown>, message: string): void

@@ -10,7 +10,7 @@ import { toAnswer } from "./HttpInbox.ts"
 import { acceptUpgrade } from "./httpUpgrade.ts"
 import { type Inbox, tooLarge } from "./inbox.ts"
 
-/** Where `HttpTransport.layerListening` listens. */
+/** These options say where `HttpTransport.layerListening` listens. */
 export interface HttpListenerOptions {
   /** The address to bind. Default `127.0.0.1`. */
   readonly host?: string | undefined

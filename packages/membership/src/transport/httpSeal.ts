@@ -20,7 +20,7 @@ import type { HttpAnswer } from "./HttpAnswer.ts"
 import { askAgain, countUnsealed, makeAsk, type SealedQuestion } from "./sealedQuestions.ts"
 import { isSealed, openText, sealText } from "./sealedText.ts"
 
-/** The keys for heartbeats over HTTP. The seal's `keyring` changes them later. */
+/** These options give the keys for heartbeats over HTTP. The seal's `keyring` changes them later. */
 export interface HttpSealOptions {
   /** The name of the cluster. */
   readonly cluster: string

@@ -1,7 +1,7 @@
 /** Who asked for what a handler does. */
 import { Context } from "effect"
 
-/** Who asked for a change, and why. */
+/** Says who asked for a change, and why. */
 export interface Caller {
   /** The name that the caller gave and the address it came from, such as `alice@127.0.0.1`. */
   readonly who: string

@@ -33,7 +33,7 @@ export interface AgentParts extends GivenTransports, GroupsParts, LocalityParts,
 
 type Provided = AgentBlocks | ApiServer | Health
 
-/** The agent of one node. Closing its scope leaves the cluster without draining first. */
+/** Runs the agent of one node. Closing its scope leaves the cluster without draining first. */
 export const Agent = {
   /** Builds an agent from its configuration. Fails with `AgentFailed`, which names the key to change. */
   layer: (config: AgentConfig): Layer.Layer<Provided, AgentFailed> => Agent.layerWith({ config }),

@@ -3,7 +3,7 @@ import { check } from "../features/check/feature.ts"
 import { init } from "../features/init/feature.ts"
 
 /**
- * The features `check` and `init` as one.
+ * Combines the features `check` and `init`.
  *
  * @deprecated List `check` and `init` instead.
  */

@@ -22,7 +22,7 @@ import { slots } from "./slots/feature.ts"
 import { sql } from "./sql/feature.ts"
 import { ui } from "./ui/feature.ts"
 
-/** All built-in features, each after those that it needs. */
+/** Lists the built-in features, each after those that it needs. It leaves out `processHost` and `replicas`. */
 export const builtInFeatures = [
   check,
   init,

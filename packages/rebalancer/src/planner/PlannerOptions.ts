@@ -9,7 +9,7 @@ const between = (minimum: number, maximum: number) =>
 const countBetween = (minimum: number, maximum: number) =>
   Schema.Int.check(Schema.isBetween({ minimum, maximum }))
 
-/** When the planner acts, how far it goes, and how much it may move at a time. */
+/** These options say when the planner acts, how even it makes the load, and how much it may move at a time. */
 export const PlannerOptions = Schema.Struct({
   /** Balancing starts when a node exceeds its fair share by this fraction, or falls short of it by twice as much. 0.01 to 10, default 0.10. */
   start: withDefault(between(0.01, 10), defaultSettings.start),

@@ -6,7 +6,7 @@ import { Context } from "effect"
 
 import type { Replica } from "./core/GroupFacts.ts"
 
-/** What the agents' list of groups says about a new replica. The host keeps it with the replica's data, and lists it unchanged. */
+/** Describes a new replica of a group in the agents' list. The host keeps it with the replica's data, and lists it unchanged. */
 export interface ReplicaSpec {
   /** The group's id. A group that is created again or recovered has a new one. */
   readonly id: string
@@ -15,7 +15,7 @@ export interface ReplicaSpec {
   readonly isRebuilt?: boolean | undefined
 }
 
-/** The data with which a group begins. */
+/** Says which data a new group starts with. */
 export type FoundingSource =
   | { readonly _tag: "empty" }
   /** The stream fails if the upload is cut off. */
@@ -23,7 +23,7 @@ export type FoundingSource =
   /** Another replica on this node, running or not. The host stops it for good, and keeps its directory. */
   | { readonly _tag: "survivor"; readonly replica: Replica }
 
-/** What a host needs for `coterie group create`, and for a recovery without the operator's own steps. */
+/** Starts the first replica of a group. A host needs it for `coterie group create`, and to recover a group without manual steps. */
 export interface GroupFounder {
   /** The profiles that this node can run. */
   profiles(): Promise<ReadonlyArray<string>>
@@ -37,7 +37,7 @@ export interface GroupFounder {
 }
 
 /**
- * The replicas on this node. Any method may be called again after a crash or a timeout, so repeating it must do no harm. A method that
+ * Runs the replicas on this node. Any method may be called again after a crash or a timeout, so repeating it must do no harm. A method that
  * throws, hangs or returns nonsense causes a finding and a backoff.
  */
 export class ReplicaHost extends Context.Service<
@@ -58,7 +58,7 @@ export class ReplicaHost extends Context.Service<
           readonly isOutdated?: boolean | undefined
           readonly spec?: ReplicaSpec | undefined
           readonly load?: Readonly<Record<string, number>> | undefined
-          /** The bytes that it takes on the disk. Without it, only the disk's present use is judged. */
+          /** The bytes that it takes on the disk. Without it, Coterie checks only how full a target's disk is now. */
           readonly sizeBytes?: number | undefined
         }
       >
@@ -77,7 +77,7 @@ export class ReplicaHost extends Context.Service<
      * back. It rejects before it stops anything if the profile cannot be run.
      */
     restart?(replica: Replica): Promise<void>
-    /** Deletes the data of a stopped replica. `isReplaced`: its group has all of that data, which is not so after a `delete` or a `discard`. */
+    /** Deletes the data of a stopped replica. `isReplaced` is true if its group has all of that data, and false after a `delete` or a `discard`. */
     destroy(replica: Replica, how?: { readonly isReplaced: boolean }): Promise<void>
     /** With it, the agents keep a list of groups themselves, beside those of `wanted`. */
     readonly founder?: GroupFounder | undefined
@@ -85,7 +85,7 @@ export class ReplicaHost extends Context.Service<
     readonly suppliesSettings?: boolean | undefined
     /** How busy this node is, from 0 to 1. Without it, balancing never waits. */
     cpu?(): Promise<number>
-    /** The disk that holds the replicas. Without it, this node's room is not judged. */
+    /** Measures the disk that holds the replicas. Without it, Coterie does not check this node's free space. */
     disk?(): Promise<{ readonly totalBytes: number; readonly freeBytes: number }>
   }
 >()("@coterie/rebalancer/ReplicaHost") {}

@@ -9,7 +9,7 @@ import { because, inSeconds, type Reason, standingOf } from "./leadershipReason.
 /** Why a node's election is not ours: it has other voters, or another strategy or lease. */
 export type Difference = "otherVoters" | "otherElection"
 
-/** A node whose election is another. */
+/** A node whose election settings differ from ours. */
 export interface OtherConfig {
   readonly difference: Difference
   readonly config: string

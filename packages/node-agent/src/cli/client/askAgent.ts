@@ -12,7 +12,7 @@ import { printable } from "../print/table.ts"
 const clientOf = <Group extends HttpApiGroup.Constraint>(routes: Group) =>
   HttpApiClient.make(HttpApi.make("coterie").add(routes).middleware(HttpApiMiddleware.ProblemDetails))
 
-/** An agent, as far as these routes reach. */
+/** A command calls these routes of an agent through this client. */
 export type Agent<Group extends HttpApiGroup.Constraint> = Effect.Success<ReturnType<typeof clientOf<Group>>>
 
 const NothingAnswers = Context.Reference<(endpoint: string) => string>(

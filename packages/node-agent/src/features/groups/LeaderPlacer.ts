@@ -1,4 +1,4 @@
-/** The feature that places leaders tells the reports about groups what it has decided, through this interface. */
+/** The feature that places leaders implements this interface, so that the reports about groups can show its decisions. */
 import type { GroupStatus } from "@coterie/election"
 import type { Decision } from "@coterie/locality"
 import type { Effect } from "effect"

@@ -1,3 +1,4 @@
+/** These routes show the engine's groups and their history, and transfer or pin their leaders. */
 import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema } from "effect/http-api"
 

@@ -1,3 +1,4 @@
+/** These commands show the engine's replicas, groups and history, and move or pin a group's leader. */
 import { Option } from "effect"
 import { Argument, Command } from "effect/cli"
 

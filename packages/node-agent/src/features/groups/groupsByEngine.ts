@@ -1,3 +1,4 @@
+/** Sorts the observed groups by the engine that runs them. */
 import type { GroupsSeen } from "../../runtime/engines/core/chooseReadings.ts"
 import type { GroupView, ReplicaView } from "../../runtime/engines/groups/core/groupView.ts"
 import { replicaKey } from "../../runtime/engines/groups/core/replicaHealth.ts"

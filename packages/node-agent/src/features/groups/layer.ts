@@ -1,3 +1,4 @@
+/** Starts the feature `groups`. */
 import { join } from "node:path"
 
 import { ConsensusGroups } from "@coterie/election"

@@ -6,7 +6,7 @@ import type { AgentFailed } from "../../AgentFailed.ts"
 import { defineFeature, type Runtime } from "../../Feature.ts"
 import { hostProblems, hostSections } from "./config.ts"
 
-/** The keys `replicas.host` and `replicas.profiles`. Provides `ReplicaHost`, so list it before `replicas`. */
+/** Runs replicas as processes, and adds the keys `replicas.host` and `replicas.profiles`. Provides `ReplicaHost`, so list it before `replicas`. */
 export const processHost = defineFeature({
   name: "processHost",
   config: hostSections,

@@ -1,3 +1,4 @@
+/** Other features place, create and change groups through this service. */
 import { Context, type Effect } from "effect"
 
 import type { EngineUnavailable, LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
@@ -10,7 +11,7 @@ type Decided = Effect.Effect<
   GroupChangeRefused | LeaderUnavailable | MutationRefused | NotThere
 >
 
-/** What the feature `replicas` offers to the features after it. */
+/** Places, creates and changes groups. A feature that is listed after `replicas` can use it. */
 export class Replicas extends Context.Service<
   Replicas,
   {

@@ -1,4 +1,4 @@
-/** Routes about the replicas of many groups. Any agent serves them, by asking the coordinator. */
+/** These routes show the replicas of many groups, recover a group, and discard a replica. Any agent serves them by asking the coordinator. */
 import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiError, HttpApiGroup, OpenApi } from "effect/http-api"
 

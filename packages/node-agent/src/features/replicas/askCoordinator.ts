@@ -1,4 +1,4 @@
-/** What any agent can ask the coordinator. It responds to a query from its last round, and reads no engine for that. */
+/** Any agent can query the coordinator through these calls. The coordinator responds from its last round, without reading an engine. */
 import { askLeader, Finding, NoLeader } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
 import { type Membership, monotonicMillis, PeerCall, PeerCalls } from "@coterie/membership"

@@ -1,4 +1,4 @@
-/** Commands that show where replicas are, and which of them move, and commands that create, change and delete groups. */
+/** These commands show where replicas are and which are moving. They also create, change and delete groups. */
 import { Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 

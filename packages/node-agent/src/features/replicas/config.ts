@@ -1,4 +1,4 @@
-/** The section `replicas`. */
+/** Declares and checks the section `replicas` of the configuration. */
 import { Schema } from "effect"
 
 import { durationBetween, issueAt, oneOf, percentUpTo, withDefault } from "../../config/configValues.ts"

@@ -18,7 +18,7 @@ export { Replicas } from "./Replicas.ts"
 type Needs = Groups | Overrides | ReplicaHost | Runtime | Turns | Workloads
 
 /**
- * `coterie replicas`, `group`, `rebalance` and `why replicas`, and the section `replicas`. Needs `drain`, `groups`, and an earlier feature that
+ * Adds `coterie replicas`, `group`, `rebalance` and `why replicas`, and the section `replicas`. Needs `drain`, `groups`, and an earlier feature that
  * provides `ReplicaHost`; provides `Replicas`.
  */
 export const replicas = defineFeature({

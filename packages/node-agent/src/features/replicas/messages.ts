@@ -1,4 +1,4 @@
-/** The coordinator's calls to the nodes. Agents of different releases exchange them: add only optional fields. */
+/** The coordinator makes these calls to the nodes. Agents of different releases exchange them, so add only optional fields. */
 import { PeerCall } from "@coterie/membership"
 import { Schema } from "effect"
 

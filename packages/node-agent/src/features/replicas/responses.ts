@@ -1,4 +1,4 @@
-/** The API's responses about replicas; `api/responses.ts` has the conventions. */
+/** These schemas describe the API's responses about replicas. `api/responses.ts` has the conventions. */
 import { Schema } from "effect"
 
 const Text = Schema.optional(Schema.String)

@@ -31,13 +31,15 @@ const restartCall = PeerCall.make({
   ...limits
 })
 
-const named = (replicas: Listed) => replicas.map(({ group, name }) => ({ group, name }))
+const withNamesOnly = (replicas: Listed) => replicas.map(({ group, name }) => ({ group, name }))
 
 /** Serves until the scope closes. */
 export const serveRestarts = Effect.fnUntraced(function* (host: CheckedHost) {
   const [{ members, self }, calls] = [yield* Membership, yield* PeerCalls]
   const services = yield* Effect.context<EventLog | Overrides | Turns>()
-  const outdated = Effect.map(host.list, (all) => named(all.filter(({ isOutdated }) => isOutdated === true)))
+  const outdated = Effect.map(host.list, (all) =>
+    withNamesOnly(all.filter(({ isOutdated }) => isOutdated === true))
+  )
   const restart = (names: ReadonlyArray<string>) =>
     Effect.provideContext(restartHere(host, self, names), services)
   yield* outdatedCall.serve(calls, () => outdated)
@@ -76,7 +78,7 @@ export const serveRestarts = Effect.fnUntraced(function* (host: CheckedHost) {
   })
 })
 
-const refuse = (detail: string) => new MutationRefused({ detail })
+const refuseRestart = (detail: string) => new MutationRefused({ detail })
 
 /** An engine that refuses a flag exits within this time. */
 const exitTime = "2 seconds"
@@ -93,20 +95,20 @@ const restartHere = Effect.fnUntraced(function* (
   )
   const { restart } = host
   if (restart === undefined)
-    return yield* refuse(`the host on ${self} has no restart(); give coterie restart a command`)
-  yield* Effect.mapError((yield* Overrides).required, refuse)
+    return yield* refuseRestart(`the host on ${self} has no restart(); give coterie restart a command`)
+  yield* Effect.mapError((yield* Overrides).required, refuseRestart)
   // Only a turn keeps the other replicas of these groups running meanwhile.
   if ((yield* (yield* Turns).whyNotNow([self])) === undefined)
-    return yield* refuse(`it is not the turn of ${self}; run coterie restart`)
+    return yield* refuseRestart(`it is not the turn of ${self}; run coterie restart`)
   const listed = Effect.map(orFail(host.list), (all) => all.filter(({ name }) => names.includes(name)))
   const replicas = yield* listed
   const unknown = names.filter((name) => replicas.every((one) => one.name !== name))
-  if (unknown.length > 0) return yield* refuse(`${self} has no replica ${fewOf(unknown)}`)
+  if (unknown.length > 0) return yield* refuseRestart(`${self} has no replica ${fewOf(unknown)}`)
   const reason = `restarting ${fewOf(names)} with the current profile`
   yield* (yield* EventLog).record({ _tag: "notice", notice: "ReplicasRestarting", reason })
   yield* orFail(Effect.forEach(replicas, restart, { concurrency: restartsAtOnce, discard: true }))
   const exited = (yield* Effect.delay(listed, exitTime)).filter(({ isRunning }) => !isRunning)
-  if (exited.length === 0) return named(replicas)
+  if (exited.length === 0) return withNamesOnly(replicas)
   const why = exited.find(({ problem }) => problem !== undefined)?.problem ?? "read the replica's log"
   return yield* new ReplicaRestartFailed({
     detail: `${fewOf(exited.map(({ name }) => name))} exited right after the restart; on ${self}, ${why}; fix the profile, and run coterie reload`

@@ -1,4 +1,4 @@
-/** Replicas in the status. */
+/** Shows the replicas in the status. */
 import { plural } from "@coterie/election/rules"
 import { Schema } from "effect"
 

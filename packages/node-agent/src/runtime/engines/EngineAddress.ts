@@ -47,7 +47,7 @@ export type EngineVariables = Partial<
   >
 >
 
-/** The addresses of one kind of engine. */
+/** Describes the addresses of one kind of engine. */
 export interface EngineAddress<Values = object> {
   /** Its URL schemes, each with its default port. The first plain and the first secure one are written into URLs. */
   readonly schemes: Readonly<Record<string, { readonly isSecure: boolean; readonly port: number }>>

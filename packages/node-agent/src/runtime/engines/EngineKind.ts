@@ -38,7 +38,7 @@ export interface EngineRules {
   readonly rearrange?: Rearrange | undefined
 }
 
-/** A kind of engine: its keys in `backend`, and how to open it. */
+/** A kind of engine declares its keys in `backend`, and how to open it. */
 export interface EngineKind<Keys extends Schema.Struct.Fields = Schema.Struct.Fields, Values = object> {
   /** Its keys in the section `backend`. */
   readonly keys: Keys

@@ -47,7 +47,7 @@ export interface CheckSection {
 /** The default of `inspectTimeout`. */
 export const usualInspectTimeout = Duration.seconds(3)
 
-/** An open engine. It needs `inspect`, `groups`, or both. */
+/** A session is an open connection to an engine. It needs `inspect`, `groups`, or both. */
 export interface EngineSession {
   /** The driver of its consensus groups. Without an `inspect`, a replica that answers counts as caught up, and `status` lists that as not checked. */
   readonly groups?: ConsensusGroups["Service"] | undefined

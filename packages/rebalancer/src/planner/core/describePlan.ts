@@ -1,4 +1,4 @@
-/** Writes down what the search found: the moves with their reasons, what they achieve, and what stays as it is. */
+/** Turns the result of the search into a plan: the moves with their reasons, what they achieve, and what stays as it is. */
 import type { Bounds } from "./bounds.ts"
 import { findHotNodes } from "./hotNodes.ts"
 import type { Layout } from "./layout.ts"

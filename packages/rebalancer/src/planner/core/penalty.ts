@@ -1,4 +1,4 @@
-/** Lets a caller bring in what a snapshot cannot say, such as the distance between nodes. */
+/** A penalty lets the caller add a cost that a snapshot cannot express, such as the distance between nodes. */
 import type { Layout, Rules } from "./layoutModel.ts"
 import { show } from "./shapes.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"

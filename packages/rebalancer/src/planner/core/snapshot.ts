@@ -12,7 +12,7 @@ import { findInputFault, findShapeFault, show } from "./shapes.ts"
  */
 export type NodeCondition = "active" | "joining" | "suspect" | "draining" | "dead" | "removed"
 
-/** An entry of a snapshot's `nodes`. */
+/** Describes one entry of a snapshot's `nodes`. */
 export interface SnapshotNode {
   /** The name of the node. */
   readonly id: string
@@ -59,7 +59,7 @@ export interface Pin {
   readonly node: string
 }
 
-/** Shards that belong together, such as those of one customer, and what they need from their nodes. */
+/** A tenant is a set of shards, such as those of one customer, that need the same from their nodes. */
 export interface Tenant {
   /** The tenant's shards. A shard has at most one tenant. */
   readonly shards: ReadonlyArray<number>
@@ -81,7 +81,7 @@ export interface PendingMove {
   readonly to: string
 }
 
-/** Everything that a plan is made from. */
+/** A snapshot holds all input of a plan. */
 export interface ClusterSnapshot {
   /** The kinds of load, such as `["cpu", "bytes", "keys"]`. Each kind is balanced separately. */
   readonly dimensions: ReadonlyArray<string>

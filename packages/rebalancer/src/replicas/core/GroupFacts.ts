@@ -1,6 +1,6 @@
 /** These types hold what the nodes have reported to the coordinator about one group. The engine's own view comes from a fresh reading. */
 
-/** One member of a group, as its host runs it. */
+/** A replica is one member of a group. Its host runs it. */
 export interface Replica {
   readonly group: string
   /** Its name in the engine: that of its node, usually with a suffix. */

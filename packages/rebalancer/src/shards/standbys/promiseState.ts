@@ -11,7 +11,7 @@ interface Abortable {
   readonly signal: AbortSignal
 }
 
-/** The functions that load a shard's state, keep it current and read it. */
+/** These functions load a shard's state, keep it current and read it. */
 export interface StateOptions<State, Question = Schema.Json, Answer = Schema.Json> {
   /** Loads the state. It may take minutes, but must not block the event loop. Its `signal` fires when the copy is dropped. */
   readonly open: (shard: number, options: Abortable) => Promise<State> | State

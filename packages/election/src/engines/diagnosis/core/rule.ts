@@ -23,7 +23,7 @@ export interface Detection extends Partial<
   readonly lasts?: number | undefined
 }
 
-/** What `coterie explain` and the reference say about a code, in whole sentences of Markdown. */
+/** Holds what `coterie explain` and the reference say about a code, in whole sentences of Markdown. */
 export interface RulePage {
   /** What is wrong, and what follows from it. */
   readonly meaning: string

@@ -25,7 +25,7 @@ export interface ContenderTiming {
   readonly outageMillis?: number | undefined
 }
 
-/** A lease as its store keeps it. */
+/** A store keeps a lease in this form. */
 export interface Lease {
   /** Who holds it, or undefined after a release. */
   readonly holder: string | undefined

@@ -109,7 +109,7 @@ const parseSubject = (text: string, subject: string, nodes: ReadonlyArray<PlanNo
   )
 }
 
-/** The end of a pair that is no node, where the other one is. */
+/** In a pair such as `n1-n9`, returns the name that is not a known node. */
 const strangeIn = (subject: string, replicas: (name: string) => unknown): string => {
   const hyphen = subject.indexOf("-")
   if (hyphen < 0) return subject

@@ -59,7 +59,7 @@ const applyAssignment = (
   return { _tag: "Wish", target: id, gainMillis, isAssigned: true }
 }
 
-/** Decides about one group: the same state and view always give the same verdict. */
+/** Decides whether a group's leadership should move to the voter with the fastest quorum. The same state and view always give the same verdict. */
 export const quorumLatency = matrixPolicy(assess)
 
 /** The cheapest voter, what it would gain for certain, and what a transfer must gain. */
@@ -81,7 +81,7 @@ const compare = (
   neededMillis: boundedMillis(neededFor(view, current, best.voter, limits))
 })
 
-/** Whom an engine that chooses for itself may choose, also those that should not lead: the gain is what they gain on average. */
+/** Candidates when the engine picks the next leader itself. It may pick a poor one, so the expected gain is the average over all of them. */
 const healthyOthers = ({ voters }: QuorumView, current: number): ReadonlyArray<number> =>
   voters.flatMap(({ alive }, voter) => (alive && voter !== current ? [voter] : []))
 

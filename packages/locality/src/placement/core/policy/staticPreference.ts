@@ -31,7 +31,7 @@ const assess: Assessment = (view, candidates, limits) => {
 }
 
 /**
- * Decides about one group. A voter that precedes the leader in the preference list takes over, once it has remained the choice for long
+ * Chooses a group's leader by preference. A voter that precedes the leader in the preference list takes over, once it has remained the choice for long
  * enough and the guards allow it. Distances do not matter; the gain is reported and may be negative. Unlisted voters come last, and rank
  * equally.
  */

@@ -1,3 +1,4 @@
+/** `coterie groups` lists the engine's groups with their leaders. */
 import { Effect } from "effect"
 
 import { ask, orCheck } from "../../../cli/client/askAgent.ts"

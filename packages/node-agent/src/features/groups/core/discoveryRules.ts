@@ -1,3 +1,4 @@
+/** This rule reports that some groups are not watched, because discovery has skipped a file or could not list all groups. */
 import type { SkippedRecord } from "@coterie/election"
 import { plural, rule } from "@coterie/election/rules"
 

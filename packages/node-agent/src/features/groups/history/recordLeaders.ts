@@ -1,3 +1,4 @@
+/** Writes each change of the agents' leader, or of a group's leader, into the history. */
 import type { Leadership } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { Effect, Stream } from "effect"

@@ -1,4 +1,4 @@
-/** Holds the last view of the cluster, and decides for which callers it is still good. */
+/** Caches the last view of the cluster, and decides whether it is fresh enough for a caller. */
 import { monotonicMillis } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/steadyCache"
 import { Effect } from "effect"

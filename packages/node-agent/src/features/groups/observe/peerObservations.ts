@@ -1,4 +1,4 @@
-/** What the other agents see of the engine, and what became of those that are gone. */
+/** Collects the other agents' observations of the engine, and remembers the agents that are gone. */
 import { type CallFailed, type Member, type Membership, PeerCall, type PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Schema } from "effect"
 

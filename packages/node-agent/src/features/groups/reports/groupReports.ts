@@ -1,4 +1,4 @@
-/** The groups and their leaders, in the shapes of the API. */
+/** Builds the API's reports about the groups and their leaders. */
 import { ConsensusError } from "@coterie/election"
 import type { Decision } from "@coterie/locality"
 import { asOfNow } from "@coterie/locality/core/overtaken"

@@ -1,4 +1,4 @@
-/** `coterie group create`, `set`, `show`, `endpoints` and `delete`. */
+/** Runs `coterie group create`, `set`, `show`, `endpoints` and `delete`. */
 import { open } from "node:fs/promises"
 
 import { Duration, Effect, Schedule, Stream } from "effect"
@@ -79,7 +79,7 @@ const untilWhole = Effect.fnUntraced(function* (group: string, id: string | unde
         return yield* refusedError(`group ${group} has been replaced meanwhile; ${goesOn}`)
       if (record.hasStalled) return yield* refusedError(`group ${group} was not created: ${record.problem}`)
       if (record.isWhole) return record
-      const line = progressOf(record)
+      const line = describeProgress(record)
       if (line !== last) yield* note((last = line))
     }
   })
@@ -89,7 +89,7 @@ const untilWhole = Effect.fnUntraced(function* (group: string, id: string | unde
   ])
 })
 
-const progressOf = ({ problem, replicas, step, voters }: GroupRecord): string =>
+const describeProgress = ({ problem, replicas, step, voters }: GroupRecord): string =>
   [`${voters} of ${replicas} voters`, problem ?? step].filter((part) => part !== undefined).join(": ")
 
 export const set = Effect.fnUntraced(function* ({
@@ -108,7 +108,7 @@ export const set = Effect.fnUntraced(function* ({
 export const show = (group: string) =>
   Effect.flatMap(recordOf(group), (record) =>
     printReport(GroupRecordReport, record, () => [
-      `${group} is ${record.state}, with ${progressOf(record)}`,
+      `${group} is ${record.state}, with ${describeProgress(record)}`,
       ...(record.id === undefined ? [] : [`id: ${record.id}`]),
       ...(record.profile === undefined ? [] : [`profile: ${record.profile}`])
     ])

@@ -1,3 +1,4 @@
+/** Runs the commands that only read: `coterie replicas`, `rebalance` and `why replicas`. */
 import { Effect } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"

@@ -1,4 +1,4 @@
-/** `coterie group recover` and `discard`. Each first prints what a dry run says, and then asks. */
+/** Runs `coterie group recover` and `discard`. Each prints the result of a dry run first, and then asks for confirmation. */
 import { Duration, Effect } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"

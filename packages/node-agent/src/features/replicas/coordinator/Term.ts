@@ -1,4 +1,4 @@
-/** What the coordinator's steps and the operators' commands work with during one term. */
+/** The coordinator's steps and the operators' commands share this state during one term. */
 import type { Membership } from "@coterie/membership"
 import type { Effect, Fiber } from "effect"
 

@@ -1,4 +1,4 @@
-/** Keeps each node's latest report. At rest that takes one small call to each node in an interval, because an unchanged report is not sent. */
+/** Keeps each node's latest report. A node does not resend an unchanged report, so an idle cluster needs one small call per node and interval. */
 import { type Member, Membership } from "@coterie/membership"
 import { Duration, Effect, FiberMap, Stream } from "effect"
 

@@ -1,4 +1,4 @@
-/** The loop of the agents' leader. Each round draws the picture, plans, and starts the steps that are due. */
+/** The agents' leader runs this loop. Each round builds a picture of all groups from the nodes' reports, plans moves, and starts the next steps. */
 import { LeaderLease } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"

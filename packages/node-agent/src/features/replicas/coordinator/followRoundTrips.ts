@@ -1,4 +1,4 @@
-/** Keeps the round trips between all nodes that report. It has each link measured three times at first, and then every five minutes. */
+/** Keeps the round trips between all nodes that report. The nodes measure each link three times at first, and then every five minutes. */
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Queue } from "effect"
 

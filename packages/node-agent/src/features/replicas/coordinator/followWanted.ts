@@ -1,3 +1,4 @@
+/** Polls the coordinator's host for the groups that should exist. */
 import { fewOf } from "@coterie/election/rules"
 import { Effect, Result } from "effect"
 

@@ -1,4 +1,4 @@
-/** Calls the planner: for the moves of the groups that exist, and for the place of a new one. */
+/** Calls the planner to move the replicas of existing groups, and to place new groups. */
 import { makeSnapshot, planShards, type SnapshotInput } from "@coterie/rebalancer"
 import { replicaName } from "@coterie/rebalancer/replicas"
 import { Effect, Random } from "effect"
@@ -40,7 +40,7 @@ const reservedMillis = 60_000
 
 type Places = ReadonlyArray<{ readonly node: string; readonly name: string }>
 
-const refuse = (detail: string) => new PlacementRefused({ detail })
+const refusePlacement = (detail: string) => new PlacementRefused({ detail })
 
 export type Placer = ReturnType<typeof makePlacer>
 
@@ -73,7 +73,7 @@ export const makePlacer = () => {
     )
     const nodes = moves.filter(({ from, name }) => name === group && from === undefined).map(({ to }) => to)
     if (nodes.length < count)
-      return yield* refuse(
+      return yield* refusePlacement(
         `only ${nodes.length} of ${count} replicas have a node; add a node, undrain one, or free disk space`
       )
     const suffix = yield* Random.nextIntBetween(0, 2 ** 32 - 1)
@@ -85,11 +85,11 @@ export const makePlacer = () => {
     /** For a host that bootstraps the group itself. */
     place: Effect.fnUntraced(function* (group: string, count: number, { now, picture }: Round) {
       forgetOld(now)
-      if (!isValidCount(count)) return yield* refuse(`a group has 3 to 15 replicas, not ${count}`)
+      if (!isValidCount(count)) return yield* refusePlacement(`a group has 3 to 15 replicas, not ${count}`)
       const earlier = reserved.get(group)?.places
       if (earlier?.length === count) return earlier
       if ((picture.groups.get(group)?.replicas.length ?? 0) > 0)
-        return yield* refuse(`group ${group} exists; coterie why replicas ${group} shows it`)
+        return yield* refusePlacement(`group ${group} exists; coterie why replicas ${group} shows it`)
       return yield* reserve(group, count, picture, now)
     }),
     /** For a founding, which ignores whatever an earlier attempt has left. */

@@ -1,4 +1,4 @@
-/** What operators have decided, as the agents' leader has stored it. */
+/** Reads the operators' decisions, which the agents' leader has stored. */
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Effect, Result } from "effect"
 
@@ -38,16 +38,16 @@ export const readOrders = Effect.gen(function* () {
   } satisfies Orders
 })
 
-const none = { operations: null, restart: null, unreadable: undefined }
+const noIntents = { operations: null, restart: null, unreadable: undefined }
 
 const readIntents = Effect.gen(function* () {
   const opened = yield* Effect.result(openIntents)
-  if (Result.isFailure(opened)) return none
+  if (Result.isFailure(opened)) return noIntents
   const { operations, restart } = opened.success.intents
   return yield* Effect.all({ operations: operations.read, restart: restart.read }).pipe(
-    Effect.map((stored) => ({ ...none, ...stored })),
+    Effect.map((stored) => ({ ...noIntents, ...stored })),
     Effect.catchTag("MutationRefused", ({ detail, message }) =>
-      Effect.succeed({ ...none, unreadable: detail ?? message })
+      Effect.succeed({ ...noIntents, unreadable: detail ?? message })
     )
   )
 })

@@ -1,4 +1,4 @@
-/** The events, log lines and metrics of the coordinator. */
+/** Records the coordinator's steps in events, log lines and metrics. */
 import { makeLoopMetrics } from "@coterie/membership"
 import { Effect, Metric } from "effect"
 

@@ -1,4 +1,4 @@
-/** An operator settles what the rules leave open: `recover` says which replica is the group, and `discard` gives a replica up. */
+/** An operator decides the cases that the rules cannot. `recover` names the replica that has the group's data, and `discard` gives a replica up. */
 import { listed } from "@coterie/election/rules"
 import { Effect } from "effect"
 

@@ -1,4 +1,4 @@
-/** One step in one group. An agent that holds a replica reads the group and chooses the step; the coordinator passes on what a host must do. */
+/** Takes one step in one group. An agent that holds a replica reads the group and chooses the step. If the step needs a host, the coordinator sends the order. */
 import type { Membership } from "@coterie/membership"
 import { type GroupFacts, replicaName } from "@coterie/rebalancer/replicas"
 import { Effect, Random, Result } from "effect"

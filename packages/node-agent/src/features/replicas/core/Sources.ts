@@ -1,4 +1,4 @@
-/** What the coordinator knows: the nodes with their reports, the wanted groups, and its own memory. */
+/** The coordinator decides from these inputs: the nodes with their reports, the wanted groups, and its own memory. */
 import {
   type GroupFacts,
   type HostState,

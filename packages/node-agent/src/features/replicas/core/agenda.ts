@@ -1,4 +1,4 @@
-/** Which groups take a step now, and which planned moves may begin. */
+/** Decides which groups take a step now, and which planned moves may begin. */
 import { fewOf } from "@coterie/election/rules"
 
 import { type GroupPicture, sourceOf, workingVoters } from "./picture.ts"

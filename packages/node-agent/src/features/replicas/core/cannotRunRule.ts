@@ -1,4 +1,4 @@
-/** The finding about replicas that their hosts cannot start. */
+/** This rule reports replicas that their hosts cannot start. */
 import { plural, type Rule, rule } from "@coterie/election/rules"
 
 import type { Round } from "./overview.ts"

@@ -1,4 +1,4 @@
-/** Decides whether a reading is one of this group, and what it adds to the group's identity. */
+/** Decides whether a reading comes from this group, and what it adds to the group's identity. */
 import { listed } from "@coterie/election/rules"
 
 import type { Identity } from "../messages.ts"

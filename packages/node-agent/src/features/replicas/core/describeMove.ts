@@ -1,4 +1,4 @@
-/** Such as "t2: n1 -> n5", or "t2: a new replica on n5". */
+/** Describes a move in a few words, such as "t2: n1 -> n5" or "t2: a new replica on n5". */
 export const describeMove = (move: {
   readonly group: string
   readonly from?: string | undefined

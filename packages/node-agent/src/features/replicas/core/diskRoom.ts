@@ -1,4 +1,4 @@
-/** Whether a node's disk has room for a replica, and which replicas must leave a disk that is nearly full. */
+/** Decides whether a node's disk has room for a replica, and which replicas must leave a disk that is nearly full. */
 import type { GroupPicture } from "./picture.ts"
 import type { NodePicture } from "./Sources.ts"
 

@@ -9,7 +9,7 @@ import { foundingProblem } from "./listRules.ts"
 import { groupState, noTarget, obstacleOf, type Round, runningMoves } from "./overview.ts"
 import { type GroupPicture, workingVoters } from "./picture.ts"
 import { nodeOfMember, responds } from "./Sources.ts"
-import { discardCommand, leftAlone, movedVoter, rebuildAdvice, stoppedVoter, wayOut } from "./waysOut.ts"
+import { discardLine, leftAlone, movedVoter, rebuildAdvice, stoppedVoter, wayOut } from "./waysOut.ts"
 
 /** For `coterie why replicas`. */
 export const explainGroup = (group: GroupPicture, round: Round): ReadonlyArray<string> => {
@@ -99,7 +99,7 @@ const explainSilence = (
   if (
     group.replicas.some((one) => one.name === name && one.isBroken === true && one.spec?.isRebuilt === true)
   )
-    return `${name} has broken like the replica that it replaced; fix the cause, and run ${discardCommand(group, name)}`
+    return `${name} has broken like the replica that it replaced; fix the cause, and run ${discardLine(group, name)}`
   if (group.doubts.has(name)) return `${name} is in doubt, and is replaced after ${replaceAfter}`
   if (
     stoppedVoter({ ...group, voters: group.voters.filter((voter) => voter.name === name) }, round) ===
@@ -108,7 +108,7 @@ const explainSilence = (
     return `${silence}; it is replaced after ${replaceAfter} if its node is dead or drained, or it is broken`
   const moved = movedVoter(group)
   const cause = moved?.name === name ? moved.why : "its node is up"
-  return `${silence}, and ${cause}; restart it, or rebuild it with ${discardCommand(group, name)}`
+  return `${silence}, and ${cause}; restart it, or rebuild it with ${discardLine(group, name)}`
 }
 
 const explainMoves = (group: GroupPicture, round: Round): ReadonlyArray<string> => {

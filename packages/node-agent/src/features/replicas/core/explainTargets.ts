@@ -1,4 +1,4 @@
-/** For `coterie why replicas`: why nodes were passed over, and what distance costs a group. */
+/** Explains for `coterie why replicas` why nodes were passed over, and how much the distance between nodes slows a group. */
 import { fewOf } from "@coterie/election/rules"
 
 import { roomOf, sayDisk, takeUpToPercent } from "./diskRoom.ts"

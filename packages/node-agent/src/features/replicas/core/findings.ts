@@ -1,4 +1,4 @@
-/** What the findings about replicas share. Each names several groups at once, because one dead node affects many. */
+/** The rules about replicas share these functions. A finding names several groups at once, because one dead node affects many. */
 import { fewOf } from "@coterie/election/rules"
 
 import type { Round } from "./overview.ts"

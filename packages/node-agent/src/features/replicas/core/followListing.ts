@@ -1,4 +1,4 @@
-/** The list follows the nodes' reports: a group becomes ready, a deletion ends, and a group that the list has lost returns to it. */
+/** Updates the list of groups from the nodes' reports. It marks a group as ready, ends a deletion, and adds a group that the list has lost. */
 import type { Deletion, ListedGroup, Listing } from "../list/Listing.ts"
 import { deletedIdsOf, isDeleted, union, withId } from "./listing.ts"
 import type { GroupPicture } from "./picture.ts"

@@ -1,10 +1,10 @@
-/** The findings that only an operator can settle, with `coterie group recover` or `discard`. */
+/** These rules report problems that only an operator can resolve, with `coterie group recover` or `discard`. */
 import { type Rule, rule } from "@coterie/election/rules"
 
 import { groupsThat, hasLasted } from "./findings.ts"
 import type { Round } from "./overview.ts"
 import type { GroupPicture } from "./picture.ts"
-import { discardCommand, leftAlone, movedVoter, stoppedVoter, wayOut } from "./waysOut.ts"
+import { discardLine, leftAlone, movedVoter, stoppedVoter, wayOut } from "./waysOut.ts"
 
 const inDoubt = (group: GroupPicture) => leftAlone(group).find(({ isHarmless }) => !isHarmless)
 
@@ -30,7 +30,7 @@ const kept = rule({
   summary: ({ first, named }) =>
     `a stopped replica of ${named} keeps its data (${first.group}: ${leftAlone(first).find(({ isHarmless }) => isHarmless)?.why})`,
   remedy: ({ first }) =>
-    `if you no longer need it, run ${discardCommand(first, leftAlone(first).find(({ isHarmless }) => isHarmless)?.name ?? "")}`,
+    `if you no longer need it, run ${discardLine(first, leftAlone(first).find(({ isHarmless }) => isHarmless)?.name ?? "")}`,
   page: {
     meaning:
       "A replica is no member, and may hold writes that the group lacks. It takes up disk space until you discard it.",
@@ -46,7 +46,7 @@ const stopped = rule({
   summary: ({ first, named }, round) =>
     `a voter of ${named} is down on a healthy node (${first.group}: ${stoppedVoter(first, round)})`,
   remedy: ({ first }, round) =>
-    `restart it, or rebuild it with ${discardCommand(first, stoppedVoter(first, round) ?? "")}`,
+    `restart it, or rebuild it with ${discardLine(first, stoppedVoter(first, round) ?? "")}`,
   page: {
     meaning:
       "A group survives fewer failures than it should. Coterie does not replace the voter, because an operator may have stopped it.",
@@ -64,7 +64,7 @@ const addressDiffers = rule({
   summary: ({ first, named }) =>
     `a voter of ${named} has changed its address (${first.group}: ${movedVoter(first)?.why})`,
   remedy: ({ first }) =>
-    `start it at the group's address, or rebuild it with ${discardCommand(first, movedVoter(first)?.name ?? "")}`,
+    `start it at the group's address, or rebuild it with ${discardLine(first, movedVoter(first)?.name ?? "")}`,
   page: {
     meaning: "The other members cannot reach a voter, because they use its old address.",
     seen: "A voter does not respond, and its host lists another `peerAddress` for it than the group does.",

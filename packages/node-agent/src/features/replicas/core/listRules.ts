@@ -1,11 +1,11 @@
-/** The findings about the groups of the agents' list: their founding, their deletion, and rebuilds that have not helped. */
+/** These rules report problems of the groups in the agents' list: with their founding, with their deletion, and with rebuilds that have not helped. */
 import { fewOf, listed, type Rule, rule, shellLine } from "@coterie/election/rules"
 
 import { groupsThat } from "./findings.ts"
 import { awaitedBy, isBeingFounded } from "./followListing.ts"
 import type { Round } from "./overview.ts"
 import type { GroupPicture } from "./picture.ts"
-import { discardCommand } from "./waysOut.ts"
+import { discardLine } from "./waysOut.ts"
 
 /** A first replica that has just started needs this long to be seen with a leader. */
 export const stallMillis = 15_000
@@ -69,7 +69,7 @@ const brokenAgain = rule({
   summary: ({ first, named }) =>
     `a rebuilt voter of ${named} has broken too (${first.group}: ${brokenAgainIn(first)})`,
   remedy: ({ first }) =>
-    `read its log and fix the cause; then ${discardCommand(first, brokenAgainIn(first) ?? "")} rebuilds it`,
+    `read its log and fix the cause; then ${discardLine(first, brokenAgainIn(first) ?? "")} rebuilds it`,
   page: {
     meaning:
       "A rebuild has not helped, so the cause is probably not in the data. Coterie does not try again.",

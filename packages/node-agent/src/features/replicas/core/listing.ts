@@ -1,4 +1,4 @@
-/** How a listing changes, and which replicas its deletions concern. */
+/** Changes a group's entry in the agents' list, and finds the replicas that its deletions apply to. */
 import type { DeletedIds, Deletion, ListedGroup, Listing } from "../list/Listing.ts"
 
 export const deletedIdsOf = (deletions: ReadonlyArray<Deletion>): DeletedIds => ({

@@ -1,4 +1,4 @@
-/** The finding about replicas whose profile has changed since their start. */
+/** This rule reports replicas whose profile has changed since their start. */
 import { fewOf, plural, type Rule, rule } from "@coterie/election/rules"
 
 import type { Round } from "./overview.ts"

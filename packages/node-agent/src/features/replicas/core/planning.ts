@@ -84,7 +84,7 @@ export const snapshotInput = (picture: Picture): SnapshotInput => {
   const planned = new Set(groups)
   return {
     dimensions: ["replicas", ...kinds.map((kind) => `load ${kind}`)],
-    nodes: [...nodes, ...[...unlisted].map((id) => ({ id, condition: kept }))],
+    nodes: [...nodes, ...[...unlisted].map((id) => ({ id, condition: untouched }))],
     shards: groups.map((group) => ({
       name: group.group,
       replicas: nodesOf(group).map((node) => placeOf(group.group, node)),
@@ -107,11 +107,11 @@ export const snapshotInput = (picture: Picture): SnapshotInput => {
 const exitNode = (node: NodePicture) => plannerNode({ ...node, id: exitOf(node.id), isDrained: true })
 
 /** The planner leaves such a node's replicas where they are, and gives it none. */
-const kept = "suspect" as const
+const untouched = "suspect" as const
 
 const plannerNode = (node: NodePicture): SnapshotInput["nodes"][number] => ({
   id: node.id,
-  condition: node.isDrained ? "draining" : takesReplicas(node) ? "active" : kept,
+  condition: node.isDrained ? "draining" : takesReplicas(node) ? "active" : untouched,
   ...(node.zone !== undefined && { domains: [node.zone] })
 })
 

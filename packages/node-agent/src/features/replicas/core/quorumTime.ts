@@ -1,4 +1,4 @@
-/** What a move does to the time in which a group can commit a write, with the best leader that it could have. */
+/** Estimates how a move changes the time that a group needs to commit a write, if the group has its best leader. */
 
 /** The round trips between nodes, as the coordinator knows them. */
 export interface RoundTrips {

@@ -1,4 +1,4 @@
-/** The findings about replicas. */
+/** These rules report problems of groups, moves and hosts. */
 import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
 import { about, agentDown } from "../../../runtime/status/core/rules.ts"

@@ -1,4 +1,4 @@
-/** Which of its group's flags a new replica gets at each start. */
+/** Chooses which of its group's flags a new replica gets at each start. */
 import type { Launch, ReplicaSettings, StartRecord } from "../messages.ts"
 
 /** Starts in a row that end at once, before the flags are blamed. The coordinator gives a move up at the fifth. */

@@ -1,4 +1,4 @@
-/** The findings about new replicas that lack some of their group's flags. They name flags, and never their values. */
+/** These rules report new replicas that lack some of their group's flags. They name the flags, but never their values. */
 import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
 import type { ReplicaSettings } from "../messages.ts"

@@ -1,4 +1,4 @@
-/** May this node take this replica, and how good a place is it? The planner and `why replicas` both ask here. */
+/** Decides whether a node may take a replica, and rates the node as a place for it. The planner and `why replicas` both use these functions. */
 import type { ConsideredMove } from "@coterie/rebalancer"
 
 import { type OpenMove, roomOf, sizeOf } from "./diskRoom.ts"

@@ -1,4 +1,4 @@
-/** The replicas that wait for an operator, and the commands that settle them. The findings and `why replicas` share these sentences. */
+/** Finds the replicas that wait for an operator, and recommends a command for each. The findings and `why replicas` share these sentences. */
 import { shellLine } from "@coterie/election/rules"
 
 import type { GroupPicture } from "./picture.ts"
@@ -18,11 +18,11 @@ const handleOf = ({ replicas }: GroupPicture, name: string): string => {
   return node === undefined || replicas.filter((one) => one.node === node).length > 1 ? name : node
 }
 
-export const discardCommand = (group: GroupPicture, name: string): string =>
+export const discardLine = (group: GroupPicture, name: string): string =>
   shellLine(["coterie", "group", "discard", group.group, handleOf(group, name)])
 
 /** In a group of the agents' list, only its own name chooses a replica that is in doubt. */
-const recoverCommand = (group: GroupPicture, name: string): string => {
+const recoverLine = (group: GroupPicture, name: string): string => {
   const from = group.entry === undefined ? handleOf(group, name) : name
   return shellLine(["coterie", "group", "recover", group.group, "--from", from])
 }
@@ -30,9 +30,9 @@ const recoverCommand = (group: GroupPicture, name: string): string => {
 /** `discard` needs a confirmed group, so without one the operator must choose a side with `recover`. */
 export const wayOut = (group: GroupPicture, name: string): string => {
   const { identity, leader } = group
-  const ifRight = `if ${name} has the right data, run ${recoverCommand(group, name)}`
+  const ifRight = `if ${name} has the right data, run ${recoverLine(group, name)}`
   if (leader === undefined) return `${ifRight}; otherwise start the group's other voters`
-  return `${ifRight}; otherwise run ${identity === undefined ? recoverCommand(group, leader) : discardCommand(group, name)}`
+  return `${ifRight}; otherwise run ${identity === undefined ? recoverLine(group, leader) : discardLine(group, name)}`
 }
 
 /** A voter that is down, and that nothing will replace. */
@@ -68,5 +68,5 @@ export const movedVoter = ({ replicas, track }: GroupPicture) =>
 /** For a group whose last inspection has found a damaged voter. */
 export const rebuildAdvice = (group: GroupPicture): string | undefined => {
   const voter = group.track?.reading?.members.find(({ damage, isVoter }) => isVoter && damage !== undefined)
-  return voter && `to rebuild ${voter.name}, run ${discardCommand(group, voter.name)}`
+  return voter && `to rebuild ${voter.name}, run ${discardLine(group, voter.name)}`
 }

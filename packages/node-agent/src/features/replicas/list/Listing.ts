@@ -1,4 +1,4 @@
-/** The agents' list has a listing for each name: the group that has the name now, and the deletions that nodes have yet to obey. */
+/** The agents' list has one listing for each name. It holds the group that has the name now, and the deletions that some nodes have not carried out yet. */
 import { Schema } from "effect"
 
 const Names = Schema.Array(Schema.String)

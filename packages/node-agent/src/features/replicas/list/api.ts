@@ -1,4 +1,4 @@
-/** Routes that create, resize, find and delete groups. Any agent serves them. */
+/** These routes create, resize, find and delete groups. Any agent serves them. */
 import { Schema } from "effect"
 import { HttpApiEndpoint, HttpApiGroup, OpenApi } from "effect/http-api"
 

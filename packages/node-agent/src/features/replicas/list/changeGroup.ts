@@ -126,7 +126,7 @@ export const createGroup = Effect.fnUntraced(function* (
   return { group, id, isDone: true, sentences, order: backupAt === undefined ? undefined : order }
 })
 
-const deleteCommand = (name: string) => shellLine(["coterie", "group", "delete", name])
+const deleteLine = (name: string) => shellLine(["coterie", "group", "delete", name])
 
 const checkFree = Effect.fnUntraced(function* (name: string, listing: Listing, { picture, sources }: Look) {
   const holders = nameHeldBy(name, listing, sources)
@@ -136,7 +136,7 @@ const checkFree = Effect.fnUntraced(function* (name: string, listing: Listing, {
     )
   if (picture.replicas.length > 0)
     return yield* refuse(
-      `${fewOf(holdersOf(picture, sources))} may have replicas of ${name}; run ${deleteCommand(name)}`
+      `${fewOf(holdersOf(picture, sources))} may have replicas of ${name}; run ${deleteLine(name)}`
     )
   const count = [...(sources.listings?.values() ?? [])].filter((one) => one.group !== undefined).length
   if (count >= groupsMax) return yield* refuse(`the list is full at ${groupsMax} groups; delete one first`)
@@ -146,7 +146,7 @@ const checkFree = Effect.fnUntraced(function* (name: string, listing: Listing, {
 const isRepeated = Effect.fnUntraced(function* (request: CreateRequest, listing: Listing, look: Look) {
   const { backupAt, group: name, profile, replicas } = request
   const [{ group }, { picture, sources }] = [listing, look]
-  const remove = deleteCommand(name)
+  const remove = deleteLine(name)
   if (group === undefined) return yield* Effect.as(checkFree(name, listing, look), false)
   const wasReady = picture.replicas.some(
     ({ record, spec }) => spec?.id === group.id && record?.wanted !== undefined

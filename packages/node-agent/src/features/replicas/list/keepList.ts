@@ -1,4 +1,7 @@
-/** The coordinator keeps the list in step with the nodes, sends the orders to found, and begins a stalled empty founding again. */
+/**
+ * The coordinator updates the list from the nodes' reports, and tells nodes to found new groups. If the founding of an empty group stalls, the
+ * coordinator starts it again.
+ */
 import { Duration, Effect, FiberMap, Result } from "effect"
 
 import type { Settings } from "../config.ts"

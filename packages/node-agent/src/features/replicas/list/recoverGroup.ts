@@ -1,4 +1,4 @@
-/** `coterie group recover` for a group of the agents' list. The survivor's host takes the engine's steps, on a copy of its data. */
+/** Carries out `coterie group recover` for a group of the agents' list. The surviving replica's host runs the engine's recovery on a copy of the data. */
 import { listed, shellLine } from "@coterie/election/rules"
 import { Effect, Fiber, Option } from "effect"
 

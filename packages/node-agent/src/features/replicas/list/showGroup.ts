@@ -1,4 +1,4 @@
-/** One group's record, and how far it is from whole. */
+/** Builds the API's record of one group, which says what the group still lacks. */
 import { Effect } from "effect"
 
 import { lookAt } from "../coordinator/takeStep.ts"

@@ -1,4 +1,4 @@
-/** The agents' list of groups is stored as the leader's note is, on a majority of the voters. A note is small, so the list takes several. */
+/** Stores the agents' list of groups on a majority of the voters, in the same way as the leader's note. A note is small, so the list is split over several notes. */
 import { LeaderNote } from "@coterie/election"
 import { Context, Effect, Fiber, Layer, Schema, Semaphore } from "effect"
 

@@ -1,4 +1,4 @@
-/** The user's host behind a timeout and a check of each result. Every failure is a sentence that names the method. */
+/** Wraps the user's host, so that each call has a timeout and each result is checked. A failure becomes a sentence that names the method. */
 import type { FoundingSource, Replica, ReplicaHost } from "@coterie/rebalancer"
 import { Duration, Effect, Schema } from "effect"
 

@@ -1,4 +1,7 @@
-/** What the agent that reads a group adds to the steps of its new replica: the command, patience while it opens, and a check of its settings. */
+/**
+ * The agent that reads a group also helps to start its new replica. It supplies the command, waits while the replica opens its data, and checks the
+ * replica's settings.
+ */
 import type { MembersView, Newcomer } from "@coterie/election"
 import { listed } from "@coterie/election/rules"
 import type { HostedReplica, HostOrder, ReplicaStep } from "@coterie/rebalancer/replicas"

@@ -1,4 +1,4 @@
-/** What this node keeps on disk: the highest fencing token that it has seen, and its records of moves and replicas. */
+/** The ledger is this node's state on disk. It holds the highest fencing token that the node has seen, and its records of moves and replicas. */
 import { readFile } from "node:fs/promises"
 
 import { replaceFile } from "@coterie/membership/replaceFile"

@@ -1,4 +1,4 @@
-/** What each group's local replica says about it. That asks no other node. */
+/** Asks each local replica about its group, without calling another node. */
 import type { GroupStatus } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect } from "effect"

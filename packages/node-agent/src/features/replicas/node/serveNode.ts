@@ -1,4 +1,4 @@
-/** Serves the coordinator's calls on this node, and makes them to any node. */
+/** Serves the coordinator's calls on this node, and lets the coordinator call any node. */
 import { Duration, Effect } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"

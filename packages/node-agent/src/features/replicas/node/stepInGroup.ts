@@ -1,4 +1,7 @@
-/** One step in one group, at an agent that holds a replica. Reading, choice and change happen in one process, with nothing in between. */
+/**
+ * Takes one step in one group, at an agent that holds a replica. The same process reads the group, chooses the step and makes the change, without a
+ * pause between them.
+ */
 import type { MembersReading } from "@coterie/election"
 import { nextReplicaStep, type ReplicaStep } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"

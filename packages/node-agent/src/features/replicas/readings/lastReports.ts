@@ -1,4 +1,4 @@
-/** The nodes' reports as any agent can get them, without a coordinator. An unchanged report is not sent again. */
+/** Fetches the nodes' reports for any agent, without a coordinator. A node does not resend an unchanged report. */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Semaphore } from "effect"
 

@@ -37,7 +37,7 @@ export interface StopVerdict {
   readonly notes: ReadonlyArray<string>
 }
 
-/** Judges the stop of these members, given by name. The operator accepts that the `excused` groups stop with them. */
+/** Decides whether the named members may stop together. `excused` lists the groups whose downtime the operator has accepted. */
 export const okToStop = (
   reading: EngineReading,
   members: ReadonlyArray<string>,
