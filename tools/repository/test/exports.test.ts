@@ -16,8 +16,14 @@ const shown = files.filter((path) =>
   /^(docs\/.*\.md|examples\/.*|(packages\/[^/]+\/)?README\.md)$/.test(path)
 )
 
-/** The manual names these paths by their family, such as `engine/{rqlite,etcd,nats}`, or by their export. */
-const familiesForUsers = /^\.\/(testing$|openReads$|(engine|members|store|fence|transport)\/)/
+/** The manual, with each path of a family such as `engine/{rqlite,etcd,nats}` written out. */
+const manual = shown
+  .map(read)
+  .join("\n")
+  .replace(/(@coterie\/[\w/-]+)\{([\w,]+)\}/g, (_, start, ends) => start + ends.replaceAll(",", ` ${start}`))
+
+/** These paths are for users, even where the manual names only their exports. */
+const forUsers = /^\.\/(testing|openReads)$/
 
 /** Earlier releases exported every file in these folders. */
 const closedPaths = /@coterie\/[\w-]+\/(?:core|lead)\//g
@@ -79,11 +85,10 @@ describe("what users can import", () => {
 
   it.each(libraries)("from %s is named in the manual, or else listed under internalExports", (name) => {
     const { exports, internalExports } = JSON.parse(read(`packages/${name}/package.json`))
-    const manual = shown.map(read).join("\n")
     const unnamed = Object.keys(exports).filter(
       (path) =>
         !/^\.$|\*|\.json$/.test(path) &&
-        !familiesForUsers.test(path) &&
+        !forUsers.test(path) &&
         !new RegExp(`@coterie/${name}${path.slice(1)}(?![\\w/])`).test(manual)
     )
     assert.sameMembers(internalExports, unnamed)
