@@ -1,6 +1,9 @@
 /** Every remedy can be followed: the program that prints it has the command, or says which feature is missing. */
+import { globSync, readFileSync } from "node:fs"
+import { join } from "node:path"
+
 import { rule } from "@coterie/election/rules"
-import { Effect, Layer, Option, References } from "effect"
+import { Effect, Layer, Logger, Option, References } from "effect"
 import { CommandSpec } from "effect/cli"
 import { assert, describe, it } from "vitest"
 
@@ -12,6 +15,7 @@ import { builtInFeatures } from "../../src/features/builtIn.ts"
 import { allRules } from "../../src/features/check/explain/runExplain.ts"
 import { processHost } from "../../src/features/processHost/feature.ts"
 import { replicas } from "../../src/features/replicas/feature.ts"
+import { coterie } from "../../src/main.ts"
 import { sentenceOf } from "../../src/runtime/status/core/sentencesOf.ts"
 import { noteMissingCommands } from "../../src/runtime/status/noteMissingCommands.ts"
 import { callProgram } from "../cli/callProgram.ts"
@@ -65,16 +69,46 @@ const findings = [
   ...agentCases.flatMap(([code, facts]) => rules.find((one) => one.code === code).find(facts))
 ]
 
+const isUnknown = ({ flags, words }) => {
+  const spec = specOf(coterie, words)
+  return spec === undefined || flags.some((flag) => !spec.flags.some(({ name }) => name === flag))
+}
+
+const texts = [...findings.map(sentenceOf), ...rules.flatMap(({ page }) => Object.values(page))]
+
 it("findings and their pages name only commands and flags that exist", () => {
-  const named = [...findings.map(sentenceOf), ...rules.flatMap(({ page }) => Object.values(page))].flatMap(
-    commandsIn
-  )
-  const unknown = named.filter(({ flags, words }) => {
-    const spec = specOf(whole, words)
-    return spec === undefined || flags.some((flag) => !spec.flags.some(({ name }) => name === flag))
-  })
+  const named = texts.flatMap(commandsIn)
   assert.isAbove(named.length, 50)
-  assert.deepStrictEqual(unknown, [])
+  assert.deepStrictEqual(named.filter(isUnknown), [])
+})
+
+const repository = join(import.meta.dirname, "../../../..")
+
+/** The code that holds messages, without its comments. A value in a template becomes X, and a list of words becomes a line. */
+const sources = globSync(
+  ["packages/{election,node-agent,rebalancer}/{src,page}/**/*.{ts,tsx}", "deploy/prometheus/alerts.yml"],
+  { cwd: repository }
+).map((path) =>
+  readFileSync(join(repository, path), "utf8")
+    .replace(/^\s*(\/\*\*|\*|\/\/).*/gm, "")
+    .replace(/\$\{[^{}]*\}/g, "X")
+    .replace(/\["coterie",[^\]]*\]/g, (list) => list.replace(/[[\]",]/g, ""))
+)
+
+it("errors, hints and alerts name only commands and flags that exist", () => {
+  const named = sources.flatMap(commandsIn)
+  // Here "coterie" is a word of a sentence, or part of a key.
+  const noCommands = new Set(["as", "runShards", "script", "shows"])
+  assert.isAbove(named.length, 300)
+  assert.deepStrictEqual(
+    named.filter((command) => !noCommands.has(command.words[0]) && isUnknown(command)),
+    []
+  )
+})
+
+it("no finding recommends an older way", () => {
+  const older = /(strategy:?|set it to) (leased|lease)\b|coterie store|allowRemoteDrain/
+  assert.deepStrictEqual([...new Set(texts.filter((text) => older.test(text)))], [])
 })
 
 it("knows which feature adds each command", () => {
@@ -149,6 +183,24 @@ it("the status of a running agent names the missing feature, once", async () => 
     "take it out (`decommission` needs the feature decommission, which this program lacks):"
   )
   assert.strictEqual(err, "")
+})
+
+it("the log of an agent names the missing feature", async () => {
+  const agent = makeAgent([])
+  const config = agent.configFrom({
+    cluster: "test",
+    api: { ops: "127.0.0.1:0" },
+    membership: { mode: "static" },
+    election: { strategy: "none" },
+    diagnosis: { ignore: ["no.such"] }
+  })
+  const lines = []
+  await Effect.flatMap(config, (valid) => Layer.build(agent.layer(valid))).pipe(
+    Effect.scoped,
+    Effect.provide(Logger.layer([Logger.make(({ message }) => void lines.push(String(message)))])),
+    Effect.runPromise
+  )
+  assert.include(lines.join("\n"), "coterie explain lists all (`explain` needs the feature check,")
 })
 
 it("a command that the program lacks names its feature", async () => {

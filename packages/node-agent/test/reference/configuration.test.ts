@@ -4,6 +4,7 @@ import { Effect, Schema, SchemaAST } from "effect"
 
 import { configSchema } from "../../src/config/configSchema.ts"
 import { configFromCode } from "../../src/config/loadConfig.ts"
+import { strategyName } from "../../src/config/strategyNames.ts"
 import { bundledFeatures as features } from "../../src/features/bundled.ts"
 import { reloadableKeys } from "../../src/runtime/reload/reloadableKeys.ts"
 import { isWithin } from "../../src/runtime/reload/settings.ts"
@@ -101,6 +102,7 @@ const defaultAt = (defaults: unknown, path: string): string => {
       defaults
     )
   if (value === undefined) return ""
+  if (path === "election.strategy") return `\`${strategyName(value as string)}\``
   return typeof value === "object" ? "empty" : `\`${value as string}\``
 }
 

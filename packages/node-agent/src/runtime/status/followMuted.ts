@@ -3,15 +3,20 @@ import { Effect } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { enginesOf } from "../../config/sections/backendSchema.ts"
+import type { Feature } from "../../Feature.ts"
 import { CurrentConfig } from "../CurrentConfig.ts"
 import { mutable } from "../engines/core/diagnose.ts"
 import { Engines } from "../engines/Engines.ts"
 import { onReload } from "../reload/Reloader.ts"
-import { unknownCodes, type WithRules } from "./knownRules.ts"
+import { unknownCodes } from "./knownRules.ts"
+import { describeMissing } from "./noteMissingCommands.ts"
+
+const warning = "diagnosis.ignore has unknown codes; coterie explain lists all"
 
 /** Returns how to read the codes. An unknown code only warns: it may be of another release, which shares the configuration. */
-export const followMuted = Effect.fnUntraced(function* (features: ReadonlyArray<WithRules>) {
+export const followMuted = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>) {
   const table = yield* Engines
+  const missing = describeMissing(features)(warning)
   let muted: ReadonlyArray<string> = []
   const adopt = Effect.fnUntraced(function* (config: RuntimeConfig) {
     muted = mutable(config.diagnosis.ignore)
@@ -19,7 +24,7 @@ export const followMuted = Effect.fnUntraced(function* (features: ReadonlyArray<
     // An agent without an engine reports on those beside the others.
     const codes = yield* unknownCodes(features, own.length > 0 ? own : Object.values(table), muted)
     if (codes.length > 0)
-      yield* Effect.logWarning("diagnosis.ignore has unknown codes; coterie explain lists all").pipe(
+      yield* Effect.logWarning(missing === "" ? warning : `${warning} (${missing})`).pipe(
         Effect.annotateLogs({ codes })
       )
   })

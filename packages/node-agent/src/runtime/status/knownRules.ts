@@ -8,7 +8,7 @@ import type { EngineKind } from "../engines/EngineKind.ts"
 import { runtimeRules } from "./core/rules.ts"
 
 /** A feature, as far as its findings are concerned. */
-export interface WithRules {
+interface WithRules {
   readonly rules?: () => Promise<ReadonlyArray<RuleInfo>>
 }
 

@@ -28,14 +28,14 @@ export const twoLeaders = rule({
   summary: ({ subject }) => `the agents ${subject} lead at the same time`,
   remedy: (_, { strategy }) =>
     strategy === "quorum"
-      ? "election.strategy quorum allows that during election.cooldown and under network faults; set it to leased on every agent"
+      ? "election.strategy quorum allows that during election.cooldown and under network faults; set it to voters on every agent"
       : "run coterie why leader at each of them, and give all agents the same voters, election settings and lease store",
   page: {
     meaning:
       "Several agents act as the leader, so they may make conflicting moves. The strategy `quorum` does not rule that out. Under the others, the agents' configurations differ, or a state directory or the lease store has lost data.",
     seen: "`status` asks every voter whether it leads, and asks again if several do. A leader does the same every 30 s. Agents of release 1.1.0 and earlier don't respond.",
     remedy:
-      "Use `election.strategy: leased`, or a lease store. Give all agents the same voters and election settings."
+      "Use `election.strategy: voters` or `store`. Give all agents the same voters and election settings."
   }
 })
 
