@@ -1,4 +1,4 @@
-/** What the coordinator remembers about a group that needs attention. A new coordinator begins without it, and counts anew. */
+/** A track holds what the coordinator remembers about a group that needs attention. A new coordinator begins without tracks, and counts anew. */
 import type { StepReply } from "../messages.ts"
 
 /** All times are ms of the coordinator's monotonic clock. */
