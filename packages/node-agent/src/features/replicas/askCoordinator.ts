@@ -4,7 +4,7 @@ import { applyRules } from "@coterie/election/rules"
 import { type Membership, monotonicMillis, PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, Schedule, Schema } from "effect"
 
-import { LeaderUnavailable, leaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
+import { LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import type { EventLog } from "../../runtime/events/EventLog.ts"
 import { NodeDrainReport } from "../drain/responses.ts"
@@ -104,10 +104,14 @@ export const askCoordinator = Effect.fnUntraced(function* (
     yield* call.serve(calls, here)
     const ask =
       election && (changes.has(call) ? askAcrossFailover : askBriefly)(call, { election, calls, here })
+    // In a status, the finding about the agents' election already has the remedy.
+    const advice = call.name === statusCall.name ? "" : noLeaderAdvice
     return (request: Request): Effect.Effect<Reply, Failure | LeaderUnavailable> =>
       ask === undefined
         ? here(request)
-        : Effect.mapError(ask(request), (error) => (isNoLeader(error) ? leaderUnavailable(error) : error))
+        : Effect.mapError(ask(request), (error) =>
+            isNoLeader(error) ? new LeaderUnavailable({ detail: error.detail + advice }) : error
+          )
   })
   const changing = <A, E>(change: Effect.Effect<A, E, EventLog | Membership>) =>
     Effect.provideContext(change, services)
@@ -145,6 +149,9 @@ export const askCoordinator = Effect.fnUntraced(function* (
 
 const changes = new Set<object>([settleCall, createCall, resizeCall, deleteCall])
 
+/** A disaster that takes a group's quorum often takes that of the agents too, and the agents must recover first. */
+const noLeaderAdvice = "; coterie status says what to start, or whether to run coterie recover-quorum first"
+
 const isNoLeader = Schema.is(NoLeader)
 const isTransient = Schema.is(LeaderUnavailable)
 
@@ -153,7 +160,7 @@ const askBriefly = <Request, Reply, Failure>(
   options: Parameters<typeof askLeader<Request, Reply, Failure | LeaderUnavailable>>[1]
 ) => askLeader(call, { ...options, patience: "1 second", isTransient })
 
-/** A lost coordinator never responds. Instead of waiting for its long timeout, a change goes to the next one, which needs some seconds to start. */
+/** A lost coordinator never responds, so a change goes to the next one at once. It waits for a coordinator that is starting, which takes some seconds. */
 const askAcrossFailover: typeof askBriefly = (peerCall, options) => {
   const replaced = new LeaderUnavailable({ detail: "the coordinator has changed" })
   const successorOf = (peer: string) =>
@@ -172,7 +179,7 @@ const askAcrossFailover: typeof askBriefly = (peerCall, options) => {
   )
   const again = askLeader(peerCall, { ...options, patience: "15 seconds", isTransient })
   return (request) =>
-    first(request).pipe(Effect.catch((error) => (error === replaced ? again(request) : Effect.fail(error))))
+    first(request).pipe(Effect.catch((error) => (isTransient(error) ? again(request) : Effect.fail(error))))
 }
 
 const summaryOf = (round: Round): typeof ReplicasSummary.Type => {

@@ -71,7 +71,7 @@ it.effect("a survivor becomes the group only by recover, and the lost replicas a
     reconnect()
     yield* until(Effect.sync(steps), (all) => all.includes("t1: stop n2") && all.includes("t1: stop n3"))
     yield* says("status", /a stopped replica of group t1 keeps its data/, "n1")
-    assert.match(yield* run("drain n2 --wait", "n1"), /coterie group discard GROUP n2/)
+    assert.match(yield* run("drain n2 --wait", "n1"), /coterie group discard t1 n2/)
     assert.notMatch(steps().join(), /destroy/)
   }).pipe(quickly)
 )

@@ -3,6 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { makeFleet, quickly, three } from "./fleet.ts"
+import { emptyPlatform } from "./listedFleet.ts"
 
 const platformOn = Effect.fnUntraced(function* (...running: Array<string>) {
   const fleet = yield* makeFleet("learner", {}, true, three)
@@ -46,5 +47,23 @@ it.effect("replace takes the vote of a dead voter that only the list of agents k
 
     cutOff("n1")
     yield* says("replicas", /n1 +dead/)
+  }).pipe(quickly)
+)
+
+it.effect("the messages lead from the loss of most voters to three voters again", () =>
+  Effect.gen(function* () {
+    const { powerOff, run, says, start } = yield* emptyPlatform("learner", three, {}, three)
+    assert.match(yield* run("group create acme"), /^0: /)
+    yield* start("n4", "n5")
+    yield* says("status", /on 5 nodes/)
+    yield* powerOff("n1", "n2")
+    yield* says("status", /run coterie recover-quorum[^]*noCoordinator/, "n3")
+    assert.notMatch(yield* run("status", "n3"), /coterie status says/)
+    assert.match(yield* run("group recover acme", "n3"), /^3: .*coterie recover-quorum first/)
+
+    assert.match(yield* run("recover-quorum --yes", "n3"), /^0: /)
+    // The new coordinator is still starting.
+    assert.match(yield* run("group recover acme --from n3 --yes", "n3"), /^0: /)
+    yield* says("status", /coterie replace n[12] --with NEW --dead/, "n3")
   }).pipe(quickly)
 )

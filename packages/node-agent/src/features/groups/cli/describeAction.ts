@@ -4,7 +4,7 @@ import { Match } from "effect"
 
 import { proseMillis, shortDuration } from "../../../core/shortDuration.ts"
 
-/** The action in part of a sentence, such as "stay: the group is electing". */
+/** The action in part of a sentence, such as "stay: there is no other voter". */
 export const describeAction = (action: LocalityAction): string =>
   action._tag === "Transfer"
     ? `${action.untargeted === true ? "step-down in favour of" : "transfer to"} ${action.target}${saving(action.gainMillis)}: ${describeOutcome(action.outcome)} after ${shortDuration(action.tookMillis)}`
@@ -20,7 +20,7 @@ const describeOutcome = Match.typeTags<HandOverOutcome, string>()({
 
 const describeReason = Match.typeTags<StayReason, string>()({
   notLeader: ({ leader }) => (leader === undefined ? "no leader" : `${leader} leads, its agent decides`),
-  electing: () => "an election is in progress",
+  electing: () => "the group has no leader, or its leader is changing",
   settling: ({ remainingMillis }) =>
     `leadership just changed${remainingMillis === undefined ? "" : `, settling for ${shortDuration(remainingMillis)}`}`,
   singleVoter: () => "there is no other voter",

@@ -4,7 +4,7 @@ import { Membership, monotonicMillis } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Duration, Effect, Option, Queue, Result, Stream } from "effect"
 
-import { voterIds } from "../../../runtime/agents/core/ownList.ts"
+import { seatHolders } from "../../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { Status } from "../../../runtime/status/Status.ts"
 import { Overrides } from "../../drain/Overrides.ts"
@@ -16,7 +16,14 @@ import type { Round } from "../core/overview.ts"
 import { pictureGroups } from "../core/picture.ts"
 import type { PlannedMove } from "../core/planning.ts"
 import type { Founding, Sources } from "../core/Sources.ts"
-import { afterStep, type Backoff, backOff, type Track, type TrackLimits } from "../core/Track.ts"
+import {
+  afterStep,
+  failedTargets,
+  type Backoff,
+  backOff,
+  type Track,
+  type TrackLimits
+} from "../core/Track.ts"
 import { makeListKeeper } from "../list/keepList.ts"
 import type { Listing } from "../list/Listing.ts"
 import { type ListNotes, openList, type StoredList } from "../list/storedList.ts"
@@ -120,7 +127,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
     const picture = { ...from, groups: pictureGroups(from), beginning, roundTrips: yield* roundTrips }
     const round: Round = {
       coordinator: self,
-      agentVoters: voterIds(agents.current().list).filter((id) => !retired.includes(id)),
+      agentVoters: seatHolders(agents.current().list).filter((id) => !retired.includes(id)),
       picture,
       plan: plan(picture),
       policy: { ...settings(), isPaused: orders.isPaused, unreadable: orders.unreadable },
@@ -242,9 +249,7 @@ const runTask = Effect.fnUntraced(function* (
   const track = afterStep(before, result, yield* limits)
   tracks.set(group, track)
   if (result.failure !== undefined) yield* loopMetrics.failed("step")
-  // A group that cannot be read says nothing about the target.
-  const hasGivenUp = track.givenUp.length > (before?.givenUp.length ?? 0) && result.kind !== "Unreadable"
-  for (const name of hasGivenUp ? track.givenUp : [])
+  for (const name of failedTargets(before, track))
     yield* avoid(
       nodeOfReplica(name, new Set()) ?? name,
       `the move of ${group} was given up at "${result.summary}"`

@@ -132,6 +132,16 @@ const moveAfter = (
     : { givenUp, move }
 }
 
+/** The new replicas whose nodes are to blame for the moves that were just given up. A group that cannot be read says nothing about them. */
+export const failedTargets = (
+  before: Track | undefined,
+  { givenUp, kind, step }: Track
+): ReadonlyArray<string> => {
+  const added = kind === "Unreadable" ? [] : givenUp.filter((name) => before?.givenUp.includes(name) !== true)
+  const failing = added.filter((name) => name === step.subject)
+  return failing.length > 0 ? failing : added
+}
+
 const progressAfter = (before: Progress | undefined, result: StepResult, now: number): Progress => {
   const last = before ?? {
     beganAt: now,

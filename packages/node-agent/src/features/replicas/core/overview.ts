@@ -9,7 +9,7 @@ import { leftAlone } from "./waysOut.ts"
 /** The result of the coordinator's last round. */
 export interface Round {
   readonly coordinator: string
-  /** The voters of the agents' own election, without those that have left for good. */
+  /** The voters of the agents' own election. Those that a recovery has lost count until they are replaced. */
   readonly agentVoters: ReadonlyArray<string>
   readonly picture: Picture
   readonly plan: ReplicaPlan

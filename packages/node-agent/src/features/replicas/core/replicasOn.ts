@@ -5,6 +5,7 @@ import type { Workload } from "../../drain/responses.ts"
 import { obstacleOf, type Round } from "./overview.ts"
 import type { GroupPicture } from "./picture.ts"
 import { nodeOfMember } from "./Sources.ts"
+import { discardLine } from "./waysOut.ts"
 
 /** A restart's drain moves no replica. `drained` may hold drains that are only being checked. */
 export const replicasOn = (
@@ -24,12 +25,21 @@ export const replicasOn = (
       // Only a node whose host lists its replicas can show that it has no part in a group that cannot be read.
       (group.members.length === 0 && own?.state !== "up" && mayHaveMemberOn(node, group, picture))
   )
-  const whyStays = ({ identity, kept, members, replicas, voters, wanted }: GroupPicture) => {
+  const keptOn = ({ identity, kept, members, replicas }: GroupPicture): string | undefined => {
+    const here = [...members, ...replicas].filter((one) => one.node === node)
+    return identity !== undefined && here.every(({ name }) => kept.has(name)) ? here[0]?.name : undefined
+  }
+  // The sentence names one group, so that it stays short and its command runs as it is.
+  const [discard] = held.flatMap((group) => {
+    const name = keptOn(group)
+    return name === undefined || group.wanted === undefined ? [] : discardLine(group, name)
+  })
+  const whyStays = (group: GroupPicture) => {
+    const { voters, wanted } = group
     if (wanted === undefined) return "the host's wanted() omits their groups: name them there, or delete them"
     if (policy.mode === "advise") return "the agents only advise: set replicas.mode: act"
-    const here = [...members, ...replicas].filter((one) => one.node === node)
-    if (identity !== undefined && here.length > 0 && here.every(({ name }) => kept.has(name)))
-      return `nothing proves their removal: give each up with coterie group discard GROUP ${node}`
+    if (keptOn(group) !== undefined)
+      return `a replica that may hold writes which its group lacks stays until you discard it, as with ${discard}`
     const seats = takers.length + voters.filter((voter) => voter.node === undefined).length
     const isVoter = voters.some((voter) => voter.node === node)
     return isVoter && seats < wanted

@@ -174,12 +174,13 @@ const deadAgentVoter = rule({
   explains: [agentDown.code, "agent.missing"],
   detect: ({ agentVoters, picture }: Round) =>
     agentVoters.filter((id) => (picture.nodes.get(id)?.state ?? "dead") === "dead").map(about),
-  summary: ({ subject }) => `agent ${subject} is down, and votes in the agents' own election`,
+  summary: ({ subject }) =>
+    `agent ${subject} is down, and no other agent has taken its vote in the agents' own election`,
   remedy: ({ subject }) => `start it, or run coterie replace ${subject} --with NEW --dead`,
   page: {
     meaning:
       "The agents replace a dead node's replicas, but never its vote in their own election. Without a majority of those voters, nothing is repaired.",
-    seen: "Membership has declared a voter of the agents dead, or it has left.",
+    seen: "Membership has declared a voter of the agents dead, or it has left. A voter that `coterie recover-quorum` has dropped counts until it is replaced.",
     remedy:
       "Start the agent. If its node is gone for good, give its vote to another agent with `coterie replace`."
   }

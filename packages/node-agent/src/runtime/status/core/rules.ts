@@ -1,5 +1,5 @@
 /** The problems that every agent can have, whatever its features. */
-import { listed, rule, type RuleInfo } from "@coterie/election/rules"
+import { listed, rule, type RuleInfo, shellLine } from "@coterie/election/rules"
 
 import { noLeaderRule } from "../../election/core/leaderless.ts"
 import { lagMillisMax, type LivenessCheck } from "../../health/core/liveness.ts"
@@ -12,7 +12,8 @@ export const agentDown = rule({
   level: "problem",
   detect: (dead: ReadonlyArray<string>) => dead.map(about),
   summary: ({ subject }) => `agent ${subject} is dead`,
-  remedy: "start it",
+  remedy: ({ subject }) =>
+    `start it; if its node is gone for good, run ${shellLine(["coterie", "decommission", subject, "--dead"])}`,
   page: {
     meaning: "An agent has stopped without leaving the cluster.",
     seen: "Membership has declared it dead. If the engine node beside it still runs, the finding is `agent.missing` instead. If that node is down too, only the node is reported.",

@@ -94,7 +94,7 @@ const cases: ReadonlyArray<readonly [string, ClusterView, ReadonlyArray<string>]
   [
     "an agent without an engine node is dead",
     situation(all, { away: [gone("x", { replicas: [] })] }),
-    ["agent x is dead; start it"]
+    ["agent x is dead; start it; if its node is gone for good, run coterie decommission x --dead"]
   ],
   [
     "another node lives at an agent's address",

@@ -1,6 +1,6 @@
 import { assert, it } from "vitest"
 
-import { afterStep, backOff } from "../../../../src/features/replicas/core/Track.ts"
+import { afterStep, backOff, failedTargets } from "../../../../src/features/replicas/core/Track.ts"
 
 const limits = (seconds: number) => ({ now: seconds * 1000, pollMillis: 10_000, giveUpMillis: 100_000 })
 const waiting = {
@@ -58,4 +58,12 @@ it("avoids a node for twice as long each time that it fails again", () => {
     (at) => (backoff = backOff(backoff, "", limits(at))).untilMillis / 1000
   )
   assert.deepStrictEqual(ends, [10, 10, 30, 70, 150, 250, 1010])
+})
+
+it("blames only the node whose step has failed when two moves are given up together", () => {
+  const start = { kind: "Host", host: { order: { _tag: "Start", name: "a" } }, moving: ["a", "b"] }
+  const [before, track] = [4, 5].map((count) => after(count, () => start))
+  assert.deepStrictEqual(track.givenUp, ["a", "b"])
+  assert.deepStrictEqual(failedTargets(before, track), ["a"])
+  assert.deepStrictEqual(failedTargets(track, track), [])
 })

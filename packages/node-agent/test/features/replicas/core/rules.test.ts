@@ -61,7 +61,7 @@ const cases = {
     { nodes: { n3: { state: "dead" } } },
     [
       "tooFew: group t1 has fewer working voters than wanted",
-      "deadAgentVoter: agent n3 is down, and votes in the agents' own election"
+      "deadAgentVoter: agent n3 is down, and no other agent has taken its vote in the agents' own election"
     ]
   ],
   "a drain without a target": [
