@@ -2,7 +2,7 @@
 import { Heartbeats } from "@coterie/membership"
 import { Context, Effect, Layer } from "effect"
 
-import type { AgentFailed } from "../AgentFailed.ts"
+import { AgentFailed } from "../AgentFailed.ts"
 import type { ApiServer } from "../api/ApiServer.ts"
 import { makeRoutes, Routes } from "../api/Routes.ts"
 import { listen } from "../api/server/listen.ts"
@@ -84,7 +84,12 @@ const startFeatures = Effect.fnUntraced(function* (
     const layer = yield* Effect.promise(async () => feature.layer?.(config, parts))
     if (layer === undefined) continue
     // Fresh, because two agents in one program must not share a feature's state.
-    const services = yield* Effect.provideContext(Layer.build(Layer.fresh(layer)), provided)
+    const services = yield* Layer.build(Layer.fresh(layer)).pipe(
+      Effect.provideContext(provided),
+      Effect.catchDefect((defect) =>
+        Context.isServiceNotFoundError(defect) ? missingService(feature, defect.key) : Effect.die(defect)
+      )
+    )
     provided = Context.merge(provided, services)
   }
   yield* watchProblems
@@ -93,3 +98,12 @@ const startFeatures = Effect.fnUntraced(function* (
   const services: Context.Context<never> = provided
   return services
 })
+
+/** The type checker reports a missing feature too, but many programs run without it. A built-in service has its feature's name in its key. */
+const missingService = ({ name }: Feature, key: string) => {
+  const owner = /^@coterie\/node-agent\/features\/(\w+)\//.exec(key)?.[1]
+  const needed = owner === undefined ? `a feature that provides ${key}` : `the feature ${owner}`
+  return Effect.fail(
+    new AgentFailed({ key: "features", detail: `${name} needs ${needed}; list that before ${name}` })
+  )
+}

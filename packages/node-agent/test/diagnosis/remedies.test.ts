@@ -185,6 +185,30 @@ it("the status of a running agent names the missing feature, once", async () => 
   assert.strictEqual(err, "")
 })
 
+it("a feature that is added without those that it needs names the next one", async () => {
+  const failureWith = (features) => {
+    const agent = makeAgent(features)
+    const config = agent.configFrom({
+      cluster: "test",
+      api: { ops: "127.0.0.1:0" },
+      membership: { mode: "static" },
+      election: { strategy: "none" }
+    })
+    return Effect.flatMap(config, (valid) => Layer.build(agent.layer(valid))).pipe(
+      Effect.scoped,
+      Effect.flip,
+      Effect.map(({ message }) => message),
+      Effect.provideService(References.MinimumLogLevel, "None"),
+      Effect.runPromise
+    )
+  }
+  assert.strictEqual(
+    await failureWith(only("decommission")),
+    "features: decommission needs the feature drain; list that before decommission"
+  )
+  assert.include(await failureWith(only("drain", "locality")), "locality needs the feature groups")
+})
+
 it("the log of an agent names the missing feature", async () => {
   const agent = makeAgent([])
   const config = agent.configFrom({

@@ -1,5 +1,5 @@
 /** `coterie init --platform`. It contacts nothing, because no engine runs yet. */
-import { isAbsolute, join } from "node:path"
+import { basename, isAbsolute, join } from "node:path"
 
 import { listed, plural, shellLine } from "@coterie/election/rules"
 import { Effect, Option, Schema } from "effect"
@@ -147,7 +147,7 @@ const describePlatform = (
   { tls }: Platform,
   paint: Paint
 ): ReadonlyArray<string> => {
-  const access = tls === undefined ? [] : ["--ca-file", tls.ca, "--token-file", tokenFile]
+  const access = tls === undefined ? [] : ["--ca-file", basename(tls.ca), "--token-file", tokenFile]
   return [
     `wrote ${plural(agents.length, "configuration")}, ${listed([...shared, tokenFile])}`,
     ...noteLines(notes, paint),
@@ -164,7 +164,7 @@ const describePlatform = (
       : [
           `Each machine needs ${tls.ca}, and its own certificate for servers and clients in ${tls.cert} and ${tls.key}.`
         ]),
-    `Keep ${tokenFile} to yourself. Then create a group${tls === undefined ? `, on ${agents[0]?.id}` : ""}:`,
+    `Keep ${tokenFile} to yourself. Then create a group, ${tls === undefined ? `on ${agents[0]?.id}` : `with a copy of ${basename(tls.ca)} beside it`}:`,
     `  ${shellLine(["coterie", "--endpoint", agents[0]?.endpoint ?? "", ...access])} group create NAME`
   ]
 }

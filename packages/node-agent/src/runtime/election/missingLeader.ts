@@ -38,6 +38,6 @@ export const missingLeader = Effect.fnUntraced(function* (gone: ReadonlyArray<{ 
     needed,
     electsByStore: electsByStore(config),
     missing: gone.map(({ id }) => id).filter((id) => hasVote(config, id)),
-    isRecoverable: agents.canChange && "decommission" in config
+    isRecoverable: agents.canChange
   } satisfies NoLeader
 })

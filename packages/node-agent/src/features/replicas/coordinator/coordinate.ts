@@ -249,11 +249,14 @@ const runTask = Effect.fnUntraced(function* (
   const track = afterStep(before, result, yield* limits)
   tracks.set(group, track)
   if (result.failure !== undefined) yield* loopMetrics.failed("step")
-  for (const name of failedTargets(before, track))
+  for (const name of failedTargets(before, track)) {
+    const givenUp = `the move of ${group} was given up at "${result.summary}"`
+    const cause = result.replicas.find((replica) => replica.name === name)?.problem
     yield* avoid(
       nodeOfReplica(name, new Set()) ?? name,
-      `the move of ${group} was given up at "${result.summary}"`
+      cause === undefined ? givenUp : `${givenUp}: ${cause}`
     )
+  }
   busy.delete(group)
   beginning.delete(group)
 })

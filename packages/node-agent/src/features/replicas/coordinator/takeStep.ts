@@ -51,7 +51,8 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
     isDone: outcome.isDone || after.identity?.epoch !== picture.identity?.epoch,
     mayAct,
     hadPlan: task.planned !== undefined || task.drop !== undefined,
-    moving: after.intents.map(({ name }) => name)
+    moving: after.intents.map(({ name }) => name),
+    replicas: picture.replicas
   } satisfies StepResult
 })
 

@@ -53,6 +53,8 @@ export interface StepResult
   readonly mayAct: boolean
   /** The new replicas of the moves that are open afterwards. */
   readonly moving: ReadonlyArray<string>
+  /** The replicas as their hosts listed them before the step. */
+  readonly replicas: ReadonlyArray<{ readonly name: string; readonly problem?: string | undefined }>
 }
 
 export interface TrackLimits {

@@ -28,10 +28,16 @@ export const showGroup = Effect.fnUntraced(function* (group: string, term: Term)
     voters: workingVoters(picture),
     isWhole,
     step: isWhole ? undefined : step,
-    problem: stalled ?? (term.plan.stranded.has(group) ? noTarget : obstacle),
+    problem: stalled ?? (term.plan.stranded.has(group) ? whyStranded(term) : obstacle),
     hasStalled: stalled !== undefined
   } satisfies GroupRecord
 })
+
+/** A fault of the profile or of the certificates fails on every node, so the first failure shows the cause. */
+const whyStranded = ({ picture }: Term): string => {
+  const failing = [...picture.nodes.values()].find(({ problem }) => problem !== undefined)
+  return failing === undefined ? noTarget : `${noTarget}; on ${failing.id}, ${failing.problem}`
+}
 
 const progressOf = (
   picture: GroupPicture,

@@ -90,7 +90,9 @@ const obey = Effect.fnUntraced(function* (
     case "Finish":
       return yield* job.record((now) => ({ intents: without(now.intents, own) }))
     case "Cancel":
-      return yield* job.record(retire)
+      yield* job.record(retire)
+      // A learner that keeps crashing looks stopped to the coordinator, while its host keeps restarting it. A voter may have joined by now.
+      return standing === "learner" ? yield* Effect.ignore(stop(job, () => ({}))) : undefined
     case "Retire":
       return yield* stop(job, retire)
     case "Destroy":

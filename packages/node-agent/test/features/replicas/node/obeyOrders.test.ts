@@ -107,3 +107,22 @@ it.effect("does not begin a move again when its first order arrives after the mo
     assert.deepStrictEqual(steps(), ["t1: prepare n4'", "t1: stop n4'", "t1: destroy n4'"])
   })
 )
+
+it.effect(
+  "stops a cancelled learner, which its host might keep restarting, but no voter that may have joined",
+  () =>
+    Effect.gen(function* () {
+      const stopsAfter = Effect.fnUntraced(function* (role) {
+        const { boot, steps } = yield* makeNode
+        const order = yield* boot
+        yield* order("Prepare")
+        for (const step of role === "voter" ? ["learner", "voter"] : [role])
+          yield* order("Start", { role: step })
+        const before = steps().length
+        assert.strictEqual(yield* order("Cancel"), "ok")
+        return steps().slice(before)
+      })
+      assert.deepStrictEqual(yield* stopsAfter("learner"), ["t1: stop n4'"])
+      assert.deepStrictEqual(yield* stopsAfter("voter"), [])
+    })
+)
