@@ -30,11 +30,13 @@ export const keepSettings = ({ engine, host, ledger }: Parts) => {
     /** Stores the flags, and returns what `start` of the host needs. */
     planStart: Effect.fnUntraced(function* (
       { command, group, launch, order: { name }, token }: HostRequest,
-      role: "learner" | "voter"
+      role: "learner" | "voter",
+      isRunning: boolean
     ) {
       if (host.suppliesSettings) return { command: launch?.command ?? command, hide: undefined }
       const [own, last] = [{ group, name }, attempts.get(keyOf({ group, name }))]
-      const exits = last?.role === role && launch?.hasRun !== true ? last.count : 0
+      // An order can arrive twice. If the replica is still running, its last start has not ended.
+      const exits = last?.role === role && launch?.hasRun !== true ? last.count - Number(isRunning) : 0
       const record = recordFor(recordOf(own) ?? { ...own, refused: [], listeners: [] }, launch, {
         exits,
         role

@@ -140,7 +140,7 @@ const prepare = Effect.fnUntraced(function* (
 const start = Effect.fnUntraced(function* (job: Job, role: "learner" | "voter") {
   const { host, local, own, record } = job
   const replica = yield* find(job)
-  const { command, hide } = yield* local.planStart(job, role)
+  const { command, hide } = yield* local.planStart(job, role, replica.isRunning)
   yield* record(atStage(own, role))
   if (replica.isRunning) yield* host.stop(replica)
   yield* host.start(replica, { role, command }, hide)

@@ -29,9 +29,9 @@ const makeNode = Effect.gen(function* () {
       noteStart: () => Effect.void,
       planStart: keepSettings(node).planStart
     })
-    return (_tag: string, { token = 1, ...more } = {}) =>
+    return (_tag: string, { token = 1, launch, ...more } = {}) =>
       Effect.match(
-        handle({ token, group: "t1", command: [], order: { _tag, name, cause: "balance", ...more } }),
+        handle({ token, group: "t1", command: [], launch, order: { _tag, name, cause: "balance", ...more } }),
         {
           onSuccess: () => "ok",
           onFailure: (failure) => failure
@@ -125,4 +125,16 @@ it.effect(
       assert.deepStrictEqual(yield* stopsAfter("learner"), ["t1: stop n4'"])
       assert.deepStrictEqual(yield* stopsAfter("voter"), [])
     })
+)
+
+it.effect("does not blame the flags when the order to start a running replica arrives again and again", () =>
+  Effect.gen(function* () {
+    const { boot, path } = yield* makeNode
+    const order = yield* boot
+    const flags = [{ name: "--count", argument: "--count=5", kind: "other", isForVoters: false }]
+    const launch = { command: ["engine", "learner"], flags, listeners: [] }
+    yield* order("Prepare")
+    for (let count = 0; count < 5; count++) yield* order("Start", { role: "learner", launch })
+    assert.deepStrictEqual((yield* openLedger(path)).starts()[0].refused, [])
+  })
 )
