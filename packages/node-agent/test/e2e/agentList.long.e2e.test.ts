@@ -148,7 +148,7 @@ it("agents join, leave and lose their folders without an edit, and an edit still
 
   // Switched off, only a dry run works. A reload switches it on.
   assert.match(
-    await at("n1", "decommission n3 --allow-fewer --dry-run"),
+    await at("n1", "decommission n3 --dry-run"),
     /take n3 out of the agents' voters\nwarning: .*set decommission.enabled/
   )
   assert.include(await at("n1", "decommission n3", 5), "set decommission.enabled: true")

@@ -79,7 +79,7 @@ it(
       loses: []
     })
     await eventually(
-      () => at("decommission", "b", "--dry-run", "--allow-fewer"),
+      () => at("decommission", "b", "--dry-run"),
       ({ code, stdout }) => code === 0 && stdout.includes("remove b from the list of a")
     )
 
@@ -107,7 +107,7 @@ it(
     )
 
     await eventually(
-      () => at("decommission", "b", "--dead", "--allow-fewer"),
+      () => at("decommission", "b", "--dead"),
       ({ code }) => code === 0
     )
     await eventually(

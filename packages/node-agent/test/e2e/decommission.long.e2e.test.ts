@@ -55,7 +55,7 @@ on(
     )
     assert.match(
       await fleet.coterie(other, `decommission ${old} --dead`, 5),
-      /answers; leave --dead out\n[^]*only 2 voters would be left/
+      /answers; leave --dead out\n.*only 2 voters would be left/
     )
 
     const place = await Effect.runPromise(cluster.place)
@@ -114,7 +114,7 @@ on(
       cluster.start(again, ["rqlited", ...flags, `-join=127.0.0.1:${seed.ports["raft"]}`, "data"])
     )
     await fleet.untilStatusSays(third, new RegExp(`${old} was decommissioned, and is back in the cluster`))
-    assert.include(await fleet.coterie(third, `decommission ${old} --allow-fewer`), `remove ${old}`)
+    assert.include(await fleet.coterie(third, `decommission ${old}`), `remove ${old}`)
 
     assert.strictEqual((await fleet.agent(old).ended).code, 0)
 

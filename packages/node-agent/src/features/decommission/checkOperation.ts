@@ -2,6 +2,7 @@
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
+import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { hasLeft, type Operation, serversOf } from "../drain/intents/Operation.ts"
 import { agentsFacts, followUpsOf } from "./agentsFacts.ts"
 import { listSteps } from "./changeList.ts"
@@ -48,6 +49,10 @@ export const checkOperation = Effect.fnUntraced(function* (
   const staying = (yield* (yield* Membership).members).filter(({ id }) => facts.staying.includes(id))
   const amongAgents = agentBlockers(facts)
   const successorVotes = operation.agents?.successor?.votes !== false
+  const tooFew =
+    amongAgents.length > 0 || consent.allowsFewer === true ? [] : tooFewVoters(facts, successorVotes)
+  // Without a leader, a platform repairs nothing. Elsewhere the engine depends less on the agents, so a warning is enough.
+  const isPlatform = (yield* OpenEngines).all.some((engine) => engine.isHosted())
   const blockers = [
     ...unresolved,
     ...(isFalselyDead ? [{ problem: `${node} answers`, remedy: "leave --dead out" }] : []),
@@ -56,7 +61,7 @@ export const checkOperation = Effect.fnUntraced(function* (
       remedy: `run coterie recommission ${other.node} first`
     })),
     ...amongAgents,
-    ...(amongAgents.length > 0 || consent.allowsFewer === true ? [] : tooFewVoters(facts, successorVotes)),
+    ...(isPlatform ? tooFew : []),
     ...dependentAgents(staying, serversOf(operation)?.servers ?? []),
     ...reports.flatMap((report) => report.blockers)
   ]
@@ -64,7 +69,10 @@ export const checkOperation = Effect.fnUntraced(function* (
     ...blankProgress(operation),
     state: "planned",
     blockers,
-    warnings: reports.flatMap(({ warnings }) => warnings),
+    warnings: [
+      ...reports.flatMap(({ warnings }) => warnings),
+      ...(isPlatform ? [] : tooFew.map(({ problem }) => problem))
+    ],
     // The steps of some parts alone would mislead.
     ...(isComplete && {
       steps: [...reports.flatMap(({ steps }) => steps), ...(yield* listSteps(operation))],

@@ -50,7 +50,10 @@ describe.concurrent("an agent that dies", () => {
       const [dead = assert.fail(), other = assert.fail()] = followers
       cutOff(dead.id)
       yield* openCircuit(leader, dead.id)
-      assert.match(yield* leader.run(`decommission ${dead.id} --dead --allow-fewer --dry-run`), /^0: /)
+      assert.match(
+        yield* leader.run(`decommission ${dead.id} --dead --dry-run`),
+        /^0: [^]*warning: .*only 2 voters/
+      )
       assert.match(
         yield* leader.run(`decommission ${other.id}`),
         new RegExp(
@@ -59,7 +62,7 @@ describe.concurrent("an agent that dies", () => {
       )
 
       yield* leader.until("status", new RegExp(`agent ${dead.id} is dead \\[agent.down]\n  start it`))
-      assert.match(yield* other.run(`decommission ${dead.id} --dead --allow-fewer`), /is decommissioned\n/)
+      assert.match(yield* other.run(`decommission ${dead.id} --dead`), /is decommissioned\n/)
       const status = yield* other.until("status", /decommissioned: /)
       assert.notMatch(status, /start it|still a listed voter/)
       assert.deepStrictEqual(yield* leader.election.quorum, { alive: 2, needed: 2, present: true })

@@ -61,7 +61,7 @@ export const agentBlockers = ({
 /** Fewer voters than this survive no failure. */
 const votersMin = 3
 
-/** Refuses to take the agents from three voters to two. `successorVotes` is false if the replacement's agent cannot get a vote. */
+/** Objects to taking the agents from three voters to two. `successorVotes` is false if the replacement's agent cannot get a vote. */
 export const tooFewVoters = (facts: AgentsFacts, successorVotes: boolean) => {
   const { byItself, isAlive, node, replacement, staying, voters } = facts
   const keepsVote =
