@@ -185,42 +185,34 @@ it("the status of a running agent names the missing feature, once", async () => 
   assert.strictEqual(err, "")
 })
 
-it("a feature that is added without those that it needs names the next one", async () => {
-  const failureWith = (features) => {
-    const agent = makeAgent(features)
-    const config = agent.configFrom({
-      cluster: "test",
-      api: { ops: "127.0.0.1:0" },
-      membership: { mode: "static" },
-      election: { strategy: "none" }
-    })
-    return Effect.flatMap(config, (valid) => Layer.build(agent.layer(valid))).pipe(
-      Effect.scoped,
-      Effect.flip,
-      Effect.map(({ message }) => message),
-      Effect.provideService(References.MinimumLogLevel, "None"),
-      Effect.runPromise
-    )
-  }
-  assert.strictEqual(
-    await failureWith(only("decommission")),
-    "features: decommission needs the feature drain; list that before decommission"
-  )
-  assert.include(await failureWith(only("drain", "locality")), "locality needs the feature groups")
-})
-
-it("the log of an agent names the missing feature", async () => {
-  const agent = makeAgent([])
+/** Starts a lone agent with these features, and stops it again. */
+const startAndStop = (features, more = {}) => {
+  const agent = makeAgent(features)
   const config = agent.configFrom({
     cluster: "test",
     api: { ops: "127.0.0.1:0" },
     membership: { mode: "static" },
     election: { strategy: "none" },
-    diagnosis: { ignore: ["no.such"] }
+    ...more
   })
+  return Effect.scoped(Effect.flatMap(config, (valid) => Layer.build(agent.layer(valid))))
+}
+
+it.each([
+  [["decommission"], "decommission needs the feature drain; list that before decommission"],
+  [["drain", "locality"], "locality needs the feature groups; list that before locality"]
+])("an agent with only %s names the feature that it lacks", async (names, detail) => {
+  const { message } = await startAndStop(only(...names)).pipe(
+    Effect.flip,
+    Effect.provideService(References.MinimumLogLevel, "None"),
+    Effect.runPromise
+  )
+  assert.strictEqual(message, `features: ${detail}`)
+})
+
+it("the log of an agent names the missing feature", async () => {
   const lines = []
-  await Effect.flatMap(config, (valid) => Layer.build(agent.layer(valid))).pipe(
-    Effect.scoped,
+  await startAndStop([], { diagnosis: { ignore: ["no.such"] } }).pipe(
     Effect.provide(Logger.layer([Logger.make(({ message }) => void lines.push(String(message)))])),
     Effect.runPromise
   )

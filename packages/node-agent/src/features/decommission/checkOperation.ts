@@ -6,7 +6,7 @@ import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { hasLeft, type Operation, serversOf } from "../drain/intents/Operation.ts"
 import { agentsFacts, followUpsOf } from "./agentsFacts.ts"
 import { listSteps } from "./changeList.ts"
-import { agentBlockers, tooFewVoters } from "./core/agentsOutlook.ts"
+import { agentBlockers, type AgentsFacts, tooFewVoters } from "./core/agentsOutlook.ts"
 import { dependentAgents } from "./core/dependentAgents.ts"
 import type { Survey } from "./groupDelegates.ts"
 import { partsOf } from "./parts/partsOf.ts"
@@ -48,11 +48,7 @@ export const checkOperation = Effect.fnUntraced(function* (
   const retired = all.filter((other) => hasLeft(other) && other.node === replacement?.name)
   const staying = (yield* (yield* Membership).members).filter(({ id }) => facts.staying.includes(id))
   const amongAgents = agentBlockers(facts)
-  const successorVotes = operation.agents?.successor?.votes !== false
-  const tooFew =
-    amongAgents.length > 0 || consent.allowsFewer === true ? [] : tooFewVoters(facts, successorVotes)
-  // Without a leader, a platform repairs nothing. Elsewhere the engine depends less on the agents, so a warning is enough.
-  const isPlatform = (yield* OpenEngines).all.some((engine) => engine.isHosted())
+  const tooFew = yield* checkVoters(operation, facts, amongAgents.length > 0)
   const blockers = [
     ...unresolved,
     ...(isFalselyDead ? [{ problem: `${node} answers`, remedy: "leave --dead out" }] : []),
@@ -61,7 +57,7 @@ export const checkOperation = Effect.fnUntraced(function* (
       remedy: `run coterie recommission ${other.node} first`
     })),
     ...amongAgents,
-    ...(isPlatform ? tooFew : []),
+    ...tooFew.blockers,
     ...dependentAgents(staying, serversOf(operation)?.servers ?? []),
     ...reports.flatMap((report) => report.blockers)
   ]
@@ -69,10 +65,7 @@ export const checkOperation = Effect.fnUntraced(function* (
     ...blankProgress(operation),
     state: "planned",
     blockers,
-    warnings: [
-      ...reports.flatMap(({ warnings }) => warnings),
-      ...(isPlatform ? [] : tooFew.map(({ problem }) => problem))
-    ],
+    warnings: [...reports.flatMap(({ warnings }) => warnings), ...tooFew.warnings],
     // The steps of some parts alone would mislead.
     ...(isComplete && {
       steps: [...reports.flatMap(({ steps }) => steps), ...(yield* listSteps(operation))],
@@ -80,4 +73,17 @@ export const checkOperation = Effect.fnUntraced(function* (
     })
   }
   return { operation, plan }
+})
+
+/** Without a leader, a platform repairs nothing. Elsewhere the engine depends less on the agents, so a warning is enough. */
+const checkVoters = Effect.fnUntraced(function* (
+  { agents, consent }: Operation,
+  facts: AgentsFacts,
+  isBlocked: boolean
+) {
+  const found =
+    isBlocked || consent.allowsFewer === true ? [] : tooFewVoters(facts, agents?.successor?.votes !== false)
+  return (yield* OpenEngines).all.some((engine) => engine.isHosted())
+    ? { blockers: found, warnings: [] }
+    : { blockers: [], warnings: found.map(({ problem }) => problem) }
 })

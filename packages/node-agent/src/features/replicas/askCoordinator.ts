@@ -104,14 +104,10 @@ export const askCoordinator = Effect.fnUntraced(function* (
     yield* call.serve(calls, here)
     const ask =
       election && (changes.has(call) ? askAcrossFailover : askBriefly)(call, { election, calls, here })
-    // In a status, the finding about the agents' election already has the remedy.
-    const advice = call.name === statusCall.name ? "" : noLeaderAdvice
     return (request: Request): Effect.Effect<Reply, Failure | LeaderUnavailable> =>
       ask === undefined
         ? here(request)
-        : Effect.mapError(ask(request), (error) =>
-            isNoLeader(error) ? new LeaderUnavailable({ detail: error.detail + advice }) : error
-          )
+        : Effect.mapError(ask(request), (error) => (isNoLeader(error) ? withAdvice(error, call) : error))
   })
   const changing = <A, E>(change: Effect.Effect<A, E, EventLog | Membership>) =>
     Effect.provideContext(change, services)
@@ -150,7 +146,11 @@ export const askCoordinator = Effect.fnUntraced(function* (
 const changes = new Set<object>([settleCall, createCall, resizeCall, deleteCall])
 
 /** A disaster that takes a group's quorum often takes that of the agents too, and the agents must recover first. */
-const noLeaderAdvice = "; coterie status says what to start, or whether to run coterie recover-quorum first"
+const advice = "coterie status says what to start, or whether to run coterie recover-quorum first"
+
+/** A status needs no advice, because its finding about the agents' election has the remedy. */
+const withAdvice = ({ detail }: NoLeader, call: object) =>
+  new LeaderUnavailable({ detail: call === statusCall ? detail : `${detail}; ${advice}` })
 
 const isNoLeader = Schema.is(NoLeader)
 const isTransient = Schema.is(LeaderUnavailable)

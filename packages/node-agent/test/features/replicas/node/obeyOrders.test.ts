@@ -112,7 +112,7 @@ it.effect(
   "stops a cancelled learner, which its host might keep restarting, but no voter that may have joined",
   () =>
     Effect.gen(function* () {
-      const stopsAfter = Effect.fnUntraced(function* (role) {
+      const stopsAfter = Effect.fnUntraced(function* (role: string) {
         const { boot, steps } = yield* makeNode
         const order = yield* boot
         yield* order("Prepare")
