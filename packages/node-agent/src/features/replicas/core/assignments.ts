@@ -1,10 +1,12 @@
 /** Compares the nodes' records with the coordinator's picture, and says which records must change. */
+import { nodeOfReplica } from "@coterie/election/rules"
+
 import type { Assignment, Identity, ReplicaRecord } from "../messages.ts"
 import { hasOtherId, type ReportedReplica } from "./doubts.ts"
 import { isGivenUp } from "./followListing.ts"
 import { agree, keepsMajority } from "./identity.ts"
 import type { GroupPicture } from "./picture.ts"
-import { type NodePicture, nodeOfMember, responds, type Sources } from "./Sources.ts"
+import { type NodePicture, responds, type Sources } from "./Sources.ts"
 
 /** The changes to one node's records of one group. `group` is undefined if no host lists or wants it. */
 export const assignmentsAt = (
@@ -79,8 +81,8 @@ const isEstablished = (identity: Identity, { records }: GroupPicture, { nodes }:
   const names = holders.map(({ name }) => name)
   // A member that is not ours stores nothing, and neither does an agent of an earlier release.
   const couldStore = (voter: string) => {
-    const node = nodes.get(nodeOfMember(voter, nodes) ?? "")
-    return node !== undefined && (node.keepsRecords === true || !responds(node))
+    const id = nodeOfReplica(voter, nodes)
+    return id !== undefined && (nodes.get(id)?.keepsRecords === true || !responds(nodes.get(id)))
   }
   return (
     keepsMajority(identity.voters, names) ||

@@ -1,5 +1,5 @@
 /** Decides whether a reading comes from this group, and what it adds to the group's identity. */
-import { listed } from "@coterie/election/rules"
+import { listed, nodeOfReplica } from "@coterie/election/rules"
 
 import type { Identity } from "../messages.ts"
 import { hasOtherId, type ReportedReplica, votersKnownTo } from "./doubts.ts"
@@ -115,10 +115,13 @@ const whyNoFirstId = ({ members, voters }: Confirmed, group: GroupPicture): stri
   return undefined
 }
 
-/** An id binds once a majority of the voters has stored it, or all that are ours. Such nodes may know one that this coordinator has not seen. */
+/**
+ * An id binds once a majority of the voters has stored it, or all that are ours. Such nodes may know one that this coordinator has not seen.
+ * A new coordinator may not have met every node yet, but a name with our suffix shows that its node exists.
+ */
 const whyNoIdYet = ({ voters }: Confirmed, { nodes }: Sources): string | undefined => {
-  const ours = voters.flatMap((name) => nodes.get(nodeOfMember(name, nodes) ?? "") ?? [])
-  const unheard = ours.filter((node) => !responds(node) && !node.isWrittenOff).map(({ id }) => id)
+  const ours = voters.flatMap((name) => nodeOfReplica(name, nodes) ?? [])
+  const unheard = ours.filter((id) => !responds(nodes.get(id)) && nodes.get(id)?.isWrittenOff !== true)
   return 2 * unheard.length > voters.length || (ours.length > 0 && unheard.length === ours.length)
     ? `its id is unknown, and no agent responds on ${listed(unheard)}`
     : undefined

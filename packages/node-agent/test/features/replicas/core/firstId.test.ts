@@ -60,3 +60,17 @@ it("a replica that lists itself was a member, although the chain began after its
   const { replicas } = factsOf({ group: "t1", wanted: 3 }, ...lookAt("stored", "stored", "blank"), 0)
   assert.isTrue(replicas.find(({ name }) => name === "n3").wasMember)
 })
+
+it("a node that the coordinator has not met yet may know an id too, if its voter's name has a suffix", () => {
+  const named = ["n1", "n2.0000000a", "n3.0000000b"]
+  const [picture, all] = lookAt("stored", "dead", "dead")
+  const sources = { ...all, nodes: new Map([["n1", all.nodes.get("n1")]]) }
+  const reading = { leader: "n1", members: named.map((name) => ({ name, isVoter: true })) }
+  const blank = { ...picture, identity: undefined, replicas: [] }
+  assert.include(confirm(reading, blank, sources, origin), "no agent responds on n2 and n3")
+
+  const theirs = { ...identity, voters: named, members: named }
+  sources.nodes.get("n1").holdings.get("t1").replicas[0].view = { ...view, voters: named }
+  const [[, [assignment]]] = assignmentsOf({ ...picture, identity: { ...theirs, epoch: 2 } }, sources)
+  assert.isUndefined(assignment.joined)
+})
