@@ -67,6 +67,11 @@ describe("the real code in the simulator", () => {
     assert.deepStrictEqual((await runSystem(run)).violations, [])
   })
 
+  it("keeps its promises with a deposed coordinator's order for a deleted group", async ({ skip }) => {
+    skip(!isLong, "it runs only with COTERIE_LONG=1")
+    assert.deepStrictEqual((await runSystem({ workload: "tenants", seed: 594_938_444 })).violations, [])
+  })
+
   it("keeps its promises with fresh seeds", async () => {
     const seconds = 3
     // A few slow runs would use up this time. The nightly search has them.

@@ -66,7 +66,9 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     ),
     host: yield* delegate(
       hostCall,
-      (request) => Effect.andThen(mayAct, isTooLate(request) ? Effect.void : obey(request)),
+      // An order for a deleted group does nothing, but a deposed coordinator must not take that for a success.
+      (request) =>
+        Effect.andThen(mayAct, isTooLate(request) ? node.ledger.admit(request.token) : obey(request)),
       () => ({
         timeout: Duration.sum(node.settings().hostTimeout, Duration.seconds(3))
       })
