@@ -67,10 +67,14 @@ describe("the real code in the simulator", () => {
     assert.deepStrictEqual((await runSystem(run)).violations, [])
   })
 
-  it("keeps its promises with a deposed coordinator's order for a deleted group", async ({ skip }) => {
-    skip(!isLong, "it runs only with COTERIE_LONG=1")
-    assert.deepStrictEqual((await runSystem({ workload: "tenants", seed: 594_938_444 })).violations, [])
-  })
+  // In the first, a deposed coordinator's order reaches a deleted group. In the second, a group grows before the list knows of its recovery.
+  it.for([594_938_444, 594_938_453])(
+    "keeps its promises with the seed %i of tenants",
+    async (seed, { skip }) => {
+      skip(!isLong, "it runs only with COTERIE_LONG=1")
+      assert.deepStrictEqual((await runSystem({ workload: "tenants", seed })).violations, [])
+    }
+  )
 
   it("keeps its promises with fresh seeds", async () => {
     const seconds = 3

@@ -9,6 +9,7 @@ import type { Task } from "../core/agenda.ts"
 import { describeMove } from "../core/describeMove.ts"
 import { excessOf, sizeOf } from "../core/diskRoom.ts"
 import { votersKnownTo } from "../core/doubts.ts"
+import { idOfVoters } from "../core/followListing.ts"
 import { mustStop } from "../core/identify.ts"
 import { type GroupPicture, pictureGroup } from "../core/picture.ts"
 import { responds, type Sources } from "../core/Sources.ts"
@@ -221,10 +222,11 @@ const carryOut = Effect.fnUntraced(function* (
   return { isDone: false, failure }
 })
 
-const specFor = (order: HostRequest["order"], { entry, replicas }: GroupPicture): HostRequest["spec"] => {
+const specFor = (order: HostRequest["order"], picture: GroupPicture): HostRequest["spec"] => {
+  const { entry, replicas } = picture
   if (order._tag !== "Prepare" || entry === undefined) return undefined
   const isRebuilt = replicas.some(({ isBroken, name }) => name === order.replaces && isBroken === true)
-  return { id: entry.id, profile: entry.profile, ...(isRebuilt && { isRebuilt }) }
+  return { id: idOfVoters(picture, entry), profile: entry.profile, ...(isRebuilt && { isRebuilt }) }
 }
 
 /** What `restart` prints while it waits for a move. */

@@ -83,6 +83,12 @@ export const followListing = (listing: Listing, picture: GroupPicture, sources: 
 const soundVoters = ({ doubts, identity, replicas }: GroupPicture) =>
   replicas.filter(({ name }) => identity?.voters.includes(name) === true && !doubts.has(name))
 
+/** The id that a new replica gets. The list can lag behind a recovery, and a replica with the former id would count as left behind. */
+export const idOfVoters = (picture: GroupPicture, { id }: ListedGroup): string => {
+  const ids = soundVoters(picture).flatMap(({ spec }) => spec?.id ?? [])
+  return ids.includes(id) ? id : (ids[0] ?? id)
+}
+
 /** A node that was given up for good may have missed a deletion, which has ended without it. */
 export const isGivenUp = (node: string, { nodes, retired }: Sources): boolean =>
   nodes.get(node)?.isWrittenOff === true || retired?.includes(node) === true
