@@ -204,10 +204,10 @@ const transfers: ReadonlyArray<ContractCase<GroupsWorld>> = [
   {
     name: "a hung or dead target is NotEligible before anything is sent",
     run: Effect.gen(function* () {
-      const { follower } = yield* settled
       for (const how of ["hang", "kill"] as const) {
+        // A follower that resumes after a hang may win an election, so each round chooses its own.
         const setting = yield* settled
-        const { beside, group } = setting
+        const { beside, follower, group } = setting
         const call = beside.transferLeadership(group, follower)
         const reason = beside.capabilities.targeted ? "NotEligible" : "Unsupported"
         yield* whileDown(how, follower, refusedWithoutTrace(setting, reason, call))
