@@ -164,7 +164,7 @@ const describePlatform = (
       : [
           `Each machine needs ${tls.ca}, and its own certificate for servers and clients in ${tls.cert} and ${tls.key}.`
         ]),
-    `Keep ${tokenFile} to yourself. Then create a group, ${tls === undefined ? `on ${agents[0]?.id}` : `with a copy of ${basename(tls.ca)} beside it`}:`,
+    `Keep ${tokenFile} to yourself. Then create a group, ${tls === undefined ? `on ${agents[0]?.id}` : `with a copy of ${basename(tls.ca)} in this directory`}:`,
     `  ${shellLine(["coterie", "--endpoint", agents[0]?.endpoint ?? "", ...access])} group create NAME`
   ]
 }

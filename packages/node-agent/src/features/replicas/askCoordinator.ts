@@ -160,7 +160,7 @@ const askBriefly = <Request, Reply, Failure>(
   options: Parameters<typeof askLeader<Request, Reply, Failure | LeaderUnavailable>>[1]
 ) => askLeader(call, { ...options, patience: "1 second", isTransient })
 
-/** A lost coordinator never responds, so a change goes to the next one at once. It waits for a coordinator that is starting, which takes some seconds. */
+/** A lost coordinator never responds, so a change goes to the next one at once. A change also waits up to 15 s for a coordinator that is starting. */
 const askAcrossFailover: typeof askBriefly = (peerCall, options) => {
   const replaced = new LeaderUnavailable({ detail: "the coordinator has changed" })
   const successorOf = (peer: string) =>

@@ -4,7 +4,7 @@ import { Membership, monotonicMillis } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Duration, Effect, Option, Queue, Result, Stream } from "effect"
 
-import { seatHolders } from "../../../runtime/agents/core/ownList.ts"
+import { currentAndLostVoters } from "../../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { Status } from "../../../runtime/status/Status.ts"
 import { Overrides } from "../../drain/Overrides.ts"
@@ -127,7 +127,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
     const picture = { ...from, groups: pictureGroups(from), beginning, roundTrips: yield* roundTrips }
     const round: Round = {
       coordinator: self,
-      agentVoters: seatHolders(agents.current().list).filter((id) => !retired.includes(id)),
+      agentVoters: currentAndLostVoters(agents.current().list).filter((id) => !retired.includes(id)),
       picture,
       plan: plan(picture),
       policy: { ...settings(), isPaused: orders.isPaused, unreadable: orders.unreadable },

@@ -9,7 +9,7 @@ import { leftAlone } from "./waysOut.ts"
 /** The result of the coordinator's last round. */
 export interface Round {
   readonly coordinator: string
-  /** The voters of the agents' own election. Those that a recovery has lost count until they are replaced. */
+  /** The voters of the agents' own election, and those that `recover-quorum` has dropped. A replaced or decommissioned voter is left out. */
   readonly agentVoters: ReadonlyArray<string>
   readonly picture: Picture
   readonly plan: ReplicaPlan

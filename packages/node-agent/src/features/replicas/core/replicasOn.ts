@@ -39,7 +39,7 @@ export const replicasOn = (
     if (wanted === undefined) return "the host's wanted() omits their groups: name them there, or delete them"
     if (policy.mode === "advise") return "the agents only advise: set replicas.mode: act"
     if (keptOn(group) !== undefined)
-      return `a replica that may hold writes which its group lacks stays until you discard it, as with ${discard}`
+      return `Coterie keeps a replica that may hold the only copy of some writes: if you don't need them, run ${discard}`
     const seats = takers.length + voters.filter((voter) => voter.node === undefined).length
     const isVoter = voters.some((voter) => voter.node === node)
     return isVoter && seats < wanted

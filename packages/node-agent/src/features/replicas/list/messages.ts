@@ -1,4 +1,4 @@
-/** These calls found, show, resize and delete the groups of the agents' list. Agents of different releases exchange them, so add only optional fields. */
+/** These calls create, show, resize and delete the groups of the agents' list. Agents of different releases exchange them, so add only optional fields. */
 import { PeerCall } from "@coterie/membership"
 import { Schema } from "effect"
 

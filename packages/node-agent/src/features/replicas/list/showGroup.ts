@@ -33,7 +33,7 @@ export const showGroup = Effect.fnUntraced(function* (group: string, term: Term)
   } satisfies GroupRecord
 })
 
-/** A fault of the profile or of the certificates fails on every node, so the first failure shows the cause. */
+/** Quotes one failing node as a hint: a wrong profile or certificate fails in the same way on all of them. */
 const whyStranded = ({ picture }: Term): string => {
   const failing = [...picture.nodes.values()].find(({ problem }) => problem !== undefined)
   return failing === undefined ? noTarget : `${noTarget}; on ${failing.id}, ${failing.problem}`

@@ -64,10 +64,14 @@ export const stillLost = (list: AgentList): ReadonlyArray<string> =>
     : list.recovery.lost.filter((id) => !voterIds(list).includes(id))
 
 /** The voters, and the lost voters whose votes no other agent has taken yet. */
-export const seatHolders = (list: AgentList): ReadonlyArray<string> => [...voterIds(list), ...stillLost(list)]
+export const currentAndLostVoters = (list: AgentList): ReadonlyArray<string> => [
+  ...voterIds(list),
+  ...stillLost(list)
+]
 
 /** Whether a node's replacement gets a vote. */
-export const leavesVote = (list: AgentList, node: string): boolean => seatHolders(list).includes(node)
+export const leavesVote = (list: AgentList, node: string): boolean =>
+  currentAndLostVoters(list).includes(node)
 
 const haveSameVoters = (one: AgentList, other: AgentList): boolean =>
   voterIds(one).toSorted().join(" ") === voterIds(other).toSorted().join(" ")
