@@ -72,8 +72,8 @@ export type ReplicaRecord = typeof ReplicaRecord.Type
 /** What a node keeps on disk about its replicas, and reports. */
 export const Records = Schema.Struct({
   intents: Schema.Array(Schema.Struct({ group: Schema.String, ...intentFields })),
-  /** Replicas that were stopped or cancelled, and may be destroyed. */
-  retired: Schema.Array(Schema.Struct(named)),
+  /** Replicas that were stopped or cancelled, and may be destroyed. `mayRun`: its move was cancelled, and its host has not been told to stop it. */
+  retired: Schema.Array(Schema.Struct({ ...named, mayRun: Flag })),
   /** For each group, the last learner that this agent added. */
   admitted: Schema.Array(Schema.Struct({ ...named, peerAddress: Schema.String })),
   /** The nodes of the members of its groups. Membership forgets a dead node, and its members would then count as foreign. */

@@ -97,7 +97,9 @@ const replicasFor = (picture: GroupPicture, sources: Sources): GroupFacts["repli
     // The chain knows no removal from before its first link, but the replica still lists itself.
     const wasMember =
       identity?.removed.some((one) => one.name === name) === true || votersKnownTo(reported)?.includes(name)
-    const replica = { ...reported, wasMember }
+    // A cancelled replica that keeps crashing looks stopped, and still needs its `Retire`.
+    const needsStop = reported.mayRun === true && picture.strays.includes(reported)
+    const replica = { ...reported, wasMember, isRetired: reported.isRetired && !needsStop }
     // An operator has given it up, whichever leader it follows.
     if (identity?.discarded.includes(name) === true) return [{ ...replica, follows: undefined }]
     if (kept.has(name) || doubts.has(name)) return []

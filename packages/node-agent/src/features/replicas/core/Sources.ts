@@ -72,12 +72,13 @@ const noHolding = (): Holding => ({ replicas: [], intents: [], admitted: [], rec
 export const holdingsOf = (node: string, report: NodeReport): ReadonlyMap<string, Holding> => {
   const holdings = new Map<string, Holding>()
   const of = (group: string) => holdings.get(group) ?? holdings.set(group, noHolding()).get(group)
-  const retired = new Set(report.retired.map(({ group, name }) => `${group} ${name}`))
+  const retired = new Map(report.retired.map((one) => [`${one.group} ${one.name}`, one]))
   for (const record of report.records ?? []) of(record.group)?.records.push(record)
   for (const replica of report.replicas) {
     const record = holdings.get(replica.group)?.records.find(({ name }) => name === replica.name)
-    const isRetired = retired.has(`${replica.group} ${replica.name}`)
-    of(replica.group)?.replicas.push({ ...replica, node, isRetired, record, follows: replica.view?.leader })
+    const mark = retired.get(`${replica.group} ${replica.name}`)
+    const marks = { isRetired: mark !== undefined, mayRun: mark?.mayRun }
+    of(replica.group)?.replicas.push({ ...replica, ...marks, node, record, follows: replica.view?.leader })
   }
   for (const intent of report.intents) of(intent.group)?.intents.push({ ...intent, node })
   for (const learner of report.admitted) holdings.get(learner.group)?.admitted.push(learner)

@@ -9,6 +9,7 @@ import { agree, keepsMajority, mayHaveHad, theVoters } from "./identity.ts"
 export interface ReportedReplica
   extends HostedReplica, Omit<NodeReport["replicas"][number], keyof HostedReplica> {
   readonly record?: ReplicaRecord | undefined
+  readonly mayRun?: boolean | undefined
 }
 
 /** The voters that the replica itself lists, or listed when it last ran. */

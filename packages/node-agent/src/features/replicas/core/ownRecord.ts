@@ -16,11 +16,11 @@ export const afterView = (before: ReplicaRecord, view: LocalView): ReplicaRecord
   })
 }
 
-/** The chain may move on before a new replica first responds, so that its first list is already old. */
+/** The chain may move on before a new replica first responds, so that its first list is already old: it may not even show its own promotion. */
 const expectedAtFirst = ({ identity, joined, name }: ReplicaRecord, { leader, voters }: LocalView) =>
   joined === undefined ||
   identity === undefined ||
-  (leader === undefined && mayHaveHad(identity, voters, name))
+  ((leader === undefined || !voters.includes(name)) && mayHaveHad(identity, voters, name))
     ? undefined
     : identity.voters
 

@@ -74,9 +74,9 @@ const obey = Effect.fnUntraced(function* (
   else if (order._tag === "Prepare" && hadMove.has(key)) return
   // The next report tells the coordinator what holds.
   if (!standingsFor(order).includes(standing)) return
-  const retire = (now: Records) => ({
+  const retire = (mayRun?: boolean) => (now: Records) => ({
     intents: without(now.intents, own),
-    retired: [...without(now.retired, own), own]
+    retired: [...without(now.retired, own), { ...own, mayRun }]
   })
   switch (order._tag) {
     case "Prepare":
@@ -90,11 +90,10 @@ const obey = Effect.fnUntraced(function* (
     case "Finish":
       return yield* job.record((now) => ({ intents: without(now.intents, own) }))
     case "Cancel":
-      yield* job.record(retire)
-      // A learner that keeps crashing looks stopped to the coordinator, while its host keeps restarting it. A voter may have joined by now.
-      return standing === "learner" ? yield* Effect.ignore(stop(job, () => ({}))) : undefined
+      // The replica may have got its vote since the last recorded stage, so only a later reading can justify its stop.
+      return yield* job.record(retire(standing !== "prepared"))
     case "Retire":
-      return yield* stop(job, retire)
+      return yield* stop(job, retire())
     case "Destroy":
       return yield* destroy(job, ledger.records())
     case "Stop":

@@ -89,5 +89,10 @@ const withAssignments =
       if (!hasEnded && present.has(key))
         records.set(key, afterAssignment(records.get(key) ?? { group, name }, assignment))
     }
-    return { records: [...records.values()] }
+    // A replica that has got its vote despite a cancellation is an ordinary voter, and the mark would count as proof of its removal.
+    const votes = (one: Named) => records.get(keyOf(one))?.identity?.voters.includes(one.name) === true
+    return {
+      records: [...records.values()],
+      retired: before.retired.filter((one) => one.mayRun !== true || !votes(one))
+    }
   }

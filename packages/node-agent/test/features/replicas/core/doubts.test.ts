@@ -40,3 +40,7 @@ it("a new replica whose first list of voters is old has not jumped", () => {
   assert.isTrue(jumpsAtFirst(["n3"]))
   assert.isUndefined(jumpsAtFirst(["n1"]))
 })
+
+it("a new voter that follows its leader, and has not yet heard of its promotion, has not jumped", () => {
+  assert.isUndefined(jumpsAtFirst(["n1"], "n1"))
+})

@@ -108,23 +108,21 @@ it.effect("does not begin a move again when its first order arrives after the mo
   })
 )
 
-it.effect(
-  "stops a cancelled learner, which its host might keep restarting, but no voter that may have joined",
-  () =>
-    Effect.gen(function* () {
-      const stopsAfter = Effect.fnUntraced(function* (role: string) {
-        const { boot, steps } = yield* makeNode
-        const order = yield* boot
-        yield* order("Prepare")
-        for (const step of role === "voter" ? ["learner", "voter"] : [role])
-          yield* order("Start", { role: step })
-        const before = steps().length
-        assert.strictEqual(yield* order("Cancel"), "ok")
-        return steps().slice(before)
-      })
-      assert.deepStrictEqual(yield* stopsAfter("learner"), ["t1: stop n4'"])
-      assert.deepStrictEqual(yield* stopsAfter("voter"), [])
+it.effect("stops no replica when its move is cancelled, because it may have just got its vote", () =>
+  Effect.gen(function* () {
+    const stopsAfter = Effect.fnUntraced(function* (role: string) {
+      const { boot, steps } = yield* makeNode
+      const order = yield* boot
+      yield* order("Prepare")
+      for (const step of role === "voter" ? ["learner", "voter"] : [role])
+        yield* order("Start", { role: step })
+      const before = steps().length
+      assert.strictEqual(yield* order("Cancel"), "ok")
+      return steps().slice(before)
     })
+    assert.deepStrictEqual(yield* stopsAfter("learner"), [])
+    assert.deepStrictEqual(yield* stopsAfter("voter"), [])
+  })
 )
 
 it.effect("does not blame the flags when the order to start a running replica arrives again and again", () =>

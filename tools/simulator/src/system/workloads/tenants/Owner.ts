@@ -98,7 +98,9 @@ export class Owner {
   async #delete(name: string): Promise<boolean> {
     this.#kept.delete(name)
     const count = this.#tenants.giveUp(name)
-    return this.#send(name, async (agent, process) => {
+    // A command that is held up deletes whichever id the name has when it arrives.
+    this.#tenants.deleting.add(name)
+    const isConfirmed = await this.#send(name, async (agent, process) => {
       const token = agent.token()
       const refusal = await agent.change("delete", name, 0)
       // Only the coordinator is certain to know.
@@ -106,6 +108,8 @@ export class Owner {
         this.#tenants.learn(process, name, count)
       return refusal?.startsWith("there is no group") === true ? undefined : refusal
     })
+    this.#tenants.deleting.delete(name)
+    return isConfirmed
   }
 
   /** One voter's machine dies, and the other voters but one hang. They all return. */

@@ -15,6 +15,8 @@ type Named = Pick<Replica, "group" | "name">
 /** Follows each id from its first replica to its deletion. */
 export class Tenants {
   readonly platform: Platform
+  /** The names whose deletion is under way. */
+  readonly deleting = new Set<string>()
   readonly #specs = new WeakMap<Replica, ReplicaSpec>()
   /** By name, its ids in the order in which they first reached a host. */
   readonly #ids = new Map<string, Array<string>>()
@@ -111,6 +113,7 @@ export class Tenants {
         const [replica, ids = []] = [find(prepared), this.#ids.get(group)]
         if (replica === undefined || spec === undefined) throw new Error("a listed replica needs a spec")
         this.#specs.set(replica, spec)
+        if (this.deleting.has(group)) this.#givenUp.add(spec.id)
         this.#ids.set(group, [...new Set([...ids, spec.id])])
         return prepared
       },
