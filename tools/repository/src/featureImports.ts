@@ -17,6 +17,13 @@ const extended: Readonly<Record<string, ReadonlyArray<string>>> = {
   slots: ["primaries", "rebalancer"]
 }
 
+/** Each directory of the feature `replicas` imports only from those before it. */
+const replicasLayers =
+  "model registry node state scheduler reconciler operations findings coordinator api cli".split(" ")
+
+const layerOf = (path: string): number =>
+  replicasLayers.findIndex((name) => path.startsWith(`features/replicas/${name}/`))
+
 const featureOf = (path: string): string | undefined => /^features\/(\w+)\//.exec(path)?.[1]
 
 /** One sentence for each broken rule. `modules` are the texts of the repository's files, by path. */
@@ -43,6 +50,9 @@ export const featureImportFaults = (modules: ReadonlyMap<string, string>): Reado
         .filter((other) => !base.has(other) && extended[feature]?.includes(other) !== true)
         .map((other) => `${feature} must not import ${other}: features build on drain and groups`)
     ),
+    ...imports
+      .filter(({ from, to }) => layerOf(from) >= 0 && layerOf(to) > layerOf(from))
+      .map(({ from, to }) => `${from} must not import ${to}, whose directory builds on its own`),
     ...imports
       .filter(({ from, to }) => lower.test(from) && to.startsWith("features/"))
       .map(({ from, to }) => `${from} lies below the features, and must not import ${to}`)

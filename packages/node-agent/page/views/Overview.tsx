@@ -4,7 +4,7 @@ import { fewOf } from "@coterie/election/rules"
 import type { ComponentChildren } from "preact"
 
 import { groupPhrase, onlyGroup } from "../../src/core/groupPhrase.ts"
-import type { ReplicasReport } from "../../src/features/replicas/responses.ts"
+import type { ReplicasReport } from "../../src/features/replicas/model/responses.ts"
 import { bySentence } from "../../src/runtime/status/core/sentencesOf.ts"
 import { nameOf, placementOf } from "../cluster/placement.ts"
 import {

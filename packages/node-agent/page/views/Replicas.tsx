@@ -1,7 +1,7 @@
 /** Which node holds which group's replicas, and the moves between them. */
 import { useState } from "preact/hooks"
 
-import type { ReplicasReport } from "../../src/features/replicas/responses.ts"
+import type { ReplicasReport } from "../../src/features/replicas/model/responses.ts"
 import { useReplicas } from "../cluster/readings.ts"
 import {
   Badge,

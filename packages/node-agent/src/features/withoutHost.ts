@@ -2,8 +2,7 @@
 import { Effect, Layer } from "effect"
 
 import { serveNotThere } from "../api/Routes.ts"
-import { ReplicasApi } from "./replicas/api.ts"
-import { GroupBackupApi, GroupListApi } from "./replicas/list/api.ts"
+import { GroupBackupApi, GroupListApi, ReplicasApi } from "./replicas/api/routes.ts"
 
 export const offLayer = Layer.effectDiscard(
   Effect.forEach([ReplicasApi, GroupListApi, GroupBackupApi], (routes) =>

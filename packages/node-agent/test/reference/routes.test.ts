@@ -3,8 +3,7 @@ import { expect, it } from "@effect/vitest"
 import { OpenApi } from "effect/http-api"
 
 import { neededRole } from "../../src/api/guard/core/access.ts"
-import { ReplicasApi } from "../../src/features/replicas/api.ts"
-import { GroupBackupApi, GroupListApi } from "../../src/features/replicas/list/api.ts"
+import { GroupBackupApi, GroupListApi, ReplicasApi } from "../../src/features/replicas/api/routes.ts"
 import { AgentApi } from "../../src/index.ts"
 import { plain, referencePage, table, withGeneratedPart } from "./generatedPart.ts"
 

@@ -10,12 +10,12 @@ export interface Mistake {
 /** The mistakes by name. */
 export const mistakes = {
   "no-fencing": {
-    file: "/replicas/node/ledger.ts",
+    file: "/replicas/node/ReplicaStore.ts",
     right: "token < content.token",
     wrong: "false"
   },
   "stale-deletion": {
-    file: "/replicas/node/stepInGroup.ts",
+    file: "/replicas/reconciler/stepInGroup.ts",
     right: "nextReplicaStep(facts, first.reading)",
     // Whether a replica is a stray is judged by the first reading that this agent took of the group, and not by the leader that it follows now.
     wrong: `[nextReplicaStep(
@@ -30,12 +30,12 @@ export const mistakes = {
     wrong: "false"
   },
   "no-continuity": {
-    file: "/replicas/core/identity.ts",
+    file: "/replicas/model/core/identity.ts",
     right: "2 * before.filter((name) => after.includes(name)).length > before.length",
     wrong: "true"
   },
   "deletion-without-proof": {
-    file: "/replicas/core/identify.ts",
+    file: "/replicas/state/core/classifyReplica.ts",
     right: "identity.discarded.includes(stray.name)",
     // Every replica that is no member counts as discarded.
     wrong: "(doubts.delete(stray.name), true)"

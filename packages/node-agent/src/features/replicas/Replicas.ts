@@ -2,8 +2,8 @@
 import { Context, type Effect } from "effect"
 
 import type { EngineUnavailable, LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
-import type { GroupChangeRefused, PlacementRefused } from "./api.ts"
-import type { EndpointsReport } from "./responses.ts"
+import type { GroupChangeRefused, PlacementRefused } from "./model/errors.ts"
+import type { EndpointsReport } from "./model/responses.ts"
 
 /** Resolves once the decision is recorded, with sentences that say what it gives up. */
 type Decided = Effect.Effect<

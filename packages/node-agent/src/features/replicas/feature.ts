@@ -1,4 +1,3 @@
-/** Moves the replicas of many groups between nodes, for a platform that provides `ReplicaHost`. */
 import type { ReplicaHost } from "@coterie/rebalancer"
 import type { Layer } from "effect"
 
@@ -7,11 +6,12 @@ import { defineFeature, type Runtime } from "../../Feature.ts"
 import type { Overrides } from "../drain/Overrides.ts"
 import type { Turns } from "../drain/Turns.ts"
 import type { Workloads } from "../drain/Workloads.ts"
+/** Moves the replicas of many groups between nodes, for a platform that provides `ReplicaHost`. */
 import type { Groups } from "../groups/Groups.ts"
-import { groupCommand, rebalanceCommands, replicasCommand, whyReplicasCommand } from "./commands.ts"
+import { groupCommand, rebalanceCommands, replicasCommand, whyReplicasCommand } from "./cli/commands.ts"
 import { replicasProblems, replicasReloadable, replicasSections } from "./config.ts"
+import { replicasStatus } from "./findings/status.ts"
 import type { Replicas } from "./Replicas.ts"
-import { replicasStatus } from "./status.ts"
 
 export { Replicas } from "./Replicas.ts"
 
@@ -32,7 +32,7 @@ export const replicas = defineFeature({
   subcommands: { why: [whyReplicasCommand] },
   status: [replicasStatus],
   rules: async () => {
-    const { noCoordinator, replicasRules } = await import("./core/rules.ts")
+    const { noCoordinator, replicasRules } = await import("./findings/core/rules.ts")
     return [noCoordinator, ...replicasRules]
   },
   layer: async (config): Promise<Layer.Layer<Replicas, AgentFailed, Needs>> =>

@@ -1,4 +1,3 @@
-/** Starts the feature `replicas`. Every agent reports its replicas and obeys the coordinator, which is the agents' leader. */
 import { join } from "node:path"
 
 import { applyRules } from "@coterie/election/rules"
@@ -23,33 +22,35 @@ import { Overrides } from "../drain/Overrides.ts"
 import { type RunningMove, Turns } from "../drain/Turns.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { Groups } from "../groups/Groups.ts"
-import { ReplicasApi } from "./api.ts"
-import { askCoordinator, type Coordinator } from "./askCoordinator.ts"
+import { asReport, caller, createRequest, serveGroupList } from "./api/handlers.ts"
+import { makeLocateLeaders } from "./api/locateLeaders.ts"
+import { ReplicasApi } from "./api/routes.ts"
+import { serveRestarts } from "./api/serveRestarts.ts"
 import type { ReplicasConfig } from "./config.ts"
+import { askCoordinator, type Coordinator } from "./coordinator/askCoordinator.ts"
 import { coordinate } from "./coordinator/coordinate.ts"
-import { loopMetrics } from "./coordinator/recordStep.ts"
-import type { SettleRequest } from "./coordinator/settleGroup.ts"
-import { movingReplica } from "./coordinator/takeStep.ts"
-import type { Term } from "./coordinator/Term.ts"
-import { mayActIn } from "./core/agenda.ts"
-import { runningMoves } from "./core/overview.ts"
-import { noCoordinator, replicasRules } from "./core/rules.ts"
-import { asReport, caller, createRequest, serveGroupList } from "./list/handlers.ts"
-import { serveListNotes } from "./list/storedList.ts"
-import { makeLocateLeaders } from "./locateLeaders.ts"
+import { noCoordinator, replicasRules } from "./findings/core/rules.ts"
+import { replicasStatus } from "./findings/status.ts"
+import { movingReplica } from "./model/core/describeMove.ts"
+import type { GroupChange } from "./model/responses.ts"
 import { checkedHost } from "./node/checkedHost.ts"
-import { openLedger } from "./node/ledger.ts"
 import { serveRoundTrips } from "./node/measureRoundTrips.ts"
+import { openReplicaStore } from "./node/ReplicaStore.ts"
 import { serveNode } from "./node/serveNode.ts"
-import { makeLastReports } from "./readings/lastReports.ts"
-import { readPlatform } from "./readings/readPlatform.ts"
+import type { SettleRequest } from "./operations/settle.ts"
+/** Starts the feature `replicas`. Every agent reports its replicas and obeys the coordinator, which is the agents' leader. */
+import type { ActiveRound } from "./reconciler/GroupTools.ts"
+import { loopMetrics } from "./reconciler/recordStep.ts"
+import { serveSteps } from "./reconciler/stepInGroup.ts"
+import { serveRegistryNotes } from "./registry/Registry.ts"
 import { Replicas } from "./Replicas.ts"
-import type { GroupChange } from "./responses.ts"
-import { serveRestarts } from "./serveRestarts.ts"
-import { replicasStatus } from "./status.ts"
+import { runningMoves } from "./scheduler/core/Round.ts"
+import { mayActIn } from "./scheduler/core/selectTasks.ts"
+import { makeLastReports } from "./state/lastReports.ts"
+import { readPlatform } from "./state/readPlatform.ts"
 
 /** The last round. A sentence while this agent coordinates and has none; undefined while it does not coordinate. */
-type Latest = () => Term | string | undefined
+type Latest = () => ActiveRound | string | undefined
 
 export const replicasLayer = (config: ReplicasConfig) =>
   Layer.effect(
@@ -59,12 +60,13 @@ export const replicasLayer = (config: ReplicasConfig) =>
       const engine = yield* hostedEngine
       const host = checkedHost(yield* ReplicaHost, settings)
       const { agents } = yield* PeerNetwork
-      const ledger = yield* openLedger(join(yield* openStateFolder(config), "replicas.json"), () =>
+      const store = yield* openReplicaStore(join(yield* openStateFolder(config), "replicas.json"), () =>
         termFloor(agents.current())
       )
       const { locateLeaders, observer } = yield* Groups
       const measureAt = yield* serveRoundTrips
-      const nodes = yield* serveNode({ host, ledger, engine, observer, settings })
+      const node = { host, store, engine, observer, settings }
+      const nodes = { ...(yield* serveNode(node)), step: yield* serveSteps(node) }
       const reportOf = makeLastReports(nodes)
       yield* readPlatform(engine, reportOf)
       if (locateLeaders !== undefined)
@@ -84,7 +86,7 @@ export const replicasLayer = (config: ReplicasConfig) =>
       yield* (yield* Status).logAtStart({ replicas: settings().mode })
       yield* loopMetrics.register
 
-      const notes = host.canFound ? yield* serveListNotes : undefined
+      const notes = host.canFound ? yield* serveRegistryNotes : undefined
       const task = coordinate({
         nodes,
         measureAt,
@@ -257,10 +259,10 @@ const holdDrains = (coordinator: Coordinator) =>
 const unfinishedMoves = (state: ReturnType<Latest>): ReadonlyArray<RunningMove> => {
   // A restart's own drain may just have changed the coordinator, and the new one knows no moves yet.
   if (typeof state !== "object") return state === undefined ? [] : [{ what: state }]
-  const { picture, policy } = state
+  const { cluster, policy } = state
   return runningMoves(state).flatMap((move) => {
-    const group = picture.groups.get(move.group)
-    if (group?.wanted === undefined || !mayActIn(group, picture, policy)) return []
+    const group = cluster.groups.get(move.group)
+    if (group?.wanted === undefined || !mayActIn(group, cluster, policy)) return []
     const nodes = [move.to, ...group.members.flatMap(({ name, node = name }) => [name, node])]
     return [{ nodes, what: movingReplica(move) }]
   })

@@ -4,7 +4,7 @@ import { cpSync, rmSync, writeFileSync } from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
 
-import { reportCall } from "../../../src/features/replicas/messages.ts"
+import { reportCall } from "../../../src/features/replicas/model/nodeCalls.ts"
 import { quickly, three, until } from "./fleet.ts"
 import { emptyPlatform, urls, withAcme } from "./listedFleet.ts"
 

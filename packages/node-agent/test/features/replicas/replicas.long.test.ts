@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { locality } from "../../../src/features/locality/feature.ts"
-import { hostCall, reportCall, stepCall } from "../../../src/features/replicas/messages.ts"
+import { hostCall, reportCall, stepCall } from "../../../src/features/replicas/model/nodeCalls.ts"
 import { makeFleet, oneGroup, quickly, three, until } from "./fleet.ts"
 
 it.effect("a drain moves a leading replica through a learner, and ends when its data is deleted", () =>

@@ -1,10 +1,10 @@
-/** Formats the replicas for the terminal. */
 import { plural } from "@coterie/election/rules"
 
 import type { Paint } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
-import type { Overview } from "../responses.ts"
+/** Formats the replicas for the terminal. */
+import type { Overview } from "../model/responses.ts"
 
 const none = "-"
 

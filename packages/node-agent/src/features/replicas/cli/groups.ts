@@ -1,14 +1,14 @@
-/** Runs `coterie group create`, `set`, `show`, `endpoints` and `delete`. */
 import { open } from "node:fs/promises"
 
+/** Runs `coterie group create`, `set`, `show`, `endpoints` and `delete`. */
 import { Duration, Effect, Schedule, Stream } from "effect"
 import { HttpClient, HttpClientRequest } from "effect/http"
 
 import { ask } from "../../../cli/client/askAgent.ts"
 import { type CliFailure, exitCode, refusedError, usageError } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
-import { GroupBackupApi, GroupListApi } from "../list/api.ts"
-import { EndpointsReport, type GroupRecord, GroupRecordReport } from "../responses.ts"
+import { GroupBackupApi, GroupListApi } from "../api/routes.ts"
+import { EndpointsReport, type GroupRecord, GroupRecordReport } from "../model/responses.ts"
 import { changePatience, confirmChange, type Consent, printChange } from "./settle.ts"
 
 interface GroupFlags {

@@ -1,10 +1,10 @@
-/** Runs the commands that only read: `coterie replicas`, `rebalance` and `why replicas`. */
 import { Effect } from "effect"
 
+/** Runs the commands that only read: `coterie replicas`, `rebalance` and `why replicas`. */
 import { ask } from "../../../cli/client/askAgent.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
-import { ReplicasApi } from "../api.ts"
-import { ExplainReplicasReport, ReplicasReport } from "../responses.ts"
+import { ReplicasApi } from "../api/routes.ts"
+import { ExplainReplicasReport, ReplicasReport } from "../model/responses.ts"
 import { describeMoves, describeReplicas } from "./describeReplicas.ts"
 
 const overview = ask(ReplicasApi, (agent) => agent.replicas.replicas())

@@ -1,4 +1,3 @@
-/** The agents' leader runs this loop. Each round builds a picture of all groups from the nodes' reports, plans moves, and starts the next steps. */
 import { LeaderLease } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
@@ -9,56 +8,57 @@ import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { Status } from "../../../runtime/status/Status.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Settings } from "../config.ts"
-import { agendaOf, type Task } from "../core/agenda.ts"
-import { isBeingFounded, withoutDeleted } from "../core/followListing.ts"
-import { deletedIdsOf } from "../core/listing.ts"
-import type { Round } from "../core/overview.ts"
-import { pictureGroups } from "../core/picture.ts"
-import type { PlannedMove } from "../core/planning.ts"
-import type { Founding, Sources } from "../core/Sources.ts"
-import {
-  afterStep,
-  failedTargets,
-  type Backoff,
-  backOff,
-  type Track,
-  type TrackLimits
-} from "../core/Track.ts"
-import { makeListKeeper } from "../list/keepList.ts"
-import type { Listing } from "../list/Listing.ts"
-import { type ListNotes, openList, type StoredList } from "../list/storedList.ts"
-import type { Identity } from "../messages.ts"
+import { deletedIdsOf } from "../model/core/groupIds.ts"
+import type { GroupIdentity } from "../model/records.ts"
+import type { RegistryEntry } from "../model/RegistryEntry.ts"
 import type { CheckedHost } from "../node/checkedHost.ts"
 import type { MeasureAt } from "../node/measureRoundTrips.ts"
+/** The agents' leader runs this loop. Each round builds a picture of all groups from the nodes' reports, plans moves, and starts the next steps. */
 import type { NodeCalls } from "../node/serveNode.ts"
-import { collectReports, isGone, type Reports } from "./collectReports.ts"
-import { followRoundTrips } from "./followRoundTrips.ts"
+import { makeListKeeper } from "../operations/keepRegistry.ts"
+import type { ActiveRound, GroupTools } from "../reconciler/GroupTools.ts"
+import { makeRecordKeeper } from "../reconciler/keepRecords.ts"
+import { loopMetrics, makeGauges } from "../reconciler/recordStep.ts"
+import type { StepAt } from "../reconciler/stepInGroup.ts"
+import { takeStep } from "../reconciler/takeStep.ts"
+import { openRegistry, type Registry, type RegistryNotes } from "../registry/Registry.ts"
+import type { PlannedMove, Round } from "../scheduler/core/Round.ts"
+import { selectTasks, type Task } from "../scheduler/core/selectTasks.ts"
+import { followRoundTrips } from "../scheduler/followRoundTrips.ts"
+import { makePlacer, makePlanner } from "../scheduler/makePlanner.ts"
+import { collectReports, isGone, type Reports } from "../state/collectReports.ts"
+import { type Bootstrap, type ClusterState, isBootstrapping } from "../state/core/ClusterState.ts"
+import {
+  afterStep,
+  backOff,
+  type Backoff,
+  blamedReplicas,
+  type GroupProgress,
+  type ProgressLimits
+} from "../state/core/GroupProgress.ts"
+import { groupStatuses } from "../state/core/groupStatus.ts"
+import { withoutDeleted } from "../state/core/tombstones.ts"
+import { nodeStatuses } from "../state/nodeStatuses.ts"
+import { type Decisions, readDecisions } from "../state/readDecisions.ts"
 import { followWanted } from "./followWanted.ts"
-import { makeRecordKeeper } from "./keepRecords.ts"
-import { makePlacer, makePlanner } from "./makePlanner.ts"
-import { pictureNodes } from "./pictureNodes.ts"
-import { type Orders, readOrders } from "./readOrders.ts"
-import { loopMetrics, makeGauges } from "./recordStep.ts"
-import { takeStep } from "./takeStep.ts"
-import type { GroupTools, Term } from "./Term.ts"
 
 export interface CoordinatorOptions {
-  readonly nodes: NodeCalls
+  readonly nodes: NodeCalls & { readonly step: StepAt }
   readonly measureAt: MeasureAt
   readonly host: CheckedHost
   readonly settings: Settings
   /** Undefined unless the host can found groups. */
-  readonly notes?: ListNotes | undefined
+  readonly notes?: RegistryNotes | undefined
   /** Receives each round, or what the coordinator must learn before it can make one. */
-  readonly publish: (state: Term | string) => void
+  readonly publish: (state: ActiveRound | string) => void
 }
 
 /** What one term of a coordinator keeps in memory. */
 interface Memory {
-  readonly tracks: Map<string, Track>
+  readonly progressByGroup: Map<string, GroupProgress>
   readonly backoffs: Map<string, Backoff>
-  readonly identities: Map<string, Identity>
-  readonly foundings: Map<string, Founding>
+  readonly identities: Map<string, GroupIdentity>
+  readonly bootstraps: Map<string, Bootstrap>
   /** Every node that membership has listed, here or at another agent. */
   readonly earlier: Set<string>
   /** The groups whose step is running, and the moves that those steps begin. */
@@ -97,7 +97,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   const [{ members, self }, { agents }] = [yield* Membership, yield* PeerNetwork]
   const lease = Option.getOrUndefined(yield* Effect.serviceOption(LeaderLease))
   const token = lease?.token
-  const stored = lease && (yield* Effect.provideService(listOnceOpen(options, self), LeaderLease, lease))
+  const stored = lease && (yield* Effect.provideService(registryOnceOpen(options, self), LeaderLease, lease))
   const deleted = stored && (() => deletedIn(stored))
   const reports = yield* collectReports({ nodes, token, settings, deleted, onChange: wake })
   const roundTrips = yield* followRoundTrips(options, reports, wake)
@@ -105,9 +105,10 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   yield* Effect.forkScoped(Stream.runForEach((yield* Overrides).changes, () => wake))
   const [plan, setGauges, memory] = [makePlanner(), yield* makeGauges, noMemory()]
   const records = yield* makeRecordKeeper({ identities: memory.identities, reports, token, wake })
-  const forget = (group: string) => Effect.suspend(() => Effect.as(wake, memory.tracks.delete(group)))
+  const forget = (group: string) =>
+    Effect.suspend(() => Effect.as(wake, memory.progressByGroup.delete(group)))
   const list =
-    stored && (yield* makeListKeeper({ stored, foundings: memory.foundings, settings, forget, wake }))
+    stored && (yield* makeListKeeper({ stored, bootstraps: memory.bootstraps, settings, forget, wake }))
   const placer = makePlacer()
   let hasHeardAll = false
   return Effect.gen(function* () {
@@ -115,37 +116,40 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
     const known = wanted()
     if (!hasHeardAll || known === undefined)
       return yield* Effect.fail(hasHeardAll ? "its host's wanted()" : "the nodes' reports")
-    const orders = yield* Effect.mapError(readOrders, ({ message }) => `the drains and pauses (${message})`)
+    const decisions = yield* Effect.mapError(
+      readDecisions,
+      ({ message }) => `the drains and pauses (${message})`
+    )
     const retired = yield* (yield* Status).retiredMembers
-    const sources = sourcesOf(
-      { memory, reports, orders, settings, retired, all: stored?.listings },
+    const latest = clusterStateOf(
+      { memory, reports, decisions, settings, retired, all: stored?.entries },
       known.groups
     )
-    const [now, from] = [yield* monotonicMillis, yield* sources]
+    const [now, from] = [yield* monotonicMillis, yield* latest]
     // A copy, so that a move stays visible between the end of its first step and the next round.
     const beginning = new Map(memory.beginning)
-    const picture = { ...from, groups: pictureGroups(from), beginning, roundTrips: yield* roundTrips }
+    const cluster = { ...from, groups: groupStatuses(from), beginning, roundTrips: yield* roundTrips }
     const round: Round = {
       coordinator: self,
       agentVoters: currentAndLostVoters(agents.current().list).filter((id) => !retired.includes(id)),
-      picture,
-      plan: plan(picture),
-      policy: { ...settings(), isPaused: orders.isPaused, unreadable: orders.unreadable },
+      cluster,
+      plan: plan(cluster),
+      policy: { ...settings(), isPaused: decisions.isPaused, unreadable: decisions.unreadable },
       wantedProblem: known.problem,
       now
     }
     const forgotten = forgetSettled(round, memory)
-    const tasks = agendaOf(picture, round.plan, round.policy, { busy: memory.busy, now }).filter(
-      ({ group }) => !forgotten.has(group) && !isBeingFounded(group, picture)
+    const tasks = selectTasks(cluster, round.plan, round.policy, { busy: memory.busy, now }).filter(
+      ({ group }) => !forgotten.has(group) && !isBootstrapping(group, cluster)
     )
     for (const { group, planned } of tasks) {
       memory.busy.add(group)
       if (planned !== undefined) for (const moves of [beginning, memory.beginning]) moves.set(group, planned)
     }
-    const tools = { nodes, reports, records, token, sources, placer, list: list?.keeper }
+    const tools = { nodes, reports, records, token, cluster: latest, placer, registry: list?.keeper }
     const term = { ...round, tools }
     publish(term)
-    yield* records.afterRound(picture)
+    yield* records.afterRound(cluster)
     if (list !== undefined) yield* list.afterRound(term, memory.busy)
     for (const task of tasks)
       yield* Effect.forkScoped(Effect.andThen(runTask(task, tools, memory, settings), wake))
@@ -155,24 +159,24 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
 })
 
 /** Undefined unless the host can found groups. */
-const listOnceOpen = Effect.fnUntraced(function* ({ notes, publish }: CoordinatorOptions, self: string) {
+const registryOnceOpen = Effect.fnUntraced(function* ({ notes, publish }: CoordinatorOptions, self: string) {
   if (notes === undefined) return undefined
   const waiting = `the coordinator ${self} is waiting for the list of groups`
   publish(`${waiting}, which a majority of the agents' voters must keep`)
-  const opened = yield* Effect.result(openList(notes))
+  const opened = yield* Effect.result(openRegistry(notes))
   if (Result.isSuccess(opened)) return opened.success
   publish(`${waiting}: ${opened.failure}`)
   return yield* Effect.never
 })
 
-const deletedIn = ({ listings }: StoredList) =>
-  deletedIdsOf([...listings.values()].flatMap(({ deletions = [] }) => deletions))
+const deletedIn = ({ entries }: Registry) =>
+  deletedIdsOf([...entries.values()].flatMap(({ deletions = [] }) => deletions))
 
 const noMemory = (): Memory => ({
-  tracks: new Map(),
+  progressByGroup: new Map(),
   backoffs: new Map(),
   identities: new Map(),
-  foundings: new Map(),
+  bootstraps: new Map(),
   earlier: new Set(),
   busy: new Set(),
   beginning: new Map()
@@ -181,52 +185,52 @@ const noMemory = (): Memory => ({
 interface Inputs {
   readonly memory: Memory
   readonly reports: Reports
-  readonly orders: Orders
+  readonly decisions: Decisions
   readonly settings: Settings
   readonly retired: ReadonlyArray<string>
   /** The agents' list. */
-  readonly all: ReadonlyMap<string, Listing> | undefined
+  readonly all: ReadonlyMap<string, RegistryEntry> | undefined
 }
 
-const sourcesOf = Effect.fnUntraced(function* (
-  { all, memory, orders, reports: { contacts }, retired, settings }: Inputs,
-  byHost: Sources["wanted"]
+const clusterStateOf = Effect.fnUntraced(function* (
+  { all, memory, decisions, reports: { contacts }, retired, settings }: Inputs,
+  byHost: ClusterState["wanted"]
 ) {
-  const { backoffs, earlier, foundings, identities, tracks } = memory
+  const { backoffs, earlier, bootstraps, identities, progressByGroup } = memory
   const members = yield* (yield* Membership).members
   for (const { id } of members) earlier.add(id)
   for (const { knownNodes = [] } of contacts.values()) for (const id of knownNodes) earlier.add(id)
   const listed = [...(all ?? [])].filter(([name]) => !byHost.has(name))
   const deleting = listed.flatMap(([name, { deletions }]) => (deletions ? [[name, deletions] as const] : []))
   const counts = listed.flatMap(([name, { group }]) => (group ? [[name, group.replicas] as const] : []))
-  const nodes = pictureNodes({ members, earlier, contacts, backoffs, orders, now: yield* monotonicMillis })
+  const nodes = nodeStatuses({ members, earlier, contacts, backoffs, decisions, now: yield* monotonicMillis })
   return {
     nodes: new Map([...nodes].map(([id, node]) => [id, withoutDeleted(node, deleting)])),
     wanted: counts.length === 0 ? byHost : new Map([...byHost, ...counts]),
-    listings: all && new Map(listed),
-    foundings,
+    entries: all && new Map(listed),
+    bootstraps,
     retired,
-    tracks,
+    progressByGroup,
     identities,
     replaceMillis: Duration.toMillis(settings().replaceAfter)
-  } satisfies Sources
+  } satisfies ClusterState
 })
 
 /** A group is read no more once the reports show what its last reading did. Returns the groups that were forgotten. */
-const forgetSettled = ({ now, picture }: Round, { busy, tracks }: Memory): ReadonlySet<string> => {
+const forgetSettled = ({ now, cluster }: Round, { busy, progressByGroup }: Memory): ReadonlySet<string> => {
   const forgotten = new Set<string>()
-  for (const [name, { dueAt, hadPlan, kind }] of tracks) {
-    const group = picture.groups.get(name)
+  for (const [name, { dueAt, hadPlan, kind }] of progressByGroup) {
+    const group = cluster.groups.get(name)
     const isAtRest = group?.isSettled === true && kind === "Rest" && (!hadPlan || now >= dueAt)
     if (!busy.has(name) && (isAtRest || group?.wanted === undefined)) forgotten.add(name)
   }
-  for (const name of forgotten) tracks.delete(name)
+  for (const name of forgotten) progressByGroup.delete(name)
   return forgotten
 }
 
 /** A step that is overdue waits for a running one, whose end wakes the loop. */
-const untilDue = ({ busy, tracks }: Memory, now: number): number =>
-  [...tracks].reduce(
+const untilDue = ({ busy, progressByGroup }: Memory, now: number): number =>
+  [...progressByGroup].reduce(
     (least, [group, { dueAt }]) => (busy.has(group) || dueAt <= now ? least : Math.min(least, dueAt - now)),
     Infinity
   )
@@ -234,7 +238,7 @@ const untilDue = ({ busy, tracks }: Memory, now: number): number =>
 const runTask = Effect.fnUntraced(function* (
   task: Task,
   tools: GroupTools,
-  { backoffs, beginning, busy, tracks }: Memory,
+  { backoffs, beginning, busy, progressByGroup }: Memory,
   settings: Settings
 ) {
   const { group } = task
@@ -245,11 +249,11 @@ const runTask = Effect.fnUntraced(function* (
       return loopMetrics.failed("host")
     })
   const result = yield* takeStep(task, { ...tools, onHostFailure: avoid })
-  const before = tracks.get(group)
-  const track = afterStep(before, result, yield* limits)
-  tracks.set(group, track)
+  const before = progressByGroup.get(group)
+  const progress = afterStep(before, result, yield* limits)
+  progressByGroup.set(group, progress)
   if (result.failure !== undefined) yield* loopMetrics.failed("step")
-  for (const name of failedTargets(before, track)) {
+  for (const name of blamedReplicas(before, progress)) {
     const givenUp = `the move of ${group} was given up at "${result.summary}"`
     const cause = result.replicas.find((replica) => replica.name === name)?.problem
     yield* avoid(
@@ -265,7 +269,7 @@ const runTask = Effect.fnUntraced(function* (
 const limitsOf = (
   { giveUpAfter, interval, replaceAfter }: ReturnType<Settings>,
   now: number
-): TrackLimits => ({
+): ProgressLimits => ({
   now,
   pollMillis: Math.min(Duration.toMillis(interval), Duration.toMillis(replaceAfter) / 2, 20_000),
   giveUpMillis: Duration.toMillis(giveUpAfter)

@@ -1,20 +1,17 @@
-/** Polls the coordinator's host for the groups that should exist. */
 import { fewOf } from "@coterie/election/rules"
+/** Polls the coordinator's host for the groups that should exist. */
 import { Effect, Result } from "effect"
 
 import type { Settings } from "../config.ts"
+import { isValidCount } from "../model/core/groupIds.ts"
 import type { CheckedHost } from "../node/checkedHost.ts"
-import { loopMetrics } from "./recordStep.ts"
+import { loopMetrics } from "../reconciler/recordStep.ts"
 
 /** The number of replicas by group. After a failure it is the last list that the host gave, or empty. */
 interface WantedGroups {
   readonly groups: ReadonlyMap<string, number>
   readonly problem: string | undefined
 }
-
-/** Fewer voters survive no failure. */
-export const isValidCount = (replicas: number) =>
-  Number.isInteger(replicas) && replicas >= 3 && replicas <= 15
 
 /** Asks the host in each interval, until the scope closes. Returns a function that gives the latest result, or undefined before the first. */
 export const followWanted = Effect.fnUntraced(function* (

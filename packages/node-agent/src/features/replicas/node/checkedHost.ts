@@ -1,10 +1,10 @@
-/** Wraps the user's host, so that each call has a timeout and each result is checked. A failure becomes a sentence that names the method. */
 import type { FoundingSource, Replica, ReplicaHost } from "@coterie/rebalancer"
 import { Duration, Effect, Schema } from "effect"
 
+/** Wraps the user's host, so that each call has a timeout and each result is checked. A failure becomes a sentence that names the method. */
 import { formatDuration, httpOrigin, matching, name } from "../../../config/configValues.ts"
 import type { Settings } from "../config.ts"
-import { Spec } from "../messages.ts"
+import { Names, ReplicaSpec } from "../model/records.ts"
 
 const replicaFields = {
   group: name(128),
@@ -30,7 +30,7 @@ const Listed = Schema.Array(
     isBroken: Schema.optional(Schema.Boolean),
     problem: Schema.optional(Schema.String),
     isOutdated: Schema.optional(Schema.Boolean),
-    spec: Schema.optional(Spec),
+    spec: Schema.optional(ReplicaSpec),
     load: Schema.optional(Load),
     sizeBytes: Schema.optional(Bytes)
   })
@@ -49,8 +49,6 @@ const Wanted = Schema.Array(Schema.Struct({ group: name(128), replicas: Schema.N
     return twice === undefined ? undefined : `${twice} is listed twice`
   })
 )
-
-const Names = Schema.Array(Schema.String)
 
 const LastEntry = Schema.Struct({ term: Schema.Finite, index: Schema.Finite })
 
@@ -100,7 +98,7 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
     list: ask("list", Listed, () => host.list()),
     cpu: ask("cpu", Cpu, async () => host.cpu?.()),
     disk: ask("disk", Schema.UndefinedOr(Disk), async () => host.disk?.()),
-    prepare: (group: string, replica: string, spec?: typeof Spec.Type) => {
+    prepare: (group: string, replica: string, spec?: typeof ReplicaSpec.Type) => {
       const same = { ...replicaFields, group: Schema.Literal(group), name: Schema.Literal(replica) }
       return ask("prepare", Schema.Struct(same), () => host.prepare(group, replica, spec), timeoutsLocked)
     },

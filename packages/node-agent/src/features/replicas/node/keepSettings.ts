@@ -1,19 +1,18 @@
-/** Keeps the flags of this node's new replicas in the ledger, and watches whether they run with them. */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
-import { hideValues, recordFor, withFlags } from "../core/settings.ts"
-import type { HostRequest, ReplicaSettings, StartRecord } from "../messages.ts"
+import { keyOf, type Named } from "../model/core/membershipRecord.ts"
+import type { HostCommand } from "../model/nodeCalls.ts"
+import type { ReplicaSettings, StartRecord } from "../model/records.ts"
+/** Keeps the flags of this node's new replicas in the ledger, and watches whether they run with them. */
 import type { CheckedHost, Listed } from "./checkedHost.ts"
-import type { Ledger } from "./ledger.ts"
-import { keyOf } from "./ownRecords.ts"
-
-type Named = { readonly group: string; readonly name: string }
+import { hideValues, recordFor, withFlags } from "./core/settings.ts"
+import type { ReplicaStore } from "./ReplicaStore.ts"
 
 interface Parts {
   readonly host: CheckedHost
-  readonly ledger: Ledger
+  readonly store: ReplicaStore
   readonly engine: OpenEngine
 }
 
@@ -22,14 +21,14 @@ const acceptedMillis = 10_000
 
 export type KeptSettings = ReturnType<typeof keepSettings>
 
-export const keepSettings = ({ engine, host, ledger }: Parts) => {
+export const keepSettings = ({ engine, host, store }: Parts) => {
   /** The starts in a row after which a replica was not seen to work. */
   const attempts = new Map<string, { readonly role: string; readonly count: number; readonly at: number }>()
-  const recordOf = (replica: Named) => ledger.starts().find((one) => keyOf(one) === keyOf(replica))
+  const recordOf = (replica: Named) => store.starts().find((one) => keyOf(one) === keyOf(replica))
   return {
     /** Stores the flags, and returns what `start` of the host needs. */
     planStart: Effect.fnUntraced(function* (
-      { command, group, launch, order: { name }, token }: HostRequest,
+      { command, group, launch, order: { name }, token }: HostCommand,
       role: "learner" | "voter",
       isRunning: boolean
     ) {
@@ -41,7 +40,7 @@ export const keepSettings = ({ engine, host, ledger }: Parts) => {
         exits,
         role
       })
-      yield* ledger.admit(token, ({ starts = [] }) => ({
+      yield* store.admit(token, ({ starts = [] }) => ({
         starts: [...starts.filter((one) => keyOf(one) !== keyOf(own)), record]
       }))
       attempts.set(keyOf(own), { role, count: exits + 1, at: yield* monotonicMillis })
@@ -56,8 +55,8 @@ export const keepSettings = ({ engine, host, ledger }: Parts) => {
       const isRunning = new Map(listed.map((one) => [keyOf(one), one.isRunning]))
       for (const [key, { at }] of attempts)
         if (isRunning.get(key) !== false && now - at >= acceptedMillis) attempts.delete(key)
-      const moving = new Set(ledger.records().intents.map(keyOf))
-      const ended = ledger.starts().filter((one) => !moving.has(keyOf(one)))
+      const moving = new Set(store.records().intents.map(keyOf))
+      const ended = store.starts().filter((one) => !moving.has(keyOf(one)))
       if (ended.length === 0) return
       const rests = new Map<StartRecord, ReadonlyArray<StartRecord>>()
       const check = Effect.fnUntraced(function* (record: StartRecord) {
@@ -67,7 +66,7 @@ export const keepSettings = ({ engine, host, ledger }: Parts) => {
       })
       yield* Effect.forEach(ended, check, { concurrency: 16, discard: true })
       yield* Effect.ignore(
-        ledger.update(({ starts = [] }) => ({ starts: starts.flatMap((one) => rests.get(one) ?? [one]) }))
+        store.update(({ starts = [] }) => ({ starts: starts.flatMap((one) => rests.get(one) ?? [one]) }))
       )
     }),
     /** Only names leave the node. */

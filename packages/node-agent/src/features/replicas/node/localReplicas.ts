@@ -1,24 +1,24 @@
-/** Watches the replicas on this node, and reports them. It also tells the engine's drivers which groups they have. */
 import { monotonicMillis } from "@coterie/membership"
 import { Deferred, Effect, Random, Result } from "effect"
 
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import type { GroupObserver, ObserverUpdates } from "../../groups/observe/GroupObserver.ts"
 import type { Settings } from "../config.ts"
-import { roundedDisk, roundedSize } from "../core/diskRoom.ts"
-import { isShunned } from "../core/ownRecord.ts"
-import { type SteadyLoad, steadyLoad } from "../core/steadyLoad.ts"
-import type { Records, NodeReport, ReportReply, ReportRequest } from "../messages.ts"
+import { isQuarantined, keyOf, type Named } from "../model/core/membershipRecord.ts"
+import type { NodeReport, ReportReply, ReportRequest } from "../model/nodeCalls.ts"
+import type { Records } from "../model/records.ts"
+/** Watches the replicas on this node, and reports them. It also tells the engine's drivers which groups they have. */
 import type { CheckedHost, Listed } from "./checkedHost.ts"
+import { roundedDisk, roundedSize, steadyLoad, type SteadyLoad } from "./core/steadyReadings.ts"
 import { keepSettings, type KeptSettings } from "./keepSettings.ts"
-import type { Ledger } from "./ledger.ts"
 import { makeViews } from "./localViews.ts"
-import { keyOf, makeOwnRecords } from "./ownRecords.ts"
+import { makeOwnRecords } from "./ownRecords.ts"
+import type { ReplicaStore } from "./ReplicaStore.ts"
 
 /** What the parts of a node share. */
 export interface LocalNode {
   readonly host: CheckedHost
-  readonly ledger: Ledger
+  readonly store: ReplicaStore
   readonly engine: OpenEngine
   readonly observer: Pick<GroupObserver & ObserverUpdates, "noteHandOver" | "own">
   readonly settings: Settings
@@ -30,11 +30,9 @@ export interface LocalReplicas {
   readonly planStart: KeptSettings["planStart"]
   noteStart(replica: Named): Effect.Effect<void>
   /** Reads the replica now, and says whether clients must stay away from it. */
-  isShunnedNow(replica: Named): Effect.Effect<boolean>
+  isQuarantinedNow(replica: Named): Effect.Effect<boolean>
   report(request: ReportRequest): Effect.Effect<ReportReply>
 }
-
-type Named = { readonly group: string; readonly name: string }
 
 /** A replica that has not joined this long after its start is started again, unless it is still opening its data. */
 const startMillis = 20_000
@@ -44,10 +42,10 @@ const refreshTimeout = "3 seconds"
 
 /** Polls until the scope closes. An agent that accepts no orders keeps no records, because no coordinator could correct them. */
 export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, keepsRecords: boolean) {
-  const { host, ledger, settings } = node
+  const { host, store, settings } = node
   const listing = makeListing(node)
   const views = makeViews(node)
-  const records = yield* makeOwnRecords({ ledger, listing, views, keepsRecords })
+  const records = yield* makeOwnRecords({ store, listing, views, keepsRecords })
   const kept = keepSettings(node)
   const startedAt = new Map<string, number>()
   let loads = new Map<string, SteadyLoad>()
@@ -80,10 +78,10 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     const again = refresh === undefined ? Effect.void : readAgain(refresh)
     yield* Effect.ignore(Effect.timeout(Effect.andThen(Deferred.await(polled), again), refreshTimeout))
     const now = yield* monotonicMillis
-    for (const key of openingVoters(ledger.records(), views)) if (startedAt.has(key)) startedAt.set(key, now)
+    for (const key of openingVoters(store.records(), views)) if (startedAt.has(key)) startedAt.set(key, now)
     for (const [key, at] of startedAt) if (now - at > startMillis) startedAt.delete(key)
     const current: NodeReport = {
-      ...ledger.records(),
+      ...store.records(),
       records: records.reported(),
       replicas: listing.last().map(reported),
       disk: listing.disk(),
@@ -97,7 +95,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     list: listing.list,
     planStart: kept.planStart,
     noteStart: (replica) => Effect.map(monotonicMillis, (now) => void startedAt.set(keyOf(replica), now)),
-    isShunnedNow: records.isShunnedNow,
+    isQuarantinedNow: records.isQuarantinedNow,
     report
   } satisfies LocalReplicas
 })
@@ -129,11 +127,11 @@ const failureOf = (result: Result.Result<unknown, string>) =>
   Result.isFailure(result) ? result.failure : undefined
 
 /** The host's latest list. Calls overlap, so a result counts only if no later call has returned. */
-const makeListing = ({ engine, host, ledger }: LocalNode) => {
+const makeListing = ({ engine, host, store }: LocalNode) => {
   let [last, problem]: [Listed, string | undefined] = [[], "list() has not returned yet"]
   let [asked, answered] = [0, 0]
   let disk: NodeReport["disk"]
-  const tellDrivers = () => engine.setLocalGroups(localGroups(last, ledger.records()))
+  const tellDrivers = () => engine.setLocalGroups(localGroups(last, store.records()))
   const list = Effect.gen(function* () {
     const ticket = (asked += 1)
     const result = yield* Effect.result(host.list)
@@ -157,7 +155,9 @@ const makeListing = ({ engine, host, ledger }: LocalNode) => {
 const localGroups = (replicas: Listed, { intents, records = [] }: Records) => {
   const learners = new Set(intents.filter(({ stage }) => stage !== "voter").map(keyOf))
   const lastResort = new Set(
-    records.filter((one) => isShunned(one) || one.identity?.discarded.includes(one.name) === true).map(keyOf)
+    records
+      .filter((one) => isQuarantined(one) || one.identity?.discarded.includes(one.name) === true)
+      .map(keyOf)
   )
   const usable = replicas
     .filter((replica) => replica.isRunning && !learners.has(keyOf(replica)))

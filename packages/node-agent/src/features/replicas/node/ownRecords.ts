@@ -1,19 +1,23 @@
-/** Writes what the local replicas say, and what the coordinator assigns, to the ledger. */
 import { Membership } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
-import { afterAssignment, afterView, isShunned } from "../core/ownRecord.ts"
-import type { Assignment, LocalView, Records, ReplicaRecord } from "../messages.ts"
-import type { Ledger } from "./ledger.ts"
+import {
+  afterAssignment,
+  afterView,
+  isQuarantined,
+  keyOf,
+  type Named
+} from "../model/core/membershipRecord.ts"
+import type { LocalView } from "../model/nodeCalls.ts"
+/** Writes what the local replicas say, and what the coordinator assigns, to the ledger. */
+import type { Assignment, Records } from "../model/records.ts"
+import type { ReplicaStore } from "./ReplicaStore.ts"
 
-type Named = Pick<ReplicaRecord, "group" | "name">
 type RecordsChange = (records: Records) => Partial<Records>
 
-export const keyOf = ({ group, name }: Named): string => `${group} ${name}`
-
 interface OwnRecordsOptions {
-  readonly ledger: Ledger
+  readonly store: ReplicaStore
   readonly listing: { last(): ReadonlyArray<Named>; tellDrivers(): void }
   readonly views: { read(group: string): Effect.Effect<void>; of(replica: Named): LocalView | undefined }
   readonly keepsRecords: boolean
@@ -21,32 +25,32 @@ interface OwnRecordsOptions {
 
 export const makeOwnRecords = Effect.fnUntraced(function* ({
   keepsRecords,
-  ledger,
+  store,
   listing,
   views
 }: OwnRecordsOptions) {
   const { members } = yield* Membership
   return {
-    reported: () => (keepsRecords ? (ledger.records().records ?? []) : undefined),
+    reported: () => (keepsRecords ? (store.records().records ?? []) : undefined),
     /** If the disk fails, the next poll tries again. */
     followViews: Effect.flatMap(members, (all) => {
       const seen = listing.last().map(({ group, name }) => ({ group, name, view: views.of({ group, name }) }))
-      return Effect.ignore(ledger.update(withViews(seen, new Set(all.map(({ id }) => id)), keepsRecords)))
+      return Effect.ignore(store.update(withViews(seen, new Set(all.map(({ id }) => id)), keepsRecords)))
     }),
     /** Also admits the token. Fails with a sentence if a later coordinator has been here, or the disk fails. */
     assign: Effect.fnUntraced(function* (assignments: ReadonlyArray<Assignment>, token: number | undefined) {
-      if (token !== undefined) yield* ledger.admit(token)
+      if (token !== undefined) yield* store.admit(token)
       if (assignments.length === 0) return
-      yield* ledger.update(withAssignments(assignments, listing.last()))
+      yield* store.update(withAssignments(assignments, listing.last()))
       listing.tellDrivers()
     }),
-    isShunnedNow: Effect.fnUntraced(function* (replica: Named) {
+    isQuarantinedNow: Effect.fnUntraced(function* (replica: Named) {
       yield* views.read(replica.group)
       const [record, view] = [
-        ledger.records().records?.find((one) => keyOf(one) === keyOf(replica)),
+        store.records().records?.find((one) => keyOf(one) === keyOf(replica)),
         views.of(replica)
       ]
-      return isShunned(record && view ? afterView(record, view) : record)
+      return isQuarantined(record && view ? afterView(record, view) : record)
     })
   }
 })

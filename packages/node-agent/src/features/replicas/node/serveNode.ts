@@ -3,21 +3,20 @@ import { Duration, Effect } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import { makeFounder } from "../list/foundReplica.ts"
-import { foundCall, lastEntryCall } from "../list/messages.ts"
-import { makeDeleter } from "../list/obeyDeletions.ts"
 import {
+  foundCall,
   hostCall,
-  type HostRequest,
+  type HostCommand,
+  lastEntryCall,
   reportCall,
   type ReportReply,
-  type ReportRequest,
-  stepCall
-} from "../messages.ts"
+  type ReportRequest
+} from "../model/nodeCalls.ts"
+import { makeFounder } from "./bootstrap.ts"
+import { makeDeleter } from "./deletions.ts"
 import { followOutages } from "./followOutages.ts"
+import { makeCommandHandler } from "./hostCommands.ts"
 import { type LocalNode, watchLocalReplicas } from "./localReplicas.ts"
-import { makeOrderHandler } from "./obeyOrders.ts"
-import { stepInGroup } from "./stepInGroup.ts"
 
 export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
 
@@ -27,15 +26,15 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   const mayAct = Effect.asVoid((yield* Overrides).required)
   const local = yield* watchLocalReplicas(node, yield* Effect.isSuccess(mayAct))
   const outages = yield* followOutages(node.settings)
-  const obey = yield* makeOrderHandler(node, local)
+  const obey = yield* makeCommandHandler(node, local)
   const { found, founding } = yield* makeFounder(node, local)
   const deleter = yield* makeDeleter(node, local, (group) => founding().includes(group))
   // An abandoned founding may turn out to have been ready, and must then grow.
-  const isTooLate = ({ spec }: Pick<HostRequest, "spec">) => deleter.known().deleted.includes(spec?.id ?? "")
+  const isTooLate = ({ spec }: Pick<HostCommand, "spec">) => deleter.known().deleted.includes(spec?.id ?? "")
   const report = Effect.fnUntraced(function* (request: ReportRequest) {
     const may = yield* Effect.isSuccess(mayAct)
     const { deleted, token = 0 } = request
-    if (may && deleted !== undefined && !node.ledger.isDeposed(token)) yield* deleter.hear(deleted)
+    if (may && deleted !== undefined && !node.store.isDeposed(token)) yield* deleter.hear(deleted)
     const reply = yield* local.report(may ? request : { ...request, token: undefined, assign: undefined })
     const own: ReportReply = { ...reply, mode: node.settings().mode, outages: outages() }
     if (!node.host.canFound) return own
@@ -46,7 +45,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     return { ...own, founding: founding(), ...(profiles && { profiles }) }
   })
   return {
-    isShunnedNow: local.isShunnedNow,
+    isQuarantinedNow: local.isQuarantinedNow,
     deletedIds: deleter.known,
     report: yield* delegate(reportCall, report),
     restore: found,
@@ -68,23 +67,10 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
       hostCall,
       // An order for a deleted group does nothing, but a deposed coordinator must not take that for a success.
       (request) =>
-        Effect.andThen(mayAct, isTooLate(request) ? node.ledger.admit(request.token) : obey(request)),
+        Effect.andThen(mayAct, isTooLate(request) ? node.store.admit(request.token) : obey(request)),
       () => ({
         timeout: Duration.sum(node.settings().hostTimeout, Duration.seconds(3))
       })
-    ),
-    step: yield* delegate(stepCall, (request) =>
-      Effect.andThen(request.token === undefined ? Effect.void : mayAct, bounded(stepInGroup(request, node)))
     )
   }
 })
-
-/** A step ends before its caller's timeout, so that it sends no change after another agent has taken over. A custom driver may also throw. */
-const bounded = <A>(step: Effect.Effect<A, string>) =>
-  step.pipe(
-    Effect.catchDefect((defect) => Effect.fail(String(defect))),
-    Effect.timeoutOrElse({
-      duration: "18 seconds",
-      orElse: () => Effect.fail("the engine did not respond within 18 s")
-    })
-  )

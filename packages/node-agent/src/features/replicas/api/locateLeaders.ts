@@ -1,0 +1,77 @@
+import { Membership } from "@coterie/membership"
+import { nodeOfReplica } from "@coterie/rebalancer/replicas"
+/** Finds the client address of a group's leader. Only the nodes of its replicas are asked, so this works without a coordinator. */
+import { Duration, Effect } from "effect"
+
+import type { LocateLeaders } from "../../groups/Groups.ts"
+import type { Settings } from "../config.ts"
+import { isQuarantined } from "../model/core/membershipRecord.ts"
+import type { NodeCalls } from "../node/serveNode.ts"
+import type { ReportedReplica } from "../state/core/ClusterState.ts"
+import type { LastReport, LastReports } from "../state/lastReports.ts"
+
+/** A node is asked at most this often for a replica that its last report does not show as the leader. */
+const missMillis = 1000
+
+export const makeLocateLeaders = Effect.fnUntraced(function* (
+  nodes: NodeCalls,
+  reportOf: LastReports,
+  settings: Settings
+) {
+  const { members, self } = yield* Membership
+  const replicaAt = makeReplicaFinder(reportOf, settings)
+  const locate: LocateLeaders = Effect.fnUntraced(function* (groups) {
+    const states = new Map((yield* members).map(({ id, state }) => [id, state]))
+    const find = (group: string, name: string) => {
+      const node = nodeOfReplica(name, states) ?? ""
+      return states.get(node) === "alive" ? replicaAt(node, group, name) : Effect.undefined
+    }
+    /** A doubtful replica's record names the voters of the real group. */
+    const realLeader = Effect.fnUntraced(function* (group: string, doubtful: ReportedReplica | undefined) {
+      const names = (doubtful?.record?.identity?.voters ?? []).filter((name) => name !== doubtful?.name)
+      const voters = yield* Effect.forEach(names, (name) => find(group, name), { concurrency: "unbounded" })
+      const real = voters.find((one) => one !== undefined && leads(one) && !isQuarantined(one.record))
+      return { leader: real?.name, leaderNode: real?.node, leaderUrl: real?.url, term: real?.view?.term }
+    })
+    return yield* Effect.forEach(
+      groups,
+      Effect.fnUntraced(function* (row) {
+        const { group = "", leader } = row
+        const node = leader === undefined ? undefined : nodeOfReplica(leader, states)
+        if (leader === undefined || node === undefined) return row
+        if (states.get(node) !== "alive") return { ...row, leader: undefined }
+        const replica = yield* find(group, leader)
+        // A load balancer's probe must not wait for the next poll.
+        const isProbe = groups.length === 1 && node === self
+        if (
+          !isQuarantined(replica?.record) &&
+          !(isProbe && (yield* nodes.isQuarantinedNow({ group, name: leader })))
+        )
+          return { ...row, leaderNode: node, leaderUrl: replica?.url }
+        return {
+          ...row,
+          ...("isLeader" in row && { isLeader: false }),
+          ...(yield* realLeader(group, replica))
+        }
+      }),
+      { concurrency: "unbounded" }
+    )
+  })
+  return locate
+})
+
+const leads = ({ follows, name }: ReportedReplica): boolean => follows === name
+
+/** Returns a function that finds a replica in its node's report. A replica that has begun to lead may have been emptied, so its node reads it again. */
+const makeReplicaFinder =
+  (reportOf: LastReports, settings: Settings) => (node: string, group: string, name: string) => {
+    const find = ({ groupReports }: LastReport) =>
+      groupReports.get(group)?.replicas.find((replica) => replica.name === name)
+    const wanted = (last: LastReport) => {
+      const replica = find(last)
+      return replica !== undefined && leads(replica)
+        ? { maxAgeMillis: Duration.toMillis(settings().interval) }
+        : { maxAgeMillis: missMillis, refresh: replica && group }
+    }
+    return Effect.map(reportOf(node, wanted), find)
+  }

@@ -1,0 +1,119 @@
+/** These routes show the replicas of many groups, and create, change and delete groups. Any agent serves them. */
+import { Schema } from "effect"
+import { HttpApiEndpoint, HttpApiGroup, OpenApi } from "effect/http-api"
+
+import { CarriesFiles } from "../../../api/apiOf.ts"
+import { describe } from "../../../api/parameters.ts"
+import { EngineUnavailable, LeaderUnavailable, MutationRefused, NotThere } from "../../../api/problems.ts"
+import { GroupChangeRefused, PlacementRefused } from "../model/errors.ts"
+import {
+  EndpointsReport,
+  ExplainReplicasReport,
+  GroupChangeReport,
+  GroupRecordReport,
+  PlacementReport,
+  ReplicasReport
+} from "../model/responses.ts"
+
+const group = Schema.NonEmptyString.check(Schema.isMaxLength(128))
+
+const node = Schema.NonEmptyString.check(Schema.isMaxLength(160)).annotate({
+  description: "The id of a node, or the name of a replica"
+})
+
+const changeFields = {
+  id: Schema.optional(Schema.String).annotate({
+    description:
+      "The group's id, as a dry run returns it. The request is refused if the group has another one."
+  }),
+  dryRun: Schema.optional(Schema.Boolean)
+}
+
+const change = {
+  params: { group },
+  success: GroupChangeReport,
+  error: [GroupChangeRefused, LeaderUnavailable, MutationRefused, NotThere]
+} as const
+
+export const ReplicasApi = HttpApiGroup.make("replicas")
+  .add(
+    HttpApiEndpoint.get("replicas", "/v1/replicas", {
+      success: ReplicasReport,
+      error: LeaderUnavailable
+    }).annotateMerge(describe("The groups by nodes, the moves in progress, and the planned moves.")),
+    HttpApiEndpoint.get("why", "/v1/replicas/why", {
+      query: { group },
+      success: ExplainReplicasReport,
+      error: [LeaderUnavailable, NotThere]
+    }).annotateMerge(describe("Why a group's replicas are where they are.")),
+    HttpApiEndpoint.get("placement", "/v1/replicas/placement", {
+      query: { group, replicas: Schema.NumberFromString.check(Schema.isInt()) },
+      success: PlacementReport,
+      error: [LeaderUnavailable, PlacementRefused]
+    }).annotateMerge(describe("The nodes and names for the replicas of a new group.")),
+    HttpApiEndpoint.post("recover", "/v1/groups/:group/recover", {
+      ...change,
+      payload: Schema.Struct({ from: Schema.optional(node), ...changeFields })
+    }).annotateMerge(
+      describe(
+        "Make one node's replica the group, under a new id; the others keep their data. Without `from`, only name the most recent one."
+      )
+    ),
+    HttpApiEndpoint.post("discard", "/v1/groups/:group/discard", {
+      ...change,
+      payload: Schema.Struct({ node, ...changeFields })
+    }).annotateMerge(describe("Give one node's replica up. A voter is rebuilt before its data is deleted."))
+  )
+  .annotateMerge(OpenApi.annotations({ description: "Which node holds which replicas." }))
+
+const { params } = change
+const profile = Schema.optional(Schema.String.check(Schema.isMaxLength(63))).annotate({
+  description: "A key of `replicas.profiles`. Default: `default`"
+})
+
+export const GroupListApi = HttpApiGroup.make("groupList")
+  .add(
+    HttpApiEndpoint.put("create", "/v1/groups/:group", {
+      ...change,
+      payload: Schema.Struct({ replicas: Schema.optional(Schema.Int), profile })
+    }).annotateMerge(
+      describe("Create an empty group, by default with 3 replicas. A repeat changes nothing.")
+    ),
+    HttpApiEndpoint.get("show", "/v1/groups/:group", {
+      params,
+      success: GroupRecordReport,
+      error: [LeaderUnavailable, NotThere]
+    }).annotateMerge(describe("A group's record, and whether it has all of its voters.")),
+    HttpApiEndpoint.patch("set", "/v1/groups/:group", {
+      ...change,
+      payload: Schema.Struct({ replicas: Schema.Int })
+    }).annotateMerge(describe("Change a group's number of replicas.")),
+    HttpApiEndpoint.post("delete", "/v1/groups/:group/delete", {
+      ...change,
+      payload: Schema.Struct(changeFields)
+    }).annotateMerge(describe("Delete a group with all of its data.")),
+    HttpApiEndpoint.get("endpoints", "/v1/groups/:group/endpoints", {
+      params,
+      success: EndpointsReport,
+      error: [EngineUnavailable, NotThere]
+    }).annotateMerge(describe("Where a group's clients connect, the leader first. It needs no coordinator."))
+  )
+  .annotateMerge(OpenApi.annotations({ description: "The platform's groups." }))
+
+export const GroupBackupApi = HttpApiGroup.make("groupBackups")
+  .add(
+    HttpApiEndpoint.put("restore", "/v1/groups/:group/backup", {
+      ...change,
+      query: {
+        replicas: Schema.optional(Schema.NumberFromString.check(Schema.isInt())),
+        profile,
+        dryRun: Schema.optional(Schema.Literal("true"))
+      }
+    }).annotateMerge(
+      describe(
+        "Create a group from the engine's backup, which is the body. This node takes the first replica."
+      )
+    )
+  )
+  .annotate(CarriesFiles, true)
+  .annotateMerge(OpenApi.annotations({ description: "New groups from backups." }))

@@ -1,0 +1,201 @@
+import { Option } from "effect"
+/** These commands show where replicas are and which are moving. They also create, change and delete groups. */
+import { Argument, Command, Flag } from "effect/cli"
+
+import { withHelp } from "../../../cli/help/withHelp.ts"
+import { onOff } from "../../../cli/onOff.ts"
+import { changeFlags, readFlags } from "../../../cli/options.ts"
+import { asking } from "../../../cli/runCommand.ts"
+import type { Feature } from "../../../Feature.ts"
+
+const queries = () => import("./queries.ts")
+
+const settling = () => import("./settle.ts")
+
+const managing = () => import("./groups.ts")
+
+const group = Argument.String("group").pipe(Argument.withDescription("The name of a group"))
+
+/** `coterie replicas` */
+export const replicasCommand = Command.make("replicas", {}, () =>
+  asking(queries, ({ showReplicas }) => showReplicas)
+).pipe(
+  withHelp({
+    description: "Show the nodes, the groups that need attention, and each move with its step",
+    uses: readFlags,
+    examples: { "coterie replicas --json": "List every replica of every group" }
+  })
+)
+
+const rebalanceCommand = Command.make("rebalance", {}, () =>
+  asking(queries, ({ showMoves }) => showMoves)
+).pipe(
+  withHelp({
+    description: "Show which replicas are moving, and which should move",
+    uses: readFlags,
+    examples: { "coterie rebalance": "Show the plan" }
+  })
+)
+
+/** `coterie rebalance`, unless a feature that balances slots or shards has it. */
+export const rebalanceCommands = (features: ReadonlyArray<Feature>) =>
+  features.some(({ commands = [] }) => commands.some(({ name }) => name === "rebalance"))
+    ? []
+    : [rebalanceCommand]
+
+/** `coterie why replicas` */
+export const whyReplicasCommand = Command.make("replicas", { group }, ({ group }) =>
+  asking(queries, ({ whyReplicas }) => whyReplicas(group))
+).pipe(
+  withHelp({
+    description: "Explain where a group's replicas are, and what moves them or holds them back",
+    uses: readFlags,
+    examples: { "coterie why replicas t2": "Explain the group t2" }
+  })
+)
+
+const consent = {
+  yes: onOff("yes", "Go ahead without asking"),
+  dryRun: onOff("dry-run", "Only print what would be given up")
+}
+
+const recoverCommand = Command.make(
+  "recover",
+  {
+    group,
+    node: Flag.String("from").pipe(
+      Flag.withMetavar("NODE"),
+      Flag.withDescription(
+        "The node whose replica is the group from now on. Without it, the command only names the most recent one. With a custom host, recover the replica yourself first"
+      ),
+      Flag.optional,
+      Flag.map(Option.getOrUndefined)
+    ),
+    ...consent
+  },
+  (wanted) => asking(settling, ({ settle }) => settle("recover", wanted))
+).pipe(
+  withHelp({
+    description: "Make one node's replica the group, and stop the others without deleting their data",
+    uses: changeFlags,
+    examples: {
+      "coterie group recover t2": "Name the survivor with the most recent log",
+      "coterie group recover t2 --from n1": "Continue t2 from its replica on n1"
+    }
+  })
+)
+
+const discardCommand = Command.make(
+  "discard",
+  {
+    group,
+    node: Argument.String("node").pipe(
+      Argument.withDescription("The id of a node, or the name of a replica")
+    ),
+    ...consent
+  },
+  (wanted) => asking(settling, ({ settle }) => settle("discard", wanted))
+).pipe(
+  withHelp({
+    description: "Give one node's replica up; a voter is rebuilt before its data is deleted",
+    uses: changeFlags,
+    examples: { "coterie group discard t2 n3": "Rebuild the damaged replica of t2 on n3" }
+  })
+)
+
+const replicas = Flag.Int("replicas").pipe(Flag.withMetavar("N"))
+
+const detach = onOff("detach", "Return as soon as the change is recorded")
+
+const createCommand = Command.make(
+  "create",
+  {
+    group,
+    replicas: replicas.pipe(
+      Flag.withDescription("How many replicas, 3 to 15 (default 3)"),
+      Flag.withDefault(3)
+    ),
+    profile: Flag.String("profile").pipe(
+      Flag.withMetavar("NAME"),
+      Flag.withDescription("The key of replicas.profiles with its program and flags (default: default)"),
+      Flag.withDefault("default")
+    ),
+    from: Flag.String("from").pipe(
+      Flag.withMetavar("BACKUP"),
+      Flag.withDescription("Begin with the data of this backup, which the engine's own tool has written"),
+      Flag.optional,
+      Flag.map(Option.getOrUndefined)
+    ),
+    detach
+  },
+  (wanted) => asking(managing, ({ create }) => create(wanted))
+).pipe(
+  withHelp({
+    description: "Create a group, and wait until it has all of its voters",
+    uses: changeFlags,
+    examples: {
+      "coterie group create acme": "Create an empty group",
+      "coterie group create acme --from acme.db": "Restore a backup"
+    }
+  })
+)
+
+const setCommand = Command.make(
+  "set",
+  { group, replicas: replicas.pipe(Flag.withDescription("How many replicas, 3 to 15")), detach },
+  (wanted) => asking(managing, ({ set }) => set(wanted))
+).pipe(
+  withHelp({
+    description: "Change a group's number of replicas, and wait until it has them",
+    uses: changeFlags,
+    examples: { "coterie group set acme --replicas 5": "Let acme survive the loss of two nodes" }
+  })
+)
+
+const showCommand = Command.make("show", { group }, ({ group }) =>
+  asking(managing, ({ show }) => show(group))
+).pipe(
+  withHelp({
+    description: "Show a group's id and profile, and whether it has all of its voters",
+    uses: readFlags,
+    examples: { "coterie group show acme": "Show acme" }
+  })
+)
+
+const endpointsCommand = Command.make("endpoints", { group }, ({ group }) =>
+  asking(managing, ({ endpoints }) => endpoints(group))
+).pipe(
+  withHelp({
+    description: "Print the addresses for a group's clients, the leader first",
+    uses: readFlags,
+    examples: { "coterie group endpoints acme": "Print the value for etcdctl --endpoints" }
+  })
+)
+
+const deleteCommand = Command.make("delete", { group, ...consent }, (wanted) =>
+  asking(managing, ({ remove }) => remove(wanted))
+).pipe(
+  withHelp({
+    description: "Delete a group with all of its data",
+    uses: changeFlags,
+    examples: { "coterie group delete acme": "Say what is given up, and ask" }
+  })
+)
+
+/** `coterie group` */
+export const groupCommand = Command.make("group").pipe(
+  withHelp({
+    description: "Create, find, resize, recover and delete replicated groups",
+    uses: [],
+    examples: {}
+  }),
+  Command.withSubcommands([
+    createCommand,
+    showCommand,
+    endpointsCommand,
+    setCommand,
+    deleteCommand,
+    recoverCommand,
+    discardCommand
+  ])
+)

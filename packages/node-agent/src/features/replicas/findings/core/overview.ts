@@ -1,0 +1,95 @@
+/** Turns the coordinator's picture into the overview that `coterie replicas` shows. */
+import type { Overview } from "../../model/responses.ts"
+import { plannedMoves, type Round, runningMoves } from "../../scheduler/core/Round.ts"
+import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
+import { type NodeStatus, responds } from "../../state/core/ClusterState.ts"
+import { groupState, type GroupStatus } from "../../state/core/groupStatus.ts"
+import { keptReplicas } from "./remedies.ts"
+
+type GroupRow = Overview["groups"][number]
+
+export const overviewOf = (round: Round): Overview => {
+  const { coordinator, cluster, plan, policy } = round
+  const groups = [...cluster.groups.values()]
+    .map((group) => groupRow(group, round))
+    .toSorted((one, other) => (one.group < other.group ? -1 : 1))
+  const byNode = Map.groupBy(
+    groups.flatMap(({ replicas }) => replicas),
+    ({ node }) => node
+  )
+  const ids = new Set([
+    ...[...cluster.nodes.values()].filter(({ isListed }) => isListed).map(({ id }) => id),
+    ...[...byNode.keys()].filter((id) => id !== undefined)
+  ])
+  const nodes = [...ids].toSorted().map((id) => {
+    const node = cluster.nodes.get(id)
+    const roles = (byNode.get(id) ?? []).map(({ role }) => role)
+    const leaders = roles.filter((role) => role === "leader").length
+    const replicas = leaders + roles.filter((role) => role === "voter").length
+    const state = node === undefined ? ("dead" as const) : stateOf(node)
+    const { cpu, disk, problem, zone } = node ?? {}
+    const diskUsed = disk && 1 - disk.freeBytes / disk.totalBytes
+    return { node: id, state, zone, cpu, diskUsed, replicas, leaders, problem }
+  })
+  return {
+    coordinator,
+    mode: policy.mode,
+    holds: balancingHolds(cluster, policy),
+    nodes,
+    groups,
+    moves: runningMoves(round),
+    planned: plannedMoves(round),
+    drops: [...plan.drops].map(([group, node]) => ({ group, node }))
+  }
+}
+
+const stateOf = ({ hasTurn, isDrained, state }: NodeStatus): Overview["nodes"][number]["state"] => {
+  if (hasTurn) return "restarting"
+  return isDrained && state === "up" ? "draining" : state
+}
+
+/** What keeps the group from its next step. */
+export const obstacleOf = ({ replicas, progress }: GroupStatus): string | undefined => {
+  if (replicas.length === 0) return "no live node has a replica"
+  if (progress?.failure !== undefined) return `cannot ${progress.summary}: ${progress.failure}`
+  return progress?.kind === "Blocked" || progress?.kind === "Unreadable" ? progress.summary : undefined
+}
+
+const groupRow = (group: GroupStatus, { cluster, plan }: Round): GroupRow => {
+  const { leader, members, replicas, strays, wanted } = group
+  const urlOf = (name: string) => replicas.find((replica) => replica.name === name)?.url
+  const others = replicas.filter(({ name }) => !members.some((member) => member.name === name))
+  const keptOf = (name: string) => keptReplicas(group).find((one) => one.name === name)?.why
+  return {
+    group: group.group,
+    id: group.identity?.id,
+    wanted,
+    leader,
+    state: groupState(group),
+    problem: group.outage ?? obstacleOf(group) ?? (plan.stranded.has(group.group) ? noTarget : undefined),
+    replicas: [
+      ...members.map(({ isUp, isVoter, name, node }) => {
+        const role = name === leader ? "leader" : isVoter ? "voter" : "learner"
+        return { name, node, role, isUp, url: urlOf(name), kept: keptOf(name) } as const
+      }),
+      ...others.map((replica) => {
+        const { isRunning, name, node, url } = replica
+        const isUp = isRunning && responds(cluster.nodes.get(node))
+        return {
+          name,
+          node,
+          role: strays.includes(replica) ? roleOfStray(replica, group) : "new",
+          isUp,
+          url,
+          kept: keptOf(name)
+        } as const
+      })
+    ]
+  }
+}
+
+/** While no replica lists the members, a replica counts as the voter that it last was. */
+const roleOfStray = ({ isRetired, name }: GroupStatus["strays"][number], { kept, members }: GroupStatus) =>
+  members.length > 0 || isRetired || kept.has(name) ? "stray" : "voter"
+
+export const noTarget = "no other node can take a replica"

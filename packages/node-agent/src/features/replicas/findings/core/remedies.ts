@@ -1,0 +1,74 @@
+import { shellLine } from "@coterie/election/rules"
+
+import type { ClusterState } from "../../state/core/ClusterState.ts"
+/** Finds the replicas that wait for an operator, and recommends a command for each. The findings and `why replicas` share these sentences. */
+import type { GroupStatus } from "../../state/core/groupStatus.ts"
+
+/** The replicas that Coterie neither trusts nor deletes. A stopped one that is no member does no harm. */
+export const keptReplicas = ({ doubts, identity, kept, replicas, wanted }: GroupStatus) =>
+  replicas.flatMap(({ isRunning, name }) => {
+    const why = doubts.get(name) ?? kept.get(name)
+    if (why === undefined || wanted === undefined || identity?.discarded.includes(name) === true) return []
+    return [{ name, why, isHarmless: !isRunning && kept.has(name) && identity !== undefined }]
+  })
+
+/** The node's id, unless the node has two replicas of the group. */
+const handleOf = ({ replicas }: GroupStatus, name: string): string => {
+  const node = replicas.find((replica) => replica.name === name)?.node
+  return node === undefined || replicas.filter((one) => one.node === node).length > 1 ? name : node
+}
+
+export const discardLine = (group: GroupStatus, name: string): string =>
+  shellLine(["coterie", "group", "discard", group.group, handleOf(group, name)])
+
+/** In a group of the agents' list, only its own name chooses a replica that is in doubt. */
+const recoverLine = (group: GroupStatus, name: string): string => {
+  const from = group.registered === undefined ? handleOf(group, name) : name
+  return shellLine(["coterie", "group", "recover", group.group, "--from", from])
+}
+
+/** `discard` needs a confirmed group, so without one the operator must choose a side with `recover`. */
+export const remedyFor = (group: GroupStatus, name: string): string => {
+  const { identity, leader } = group
+  const ifRight = `if ${name} has the right data, run ${recoverLine(group, name)}`
+  if (leader === undefined) return `${ifRight}; otherwise start the group's other voters`
+  return `${ifRight}; otherwise run ${identity === undefined ? recoverLine(group, leader) : discardLine(group, name)}`
+}
+
+/** A voter that is down, and that nothing will replace. */
+export const stoppedVoter = (
+  group: GroupStatus,
+  { cluster }: { readonly cluster: ClusterState }
+): string | undefined =>
+  group.progress?.reading &&
+  group.voters.find(({ isDead, isUp, name, node = "" }) => {
+    const [host, replica] = [cluster.nodes.get(node), group.replicas.find((one) => one.name === name)]
+    const staysOnNode = host?.state === "up" && !host.isDrained && !host.hasTurn
+    const isMoving = group.intents.some((intent) => intent.name === name)
+    return (
+      !isUp &&
+      !isDead &&
+      !isMoving &&
+      staysOnNode &&
+      replica !== undefined &&
+      replica.isBroken !== true &&
+      !group.doubts.has(name)
+    )
+  })?.name
+
+/** Two spellings of one address do no harm, so only a voter that is down counts. */
+export const movedVoter = ({ replicas, progress }: GroupStatus) =>
+  progress?.reading?.members.flatMap(({ answers, isVoter, name, peerAddress = "" }) => {
+    const listed = replicas.find((replica) => replica.name === name)?.peerAddress ?? peerAddress
+    return answers || !isVoter || peerAddress === "" || listed === peerAddress
+      ? []
+      : [{ name, why: `the group lists ${name} at ${peerAddress}, and its host at ${listed}` }]
+  })[0]
+
+/** For a group whose last inspection has found a damaged voter. */
+export const rebuildAdvice = (group: GroupStatus): string | undefined => {
+  const voter = group.progress?.reading?.members.find(
+    ({ damage, isVoter }) => isVoter && damage !== undefined
+  )
+  return voter && `to rebuild ${voter.name}, run ${discardLine(group, voter.name)}`
+}

@@ -1,0 +1,121 @@
+import { fewOf, plural, rule, type Rule } from "@coterie/election/rules"
+
+import type { Round } from "../../scheduler/core/Round.ts"
+/** These rules report problems of single replicas. */
+import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import { groupsThat, hasLasted } from "./groupsThat.ts"
+import { discardLine, keptReplicas, movedVoter, remedyFor, stoppedVoter } from "./remedies.ts"
+
+const inDoubt = (group: GroupStatus) => keptReplicas(group).find(({ isHarmless }) => !isHarmless)
+
+const doubtful = rule({
+  code: "replicas.doubtful",
+  level: "problem",
+  detect: groupsThat((group) => inDoubt(group) !== undefined),
+  summary: ({ first, named }) => `a replica of ${named} is in doubt (${first.group}: ${inDoubt(first)?.why})`,
+  remedy: ({ first }) => remedyFor(first, inDoubt(first)?.name ?? ""),
+  page: {
+    meaning:
+      "Two clusters may exist under one name. Coterie sends no client to the doubtful replica, and keeps its data. If it is a member, it is replaced after `replicas.replaceAfter`.",
+    seen: "A member or a running replica contradicts the group's last confirmed voters. It was emptied, restored or recovered by hand, or the group was created again.",
+    remedy:
+      "Decide which side has the right data. `coterie group recover` makes a replica the group, and `coterie group discard` gives one up."
+  }
+})
+
+const kept = rule({
+  code: "replicas.kept",
+  level: "note",
+  detect: groupsThat((group) => keptReplicas(group).some(({ isHarmless }) => isHarmless)),
+  summary: ({ first, named }) =>
+    `a stopped replica of ${named} keeps its data (${first.group}: ${keptReplicas(first).find(({ isHarmless }) => isHarmless)?.why})`,
+  remedy: ({ first }) =>
+    `if you no longer need it, run ${discardLine(first, keptReplicas(first).find(({ isHarmless }) => isHarmless)?.name ?? "")}`,
+  page: {
+    meaning:
+      "A replica is no member, and may hold writes that the group lacks. It takes up disk space until you discard it.",
+    seen: "Nothing proves that this same group has removed the replica. A recovery leaves such replicas behind.",
+    remedy: "Copy the data that you need, and run `coterie group discard`."
+  }
+})
+
+const stopped = rule({
+  code: "replicas.stopped",
+  level: "problem",
+  detect: groupsThat((group, round) => stoppedVoter(group, round) !== undefined && hasLasted(group, round)),
+  summary: ({ first, named }, round) =>
+    `a voter of ${named} is down on a healthy node (${first.group}: ${stoppedVoter(first, round)})`,
+  remedy: ({ first }, round) =>
+    `restart it, or rebuild it with ${discardLine(first, stoppedVoter(first, round) ?? "")}`,
+  page: {
+    meaning:
+      "A group survives fewer failures than it should. Coterie does not replace the voter, because an operator may have stopped it.",
+    seen: "A voter does not respond. Its node is up, and its host lists it without `isBroken`.",
+    remedy:
+      "Read the replica's log, and start it. If its data is damaged, `coterie group discard` rebuilds it from the other voters."
+  }
+})
+
+const addressDiffers = rule({
+  code: "replicas.addressDiffers",
+  level: "problem",
+  explains: [stopped.code],
+  detect: groupsThat((group, round) => movedVoter(group) !== undefined && hasLasted(group, round)),
+  summary: ({ first, named }) =>
+    `a voter of ${named} has changed its address (${first.group}: ${movedVoter(first)?.why})`,
+  remedy: ({ first }) =>
+    `start it at the group's address, or rebuild it with ${discardLine(first, movedVoter(first)?.name ?? "")}`,
+  page: {
+    meaning: "The other members cannot reach a voter, because they use its old address.",
+    seen: "A voter does not respond, and its host lists another `peerAddress` for it than the group does.",
+    remedy: "Give the replica its old address again, or rebuild it with `coterie group discard`."
+  }
+})
+
+export const identityRules: ReadonlyArray<Rule<Round>> = [doubtful, kept, addressDiffers, stopped]
+
+/** One finding for each node, because a bad profile or disk affects all of its replicas. */
+export const cannotRun: Rule<Round> = rule({
+  code: "replicas.cannotRun",
+  level: "problem",
+  detect: ({ cluster }: Round) => {
+    const broken = [...cluster.groups.values()]
+      .flatMap((group) => group.replicas)
+      .filter(({ isBroken, isRetired, problem }) => isBroken === true && problem !== undefined && !isRetired)
+      .toSorted((one, other) => (one.group < other.group ? -1 : 1))
+    return [...Map.groupBy(broken, ({ node }) => node)].flatMap(([node, [first, ...others]]) =>
+      first === undefined ? [] : [{ members: [], subject: node, first, others: others.length }]
+    )
+  },
+  summary: ({ first: { group, name, node, problem }, others }) =>
+    `${name} of group ${group}${others === 0 ? "" : `, and ${plural(others, "other replica")},`} cannot run on ${node}: ${problem}`,
+  remedy: "fix the cause, or let the agents rebuild the replica after replicas.replaceAfter",
+  page: {
+    meaning: "A host cannot start a replica, so its group has one voter fewer.",
+    seen: "The host lists the replica as broken, with a `problem`. The built-in host does so if the replica's data is gone, or five starts in a row have failed.",
+    remedy:
+      "Read the replica's log, and fix its profile or its disk; the host keeps trying. Otherwise the agents rebuild it after `replicas.replaceAfter`."
+  }
+})
+
+export const outdated: Rule<Round> = rule({
+  code: "replicas.outdated",
+  level: "note",
+  detect: ({ cluster }: Round) => {
+    const replicas = [...cluster.groups.values()]
+      .flatMap((group) => group.replicas)
+      .filter(({ isOutdated, isRetired }) => isOutdated === true && !isRetired)
+      .map(({ group, node }) => `${group} on ${node}`)
+    return replicas.length === 0 ? [] : [{ members: [], replicas: replicas.toSorted() }]
+  },
+  summary: ({ replicas }) =>
+    `the profile of ${plural(replicas.length, "replica")} has changed since the last start: ${fewOf(replicas)}`,
+  remedy: "run coterie restart, without a command",
+  page: {
+    meaning:
+      "A changed profile applies at a replica's next start, so these replicas still run with the earlier one.",
+    seen: "The node's host lists the replica as outdated.",
+    remedy:
+      "Give every node the new profile, and run `coterie reload` for each. Then `coterie restart` without a command restarts these replicas, one node at a time."
+  }
+})

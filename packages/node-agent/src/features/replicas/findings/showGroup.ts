@@ -1,0 +1,65 @@
+/** Builds the API's record of one group, which says what the group still lacks. */
+import { Effect } from "effect"
+
+import { noSuchGroup } from "../model/errors.ts"
+import type { GroupRecord } from "../model/responses.ts"
+import { type ActiveRound, snapshotOf } from "../reconciler/GroupTools.ts"
+import { isBootstrapping } from "../state/core/ClusterState.ts"
+import { groupState, type GroupStatus, workingVoters } from "../state/core/groupStatus.ts"
+import { noTarget, obstacleOf } from "./core/overview.ts"
+import { foundingProblem } from "./core/registryRules.ts"
+
+/** Looks at the latest reports, because the last round may be older than the request that has created the group. */
+export const showGroup = Effect.fnUntraced(function* (group: string, round: ActiveRound) {
+  const { status, cluster } = yield* snapshotOf(group, round.tools)
+  const { registered, identity, wanted } = status
+  if (wanted === undefined) return yield* noSuchGroup(group)
+  const isBuilding = isBootstrapping(group, cluster)
+  const isWhole = !isBuilding && hasAllVoters(status)
+  const { obstacle, step } = progressOf(status, isBuilding)
+  const stalled = foundingProblem(status, { ...round, cluster: { ...round.cluster, ...cluster } })
+  return {
+    group,
+    id: registered?.id ?? identity?.id,
+    state: registered?.founding === undefined ? "ready" : "founding",
+    replicas: wanted,
+    profile: registered?.profile,
+    voters: workingVoters(status),
+    isWhole,
+    step: isWhole ? undefined : step,
+    problem: stalled ?? (round.plan.stranded.has(group) ? whyStranded(round) : obstacle),
+    hasStalled: stalled !== undefined
+  } satisfies GroupRecord
+})
+
+/** Quotes one failing node as a hint: a wrong profile or certificate fails in the same way on all of them. */
+const whyStranded = ({ cluster }: ActiveRound): string => {
+  const failing = [...cluster.nodes.values()].find(({ problem }) => problem !== undefined)
+  return failing === undefined ? noTarget : `${noTarget}; on ${failing.id}, ${failing.problem}`
+}
+
+const progressOf = (
+  status: GroupStatus,
+  isBuilding: boolean
+): { step?: string | undefined; obstacle?: string | undefined } => {
+  const hasVoters = workingVoters(status) > 0
+  if (isBuilding || (!hasVoters && status.registered?.founding !== undefined))
+    return { step: "starting its first replica" }
+  return { step: hasVoters ? status.progress?.summary : undefined, obstacle: obstacleOf(status) }
+}
+
+const hasAllVoters = (status: GroupStatus): boolean =>
+  status.registered?.founding === undefined &&
+  groupState(status) !== "unavailable" &&
+  workingVoters(status) === status.wanted &&
+  status.voters.length === status.wanted &&
+  status.voters.every(({ name }) => isServed(name, status))
+
+/** Clients get an address only once its node has the record. */
+const isServed = (voter: string, { registered, identity, replicas }: GroupStatus): boolean =>
+  registered === undefined ||
+  (identity?.voters.includes(voter) === true &&
+    replicas.some(
+      ({ name, record }) =>
+        name === voter && record?.identity?.epoch === identity.epoch && record.wanted !== undefined
+    ))

@@ -1,0 +1,42 @@
+/** The agents' list has one listing for each name. It holds the group that has the name now, and the deletions that some nodes have not carried out yet. */
+import { Schema } from "effect"
+
+import { Names } from "./records.ts"
+
+const GroupSpec = Schema.Struct({
+  id: Schema.String,
+  replicas: Schema.Natural,
+  profile: Schema.String,
+  /** Its source and first node, until a majority of the wanted voters is first confirmed. */
+  founding: Schema.optional(
+    Schema.Struct({ source: Schema.Literals(["empty", "backup"]), node: Schema.String })
+  ),
+  /** Its other ids, also those of failed recoveries, and the nodes that had replicas then. A deletion must reach those too. */
+  earlier: Schema.optional(Schema.Struct({ ids: Names, nodes: Names })),
+  /** A recovery has been ordered, and has not been seen to serve. If it has failed, the group goes on under the id before. */
+  isRecovering: Schema.optional(Schema.Boolean),
+  /** The ids that a successful recovery has left behind. The recovered replicas know that too, but their nodes may be down. */
+  voided: Schema.optional(Names)
+})
+export type GroupSpec = typeof GroupSpec.Type
+
+const Tombstone = Schema.Struct({
+  ids: Names,
+  /** The nodes that may still have a replica. */
+  nodes: Names,
+  /** The nodes of the voters. Until a majority of them has obeyed, the rest could still serve. */
+  voters: Names,
+  /** No operator has asked for it: a founding was given up. A list may be out of date, so this spares a replica that has been ready. */
+  isAbandoned: Schema.optional(Schema.Boolean)
+})
+export type Tombstone = typeof Tombstone.Type
+
+export const RegistryEntry = Schema.Struct({
+  group: Schema.optional(GroupSpec),
+  deletions: Schema.optional(Schema.Array(Tombstone))
+})
+export type RegistryEntry = typeof RegistryEntry.Type
+
+/** The ids whose replicas must go. An id is never used again, so this stays true for good. */
+export const DeletedIds = Schema.Struct({ deleted: Names, abandoned: Names })
+export type DeletedIds = typeof DeletedIds.Type

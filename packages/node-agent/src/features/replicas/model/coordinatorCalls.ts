@@ -1,0 +1,131 @@
+import { Finding } from "@coterie/election"
+import { PeerCall } from "@coterie/membership"
+/** Any agent makes these calls to the coordinator. Agents of different releases exchange them, so add only optional fields. */
+import { Schema } from "effect"
+
+import { LeaderUnavailable, MutationRefused, NotThere } from "../../../api/problems.ts"
+import { NodeDrainReport } from "../../drain/responses.ts"
+import { GroupChangeRefused, PlacementRefused } from "./errors.ts"
+import { BootstrapCommand } from "./nodeCalls.ts"
+import { Names, Text } from "./records.ts"
+import { GroupChange, GroupRecord, Overview, Places, ReplicasSummary } from "./responses.ts"
+
+const group = Schema.String
+
+const limits = {
+  error: Schema.Union([GroupChangeRefused, LeaderUnavailable, MutationRefused, NotThere]),
+  timeout: "45 seconds",
+  isSlow: true
+} as const
+
+const CreateRequest = Schema.Struct({
+  group,
+  replicas: Schema.Finite,
+  profile: Schema.String,
+  /** The node that has a backup to begin with. It carries the order out itself. */
+  backupAt: Text,
+  dryRun: Schema.optional(Schema.Boolean),
+  by: Schema.String
+})
+export type CreateRequest = typeof CreateRequest.Type
+
+export const createCall = PeerCall.make({
+  name: "replicas.create",
+  request: CreateRequest,
+  reply: Schema.Struct({ ...GroupChange.fields, order: Schema.optional(BootstrapCommand) }),
+  ...limits
+})
+
+/** The node with the backup says how its founding has ended. */
+export const restoredCall = PeerCall.make({
+  name: "replicas.restored",
+  request: Schema.Struct({ group, id: Schema.String, hasFailed: Schema.Boolean }),
+  ...limits
+})
+
+export const resizeCall = PeerCall.make({
+  name: "replicas.resize",
+  request: Schema.Struct({ group, replicas: Schema.Finite, by: Schema.String }),
+  reply: GroupChange,
+  ...limits
+})
+
+const DeleteRequest = Schema.Struct({
+  group,
+  id: Text,
+  dryRun: Schema.optional(Schema.Boolean),
+  by: Schema.String
+})
+export type DeleteRequest = typeof DeleteRequest.Type
+
+export const deleteCall = PeerCall.make({
+  name: "replicas.delete",
+  request: DeleteRequest,
+  reply: GroupChange,
+  ...limits
+})
+
+export const showCall = PeerCall.make({
+  name: "replicas.show",
+  request: group,
+  reply: GroupRecord,
+  error: Schema.Union([LeaderUnavailable, NotThere]),
+  timeout: "2 seconds",
+  isSlow: true
+})
+
+const queryLimits = { timeout: "2 seconds", isSlow: true, replyBytesMax: 33_554_432 } as const
+
+export const overviewCall = PeerCall.make({
+  name: "replicas.overview",
+  reply: Overview,
+  error: LeaderUnavailable,
+  ...queryLimits
+})
+
+export const statusCall = PeerCall.make({
+  name: "replicas.status",
+  reply: Schema.Struct({ summary: ReplicasSummary, findings: Schema.Array(Finding) }),
+  error: LeaderUnavailable,
+  ...queryLimits
+})
+
+export const whyCall = PeerCall.make({
+  name: "replicas.why",
+  request: Schema.String,
+  reply: Names,
+  error: Schema.Union([LeaderUnavailable, NotThere]),
+  ...queryLimits
+})
+
+export const drainCall = PeerCall.make({
+  name: "replicas.drain",
+  request: Schema.Struct({ node: Schema.String, drained: Names }),
+  reply: NodeDrainReport.fields.holds,
+  error: LeaderUnavailable,
+  ...queryLimits
+})
+
+export const placeCall = PeerCall.make({
+  name: "replicas.place",
+  request: Schema.Struct({ group: Schema.String, replicas: Schema.Finite }),
+  reply: Places,
+  error: Schema.Union([LeaderUnavailable, PlacementRefused]),
+  ...queryLimits
+})
+
+export const settleCall = PeerCall.make({
+  name: "replicas.settle",
+  request: Schema.Struct({
+    action: Schema.Literals(["discard", "recover"]),
+    group: Schema.String,
+    node: Schema.optional(Schema.String),
+    id: Schema.optional(Schema.String),
+    dryRun: Schema.optional(Schema.Boolean),
+    by: Schema.String
+  }),
+  reply: GroupChange,
+  error: Schema.Union([GroupChangeRefused, LeaderUnavailable, MutationRefused, NotThere]),
+  timeout: "45 seconds",
+  isSlow: true
+})

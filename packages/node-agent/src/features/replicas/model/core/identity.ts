@@ -1,0 +1,95 @@
+import { listed } from "@coterie/election/rules"
+
+/**
+ * A group's identity is the chain of its confirmed memberships. A name proves nothing, and neither does the id alone: an emptied or restored
+ * replica still has both. So each reading must continue the last link, and the chain records every member that it has lost.
+ */
+import type { GroupIdentity } from "../records.ts"
+
+type Names = ReadonlyArray<string>
+
+/** The members of a cluster, as a majority of its voters has confirmed them. */
+export type Confirmed = Pick<GroupIdentity, "addresses" | "members" | "voters">
+
+/** Where a new id comes from: the coordinator's fencing token, its monotonic clock in ms, and a random number. */
+export interface Origin {
+  readonly token: number | undefined
+  readonly now: number
+  readonly random: number
+}
+
+/** A node that is down for more removals than this returns with a replica that waits for an operator. */
+const removalsMax = 32
+
+/** An ordinary change of members always passes this test. A cluster that was founded anew or recovered from a minority does not. */
+export const keepsMajority = (before: Names, after: Names): boolean =>
+  2 * before.filter((name) => after.includes(name)).length > before.length
+
+/** Whether two lists of voters can be those of one cluster at about the same time. */
+export const agree = (one: Names, other: Names): boolean =>
+  keepsMajority(one, other) && keepsMajority(other, one)
+
+/**
+ * Whether the chain may once have had the voters that this replica lists. An emptied or recovered replica lists others, or itself among fewer
+ * than three. A learner of a growing group lists fewer too, but not itself.
+ */
+export const mayHaveHad = ({ members, removed }: GroupIdentity, voters: Names, replica: string): boolean =>
+  (voters.length >= 3 || (voters.length > 0 && !voters.includes(replica))) &&
+  voters.every((name) => members.includes(name) || removed.some((one) => one.name === name))
+
+export const areSame = (one: Names, other: Names): boolean =>
+  one.length === other.length && one.every((name) => other.includes(name))
+
+/** A later id supersedes an earlier one, and a later link of one chain an earlier link. */
+export const isLater = (one: GroupIdentity, other: GroupIdentity): boolean =>
+  (one.id === other.id
+    ? one.epoch - other.epoch
+    : one.token - other.token || one.serial - other.serial || (one.id > other.id ? 1 : -1)) > 0
+
+/** Begins a chain, which supersedes `latest`. */
+export const newIdentity = (
+  confirmed: Confirmed,
+  latest: GroupIdentity | undefined,
+  { now, random, token = 0 }: Origin
+): GroupIdentity => ({
+  id: Math.abs(random).toString(16).padStart(14, "0"),
+  token: Math.max(token, latest?.token ?? 0),
+  serial: Math.max(Math.floor(now), (latest?.serial ?? 0) + 1),
+  epoch: 1,
+  ...confirmed,
+  removed: [],
+  discarded: []
+})
+
+/** The next link, or the same one if nothing has changed. `exists` says whether a discarded replica may still be on its node. */
+export const nextIdentity = (
+  before: GroupIdentity,
+  confirmed: Confirmed,
+  exists: (name: string) => boolean
+): GroupIdentity => {
+  const { members } = confirmed
+  const discarded = before.discarded.filter((name) => members.includes(name) || exists(name))
+  const isSame = (key: keyof Confirmed) => areSame(before[key], confirmed[key])
+  if (isSame("voters") && isSame("members") && isSame("addresses") && areSame(discarded, before.discarded))
+    return before
+  const removed = [
+    ...before.removed,
+    ...before.members.map((name) => ({ name, lastEpoch: before.epoch }))
+  ].filter(({ name }) => !members.includes(name))
+  return { ...before, ...confirmed, epoch: before.epoch + 1, removed: removed.slice(-removalsMax), discarded }
+}
+
+export const withDiscarded = (before: GroupIdentity, name: string): GroupIdentity =>
+  before.discarded.includes(name)
+    ? before
+    : { ...before, epoch: before.epoch + 1, discarded: [...before.discarded, name].slice(-removalsMax) }
+
+/** Takes back the proof of these removals, so that only an operator can give the replicas up. */
+export const withoutRemovalOf = (before: GroupIdentity, names: Names): GroupIdentity => {
+  const removed = before.removed.filter(({ name }) => !names.includes(name))
+  return removed.length === before.removed.length ? before : { ...before, epoch: before.epoch + 1, removed }
+}
+
+/** Such as "the voters n1, n2 and n3". */
+export const theVoters = (voters: Names): string =>
+  voters.length === 1 ? `only the voter ${voters[0]}` : `the voters ${listed(voters.toSorted())}`

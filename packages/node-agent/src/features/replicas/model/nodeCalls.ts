@@ -1,0 +1,254 @@
+import { PeerCall } from "@coterie/membership"
+/** The coordinator makes these calls to the nodes. Agents of different releases exchange them, so add only optional fields. */
+import { Schema } from "effect"
+
+import {
+  Assignment,
+  CopiedFlags,
+  Flag,
+  GroupIdentity,
+  intentFields,
+  named,
+  Names,
+  Records,
+  ReplicaSettings,
+  ReplicaSpec,
+  Text
+} from "./records.ts"
+import { DeletedIds } from "./RegistryEntry.ts"
+import { MoveCause } from "./responses.ts"
+
+const addresses = { url: Schema.String, peerAddress: Schema.String }
+
+/** A replica's own command, and its group's flags. `hasRun`: the engine has accepted them at an earlier start. */
+const Launch = Schema.Struct({ command: Names, flags: CopiedFlags, listeners: Names, hasRun: Flag })
+export type Launch = typeof Launch.Type
+
+/** For `Start`. An agent that knows `launch` prefers it. */
+const startFields = { command: Names, launch: Schema.optional(Launch) }
+
+/** A group as one of its replicas sees it, without asking the others. */
+const LocalView = Schema.Struct({
+  leader: Text,
+  term: Schema.Finite,
+  voters: Names,
+  learners: Names,
+  peers: Schema.optional(Schema.Array(Schema.Struct({ name: Schema.String, address: Schema.String })))
+})
+export type LocalView = typeof LocalView.Type
+
+const NodeReport = Schema.Struct({
+  ...Records.fields,
+  replicas: Schema.Array(
+    Schema.Struct({
+      ...named,
+      ...addresses,
+      isRunning: Schema.Boolean,
+      isStarting: Schema.Boolean,
+      isBroken: Flag,
+      problem: Text,
+      isOutdated: Flag,
+      spec: Schema.optional(ReplicaSpec),
+      settings: Schema.optional(ReplicaSettings),
+      load: Schema.optional(Schema.Record(Schema.String, Schema.Finite)),
+      sizeBytes: Schema.optional(Schema.Finite),
+      /** Absent if the replica does not respond. */
+      view: Schema.optional(LocalView)
+    })
+  ),
+  disk: Schema.optional(Schema.Struct({ totalBytes: Schema.Finite, freeBytes: Schema.Finite })),
+  /** Why the host or the disk fails. `replicas` is then the last list that the host gave. */
+  problem: Text
+})
+/** All that a node knows about its replicas. */
+export type NodeReport = typeof NodeReport.Type
+
+/** `run` identifies the agent's process, and `sequence` counts the changes of its report. */
+const Version = Schema.Struct({ run: Schema.Finite, sequence: Schema.Finite })
+export type Version = typeof Version.Type
+
+const ReportReply = Schema.Struct({
+  version: Version,
+  cpu: Schema.optional(Schema.Finite),
+  mode: Text,
+  outages: Schema.optional(Schema.Array(Schema.Struct({ group: Schema.String, summary: Schema.String }))),
+  /** The profiles that its host can run, and the groups whose first replica it is building. */
+  profiles: Schema.optional(Names),
+  founding: Schema.optional(Names),
+  /** Absent if the caller knows this version. */
+  report: Schema.optional(NodeReport)
+})
+export type ReportReply = typeof ReportReply.Type
+
+const large = { isSlow: true, replyBytesMax: 8_388_608 } as const
+
+const ReportRequest = Schema.Struct({
+  token: Schema.optional(Schema.Finite),
+  known: Schema.optional(Version),
+  /** The node first lists its replicas and reads this group again. */
+  refresh: Text,
+  /** The node first stores these. */
+  assign: Schema.optional(Schema.Array(Assignment)),
+  /** All deletions that some node has yet to obey. */
+  deleted: Schema.optional(DeletedIds)
+})
+export type ReportRequest = typeof ReportRequest.Type
+
+export const reportCall = PeerCall.make({
+  name: "replicas.report",
+  request: ReportRequest,
+  reply: ReportReply,
+  timeout: "5 seconds",
+  ...large
+})
+
+const HostOrder = Schema.TaggedUnion({
+  Prepare: { name: Schema.String, replaces: Text, cause: MoveCause },
+  Start: { name: Schema.String, role: Schema.Literals(["learner", "voter"]) },
+  StopLearner: { name: Schema.String },
+  NoteVote: { name: Schema.String },
+  Finish: { name: Schema.String },
+  Cancel: { name: Schema.String, hostFault: Text },
+  Retire: { name: Schema.String },
+  Destroy: { name: Schema.String },
+  /** Stops a doubtful replica, and records no removal. */
+  Stop: { name: Schema.String }
+})
+
+const HostCommand = Schema.Struct({
+  token: Schema.Finite,
+  group: Schema.String,
+  order: HostOrder,
+  /** For `Prepare`, in a group of the agents' list. */
+  spec: Schema.optional(ReplicaSpec),
+  ...startFields
+})
+export type HostCommand = typeof HostCommand.Type
+
+/** The caller sets the timeout, by `replicas.hostTimeout`. */
+export const hostCall = PeerCall.make({
+  name: "replicas.host",
+  request: HostCommand,
+  error: Schema.String,
+  isSlow: true
+})
+
+const GroupFacts = Schema.Struct({
+  wanted: Schema.Natural,
+  nodes: Schema.Array(
+    Schema.Struct({
+      id: Schema.String,
+      state: Schema.Literals(["up", "failing", "unreachable", "dead"]),
+      isDrained: Schema.Boolean,
+      hasTurn: Schema.Boolean,
+      isFull: Flag
+    })
+  ),
+  replicas: Schema.Array(
+    Schema.Struct({
+      ...named,
+      ...addresses,
+      node: Schema.String,
+      isRunning: Schema.Boolean,
+      isStarting: Schema.Boolean,
+      isRetired: Schema.Boolean,
+      follows: Text,
+      addressListedBy: Text,
+      wasMember: Schema.optional(Schema.Boolean),
+      settings: Schema.optional(ReplicaSettings)
+    })
+  ),
+  intents: Schema.Array(Schema.Struct({ ...intentFields, node: Schema.String })),
+  admitted: Schema.Array(Schema.Struct({ name: Schema.String, peerAddress: Schema.String })),
+  dead: Names,
+  givenUp: Names,
+  planned: Schema.optional(
+    Schema.Struct({ from: Text, to: Schema.String, name: Schema.String, cause: MoveCause })
+  ),
+  drop: Text,
+  confirmedVoters: Schema.optional(Names),
+  distrusted: Schema.optional(Names)
+})
+
+const StepRequest = Schema.Struct({
+  group: Schema.String,
+  facts: GroupFacts,
+  /** Without a token, the agent only reads. */
+  token: Schema.optional(Schema.Finite),
+  /** The agent looks for damage, even if the step does not need that. */
+  inspects: Flag
+})
+export type StepRequest = typeof StepRequest.Type
+
+const StepReply = Schema.Struct({
+  /** The reading from before the step. */
+  reading: Schema.Struct({
+    leader: Text,
+    members: Schema.Array(
+      Schema.Struct({
+        name: Schema.String,
+        isVoter: Schema.Boolean,
+        answers: Schema.Boolean,
+        entriesBehind: Schema.optional(Schema.Finite),
+        peerAddress: Text,
+        isCaughtUp: Flag,
+        /** Known only after an inspection. */
+        damage: Text
+      })
+    )
+  }),
+  kind: Schema.Literals(["Change", "Host", "Wait", "Blocked", "Rest"]),
+  summary: Schema.String,
+  /** The engine's response to a change that was sent. */
+  sent: Schema.optional(
+    Schema.Struct({
+      change: Schema.String,
+      /** The id of the member that it concerns. Earlier releases don't say. */
+      member: Text,
+      outcome: Schema.Literals(["Accepted", "NotYet", "Refused", "Unknown"]),
+      detail: Text
+    })
+  ),
+  /** The request that the coordinator must pass to a node. */
+  host: Schema.optional(Schema.Struct({ node: Schema.String, order: HostOrder, ...startFields }))
+})
+export type StepReply = typeof StepReply.Type
+
+/** The timeout covers a reading with unreachable members and one change. It is also how long a lost message holds a group up. */
+export const stepCall = PeerCall.make({
+  name: "replicas.step",
+  request: StepRequest,
+  reply: StepReply,
+  error: Schema.String,
+  timeout: "20 seconds",
+  isSlow: true
+})
+
+/** Tells a node to start a group's first replica, under a new identity. */
+export const BootstrapCommand = Schema.Struct({
+  token: Schema.Finite,
+  ...named,
+  spec: ReplicaSpec,
+  identity: GroupIdentity,
+  /** For a recovery: the replica whose data it takes, and the number of replicas, because the group serves at once. */
+  survivor: Text,
+  wanted: Schema.optional(Schema.Natural)
+})
+export type BootstrapCommand = typeof BootstrapCommand.Type
+
+/** Replies with the host's warnings. The caller sets the timeout, by `replicas.giveUpAfter`. */
+export const foundCall = PeerCall.make({
+  name: "replicas.found",
+  request: BootstrapCommand,
+  reply: Schema.Array(Schema.String),
+  error: Schema.String,
+  isSlow: true
+})
+
+export const lastEntryCall = PeerCall.make({
+  name: "replicas.last-entry",
+  request: Schema.Struct(named),
+  reply: Schema.NullOr(Schema.Struct({ term: Schema.Finite, index: Schema.Finite })),
+  timeout: "10 seconds",
+  isSlow: true
+})

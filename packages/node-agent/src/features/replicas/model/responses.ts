@@ -1,0 +1,157 @@
+/** These schemas describe the API's responses about replicas. `api/responses.ts` has the conventions. */
+import { Schema } from "effect"
+
+const Text = Schema.optional(Schema.String)
+
+export const MoveCause = Schema.Literals(["dead", "missing", "draining", "zone", "balance"])
+
+/** Between nodes. A move without `from` only adds a replica. */
+const moveFields = { group: Schema.String, from: Text, to: Schema.String, cause: MoveCause }
+
+/** A move that has begun. */
+const RunningMove = Schema.Struct({
+  ...moveFields,
+  step: Schema.String,
+  /** Since this coordinator learned of the move. */
+  ageMs: Schema.Finite
+})
+
+/** The groups by nodes, as the coordinator sees them. */
+export const Overview = Schema.Struct({
+  coordinator: Schema.String,
+  mode: Schema.Literals(["advise", "act"]),
+  /** What holds moves back, a sentence each. */
+  holds: Schema.Array(Schema.String),
+  nodes: Schema.Array(
+    Schema.Struct({
+      node: Schema.String,
+      state: Schema.Literals(["up", "unreachable", "dead", "draining", "restarting", "failing"]),
+      zone: Text,
+      cpu: Schema.optional(Schema.Finite),
+      /** How full the disk of its replicas is, from 0 to 1. */
+      diskUsed: Schema.optional(Schema.Finite),
+      /** Its voters. */
+      replicas: Schema.Natural,
+      leaders: Schema.Natural,
+      problem: Text
+    })
+  ),
+  groups: Schema.Array(
+    Schema.Struct({
+      group: Schema.String,
+      /** Absent until the agents have confirmed the group. A recovery changes it. */
+      id: Text,
+      /** Absent if the host's `wanted` omits the group. */
+      wanted: Schema.optional(Schema.Natural),
+      leader: Text,
+      state: Schema.Literals(["ok", "moving", "degraded", "unavailable", "unmanaged"]),
+      problem: Text,
+      replicas: Schema.Array(
+        Schema.Struct({
+          name: Schema.String,
+          /** Absent for a member whose name is not that of a node. */
+          node: Text,
+          /** `new`: its move has begun, and it is no member yet. `stray`: it is no member, and has no move. */
+          role: Schema.Literals(["leader", "voter", "learner", "new", "stray"]),
+          isUp: Schema.Boolean,
+          url: Text,
+          /** Why Coterie neither trusts nor deletes it. */
+          kept: Text
+        })
+      )
+    })
+  ),
+  moves: Schema.Array(RunningMove),
+  /** Moves that have not begun. */
+  planned: Schema.Array(Schema.Struct(moveFields)),
+  /** Surplus voters that are to be removed. */
+  drops: Schema.Array(Schema.Struct({ group: Schema.String, node: Schema.String }))
+})
+export type Overview = typeof Overview.Type
+
+/** The response of `/v1/replicas`. */
+export const ReplicasReport = Schema.Struct({
+  schema: Schema.Literal("replicas/v1"),
+  node: Schema.String,
+  asOf: Schema.String,
+  ...Overview.fields
+})
+export type ReplicasReport = typeof ReplicasReport.Type
+
+/** Why a group's replicas are where they are. */
+export const ExplainReplicasReport = Schema.Struct({
+  schema: Schema.Literal("explain-replicas/v1"),
+  node: Schema.String,
+  asOf: Schema.String,
+  group: Schema.String,
+  sentences: Schema.Array(Schema.String)
+})
+
+export const Places = Schema.Array(Schema.Struct({ node: Schema.String, name: Schema.String }))
+
+/** Where a new group should go. */
+export const PlacementReport = Schema.Struct({
+  schema: Schema.Literal("replica-placement/v1"),
+  group: Schema.String,
+  replicas: Places
+})
+
+/** What a change to a group does. */
+export const GroupChange = Schema.Struct({
+  group: Schema.String,
+  /** The group's id, after the change unless this is a dry run. */
+  id: Text,
+  /** The decision is recorded, by this request or an earlier one. */
+  isDone: Schema.Boolean,
+  /** What happens, and what is given up. */
+  sentences: Schema.Array(Schema.String)
+})
+export type GroupChange = typeof GroupChange.Type
+
+/** The response to a change to a group. */
+export const GroupChangeReport = Schema.Struct({
+  schema: Schema.Literal("group-change/v1"),
+  ...GroupChange.fields
+})
+
+/** One group, as the coordinator sees it. */
+export const GroupRecord = Schema.Struct({
+  group: Schema.String,
+  id: Text,
+  /** `founding` until a majority of the wanted voters is first confirmed. Only then do clients get its addresses. */
+  state: Schema.Literals(["founding", "ready"]),
+  /** How many it should have. */
+  replicas: Schema.Natural,
+  /** Absent for a group of the host's `wanted`. */
+  profile: Text,
+  /** How many respond. */
+  voters: Schema.Natural,
+  isWhole: Schema.Boolean,
+  step: Text,
+  problem: Text,
+  /** Its founding has stopped, for the reason in `problem`. */
+  hasStalled: Schema.Boolean
+})
+export type GroupRecord = typeof GroupRecord.Type
+
+/** The response of `/v1/groups/:group`. */
+export const GroupRecordReport = Schema.Struct({ schema: Schema.Literal("group/v1"), ...GroupRecord.fields })
+
+/** A group's running voters, the leader first. */
+export const EndpointsReport = Schema.Struct({
+  schema: Schema.Literal("group-endpoints/v1"),
+  group: Schema.String,
+  id: Text,
+  endpoints: Schema.Array(
+    Schema.Struct({ node: Schema.String, name: Schema.String, url: Schema.String, isLeader: Schema.Boolean })
+  )
+})
+
+export const ReplicasSummary = Schema.Struct({
+  mode: Schema.Literals(["advise", "act"]),
+  groups: Schema.Natural,
+  nodes: Schema.Natural,
+  moves: Schema.Array(RunningMove),
+  planned: Schema.Natural,
+  holds: Schema.Array(Schema.String)
+})

@@ -1,0 +1,90 @@
+import { readFile } from "node:fs/promises"
+
+import { replaceFile } from "@coterie/membership/replaceFile"
+/** The ledger is this node's state on disk. It holds the highest fencing token that the node has seen, and its records of moves and replicas. */
+import { Effect, Schema, Semaphore, Struct } from "effect"
+
+import { AgentFailed } from "../../../AgentFailed.ts"
+import { Records, StartRecord } from "../model/records.ts"
+
+/** A later version may only add fields, and they must be optional. */
+const Content = Schema.Struct({
+  schema: Schema.Literal("replica-ledger/v1"),
+  token: Schema.Finite,
+  ...Records.fields,
+  /** They may hold secrets, so only this user may read the file. */
+  starts: Schema.optional(Schema.Array(StartRecord))
+})
+
+type Stored = Omit<typeof Content.Type, "schema" | "token">
+type StoreChange = (stored: Stored) => Partial<Stored>
+
+const empty: typeof Content.Type = {
+  schema: "replica-ledger/v1",
+  token: 0,
+  intents: [],
+  retired: [],
+  admitted: []
+}
+
+export interface ReplicaStore {
+  readonly records: () => Records
+  readonly starts: () => ReadonlyArray<StartRecord>
+  /**
+   * Fails with a sentence if a later coordinator has been here, or the disk fails. Otherwise the token and the changed records are on disk
+   * when it returns.
+   */
+  admit(token: number, change?: StoreChange): Effect.Effect<void, string>
+  /** Whether `admit` would refuse the token. It needs no write, so it also works on a full disk. */
+  isDeposed(token: number): boolean
+  /** As `admit`, for a change that no coordinator has asked for. */
+  update(change: StoreChange): Effect.Effect<void, string>
+}
+
+/** Fails if the file is unreadable: without its token, a deposed coordinator could delete data. Tokens below `floor` are refused too. */
+export const openReplicaStore = Effect.fnUntraced(function* (path: string, floor: () => number = () => 0) {
+  let content = yield* Effect.tryPromise(() => readFile(path, "utf8").catch(emptyIfMissing)).pipe(
+    Effect.flatMap(Schema.decodeUnknownEffect(Schema.fromJsonString(Content))),
+    Effect.mapError(
+      ({ cause, message }) =>
+        new AgentFailed({
+          key: "node.stateFolder",
+          detail: `cannot read ${path}: ${cause instanceof Error ? cause.message : message}; restore it, or delete it to cancel the moves to this node`
+        })
+    )
+  )
+  const lock = yield* Semaphore.make(1)
+  const admit = Effect.fnUntraced(function* (token: number, change?: StoreChange) {
+    if (token < content.token)
+      return yield* Effect.fail(
+        `it has seen the fencing token ${content.token}, and the coordinator has ${token}; if the election has lost its state, delete ${path} and restart the agent`
+      )
+    const next = { ...content, ...change?.(content), token }
+    const text = JSON.stringify(next)
+    if (text === JSON.stringify(content)) return
+    yield* Effect.tryPromise({
+      try: () => replaceFile(path, `${text}\n`),
+      catch: (cause) => `cannot write ${path}: ${String(cause)}`
+    })
+    content = next
+  })
+  const withLock = <E>(write: () => Effect.Effect<void, E>) =>
+    lock.withPermit(Effect.uninterruptible(Effect.suspend(write)))
+  return {
+    records: () => Struct.omit(content, ["schema", "starts", "token"]),
+    starts: () => content.starts ?? [],
+    admit: (token, change) =>
+      withLock(() =>
+        token < floor()
+          ? Effect.fail("the coordinator was elected by voters that coterie recover-quorum has given up")
+          : admit(token, change)
+      ),
+    isDeposed: (token) => token < Math.max(floor(), content.token),
+    update: (change) => withLock(() => admit(content.token, change))
+  } satisfies ReplicaStore
+})
+
+const emptyIfMissing = (cause: unknown): string => {
+  if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return JSON.stringify(empty)
+  throw cause
+}

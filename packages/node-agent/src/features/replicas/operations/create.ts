@@ -1,0 +1,180 @@
+import { fewOf, listed, shellLine } from "@coterie/election/rules"
+import { replicaName } from "@coterie/rebalancer/replicas"
+/** Creates a group, empty or from a backup: records it in the registry, and has a node start its first replica. */
+import { Effect, Random } from "effect"
+
+import type { CreateRequest } from "../model/coordinatorCalls.ts"
+import { isGroupName, union, withTombstone } from "../model/core/groupIds.ts"
+import { newIdentity } from "../model/core/identity.ts"
+import { refuse } from "../model/errors.ts"
+import type { BootstrapCommand } from "../model/nodeCalls.ts"
+import type { GroupSpec, RegistryEntry } from "../model/RegistryEntry.ts"
+import type { GroupChange } from "../model/responses.ts"
+import { type ActiveRound, type GroupTools, snapshotOf } from "../reconciler/GroupTools.ts"
+import { announce } from "../reconciler/recordStep.ts"
+import { whyUnable } from "../scheduler/core/explainTargets.ts"
+import { isBootstrapping, responds } from "../state/core/ClusterState.ts"
+import { type GroupSnapshot, groupState } from "../state/core/groupStatus.ts"
+import { holdersOf, nameHeldBy } from "../state/core/tombstones.ts"
+import { checkCount, enoughNodes, registryFor, tokenToAct } from "./preconditions.ts"
+
+const groupsMax = 1000
+
+/** The order for a first replica on the node, under an id that supersedes every earlier one of the name. */
+export const bootstrapCommand = Effect.fnUntraced(function* (
+  { node, profile, token }: { readonly node: string; readonly profile: string; readonly token: number },
+  { status }: GroupSnapshot,
+  tools: GroupTools
+) {
+  const name = replicaName(node, yield* Random.nextIntBetween(0, 2 ** 32 - 1))
+  const alone = { voters: [name], members: [name], addresses: [] }
+  const identity = newIdentity(alone, status.latestIdentity, yield* tools.records.origin)
+  const spec = { id: identity.id, profile }
+  return { token, group: status.group, name, spec, identity } satisfies BootstrapCommand
+})
+
+/** `stalled` is the id of a founding that the coordinator begins again by itself. */
+export const createGroup = Effect.fnUntraced(function* (
+  request: CreateRequest,
+  round: ActiveRound,
+  stalled?: string
+) {
+  const { backupAt, by, dryRun, group, profile, replicas } = request
+  const { tools } = round
+  const registry = yield* registryFor(group, round)
+  if (!isGroupName(group))
+    return yield* refuse(
+      `a group's name has 1 to 63 lower-case letters, digits and inner hyphens, such as acme-1, not ${JSON.stringify(group)}`
+    )
+  yield* checkCount(replicas)
+  const token = yield* tokenToAct(round)
+  let founded: { readonly node: string; readonly order: BootstrapCommand } | undefined
+  const begin = Effect.fnUntraced(function* (entry: RegistryEntry) {
+    // A restore begins without an order from here, so only its node knows whether it is under way.
+    const first = entry.group?.founding?.node
+    if (first !== undefined && responds((yield* tools.cluster).nodes.get(first)))
+      yield* tools.reports.refresh(first, group)
+    const snapshot = yield* snapshotOf(group, tools)
+    if (stalled !== undefined && entry.group?.id !== stalled) return entry
+    if (yield* isRepeated(request, entry, snapshot)) return entry
+    const node = yield* firstNode(request, snapshot, round)
+    if (dryRun === true) return entry
+    const order = yield* bootstrapCommand({ node, profile, token }, snapshot, tools)
+    founded = { node, order }
+    const founding = { source: backupAt === undefined ? "empty" : "backup", node } as const
+    const rest = entry.group === undefined ? entry : abandoning(entry, entry.group, snapshot)
+    return { ...rest, group: { id: order.spec.id, replicas, profile, founding } }
+  })
+  yield* registry.change(group, begin)
+  const id = registry.entries.get(group)?.group?.id
+  if (founded === undefined) {
+    const isDone = id !== undefined && backupAt === undefined
+    const sentence = `group ${group} ${isDone ? "exists already" : "can be created"}`
+    return { group, id, isDone, sentences: [sentence] } satisfies GroupChange
+  }
+  const { node, order } = founded
+  if (backupAt === undefined) yield* registry.launch(node, order, tools)
+  yield* announce(
+    `${group}: ${by} ${backupAt === undefined ? "created it" : "began to restore it from a backup"} on ${node}`
+  )
+  const sentences = [`group ${group} begins on ${node}, with the id ${order.spec.id}`]
+  return { group, id, isDone: true, sentences, order: backupAt === undefined ? undefined : order }
+})
+
+const deleteLine = (name: string) => shellLine(["coterie", "group", "delete", name])
+
+const checkFree = Effect.fnUntraced(function* (
+  name: string,
+  entry: RegistryEntry,
+  { status, cluster }: GroupSnapshot
+) {
+  const holders = nameHeldBy(name, entry, cluster)
+  if (holders.length > 0)
+    return yield* refuse(
+      `the deleted group ${name} could still serve on ${listed(holders)}; start or decommission ${holders.length === 1 ? "that node" : "those nodes"}, or choose another name`
+    )
+  if (status.replicas.length > 0)
+    return yield* refuse(
+      `${fewOf(holdersOf(status, cluster))} may have replicas of ${name}; run ${deleteLine(name)}`
+    )
+  const count = [...(cluster.entries?.values() ?? [])].filter((one) => one.group !== undefined).length
+  if (count >= groupsMax) return yield* refuse(`the list is full at ${groupsMax} groups; delete one first`)
+})
+
+/** Whether the group exists as the request wants it. Fails if the name is taken in any other way. */
+const isRepeated = Effect.fnUntraced(function* (
+  request: CreateRequest,
+  entry: RegistryEntry,
+  snapshot: GroupSnapshot
+) {
+  const { backupAt, group: name, profile, replicas } = request
+  const [{ group }, { status, cluster }] = [entry, snapshot]
+  const remove = deleteLine(name)
+  if (group === undefined) return yield* Effect.as(checkFree(name, entry, snapshot), false)
+  const wasReady = status.replicas.some(
+    ({ record, spec }) => spec?.id === group.id && record?.wanted !== undefined
+  )
+  const isStalled = groupState(status) === "unavailable" && !isBootstrapping(name, cluster) && !wasReady
+  if (group.founding !== undefined && isStalled) {
+    if (group.founding.source === "empty" || backupAt !== undefined) return false
+    return yield* refuse(
+      `the restore of ${name} was cut off; give its file again with --from, or run ${remove}`
+    )
+  }
+  if (backupAt !== undefined)
+    return yield* refuse(
+      `group ${name} exists, so nothing was restored; choose another name, or run ${remove}`
+    )
+  if (group.replicas === replicas && group.profile === profile) return true
+  return yield* refuse(
+    `group ${name} exists, with ${group.replicas} replicas and the profile ${group.profile}; coterie group set changes the number`
+  )
+})
+
+const firstNode = Effect.fnUntraced(function* (
+  request: CreateRequest,
+  snapshot: GroupSnapshot,
+  round: ActiveRound
+) {
+  const { backupAt, group, profile, replicas } = request
+  const able = yield* enoughNodes(replicas, profile, snapshot.cluster)
+  if (backupAt !== undefined && !able.includes(backupAt))
+    return yield* refuse(
+      `${backupAt} cannot take a replica of the profile ${profile}; send the backup to the agent of ${listed(able.slice(0, 3), "or")}`
+    )
+  const places = yield* Effect.mapError(
+    round.tools.placer.anew(group, { replicas, profile }, round),
+    (error) => refuse([error.message, ...whyUnable(profile, snapshot.cluster)].join("; "))
+  )
+  // A node on which the last attempt has failed is then not chosen every time.
+  return backupAt ?? places[yield* Random.nextIntBetween(0, places.length - 1)]?.node ?? ""
+})
+
+const abandoning = (
+  entry: RegistryEntry,
+  { founding, id }: GroupSpec,
+  { status, cluster }: GroupSnapshot
+): RegistryEntry => {
+  const nodes = union(holdersOf(status, cluster), founding === undefined ? [] : [founding.node])
+  return withTombstone(entry, { ids: [id], nodes, voters: [], isAbandoned: true })
+}
+
+/** A restore that has failed leaves no group behind. Fails if the group is no longer the one that was restored. */
+export const endRestore = Effect.fnUntraced(function* (
+  { group, hasFailed, id }: { readonly group: string; readonly id: string; readonly hasFailed: boolean },
+  round: ActiveRound
+) {
+  const registry = yield* registryFor(group, round)
+  const node = registry.entries.get(group)?.group?.founding?.node
+  if (node !== undefined) yield* round.tools.reports.refresh(node, group)
+  yield* registry.change(group, (entry) =>
+    Effect.map(snapshotOf(group, round.tools), (snapshot) =>
+      hasFailed && entry.group?.id === id && entry.group.founding !== undefined
+        ? abandoning(entry, entry.group, snapshot)
+        : entry
+    )
+  )
+  yield* registry.forget(group)
+  if (registry.entries.get(group)?.group?.id !== id)
+    return yield* refuse(`nothing was restored: group ${group} has been deleted or created again meanwhile`)
+})

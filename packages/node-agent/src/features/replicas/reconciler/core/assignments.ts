@@ -1,0 +1,115 @@
+import { nodeOfReplica } from "@coterie/election/rules"
+
+import { agree, keepsMajority } from "../../model/core/identity.ts"
+import type { Assignment, GroupIdentity, MembershipRecord } from "../../model/records.ts"
+/** Compares the nodes' records with the coordinator's picture, and says which records must change. */
+import {
+  type ClusterState,
+  isGivenUp,
+  type NodeStatus,
+  type ReportedReplica,
+  responds
+} from "../../state/core/ClusterState.ts"
+import { hasOtherId } from "../../state/core/conflicts.ts"
+import type { GroupStatus } from "../../state/core/groupStatus.ts"
+
+/** The changes to one node's records of one group. `group` is undefined if no host lists or wants it. */
+export const assignmentsAt = (
+  node: NodeStatus,
+  name: string,
+  group: GroupStatus | undefined,
+  cluster: ClusterState
+): ReadonlyArray<Assignment> => {
+  const groupReport = node.groupReports.get(name)
+  if (groupReport === undefined || node.keepsRecords !== true || node.state !== "up") return []
+  const isManaged = group?.wanted !== undefined
+  const ended = groupReport.records.filter(
+    (record) =>
+      !groupReport.replicas.some((replica) => replica.name === record.name) &&
+      !(isManaged && group.identity?.members.includes(record.name) === true)
+  )
+  return [
+    ...ended.map((record) => ({ group: name, name: record.name, hasEnded: true })),
+    ...groupReport.replicas.flatMap(
+      (replica) => (isManaged ? assignmentOf(replica, group, cluster) : leftoverOf(replica, cluster)) ?? []
+    )
+  ]
+}
+
+/** Its group may have been deleted. The record keeps clients away, and the group out of the list, also after `coterie recommission`. */
+const leftoverOf = (
+  { group, name, node, record, spec }: ReportedReplica,
+  cluster: ClusterState
+): Assignment | undefined =>
+  spec !== undefined && record !== undefined && record.isDoubtful !== true && isGivenUp(node, cluster)
+    ? { group, name, identity: record.identity, joined: record.joined, isDoubtful: true }
+    : undefined
+
+/** By node, without the nodes whose records of the group are current. */
+export const assignmentsOf = (group: GroupStatus, cluster: ClusterState) =>
+  [...cluster.nodes.values()]
+    .map((node) => [node.id, assignmentsAt(node, group.group, group, cluster)] as const)
+    .filter(([, assignments]) => assignments.length > 0)
+
+const assignmentOf = (
+  replica: ReportedReplica,
+  group: GroupStatus,
+  cluster: ClusterState
+): Assignment | undefined => {
+  const { doubts, registered, identity, kept } = group
+  const { name } = replica
+  const record: Partial<MembershipRecord> = replica.record ?? {}
+  const isDoubtful = doubts.has(name) || kept.has(name) ? true : undefined
+  const joined =
+    identity !== undefined && joins(replica, identity, group) && isEstablished(identity, group, cluster)
+      ? { id: identity.id, epoch: identity.epoch }
+      : record.joined
+  const wanted =
+    registered === undefined || registered.founding !== undefined ? record.wanted : registered.replicas
+  const isCurrent =
+    isDoubtful === record.isDoubtful &&
+    wanted === record.wanted &&
+    isSameJoin(identity, record.identity) &&
+    isSameJoin(joined, record.joined)
+  return isCurrent ? undefined : { group: group.group, name, identity, joined, isDoubtful, wanted }
+}
+
+const isSameJoin = (one: MembershipRecord["joined"], other: MembershipRecord["joined"]): boolean =>
+  one?.id === other?.id && one?.epoch === other?.epoch
+
+/**
+ * No replica joins an id before a majority of the voters has stored it. Otherwise the next coordinator might not find the id and make another,
+ * and the replica would belong to an earlier group.
+ */
+const isEstablished = (
+  identity: GroupIdentity,
+  { records }: GroupStatus,
+  { nodes }: ClusterState
+): boolean => {
+  const holders = records.filter((record) => record.identity?.id === identity.id)
+  if (identity.isRecovered === true || holders.some(({ joined }) => joined?.id === identity.id)) return true
+  const names = holders.map(({ name }) => name)
+  // A member that is not ours stores nothing, and neither does an agent of an earlier release.
+  const couldStore = (voter: string) => {
+    const id = nodeOfReplica(voter, nodes)
+    return id !== undefined && (nodes.get(id)?.keepsRecords === true || !responds(nodes.get(id)))
+  }
+  return (
+    keepsMajority(identity.voters, names) ||
+    identity.voters.filter(couldStore).every((voter) => names.includes(voter))
+  )
+}
+
+/** A member without this id adopts it once it follows the group's leader. A new replica gets it before it starts. */
+const joins = (
+  replica: ReportedReplica,
+  identity: GroupIdentity,
+  { doubts, intents }: GroupStatus
+): boolean => {
+  const { follows = "", name, record, view } = replica
+  const isMember = identity.members.includes(name)
+  if (isMember && identity.members.includes(follows) && agree(view?.voters ?? [], identity.voters))
+    return true
+  if (doubts.has(name) || hasOtherId(replica, identity)) return false
+  return intents.some((intent) => intent.name === name) || (isMember && record?.joined !== undefined)
+}

@@ -1,0 +1,139 @@
+import { listed, nodeOfReplica } from "@coterie/election/rules"
+
+import { isVoided } from "../../model/core/groupIds.ts"
+import {
+  type Confirmed,
+  keepsMajority,
+  newIdentity,
+  nextIdentity,
+  type Origin,
+  theVoters,
+  withoutRemovalOf
+} from "../../model/core/identity.ts"
+import type { GroupIdentity } from "../../model/records.ts"
+/** Decides whether a reading comes from this group, and what it adds to the group's identity. */
+import {
+  type ClusterState,
+  mayExist,
+  nodeOfMember,
+  type ReportedReplica,
+  responds,
+  votersKnownTo
+} from "../../state/core/ClusterState.ts"
+import { hasOtherId } from "../../state/core/conflicts.ts"
+import type { GroupStatus } from "../../state/core/groupStatus.ts"
+
+/** What counts here of a reading that a majority has confirmed. */
+export interface Reading {
+  readonly leader?: string | undefined
+  readonly members: ReadonlyArray<{
+    readonly name: string
+    readonly isVoter: boolean
+    readonly peerAddress?: string | undefined
+  }>
+}
+
+/** A learner that has not started has no name of ours yet, and leaves nothing to delete. */
+export const confirmedBy = ({ members }: Reading, { nodes }: ClusterState): Confirmed => ({
+  voters: members.filter(({ isVoter }) => isVoter).map(({ name }) => name),
+  members: members.flatMap(({ isVoter, name }) =>
+    isVoter || nodeOfMember(name, nodes) !== undefined ? [name] : []
+  ),
+  addresses: members.flatMap(({ peerAddress }) => peerAddress ?? [])
+})
+
+/** The group's identity after the reading, or a sentence that says why the reading does not count. */
+export const confirm = (
+  reading: Reading,
+  group: GroupStatus,
+  cluster: ClusterState,
+  origin: Origin
+): GroupIdentity | string => {
+  const { doubts, identity, latestIdentity, replicas } = group
+  const confirmed = { ...confirmedBy(reading, cluster), addresses: addressesIn(reading, group) }
+  if (identity === undefined)
+    return (
+      whyNoFirstId(confirmed, group) ??
+      whyNoIdYet(confirmed, cluster) ??
+      newIdentity(confirmed, latestIdentity, origin)
+    )
+  if (!continues(confirmed, identity, group))
+    return `its reading has ${theVoters(confirmed.voters)}, but the group has ${theVoters(identity.voters)}`
+  const doubt = doubts.get(reading.leader ?? "")
+  if (doubt !== undefined) return `its leader is in doubt: ${doubt}`
+  // A replica of an earlier id that joins by itself does not become part of this chain.
+  const isIntruder = (name: string) =>
+    !identity.members.includes(name) && replicas.some((one) => one.name === name && hasOtherId(one, identity))
+  const members = confirmed.members.filter((name) => !isIntruder(name))
+  return nextIdentity(identity, { ...confirmed, members }, (name) => mayExist(group.group, name, cluster))
+}
+
+/** An agent of an earlier release reads no addresses. The hosts list those of their members, and the chain knows the others. */
+const addressesIn = ({ members }: Reading, { identity, replicas }: GroupStatus): ReadonlyArray<string> => {
+  const addresses = members.flatMap(
+    ({ name, peerAddress }) =>
+      peerAddress ?? replicas.find((one) => one.name === name)?.peerAddress ?? identity?.addresses ?? []
+  )
+  return [...new Set(addresses)]
+}
+
+/** Some signs of a rival pass with time, although it may hold writes that the group lacks. So the chain takes back the proof of its removal. */
+export const keepingRivals = (identity: GroupIdentity, { doubts, replicas }: GroupStatus): GroupIdentity => {
+  const views = replicas.flatMap(({ follows, name, view }) =>
+    follows !== undefined && identity.members.includes(name) && !doubts.has(name) ? (view ?? []) : []
+  )
+  // An agent of an earlier release keeps no record, so the doubt ends when its replica stops.
+  const isUnrecorded = ({ follows, name, record }: ReportedReplica) =>
+    record === undefined && doubts.has(name) && follows !== undefined
+  // The group's next elections will reach that term. A view that still lists the replica may merely be old.
+  const hasLaterTerm = ({ name, record }: ReportedReplica) =>
+    views.length > 0 &&
+    views.every(({ term, voters }) => term < (record?.term ?? 0) && !voters.includes(name))
+  const rivals = replicas.filter((replica) => isUnrecorded(replica) || hasLaterTerm(replica))
+  return withoutRemovalOf(
+    identity,
+    rivals.map(({ name }) => name)
+  )
+}
+
+/** A member's own record also follows the changes that happen while no agent coordinates, one by one. */
+const continues = (
+  { voters }: Confirmed,
+  identity: GroupIdentity,
+  { doubts, replicas }: GroupStatus
+): boolean =>
+  keepsMajority(identity.voters, voters) ||
+  replicas.some(
+    ({ name, record }) =>
+      record?.joined?.epoch === identity.epoch &&
+      !doubts.has(name) &&
+      keepsMajority(record.voters ?? [], voters)
+  )
+
+const whyNoFirstId = ({ members, voters }: Confirmed, group: GroupStatus): string | undefined => {
+  const { registered, intents, replicas, wanted = 0 } = group
+  const found = `it has no id yet, and its reading has ${theVoters(voters)}`
+  for (const replica of replicas) {
+    const { isRetired, name } = replica
+    if (isRetired || isVoided(replica, registered) || intents.some((intent) => intent.name === name)) continue
+    const known = votersKnownTo(replica)
+    if (known !== undefined && !keepsMajority(known, voters))
+      return `${found}, but ${name} lists ${theVoters(known)}`
+    // An emptied replica founds a cluster of one long before the real members have opened their data.
+    if (known === undefined && !members.includes(name) && 2 * voters.length <= wanted)
+      return `${found}, but ${name} may belong to a larger cluster`
+  }
+  return undefined
+}
+
+/**
+ * An id binds once a majority of the voters has stored it, or all that are ours. Such nodes may know one that this coordinator has not seen.
+ * A new coordinator may not have met every node yet, but a name with our suffix shows that its node exists.
+ */
+const whyNoIdYet = ({ voters }: Confirmed, { nodes }: ClusterState): string | undefined => {
+  const ours = voters.flatMap((name) => nodeOfReplica(name, nodes) ?? [])
+  const unheard = ours.filter((id) => !responds(nodes.get(id)) && nodes.get(id)?.isWrittenOff !== true)
+  return 2 * unheard.length > voters.length || (ours.length > 0 && unheard.length === ours.length)
+    ? `its id is unknown, and no agent responds on ${listed(unheard)}`
+    : undefined
+}

@@ -1,0 +1,89 @@
+import { type GroupFacts, replicaName } from "@coterie/rebalancer/replicas"
+
+import type { StepRequest } from "../../model/nodeCalls.ts"
+import { excessOf, sizeOf } from "../../scheduler/core/diskRoom.ts"
+/** Builds the input of `nextReplicaStep`, and chooses the agents that read a group. */
+import type { Task } from "../../scheduler/core/selectTasks.ts"
+import { type ClusterState, groupThatLists, responds, votersKnownTo } from "../../state/core/ClusterState.ts"
+import type { GroupSnapshot, GroupStatus } from "../../state/core/groupStatus.ts"
+
+export const factsOf = (
+  task: Task,
+  status: GroupStatus,
+  cluster: ClusterState,
+  suffix: number
+): GroupFacts => {
+  const { admitted, identity, intents, members, replicas, progress, voters } = status
+  const { cause, from, to } = task.planned ?? {}
+  const concerned = new Set([to, ...[...members, ...replicas, ...intents].map(({ node }) => node)])
+  const distrusted = distrustedIn(status)
+  return {
+    wanted: task.wanted,
+    nodes: [...cluster.nodes.values()]
+      .filter(({ hasTurn, id }) => hasTurn || concerned.has(id))
+      .map((node) => {
+        const { hasTurn, id, isDrained, state } = node
+        // Without a size, the planner would choose the same target again.
+        return { id, state, isDrained, hasTurn, isFull: excessOf(node) > 0 && sizeOf(status) > 0 }
+      }),
+    replicas: replicasFor(status, cluster),
+    intents,
+    admitted,
+    dead: voters.filter(({ isDead }) => isDead).map(({ name }) => name),
+    givenUp: [...(progress?.givenUp ?? []), ...distrusted],
+    planned:
+      to === undefined || cause === undefined
+        ? undefined
+        : { from: cause === "dead" ? undefined : from, to, cause, name: replicaName(to, suffix) },
+    drop: task.drop,
+    confirmedVoters: identity?.voters ?? [],
+    distrusted
+  }
+}
+
+/** The step never sees a replica that must keep its data, so that not even an agent of an earlier release can touch it. */
+const replicasFor = (status: GroupStatus, cluster: ClusterState): GroupFacts["replicas"] => {
+  const { doubts, identity, intents, kept, replicas } = status
+  return replicas.flatMap((reported) => {
+    const { name } = reported
+    // The chain knows no removal from before its first link, but the replica still lists itself.
+    const wasMember =
+      identity?.removed.some((one) => one.name === name) === true || votersKnownTo(reported)?.includes(name)
+    // A cancelled replica that keeps crashing looks stopped, and still needs its `Retire`.
+    const needsStop = reported.mayRun === true && status.strays.includes(reported)
+    const replica = { ...reported, wasMember, isRetired: reported.isRetired && !needsStop }
+    // An operator has given it up, whichever leader it follows.
+    if (identity?.discarded.includes(name) === true) return [{ ...replica, follows: undefined }]
+    if (kept.has(name) || doubts.has(name)) return []
+    const isNew = intents.some((intent) => intent.name === name && intent.stage === "prepared")
+    return [isNew ? { ...replica, addressListedBy: groupThatLists(replica, cluster) } : replica]
+  })
+}
+
+export const distrustedIn = ({ doubts, identity }: GroupStatus) => [
+  ...doubts.keys(),
+  ...(identity?.discarded ?? [])
+]
+
+export const readingRequest = ({ status, cluster }: GroupSnapshot): StepRequest => {
+  const { group, wanted = 0 } = status
+  return { group, facts: factsOf({ group, wanted, mayAct: false }, status, cluster, 0) }
+}
+
+/** Agents that are asked to read a group, one after the other. */
+const delegatesMax = 3
+
+/** Agents that look for damage come first. Among them, the leader's comes before those of the other voters. */
+export const delegatesOf = ({ status, cluster: { nodes } }: GroupSnapshot) => {
+  const { doubts, intents, kept, leader, replicas, voters } = status
+  const rank = ({ name, node }: (typeof replicas)[number]) =>
+    (nodes.get(node)?.keepsRecords === true ? 0 : 1.5) +
+    (name === leader ? 0 : voters.some((voter) => voter.name === name && voter.isUp) ? 1 : 3)
+  const learners = new Set(intents.filter(({ stage }) => stage !== "voter").map(({ name }) => name))
+  const able = replicas.filter(
+    ({ isRunning, name, node }) =>
+      isRunning && responds(nodes.get(node)) && ![learners, doubts, kept].some((names) => names.has(name))
+  )
+  const ranked = able.toSorted((one, other) => rank(one) - rank(other))
+  return [...new Set(ranked.map(({ node }) => node))].slice(0, delegatesMax)
+}

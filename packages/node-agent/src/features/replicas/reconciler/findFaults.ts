@@ -1,0 +1,44 @@
+import type { MembersReading } from "@coterie/election"
+/** Inspects one group's data, and finds the members that are damaged or may not lead. */
+import type { GroupFacts } from "@coterie/rebalancer/replicas"
+import { Effect } from "effect"
+
+import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
+import { lastingFault } from "../../../runtime/engines/core/lastingFault.ts"
+import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
+import { inspectWithin } from "../../../runtime/engines/shareReadings.ts"
+
+type Faults = Pick<GroupFacts, "damaged" | "mayNotLead"> & {
+  /** By learner, the settings in which it differs from the voters. */
+  readonly differing: ReadonlyMap<string, ReadonlyArray<string>>
+}
+
+/** Undefined for an engine without a diagnosis. A sentence if the inspection has failed, or has missed a trusted member that responds. */
+export const findFaults = Effect.fnUntraced(
+  function* (engine: OpenEngine, { group, members }: MembersReading, distrusted: ReadonlyArray<string> = []) {
+    if (engine.session().inspect === undefined) return undefined
+    const reading = yield* Effect.mapError(
+      inspectWithin(engine.session, { readsData: true, groups: [group] }),
+      ({ detail }) => detail
+    )
+    const inspected = (name: string) => reading.members.find((one) => isCalled(one, name))
+    const missed = members.find(
+      ({ answers, name }) => answers && !distrusted.includes(name) && inspected(name)?.silence !== undefined
+    )
+    if (missed !== undefined) return yield* Effect.fail(`${missed.name} did not respond`)
+    const damageOf = (name: string) =>
+      reading.findings.find(
+        (one) => one.impairs === "copy" && one.members.includes(inspected(name)?.name ?? name)
+      )?.summary
+    const { copies = [] } = reading.groups.find(({ name }) => name === group) ?? {}
+    const copyOf = (name: string) => copies.find(({ member }) => member === inspected(name)?.name)
+    const each = (why: (name: string) => string | undefined) =>
+      members.flatMap(({ name }) => [why(name) ?? []].flat().map((text) => ({ name, why: text })))
+    return {
+      differing: new Map(members.map(({ name }) => [name, copyOf(name)?.differsIn ?? []])),
+      damaged: each(damageOf),
+      mayNotLead: each((name) => lastingFault([{ name: engine.name, reading }], group, name))
+    } satisfies Faults
+  },
+  Effect.catch((why) => Effect.succeed(`the search for damage failed: ${why}`))
+)

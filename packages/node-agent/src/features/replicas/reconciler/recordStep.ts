@@ -1,0 +1,89 @@
+/** Records the coordinator's steps in events, log lines and metrics. */
+import { makeLoopMetrics } from "@coterie/membership"
+import { Effect, Metric } from "effect"
+
+import { EventLog } from "../../../runtime/events/EventLog.ts"
+import { describeMove, moveReasons } from "../model/core/describeMove.ts"
+import type { StepReply } from "../model/nodeCalls.ts"
+import { type Round, runningMoves } from "../scheduler/core/Round.ts"
+import type { Task } from "../scheduler/core/selectTasks.ts"
+import type { ClusterState } from "../state/core/ClusterState.ts"
+import { groupState, type GroupStatus, sourceOf } from "../state/core/groupStatus.ts"
+
+export const loopMetrics = makeLoopMetrics<"host" | "orders" | "step" | "wanted">("replicas_loop")
+
+const moves = Metric.counter("replicas_moves_total", {
+  description: "Moves of replicas that began, were done or were cancelled, by cause",
+  incremental: true
+})
+
+const groups = Metric.gauge("replicas_groups", {
+  description: "Replicated groups by state; reported by the agents' leader"
+})
+
+const unhealthy = Metric.gauge("replicas_unhealthy_group", {
+  description: "1 for each group that is degraded or unavailable, by name; reported by the agents' leader"
+})
+
+const moveAge = Metric.gauge("replicas_move_age_seconds", {
+  description: "Age of each running move, by group and stage; reported by the agents' leader"
+})
+
+const count = (cause: string, outcome: string) =>
+  Metric.update(Metric.withAttributes(moves, { cause, outcome }), 1)
+
+/** Records a step that was carried out. `picture` is from before the step. */
+export const recordStep = Effect.fnUntraced(function* (
+  { host, sent, summary }: StepReply,
+  { group, planned }: Task,
+  status: GroupStatus,
+  cluster: ClusterState
+) {
+  yield* Effect.logInfo("a step of a group's replicas", { event: "replicas.step", group, step: summary })
+
+  const action = host?.order._tag ?? sent?.change
+  const intent = status.intents.find(({ name }) => name === host?.order.name)
+  if (action === "Remove" || action === "Destroy") yield* announce(`${group}: ${summary}`)
+  if (action === "Prepare" && planned !== undefined && intent === undefined) {
+    yield* announce(`${describeMove(planned)} began, because ${moveReasons[planned.cause]}`)
+    yield* count(planned.cause, "began")
+  }
+  if ((action === "Finish" || action === "Cancel") && intent !== undefined) {
+    const move = describeMove({ group, from: sourceOf(intent, cluster), to: intent.node })
+    yield* announce(action === "Finish" ? `${move} is done` : `${move} is cancelled (${summary})`)
+    yield* count(intent.cause, action === "Finish" ? "done" : "cancelled")
+  }
+})
+
+/** Returns a function that sets the gauges from a round. They are removed when the scope closes, as another agent then reports them. */
+export const makeGauges = Effect.gen(function* () {
+  let shown: ReadonlyArray<Metric.Gauge<number>> = []
+  const clear = Effect.suspend(() =>
+    Effect.forEach(shown, (gauge) => Metric.remove(gauge), { discard: true })
+  )
+  yield* Effect.addFinalizer(() => clear)
+  return Effect.fnUntraced(function* (round: Round) {
+    const all = round.cluster.groups
+    const byState = Map.groupBy(all.values(), groupState)
+    const values = [
+      ...(["ok", "moving", "degraded", "unavailable", "unmanaged"] as const).map(
+        (state) => [Metric.withAttributes(groups, { state }), byState.get(state)?.length ?? 0] as const
+      ),
+      ...(["degraded", "unavailable"] as const).flatMap((state) =>
+        (byState.get(state) ?? []).map(
+          ({ group }) => [Metric.withAttributes(unhealthy, { group, state }), 1] as const
+        )
+      ),
+      ...runningMoves(round).map(({ ageMs, group }) => {
+        const stage = all.get(group)?.moves[0]?.stage ?? "prepared"
+        return [Metric.withAttributes(moveAge, { group, stage }), ageMs / 1000] as const
+      })
+    ]
+    yield* clear
+    shown = values.map(([gauge]) => gauge)
+    for (const [gauge, value] of values) yield* Metric.update(gauge, value)
+  })
+})
+
+export const announce = (reason: string) =>
+  EventLog.use((log) => log.record({ _tag: "notice", notice: "Replicas", reason }))

@@ -1,0 +1,145 @@
+import { Effect, Random, Result } from "effect"
+
+import { Turns } from "../../drain/Turns.ts"
+import { movingReplica } from "../model/core/describeMove.ts"
+import { messageOf } from "../model/errors.ts"
+import type { HostCommand, StepReply, StepRequest } from "../model/nodeCalls.ts"
+import type { Task } from "../scheduler/core/selectTasks.ts"
+import { mustStop } from "../state/core/classifyReplica.ts"
+import { responds } from "../state/core/ClusterState.ts"
+import type { StepResult } from "../state/core/GroupProgress.ts"
+import { type GroupSnapshot, type GroupStatus, idOfVoters } from "../state/core/groupStatus.ts"
+import { delegatesOf, distrustedIn, factsOf } from "./core/facts.ts"
+/** Takes one step in one group. An agent that holds a replica reads the group and chooses the step. If the step needs a host, the coordinator sends the order. */
+import { type GroupTools, snapshotOf } from "./GroupTools.ts"
+import { recordStep } from "./recordStep.ts"
+
+interface StepTools extends GroupTools {
+  readonly onHostFailure: (node: string, problem: string) => Effect.Effect<void>
+}
+
+export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTools) {
+  const { group, mayAct } = task
+  const snapshot = snapshotOf(group, tools)
+  yield* Effect.forEach(changingNodes(yield* snapshot), (node) => tools.reports.refresh(node, group), {
+    concurrency: "unbounded"
+  })
+  yield* tools.records.store(yield* snapshot)
+  const { status, cluster } = yield* snapshot
+  if (mayAct) yield* stopVoided(status, tools)
+  const token = mayAct && status.identity !== undefined ? tools.token : undefined
+  const facts = factsOf(task, status, cluster, yield* Random.nextIntBetween(0, 2 ** 32 - 1))
+  const reply = yield* Effect.result(readGroup({ group, facts, token }, tools))
+  const outcome = Result.isFailure(reply)
+    ? ({ reading: undefined, kind: "Unreadable", summary: reply.failure, ...notDone } as const)
+    : { ...reply.success, ...(yield* carryOut(reply.success, task, status, tools)) }
+  if (Result.isSuccess(reply) && outcome.isDone) yield* recordStep(reply.success, task, status, cluster)
+  const after = (yield* snapshot).status
+  return {
+    ...outcome,
+    // New voters allow the next step at once.
+    isDone: outcome.isDone || after.identity?.epoch !== status.identity?.epoch,
+    mayAct,
+    hadPlan: task.planned !== undefined || task.drop !== undefined,
+    moving: after.intents.map(({ name }) => name),
+    replicas: status.replicas
+  } satisfies StepResult
+})
+
+/** Needs no reading, because the group may be unreadable for as long as these replicas disturb it. */
+const stopVoided = (
+  { registered, group, identity, replicas }: GroupStatus,
+  { nodes, reports, token }: StepTools
+) =>
+  Effect.forEach(
+    replicas.filter((replica) => mustStop(replica, identity, registered)),
+    Effect.fnUntraced(function* ({ name, node }) {
+      if (token === undefined || reports.contacts.get(node)?.state !== "responds") return
+      const step = `stop ${name}, which the recovery has left behind`
+      yield* Effect.logInfo("a step of a group's replicas", { event: "replicas.step", group, step })
+      yield* Effect.ignore(nodes.host(node, { token, group, order: { _tag: "Stop", name }, command: [] }))
+      yield* reports.refresh(node, group)
+    }),
+    { concurrency: "unbounded", discard: true }
+  )
+
+const notDone = { isDone: false, failure: undefined }
+
+/** The nodes whose part in the group is changing. Their reports must be newer than the last step, and a stray is compared with a member. */
+const changingNodes = (snapshot: GroupSnapshot) => {
+  const { intents, strays } = snapshot.status
+  const nodes = [...intents, ...strays].map(({ node }) => node)
+  const member = strays.length > 0 ? delegatesOf(snapshot).slice(0, 1) : []
+  return new Set([...nodes, ...member].filter((node) => responds(snapshot.cluster.nodes.get(node))))
+}
+
+/** The reply of the first agent whose reading is one of this group. Fails with a sentence if there is none. */
+export const readGroup = Effect.fnUntraced(function* (request: StepRequest, tools: GroupTools) {
+  const snapshot = snapshotOf(request.group, tools)
+  let first: string | undefined
+  for (const node of delegatesOf(yield* snapshot)) {
+    const reply = yield* Effect.result(
+      Effect.tap(tools.nodes.step(node, request), ({ reading }) =>
+        Effect.flatMap(snapshot, (now) => tools.records.confirm(reading, now))
+      )
+    )
+    if (Result.isSuccess(reply)) return vetted(reply.success, node, yield* snapshot)
+    first ??= `${node} cannot read it: ${messageOf(reply.failure)}`
+  }
+  const [doubt = "no replica is running on a node that responds"] = (yield* snapshot).status.doubts.values()
+  return yield* Effect.fail(first ?? doubt)
+})
+
+/** The facts may be older than a doubt, and an agent of an earlier release knows neither doubts nor damage. */
+const vetted = (reply: StepReply, delegate: string, { status, cluster }: GroupSnapshot): StepReply => {
+  const distrusted = distrustedIn(status)
+  const members = reply.reading.members.map((member) =>
+    distrusted.includes(member.name) ? { ...member, answers: false } : member
+  )
+  const reading = { ...reply.reading, members }
+  const order = reply.host?.order
+  if (order?._tag !== "Retire" && order?._tag !== "Destroy") return { ...reply, reading }
+  const isKept = status.kept.has(order.name) || status.identity === undefined
+  if (isKept) return { reading, kind: "Wait", summary: "waiting for the next reading" }
+  if (order._tag === "Retire" || cluster.nodes.get(delegate)?.keepsRecords === true)
+    return { ...reply, reading }
+  const summary = `${order.name} is kept until the agent of a voter is upgraded, and can look for damage`
+  return { reading, kind: "Blocked", summary }
+}
+
+const carryOut = Effect.fnUntraced(function* (
+  { host, sent }: StepReply,
+  { group, planned }: Task,
+  status: GroupStatus,
+  { nodes, onHostFailure, reports, token }: StepTools
+): Effect.fn.Return<Pick<StepResult, "failure" | "isDone">, never, Turns> {
+  if (sent !== undefined)
+    return {
+      isDone: sent.outcome === "Accepted",
+      failure: sent.outcome === "NotYet" ? undefined : sent.detail
+    }
+  if (host === undefined || token === undefined) return notDone
+  const { command, launch, node, order } = host
+  const call = nodes.host(node, { token, group, order, command, launch, spec: specFor(order, status) })
+  const concerned = [node, ...status.members.flatMap((member) => member.node ?? [])]
+  const result = yield* Effect.result(
+    planned !== undefined && order._tag === "Prepare"
+      ? (yield* Turns).guard({ nodes: concerned, what: movingReplica(planned) }, call)
+      : call
+  )
+  yield* reports.refresh(node, group)
+  if (order._tag === "Cancel" && order.hostFault !== undefined) yield* onHostFailure(node, order.hostFault)
+  if (Result.isSuccess(result)) return { isDone: true, failure: undefined }
+  const { failure } = result
+  if (typeof failure !== "string")
+    return { isDone: false, failure: failure._tag === "InTurn" ? undefined : failure.message }
+  yield* onHostFailure(node, failure)
+  return { isDone: false, failure }
+})
+
+const specFor = (order: HostCommand["order"], status: GroupStatus): HostCommand["spec"] => {
+  const { registered, replicas } = status
+  if (order._tag !== "Prepare" || registered === undefined) return undefined
+  const isRebuilt = replicas.some(({ isBroken, name }) => name === order.replaces && isBroken === true)
+  return { id: idOfVoters(status, registered), profile: registered.profile, ...(isRebuilt && { isRebuilt }) }
+}

@@ -1,0 +1,102 @@
+import { LeaderNote } from "@coterie/election"
+/** Stores the agents' list of groups on a majority of the voters, in the same way as the leader's note. A note is small, so the list is split over several notes. */
+import { Context, Effect, Fiber, Layer, Schema, Semaphore } from "effect"
+
+import { AgentFailed } from "../../../AgentFailed.ts"
+import { LeaderUnavailable } from "../../../api/problems.ts"
+import { AgentElection } from "../../../runtime/election/AgentElection.ts"
+import { GroupChangeRefused } from "../model/errors.ts"
+import { RegistryEntry } from "../model/RegistryEntry.ts"
+
+/** Stored data depends on this number, and on `pageOf`. */
+const pageCount = 16
+
+const pageOf = (name: string): number =>
+  (Buffer.from(name).reduce((hash, byte) => Math.imul(hash ^ byte, 16_777_619), 2_166_136_261) >>> 16) %
+  pageCount
+
+/** A note holds 32 KiB. A new group leaves the rest of it to the deletions and recoveries of the others. */
+const [pageBytesMax, fullBytes] = [32_768, 24_576]
+
+/** A later version may only add fields, and they must be optional. */
+const Page = Schema.fromJsonString(
+  Schema.Struct({
+    schema: Schema.Literal("group-list/v1"),
+    listings: Schema.Array(Schema.Tuple([Schema.String, RegistryEntry]))
+  })
+)
+
+export type RegistryNotes = ReadonlyArray<LeaderNote["Service"]>
+
+/** Keeps this voter's copies until the scope closes. */
+export const serveRegistryNotes = Effect.gen(function* () {
+  const { namedNotes } = yield* AgentElection
+  if (namedNotes === undefined)
+    return yield* new AgentFailed({
+      key: "election.strategy",
+      detail: "must be voters, because the agents' voters keep the list of groups"
+    })
+  const names = Array.from({ length: pageCount }, (_, page) => `groups-${page}`)
+  return yield* Effect.forEach(names, (name) =>
+    Effect.map(Layer.build(namedNotes.layer(name)), Context.get(LeaderNote))
+  )
+})
+
+export interface Registry {
+  readonly entries: ReadonlyMap<string, RegistryEntry>
+  /** Returns once a majority has the result. `next` sees every earlier change of this name. The change outlasts its caller. */
+  change<E, R>(
+    name: string,
+    next: (entry: RegistryEntry) => Effect.Effect<RegistryEntry, E, R>
+  ): Effect.Effect<void, E | GroupChangeRefused | LeaderUnavailable, R>
+}
+
+/** Waits for a majority of the voters. Fails with a sentence if a page cannot be decoded, since writing it would lose groups. */
+export const openRegistry = Effect.fnUntraced(function* (notes: RegistryNotes) {
+  const scope = yield* Effect.scope
+  const entries = new Map<string, RegistryEntry>()
+  const openPage = Effect.fnUntraced(function* ({ open }: RegistryNotes[number]) {
+    const note = yield* open
+    const text = yield* note.change(Effect.succeed)
+    const held = new Map(text === "" ? [] : (yield* Schema.decodeEffect(Page)(text)).listings)
+    for (const [name, entry] of held) entries.set(name, entry)
+    return { note, held, turn: yield* Semaphore.make(1) }
+  })
+  const pages = yield* Effect.forEach(notes, openPage, { concurrency: "unbounded" }).pipe(
+    Effect.mapError(({ message }) => message)
+  )
+  const change: Registry["change"] = (name, next) => {
+    const page = pages[pageOf(name)]
+    if (page === undefined) return Effect.die("a page of the list is missing")
+    const work = Effect.gen(function* () {
+      const before = page.held.get(name) ?? {}
+      const after = yield* next(before)
+      if (after === before) return
+      const text = textOf(put(new Map(page.held), name, after))
+      const isNew = before.group === undefined && after.group?.founding !== undefined
+      if (Buffer.byteLength(text) > (isNew ? fullBytes : pageBytesMax))
+        return yield* new GroupChangeRefused({ detail: full })
+      yield* Effect.mapError(
+        page.note.change(() => Effect.succeed(text)),
+        () => new LeaderUnavailable({ detail: uncertain })
+      )
+      for (const all of [page.held, entries]) put(all, name, after)
+    })
+    return Effect.flatMap(Effect.forkIn(page.turn.withPermit(work), scope), Fiber.join)
+  }
+  return { entries, change } satisfies Registry
+})
+
+const full =
+  "the list of groups is full; delete a group, or decommission the dead nodes that earlier deletions wait for"
+
+const uncertain = "the agents changed their leader, so the change may or may not be recorded; repeat it"
+
+const put = (all: Map<string, RegistryEntry>, name: string, entry: RegistryEntry) => {
+  if (entry.group === undefined && entry.deletions === undefined) all.delete(name)
+  else all.set(name, entry)
+  return all
+}
+
+const textOf = (held: ReadonlyMap<string, RegistryEntry>): string =>
+  Schema.encodeSync(Page)({ schema: "group-list/v1", listings: [...held] })

@@ -1,0 +1,115 @@
+import { fewOf } from "@coterie/election/rules"
+
+import { type GroupStatus, sourceOf, workingVoters } from "../../state/core/groupStatus.ts"
+/** Decides which groups take a step now, and which planned moves may begin. */
+import type { ClusterStatus, PlannedMove, Policy, ReplicaPlan } from "./Round.ts"
+
+/** One step to take. Without `mayAct`, it only reads the group. */
+export interface Task {
+  readonly group: string
+  readonly wanted: number
+  readonly mayAct: boolean
+  readonly planned?: PlannedMove | undefined
+  readonly drop?: string | undefined
+}
+
+/** Steps that run at a time. Most of a step is waiting for the engine. */
+const stepsMax = 32
+
+/** The groups with the fewest working voters come first, and balancing comes last. `busy` are the groups whose step is running. */
+export const selectTasks = (
+  cluster: ClusterStatus,
+  plan: ReplicaPlan,
+  policy: Policy,
+  { busy, now }: { readonly busy: ReadonlySet<string>; readonly now: number }
+): ReadonlyArray<Task> => {
+  const isBalancingHeld = balancingHolds(cluster, policy).length > 0
+  const slots = makeSlots(cluster, policy.movesPerNode)
+  const urgency = (group: GroupStatus) =>
+    workingVoters(group) - (group.wanted ?? 0) + (isOptional(plan.moves.get(group.group)) ? 0.5 : 0)
+  const candidates = [...cluster.groups.values()]
+    .filter(({ group }) => !busy.has(group))
+    .filter(({ replicas, progress }) => replicas.length > 0 || progress !== undefined)
+    .filter(({ group, isSettled, progress }) => !isSettled || progress !== undefined || plan.moves.has(group))
+    .toSorted((one, other) => urgency(one) - urgency(other))
+  const admit = (move: PlannedMove | undefined) =>
+    move !== undefined && !(isOptional(move) && isBalancingHeld) && slots.take(move) ? move : undefined
+  const taskFor = (candidate: GroupStatus): Task | undefined => {
+    const { group, isSettled, progress, wanted } = candidate
+    if (wanted === undefined) return undefined
+    const mayAct = mayActIn(candidate, cluster, policy)
+    const isDue = progress === undefined ? !isSettled : now >= progress.dueAt
+    if (!mayAct || isRestarting(candidate, cluster) || (!isDue && progress?.hadPlan === true))
+      return isDue ? { group, wanted, mayAct } : undefined
+    const [planned, drop] = [admit(plan.moves.get(group)), plan.drops.get(group)]
+    return isDue || (planned ?? drop) !== undefined ? { group, wanted, mayAct, planned, drop } : undefined
+  }
+  const tasks: Array<Task> = []
+  for (const candidate of candidates) {
+    const task = busy.size + tasks.length < stepsMax ? taskFor(candidate) : undefined
+    if (task !== undefined) tasks.push(task)
+  }
+  return tasks
+}
+
+const isOptional = (move: PlannedMove | undefined) => move?.cause === "balance" || move?.cause === "zone"
+
+const isRestarting = ({ voters }: GroupStatus, { nodes }: ClusterStatus) =>
+  voters.some(({ node = "" }) => nodes.get(node)?.hasTurn === true)
+
+/** During a pause, only a drain goes on. */
+export const mayActIn = (
+  group: GroupStatus,
+  cluster: ClusterStatus,
+  { isPaused, mode, unreadable }: Policy
+): boolean => {
+  if (unreadable !== undefined) return false
+  if (mode === "advise" || !isPaused) return mode === "act"
+  const nodes = [
+    ...[...group.members, ...group.replicas].map(({ node }) => node),
+    ...group.intents.map((intent) => sourceOf(intent, cluster))
+  ]
+  return nodes.some((node = "") => cluster.nodes.get(node)?.isDrained === true)
+}
+
+/** Why no balancing move begins now, a sentence each. */
+export const balancingHolds = ({ nodes }: ClusterStatus, policy: Policy): ReadonlyArray<string> => {
+  const all = [...nodes.values()]
+  const busy = all.filter(({ cpu = 0 }) => cpu > policy.backpressureCpu).map(({ id }) => id)
+  const restarting = all.filter(({ hasTurn }) => hasTurn).map(({ id }) => id)
+  const limit = Math.round(policy.backpressureCpu * 100)
+  return [
+    ...(policy.unreadable === undefined ? [] : [`no replica moves, because ${policy.unreadable}`]),
+    ...(policy.isPaused ? ["paused: only drains go on until coterie resume"] : []),
+    ...(busy.length > 0 ? [`balancing is waiting: the CPU of ${fewOf(busy)} is above ${limit}%`] : []),
+    ...(restarting.length > 0 ? [`balancing is waiting for the restart of ${fewOf(restarting)}`] : [])
+  ]
+}
+
+const endsOf = ({ cause, from, to }: Omit<PlannedMove, "group">) =>
+  from === undefined || cause === "dead" ? [to] : [from, to]
+
+/** A move that is blocked copies nothing, and so holds no other back. */
+const makeSlots = (cluster: ClusterStatus, limit: number) => {
+  const used = new Map<string, number>()
+  const use = (move: Omit<PlannedMove, "group">) => {
+    for (const node of endsOf(move)) used.set(node, (used.get(node) ?? 0) + 1)
+  }
+  for (const {
+    group,
+    moves: [move],
+    progress
+  } of cluster.groups.values()) {
+    const beginning = cluster.beginning.get(group)
+    if (beginning !== undefined) use(beginning)
+    else if (move !== undefined && progress?.kind !== "Blocked" && progress?.kind !== "Unreadable")
+      use({ from: sourceOf(move, cluster), to: move.node, cause: move.cause })
+  }
+  return {
+    take: (move: PlannedMove): boolean => {
+      const isFree = endsOf(move).every((node) => (used.get(node) ?? 0) < limit)
+      if (isFree) use(move)
+      return isFree
+    }
+  }
+}

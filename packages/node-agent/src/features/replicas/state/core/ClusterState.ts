@@ -1,0 +1,143 @@
+/** The coordinator decides from these inputs: the nodes with their reports, the wanted groups, and its own memory. */
+import {
+  type GroupFacts,
+  type HostedReplica,
+  type HostState,
+  nodeOfReplica,
+  type ReplicaIntent
+} from "@coterie/rebalancer/replicas"
+
+import { isQuarantined } from "../../model/core/membershipRecord.ts"
+import type { NodeReport, ReportReply } from "../../model/nodeCalls.ts"
+import type { GroupIdentity, MembershipRecord } from "../../model/records.ts"
+import type { RegistryEntry } from "../../model/RegistryEntry.ts"
+import type { GroupProgress } from "./GroupProgress.ts"
+
+/** What one node has of one group. */
+export interface GroupReport {
+  readonly replicas: Array<ReportedReplica>
+  readonly intents: Array<ReplicaIntent>
+  readonly admitted: Array<GroupFacts["admitted"][number]>
+  /** Also those of replicas that the host no longer lists. */
+  readonly records: Array<MembershipRecord>
+}
+
+export interface NodeStatus
+  extends HostState, Pick<ReportReply, "founding" | "mode" | "outages" | "profiles"> {
+  readonly zone?: string | undefined
+  readonly disk?: NodeReport["disk"]
+  /** Its latest failure as a target, for an hour. */
+  readonly failure?: { readonly problem: string; readonly atMillis: number } | undefined
+  readonly cpu?: number | undefined
+  readonly problem?: string | undefined
+  /** Membership lists it, and it is not known to lack the feature. */
+  readonly isListed: boolean
+  /** Its agent is about to stop, so it gets no replica. */
+  readonly isStopping: boolean
+  /** An operator has said that it is gone for good. */
+  readonly isWrittenOff: boolean
+  /** Its agent stores identities and looks for damage. Those of earlier releases do neither. */
+  readonly keepsRecords?: boolean | undefined
+  /** The names under which it still has a replica of a deleted group. `holdings` leaves those replicas out. */
+  readonly deleting?: ReadonlySet<string> | undefined
+  /** By group. Empty for a dead node. */
+  readonly groupReports: ReadonlyMap<string, GroupReport>
+}
+
+/** What the coordinator knows of the attempt to start a group's first replica. */
+export interface Bootstrap {
+  readonly id: string
+  readonly isRunning: boolean
+  readonly failure?: string | undefined
+  /** Since when the group has been seen without a leader. */
+  readonly stalledSince?: number | undefined
+}
+
+/** What the pictures are made from. */
+export interface ClusterState {
+  readonly nodes: ReadonlyMap<string, NodeStatus>
+  readonly wanted: ReadonlyMap<string, number>
+  readonly progressByGroup: ReadonlyMap<string, GroupProgress>
+  /** The latest identities that this coordinator has seen, also on nodes that have died since. */
+  readonly identities: ReadonlyMap<string, GroupIdentity>
+  readonly replaceMillis: number
+  /** The agents' list, without the groups that the host wants. `wanted` includes its groups. */
+  readonly entries?: ReadonlyMap<string, RegistryEntry> | undefined
+  readonly bootstraps?: ReadonlyMap<string, Bootstrap> | undefined
+  /** The nodes that have left for good. */
+  readonly retired?: ReadonlyArray<string> | undefined
+}
+
+const emptyReport = (): GroupReport => ({ replicas: [], intents: [], admitted: [], records: [] })
+
+/** A node's report, by group. */
+export const groupReportsOf = (node: string, report: NodeReport): ReadonlyMap<string, GroupReport> => {
+  const groupReports = new Map<string, GroupReport>()
+  const of = (group: string) => groupReports.get(group) ?? groupReports.set(group, emptyReport()).get(group)
+  const retired = new Map(report.retired.map((one) => [`${one.group} ${one.name}`, one]))
+  for (const record of report.records ?? []) of(record.group)?.records.push(record)
+  for (const replica of report.replicas) {
+    const record = groupReports.get(replica.group)?.records.find(({ name }) => name === replica.name)
+    const mark = retired.get(`${replica.group} ${replica.name}`)
+    const marks = { isRetired: mark !== undefined, mayRun: mark?.mayRun }
+    of(replica.group)?.replicas.push({ ...replica, ...marks, node, record, follows: replica.view?.leader })
+  }
+  for (const intent of report.intents) of(intent.group)?.intents.push({ ...intent, node })
+  for (const learner of report.admitted) groupReports.get(learner.group)?.admitted.push(learner)
+  return groupReports
+}
+
+export const responds = (node: HostState | undefined): boolean =>
+  node?.state === "up" || node?.state === "failing"
+
+/** The node of a member that is ours: its name begins with a known node. */
+export const nodeOfMember = (name: string, nodes: ClusterState["nodes"]): string | undefined => {
+  const node = nodeOfReplica(name, nodes)
+  return node !== undefined && nodes.has(node) ? node : undefined
+}
+
+/** False only if the replica's node has just listed its replicas without it. */
+export const mayExist = (group: string, name: string, { nodes }: ClusterState): boolean => {
+  const host = nodes.get(nodeOfMember(name, nodes) ?? "")
+  return (
+    host?.state !== "up" || host.groupReports.get(group)?.replicas.some((one) => one.name === name) === true
+  )
+}
+
+/** A replica with all that its node reports about it. */
+export interface ReportedReplica
+  extends HostedReplica, Omit<NodeReport["replicas"][number], keyof HostedReplica> {
+  readonly record?: MembershipRecord | undefined
+  readonly mayRun?: boolean | undefined
+}
+
+/** The voters that the replica itself lists, or listed when it last ran. */
+export const votersKnownTo = ({ record, view }: ReportedReplica): ReadonlyArray<string> | undefined =>
+  view !== undefined && view.voters.length > 0 ? view.voters : record?.voters
+
+/** Whether a first replica is being built now, by this coordinator's order or an earlier one's. */
+export const isBootstrapping = (group: string, { bootstraps, nodes }: ClusterState): boolean =>
+  bootstraps?.get(group)?.isRunning === true ||
+  [...nodes.values()].some(({ founding }) => founding?.includes(group) === true)
+
+/** A node that was given up for good may have missed a deletion, which has ended without it. */
+export const isGivenUp = (node: string, { nodes, retired }: ClusterState): boolean =>
+  nodes.get(node)?.isWrittenOff === true || retired?.includes(node) === true
+
+/** Finds a group that still sends its log to the replica's address. The replica's own group counts only through its doubtful replicas, because a fresh reading shows the addresses of its members. */
+export const groupThatLists = (
+  { group: own, peerAddress }: HostedReplica,
+  { identities, nodes }: ClusterState
+): string | undefined => {
+  for (const [group, { addresses }] of identities)
+    if (group !== own && addresses.includes(peerAddress)) return group
+  for (const { groupReports } of nodes.values())
+    for (const [group, { records }] of groupReports)
+      if (
+        records.some(
+          (one) => one.addresses?.includes(peerAddress) === true && (group !== own || isQuarantined(one))
+        )
+      )
+        return group
+  return undefined
+}

@@ -1,0 +1,191 @@
+/** A track holds what the coordinator remembers about a group that needs attention. A new coordinator begins without tracks, and counts anew. */
+import type { StepReply } from "../../model/nodeCalls.ts"
+
+/** All times are ms of the coordinator's monotonic clock. */
+export interface GroupProgress {
+  /** The last reading; undefined while the group cannot be read. */
+  readonly reading: StepReply["reading"] | undefined
+  readonly readAt: number
+  /** For each member that does not respond, the first of the readings that showed that. */
+  readonly silentSince: ReadonlyMap<string, number>
+  readonly kind: StepReply["kind"] | "Unreadable"
+  readonly step: Step
+  readonly summary: string
+  /** Why the last step was refused. */
+  readonly failure: string | undefined
+  /** When the present step was first chosen, and how often since. */
+  readonly stepSince: number
+  readonly repeats: number
+  readonly dueAt: number
+  /** Whether the last step had a move or a removal to begin. */
+  readonly hadPlan: boolean
+  readonly move: MoveProgress | undefined
+  /** The new replicas of the moves that were given up. */
+  readonly givenUp: ReadonlyArray<string>
+}
+
+/** What tells one step from another. A summary will not do: it has figures and causes that change while the step stays the same. */
+interface Step {
+  readonly kind: GroupProgress["kind"]
+  /** The change that was sent to the engine, or the order for a host. */
+  readonly action?: string | undefined
+  /** The member or replica that the action concerns. */
+  readonly subject?: string | undefined
+  /** The role in which a replica is started, or how far the new replica is during a wait. */
+  readonly stage?: "caughtUp" | "learner" | "unreachable" | "voter" | undefined
+}
+
+interface MoveProgress {
+  readonly beganAt: number
+  readonly progressAt: number
+  /** How often each step was chosen. Only a step that is new counts as progress, so a replica that keeps crashing makes none. */
+  readonly steps: ReadonlyMap<string, number>
+  readonly entriesBehind: number
+}
+
+/** What came of one step. */
+export interface StepResult
+  extends
+    Pick<GroupProgress, "failure" | "hadPlan" | "kind" | "reading" | "summary">,
+    Pick<StepReply, "host" | "sent"> {
+  /** The step was carried out. */
+  readonly isDone: boolean
+  readonly mayAct: boolean
+  /** The new replicas of the moves that are open afterwards. */
+  readonly moving: ReadonlyArray<string>
+  /** The replicas as their hosts listed them before the step. */
+  readonly replicas: ReadonlyArray<{ readonly name: string; readonly problem?: string | undefined }>
+}
+
+export interface ProgressLimits {
+  readonly now: number
+  /** Time between two readings of a group that only waits. */
+  readonly pollMillis: number
+  readonly giveUpMillis: number
+}
+
+/** Readings further apart than this say nothing about the time between them. */
+const gapMillisMax = 60_000
+
+/** A move is given up when a host was asked for the same thing this often. */
+const attemptsMax = 5
+
+export const afterStep = (
+  before: GroupProgress | undefined,
+  result: StepResult,
+  limits: ProgressLimits
+): GroupProgress => {
+  const { failure, hadPlan, isDone, kind, reading, summary } = result
+  const { now, pollMillis } = limits
+  const step = stepOf(result)
+  const isRepeat = before !== undefined && stepKey(before.step) === stepKey(step)
+  const repeats = isRepeat ? before.repeats + 1 : 0
+  const isMoving = result.moving.length > 0 && kind !== "Blocked"
+  const isUrgent = result.mayAct && (isMoving || kind === "Change" || kind === "Host")
+  const pauseMax = isUrgent && failure === undefined ? Math.min(1000, pollMillis) : pollMillis
+  const pause = Math.min(pauseMax, 200 * 2 ** (isUrgent ? repeats : 2 * repeats + 1))
+  return {
+    reading,
+    ...silences(before, reading, now),
+    kind,
+    step,
+    summary,
+    failure,
+    stepSince: isRepeat ? before.stepSince : now,
+    repeats,
+    dueAt: now + (isDone && !isRepeat ? 0 : pause),
+    hadPlan,
+    ...moveAfter(before, result, limits)
+  }
+}
+
+const stepOf = ({ host, kind, moving, reading, sent }: StepResult): Step => {
+  if (sent !== undefined) return { kind, action: sent.change, subject: sent.member }
+  if (host !== undefined) {
+    const { order } = host
+    return { kind, action: order._tag, subject: order.name, stage: "role" in order ? order.role : undefined }
+  }
+  const newcomer = reading?.members.find(({ name }) => moving.includes(name))
+  if (kind !== "Wait" || newcomer === undefined) return { kind }
+  if (!newcomer.answers) return { kind, stage: "unreachable" }
+  return { kind, stage: newcomer.isVoter ? "voter" : newcomer.isCaughtUp === true ? "caughtUp" : "learner" }
+}
+
+const stepKey = ({ action, kind, stage, subject }: Step) => [kind, action, subject, stage].join(" ")
+
+const silences = (before: GroupProgress | undefined, reading: GroupProgress["reading"], now: number) => {
+  const known = before !== undefined && now - before.readAt <= gapMillisMax ? before : undefined
+  if (reading === undefined)
+    return { readAt: known?.readAt ?? now, silentSince: known?.silentSince ?? new Map<string, number>() }
+  const silent = reading.members.filter(({ answers }) => !answers)
+  return {
+    readAt: now,
+    silentSince: new Map(silent.map(({ name }) => [name, known?.silentSince.get(name) ?? now]))
+  }
+}
+
+const moveAfter = (
+  before: GroupProgress | undefined,
+  result: StepResult,
+  { giveUpMillis, now }: ProgressLimits
+): Pick<GroupProgress, "givenUp" | "move"> => {
+  const givenUp = before?.givenUp.filter((name) => result.moving.includes(name)) ?? []
+  if (givenUp.length === result.moving.length) return { givenUp, move: undefined }
+  const move = progressAfter(before?.move, result, now)
+  const attempts = result.kind === "Host" ? (move.steps.get(stepKey(stepOf(result))) ?? 0) : 0
+  return attempts >= attemptsMax || now - move.progressAt >= giveUpMillis
+    ? { givenUp: result.moving, move: undefined }
+    : { givenUp, move }
+}
+
+/** The new replicas whose nodes are to blame for the moves that were just given up. A group that cannot be read says nothing about them. */
+export const blamedReplicas = (
+  before: GroupProgress | undefined,
+  { givenUp, kind, step }: GroupProgress
+): ReadonlyArray<string> => {
+  const added = kind === "Unreadable" ? [] : givenUp.filter((name) => before?.givenUp.includes(name) !== true)
+  const failing = added.filter((name) => name === step.subject)
+  return failing.length > 0 ? failing : added
+}
+
+const progressAfter = (before: MoveProgress | undefined, result: StepResult, now: number): MoveProgress => {
+  const last = before ?? {
+    beganAt: now,
+    progressAt: now,
+    steps: new Map<string, number>(),
+    entriesBehind: Infinity
+  }
+  // A pause is not the move's fault.
+  if (!result.mayAct) return { ...last, progressAt: now }
+  const key = stepKey(stepOf(result))
+  const count = last.steps.get(key) ?? 0
+  const learner = result.reading?.members.find(({ name }) => result.moving.includes(name))
+  const entriesBehind = learner?.entriesBehind ?? Infinity
+  return {
+    beganAt: last.beganAt,
+    progressAt: count === 0 || entriesBehind < last.entriesBehind ? now : last.progressAt,
+    steps: new Map([...last.steps, [key, count + 1]]),
+    entriesBehind: Math.min(entriesBehind, last.entriesBehind)
+  }
+}
+
+/** A node whose host has failed, or to which a move was given up. */
+export interface Backoff {
+  readonly problem: string
+  readonly untilMillis: number
+  readonly forMillis: number
+}
+
+const firstBackoffMillis = 10_000
+
+/** Failures during a backoff don't extend it, and a failure long after one begins anew. */
+export const backOff = (
+  before: Backoff | undefined,
+  problem: string,
+  { giveUpMillis, now }: ProgressLimits
+): Backoff => {
+  if (before !== undefined && now < before.untilMillis) return before
+  const isRepeat = before !== undefined && now < before.untilMillis + 2 * giveUpMillis
+  const forMillis = Math.min(giveUpMillis, isRepeat ? 2 * before.forMillis : firstBackoffMillis)
+  return { problem, forMillis, untilMillis: now + forMillis }
+}

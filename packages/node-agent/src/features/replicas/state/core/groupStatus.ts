@@ -1,0 +1,230 @@
+import { type HostedReplica, nodeOfReplica, type ReplicaIntent } from "@coterie/rebalancer/replicas"
+
+import { areSame } from "../../model/core/identity.ts"
+import type { LocalView } from "../../model/nodeCalls.ts"
+import type { GroupSpec } from "../../model/RegistryEntry.ts"
+import type { Overview } from "../../model/responses.ts"
+import { type Identified, identify, keptStrays, mustStop } from "./classifyReplica.ts"
+/** Combines the nodes' reports, and the last reading where there is one, into the coordinator's picture of each group. */
+import {
+  type ClusterState,
+  type GroupReport,
+  nodeOfMember,
+  type ReportedReplica,
+  responds
+} from "./ClusterState.ts"
+import type { GroupProgress } from "./GroupProgress.ts"
+
+export interface MemberStatus {
+  readonly name: string
+  /** Undefined for a member that is not ours. */
+  readonly node: string | undefined
+  readonly isVoter: boolean
+  readonly isUp: boolean
+  /** It may be replaced. */
+  readonly isDead: boolean
+}
+
+export interface GroupStatus extends GroupReport, Identified {
+  readonly group: string
+  /** Undefined if the group is to be left alone. */
+  readonly wanted: number | undefined
+  /** Its entry in the agents' list, if they own it. */
+  readonly registered?: GroupSpec | undefined
+  readonly leader: string | undefined
+  /** Why it fails its clients, by the diagnosis of an agent beside a member. */
+  readonly outage: string | undefined
+  /** Empty if no replica responds. */
+  readonly members: ReadonlyArray<MemberStatus>
+  readonly voters: ReadonlyArray<MemberStatus>
+  /** The intents that were not given up. */
+  readonly moves: ReadonlyArray<ReplicaIntent>
+  /** The replicas that are no members and have no intent. */
+  readonly strays: ReadonlyArray<ReportedReplica>
+  /** For each stray that must keep its data, the reason. */
+  readonly kept: ReadonlyMap<string, string>
+  /** The reports alone show the wanted voters, all of them well, and nothing else. They also agree with the last reading. */
+  readonly isSettled: boolean
+  readonly progress: GroupProgress | undefined
+}
+
+/** Even with `--dead`, a voter must be unreachable for this long: it may only be restarting. */
+const writtenOffMillis = 5000
+
+/** Every group that is wanted, or of which a node has a replica. */
+export const groupStatuses = (cluster: ClusterState): ReadonlyMap<string, GroupStatus> => {
+  const byGroup = new Map<string, Array<GroupReport>>([...cluster.wanted.keys()].map((group) => [group, []]))
+  for (const { groupReports } of cluster.nodes.values())
+    for (const [group, groupReport] of groupReports)
+      byGroup.set(group, [...(byGroup.get(group) ?? []), groupReport])
+  const groups = [...byGroup].map(([group, groupReports]) => combine(group, groupReports, cluster))
+  const existing = groups.filter(({ replicas, wanted }) => wanted !== undefined || replicas.length > 0)
+  return new Map(existing.map((status) => [status.group, status]))
+}
+
+export const groupStatusOf = (group: string, cluster: ClusterState): GroupStatus =>
+  combine(
+    group,
+    [...cluster.nodes.values()].flatMap(({ groupReports }) => groupReports.get(group) ?? []),
+    cluster
+  )
+
+const combine = (
+  group: string,
+  groupReports: ReadonlyArray<GroupReport>,
+  cluster: ClusterState
+): GroupStatus => {
+  const { nodes } = cluster
+  const replicas = groupReports.flatMap((groupReport) => groupReport.replicas)
+  const intents = groupReports.flatMap((groupReport) => groupReport.intents)
+  const admitted = groupReports.flatMap((groupReport) => groupReport.admitted)
+  const records = groupReports.flatMap((groupReport) => groupReport.records)
+  const [wanted, progress] = [cluster.wanted.get(group), cluster.progressByGroup.get(group)]
+  const identified = identify(group, { replicas, records }, cluster)
+  const { doubts, identity } = identified
+  const heard = replicas.filter(({ name, node }) => responds(nodes.get(node)) && !doubts.has(name))
+  const view = bestView(heard)
+  const reported = view === undefined ? [] : membersIn(view, heard, nodes)
+  const members = (progress?.reading?.members ?? reported).map(({ answers, isVoter, name }) => {
+    const node = nodeOfMember(name, nodes)
+    const isDiscarded = identity?.discarded.includes(name) === true
+    const isDead =
+      isVoter &&
+      node !== undefined &&
+      (isDiscarded || isReplaceable({ group, name, node }, doubts.has(name), cluster))
+    return { name, node, isVoter, isUp: answers && !isDiscarded && !doubts.has(name), isDead }
+  })
+  const voters = members.filter(({ isVoter }) => isVoter)
+  const strays = replicas.filter(({ name }) => ![...members, ...intents].some((one) => one.name === name))
+  const moves = intents.filter(({ name }) => progress?.givenUp.includes(name) !== true && !doubts.has(name))
+  const kept = keptStrays(strays, identified, termOf(view), cluster)
+  const leader = progress?.reading?.leader ?? view?.leader
+  const outage = outageOf(group, heard, nodes)
+  const held = { replicas, intents, admitted, records }
+  const status = {
+    group,
+    wanted,
+    registered: cluster.entries?.get(group)?.group,
+    leader,
+    outage,
+    members,
+    voters,
+    moves,
+    strays,
+    kept,
+    progress,
+    ...held,
+    ...identified
+  }
+  return { ...status, isSettled: isSettled(status, reported, nodes) }
+}
+
+const outageOf = (group: string, replicas: ReadonlyArray<ReportedReplica>, nodes: ClusterState["nodes"]) =>
+  replicas.flatMap(({ node }) => nodes.get(node)?.outages ?? []).find((one) => one.group === group)?.summary
+
+const termOf = (view: LocalView | undefined) => (view?.leader === undefined ? undefined : view.term)
+
+const isSettled = (
+  { admitted, identity, intents, kept, strays, voters, wanted }: Omit<GroupStatus, "isSettled">,
+  reported: ReturnType<typeof membersIn>,
+  nodes: ClusterState["nodes"]
+): boolean => {
+  const isSteady = ({ answers, isVoter, name }: (typeof reported)[number]) => {
+    if (isVoter) return answers && voters.some((voter) => voter.name === name && voter.isUp)
+    // A learner that we admitted has no name until it starts. Only a reading shows its address.
+    const node = nodeOfMember(name, nodes)
+    return node === undefined ? admitted.length === 0 : node === name
+  }
+  const names = reported.filter(({ isVoter }) => isVoter).map(({ name }) => name)
+  if (names.length !== wanted || voters.length !== wanted || intents.length > 0 || !reported.every(isSteady))
+    return false
+  return identity === undefined
+    ? strays.length === 0
+    : areSame(identity.voters, names) && strays.every((one) => kept.has(one.name) && !mustStop(one, identity))
+}
+
+/** Nothing is known about a member that is not ours, so it counts as healthy. */
+const membersIn = (
+  { learners, voters }: LocalView,
+  heard: ReadonlyArray<ReportedReplica>,
+  nodes: ClusterState["nodes"]
+) =>
+  [...voters, ...learners].map((name) => ({
+    name,
+    isVoter: voters.includes(name),
+    answers:
+      nodeOfMember(name, nodes) === undefined ||
+      heard.some((replica) => replica.name === name && replica.follows !== undefined)
+  }))
+
+/** A replica that was cut off or removed has an old list of members, so a leader's view counts most. */
+const bestView = (replicas: ReadonlyArray<ReportedReplica>): LocalView | undefined => {
+  return replicas
+    .filter(({ view }) => view !== undefined)
+    .toSorted(
+      (one, other) =>
+        Number(other.follows !== undefined) - Number(one.follows !== undefined) ||
+        (other.view?.term ?? 0) - (one.view?.term ?? 0) ||
+        Number(other.follows === other.name) - Number(one.follows === one.name)
+    )[0]?.view
+}
+
+/** Both must hold: the readings have found the voter unreachable for long enough, and its node will not bring it back as it was. */
+const isReplaceable = (
+  { group, name, node }: Pick<HostedReplica, "group" | "name" | "node">,
+  isDoubtful: boolean,
+  { nodes, replaceMillis, progressByGroup }: ClusterState
+): boolean => {
+  const progress = progressByGroup.get(group)
+  const since = progress?.silentSince.get(name)
+  if (progress === undefined || since === undefined) return false
+  const silentMillis = progress.readAt - since
+  const host = nodes.get(node)
+  if (host === undefined) return silentMillis >= replaceMillis
+  const replica = host.groupReports.get(group)?.replicas.find((one) => one.name === name)
+  const isLost = replica === undefined || needsRebuild(replica) || isDoubtful
+  const isGone = host.state === "dead" || host.isDrained || (host.state === "up" && isLost)
+  const limit = host.isWrittenOff ? Math.min(writtenOffMillis, replaceMillis) : replaceMillis
+  return isGone && !host.hasTurn && silentMillis >= limit
+}
+
+/** A rebuilt replica that breaks again is left to the operator. */
+const needsRebuild = ({ isBroken, spec }: ReportedReplica): boolean =>
+  isBroken === true && spec?.isRebuilt !== true
+
+/** The voters that respond. */
+export const workingVoters = ({ voters }: GroupStatus): number => voters.filter(({ isUp }) => isUp).length
+
+/** The node that a move empties, if any. */
+export const sourceOf = ({ replaces }: ReplicaIntent, { nodes }: ClusterState): string | undefined =>
+  replaces === undefined ? undefined : nodeOfReplica(replaces, nodes)
+
+export const groupState = (group: GroupStatus): Overview["groups"][number]["state"] => {
+  const { doubts, identity, intents, leader, progress, voters, wanted } = group
+  if (wanted === undefined) return "unmanaged"
+  if (leader === undefined || workingVoters(group) * 2 <= voters.length) return "unavailable"
+  if (group.outage !== undefined) return "degraded"
+  if (intents.length > 0) return "moving"
+  const isHeldUp = progress?.kind === "Blocked" || (identity === undefined && doubts.size > 0)
+  if (workingVoters(group) !== wanted || voters.length !== wanted || isHeldUp) return "degraded"
+  return hasLeftovers(group) ? "moving" : "ok"
+}
+
+const hasLeftovers = ({ kept, members, strays }: GroupStatus): boolean =>
+  strays.some(({ name }) => !kept.has(name)) ||
+  members.some(({ isVoter, name, node = name }) => !isVoter && node !== name)
+
+export const confirmedVoters = ({ doubts, identity, replicas }: GroupStatus) =>
+  replicas.filter(({ name }) => identity?.voters.includes(name) === true && !doubts.has(name))
+
+/** The id that a new replica gets. The list can lag behind a recovery, and a replica with the former id would count as left behind. */
+export const idOfVoters = (status: GroupStatus, { id }: GroupSpec): string => {
+  const ids = confirmedVoters(status).flatMap(({ spec }) => spec?.id ?? [])
+  return ids.includes(id) ? id : (ids[0] ?? id)
+}
+
+/** One group as of one moment. */
+export interface GroupSnapshot {
+  readonly status: GroupStatus
+  readonly cluster: ClusterState
+}

@@ -1,0 +1,161 @@
+import type { EngineMember, EngineReading, Unchecked } from "@coterie/election"
+import { fewOf } from "@coterie/election/rules"
+import { nodeOfReplica } from "@coterie/rebalancer/replicas"
+
+import type { ReadingScope } from "../../../../runtime/engines/EngineHealth.ts"
+import { isQuarantined } from "../../model/core/membershipRecord.ts"
+/** Makes one reading of a platform out of several agents' readings. Every agent chooses the same readers, and so gives the same answer. */
+import { type GroupReport, votersKnownTo } from "./ClusterState.ts"
+
+/** A group as the nodes' reports show it. */
+export interface ReportedGroup {
+  readonly group: string
+  /** The replicas that may be its members, each with its node. */
+  readonly holders: ReadonlyArray<{ readonly name: string; readonly node: string }>
+  /** The nodes that can read it, the leader's first. */
+  readonly readers: ReadonlyArray<string>
+}
+
+type ReportedNodes = ReadonlyMap<
+  string,
+  {
+    readonly groupReports: ReadonlyMap<string, GroupReport>
+    readonly responds: boolean
+    readonly isFailing?: boolean | undefined
+  }
+>
+
+/** Those of these nodes about whose replicas nothing is known. */
+export const blindNodes = (nodes: ReadonlyArray<string>, reports: ReportedNodes): ReadonlyArray<string> =>
+  nodes.filter((node) => {
+    const report = reports.get(node)
+    if (report === undefined) return true
+    const hasListed = [...report.groupReports.values()].some(({ replicas }) => replicas.length > 0)
+    return !hasListed && (!report.responds || report.isFailing === true)
+  })
+
+/** In order of name. */
+export const reportedGroups = (reports: ReportedNodes): ReadonlyArray<ReportedGroup> => {
+  const all = [...reports.values()].flatMap(({ groupReports }) =>
+    [...groupReports.values()].flatMap(({ replicas }) => replicas)
+  )
+  const groups = [...Map.groupBy(all, ({ group }) => group)].map(([group, listed]): ReportedGroup => {
+    const replicas = listed.filter(({ isRetired, record }) => !isRetired && !isQuarantined(record))
+    const named = replicas.flatMap(
+      (replica) => votersKnownTo(replica) ?? replica.record?.identity?.voters ?? []
+    )
+    const others = [...new Set(named)].filter((name) => !replicas.some((one) => one.name === name))
+    const readers = replicas
+      .filter(({ isRunning, node }) => isRunning && reports.get(node)?.responds === true)
+      .toSorted((one, other) => rankOf(other) - rankOf(one) || (one.node < other.node ? -1 : 1))
+    return {
+      group,
+      holders: [...replicas, ...others.map((name) => ({ name, node: nodeOfReplica(name, reports) ?? name }))],
+      readers: [...new Set(readers.map(({ node }) => node))]
+    }
+  })
+  return groups
+    .filter(({ holders }) => holders.length > 0)
+    .toSorted((one, other) => (one.group < other.group ? -1 : 1))
+}
+
+const rankOf = ({ follows, name, view }: GroupReport["replicas"][number]): number =>
+  Number(view !== undefined) + Number(follows !== undefined) + Number(follows === name)
+
+/** A word that is neither a node nor a replica may be a host or an address, which any group may use. */
+export const groupsIn = (
+  all: ReadonlyArray<ReportedGroup>,
+  { groups, nodes }: ReadingScope,
+  known: ReadonlySet<string>
+) => {
+  if (groups !== undefined) return all.filter(({ group }) => groups.includes(group))
+  const holds = ({ holders }: ReportedGroup, word: string) =>
+    holders.some(({ name, node }) => word === node || word === name)
+  return nodes?.every((word) => known.has(word) || all.some((group) => holds(group, word))) === true
+    ? all.filter((group) => nodes.some((word) => holds(group, word)))
+    : all
+}
+
+/** The reading of a single group names no group in its findings, which on a platform they must. */
+export const withGroupNamed = (reading: EngineReading, asked: ReadonlyArray<string>): EngineReading => {
+  if (asked.length !== 1) return reading
+  const title = `group ${asked[0]}`
+  // A driver has named it already if it has tried further groups.
+  const findings = reading.findings.map((finding) =>
+    finding.subject?.startsWith("group ") === true
+      ? finding
+      : Object.assign({}, finding, {
+          subject: finding.subject === undefined ? title : `${title}: ${finding.subject}`,
+          summary: `${title}: ${finding.summary}`
+        })
+  )
+  return { ...reading, findings }
+}
+
+interface PlatformNodes {
+  readonly nodes: ReadonlySet<string>
+  /** Those that were asked about, and may hold no replica at all. */
+  readonly empty: ReadonlyArray<string>
+  readonly blind: ReadonlyArray<string>
+}
+
+export const joinReadings = (
+  parts: ReadonlyArray<EngineReading>,
+  unread: ReadonlyArray<ReportedGroup>,
+  { blind, empty, nodes }: PlatformNodes
+): EngineReading => {
+  const unknown = unread.flatMap(({ holders }) => holders.map(({ name }) => ({ name })))
+  const byName = Map.groupBy([...parts.flatMap(({ members }) => members), ...unknown], ({ name }) => name)
+  const members = [...byName.values()].flatMap((same) => worstOf(same).map((member) => onNode(member, nodes)))
+  const idle = empty
+    .filter((id) => !members.some(({ node }) => node === id))
+    .map((id) => ({ name: id, node: id }))
+  const unchecked = [
+    ...parts.flatMap((part) => part.unchecked),
+    ...unread.map(unreadGroup),
+    ...unseenGroups(blind, [...members, ...idle])
+  ]
+  return {
+    members: [...members, ...idle].toSorted((one, other) => (one.name < other.name ? -1 : 1)),
+    groups: parts.flatMap(({ groups }) => groups).toSorted((one, other) => (one.name < other.name ? -1 : 1)),
+    findings: parts.flatMap(({ findings }) => findings),
+    unchecked: [...new Map(unchecked.map((fact) => [JSON.stringify(fact), fact])).values()]
+  }
+}
+
+/** Replicas of several groups may have their node's name. They are one member, which does not respond if any of them does not. */
+const worstOf = (same: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember> =>
+  same
+    .toSorted((one, other) => Number(other.silence !== undefined) - Number(one.silence !== undefined))
+    .slice(0, 1)
+
+/** The node's id selects all of its replicas, also where one of them has that very name. */
+const onNode = (member: EngineMember, nodes: ReadonlySet<string>): EngineMember => {
+  const node = nodeOfReplica(member.name, nodes)
+  if (node === undefined || !nodes.has(node)) return member
+  return {
+    ...member,
+    node,
+    aliases: node === member.name ? member.aliases : [...(member.aliases ?? []), node]
+  }
+}
+
+/** A group has at least this many replicas, so on fewer blind nodes none can hide from all reports. */
+const replicasMin = 3
+
+const unseenGroups = (
+  blind: ReadonlyArray<string>,
+  members: ReadonlyArray<EngineMember>
+): ReadonlyArray<Unchecked> => {
+  const stop = members.filter(({ node = "" }) => blind.includes(node)).map(({ name }) => name)
+  if (blind.length < replicasMin || stop.length === 0) return []
+  const what = `whether a group has all its replicas on ${fewOf(blind.toSorted())}`
+  return [{ what, needs: "an agent there whose host lists its replicas", blocks: { stop: stop.toSorted() } }]
+}
+
+const unreadGroup = ({ group, holders }: ReportedGroup): Unchecked => ({
+  what: `group ${group}, which no agent can read`,
+  needs: "a replica that responds, beside an agent of this release",
+  isOfFailOver: true,
+  blocks: { stop: holders.map(({ name }) => name).toSorted() }
+})

@@ -1,0 +1,62 @@
+import { monotonicMillis } from "@coterie/membership"
+import { Effect, Semaphore } from "effect"
+
+import type { Version } from "../model/nodeCalls.ts"
+import type { NodeCalls } from "../node/serveNode.ts"
+/** Fetches the nodes' reports for any agent, without a coordinator. A node does not resend an unchanged report. */
+import { type GroupReport, groupReportsOf } from "./core/ClusterState.ts"
+
+/** What a node has of each group. */
+export interface LastReport {
+  readonly groupReports: ReadonlyMap<string, GroupReport>
+  /** Whether the node responded to the last request. */
+  readonly responds: boolean
+  /** Its host fails, so it may have replicas that it has never listed. */
+  readonly isFailing?: boolean | undefined
+}
+
+export interface ReportWanted {
+  readonly maxAgeMillis: number
+  /** The node first reads this group again. */
+  readonly refresh?: string | undefined
+}
+
+export type LastReports = ReturnType<typeof makeLastReports>
+
+interface Entry {
+  readonly lock: Semaphore.Semaphore
+  atMillis: number
+  version: Version | undefined
+  last: LastReport
+}
+
+/** Returns a function that gives a node's report. `wanted` sees the last one, and says how old that may be. */
+export const makeLastReports = (nodes: NodeCalls) => {
+  const entries = new Map<string, Entry>()
+  return (node: string, wanted: (last: LastReport) => ReportWanted): Effect.Effect<LastReport> => {
+    const entry: Entry = entries.get(node) ?? {
+      lock: Semaphore.makeUnsafe(1),
+      atMillis: -Infinity,
+      version: undefined,
+      last: { groupReports: new Map(), responds: false }
+    }
+    entries.set(node, entry)
+    const get = Effect.gen(function* () {
+      const { maxAgeMillis, refresh } = wanted(entry.last)
+      if ((yield* monotonicMillis) - entry.atMillis < maxAgeMillis) return entry.last
+      const reply = yield* nodes.report(node, { known: entry.version, refresh }).pipe(
+        Effect.timeout("1 second"),
+        Effect.orElseSucceed(() => undefined)
+      )
+      const groupReports =
+        reply?.report === undefined ? entry.last.groupReports : groupReportsOf(node, reply.report)
+      const isFailing =
+        reply?.report === undefined ? entry.last.isFailing : reply.report.problem !== undefined
+      entry.atMillis = yield* monotonicMillis
+      entry.version = reply?.version ?? entry.version
+      entry.last = { groupReports, responds: reply !== undefined, isFailing }
+      return entry.last
+    })
+    return entry.lock.withPermit(get)
+  }
+}

@@ -1,0 +1,131 @@
+import { EngineReading } from "@coterie/election"
+/** Lets this agent answer for every group. A group is inspected by one agent that holds a replica, and any agent may ask for that. */
+import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
+import { Array as Arr, Effect, Schema } from "effect"
+
+import { versionLabel } from "../../../runtime/cluster/memberLabels.ts"
+import { driverIdOf } from "../../../runtime/engines/core/leadership.ts"
+import { EngineHealth, type ReadingScope } from "../../../runtime/engines/EngineHealth.ts"
+import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
+import { inspectWithin, readerOf } from "../../../runtime/engines/shareReadings.ts"
+import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
+import { Status } from "../../../runtime/status/Status.ts"
+import {
+  blindNodes,
+  groupsIn,
+  joinReadings,
+  type ReportedGroup,
+  reportedGroups,
+  withGroupNamed
+} from "./core/platformReading.ts"
+import type { LastReports } from "./lastReports.ts"
+
+const inspectCall = PeerCall.make({
+  name: "replicas.inspect",
+  request: Schema.Struct({ groups: Schema.Array(Schema.String), readsData: Schema.Boolean }),
+  reply: EngineReading,
+  error: Schema.String,
+  timeout: "5 seconds",
+  isSlow: true,
+  replyBytesMax: 8_388_608
+})
+
+/** So many names fit in one request. */
+const groupsPerCall = 400
+
+/** If a group's first reader fails, the next one is asked. */
+const readersMax = 2
+
+/** Serves the other agents until the scope closes. An engine without `inspect` keeps the reading that is made of the observed groups. */
+export const readPlatform = Effect.fnUntraced(function* (engine: OpenEngine, reportOf: LastReports) {
+  if (engine.session().inspect === undefined) return
+  const [{ members, self }, calls] = [yield* Membership, yield* PeerCalls]
+  const { retiredMembers } = yield* Status
+  const inspect = (groups: ReadonlyArray<string>, readsData: boolean) =>
+    Effect.map(inspectWithin(engine.session, { readsData, groups }), (reading) =>
+      withGroupNamed(reading, groups)
+    )
+  const here = ({ groups, readsData }: { groups: ReadonlyArray<string>; readsData: boolean }) =>
+    Effect.mapError(inspect(groups, readsData), ({ detail }) => detail)
+  yield* inspectCall.serve(calls, here)
+
+  const ask: Ask = (reader, request) =>
+    reader === self ? here(request) : inspectCall.call(calls, reader, request)
+  const readAll = Effect.fnUntraced(function* (scope: ReadingScope) {
+    const all = yield* members
+    const isThorough = scope.isThorough === true
+    const { answers } = yield* gather(livingAgents(all), (node) =>
+      reportOf(node, () => ({ maxAgeMillis: isThorough ? 0 : 1000 }))
+    )
+    const nodes = new Set(all.map(({ id }) => id))
+    const reports = new Map(answers.map(({ agent, value }) => [agent, value]))
+    let unread = groupsIn(reportedGroups(reports), scope, nodes)
+    const parts: Array<EngineReading> = []
+    for (let turn = 0; turn < readersMax && unread.length > 0; turn++) {
+      parts.push(...(yield* askReaders(unread, turn, isThorough, ask)))
+      const read = new Set(parts.flatMap(({ groups }) => groups.map(driverIdOf)))
+      unread = unread.filter(({ group }) => !read.has(group))
+    }
+    const responding = answers.filter(({ value }) => value.responds).map(({ agent }) => agent)
+    const retired = yield* retiredMembers
+    const agents = all.filter(
+      ({ id, metadata }) => metadata[versionLabel] !== undefined && !retired.includes(id)
+    )
+    const blind = blindNodes(
+      agents.map(({ id }) => id),
+      reports
+    )
+    return joinReadings(parts, unread, {
+      nodes,
+      blind,
+      empty: [...new Set([...responding, ...blind])].filter((id) => scope.nodes?.includes(id) === true)
+    })
+  })
+  yield* (yield* EngineHealth).setReader(engine.name, {
+    ...readerOf(engine.session),
+    readAll,
+    // A finding must have the same key here as in `readAll`, or other agents could not use its age.
+    readRecent: (maxAge) =>
+      Effect.map(inspectWithin(engine.session, { maxAge }), (reading) =>
+        withGroupNamed(reading, reading.groups.map(driverIdOf))
+      )
+  })
+})
+
+type Ask = (
+  reader: string,
+  request: { groups: ReadonlyArray<string>; readsData: boolean }
+) => Effect.Effect<EngineReading, unknown>
+
+const askReaders = Effect.fnUntraced(function* (
+  groups: ReadonlyArray<ReportedGroup>,
+  turn: number,
+  readsData: boolean,
+  ask: Ask
+) {
+  const byReader = Map.groupBy(groups, ({ readers }) => readers[turn])
+  const requests = [...byReader].flatMap(([reader, own]) =>
+    reader === undefined
+      ? []
+      : Arr.chunksOf(
+          own.map(({ group }) => group),
+          groupsPerCall
+        ).map((names) => ({ reader, names }))
+  )
+  const parts = yield* Effect.forEach(
+    requests.toSorted((one, other) => (one.reader < other.reader ? -1 : 1)),
+    ({ names, reader }) =>
+      Effect.match(ask(reader, { groups: names, readsData }), {
+        onSuccess: (reading) => [onlyOf(reading, names)],
+        onFailure: () => []
+      }),
+    { concurrency: 16 }
+  )
+  return parts.flat()
+})
+
+/** A custom driver may ignore `InspectOptions.groups`. */
+const onlyOf = (reading: EngineReading, names: ReadonlyArray<string>): EngineReading => ({
+  ...reading,
+  groups: reading.groups.filter((group) => names.includes(driverIdOf(group)))
+})

@@ -1,0 +1,35 @@
+import { assert, it } from "vitest"
+
+import { selectTasks } from "../../../../../src/features/replicas/scheduler/core/selectTasks.ts"
+
+const policy = { mode: "act", isPaused: false, movesPerNode: 2, backpressureCpu: 0.8 }
+
+/** Each group has five voters, of which `working` respond, and a planned move to n9. Returns the groups whose move begins. */
+const begins = (groups: Record<string, { working: number; cause: string }>, cpu = 0) => {
+  const entries = Object.entries(groups)
+  const pictures = entries.map(([group, { working }]) => {
+    const voters = [0, 1, 2, 3, 4].map((index) => ({ isUp: index < working }))
+    return [group, { group, wanted: 5, voters, replicas: [{}], moves: [], isSettled: working === 5 }]
+  })
+  const cluster = {
+    groups: new Map(pictures),
+    nodes: new Map([["n1", { id: "n1", cpu }]]),
+    beginning: new Map()
+  }
+  const moves = new Map(entries.map(([group, { cause }]) => [group, { group, to: "n9", cause }]))
+  return selectTasks(cluster, { moves, drops: new Map() }, policy, { busy: new Set(), now: 0 })
+    .filter(({ planned }) => planned !== undefined)
+    .map(({ group }) => group)
+}
+
+const balance = { working: 5, cause: "balance" }
+const draining = { working: 5, cause: "draining" }
+
+it("gives a node's few slots to the weakest groups first, and to balancing last", () => {
+  const repairs = { weak: { working: 4, cause: "dead" }, weakest: { working: 3, cause: "dead" } }
+  assert.deepStrictEqual(begins({ balance, draining, ...repairs }), ["weakest", "weak"])
+  assert.deepStrictEqual(begins({ balance, draining }), ["draining", "balance"])
+})
+
+it("holds only balancing back while a host is busy", () =>
+  assert.deepStrictEqual(begins({ balance, draining }, 0.9), ["draining"]))
