@@ -51,6 +51,11 @@ export const rqliteSuite: Suite = {
     "wal-deleted": atOther(({ health }) => (health.database.lacksWal = true)),
     "snapshots-unfinished": atOther(({ health }) => (health.snapshotsUnfinished = 2)),
     "statement-failed-on-one-node": atOther(({ counters }) => (counters.statementErrors = 1)),
+    "leaves-at-shutdown-without-join": healthy(({ change, members, other }) => {
+      const flags = { "raft-cluster-remove-shutdown": "on" }
+      change(members, ({ counters }) => (counters.flags = { ...flags, join: "set" }))
+      change(other, ({ counters }) => (counters.flags = flags))
+    }),
     "other-id": atOther((state) => (state.id = "new")),
     "new-raft-address": atOther((state) =>
       Object.assign(state, { peerAddress: "127.0.1.9:7091", leader: null })

@@ -1,4 +1,4 @@
-/** Nodes that should be alike, and are not. */
+/** Flags that differ between the nodes, or that make a restart unsafe. */
 import { type Detection, rule } from "../../../diagnosis/core/rule.ts"
 import { notFollowing } from "../../../raft/core/rules/cases.ts"
 import { describeDifference, namesOf } from "../../../raft/core/wording.ts"
@@ -49,5 +49,30 @@ export const settingsDiffer = rule({
     seen: "Coterie compares each node's `/status`, and its command line in `/debug/vars`. It cannot compare the users in the files of `-auth`.",
     remedy:
       "Start all nodes with the same flags and files. A restart also undoes a client's `PRAGMA foreign_keys`."
+  }
+})
+
+const leavesForGood = (flags: Readonly<Record<string, string>> = {}): boolean =>
+  flags["raft-cluster-remove-shutdown"] === "on" && !("join" in flags || "disco-mode" in flags)
+
+export const cannotRejoin = rule({
+  code: "rqlite.cannotRejoin",
+  level: "note",
+  atStop: "unsafe",
+  isWaivable: true,
+  // Raft refuses to remove the only member.
+  detect: ({ members, running }: RqliteView) =>
+    running
+      .filter(({ last }) => members.length > 1 && leavesForGood(last.counters?.flags))
+      .map(({ name }) => ({ members: [name], name })),
+  summary: ({ name }) =>
+    `${name} runs with -raft-cluster-remove-shutdown and without -join, so it would leave the cluster at its next stop and not rejoin`,
+  remedy: "before you stop it, add -join with the other nodes' Raft addresses to its start command",
+  page: {
+    meaning:
+      "The node removes itself from the cluster when it stops, and has no address at which to join again. `ok-to-stop` and `restart` refuse to stop it.",
+    seen: "Its command line in `/debug/vars` has `-raft-cluster-remove-shutdown`, but neither `-join` nor `-disco-mode`.",
+    remedy:
+      "Add `-join` to its start command, and restart it with `--ignore rqlite.cannotRejoin`. Dropping the other flag is not enough, because the running process still has it."
   }
 })
