@@ -38,11 +38,18 @@ export class TargetUnfit extends HttpApiError.Problem<TargetUnfit>()(
 ) {}
 
 /** There is no leader, or the leader does not answer. */
-export class LeaderUnavailable extends HttpApiError.Problem<LeaderUnavailable>()("LeaderUnavailable", {
-  type: "urn:coterie:leader-unavailable",
-  status: 503,
-  title: "No leader answers"
-}) {}
+export class LeaderUnavailable extends HttpApiError.Problem<LeaderUnavailable>()(
+  "LeaderUnavailable",
+  {
+    type: "urn:coterie:leader-unavailable",
+    status: 503,
+    title: "No leader answers"
+  },
+  {
+    /** Set if the leader could not store a change in time: whether that change may still take effect. */
+    mayTakeEffect: Schema.optional(Schema.Boolean)
+  }
+) {}
 
 /** Invalid assumption: which part of it is wrong, from which letter on (the first is 0), and what would be right. */
 export class AssumptionUnreadable extends HttpApiError.Problem<AssumptionUnreadable>()(

@@ -50,14 +50,19 @@ const fileName = (id: string): string =>
 const attempt = (failure: string, run: () => Promise<unknown>) =>
   Effect.tryPromise({
     try: run,
-    catch: (cause) => {
-      const code = cause instanceof Error && "code" in cause ? String(cause.code) : String(cause)
-      return stateFolderFailed(`${failure}: ${reasons[code] ?? code}`)
-    }
+    catch: (cause) => stateFolderFailed(`${failure}: ${describeFileError(cause)}`)
   })
+
+/** The reason of a failed file operation, without its path. */
+export const describeFileError = (cause: unknown): string => {
+  const code = cause instanceof Error && "code" in cause ? String(cause.code) : String(cause)
+  return reasons[code] ?? code
+}
 
 const reasons: Readonly<Record<string, string>> = {
   EACCES: "permission denied",
+  EDQUOT: "the disk quota is exceeded",
+  EIO: "the disk reports an I/O error",
   EEXIST: "the path exists and is not a directory",
   ENOTDIR: "a part of the path is not a directory",
   EROFS: "the file system is read-only",

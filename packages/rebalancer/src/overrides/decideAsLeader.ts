@@ -1,7 +1,7 @@
 /** The leader's side of operators' overrides: only the leader reads and changes the note that stores them, and ends a pause that has expired. */
 import { type Election, LeaderNote, type OpenNote } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
-import { Clock, Effect, Schema, Stream } from "effect"
+import { Clock, Effect, Fiber, Schema, Stream } from "effect"
 
 import { decide } from "./core/decided.ts"
 import {
@@ -86,9 +86,10 @@ export const decideAsLeader = Effect.fnUntraced(function* (
   })
   yield* Effect.forkScoped(Effect.forever(Effect.ignore(election.whileLeader(lead))))
 
+  const inTime = makeDeadline()
   const change = Effect.fnUntraced(
     function* (next: (text: string) => Effect.Effect<string, DecisionRefused | DecisionsUnavailable>) {
-      if (note !== undefined && (yield* election.isLeader)) return yield* note.change(next)
+      if (note !== undefined && (yield* election.isLeader)) return yield* inTime(note.change(next))
       const detail = `${election.self} does not lead, or does not know yet what is decided`
       return yield* new DecisionsUnavailable({ detail })
     },
@@ -117,6 +118,25 @@ export const decideAsLeader = Effect.fnUntraced(function* (
     )
   return { decideHere, changeIntent }
 })
+
+/** Shorter than another node waits for the leader's response. */
+const storeTimeout = "2500 millis"
+
+/** A late write cannot be taken back, and goes on. Until it ends, further requests fail at once, so that they don't pile up and take effect much later. */
+const makeDeadline = () => {
+  let late: Fiber.Fiber<unknown, unknown> | undefined
+  const detail = "the leader has not been able to store the latest change, which may still take effect"
+  return Effect.fnUntraced(function* <A, E>(change: Effect.Effect<A, E>) {
+    if (late === undefined || late.pollUnsafe() !== undefined) {
+      // It ends with the leadership at the latest.
+      const fiber = yield* Effect.forkDetach(change, { startImmediately: true })
+      const result = yield* Effect.timeoutOption(Fiber.join(fiber), storeTimeout)
+      if (result._tag === "Some") return result.value
+      late = fiber
+    }
+    return yield* new DecisionsUnavailable({ detail })
+  })
+}
 
 /** A note that cannot be read is left as it is, and fails each request. */
 const raiseVersion = (note: OpenNote, version: number) =>

@@ -1,7 +1,7 @@
 /** Builds `Overrides` from the replicated document and the members' labels. */
 import { Election } from "@coterie/election"
 import { type Member, Membership } from "@coterie/membership"
-import { type Decided, Decisions, LeaderDecisions } from "@coterie/rebalancer"
+import { type Decided, Decisions, DecisionsUnavailable, LeaderDecisions } from "@coterie/rebalancer"
 import { nothingDecided } from "@coterie/rebalancer/core/decided"
 import { Context, Duration, Effect, Layer, Option, Result, Schedule, Stream } from "effect"
 
@@ -12,6 +12,7 @@ import { isDraining } from "../../runtime/cluster/memberLabels.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
+import type { StateDisks } from "../../runtime/election/stateDisks.ts"
 import type { Overrides } from "./Overrides.ts"
 
 /** An undrain has to reach its node, and the node's new label has to come back. With gossip, each way can take several heartbeats. */
@@ -66,7 +67,7 @@ const drainingIn = ({ drained }: Decided, members: ReadonlyArray<Member>): Reado
 
 const openDecisions = Effect.gen(function* () {
   const config = yield* CurrentConfig
-  const { election, note } = yield* AgentElection
+  const { election, note, stateDisks } = yield* AgentElection
   if (election === undefined || note === undefined)
     return Result.fail(
       "this needs election.strategy: voters or store, which can store drains, pins and pauses"
@@ -78,8 +79,23 @@ const openDecisions = Effect.gen(function* () {
   const { agents } = yield* PeerNetwork
   const decisions = LeaderDecisions.layerFrom(() => termFloor(agents.current()))
   const built = yield* Layer.build(Layer.provide(decisions, [note, Layer.succeed(Election, election)]))
-  return Result.succeed(Context.get(built, Decisions))
+  const service = Context.get(built, Decisions)
+  return Result.succeed(stateDisks === undefined ? service : withCauses(service, stateDisks))
 }).pipe(Effect.map((opened): Result.Result<Decisions["Service"], string> => opened))
+
+/** A decision that fails names the voters that cannot write. */
+const withCauses = (decisions: Decisions["Service"], disks: StateDisks): Decisions["Service"] => {
+  const explain = ({ message }: DecisionsUnavailable) =>
+    Effect.flatMap(disks.withCause(message), (detail) => new DecisionsUnavailable({ detail }))
+  const decideAll = decisions.decideAll?.bind(decisions)
+  return {
+    ...decisions,
+    decide: (decision) => Effect.catchTag(decisions.decide(decision), "DecisionsUnavailable", explain),
+    ...(decideAll && {
+      decideAll: (batch) => Effect.catchTag(decideAll(batch), "DecisionsUnavailable", explain)
+    })
+  }
+}
 
 const isAlone = ({ membership, node }: RuntimeConfig): boolean =>
   membership.mode !== "swim" && membership.peers.every(({ id }) => id === node.id)

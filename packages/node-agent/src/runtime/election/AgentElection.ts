@@ -4,6 +4,7 @@ import { Context, type Effect, type Layer, type Scope } from "effect"
 import type { AgentFailed } from "../../AgentFailed.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import type { ClusterServices } from "../cluster/startCluster.ts"
+import type { StateDisks } from "./stateDisks.ts"
 
 /** A value of `election.strategy`. */
 export interface ElectionStrategy<Config = RuntimeConfig> {
@@ -33,6 +34,8 @@ export class AgentElection extends Context.Service<
           areOpenIn(term: number): boolean
         }
       | undefined
+    /** Defined if the agents keep their votes and registers on their own disks. */
+    readonly stateDisks?: StateDisks | undefined
     /** Runs the task whenever this agent leads, until the scope closes. Without an election, every agent runs it. */
     whileLeading(task: Effect.Effect<void>): Effect.Effect<void, never, Scope.Scope>
   }

@@ -10,6 +10,7 @@ import { EventLog } from "../events/EventLog.ts"
 import { AgentElection, type ElectionStrategy } from "./AgentElection.ts"
 import { timeLeaderless } from "./missingLeader.ts"
 import { trackNotes } from "./namedNotes.ts"
+import { watchStateDisks } from "./stateDisks.ts"
 import { builtInStrategies } from "./strategies.ts"
 
 /** `strategies` are those of the features. */
@@ -53,6 +54,10 @@ const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strate
     namedNotes:
       namedNote &&
       trackNotes((name) => namedNote(config, name).pipe(Layer.provide(Layer.succeedContext(built)))),
+    stateDisks:
+      config.election.strategy === "leased" && (agents.canChange || votes())
+        ? yield* watchStateDisks(config)
+        : undefined,
     whileLeading: (task) =>
       campaign(task).pipe(Effect.provideService(Election, election), Effect.forkScoped, Effect.asVoid)
   }

@@ -111,7 +111,9 @@ const withAdvice = ({ detail }: NoLeader, call: object) =>
   new LeaderUnavailable({ detail: call === statusCall ? detail : `${detail}; ${advice}` })
 
 const isNoLeader = Schema.is(NoLeader)
-const isTransient = Schema.is(LeaderUnavailable)
+/** A change that could not be stored is not repeated, because the second error would hide that the first attempt may still take effect. */
+const isTransient = (error: unknown): boolean =>
+  Schema.is(LeaderUnavailable)(error) && error.mayTakeEffect === undefined
 
 const askBriefly = <Request, Reply, Failure>(
   call: PeerCall<Request, Reply, Failure | LeaderUnavailable>,

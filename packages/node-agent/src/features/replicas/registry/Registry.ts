@@ -1,10 +1,11 @@
 import { LeaderNote } from "@coterie/election"
 /** Stores the agents' list of groups on a majority of the voters, in the same way as the leader's note. A note is small, so the list is split over several notes. */
-import { Context, Effect, Fiber, Layer, Schema, Semaphore } from "effect"
+import { Context, Effect, Layer, Schema } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
 import { LeaderUnavailable } from "../../../api/problems.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
+import { makeChangeQueue } from "../../../runtime/election/changeQueue.ts"
 import { GroupChangeRefused } from "../model/errors.ts"
 import { RegistryEntry } from "../model/RegistryEntry.ts"
 
@@ -53,14 +54,13 @@ export interface Registry {
 
 /** Waits for a majority of the voters. Fails with a sentence if a page cannot be decoded, since writing it would lose groups. */
 export const openRegistry = Effect.fnUntraced(function* (notes: RegistryNotes) {
-  const scope = yield* Effect.scope
   const entries = new Map<string, RegistryEntry>()
   const openPage = Effect.fnUntraced(function* ({ open }: RegistryNotes[number]) {
     const note = yield* open
     const text = yield* note.change(Effect.succeed)
     const held = new Map(text === "" ? [] : (yield* Schema.decodeEffect(Page)(text)).listings)
     for (const [name, entry] of held) entries.set(name, entry)
-    return { note, held, turn: yield* Semaphore.make(1) }
+    return { note, held, enqueue: yield* makeChangeQueue }
   })
   const pages = yield* Effect.forEach(notes, openPage, { concurrency: "unbounded" }).pipe(
     Effect.mapError(({ message }) => message)
@@ -82,7 +82,7 @@ export const openRegistry = Effect.fnUntraced(function* (notes: RegistryNotes) {
       )
       for (const all of [page.held, entries]) put(all, name, after)
     })
-    return Effect.flatMap(Effect.forkIn(page.turn.withPermit(work), scope), Fiber.join)
+    return page.enqueue(work)
   }
   return { entries, change } satisfies Registry
 })

@@ -40,6 +40,30 @@ export const twoLeaders = rule({
   }
 })
 
+/** Why an agent cannot write to its state directory, and for how many ms its writes have failed. */
+export interface WriteFailure {
+  readonly agent: string
+  readonly directory: string
+  readonly error: string
+  readonly forMillis: number
+}
+
+export const cannotWrite = rule({
+  code: "agent.cannotWrite",
+  level: "problem",
+  detect: (failures: ReadonlyArray<WriteFailure>) =>
+    failures.map((failure) => Object.assign(about(failure.agent), failure)),
+  summary: ({ agent, error }) => `agent ${agent} cannot write to its state directory: ${error}`,
+  remedy: ({ agent, directory }) => `free space or repair the disk of ${directory} on ${agent}`,
+  page: {
+    meaning:
+      "The agent can store neither a vote nor a change. Unless a majority of the voters can write, drains, pins and changes of groups fail, and no new leader is elected.",
+    seen: "A test write of 32 KiB fails, or takes more than 5 s. `status` asks each voter for one, and each agent tests its own disk every 30 s.",
+    remedy:
+      'Free space or repair the disk; the agent needs no restart. A change that failed with "may still take effect" is then usually stored.'
+  }
+})
+
 export const notListed = rule({
   code: "agent.notListed",
   level: "problem",
@@ -131,6 +155,7 @@ export const runtimeRules: ReadonlyArray<RuleInfo> = [
   noLeaderRule,
   twoLeaders,
   agentDown,
+  cannotWrite,
   notListed,
   stalled,
   reloadFailed,
