@@ -10,7 +10,7 @@ const byTask: CommandsByTask = {
   "Without an agent": ["check", "explain", "ok-to-stop", "restart", "leader", "lead", "jobs", "dev"],
   "Set up agents": ["init", "join", "agent", "config", "reload", "keyring", "token"],
   "Inspect the cluster": ["status", "engine", "members", "events", "history", "why", "sql"],
-  "Run replicated groups": ["group", "replicas"],
+  "Run replicated groups": ["group", "replicas", "accept-disk"],
   "Place leaders": ["groups", "decisions", "rtt", "locality"],
   "Balance slots and shards": ["rebalance", "shards", "shard"],
   "Hold things in place": ["pin", "unpin", "pause", "resume"],

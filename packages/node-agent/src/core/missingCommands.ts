@@ -14,6 +14,7 @@ export const featureOfCommand: ReadonlyMap<string, string> = new Map(
     locality: ["decisions", "locality", "rtt", "why group"],
     members: ["members"],
     okToStop: ["ok-to-stop"],
+    processHost: ["accept-disk"],
     rebalancer: ["rebalance"],
     replicas: ["replicas", "group", "why replicas"],
     restart: ["restart"],

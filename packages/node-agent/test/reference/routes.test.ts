@@ -3,6 +3,7 @@ import { expect, it } from "@effect/vitest"
 import { OpenApi } from "effect/http-api"
 
 import { neededRole } from "../../src/api/guard/core/access.ts"
+import { DisksApi } from "../../src/features/processHost/api.ts"
 import { GroupBackupApi, GroupListApi, ReplicasApi } from "../../src/features/replicas/api/routes.ts"
 import { AgentApi } from "../../src/index.ts"
 import { plain, referencePage, table, withGeneratedPart } from "./generatedPart.ts"
@@ -15,7 +16,9 @@ interface BodySchema {
   readonly anyOf?: ReadonlyArray<BodySchema>
 }
 
-const { components, paths, tags } = OpenApi.fromApi(AgentApi.add(ReplicasApi, GroupListApi, GroupBackupApi))
+const { components, paths, tags } = OpenApi.fromApi(
+  AgentApi.add(ReplicasApi, GroupListApi, GroupBackupApi, DisksApi)
+)
 
 const fieldsOf = ({ $ref, anyOf = [], properties = {} }: BodySchema = {}): Array<string> =>
   $ref === undefined

@@ -11,7 +11,7 @@ export interface ReplicaSpec {
   /** The group's id. A group that is created again or recovered has a new one. */
   readonly id: string
   readonly profile: string
-  /** It replaces a broken replica, so Coterie does not rebuild it if it breaks too. */
+  /** It replaces a broken replica, so Coterie does not rebuild it if it breaks too. A host may drop this once the replica has proved itself. */
   readonly isRebuilt?: boolean | undefined
 }
 
@@ -27,6 +27,14 @@ export type FoundingSource =
 export interface GroupFounder {
   /** The profiles that this node can run. */
   profiles(): Promise<ReadonlyArray<string>>
+  /** The version of each profile's program. It joins only groups whose oldest replica is in the range `joins`, which excludes `before`. */
+  programs?(): Promise<
+    ReadonlyArray<{
+      readonly profile: string
+      readonly version: string
+      readonly joins: { readonly from?: string | undefined; readonly before?: string | undefined }
+    }>
+  >
   /**
    * Starts a prepared replica as the only voter of a new cluster, and resolves once it serves all data of the source, with warnings for the
    * operator. Until then `list` shows it as not running, also after a crash. It is called once for a replica, and may take minutes.
@@ -56,6 +64,17 @@ export class ReplicaHost extends Context.Service<
           readonly problem?: string | undefined
           /** It runs with an earlier version of its profile. */
           readonly isOutdated?: boolean | undefined
+          /** The version of the program that last ran it, such as 3.5.21. */
+          readonly version?: string | undefined
+          /** Why the version of its profile's program rules a restart out. */
+          readonly versionProblem?: string | undefined
+          /**
+           * With it, Coterie restarts a voter that hangs. `id` changes with each start. A process that is busy with its data, or has not
+           * responded yet, gets `replicas.giveUpAfter` instead of `replicas.replaceAfter`, unless it is suspended.
+           */
+          readonly process?:
+            | { readonly id: string; readonly isBusy: boolean; readonly isSuspended: boolean }
+            | undefined
           readonly spec?: ReplicaSpec | undefined
           readonly load?: Readonly<Record<string, number>> | undefined
           /** The bytes that it takes on the disk. Without it, Coterie checks only how full a target's disk is now. */

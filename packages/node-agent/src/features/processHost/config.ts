@@ -12,6 +12,7 @@ import {
   optional,
   required,
   section,
+  Switch,
   withDefault
 } from "../../config/configValues.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
@@ -70,6 +71,10 @@ const Profile = section({
   restoreProgram: optional(
     Program,
     "The program that restores a backup, if the engine has one. Default: its usual name, beside `program` or on PATH."
+  ),
+  skipVersionCheck: optional(
+    Switch,
+    "Starts `program` even if its version does not fit a replica or its group. Default: `false`."
   )
 })
 export type Profile = typeof Profile.Type
@@ -79,7 +84,7 @@ export const hostSections = {
     host: optional(host, "Runs replicas as processes on this node."),
     profiles: optional(
       Schema.Record(Schema.String, Profile),
-      "How replicas are run, by the name of the profile: `program`, `flags` and `restoreProgram`. Default: one profile, `default`, without flags."
+      "How replicas are run, by the name of the profile: `program`, `flags`, `restoreProgram` and `skipVersionCheck`. Default: one profile, `default`, without flags."
     )
   }
 }

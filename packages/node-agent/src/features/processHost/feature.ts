@@ -4,6 +4,7 @@ import type { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
 import { defineFeature, type Runtime } from "../../Feature.ts"
+import { acceptDiskCommand } from "./commands.ts"
 import { hostProblems, hostSections } from "./config.ts"
 
 /** Runs replicas as processes, and adds the keys `replicas.host` and `replicas.profiles`. Provides `ReplicaHost`, so list it before `replicas`. */
@@ -11,6 +12,7 @@ export const processHost = defineFeature({
   name: "processHost",
   config: hostSections,
   reloadable: ["replicas.profiles"],
+  commands: [acceptDiskCommand],
   check: hostProblems,
   rules: async () => (await import("./core/rules.ts")).hostRules,
   layer: async (config): Promise<Layer.Layer<ReplicaHost, AgentFailed, Runtime>> =>

@@ -3,8 +3,8 @@ import { formatHostPort } from "@coterie/membership/hostPort"
 import type { ReplicaSpec } from "@coterie/rebalancer"
 import { Effect, FiberMap, Semaphore } from "effect"
 
+import type { HostDirectory } from "./directory/hostDirectory.ts"
 import { findPorts } from "./findPorts.ts"
-import type { HostDirectory } from "./hostDirectory.ts"
 import { sizeOf } from "./measure.ts"
 import { isAlive } from "./processes.ts"
 import { setAside } from "./removedReplicas.ts"
@@ -23,21 +23,17 @@ export type HostedReplicas = Effect.Success<ReturnType<typeof hostedReplicas>>
 /** Supervises them until the scope closes, and then leaves them running. `address` is the host that new replicas advertise. */
 export const hostedReplicas = Effect.fnUntraced(function* (
   parts: HostParts,
-  directory: HostDirectory,
   address: Effect.Effect<string, string>
 ) {
-  const all = new Map<string, Hosted>()
-  const watches = yield* FiberMap.make<string>()
+  const { add, all, drop, replace } = yield* supervisedSet(parts)
   const turn = yield* Semaphore.make(1)
-  const add = Effect.fnUntraced(function* (record: ReplicaRecord) {
-    const one = yield* supervise(parts, replicaHome(parts, record))
-    const sizeBytes = yield* Effect.cachedWithTTL(sizeOf(one.home.pathOf("data")), "2 seconds")
-    all.set(keyOf(record), { ...one, sizeBytes })
-    yield* FiberMap.run(watches, keyOf(record), one.watch)
-  })
-  yield* Effect.forEach(directory.records, add, { discard: true })
+  let opened: HostDirectory | undefined
+  const openDirectory = Effect.flatMap(parts.disk.requireOpen, () =>
+    opened === undefined ? Effect.fail(`${parts.keys.directory} is not open`) : Effect.succeed(opened)
+  )
 
   const prepare = Effect.fnUntraced(function* (wanted: Named & { readonly spec: ReplicaSpec | undefined }) {
+    const directory = yield* openDirectory
     const known = all.get(keyOf(wanted))?.home.record()
     if (known !== undefined && known.spec?.id === wanted.spec?.id) return known
     const problem =
@@ -59,18 +55,55 @@ export const hostedReplicas = Effect.fnUntraced(function* (
     const { home } = one
     const remove = Effect.gen(function* () {
       if (all.get(keyOf(replica)) !== one) return
+      const directory = yield* openDirectory
       const { hasHeldData, isFounding, process } = home.record()
       if (yield* isAlive(process)) return yield* Effect.fail(`${replica.name} is running; stop it first`)
       const hasData = !isFounding && (hasHeldData || (yield* Effect.orElseSucceed(home.hasData, () => true)))
       yield* setAside(parts.keys, home.directory, hasData ? (isReplaced ? "replaced" : "removed") : "empty")
-      all.delete(keyOf(replica))
-      yield* FiberMap.remove(watches, keyOf(replica))
+      yield* drop(keyOf(replica))
       // The disk may be full. Then the ports only come up for reuse sooner.
       yield* Effect.ignore(turn.withPermit(directory.noteUse(portOf(home.record()))))
     })
     yield* one.exclusively(remove)
   })
-  return { all: () => [...all.values()], find: (replica: Named) => all.get(keyOf(replica)), prepare, destroy }
+  return {
+    all: () => [...all.values()],
+    find: (replica: Named) => all.get(keyOf(replica)),
+    unreadable: () => [...(opened?.unreadable.values() ?? [])],
+    /** Takes the replicas of a directory that has appeared, or those that are remembered of a missing one. */
+    load: (records: ReadonlyArray<ReplicaRecord>, directory?: HostDirectory) =>
+      Effect.map(replace(records), () => void (opened = directory)),
+    prepare,
+    destroy
+  }
+})
+
+const supervisedSet = Effect.fnUntraced(function* (parts: HostParts) {
+  const all = new Map<string, Hosted>()
+  const watches = yield* FiberMap.make<string>()
+  const add = Effect.fnUntraced(function* (record: ReplicaRecord) {
+    const one = yield* supervise(parts, replicaHome(parts, record))
+    const sizeBytes = yield* Effect.cachedWithTTL(sizeOf(one.home.pathOf("data")), "2 seconds")
+    all.set(keyOf(record), { ...one, sizeBytes })
+    yield* FiberMap.run(watches, keyOf(record), one.watch)
+  })
+  const drop = (key: string) =>
+    Effect.andThen(
+      Effect.sync(() => all.delete(key)),
+      FiberMap.remove(watches, key)
+    )
+  /** A replica that is running keeps its record, because nothing else could find its process. */
+  const replace = Effect.fnUntraced(function* (records: ReadonlyArray<ReplicaRecord>) {
+    const read = new Map(records.map((record) => [keyOf(record), record]))
+    for (const [key, { home }] of all) {
+      if (yield* isAlive(home.record().process)) continue
+      const record = read.get(key)
+      if (record === undefined) yield* drop(key)
+      else home.load(record)
+    }
+    for (const [key, record] of read) if (!all.has(key)) yield* add(record)
+  })
+  return { all, add, drop, replace }
 })
 
 const portOf = ({ url }: ReplicaRecord): number => Number(new URL(url).port)

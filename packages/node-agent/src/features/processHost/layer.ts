@@ -14,16 +14,21 @@ import { hostOf } from "../../core/hostOf.ts"
 import { Engines } from "../../runtime/engines/Engines.ts"
 import { engineAt } from "../../runtime/engines/followLogin.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
+import { openStateFolder } from "../../runtime/stateFolder.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { type HostConfig, profilesOf } from "./config.ts"
 import { hostRules } from "./core/rules.ts"
+import { dataDisk } from "./directory/dataDisk.ts"
+import { followDirectory } from "./directory/followDirectory.ts"
 import { foundGroup } from "./foundGroup.ts"
-import { openHostDirectory } from "./hostDirectory.ts"
+import { serveDisks } from "./handlers.ts"
 import { type Hosted, hostedReplicas, type HostedReplicas } from "./hostedReplicas.ts"
 import { diskOf, makeCpuMeter } from "./measure.ts"
+import { isSuspended } from "./processes.ts"
 import { makeProfiles } from "./profiles.ts"
 import { deleteExpired } from "./removedReplicas.ts"
-import type { HostParts } from "./replicaHome.ts"
+import type { HostParts, ReplicaHome } from "./replicaHome.ts"
+import { checkVersion } from "./replicaVersion.ts"
 
 export const hostLayer = (config: HostConfig) =>
   Layer.effect(
@@ -31,16 +36,18 @@ export const hostLayer = (config: HostConfig) =>
     Effect.gen(function* () {
       const { kind, ...parts } = yield* partsOf(config)
       const owner = { cluster: config.cluster, node: config.node.id, engine: kind }
-      const directory = yield* Effect.mapError(
-        openHostDirectory(parts.keys, owner),
+      const replicas = yield* hostedReplicas(parts, advertisedHost(config, yield* Membership))
+      const { acceptDisk } = yield* Effect.mapError(
+        followDirectory(parts, replicas, owner, yield* openStateFolder(config)),
         (detail) => new AgentFailed({ key: "replicas.host.directory", detail })
       )
-      const replicas = yield* hostedReplicas(parts, directory, advertisedHost(config, yield* Membership))
-      yield* reportFindings(owner.node, [...directory.unreadable.values()])
+      yield* serveDisks(acceptDisk)
+      yield* reportFindings(owner.node, replicas)
       yield* deleteExpired(parts.keys).pipe(
         Effect.catch((detail) =>
           Effect.logWarning("the data of a removed replica is still there", { detail })
         ),
+        Effect.when(Effect.isSuccess(parts.disk.requireWritable)),
         Effect.andThen(Effect.sleep("5 seconds")),
         Effect.forever,
         Effect.forkScoped
@@ -67,7 +74,8 @@ const partsOf = Effect.fnUntraced(function* (config: HostConfig) {
     kind: only.engine.kind,
     keys: { ...host, directory: resolve(host.directory) },
     engine,
-    profiles: makeProfiles(() => profilesOf(current), engine.program)
+    profiles: yield* makeProfiles(() => profilesOf(current), engine),
+    disk: yield* dataDisk(resolve(host.directory))
   }
 })
 
@@ -88,8 +96,8 @@ const advertisedHost = Effect.fnUntraced(function* (
   return host ?? (yield* Effect.fail("this node does not know its own address; set replicas.host.address"))
 })
 
-const reportFindings = (node: string, unreadable: ReadonlyArray<string>) => {
-  const read = Effect.succeed({ findings: applyRules(hostRules, { node, unreadable }) })
+const reportFindings = (node: string, { unreadable }: HostedReplicas) => {
+  const read = Effect.sync(() => ({ findings: applyRules(hostRules, { node, unreadable: unreadable() }) }))
   return Status.use((status) => status.reportFindings("host", { read }))
 }
 
@@ -120,9 +128,10 @@ const replicaHost = (
     restart: (replica) => run(Effect.flatMap(known(replica), (one) => one.restart)),
     destroy: (replica, how) => run(replicas.destroy(replica, how?.isReplaced === true)),
     cpu: async () => cpu(),
-    disk: () => run(diskOf(keys.directory)),
+    disk: () => run(Effect.andThen(parts.disk.requireWritable, diskOf(keys.directory))),
     founder: {
       profiles: () => run(profiles.names),
+      programs: () => run(profiles.programs),
       found: (replica, source) =>
         run(
           Effect.gen(function* () {
@@ -146,20 +155,38 @@ const replicaHost = (
 }
 
 const listed = Effect.fnUntraced(function* (
-  { profiles }: HostParts,
+  parts: HostParts,
   { home, lastFailure, sizeBytes, state }: Hosted
 ) {
   const { isRunning, whyBroken } = yield* state
   const record = home.record()
   // A restart would not help a replica whose profile cannot be run.
-  const profile = yield* Effect.orElseSucceed(profiles.of(record), () => undefined)
+  const profile = yield* Effect.orElseSucceed(parts.profiles.of(record), () => undefined)
+  const isOutdated = isRunning && profile !== undefined && profile.version !== record.profileVersion
   return {
     ...only(record),
     spec: record.spec,
     isRunning,
     isBroken: whyBroken !== undefined,
     problem: isRunning ? undefined : (whyBroken ?? (yield* lastFailure)),
-    isOutdated: isRunning && profile !== undefined && profile.version !== record.profileVersion,
+    isOutdated,
+    version: record.engineVersion,
+    versionProblem: isOutdated
+      ? yield* Effect.match(checkVersion(parts, home, profile), {
+          onSuccess: () => undefined,
+          onFailure: String
+        })
+      : undefined,
+    process: isRunning ? yield* processOf(parts, home) : undefined,
     sizeBytes: yield* Effect.orElseSucceed(sizeBytes, () => undefined)
+  }
+})
+
+const processOf = Effect.fnUntraced(function* ({ engine }: HostParts, home: ReplicaHome) {
+  const { process } = home.record()
+  return {
+    id: String(process?.pid),
+    isSuspended: yield* isSuspended(process),
+    isBusy: yield* engine.isDefragmenting?.(home.pathOf("data")) ?? Effect.succeed(false)
   }
 })

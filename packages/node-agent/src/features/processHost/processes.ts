@@ -1,7 +1,8 @@
 /** Processes that outlive the agent, and that a later agent can tell from others with the same PID. */
 import { execFile, spawn } from "node:child_process"
 import { once } from "node:events"
-import { open, readFile } from "node:fs/promises"
+import { open, readFile, readlink, stat } from "node:fs/promises"
+import { basename } from "node:path"
 import { promisify } from "node:util"
 
 import { Effect, Schema } from "effect"
@@ -65,12 +66,40 @@ export const spawnRecorded = Effect.fnUntraced(function* (
 export const isAlive = (id: ProcessId | undefined): Effect.Effect<boolean, string> =>
   id === undefined ? Effect.succeed(false) : Effect.map(birthOf(id.pid), (birth) => birth === id.birth)
 
+/** Asks Linux about a living process. False wherever that fails. */
+const inspect = (
+  id: ProcessId | undefined,
+  test: (path: string) => Promise<boolean>
+): Effect.Effect<boolean> =>
+  isAlive(id).pipe(
+    Effect.flatMap((lives) => Effect.tryPromise(async () => lives && (await test(`/proc/${id?.pid}`)))),
+    Effect.orElseSucceed(() => false)
+  )
+
+/** Whether it runs in another directory of the same name. A script around the server may have changed to any other. */
+export const runsElsewhere = (id: ProcessId | undefined, directory: string): Effect.Effect<boolean> =>
+  inspect(id, async (path) => {
+    const [actual, expected] = [await stat(`${path}/cwd`), await stat(directory)]
+    const name = basename(await readlink(`${path}/cwd`)).replace(/ \(deleted\)$/, "")
+    return name === basename(directory) && (actual.dev !== expected.dev || actual.ino !== expected.ino)
+  })
+
+export const runsInDeletedDirectory = (id: ProcessId | undefined): Effect.Effect<boolean> =>
+  inspect(id, async (path) => (await readlink(`${path}/cwd`)).endsWith(" (deleted)"))
+
+/** As after SIGSTOP. */
+export const isSuspended = (id: ProcessId | undefined): Effect.Effect<boolean> =>
+  inspect(id, async (path) => /^State:\s+T/m.test(await readFile(`${path}/status`, "utf8")))
+
 /** Well within the default of `replicas.hostTimeout`. rqlite can hang while it shuts down. */
 const gracePeriod = "10 seconds"
 
 /** Returns once the process has ended. */
 export const endProcess = (id: ProcessId | undefined): Effect.Effect<void, string> =>
-  Effect.timeoutOrElse(signalAndWait(id, "SIGTERM"), { duration: gracePeriod, orElse: () => killProcess(id) })
+  isSuspended(id).pipe(
+    Effect.flatMap((cannotExit) => signalAndWait(id, cannotExit ? "SIGKILL" : "SIGTERM")),
+    Effect.timeoutOrElse({ duration: gracePeriod, orElse: () => killProcess(id) })
+  )
 
 export const killProcess = (id: ProcessId | undefined): Effect.Effect<void, string> =>
   signalAndWait(id, "SIGKILL")
@@ -94,12 +123,12 @@ let bootId: string | undefined
 
 const birthInProc = async (pid: number): Promise<string | undefined> => {
   bootId ??= (await readFile("/proc/sys/kernel/random/boot_id", "utf8")).trim()
-  const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch((cause: unknown) => {
+  const line = await readFile(`/proc/${pid}/stat`, "utf8").catch((cause: unknown) => {
     // With `hidepid`, the process of another user cannot be read.
     if (["EACCES", "ENOENT", "EPERM", "ESRCH"].includes(codeOf(cause))) return ""
     throw cause
   })
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ")
+  const fields = line.slice(line.lastIndexOf(")") + 2).split(" ")
   const [state, threads, startTime] = [fields[0], fields[17], fields[19]]
   // A zombie holds its files and ports until its last thread has ended.
   return startTime === undefined || (state === "Z" && threads === "1") ? undefined : `${bootId}/${startTime}`

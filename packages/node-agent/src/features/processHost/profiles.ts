@@ -6,8 +6,10 @@ import { delimiter, isAbsolute, resolve } from "node:path"
 import { Effect } from "effect"
 
 import { environment } from "../../cli/process/environment.ts"
+import type { EngineProcesses } from "../../runtime/engines/EngineHosting.ts"
 import type { Profile } from "./config.ts"
 import { flagsFor } from "./core/flags.ts"
+import { cachedVersions } from "./programVersions.ts"
 import type { ReplicaRecord } from "./replicaRecord.ts"
 
 export interface Runnable extends Profile {
@@ -15,31 +17,53 @@ export interface Runnable extends Profile {
   readonly program: string
   /** Changes with the flags, and with the program's file. */
   readonly version: string
+  /** What the program says its version is. */
+  readonly engineVersion: string | undefined
 }
 
-export type Profiles = ReturnType<typeof makeProfiles>
+export type Profiles = Effect.Success<ReturnType<typeof makeProfiles>>
 
 export const profileNameOf = ({ spec }: Pick<ReplicaRecord, "spec">): string => spec?.profile ?? "default"
 
 /** `current` returns the profiles as of the last reload. */
-export const makeProfiles = (current: () => ReadonlyMap<string, Profile>, usualProgram: string) => {
-  const runnable = Effect.fnUntraced(function* (name: string): Effect.fn.Return<Runnable, string> {
+export const makeProfiles = Effect.fnUntraced(function* (
+  current: () => ReadonlyMap<string, Profile>,
+  engine: EngineProcesses
+) {
+  const versionOf = yield* cachedVersions(engine)
+  const locate = Effect.fnUntraced(function* (name: string) {
     const profile = current().get(name)
     if (profile === undefined)
       return yield* Effect.fail(`this node has no profile ${name} in replicas.profiles`)
-    const { program = usualProgram } = profile
+    const { program = engine.program } = profile
     const found = yield* findProgram(program)
     if (found === undefined)
       return yield* Effect.fail(
         `cannot find ${program}; install it, or set replicas.profiles.${name}.program`
       )
+    return { profile, found }
+  })
+  const runnable = Effect.fnUntraced(function* (name: string): Effect.fn.Return<Runnable, string> {
+    const { found, profile } = yield* locate(name)
     const version = createHash("sha256")
       .update(JSON.stringify([found, profile.flags]))
       .digest("hex")
-    return { ...profile, program: found.path, version }
+    return { ...profile, program: found.path, version, engineVersion: yield* versionOf(found) }
   })
   return {
-    names: Effect.suspend(() => Effect.filter(current().keys(), (name) => Effect.isSuccess(runnable(name)))),
+    names: Effect.suspend(() => Effect.filter(current().keys(), (name) => Effect.isSuccess(locate(name)))),
+    /** The profiles whose programs have a known version. */
+    programs: Effect.gen(function* () {
+      const programs = []
+      for (const profile of current().keys()) {
+        const { engineVersion: version, skipVersionCheck } =
+          (yield* Effect.orElseSucceed(runnable(profile), () => undefined)) ?? {}
+        if (version === undefined || engine.versions === undefined) continue
+        const joins = skipVersionCheck === true ? {} : engine.versions.accepts(version, "join")
+        programs.push({ profile, version, joins })
+      }
+      return programs
+    }),
     /** Fails if this node cannot run the replica. */
     of: Effect.fnUntraced(function* (replica: Pick<ReplicaRecord, "group" | "spec">) {
       const { group, spec } = replica
@@ -51,7 +75,7 @@ export const makeProfiles = (current: () => ReadonlyMap<string, Profile>, usualP
       return { ...profile, flags: flagsFor(profile.flags, { group, id: spec?.id ?? "" }) }
     })
   }
-}
+})
 
 /** Looks in the directories `first`, and then on PATH. */
 export const findProgram = (name: string, first: ReadonlyArray<string> = []) =>

@@ -10,6 +10,7 @@ import { environment } from "../../cli/process/environment.ts"
 import { attempt, ifMissing } from "../../runtime/engines/attempt.ts"
 import type { EngineProcesses, PlacedReplica, Start } from "../../runtime/engines/EngineHosting.ts"
 import type { HostKeys } from "./config.ts"
+import type { DataDisk } from "./directory/dataDisk.ts"
 import { writeJson } from "./jsonFile.ts"
 import { spawnRecorded } from "./processes.ts"
 import type { Profiles, Runnable } from "./profiles.ts"
@@ -21,30 +22,25 @@ export interface HostParts {
   readonly keys: HostKeys
   readonly engine: EngineProcesses
   readonly profiles: Profiles
+  readonly disk: DataDisk
 }
 
 export type ReplicaHome = ReturnType<typeof replicaHome>
 
 export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
-  const { engine, keys } = parts
+  const { disk, engine, keys } = parts
   let record = stored
   const directory = join(keys.directory, keyOf(record))
   const pathOf = (file: keyof typeof replicaFiles) => join(directory, replicaFiles[file])
   const save = (change: Partial<ReplicaRecord>) =>
-    Effect.suspend(() => {
+    Effect.flatMap(disk.requireOpen, () => {
       const next = { ...record, ...change }
       return Effect.map(writeJson(pathOf("record"), next), () => void (record = next))
     }).pipe(Effect.uninterruptible)
+  const write = (change: () => Promise<unknown>) =>
+    Effect.asVoid(Effect.andThen(disk.requireOpen, attempt(`write to ${directory}`, change)))
   const hasData = exists(join(pathOf("data"), engine.dataMarker))
-  /** The replica as it would start with these flags, which decide the scheme of its URL. */
-  const placed = (flags: ReadonlyArray<string>): PlacedReplica => ({
-    ...record,
-    url: record.url.replace(/^https?/, engine.isSecure(flags) ? "https" : "http"),
-    flags,
-    listen: bracketed(listenAddress(keys, record.peerAddress.replace(/:\d+$/, "").replace(/^\[|]$/g, ""))),
-    dataDirectory: pathOf("data"),
-    token: `${record.spec?.id ?? record.group}-${record.name}`
-  })
+  const placed = (flags: ReadonlyArray<string>) => placedWith(parts, record, flags)
   /** `change` is stored together with the id of the process. */
   const spawn = Effect.fnUntraced(function* (
     program: string,
@@ -52,40 +48,63 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
     change: Partial<ReplicaRecord> = {}
   ) {
     const temporary = pathOf("temporary")
-    yield* attempt(`create ${temporary}`, () => mkdir(temporary, { recursive: true, mode: 0o700 }))
+    yield* write(() => mkdir(temporary, { recursive: true, mode: 0o700 }))
     const command = { program, args, directory, log: pathOf("log") }
     const environment = { ...environmentOf(record, engine), TMPDIR: temporary }
-    return yield* spawnRecorded({ ...command, environment }, (process) => save({ ...change, process }))
+    return yield* spawnRecorded({ ...command, environment }, (process) =>
+      save({ ...change, process, starts: (record.starts ?? 0) + 1 })
+    )
   })
   return {
     directory,
     pathOf,
     record: () => record,
+    /** Takes a record that was read from the disk. */
+    load: (read: ReplicaRecord): void => void (record = read),
     save,
     hasData,
     placed,
     spawn,
     create: Effect.andThen(
-      attempt(`create ${directory}`, () =>
-        mkdir(directory, { recursive: true, mode: 0o700 }).then(() => syncFolder(keys.directory))
-      ),
+      write(() => mkdir(directory, { recursive: true, mode: 0o700 }).then(() => syncFolder(keys.directory))),
       save({})
     ),
     isEnabled: exists(pathOf("enabled")),
-    enable: attempt(`write to ${directory}`, () => replaceFile(pathOf("enabled"), "")),
-    disable: attempt(`write to ${directory}`, async () => {
+    isStale: exists(pathOf("stale")),
+    enable: write(() => replaceFile(pathOf("enabled"), "")),
+    disable: write(async () => {
       await rm(pathOf("enabled"), { force: true })
       await syncFolder(directory).catch(ifMissing(undefined))
     }),
     /** Starts the replica's own process. */
-    launch: Effect.fnUntraced(function* ({ flags, program, version }: Runnable, reason: Start["reason"]) {
+    launch: Effect.fnUntraced(function* (profile: Runnable, reason: Start["reason"]) {
       const { member = { role: "voter", peers: [] } } = record
-      const replica = placed(flags)
+      const replica = placed(profile.flags)
       const args = engine.argumentsOf(replica, { ...member, reason, hasData: yield* hasData })
-      return yield* spawn(program, args, { url: replica.url, profileVersion: version })
+      return yield* spawn(profile.program, args, { url: replica.url, ...versionsAfter(record, profile) })
     })
   }
 }
+
+const versionsAfter = (before: ReplicaRecord, { engineVersion, version }: Runnable) => ({
+  profileVersion: version,
+  engineVersion,
+  upgradedFrom: engineVersion === before.engineVersion ? before.upgradedFrom : before.engineVersion
+})
+
+/** The replica as it would start with these flags, which decide the scheme of its URL. */
+const placedWith = (
+  { engine, keys }: HostParts,
+  record: ReplicaRecord,
+  flags: ReadonlyArray<string>
+): PlacedReplica => ({
+  ...record,
+  url: record.url.replace(/^https?/, engine.isSecure(flags) ? "https" : "http"),
+  flags,
+  listen: bracketed(listenAddress(keys, record.peerAddress.replace(/:\d+$/, "").replace(/^\[|]$/g, ""))),
+  dataDirectory: join(keys.directory, keyOf(record), replicaFiles.data),
+  token: `${record.spec?.id ?? record.group}-${record.name}`
+})
 
 const exists = (path: string): Effect.Effect<boolean, string> =>
   attempt(`read ${path}`, () => stat(path).then(() => true, ifMissing(false)))

@@ -7,6 +7,8 @@ export const replicaFiles = {
   record: "replica.json",
   /** It exists while the replica should run. Unlike a change of the record, removing it works on a full disk. */
   enabled: "enabled",
+  /** It marks a copy that lacks later writes of its original. */
+  stale: "stale",
   data: "data",
   log: "log",
   /** TMPDIR. systemd deletes a service's private /tmp when the agent stops. */
@@ -32,7 +34,16 @@ export const ReplicaRecord = Schema.Struct({
   hasHeldData: Schema.Boolean,
   process: Schema.optional(ProcessId),
   /** The version of the profile with which that process began. */
-  profileVersion: Schema.optional(Schema.String)
+  profileVersion: Schema.optional(Schema.String),
+  /** Counts its processes, so that an older copy of the directory can be told from a newer one. */
+  starts: Schema.optional(Schema.Int),
+  /** The version of the program that last ran it, and the release series of its group's oldest member. */
+  engineVersion: Schema.optional(Schema.String),
+  groupVersion: Schema.optional(Schema.String),
+  /** The version before `engineVersion`, until the new program has stayed up. */
+  upgradedFrom: Schema.optional(Schema.String),
+  /** When a rebuilt replica first stayed up, in ms since the epoch. */
+  servingSince: Schema.optional(Schema.Finite)
 })
 export type ReplicaRecord = typeof ReplicaRecord.Type
 

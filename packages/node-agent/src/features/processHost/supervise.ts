@@ -1,6 +1,6 @@
 /** Keeps one replica as it was last told to be: running or stopped. */
 import { monotonicMillis } from "@coterie/membership"
-import { Effect, Exit, Fiber, Semaphore } from "effect"
+import { Clock, Effect, Exit, Fiber, Semaphore } from "effect"
 
 import { errorIn } from "./core/errorIn.ts"
 import {
@@ -9,12 +9,14 @@ import {
   afterStart,
   failuresMax,
   noFailures,
+  probationMillis,
   type Restarts
 } from "./core/restarts.ts"
 import { boundLog, logSince, logSize } from "./logFile.ts"
-import { endProcess, isAlive } from "./processes.ts"
+import { endProcess, isAlive, runsInDeletedDirectory } from "./processes.ts"
 import type { Runnable } from "./profiles.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
+import { checkVersion, followVersions, settleUpgrade } from "./replicaVersion.ts"
 
 const pollInterval = "500 millis"
 
@@ -22,7 +24,7 @@ export type Supervised = Effect.Success<ReturnType<typeof supervise>>
 
 export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: ReplicaHome) {
   const turn = yield* Semaphore.make(1)
-  const runner = makeRunner(parts, home)
+  const runner = makeRunner(parts, home, yield* followVersions(parts, home))
   let founding: Fiber.Fiber<unknown, string> | undefined
   const poll = Effect.all([boundLog(home.pathOf("log")), runner.poll], { mode: "result" })
   return {
@@ -38,7 +40,7 @@ export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: Re
     stop: Effect.suspend(() =>
       Effect.andThen(
         founding === undefined ? Effect.void : Fiber.interrupt(founding),
-        turn.withPermit(Effect.andThen(home.disable, () => endProcess(home.record().process)))
+        turn.withPermit(disableAndEnd(home))
       )
     ),
     /** Runs a founding, with the replica to itself. */
@@ -55,6 +57,13 @@ export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: Re
     }),
     exclusively: <A>(work: Effect.Effect<A, string>) => turn.withPermit(work)
   }
+})
+
+/** On a faulty disk it still ends the process, and then fails, because the stop is not on record. */
+const disableAndEnd = Effect.fnUntraced(function* (home: ReplicaHome) {
+  const disabled = yield* Effect.result(home.disable)
+  yield* endProcess(home.record().process)
+  yield* Effect.fromResult(disabled)
 })
 
 /** Quotes only what the latest process has written, and hides the values of the flags that it had. */
@@ -75,26 +84,50 @@ const watchExits = (home: ReplicaHome) => {
   }
 }
 
-const conditionsOf = (profiles: HostParts["profiles"], home: ReplicaHome) => {
+const conditionsOf = (parts: HostParts, home: ReplicaHome) => {
   const { name } = home.record()
   const isRunning = Effect.suspend(() => isAlive(home.record().process))
   const shouldRun = Effect.map(home.isEnabled, (isEnabled) => isEnabled && !home.record().isFounding)
-  const [hasLostData, dataGone] = [lostDataIn(home), dataGoneIn(home)]
-  const runnable = Effect.gen(function* () {
+  const runnable = Effect.fnUntraced(function* (peers?: ReadonlyArray<string>) {
     if (home.record().isFounding) return yield* Effect.fail(`${name} has not finished founding its group`)
-    if (yield* hasLostData) return yield* Effect.fail(`${name} cannot start, because ${dataGone}`)
-    return yield* profiles.of(home.record())
+    yield* Effect.mapError(requireData(parts, home), (why) => `${name} cannot start, because ${why}`)
+    return yield* Effect.tap(parts.profiles.of(home.record()), (one) => checkVersion(parts, home, one, peers))
   })
-  return { isRunning, shouldRun, hasLostData, runnable }
+  return { isRunning, shouldRun, runnable }
 }
 
-const makeRunner = ({ engine, profiles }: HostParts, home: ReplicaHome) => {
+/** A replica on a disk that was only unmounted is left to serve. One whose files are deleted would acknowledge writes that it cannot keep. */
+const endUnwanted = Effect.fnUntraced(function* ({ disk }: HostParts, home: ReplicaHome) {
+  const { process } = home.record()
+  if (!(yield* isAlive(process))) return
+  if (yield* runsInDeletedDirectory(process)) return yield* endProcess(process)
+  yield* disk.requireOpen
+  // The disk may have returned since the caller has looked.
+  if (home.record().isFounding || !(yield* home.isEnabled)) yield* endProcess(process)
+})
+
+const noteData = Effect.fnUntraced(function* (home: ReplicaHome) {
+  const { hasHeldData, isFounding } = home.record()
+  if (!hasHeldData && !isFounding && (yield* home.hasData))
+    yield* Effect.ignore(home.save({ hasHeldData: true }))
+})
+
+const endProbation = Effect.fnUntraced(function* (home: ReplicaHome) {
+  const [{ servingSince, spec }, now] = [home.record(), yield* Clock.currentTimeMillis]
+  if (spec?.isRebuilt !== true) return
+  if (servingSince === undefined) yield* home.save({ servingSince: now })
+  else if (now - servingSince >= probationMillis)
+    yield* home.save({ spec: { ...spec, isRebuilt: undefined }, servingSince: undefined })
+})
+
+const makeRunner = (parts: HostParts, home: ReplicaHome, noteVersions: Effect.Effect<void, string>) => {
   let restarts = noFailures
   const { group, name } = home.record()
-  const { hasLostData, isRunning, runnable, shouldRun } = conditionsOf(profiles, home)
+  const { isRunning, runnable, shouldRun } = conditionsOf(parts, home)
   const exits = watchExits(home)
-  const launch = Effect.fnUntraced(function* (reason: "join" | "restart") {
-    const result = yield* Effect.result(Effect.flatMap(runnable, (profile) => exits.launch(profile, reason)))
+  const launch = Effect.fnUntraced(function* (reason: "join" | "restart", checked?: Runnable) {
+    const profile = checked === undefined ? runnable() : Effect.succeed(checked)
+    const result = yield* Effect.result(Effect.flatMap(profile, (one) => exits.launch(one, reason)))
     const now = yield* monotonicMillis
     restarts =
       result._tag === "Success" ? afterStart(restarts, now) : afterFailure(restarts, now, result.failure)
@@ -102,35 +135,37 @@ const makeRunner = ({ engine, profiles }: HostParts, home: ReplicaHome) => {
   })
   return {
     poll: Effect.gen(function* () {
-      const { hasHeldData, isFounding, process } = home.record()
-      if (!hasHeldData && !isFounding && (yield* home.hasData))
-        yield* Effect.ignore(home.save({ hasHeldData: true }))
+      yield* noteData(home)
       // An earlier agent may have died in the middle of a stop or a founding.
       if (!(yield* shouldRun))
-        return yield* Effect.map(endProcess(process), () => void (restarts = noFailures))
+        return yield* Effect.map(endUnwanted(parts, home), () => void (restarts = noFailures))
       const [runs, now] = [yield* isRunning, yield* monotonicMillis]
       restarts = afterPoll(restarts, runs, now)
-      if (runs || now < restarts.notBefore || (yield* hasLostData)) return
+      if (!runs || restarts === noFailures) yield* Effect.ignore(settleUpgrade(home, runs))
+      if (runs && restarts === noFailures) yield* endProbation(home)
+      if (runs) return yield* noteVersions
+      if (now < restarts.notBefore) return
+      yield* requireData(parts, home)
       const fields = { event: "replicas.restart", group, replica: name, failures: restarts.failures }
       yield* Effect.annotateLogs(Effect.logInfo("starting a replica that is not running"), fields)
       yield* launch("restart")
     }),
     start: Effect.fnUntraced(function* (role: "learner" | "voter", command: ReadonlyArray<string>) {
-      yield* runnable
+      const peers = parts.engine.peersIn(command)
+      const profile = yield* runnable(peers)
       if (yield* isRunning) return yield* home.enable
-      const peers = engine.peersIn(command)
       if (peers.length > 0) yield* home.save({ member: { role, peers } })
       else if (command.length > 0 || home.record().member === undefined)
         return yield* Effect.fail(`the command for ${name} names no peers to join`)
       yield* home.enable
-      yield* launch(peers.length > 0 ? "join" : "restart")
+      yield* launch(peers.length > 0 ? "join" : "restart", profile)
     }),
     restart: Effect.gen(function* () {
-      yield* runnable
+      const profile = yield* Effect.tap(runnable(), parts.disk.requireWritable)
       if (!(yield* shouldRun)) return yield* Effect.fail(`${name} is stopped, so it cannot be restarted`)
       yield* endProcess(home.record().process)
       restarts = noFailures
-      yield* launch("restart")
+      yield* launch("restart", profile)
     }),
     /** Why the last start has failed, also before the replica counts as broken. */
     lastFailure: Effect.suspend(() =>
@@ -138,17 +173,24 @@ const makeRunner = ({ engine, profiles }: HostParts, home: ReplicaHome) => {
         ? Effect.succeed(restarts.cause)
         : exits.describe
     ),
-    state: Effect.suspend(() => stateOf(home, restarts, exits.describe))
+    state: Effect.suspend(() => stateOf(parts, home, restarts, exits.describe))
   }
 }
 
-const dataGoneIn = (home: ReplicaHome) => `its data in ${home.pathOf("data")} is gone`
-
-const lostDataIn = (home: ReplicaHome) =>
-  Effect.map(home.hasData, (hasData) => !hasData && home.record().hasHeldData)
+/** Fails if the replica must not start on what is in its directory. */
+const requireData = Effect.fnUntraced(function* ({ disk }: HostParts, home: ReplicaHome) {
+  yield* disk.requireOpen
+  if (yield* home.isStale)
+    return yield* Effect.fail(
+      `${home.directory} is a stale copy, which lacks the later writes of its original`
+    )
+  if (!(yield* home.hasData) && home.record().hasHeldData)
+    return yield* Effect.fail(`its data in ${home.pathOf("data")} is gone`)
+})
 
 /** `whyBroken` is set for a replica that cannot run. */
 const stateOf = Effect.fnUntraced(function* (
+  parts: HostParts,
   home: ReplicaHome,
   restarts: Restarts,
   lastExit: Effect.Effect<string>
@@ -157,8 +199,8 @@ const stateOf = Effect.fnUntraced(function* (
   if (yield* isAlive(home.record().process)) return { isRunning: true, whyBroken: undefined }
   const failing = restarts.failures >= failuresMax ? (restarts.cause ?? (yield* lastExit)) : undefined
   // Data that cannot be read must not fail the list of all replicas.
-  const whyBroken = yield* Effect.match(lostDataIn(home), {
-    onSuccess: (isLost) => (isLost ? dataGoneIn(home) : failing),
+  const whyBroken = yield* Effect.match(requireData(parts, home), {
+    onSuccess: () => failing,
     onFailure: (why) => why
   })
   return { isRunning: false, whyBroken }

@@ -2,6 +2,8 @@
 import type { Replica } from "@coterie/rebalancer"
 import type { Effect } from "effect"
 
+import type { VersionRange } from "../../core/releases.ts"
+
 /** A replica with its settings. Its process runs in the parent of `dataDirectory`. */
 export interface PlacedReplica extends Replica {
   /** The IP address to listen on. An IPv6 address is in brackets. */
@@ -44,10 +46,25 @@ export type FoundingData =
   /** `copy` stops the survivor, and copies its data to that directory. */
   | { readonly _tag: "survivor"; copy(directory: string): Effect.Effect<void, string> }
 
+/** Which of an engine's releases may run together. */
+export interface EngineVersions {
+  /** The flag with which the server prints its version, and a pattern whose first group finds it. */
+  readonly flag: string
+  readonly pattern: RegExp
+  /** The versions of a group's oldest member, and of a replica's last program, with which this version may start. */
+  accepts(version: string, start: "join" | "restart"): VersionRange
+  /** Asks these members, given as URLs or as peers, for the release series of the oldest one. Undefined if none says. */
+  ofGroup?(members: ReadonlyArray<string>): Effect.Effect<string | undefined>
+}
+
 /** How an engine's replicas are started, restored and recovered. */
 export interface EngineProcesses {
   /** The usual name of its server. */
   readonly program: string
+  /** Without it, every version fits. */
+  readonly versions?: EngineVersions
+  /** Whether the replica is rewriting its data, and may not respond until it is done. */
+  isDefragmenting?(dataDirectory: string): Effect.Effect<boolean>
   /** Environment variables that would configure its programs. The host does not pass them on. */
   readonly ownVariables?: RegExp
   /** The disk space that a restore needs at its peak, as a multiple of the backup's size. */

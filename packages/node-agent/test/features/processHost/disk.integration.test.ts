@@ -1,4 +1,4 @@
-/** The host on a disk that is short or full. */
+/** The host on a disk that is short, full or read-only. */
 import { execFileSync } from "node:child_process"
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs"
 
@@ -33,6 +33,17 @@ describe.skipIf(!requireCapability("root", "the host's disk").available)("a disk
     const { freeBytes, totalBytes } = await node.host.disk()
     assert.strictEqual(totalBytes, 20 * 2 ** 20)
     assert.isAbove(freeBytes, 19 * 2 ** 20)
+  })
+
+  it("starts while it is read-only, and reports that until it is writable again", async () => {
+    const { directory, node } = await onSmallDisk()
+    await node.host.prepare("acme", "a")
+    execFileSync("mount", ["-o", "remount,ro", directory])
+    await node.boot()
+    assert.match(await failureOf(node.host.disk()), /read-only file system/)
+    assert.lengthOf(await node.host.list(), 1)
+    execFileSync("mount", ["-o", "remount,rw", directory])
+    await node.host.disk()
   })
 
   it("stops and destroys replicas while it is full, and deletes only the replaced one early", async () => {

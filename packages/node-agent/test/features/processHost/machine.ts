@@ -67,10 +67,10 @@ export const machine = async ({ kind, program }, given = {}) => {
   const halt = () => Effect.runPromise(Scope.close(scope, Exit.void))
   onTestFinished(async () => {
     await halt()
-    const pids = globSync(`${directory}/*/replica.json`)
+    const pids = globSync(`${folder}/*/*/replica.json`)
       .filter((file) => readFileSync(file)[0] === 123)
       .map(pidIn)
-    for (const pid of pids.filter(isOurs)) process.kill(-pid, "SIGKILL")
+    for (const pid of new Set(pids.filter(isOurs))) process.kill(-pid, "SIGKILL")
     await until("the replicas' end", () => !pids.some(isOurs))
   })
   const boot = async (changes = {}) => {
@@ -109,6 +109,13 @@ export const machine = async ({ kind, program }, given = {}) => {
   }
   await boot()
   return self
+}
+
+export const powerCut = async (node, replica) => {
+  await node.halt()
+  const pid = node.pidOf(replica)
+  process.kill(pid, "SIGKILL")
+  await until("its end", () => !isAlive(pid))
 }
 
 const post = async (url, body, access) => {

@@ -76,7 +76,11 @@ it("reports a replica whose data cannot be read as broken, and sets its director
 it("ends a server that outlasts the script around it", async () => {
   const node = await machine(engine)
   const program = `${node.folder}/script`
-  writeFileSync(program, `#!/bin/sh\nsh -c 'trap "" TERM; echo $$; exec sleep 90'\nexit\n`, { mode: 0o700 })
+  writeFileSync(
+    program,
+    `#!/bin/sh\n[ $1 = --version ] && exit\nsh -c 'trap "" TERM; echo $$; exec sleep 90'\nexit\n`,
+    { mode: 0o700 }
+  )
   await node.boot({ profiles: { default: { program } } })
   const replica = await node.host.prepare("acme", "a")
   await node.host.start(replica, { role: "voter", command: ["etcd", "--initial-cluster=a=http://a:1"] })

@@ -5,17 +5,10 @@ import { appendFileSync, existsSync, readFileSync, rmSync, statSync, writeFileSy
 import { assert, describe, it } from "@effect/vitest"
 import { onTestFinished } from "vitest"
 
-import { etcd, failureOf, holds, isAlive, machine, rqlite, until } from "./machine.ts"
+import { etcd, failureOf, holds, isAlive, machine, powerCut, rqlite, until } from "./machine.ts"
 
 const asBefore = { role: "voter", command: [] }
 const commandOf = (pid) => readFileSync(`/proc/${pid}/cmdline`, "utf8").split("\0")
-
-const powerCut = async (node, replica) => {
-  await node.halt()
-  const pid = node.pidOf(replica)
-  process.kill(pid, "SIGKILL")
-  await until("its end", () => !isAlive(pid))
-}
 
 describe.skipIf(!etcd.available)("with etcd", () => {
   it("finds its replicas again, restarts one that exits, and leaves a stopped one stopped", async () => {
@@ -53,6 +46,34 @@ describe.skipIf(!etcd.available)("with etcd", () => {
     await etcd.write(replica, "a")
     await node.host.stop(replica)
     assert.isTrue(isAlive(other.pid))
+  })
+
+  it("counts a rebuilt replica as an ordinary one once it has served for a day", async () => {
+    const node = await machine(etcd)
+    const replica = await node.host.prepare("acme", "a", { id: "1", profile: "default", isRebuilt: true })
+    await node.host.founder.found(replica, { _tag: "empty" })
+    const file = node.pathOf(replica, "replica.json")
+    const record = () => JSON.parse(readFileSync(file, "utf8"))
+    await until("its day has begun", () => record().servingSince > 0)
+    assert.isTrue((await node.stateOf(replica)).spec.isRebuilt)
+    await node.halt()
+    writeFileSync(file, JSON.stringify({ ...record(), servingSince: record().servingSince - 86_400_000 }))
+    await node.boot()
+    await until("it is ordinary", async () => (await node.stateOf(replica)).spec.isRebuilt === undefined)
+  })
+
+  it("shows that a process is suspended or is defragmenting, and restarts it", async () => {
+    const node = await machine(etcd)
+    const replica = await node.found("a")
+    const shown = async () => (await node.stateOf(replica)).process
+    const { id, ...before } = await shown()
+    assert.deepStrictEqual(before, { isBusy: false, isSuspended: false })
+    writeFileSync(node.pathOf(replica, "data/member/snap/db.tmp.1"), "")
+    assert.isTrue((await shown()).isBusy)
+    process.kill(node.pidOf(replica), "SIGSTOP")
+    await until("it is suspended", async () => (await shown()).isSuspended)
+    await node.host.restart(replica)
+    assert.notStrictEqual((await shown()).id, id)
   })
 
   it("applies a changed profile at the next start, and stops nothing for one that cannot run", async () => {

@@ -1,4 +1,5 @@
 /** How the built-in host runs etcd. */
+import { readdir } from "node:fs/promises"
 import { join } from "node:path"
 
 import { Effect } from "effect"
@@ -15,9 +16,16 @@ import { entriesOf, isSet, listenerFor } from "../../replicaFlags.ts"
 import type { EtcdConfig } from "../config.ts"
 import { checkSnapshot } from "./checkSnapshot.ts"
 import { commitLog, readLog, walPath } from "./logFiles.ts"
+import { etcdVersions } from "./versions.ts"
 
 export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProcesses => ({
   program: "etcd",
+  versions: etcdVersions(() => ({ engine: login(), key })),
+  isDefragmenting: (dataDirectory) =>
+    Effect.promise(async () => {
+      const names = await readdir(join(dataDirectory, "member/snap")).catch(() => [])
+      return names.some((name) => name.startsWith("db.tmp"))
+    }),
   ownVariables: /^ETCD(CTL|UTL)?_(?!UNSUPPORTED_ARCH$)/,
   restoreSpace: 2,
   dataMarker: walPath,

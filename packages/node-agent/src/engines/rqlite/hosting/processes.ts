@@ -1,6 +1,6 @@
 /** How the built-in host runs rqlite. */
 import { createReadStream } from "node:fs"
-import { readFile, stat } from "node:fs/promises"
+import { readFile, rm, stat } from "node:fs/promises"
 import { join } from "node:path"
 import { buffer } from "node:stream/consumers"
 
@@ -20,9 +20,11 @@ import { entriesOf, isSet, listenerFor, valueOf, without } from "../../replicaFl
 import type { RqliteConfig } from "../config.ts"
 import { backupProblem, damageProblem, headerBytes } from "./core/backupProblem.ts"
 import { usersProblem } from "./usersProblem.ts"
+import { rqliteVersions } from "./versions.ts"
 
 export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineProcesses => ({
   program: "rqlited",
+  versions: rqliteVersions,
   // The file, the database, and its snapshot.
   restoreSpace: 3,
   dataMarker: "raft.db",
@@ -70,6 +72,9 @@ const found = Effect.fnUntraced(function* (founding: Founding, data: FoundingDat
   if (data._tag === "backup") yield* checkBackup(data.file)
   if (data._tag === "survivor") {
     yield* data.copy(dataDirectory)
+    // rqlite 10 trusts this file before it reads peers.json, and may then skip the recovered writes.
+    const marker = join(dataDirectory, "clean_snapshot")
+    yield* attempt(`delete ${marker}`, () => rm(marker, { force: true }))
     const [file, peers] = [join(dataDirectory, "raft/peers.json"), [{ id: name, address: peerAddress }]]
     yield* attempt(`write ${file}`, () => replaceFile(file, JSON.stringify(peers)))
   }

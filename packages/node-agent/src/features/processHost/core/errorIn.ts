@@ -1,5 +1,5 @@
 /** Finds out why a program has exited. */
-import { hideValues } from "./flags.ts"
+import { hideValues } from "../../../core/hideValues.ts"
 
 /** The decisive line of a program's output, without the values of its flags. */
 export const errorIn = (output: string, flags: ReadonlyArray<string>): string =>

@@ -17,10 +17,3 @@ export const flagsFor = (
   { group, id }: { readonly group: string; readonly id: string }
 ): ReadonlyArray<string> =>
   flags.map((flag) => flag.replaceAll(placeholder, (_, word) => (word === "id" ? id : group)))
-
-/** A program's output without the values of these flags. A short value would also match ordinary words and numbers. */
-export const hideValues = (text: string, flags: ReadonlyArray<string>): string =>
-  flags
-    .map((flag) => flag.replace(/^[^=]*=?/, ""))
-    .filter((value) => value.length >= 4)
-    .reduce((rest, value) => rest.replaceAll(value, "***"), text)

@@ -35,3 +35,6 @@ export const afterPoll = (restarts: Restarts, isRunning: boolean, now: number): 
   if (!isRunning) return afterFailure(restarts, now)
   return now - restarts.startedAt >= provenMillis ? noFailures : restarts
 }
+
+/** A rebuilt replica that has served for this long has shown that the fault did not come along with the data. */
+export const probationMillis = 86_400_000

@@ -4,18 +4,18 @@ import { join } from "node:path"
 
 import { Effect, Result, Schema } from "effect"
 
-import { attempt } from "../../runtime/engines/attempt.ts"
-import type { HostKeys } from "./config.ts"
-import { readJson, writeJson } from "./jsonFile.ts"
-import { removedIn } from "./removedReplicas.ts"
-import { keyOf, replicaFiles, ReplicaRecord } from "./replicaRecord.ts"
+import { attempt } from "../../../runtime/engines/attempt.ts"
+import type { HostKeys } from "../config.ts"
+import { readJson, writeJson } from "../jsonFile.ts"
+import { removedIn } from "../removedReplicas.ts"
+import { keyOf, replicaFiles, ReplicaRecord } from "../replicaRecord.ts"
 
-const Owner = Schema.Struct({ cluster: Schema.String, node: Schema.String, engine: Schema.String })
-type Owner = typeof Owner.Type
+const OwnerFields = Schema.Struct({ cluster: Schema.String, node: Schema.String, engine: Schema.String })
+export type Owner = typeof OwnerFields.Type
 
 const HostRecord = Schema.Struct({
   schema: Schema.Literal("replica-host/v1"),
-  ...Owner.fields,
+  ...OwnerFields.fields,
   /** The first port of each pair that has been used, in the order of their last use. */
   usedPorts: Schema.Array(Schema.Int)
 })

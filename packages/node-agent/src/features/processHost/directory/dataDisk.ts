@@ -1,0 +1,56 @@
+/** Says whether `replicas.host.directory` is still the directory that the host has opened. A disk can come and go under that path at any time. */
+import { access, constants, readFile, stat, utimes } from "node:fs/promises"
+import { join } from "node:path"
+
+import { Effect, Semaphore } from "effect"
+
+import { attempt, codeOf, ifMissing } from "../../../runtime/engines/attempt.ts"
+
+/** It holds a random id, which a copy keeps. Earlier releases would drop a new field of `host.json`. */
+export const idFile = "directory-id"
+
+/** What is at the path now. `inode` tells a copy from its original. */
+interface Found {
+  readonly id: string | undefined
+  readonly inode: string | undefined
+}
+
+export type DataDisk = Effect.Success<ReturnType<typeof dataDisk>>
+
+export const dataDisk = Effect.fnUntraced(function* (directory: string) {
+  // A write to a disk that hangs blocks one of Node's few threads for files.
+  const oneProbe = yield* Semaphore.make(1)
+  let opened: Found | string = `${directory} has not been opened yet`
+  const read = attempt(`read ${directory}`, async (): Promise<Found> => ({
+    id: (await readFile(join(directory, idFile), "utf8").catch(ifMissing(undefined)))?.trim(),
+    inode: await stat(directory).then(({ dev, ino }) => `${dev}/${ino}`, ifMissing(undefined))
+  }))
+  const requireOpen = Effect.gen(function* () {
+    const expected = opened
+    if (typeof expected === "string") return yield* Effect.fail(expected)
+    const { id, inode } = yield* read
+    if (id !== expected.id || inode !== expected.inode)
+      return yield* Effect.fail(`${directory} has been unmounted or replaced`)
+  })
+  return {
+    read,
+    /** Comes before each write, so that nothing is created in the place of a missing disk. */
+    requireOpen,
+    /** A full disk passes, because the host must still be asked to delete replicas there. */
+    requireWritable: Effect.andThen(
+      requireOpen,
+      attempt(`write to ${directory}`, async () => {
+        await access(directory, constants.W_OK)
+        const file = join(directory, idFile)
+        // A dead disk still serves reads from the cache.
+        await stat(file)
+          .then(({ atime, mtime }) => utimes(file, atime, mtime))
+          .catch((cause: unknown) => {
+            if (["EIO", "EROFS"].includes(codeOf(cause))) throw cause
+          })
+      })
+    ).pipe(oneProbe.withPermits(1)),
+    setOpen: (found: Found): void => void (opened = found),
+    setClosed: (why: string): void => void (opened = why)
+  }
+})
