@@ -20,21 +20,21 @@ const group = {
   wanted: 1,
   intents: [],
   strays: [],
-  doubts: new Map(),
-  kept: new Map(),
+  conflicts: new Map(),
+  states: new Map(),
   members: [voter],
   voters: [voter],
   replicas: [voter]
 }
-const round = (ofGroup, fields = {}, ofNode = {}, ofPicture = {}) => ({
+const round = (ofGroup, fields = {}, ofNode = {}, ofCluster = {}) => ({
   now: 60_000,
   policy: { mode: "act" },
   plan: { stranded: new Set() },
   agentVoters: [],
-  picture: {
+  cluster: {
     groups: new Map([["g", { ...group, ...ofGroup }]]),
     nodes: new Map([["a", { id: "a", state: "up", ...ofNode }]]),
-    ...ofPicture
+    ...ofCluster
   },
   ...fields
 })
@@ -42,7 +42,7 @@ const down = (listed = {}) =>
   round({
     voters: [{ ...voter, isUp: false }],
     replicas: [{ ...voter, peerAddress: "a:2" }],
-    track: { stepSince: 0, reading: { members: [{ ...voter, answers: false, ...listed }] } }
+    progress: { stepSince: 0, reading: { members: [{ ...voter, answers: false, ...listed }] } }
   })
 const lacking = (settings) =>
   round({ replicas: [{ ...voter, settings: { refused: [], listeners: [], ...settings } }] })
@@ -119,22 +119,33 @@ export const agentCases = [
     round({ replicas: [{ ...voter, group: "g", node: "a", isBroken: true, problem: "boom" }] }),
     "a-1 of group g cannot run on a: boom"
   ],
-  ["replicas.notListed", round({ replicas: [], track: { reading: {}, stepSince: 0 } }), "(g: a-1)"],
+  ["replicas.notListed", round({ replicas: [], progress: { reading: {}, stepSince: 0 } }), "(g: a-1)"],
   ["replicas.wantedFailing", round({}, { coordinator: "a", wantedProblem: "it threw" }), "it threw"],
   ["replicas.unavailable", round({ leader: undefined }), "group g cannot be read or repaired"],
   ["replicas.tooFew", round({ wanted: 3 }), "fewer working voters"],
-  ["replicas.doubtful", round({ doubts: new Map([["a-1", "it is alone"]]) }), "(g: it is alone)"],
+  [
+    "replicas.doubtful",
+    round({ states: new Map([["a-1", { _tag: "Quarantined", reason: { _tag: "voided" } }]]) }),
+    "(g: a recovery has left a-1 behind)"
+  ],
   [
     "replicas.kept",
-    round({ identity: { discarded: [] }, kept: new Map([["a-1", "no proof"]]) }),
-    "(g: no proof)"
+    round({
+      identity: { discarded: [] },
+      states: new Map([["a-1", { _tag: "Orphaned", reason: { _tag: "removalUnproven" } }]])
+    }),
+    "(g: a-1 is no member"
   ],
   ["replicas.stopped", down(), "down on a healthy node (g: a-1)"],
   ["replicas.addressDiffers", down({ peerAddress: "a:9" }), "lists a-1 at a:9, and its host at a:2"],
   ["replicas.modesDiffer", round({}, { coordinator: "b" }, { mode: "advise" }), "but not on a"],
   ["replicas.tooMany", round({ voters: [voter, voter] }), "more voters"],
   ["replicas.stranded", round({}, { plan: { stranded: new Set(["g"]) } }), "new replica of group g"],
-  ["replicas.stuck", round({ track: { kind: "Blocked", summary: "no room", stepSince: 0 } }), "(g: no room)"],
+  [
+    "replicas.stuck",
+    round({ progress: { kind: "Blocked", summary: "no room", stepSince: 0 } }),
+    "(g: no room)"
+  ],
   [
     "replicas.flagsRefused",
     lacking({ refused: [{ name: "-auto-backup", isVital: true }] }),
@@ -149,16 +160,16 @@ export const agentCases = [
   [
     "replicas.foundingStalled",
     round(
-      { entry: { founding: { source: "empty" } } },
+      { registered: { founding: { source: "empty" } } },
       {},
       {},
-      { foundings: new Map([["g", { failure: "it has exited" }]]) }
+      { bootstraps: new Map([["g", { failure: "it has exited" }]]) }
     ),
     "it has exited"
   ],
   [
     "replicas.deleting",
-    round({}, {}, { state: "dead" }, { listings: new Map([["g", { deletions: [{ nodes: ["a"] }] }]]) }),
+    round({}, {}, { state: "dead" }, { entries: new Map([["g", { deletions: [{ nodes: ["a"] }] }]]) }),
     "the deletion of g is waiting for a"
   ],
   [

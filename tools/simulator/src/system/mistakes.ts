@@ -36,9 +36,9 @@ export const mistakes = {
   },
   "deletion-without-proof": {
     file: "/replicas/state/core/classifyReplica.ts",
-    right: "identity.discarded.includes(stray.name)",
+    right: "identity?.discarded.includes(replica.name) === true",
     // Every replica that is no member counts as discarded.
-    wrong: "(doubts.delete(stray.name), true)"
+    wrong: "identity !== undefined && isStray && (conflicts.delete(replica.name), true)"
   },
   "ahead-voter": {
     file: "/members/MembersDriver.ts",

@@ -1,6 +1,6 @@
+/** Declares and checks the section `replicas` of the configuration. */
 import { Schema } from "effect"
 
-/** Declares and checks the section `replicas` of the configuration. */
 import { durationBetween, issueAt, oneOf, percentUpTo, withDefault } from "../../config/configValues.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
 import { enginesOf } from "../../config/sections/backendSchema.ts"

@@ -1,3 +1,4 @@
+/** Moves the replicas of many groups between nodes, for a platform that provides `ReplicaHost`. */
 import type { ReplicaHost } from "@coterie/rebalancer"
 import type { Layer } from "effect"
 
@@ -6,7 +7,6 @@ import { defineFeature, type Runtime } from "../../Feature.ts"
 import type { Overrides } from "../drain/Overrides.ts"
 import type { Turns } from "../drain/Turns.ts"
 import type { Workloads } from "../drain/Workloads.ts"
-/** Moves the replicas of many groups between nodes, for a platform that provides `ReplicaHost`. */
 import type { Groups } from "../groups/Groups.ts"
 import { groupCommand, rebalanceCommands, replicasCommand, whyReplicasCommand } from "./cli/commands.ts"
 import { replicasProblems, replicasReloadable, replicasSections } from "./config.ts"

@@ -1,3 +1,4 @@
+/** Starts the feature `replicas`. Every agent reports its replicas and obeys the coordinator, which is the agents' leader. */
 import { join } from "node:path"
 
 import { applyRules } from "@coterie/election/rules"
@@ -38,7 +39,6 @@ import { serveRoundTrips } from "./node/measureRoundTrips.ts"
 import { openReplicaStore } from "./node/ReplicaStore.ts"
 import { serveNode } from "./node/serveNode.ts"
 import type { SettleRequest } from "./operations/settle.ts"
-/** Starts the feature `replicas`. Every agent reports its replicas and obeys the coordinator, which is the agents' leader. */
 import type { ActiveRound } from "./reconciler/GroupTools.ts"
 import { loopMetrics } from "./reconciler/recordStep.ts"
 import { serveSteps } from "./reconciler/stepInGroup.ts"

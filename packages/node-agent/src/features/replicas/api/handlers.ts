@@ -1,5 +1,5 @@
-import { Membership } from "@coterie/membership"
 /** Serves the routes of the groups' life cycle. */
+import { Membership } from "@coterie/membership"
 import { Effect, Fiber } from "effect"
 
 import { Caller } from "../../../api/Caller.ts"

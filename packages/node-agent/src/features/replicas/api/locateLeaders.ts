@@ -1,6 +1,6 @@
+/** Finds the client address of a group's leader. Only the nodes of its replicas are asked, so this works without a coordinator. */
 import { Membership } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
-/** Finds the client address of a group's leader. Only the nodes of its replicas are asked, so this works without a coordinator. */
 import { Duration, Effect } from "effect"
 
 import type { LocateLeaders } from "../../groups/Groups.ts"
@@ -26,9 +26,9 @@ export const makeLocateLeaders = Effect.fnUntraced(function* (
       const node = nodeOfReplica(name, states) ?? ""
       return states.get(node) === "alive" ? replicaAt(node, group, name) : Effect.undefined
     }
-    /** A doubtful replica's record names the voters of the real group. */
-    const realLeader = Effect.fnUntraced(function* (group: string, doubtful: ReportedReplica | undefined) {
-      const names = (doubtful?.record?.identity?.voters ?? []).filter((name) => name !== doubtful?.name)
+    /** A quarantined replica's record names the voters of the real group. */
+    const realLeader = Effect.fnUntraced(function* (group: string, quarantined: ReportedReplica | undefined) {
+      const names = (quarantined?.record?.identity?.voters ?? []).filter((name) => name !== quarantined?.name)
       const voters = yield* Effect.forEach(names, (name) => find(group, name), { concurrency: "unbounded" })
       const real = voters.find((one) => one !== undefined && leads(one) && !isQuarantined(one.record))
       return { leader: real?.name, leaderNode: real?.node, leaderUrl: real?.url, term: real?.view?.term }

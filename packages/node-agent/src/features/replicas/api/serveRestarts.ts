@@ -1,5 +1,5 @@
-import { fewOf } from "@coterie/election/rules"
 /** Lists and restarts this node's replicas for `coterie restart`. Any agent passes a request on to the node that it names. */
+import { fewOf } from "@coterie/election/rules"
 import { type CallFailed, Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 

@@ -1,5 +1,5 @@
-import { Option } from "effect"
 /** These commands show where replicas are and which are moving. They also create, change and delete groups. */
+import { Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 
 import { withHelp } from "../../../cli/help/withHelp.ts"

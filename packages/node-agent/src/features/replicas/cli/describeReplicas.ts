@@ -1,9 +1,9 @@
+/** Formats the replicas for the terminal. */
 import { plural } from "@coterie/election/rules"
 
 import type { Paint } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
-/** Formats the replicas for the terminal. */
 import type { Overview } from "../model/responses.ts"
 
 const none = "-"

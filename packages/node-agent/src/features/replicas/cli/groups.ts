@@ -1,6 +1,6 @@
+/** Runs `coterie group create`, `set`, `show`, `endpoints` and `delete`. */
 import { open } from "node:fs/promises"
 
-/** Runs `coterie group create`, `set`, `show`, `endpoints` and `delete`. */
 import { Duration, Effect, Schedule, Stream } from "effect"
 import { HttpClient, HttpClientRequest } from "effect/http"
 

@@ -1,6 +1,6 @@
+/** Runs the commands that only read: `coterie replicas`, `rebalance` and `why replicas`. */
 import { Effect } from "effect"
 
-/** Runs the commands that only read: `coterie replicas`, `rebalance` and `why replicas`. */
 import { ask } from "../../../cli/client/askAgent.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { ReplicasApi } from "../api/routes.ts"

@@ -1,3 +1,4 @@
+/** Runs `coterie group recover` and `discard`. Each prints the result of a dry run first, and then asks for confirmation. */
 import { Duration, Effect } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
@@ -5,7 +6,6 @@ import { confirm } from "../../../cli/confirm.ts"
 import type { CliFailure } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { ReplicasApi } from "../api/routes.ts"
-/** Runs `coterie group recover` and `discard`. Each prints the result of a dry run first, and then asks for confirmation. */
 import { GroupChangeReport } from "../model/responses.ts"
 
 export interface Consent {

@@ -1,7 +1,7 @@
+/** Any agent can query the coordinator through these calls. The coordinator responds from its last round, without reading an engine. */
 import { askLeader, NoLeader } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
 import { type Membership, monotonicMillis, type PeerCall, PeerCalls } from "@coterie/membership"
-/** Any agent can query the coordinator through these calls. The coordinator responds from its last round, without reading an engine. */
 import { Effect, Schedule, Schema } from "effect"
 
 import { LeaderUnavailable, type MutationRefused, NotThere } from "../../../api/problems.ts"

@@ -1,3 +1,4 @@
+/** The agents' leader runs this loop. Each round builds a picture of all groups from the nodes' reports, plans moves, and starts the next steps. */
 import { LeaderLease } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
@@ -13,7 +14,6 @@ import type { GroupIdentity } from "../model/records.ts"
 import type { RegistryEntry } from "../model/RegistryEntry.ts"
 import type { CheckedHost } from "../node/checkedHost.ts"
 import type { MeasureAt } from "../node/measureRoundTrips.ts"
-/** The agents' leader runs this loop. Each round builds a picture of all groups from the nodes' reports, plans moves, and starts the next steps. */
 import type { NodeCalls } from "../node/serveNode.ts"
 import { makeListKeeper } from "../operations/keepRegistry.ts"
 import type { ActiveRound, GroupTools } from "../reconciler/GroupTools.ts"

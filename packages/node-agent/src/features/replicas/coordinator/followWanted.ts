@@ -1,5 +1,5 @@
-import { fewOf } from "@coterie/election/rules"
 /** Polls the coordinator's host for the groups that should exist. */
+import { fewOf } from "@coterie/election/rules"
 import { Effect, Result } from "effect"
 
 import type { Settings } from "../config.ts"

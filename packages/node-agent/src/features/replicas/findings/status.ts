@@ -1,7 +1,7 @@
+/** Shows the replicas in the status. */
 import { plural } from "@coterie/election/rules"
 
 import { shortDuration } from "../../../core/shortDuration.ts"
-/** Shows the replicas in the status. */
 import { statusField } from "../../../runtime/status/StatusField.ts"
 import { describeMove } from "../model/core/describeMove.ts"
 import { ReplicasSummary } from "../model/responses.ts"

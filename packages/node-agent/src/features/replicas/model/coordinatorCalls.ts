@@ -1,6 +1,6 @@
+/** Any agent makes these calls to the coordinator. Agents of different releases exchange them, so add only optional fields. */
 import { Finding } from "@coterie/election"
 import { PeerCall } from "@coterie/membership"
-/** Any agent makes these calls to the coordinator. Agents of different releases exchange them, so add only optional fields. */
 import { Schema } from "effect"
 
 import { LeaderUnavailable, MutationRefused, NotThere } from "../../../api/problems.ts"

@@ -1,5 +1,5 @@
-import { PeerCall } from "@coterie/membership"
 /** The coordinator makes these calls to the nodes. Agents of different releases exchange them, so add only optional fields. */
+import { PeerCall } from "@coterie/membership"
 import { Schema } from "effect"
 
 import {
@@ -111,7 +111,7 @@ const HostOrder = Schema.TaggedUnion({
   Cancel: { name: Schema.String, hostFault: Text },
   Retire: { name: Schema.String },
   Destroy: { name: Schema.String },
-  /** Stops a doubtful replica, and records no removal. */
+  /** Stops a quarantined replica, and records no removal. */
   Stop: { name: Schema.String }
 })
 

@@ -1,7 +1,7 @@
+/** The ledger is this node's state on disk. It holds the highest fencing token that the node has seen, and its records of moves and replicas. */
 import { readFile } from "node:fs/promises"
 
 import { replaceFile } from "@coterie/membership/replaceFile"
-/** The ledger is this node's state on disk. It holds the highest fencing token that the node has seen, and its records of moves and replicas. */
 import { Effect, Schema, Semaphore, Struct } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"

@@ -1,5 +1,5 @@
-import type { FoundingSource } from "@coterie/rebalancer"
 /** A node starts a group's first replica. Creation, restore and recovery differ only in the data with which it begins. */
+import type { FoundingSource } from "@coterie/rebalancer"
 import { Effect, Fiber } from "effect"
 
 import type { BootstrapCommand } from "../model/nodeCalls.ts"

@@ -1,7 +1,7 @@
+/** Wraps the user's host, so that each call has a timeout and each result is checked. A failure becomes a sentence that names the method. */
 import type { FoundingSource, Replica, ReplicaHost } from "@coterie/rebalancer"
 import { Duration, Effect, Schema } from "effect"
 
-/** Wraps the user's host, so that each call has a timeout and each result is checked. A failure becomes a sentence that names the method. */
 import { formatDuration, httpOrigin, matching, name } from "../../../config/configValues.ts"
 import type { Settings } from "../config.ts"
 import { Names, ReplicaSpec } from "../model/records.ts"

@@ -1,5 +1,5 @@
-import type { Replica } from "@coterie/rebalancer"
 /** A node removes its replicas of deleted groups. It recognizes them by the id that its host keeps with the data, never by a name. */
+import type { Replica } from "@coterie/rebalancer"
 import { Effect, FiberHandle } from "effect"
 
 import { isDeleted } from "../model/core/groupIds.ts"

@@ -1,5 +1,5 @@
-import type { EngineReading } from "@coterie/election"
 /** Tells the coordinator which local groups fail their clients although they have a leader, such as a group that is over its quota. */
+import type { EngineReading } from "@coterie/election"
 import { Effect } from "effect"
 
 import { groupOfFinding } from "../../../runtime/engines/core/groupOfFinding.ts"

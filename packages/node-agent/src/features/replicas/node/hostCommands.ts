@@ -1,8 +1,8 @@
-import type { ReplicaIntent } from "@coterie/rebalancer/replicas"
 /**
  * Carries out the coordinator's requests to this node's host. A request may arrive late or twice, so each is checked against the fencing
  * token and this node's own records. The record is on disk before the host is called.
  */
+import type { ReplicaIntent } from "@coterie/rebalancer/replicas"
 import { Effect, Fiber } from "effect"
 
 import { formatDuration } from "../../../config/configValues.ts"

@@ -1,3 +1,4 @@
+/** Keeps the flags of this node's new replicas in the ledger, and watches whether they run with them. */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
@@ -5,7 +6,6 @@ import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import { keyOf, type Named } from "../model/core/membershipRecord.ts"
 import type { HostCommand } from "../model/nodeCalls.ts"
 import type { ReplicaSettings, StartRecord } from "../model/records.ts"
-/** Keeps the flags of this node's new replicas in the ledger, and watches whether they run with them. */
 import type { CheckedHost, Listed } from "./checkedHost.ts"
 import { hideValues, recordFor, withFlags } from "./core/settings.ts"
 import type { ReplicaStore } from "./ReplicaStore.ts"

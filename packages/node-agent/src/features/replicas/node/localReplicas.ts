@@ -1,3 +1,4 @@
+/** Watches the replicas on this node, and reports them. It also tells the engine's drivers which groups they have. */
 import { monotonicMillis } from "@coterie/membership"
 import { Deferred, Effect, Random, Result } from "effect"
 
@@ -7,7 +8,6 @@ import type { Settings } from "../config.ts"
 import { isQuarantined, keyOf, type Named } from "../model/core/membershipRecord.ts"
 import type { NodeReport, ReportReply, ReportRequest } from "../model/nodeCalls.ts"
 import type { Records } from "../model/records.ts"
-/** Watches the replicas on this node, and reports them. It also tells the engine's drivers which groups they have. */
 import type { CheckedHost, Listed } from "./checkedHost.ts"
 import { roundedDisk, roundedSize, steadyLoad, type SteadyLoad } from "./core/steadyReadings.ts"
 import { keepSettings, type KeptSettings } from "./keepSettings.ts"
@@ -150,7 +150,7 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
 
 /**
  * The drivers read a group through one running replica. A learner is left out until it votes: etcd's refuses most requests. A replica that
- * is in doubt or on its way out is used only if the node has no other.
+ * is quarantined or on its way out is used only if the node has no other.
  */
 const localGroups = (replicas: Listed, { intents, records = [] }: Records) => {
   const learners = new Set(intents.filter(({ stage }) => stage !== "voter").map(keyOf))

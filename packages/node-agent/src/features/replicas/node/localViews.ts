@@ -1,10 +1,10 @@
+/** Asks each local replica about its group, without calling another node. */
 import type { GroupStatus } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
 import type { GroupObservation } from "../../../runtime/engines/groups/GroupObservation.ts"
 import { engineTimeout } from "../../../runtime/engines/groups/readGroups.ts"
-/** Asks each local replica about its group, without calling another node. */
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import type { ObserverUpdates } from "../../groups/observe/GroupObserver.ts"
 import type { Settings } from "../config.ts"

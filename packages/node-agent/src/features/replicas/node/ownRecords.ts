@@ -1,3 +1,4 @@
+/** Writes what the local replicas say, and what the coordinator assigns, to the ledger. */
 import { Membership } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
@@ -10,7 +11,6 @@ import {
   type Named
 } from "../model/core/membershipRecord.ts"
 import type { LocalView } from "../model/nodeCalls.ts"
-/** Writes what the local replicas say, and what the coordinator assigns, to the ledger. */
 import type { Assignment, Records } from "../model/records.ts"
 import type { ReplicaStore } from "./ReplicaStore.ts"
 

@@ -1,6 +1,6 @@
+/** Creates a group, empty or from a backup: records it in the registry, and has a node start its first replica. */
 import { fewOf, listed, shellLine } from "@coterie/election/rules"
 import { replicaName } from "@coterie/rebalancer/replicas"
-/** Creates a group, empty or from a backup: records it in the registry, and has a node start its first replica. */
 import { Effect, Random } from "effect"
 
 import type { CreateRequest } from "../model/coordinatorCalls.ts"

@@ -1,5 +1,5 @@
-import { listed, plural } from "@coterie/election/rules"
 /** Replaces a group's spec in the registry with a tombstone, and tells the nodes. */
+import { listed, plural } from "@coterie/election/rules"
 import { Effect, Schedule } from "effect"
 
 import type { DeleteRequest } from "../model/coordinatorCalls.ts"

@@ -1,12 +1,12 @@
+/**
+ * The coordinator updates the list from the nodes' reports, and tells nodes to found new groups. If the founding of an empty group stalls, the
+ * coordinator starts it again.
+ */
 import { Duration, Effect, FiberMap, Result } from "effect"
 
 import type { Settings } from "../config.ts"
 import { messageOf } from "../model/errors.ts"
 import { type ActiveRound, type ListKeeper, snapshotOf } from "../reconciler/GroupTools.ts"
-/**
- * The coordinator updates the list from the nodes' reports, and tells nodes to found new groups. If the founding of an empty group stalls, the
- * coordinator starts it again.
- */
 import type { Registry } from "../registry/Registry.ts"
 import type { Round } from "../scheduler/core/Round.ts"
 import { type Bootstrap, type ClusterState, isBootstrapping } from "../state/core/ClusterState.ts"

@@ -1,5 +1,5 @@
-import { listed } from "@coterie/election/rules"
 /** The checks that come before a change to a group. A refusal changes nothing. */
+import { listed } from "@coterie/election/rules"
 import { Effect } from "effect"
 
 import { isValidCount, union } from "../model/core/groupIds.ts"

@@ -1,5 +1,5 @@
-import { listed, shellLine } from "@coterie/election/rules"
 /** Carries out `coterie group recover` for a group of the agents' list. The surviving replica's host runs the engine's recovery on a copy of the data. */
+import { listed, shellLine } from "@coterie/election/rules"
 import { Effect, Fiber, Option } from "effect"
 
 import { isVoided, union, withId } from "../model/core/groupIds.ts"
@@ -50,7 +50,7 @@ export const recoverListed = Effect.fnUntraced(function* (
     return done(`a recovery of ${group} is under way; coterie group show ${group} shows the progress`)
   const survivor = yield* survivorOn(from, snapshot)
   const { name, node } = survivor
-  const isMember = identity?.members.includes(name) === true && !status.doubts.has(name)
+  const isMember = identity?.members.includes(name) === true && !status.conflicts.has(name)
   const hasQuorum = yield* Effect.isSuccess(readGroup(readingRequest(snapshot), tools))
   if (isMember && hasQuorum)
     return done(`group ${group} has a quorum, and ${name} belongs to it, so there is nothing to recover`)
@@ -123,9 +123,9 @@ const survivorOn = Effect.fnUntraced(function* (from: string, snapshot: GroupSna
 
 /** The members whose logs can be read, the most recent first. Logs of different ids cannot be compared. */
 const byRecency = Effect.fnUntraced(function* (snapshot: GroupSnapshot, { nodes }: GroupTools) {
-  const { doubts, registered, group } = snapshot.status
+  const { conflicts, registered, group } = snapshot.status
   const current = preferring(candidatesIn(snapshot), (replica) => !isVoided(replica, registered))
-  const members = preferring(current, ({ name }) => !doubts.has(name))
+  const members = preferring(current, ({ name }) => !conflicts.has(name))
   const read = ({ name, node }: ReportedReplica) =>
     Effect.match(nodes.lastEntry(node, { group, name }), {
       onSuccess: (last) => (last === null ? [] : [{ name, node, ...last }]),

@@ -1,10 +1,10 @@
+/** An operator decides the cases that the rules cannot. `recover` names the replica that has the group's data, and `discard` gives a replica up. */
 import { listed } from "@coterie/election/rules"
 import { Effect } from "effect"
 
 import { keepsMajority, newIdentity, theVoters, withDiscarded } from "../model/core/identity.ts"
 import { messageOf, noSuchGroup, refuse } from "../model/errors.ts"
 import type { StepRequest } from "../model/nodeCalls.ts"
-/** An operator decides the cases that the rules cannot. `recover` names the replica that has the group's data, and `discard` gives a replica up. */
 import type { GroupIdentity } from "../model/records.ts"
 import type { GroupChange } from "../model/responses.ts"
 import { confirmedBy } from "../reconciler/core/confirm.ts"
@@ -12,6 +12,7 @@ import { readingRequest } from "../reconciler/core/facts.ts"
 import { type ActiveRound, type GroupTools, snapshotOf } from "../reconciler/GroupTools.ts"
 import { announce } from "../reconciler/recordStep.ts"
 import { readGroup } from "../reconciler/takeStep.ts"
+import { isKept } from "../state/core/classifyReplica.ts"
 import { nodeOfMember, responds } from "../state/core/ClusterState.ts"
 import type { GroupSnapshot, GroupStatus } from "../state/core/groupStatus.ts"
 import { nameSurvivor, recoverListed } from "./recover.ts"
@@ -106,11 +107,11 @@ const inspectionWithout = (name: string, snapshot: GroupSnapshot): StepRequest =
 }
 
 /** A replica may be named as its node. A finding then gives that name, which must not choose the replica's successor on the same node. */
-const namesReplica = (name: string, { kept }: GroupStatus): boolean => kept.has(name)
+const namesReplica = (name: string, { states }: GroupStatus): boolean => isKept(states.get(name))
 
 const recover = Effect.fnUntraced(function* (from: string, snapshot: GroupSnapshot, tools: GroupTools) {
   const { status, cluster } = snapshot
-  const { doubts, group, identity, latestIdentity, replicas } = status
+  const { conflicts, group, identity, latestIdentity, replicas } = status
   const named = replicas.filter(
     ({ name, node }) => from === name || (from === node && !namesReplica(from, status))
   )
@@ -133,7 +134,7 @@ const recover = Effect.fnUntraced(function* (from: string, snapshot: GroupSnapsh
     )
   const isDone =
     identity?.isRecovered === true &&
-    !doubts.has(survivor.name) &&
+    !conflicts.has(survivor.name) &&
     keepsMajority(identity.voters, confirmed.voters)
   if (isDone)
     return {

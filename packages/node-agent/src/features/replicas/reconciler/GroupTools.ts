@@ -1,10 +1,10 @@
+/** The coordinator's steps and the operators' commands share this state during one term. */
 import type { Membership } from "@coterie/membership"
 import { Effect, type Fiber } from "effect"
 
 import type { BootstrapCommand } from "../model/nodeCalls.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { Registry } from "../registry/Registry.ts"
-/** The coordinator's steps and the operators' commands share this state during one term. */
 import type { Round } from "../scheduler/core/Round.ts"
 import type { Placer } from "../scheduler/makePlanner.ts"
 import type { Reports } from "../state/collectReports.ts"

@@ -1,5 +1,5 @@
-import type { MembersReading } from "@coterie/election"
 /** Inspects one group's data, and finds the members that are damaged or may not lead. */
+import type { MembersReading } from "@coterie/election"
 import type { GroupFacts } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 

@@ -1,8 +1,8 @@
+/** The coordinator remembers each group's identity, and has the nodes store it with their replicas. */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, FiberMap, Random } from "effect"
 
 import { isLater, type Origin } from "../model/core/identity.ts"
-/** The coordinator remembers each group's identity, and has the nodes store it with their replicas. */
 import type { Assignment, GroupIdentity } from "../model/records.ts"
 import type { ClusterStatus } from "../scheduler/core/Round.ts"
 import type { Reports } from "../state/collectReports.ts"

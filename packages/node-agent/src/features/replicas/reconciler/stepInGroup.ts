@@ -1,18 +1,24 @@
-import type { MembersReading } from "@coterie/election"
-import { nextReplicaStep, type ReplicaStep } from "@coterie/rebalancer/replicas"
 /**
  * Takes one step in one group, at an agent that holds a replica. The same process reads the group, chooses the step and makes the change, without a
  * pause between them.
  */
+import type { MembersView, Newcomer } from "@coterie/election"
+import {
+  type HostedReplica,
+  type HostOrder,
+  nextReplicaStep,
+  type ReplicaStep
+} from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { sendChange } from "../../groups/sendChange.ts"
-import { stepCall, type StepReply, type StepRequest } from "../model/nodeCalls.ts"
+import { type HostCommand, stepCall, type StepReply, type StepRequest } from "../model/nodeCalls.ts"
+import { withFlags } from "../node/core/settings.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
+import { guarded, trustsData } from "./core/guards.ts"
 import { findFaults } from "./findFaults.ts"
-import { commandFor, unlessDiffering, unlessOpening } from "./launchReplica.ts"
 
 /** Fails with a sentence if the group cannot be read, or the coordinator was deposed. */
 const stepInGroup = Effect.fnUntraced(function* (
@@ -58,42 +64,19 @@ const chooseStep = Effect.fnUntraced(function* (
   if (driver === undefined) return yield* Effect.fail("its engine cannot change members")
   const read = Effect.mapError(driver.read(group), ({ reason }) => reason.message)
   const first = yield* read
-  const step = yield* unlessOpening(nextReplicaStep(facts, first.reading), facts, first)
+  const proposed = nextReplicaStep(facts, first.reading)
+  const step = guarded(proposed, { isOpening: yield* restartsOpening(proposed, facts, first) })
   const isNeeded = inspects === true || (token !== undefined && trustsData(step, first.reading))
   const faults = isNeeded ? yield* findFaults(engine, first.reading, facts.distrusted) : undefined
-  if (faults === undefined) return { view: first, step, damaged: undefined }
-  if (typeof faults === "string") {
-    if (inspects === true) return yield* Effect.fail(faults)
-    const summary = `waiting to ${step.summary}, because ${faults}`
-    return { view: first, step: { _tag: "Blocked", summary } satisfies ReplicaStep, damaged: undefined }
-  }
+  if (typeof faults === "string" && inspects === true) return yield* Effect.fail(faults)
+  if (typeof faults !== "object")
+    return { view: first, step: guarded(step, { inspectionFailure: faults }), damaged: undefined }
   const view = yield* read
-  const next = yield* unlessOpening(nextReplicaStep({ ...facts, ...faults }, view.reading), facts, view)
-  const checked = unlessDiffering(next, facts, view, faults.differing)
-  // The inspection must come after the catch-up that a step relies on.
-  const isCovered = !trustsData(checked, view.reading) || isAsCurrent(first.reading, view.reading)
-  const again = { _tag: "Wait", summary: "waiting for the next reading" } satisfies ReplicaStep
-  return {
-    view,
-    step: isCovered || checked.summary === step.summary ? checked : again,
-    damaged: faults.damaged
-  }
+  const next = nextReplicaStep({ ...facts, ...faults }, view.reading)
+  const inspection = { ...faults, facts, cause: step, before: first.reading, after: view.reading }
+  const isOpening = yield* restartsOpening(next, facts, view)
+  return { view, step: guarded(next, { isOpening, inspection }), damaged: faults.damaged }
 })
-
-const isAsCurrent = (before: MembersReading, after: MembersReading): boolean =>
-  after.members.every(
-    ({ id, isCaughtUp }) => !isCaughtUp || before.members.some((one) => one.id === id && one.isCaughtUp)
-  )
-
-/** Whether the step gives a vote or the leadership, or gives up a replica that works. */
-const trustsData = (step: ReplicaStep, { members }: MembersReading): boolean => {
-  if (step._tag === "Host") return step.order._tag === "StopLearner" || step.order._tag === "Destroy"
-  if (step._tag !== "Change") return false
-  const { change } = step
-  return change._tag === "Remove"
-    ? members.some(({ answers, id, isVoter }) => id === change.member && isVoter && answers)
-    : change._tag !== "Admit"
-}
 
 export type StepAt = Effect.Success<ReturnType<typeof serveSteps>>
 
@@ -114,3 +97,42 @@ const bounded = <A>(step: Effect.Effect<A, string>) =>
       orElse: () => Effect.fail("the engine did not respond within 18 s")
     })
   )
+
+type Facts = StepRequest["facts"]
+
+const newcomerOf = ({ name, peerAddress, url }: HostedReplica): Newcomer => ({
+  name,
+  peerAddress,
+  clientAddress: url.replace(/^\w+:\/\//, "").replace(/\/$/, "")
+})
+
+/** Agents of earlier releases run `command`. They cannot fall back if the engine refuses a flag, so it has only the basic ones. */
+const commandFor = Effect.fnUntraced(function* (
+  order: HostOrder,
+  { replicas }: Facts,
+  view: MembersView
+): Effect.fn.Return<Pick<HostCommand, "command" | "launch">> {
+  const replica = replicas.find(({ name }) => name === order.name)
+  if (order._tag !== "Start" || replica === undefined) return { command: [] }
+  const newcomer = newcomerOf(replica)
+  if (view.replicaCommand === undefined) return { command: view.startCommand(newcomer, order.role).command }
+  const launch = yield* view.replicaCommand(newcomer, order.role)
+  const basic = { flags: launch.flags?.filter(({ kind }) => kind === "basic"), refused: [] }
+  // An admitted learner gets its name only once it has run. A node that joins by itself may refuse a flag after its join.
+  const { joinsAs, members } = view.reading
+  const hasRun = joinsAs === "learner" && members.some(({ name }) => name === order.name)
+  return { command: withFlags(launch.command, basic, order.role), launch: { ...launch, hasRun } }
+})
+
+/** Whether the step would restart a replica that is still opening its data. */
+const restartsOpening = Effect.fnUntraced(function* (
+  step: ReplicaStep,
+  { intents, replicas }: Facts,
+  view: MembersView
+) {
+  if (step._tag !== "Host" || step.order._tag !== "Start") return false
+  const { name, role } = step.order
+  const replica = replicas.find((one) => one.name === name && one.isRunning)
+  if (replica === undefined || !intents.some((one) => one.name === name && one.stage === role)) return false
+  return !(yield* view.isOpen?.(newcomerOf(replica)) ?? Effect.succeed(false))
+})

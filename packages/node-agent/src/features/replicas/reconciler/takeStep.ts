@@ -1,3 +1,4 @@
+/** Takes one step in one group. An agent that holds a replica reads the group and chooses the step. If the step needs a host, the coordinator sends the order. */
 import { Effect, Random, Result } from "effect"
 
 import { Turns } from "../../drain/Turns.ts"
@@ -9,8 +10,9 @@ import { mustStop } from "../state/core/classifyReplica.ts"
 import { responds } from "../state/core/ClusterState.ts"
 import type { StepResult } from "../state/core/GroupProgress.ts"
 import { type GroupSnapshot, type GroupStatus, idOfVoters } from "../state/core/groupStatus.ts"
+import { describeReason } from "../state/core/Reason.ts"
 import { delegatesOf, distrustedIn, factsOf } from "./core/facts.ts"
-/** Takes one step in one group. An agent that holds a replica reads the group and chooses the step. If the step needs a host, the coordinator sends the order. */
+import { guarded } from "./core/guards.ts"
 import { type GroupTools, snapshotOf } from "./GroupTools.ts"
 import { recordStep } from "./recordStep.ts"
 
@@ -83,28 +85,27 @@ export const readGroup = Effect.fnUntraced(function* (request: StepRequest, tool
         Effect.flatMap(snapshot, (now) => tools.records.confirm(reading, now))
       )
     )
-    if (Result.isSuccess(reply)) return vetted(reply.success, node, yield* snapshot)
+    if (Result.isSuccess(reply)) return rechecked(reply.success, node, yield* snapshot)
     first ??= `${node} cannot read it: ${messageOf(reply.failure)}`
   }
-  const [doubt = "no replica is running on a node that responds"] = (yield* snapshot).status.doubts.values()
-  return yield* Effect.fail(first ?? doubt)
+  const [conflict] = (yield* snapshot).status.conflicts
+  return yield* Effect.fail(
+    first ?? (conflict ? describeReason(...conflict) : "no replica is running on a node that responds")
+  )
 })
 
-/** The facts may be older than a doubt, and an agent of an earlier release knows neither doubts nor damage. */
-const vetted = (reply: StepReply, delegate: string, { status, cluster }: GroupSnapshot): StepReply => {
+/** The facts may be older than a quarantine, and an agent of an earlier release knows nothing of it. */
+const rechecked = (reply: StepReply, delegate: string, { status, cluster }: GroupSnapshot): StepReply => {
   const distrusted = distrustedIn(status)
   const members = reply.reading.members.map((member) =>
     distrusted.includes(member.name) ? { ...member, answers: false } : member
   )
   const reading = { ...reply.reading, members }
-  const order = reply.host?.order
-  if (order?._tag !== "Retire" && order?._tag !== "Destroy") return { ...reply, reading }
-  const isKept = status.kept.has(order.name) || status.identity === undefined
-  if (isKept) return { reading, kind: "Wait", summary: "waiting for the next reading" }
-  if (order._tag === "Retire" || cluster.nodes.get(delegate)?.keepsRecords === true)
-    return { ...reply, reading }
-  const summary = `${order.name} is kept until the agent of a voter is upgraded, and can look for damage`
-  return { reading, kind: "Blocked", summary }
+  if (reply.host === undefined || reply.host.order._tag === "Stop") return { ...reply, reading }
+  const [node, order] = [reply.host.node, reply.host.order]
+  const evidence = { states: status.states, findsDamage: cluster.nodes.get(delegate)?.keepsRecords === true }
+  const { _tag: kind, summary } = guarded({ _tag: "Host", node, order, summary: reply.summary }, evidence)
+  return kind === "Host" ? { ...reply, reading } : { reading, kind, summary }
 }
 
 const carryOut = Effect.fnUntraced(function* (

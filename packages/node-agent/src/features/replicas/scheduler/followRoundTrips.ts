@@ -1,5 +1,5 @@
-import { monotonicMillis } from "@coterie/membership"
 /** Keeps the round trips between all nodes that report. The nodes measure each link three times at first, and then every five minutes. */
+import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Queue } from "effect"
 
 import { Groups } from "../../groups/Groups.ts"

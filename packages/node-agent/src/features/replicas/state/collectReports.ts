@@ -1,8 +1,8 @@
+/** Keeps each node's latest report. A node does not resend an unchanged report, so an idle cluster needs one small call per node and interval. */
 import { type Member, Membership } from "@coterie/membership"
 import { Duration, Effect, FiberMap, Stream } from "effect"
 
 import type { Settings } from "../config.ts"
-/** Keeps each node's latest report. A node does not resend an unchanged report, so an idle cluster needs one small call per node and interval. */
 import type { NodeReport, ReportReply, ReportRequest, Version } from "../model/nodeCalls.ts"
 import type { Assignment } from "../model/records.ts"
 import type { NodeCalls } from "../node/serveNode.ts"

@@ -1,9 +1,9 @@
+/** Fetches the nodes' reports for any agent, without a coordinator. A node does not resend an unchanged report. */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Semaphore } from "effect"
 
 import type { Version } from "../model/nodeCalls.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
-/** Fetches the nodes' reports for any agent, without a coordinator. A node does not resend an unchanged report. */
 import { type GroupReport, groupReportsOf } from "./core/ClusterState.ts"
 
 /** What a node has of each group. */

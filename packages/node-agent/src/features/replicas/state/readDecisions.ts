@@ -1,5 +1,5 @@
-import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 /** Reads the operators' decisions, which the agents' leader has stored. */
+import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Effect, Result } from "effect"
 
 import { openIntents } from "../../drain/intents/Intents.ts"

@@ -1,3 +1,4 @@
+/** Says in sentences where a group's replicas are, and what happens to them next. */
 import { listed, plural, shellLine } from "@coterie/election/rules"
 
 import { shortDuration } from "../../../../core/shortDuration.ts"
@@ -6,7 +7,6 @@ import { explainTargets } from "../../scheduler/core/explainTargets.ts"
 import { type Round, runningMoves } from "../../scheduler/core/Round.ts"
 import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
 import { nodeOfMember, responds } from "../../state/core/ClusterState.ts"
-/** Says in sentences where a group's replicas are, and what happens to them next. */
 import { groupState, type GroupStatus, workingVoters } from "../../state/core/groupStatus.ts"
 import { noTarget, obstacleOf } from "./overview.ts"
 import { foundingProblem } from "./registryRules.ts"
@@ -101,7 +101,7 @@ const explainSilence = (
     group.replicas.some((one) => one.name === name && one.isBroken === true && one.spec?.isRebuilt === true)
   )
     return `${name} has broken like the replica that it replaced; fix the cause, and run ${discardLine(group, name)}`
-  if (group.doubts.has(name)) return `${name} is in doubt, and is replaced after ${replaceAfter}`
+  if (group.conflicts.has(name)) return `${name} is quarantined, and is replaced after ${replaceAfter}`
   if (
     stoppedVoter({ ...group, voters: group.voters.filter((voter) => voter.name === name) }, round) ===
     undefined

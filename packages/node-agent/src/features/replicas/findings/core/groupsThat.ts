@@ -1,7 +1,7 @@
+/** The rules about replicas share these functions. A finding names several groups at once, because one dead node affects many. */
 import { fewOf } from "@coterie/election/rules"
 
 import type { Round } from "../../scheduler/core/Round.ts"
-/** The rules about replicas share these functions. A finding names several groups at once, because one dead node affects many. */
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
 
 /** An election or a busy engine holds a group up for less than this. */

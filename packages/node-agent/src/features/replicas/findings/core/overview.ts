@@ -2,6 +2,7 @@
 import type { Overview } from "../../model/responses.ts"
 import { plannedMoves, type Round, runningMoves } from "../../scheduler/core/Round.ts"
 import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
+import { isKept } from "../../state/core/classifyReplica.ts"
 import { type NodeStatus, responds } from "../../state/core/ClusterState.ts"
 import { groupState, type GroupStatus } from "../../state/core/groupStatus.ts"
 import { keptReplicas } from "./remedies.ts"
@@ -89,7 +90,7 @@ const groupRow = (group: GroupStatus, { cluster, plan }: Round): GroupRow => {
 }
 
 /** While no replica lists the members, a replica counts as the voter that it last was. */
-const roleOfStray = ({ isRetired, name }: GroupStatus["strays"][number], { kept, members }: GroupStatus) =>
-  members.length > 0 || isRetired || kept.has(name) ? "stray" : "voter"
+const roleOfStray = ({ isRetired, name }: GroupStatus["strays"][number], { states, members }: GroupStatus) =>
+  members.length > 0 || isRetired || isKept(states.get(name)) ? "stray" : "voter"
 
 export const noTarget = "no other node can take a replica"

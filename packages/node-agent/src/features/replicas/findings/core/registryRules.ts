@@ -1,9 +1,9 @@
+/** These rules report problems of the groups in the agents' list: with their founding, with their deletion, and with rebuilds that have not helped. */
 import { fewOf, listed, rule, type Rule, shellLine } from "@coterie/election/rules"
 
 import { stallMillis } from "../../operations/core/followEntry.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import { isBootstrapping } from "../../state/core/ClusterState.ts"
-/** These rules report problems of the groups in the agents' list: with their founding, with their deletion, and with rebuilds that have not helped. */
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
 import { awaitedBy } from "../../state/core/tombstones.ts"
 import { groupsThat } from "./groupsThat.ts"

@@ -1,15 +1,18 @@
+/** Finds the replicas that wait for an operator, and recommends a command for each. The findings and `why replicas` share these sentences. */
 import { shellLine } from "@coterie/election/rules"
 
+import { isKept, reasonOf } from "../../state/core/classifyReplica.ts"
 import type { ClusterState } from "../../state/core/ClusterState.ts"
-/** Finds the replicas that wait for an operator, and recommends a command for each. The findings and `why replicas` share these sentences. */
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import { describeReason } from "../../state/core/Reason.ts"
 
-/** The replicas that Coterie neither trusts nor deletes. A stopped one that is no member does no harm. */
-export const keptReplicas = ({ doubts, identity, kept, replicas, wanted }: GroupStatus) =>
+/** The replicas that are quarantined or orphaned. A stopped one that is no member does no harm. */
+export const keptReplicas = ({ identity, replicas, states, wanted }: GroupStatus) =>
   replicas.flatMap(({ isRunning, name }) => {
-    const why = doubts.get(name) ?? kept.get(name)
-    if (why === undefined || wanted === undefined || identity?.discarded.includes(name) === true) return []
-    return [{ name, why, isHarmless: !isRunning && kept.has(name) && identity !== undefined }]
+    const reason = reasonOf(states.get(name))
+    if (reason === undefined || wanted === undefined) return []
+    const isHarmless = !isRunning && isKept(states.get(name)) && identity !== undefined
+    return [{ name, why: describeReason(name, reason), isHarmless }]
   })
 
 /** The node's id, unless the node has two replicas of the group. */
@@ -21,7 +24,7 @@ const handleOf = ({ replicas }: GroupStatus, name: string): string => {
 export const discardLine = (group: GroupStatus, name: string): string =>
   shellLine(["coterie", "group", "discard", group.group, handleOf(group, name)])
 
-/** In a group of the agents' list, only its own name chooses a replica that is in doubt. */
+/** In a group of the agents' list, only its own name chooses a replica that is quarantined. */
 const recoverLine = (group: GroupStatus, name: string): string => {
   const from = group.registered === undefined ? handleOf(group, name) : name
   return shellLine(["coterie", "group", "recover", group.group, "--from", from])
@@ -52,7 +55,7 @@ export const stoppedVoter = (
       staysOnNode &&
       replica !== undefined &&
       replica.isBroken !== true &&
-      !group.doubts.has(name)
+      !group.conflicts.has(name)
     )
   })?.name
 

@@ -1,22 +1,23 @@
+/** These rules report problems of single replicas. */
 import { fewOf, plural, rule, type Rule } from "@coterie/election/rules"
 
 import type { Round } from "../../scheduler/core/Round.ts"
-/** These rules report problems of single replicas. */
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
 import { groupsThat, hasLasted } from "./groupsThat.ts"
 import { discardLine, keptReplicas, movedVoter, remedyFor, stoppedVoter } from "./remedies.ts"
 
-const inDoubt = (group: GroupStatus) => keptReplicas(group).find(({ isHarmless }) => !isHarmless)
+const harmfulIn = (group: GroupStatus) => keptReplicas(group).find(({ isHarmless }) => !isHarmless)
 
 const doubtful = rule({
   code: "replicas.doubtful",
   level: "problem",
-  detect: groupsThat((group) => inDoubt(group) !== undefined),
-  summary: ({ first, named }) => `a replica of ${named} is in doubt (${first.group}: ${inDoubt(first)?.why})`,
-  remedy: ({ first }) => remedyFor(first, inDoubt(first)?.name ?? ""),
+  detect: groupsThat((group) => harmfulIn(group) !== undefined),
+  summary: ({ first, named }) =>
+    `a replica of ${named} is quarantined (${first.group}: ${harmfulIn(first)?.why})`,
+  remedy: ({ first }) => remedyFor(first, harmfulIn(first)?.name ?? ""),
   page: {
     meaning:
-      "Two clusters may exist under one name. Coterie sends no client to the doubtful replica, and keeps its data. If it is a member, it is replaced after `replicas.replaceAfter`.",
+      "Two clusters may exist under one name. Coterie sends no client to the quarantined replica, and keeps its data. If it is a member, it is replaced after `replicas.replaceAfter`.",
     seen: "A member or a running replica contradicts the group's last confirmed voters. It was emptied, restored or recovered by hand, or the group was created again.",
     remedy:
       "Decide which side has the right data. `coterie group recover` makes a replica the group, and `coterie group discard` gives one up."

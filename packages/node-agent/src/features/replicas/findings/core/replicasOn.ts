@@ -1,8 +1,9 @@
+/** Says what the drain of a node waits for. */
 import { plural } from "@coterie/election/rules"
 
 import type { Workload } from "../../../drain/responses.ts"
-/** Says what the drain of a node waits for. */
 import type { Round } from "../../scheduler/core/Round.ts"
+import { isKept } from "../../state/core/classifyReplica.ts"
 import { nodeOfMember } from "../../state/core/ClusterState.ts"
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
 import { obstacleOf } from "./overview.ts"
@@ -26,9 +27,11 @@ export const replicasOn = (
       // Only a node whose host lists its replicas can show that it has no part in a group that cannot be read.
       (group.members.length === 0 && own?.state !== "up" && mayHaveMemberOn(node, group, cluster))
   )
-  const keptOn = ({ identity, kept, members, replicas }: GroupStatus): string | undefined => {
+  const keptOn = ({ identity, states, members, replicas }: GroupStatus): string | undefined => {
     const here = [...members, ...replicas].filter((one) => one.node === node)
-    return identity !== undefined && here.every(({ name }) => kept.has(name)) ? here[0]?.name : undefined
+    return identity !== undefined && here.every(({ name }) => isKept(states.get(name)))
+      ? here[0]?.name
+      : undefined
   }
   // The sentence names one group, so that it stays short and its command runs as it is.
   const [discard] = held.flatMap((group) => {

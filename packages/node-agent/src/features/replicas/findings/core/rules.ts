@@ -1,7 +1,7 @@
+/** These rules report problems of groups, moves and hosts. */
 import { fewOf, rule, type Rule } from "@coterie/election/rules"
 
 import { about, agentDown } from "../../../../runtime/status/core/rules.ts"
-/** These rules report problems of groups, moves and hosts. */
 import type { Round } from "../../scheduler/core/Round.ts"
 import { groupState, type GroupStatus, workingVoters } from "../../state/core/groupStatus.ts"
 import { groupsThat, hasLasted } from "./groupsThat.ts"

@@ -1,6 +1,6 @@
+/** These rules report new replicas that lack some of their group's flags. They name the flags, but never their values. */
 import { fewOf, rule, type Rule } from "@coterie/election/rules"
 
-/** These rules report new replicas that lack some of their group's flags. They name the flags, but never their values. */
 import type { ReplicaSettings } from "../../model/records.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import type { GroupStatus } from "../../state/core/groupStatus.ts"

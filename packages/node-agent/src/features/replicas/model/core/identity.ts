@@ -1,9 +1,9 @@
-import { listed } from "@coterie/election/rules"
-
 /**
  * A group's identity is the chain of its confirmed memberships. A name proves nothing, and neither does the id alone: an emptied or restored
  * replica still has both. So each reading must continue the last link, and the chain records every member that it has lost.
  */
+import { listed } from "@coterie/election/rules"
+
 import type { GroupIdentity } from "../records.ts"
 
 type Names = ReadonlyArray<string>

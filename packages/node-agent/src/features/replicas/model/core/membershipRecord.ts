@@ -1,5 +1,5 @@
-import type { LocalView } from "../nodeCalls.ts"
 /** A node keeps a record for each of its replicas. The record follows what the replica says about itself, and what the coordinator assigns. */
+import type { LocalView } from "../nodeCalls.ts"
 import type { Assignment, MembershipRecord } from "../records.ts"
 import { agree, isLater, keepsMajority, mayHaveHad } from "./identity.ts"
 

@@ -1,5 +1,5 @@
-import type { Launch } from "../../model/nodeCalls.ts"
 /** Chooses which of its group's flags a new replica gets at each start. */
+import type { Launch } from "../../model/nodeCalls.ts"
 import type { ReplicaSettings, StartRecord } from "../../model/records.ts"
 
 /** Starts in a row that end at once, before the flags are blamed. The coordinator gives a move up at the fifth. */

@@ -1,5 +1,5 @@
-import { withId } from "../../model/core/groupIds.ts"
 /** Updates the list of groups from the nodes' reports. It marks a group as ready, ends a deletion, and adds a group that the list has lost. */
+import { withId } from "../../model/core/groupIds.ts"
 import type { GroupSpec, RegistryEntry } from "../../model/RegistryEntry.ts"
 import { type ClusterState, isBootstrapping, isGivenUp } from "../../state/core/ClusterState.ts"
 import { confirmedVoters, type GroupStatus } from "../../state/core/groupStatus.ts"
@@ -33,7 +33,7 @@ const readyReplicas = (status: GroupStatus) => {
   // All records may be lost. A leader and three voters show it too.
   return status.replicas.flatMap((replica) => {
     const voters = replica.view?.voters.length ?? 0
-    const isReady = voters >= 3 && replica.follows !== undefined && !status.doubts.has(replica.name)
+    const isReady = voters >= 3 && replica.follows !== undefined && !status.conflicts.has(replica.name)
     return isReady ? [{ replica, wanted: replica.record?.wanted ?? voters }] : []
   })
 }

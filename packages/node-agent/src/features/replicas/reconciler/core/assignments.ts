@@ -1,8 +1,9 @@
+/** Compares the nodes' records with the coordinator's picture, and says which records must change. */
 import { nodeOfReplica } from "@coterie/election/rules"
 
 import { agree, keepsMajority } from "../../model/core/identity.ts"
 import type { Assignment, GroupIdentity, MembershipRecord } from "../../model/records.ts"
-/** Compares the nodes' records with the coordinator's picture, and says which records must change. */
+import { isKept } from "../../state/core/classifyReplica.ts"
 import {
   type ClusterState,
   isGivenUp,
@@ -56,10 +57,10 @@ const assignmentOf = (
   group: GroupStatus,
   cluster: ClusterState
 ): Assignment | undefined => {
-  const { doubts, registered, identity, kept } = group
+  const { conflicts, registered, identity, states } = group
   const { name } = replica
   const record: Partial<MembershipRecord> = replica.record ?? {}
-  const isDoubtful = doubts.has(name) || kept.has(name) ? true : undefined
+  const isDoubtful = conflicts.has(name) || isKept(states.get(name)) ? true : undefined
   const joined =
     identity !== undefined && joins(replica, identity, group) && isEstablished(identity, group, cluster)
       ? { id: identity.id, epoch: identity.epoch }
@@ -104,12 +105,12 @@ const isEstablished = (
 const joins = (
   replica: ReportedReplica,
   identity: GroupIdentity,
-  { doubts, intents }: GroupStatus
+  { conflicts, intents }: GroupStatus
 ): boolean => {
   const { follows = "", name, record, view } = replica
   const isMember = identity.members.includes(name)
   if (isMember && identity.members.includes(follows) && agree(view?.voters ?? [], identity.voters))
     return true
-  if (doubts.has(name) || hasOtherId(replica, identity)) return false
+  if (conflicts.has(name) || hasOtherId(replica, identity)) return false
   return intents.some((intent) => intent.name === name) || (isMember && record?.joined !== undefined)
 }

@@ -1,3 +1,4 @@
+/** Decides whether a reading comes from this group, and what it adds to the group's identity. */
 import { listed, nodeOfReplica } from "@coterie/election/rules"
 
 import { isVoided } from "../../model/core/groupIds.ts"
@@ -11,7 +12,6 @@ import {
   withoutRemovalOf
 } from "../../model/core/identity.ts"
 import type { GroupIdentity } from "../../model/records.ts"
-/** Decides whether a reading comes from this group, and what it adds to the group's identity. */
 import {
   type ClusterState,
   mayExist,
@@ -22,6 +22,7 @@ import {
 } from "../../state/core/ClusterState.ts"
 import { hasOtherId } from "../../state/core/conflicts.ts"
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import { describeReason } from "../../state/core/Reason.ts"
 
 /** What counts here of a reading that a majority has confirmed. */
 export interface Reading {
@@ -49,7 +50,7 @@ export const confirm = (
   cluster: ClusterState,
   origin: Origin
 ): GroupIdentity | string => {
-  const { doubts, identity, latestIdentity, replicas } = group
+  const { conflicts, identity, latestIdentity, replicas } = group
   const confirmed = { ...confirmedBy(reading, cluster), addresses: addressesIn(reading, group) }
   if (identity === undefined)
     return (
@@ -59,8 +60,9 @@ export const confirm = (
     )
   if (!continues(confirmed, identity, group))
     return `its reading has ${theVoters(confirmed.voters)}, but the group has ${theVoters(identity.voters)}`
-  const doubt = doubts.get(reading.leader ?? "")
-  if (doubt !== undefined) return `its leader is in doubt: ${doubt}`
+  const conflict = conflicts.get(reading.leader ?? "")
+  if (conflict !== undefined)
+    return `its leader is quarantined: ${describeReason(reading.leader ?? "", conflict)}`
   // A replica of an earlier id that joins by itself does not become part of this chain.
   const isIntruder = (name: string) =>
     !identity.members.includes(name) && replicas.some((one) => one.name === name && hasOtherId(one, identity))
@@ -78,13 +80,16 @@ const addressesIn = ({ members }: Reading, { identity, replicas }: GroupStatus):
 }
 
 /** Some signs of a rival pass with time, although it may hold writes that the group lacks. So the chain takes back the proof of its removal. */
-export const keepingRivals = (identity: GroupIdentity, { doubts, replicas }: GroupStatus): GroupIdentity => {
+export const keepingRivals = (
+  identity: GroupIdentity,
+  { conflicts, replicas }: GroupStatus
+): GroupIdentity => {
   const views = replicas.flatMap(({ follows, name, view }) =>
-    follows !== undefined && identity.members.includes(name) && !doubts.has(name) ? (view ?? []) : []
+    follows !== undefined && identity.members.includes(name) && !conflicts.has(name) ? (view ?? []) : []
   )
-  // An agent of an earlier release keeps no record, so the doubt ends when its replica stops.
+  // An agent of an earlier release keeps no record, so the conflict ends when its replica stops.
   const isUnrecorded = ({ follows, name, record }: ReportedReplica) =>
-    record === undefined && doubts.has(name) && follows !== undefined
+    record === undefined && conflicts.has(name) && follows !== undefined
   // The group's next elections will reach that term. A view that still lists the replica may merely be old.
   const hasLaterTerm = ({ name, record }: ReportedReplica) =>
     views.length > 0 &&
@@ -100,13 +105,13 @@ export const keepingRivals = (identity: GroupIdentity, { doubts, replicas }: Gro
 const continues = (
   { voters }: Confirmed,
   identity: GroupIdentity,
-  { doubts, replicas }: GroupStatus
+  { conflicts, replicas }: GroupStatus
 ): boolean =>
   keepsMajority(identity.voters, voters) ||
   replicas.some(
     ({ name, record }) =>
       record?.joined?.epoch === identity.epoch &&
-      !doubts.has(name) &&
+      !conflicts.has(name) &&
       keepsMajority(record.voters ?? [], voters)
   )
 

@@ -1,9 +1,10 @@
+/** Builds the input of `nextReplicaStep`, and chooses the agents that read a group. */
 import { type GroupFacts, replicaName } from "@coterie/rebalancer/replicas"
 
 import type { StepRequest } from "../../model/nodeCalls.ts"
 import { excessOf, sizeOf } from "../../scheduler/core/diskRoom.ts"
-/** Builds the input of `nextReplicaStep`, and chooses the agents that read a group. */
 import type { Task } from "../../scheduler/core/selectTasks.ts"
+import { isKept, reasonOf } from "../../state/core/classifyReplica.ts"
 import { type ClusterState, groupThatLists, responds, votersKnownTo } from "../../state/core/ClusterState.ts"
 import type { GroupSnapshot, GroupStatus } from "../../state/core/groupStatus.ts"
 
@@ -43,7 +44,7 @@ export const factsOf = (
 
 /** The step never sees a replica that must keep its data, so that not even an agent of an earlier release can touch it. */
 const replicasFor = (status: GroupStatus, cluster: ClusterState): GroupFacts["replicas"] => {
-  const { doubts, identity, intents, kept, replicas } = status
+  const { identity, intents, states, replicas } = status
   return replicas.flatMap((reported) => {
     const { name } = reported
     // The chain knows no removal from before its first link, but the replica still lists itself.
@@ -53,15 +54,15 @@ const replicasFor = (status: GroupStatus, cluster: ClusterState): GroupFacts["re
     const needsStop = reported.mayRun === true && status.strays.includes(reported)
     const replica = { ...reported, wasMember, isRetired: reported.isRetired && !needsStop }
     // An operator has given it up, whichever leader it follows.
-    if (identity?.discarded.includes(name) === true) return [{ ...replica, follows: undefined }]
-    if (kept.has(name) || doubts.has(name)) return []
+    if (states.get(name)?._tag === "Discarded") return [{ ...replica, follows: undefined }]
+    if (reasonOf(states.get(name)) !== undefined) return []
     const isNew = intents.some((intent) => intent.name === name && intent.stage === "prepared")
     return [isNew ? { ...replica, addressListedBy: groupThatLists(replica, cluster) } : replica]
   })
 }
 
-export const distrustedIn = ({ doubts, identity }: GroupStatus) => [
-  ...doubts.keys(),
+export const distrustedIn = ({ conflicts, identity }: GroupStatus) => [
+  ...conflicts.keys(),
   ...(identity?.discarded ?? [])
 ]
 
@@ -75,14 +76,18 @@ const delegatesMax = 3
 
 /** Agents that look for damage come first. Among them, the leader's comes before those of the other voters. */
 export const delegatesOf = ({ status, cluster: { nodes } }: GroupSnapshot) => {
-  const { doubts, intents, kept, leader, replicas, voters } = status
+  const { conflicts, intents, states, leader, replicas, voters } = status
   const rank = ({ name, node }: (typeof replicas)[number]) =>
     (nodes.get(node)?.keepsRecords === true ? 0 : 1.5) +
     (name === leader ? 0 : voters.some((voter) => voter.name === name && voter.isUp) ? 1 : 3)
   const learners = new Set(intents.filter(({ stage }) => stage !== "voter").map(({ name }) => name))
   const able = replicas.filter(
     ({ isRunning, name, node }) =>
-      isRunning && responds(nodes.get(node)) && ![learners, doubts, kept].some((names) => names.has(name))
+      isRunning &&
+      responds(nodes.get(node)) &&
+      !learners.has(name) &&
+      !conflicts.has(name) &&
+      !isKept(states.get(name))
   )
   const ranked = able.toSorted((one, other) => rank(one) - rank(other))
   return [...new Set(ranked.map(({ node }) => node))].slice(0, delegatesMax)

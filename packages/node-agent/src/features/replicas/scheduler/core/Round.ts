@@ -1,7 +1,7 @@
+/** One round of the coordinator: the cluster as it is, and the plan for it. */
 import type { ReplicaMoveCause } from "@coterie/rebalancer/replicas"
 
 import type { Overview } from "../../model/responses.ts"
-/** One round of the coordinator: the cluster as it is, and the plan for it. */
 import type { ClusterState } from "../../state/core/ClusterState.ts"
 import { type GroupStatus, sourceOf } from "../../state/core/groupStatus.ts"
 import type { RoundTrips } from "./quorumTime.ts"

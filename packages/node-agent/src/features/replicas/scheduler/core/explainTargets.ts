@@ -1,7 +1,7 @@
+/** Explains for `coterie why replicas` why nodes were passed over, and how much the distance between nodes slows a group. */
 import { fewOf } from "@coterie/election/rules"
 
 import type { NodeStatus } from "../../state/core/ClusterState.ts"
-/** Explains for `coterie why replicas` why nodes were passed over, and how much the distance between nodes slows a group. */
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
 import { roomOf, sayDisk, takeUpToPercent } from "./diskRoom.ts"
 import {

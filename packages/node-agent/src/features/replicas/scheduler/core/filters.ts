@@ -1,6 +1,7 @@
+/** Decides whether a node may take a replica, and rates the node as a place for it. The planner and `why replicas` both use these functions. */
 import type { ConsideredMove } from "@coterie/rebalancer"
 
-/** Decides whether a node may take a replica, and rates the node as a place for it. The planner and `why replicas` both use these functions. */
+import { isKept } from "../../state/core/classifyReplica.ts"
 import type { ClusterState, NodeStatus } from "../../state/core/ClusterState.ts"
 import { type GroupStatus, sourceOf } from "../../state/core/groupStatus.ts"
 import { type OpenMove, roomOf, sizeOf } from "./diskRoom.ts"
@@ -36,7 +37,7 @@ export interface Candidate extends Pick<ConsideredMove, "from" | "isRepair" | "r
 export type Objection =
   | { readonly _tag: "noProfile"; readonly profile: string }
   | { readonly _tag: "noRoom"; readonly neededBytes: number; readonly roomBytes: number }
-  /** The node still has a replica of the group that is broken, discarded or in doubt. */
+  /** The node still has a replica of the group that is broken, discarded or quarantined. */
   | { readonly _tag: "occupied"; readonly by: string; readonly isRepair: boolean }
   | { readonly _tag: "failed"; readonly rank: number }
   | { readonly _tag: "slower"; readonly millis: number; readonly steps: number }
@@ -76,11 +77,11 @@ const lackOfRoom = (free: number | undefined, { arrivingBytes, group }: Candidat
   return roomBytes < neededBytes ? { _tag: "noRoom", neededBytes, roomBytes } : undefined
 }
 
-/** A node's agent reads one replica of a group, so a new one would hide a doubtful one from `recover`. */
-export const unwantedOn = ({ kept, replicas, voters }: GroupStatus) =>
+/** A node's agent reads one replica of a group, so a new one would hide a quarantined one from `recover`. */
+export const unwantedOn = ({ states, replicas, voters }: GroupStatus) =>
   replicas.filter(
     ({ isRunning, name }) =>
-      (isRunning && kept.has(name)) || voters.some((voter) => voter.name === name && voter.isDead)
+      (isRunning && isKept(states.get(name))) || voters.some((voter) => voter.name === name && voter.isDead)
   )
 
 /** The one that failed longest ago comes first. */

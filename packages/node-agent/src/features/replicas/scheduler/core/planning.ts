@@ -1,3 +1,4 @@
+/** Turns the picture into the planner's input, and the planner's output into moves of replicas. */
 import type { ConsideredMove, ExplainedPlan, SnapshotInput } from "@coterie/rebalancer"
 import type { ReplicaMoveCause } from "@coterie/rebalancer/replicas"
 
@@ -12,7 +13,6 @@ import {
   takesReplicas,
   unwantedOn
 } from "./filters.ts"
-/** Turns the picture into the planner's input, and the planner's output into moves of replicas. */
 import type { ClusterStatus, PlannedMove, ReplicaPlan } from "./Round.ts"
 
 /** The planner empties whole nodes. So a replica that must leave a full disk is shown on a draining node of its own. No node's id has a space. */

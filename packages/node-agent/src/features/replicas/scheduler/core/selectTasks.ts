@@ -1,7 +1,7 @@
+/** Decides which groups take a step now, and which planned moves may begin. */
 import { fewOf } from "@coterie/election/rules"
 
 import { type GroupStatus, sourceOf, workingVoters } from "../../state/core/groupStatus.ts"
-/** Decides which groups take a step now, and which planned moves may begin. */
 import type { ClusterStatus, PlannedMove, Policy, ReplicaPlan } from "./Round.ts"
 
 /** One step to take. Without `mayAct`, it only reads the group. */

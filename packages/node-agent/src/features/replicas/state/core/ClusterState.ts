@@ -124,7 +124,7 @@ export const isBootstrapping = (group: string, { bootstraps, nodes }: ClusterSta
 export const isGivenUp = (node: string, { nodes, retired }: ClusterState): boolean =>
   nodes.get(node)?.isWrittenOff === true || retired?.includes(node) === true
 
-/** Finds a group that still sends its log to the replica's address. The replica's own group counts only through its doubtful replicas, because a fresh reading shows the addresses of its members. */
+/** Finds a group that still sends its log to the replica's address. The replica's own group counts only through its quarantined replicas, because a fresh reading shows the addresses of its members. */
 export const groupThatLists = (
   { group: own, peerAddress }: HostedReplica,
   { identities, nodes }: ClusterState

@@ -1,67 +1,101 @@
+/**
+ * Gives each replica one state, and so decides when its data is deleted. That happens in three cases:
+ *
+ * - It is `Removed` or `Discarded` (`mayDelete`). `strayStep` of the rebalancer then stops it, reads the group again, and deletes the data once the
+ *   group has the wanted number of sound voters.
+ * - The registry has a tombstone for its id. Its own node removes it (`node/deletions.ts`), and it gets no state here.
+ * - It is the first replica of a creation or recovery that has failed, so it has never served (`node/bootstrap.ts`).
+ */
 import { isVoided } from "../../model/core/groupIds.ts"
-import { isLater } from "../../model/core/identity.ts"
-/** Finds a group's current identity among the nodes' records, and the replicas that must be left alone. */
+import { keepsMajority } from "../../model/core/identity.ts"
 import type { GroupIdentity } from "../../model/records.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
 import {
   type ClusterState,
   type GroupReport,
   groupThatLists,
-  mayExist,
-  type ReportedReplica
+  type ReportedReplica,
+  votersKnownTo
 } from "./ClusterState.ts"
-import { contradictionOf, missingProofOf, rivalryOf } from "./conflicts.ts"
+import type { Identified } from "./conflicts.ts"
+import type { Reason } from "./Reason.ts"
 
-export interface Identified {
-  /** Undefined until the first reading, and after every replica that had it is gone. `latestIdentity` is then still the last one. */
-  readonly identity: GroupIdentity | undefined
-  readonly latestIdentity: GroupIdentity | undefined
-  /** For each replica that contradicts the group, how it does. Such a member counts as not responding. */
-  readonly doubts: ReadonlyMap<string, string>
+export type ReplicaState =
+  /** Its move is under way. */
+  | { readonly _tag: "Joining" }
+  /** The group lists it, or nothing is confirmed about the group yet. */
+  | { readonly _tag: "Member" }
+  /** This same group has removed it, or has cancelled its move. */
+  | { readonly _tag: "Removed" }
+  /** An operator has given it up. */
+  | { readonly _tag: "Discarded" }
+  /** It contradicts the group. It serves no client, and keeps its data. */
+  | { readonly _tag: "Quarantined"; readonly reason: Reason; readonly isStray: boolean }
+  /** It is no member, but its removal is not proven. It serves no client, and keeps its data. */
+  | { readonly _tag: "Orphaned"; readonly reason: Reason }
+
+interface Evidence extends Identified, Pick<GroupReport, "intents"> {
+  /** The replicas that have no move, and that neither the group nor its identity lists. */
+  readonly strays: ReadonlyArray<ReportedReplica>
+  /** The highest term in which a member follows a leader; undefined if none does. */
+  readonly term: number | undefined
 }
 
-export const identify = (
-  group: string,
-  { records, replicas }: Pick<GroupReport, "records" | "replicas">,
+export const classifyReplica = (
+  replica: ReportedReplica,
+  evidence: Evidence,
   cluster: ClusterState
-): Identified => {
-  let latest = cluster.identities.get(group)
-  for (const { identity } of records)
-    if (identity !== undefined && (latest === undefined || isLater(identity, latest))) latest = identity
-  // A host may delete a group and create it again between two polls.
-  const identity = latest?.voters.some((name) => mayExist(group, name, cluster)) === true ? latest : undefined
-  const doubts = new Map<string, string>()
-  const registered = cluster.entries?.get(group)?.group
-  const rivals = replicas.filter((replica) => !isVoided(replica, registered))
-  for (const replica of replicas) {
-    const doubt = identity === undefined ? rivalryOf(replica, rivals) : contradictionOf(replica, identity)
-    if (!rivals.includes(replica)) doubts.set(replica.name, `a recovery has left ${replica.name} behind`)
-    else if (doubt !== undefined) doubts.set(replica.name, doubt)
-  }
-  return { identity, latestIdentity: latest, doubts }
+): ReplicaState => {
+  const { conflicts, identity, intents, strays } = evidence
+  const [conflict, isStray] = [conflicts.get(replica.name), strays.includes(replica)]
+  if (identity?.discarded.includes(replica.name) === true) return { _tag: "Discarded" }
+  if (conflict !== undefined) return { _tag: "Quarantined", reason: conflict, isStray }
+  if (intents.some(({ name }) => name === replica.name)) return { _tag: "Joining" }
+  if (!isStray || identity === undefined) return { _tag: "Member" }
+  const reason = missingProofOf(replica, identity, evidence) ?? reservedAddressOf(replica, cluster)
+  return reason === undefined ? { _tag: "Removed" } : { _tag: "Orphaned", reason }
 }
 
-/** For each stray that must keep its data, the reason. */
-export const keptStrays = (
-  all: ReadonlyArray<ReportedReplica>,
-  { doubts, identity }: Identified,
-  term: number | undefined,
-  cluster: ClusterState
-): ReadonlyMap<string, string> => {
-  // While nothing responds, the members look like strays too.
-  const strays = all.filter(({ name }) => identity?.members.includes(name) !== true)
-  const whyKept = (stray: ReportedReplica) => {
-    if (identity === undefined) return doubts.get(stray.name)
-    if (identity.discarded.includes(stray.name)) return undefined
-    const reason = doubts.get(stray.name) ?? missingProofOf(stray, { identity, strays, term })
-    if (reason !== undefined || !stray.isRetired || stray.record?.voters !== undefined) return reason
-    // Without this cancelled replica, its host could hand the same address out again.
-    const other = groupThatLists(stray, cluster)
-    return other === undefined
-      ? undefined
-      : `${stray.name} reserves an address that group ${other} still lists`
-  }
-  return new Map(strays.flatMap((stray) => [whyKept(stray) ?? []].flat().map((why) => [stray.name, why])))
+export const mayDelete = (state: ReplicaState | undefined): boolean =>
+  state?._tag === "Removed" || state?._tag === "Discarded"
+
+/** Defined for a replica that is quarantined or orphaned. */
+export const reasonOf = (state: ReplicaState | undefined): Reason | undefined =>
+  state !== undefined && "reason" in state ? state.reason : undefined
+
+/** Whether the replica is outside of its group, and stays on its disk until an operator discards it. */
+export const isKept = (state: ReplicaState | undefined): boolean =>
+  state?._tag === "Orphaned" || (state?._tag === "Quarantined" && state.isStray)
+
+const missingProofOf = (
+  stray: ReportedReplica,
+  identity: GroupIdentity,
+  { strays, term }: Evidence
+): Reason | undefined => {
+  const { follows, record } = stray
+  const followers = strays.filter((other) => other.follows === follows).map((other) => other.name)
+  const hasOwnLeader = follows !== undefined && !identity.members.includes(follows)
+  if (hasOwnLeader && keepsMajority(votersKnownTo(stray) ?? [], followers))
+    return { _tag: "ownCluster", own: followers, theirs: identity.voters }
+  // The members may have been emptied, and have founded the group again under their old names.
+  if (term !== undefined && record?.term !== undefined && record.term > term)
+    return { _tag: "laterTerm", own: record.term, theirs: term }
+  return isRemoved(stray, identity) ? undefined : { _tag: "removalUnproven" }
+}
+
+/** A replica whose record is later than the removal has stayed a member of another branch of the chain, which a restored image can begin. */
+const isRemoved = (stray: ReportedReplica, { removed, voters }: GroupIdentity): boolean => {
+  const { isRetired, name, record: { joined } = {} } = stray
+  if (isRetired || removed.some((one) => one.name === name && one.lastEpoch >= (joined?.epoch ?? 0)))
+    return true
+  return joined === undefined && keepsMajority(votersKnownTo(stray) ?? [], voters)
+}
+
+/** Without this cancelled replica, its host could hand the same address out again. */
+const reservedAddressOf = (stray: ReportedReplica, cluster: ClusterState): Reason | undefined => {
+  const by =
+    stray.isRetired && stray.record?.voters === undefined ? groupThatLists(stray, cluster) : undefined
+  return by === undefined ? undefined : { _tag: "addressListed", by }
 }
 
 /** After a recovery, a replica of an earlier id must not serve, or pull the survivor back. */

@@ -1,11 +1,11 @@
+/** Combines the nodes' reports, and the last reading where there is one, into the coordinator's picture of each group. */
 import { type HostedReplica, nodeOfReplica, type ReplicaIntent } from "@coterie/rebalancer/replicas"
 
 import { areSame } from "../../model/core/identity.ts"
 import type { LocalView } from "../../model/nodeCalls.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
 import type { Overview } from "../../model/responses.ts"
-import { type Identified, identify, keptStrays, mustStop } from "./classifyReplica.ts"
-/** Combines the nodes' reports, and the last reading where there is one, into the coordinator's picture of each group. */
+import { classifyReplica, isKept, mustStop, type ReplicaState } from "./classifyReplica.ts"
 import {
   type ClusterState,
   type GroupReport,
@@ -13,6 +13,7 @@ import {
   type ReportedReplica,
   responds
 } from "./ClusterState.ts"
+import { type Identified, identify } from "./conflicts.ts"
 import type { GroupProgress } from "./GroupProgress.ts"
 
 export interface MemberStatus {
@@ -41,8 +42,8 @@ export interface GroupStatus extends GroupReport, Identified {
   readonly moves: ReadonlyArray<ReplicaIntent>
   /** The replicas that are no members and have no intent. */
   readonly strays: ReadonlyArray<ReportedReplica>
-  /** For each stray that must keep its data, the reason. */
-  readonly kept: ReadonlyMap<string, string>
+  /** By the name of the replica. */
+  readonly states: ReadonlyMap<string, ReplicaState>
   /** The reports alone show the wanted voters, all of them well, and nothing else. They also agree with the last reading. */
   readonly isSettled: boolean
   readonly progress: GroupProgress | undefined
@@ -81,8 +82,8 @@ const combine = (
   const records = groupReports.flatMap((groupReport) => groupReport.records)
   const [wanted, progress] = [cluster.wanted.get(group), cluster.progressByGroup.get(group)]
   const identified = identify(group, { replicas, records }, cluster)
-  const { doubts, identity } = identified
-  const heard = replicas.filter(({ name, node }) => responds(nodes.get(node)) && !doubts.has(name))
+  const { conflicts, identity } = identified
+  const heard = replicas.filter(({ name, node }) => responds(nodes.get(node)) && !conflicts.has(name))
   const view = bestView(heard)
   const reported = view === undefined ? [] : membersIn(view, heard, nodes)
   const members = (progress?.reading?.members ?? reported).map(({ answers, isVoter, name }) => {
@@ -91,31 +92,22 @@ const combine = (
     const isDead =
       isVoter &&
       node !== undefined &&
-      (isDiscarded || isReplaceable({ group, name, node }, doubts.has(name), cluster))
-    return { name, node, isVoter, isUp: answers && !isDiscarded && !doubts.has(name), isDead }
+      (isDiscarded || isReplaceable({ group, name, node }, conflicts.has(name), cluster))
+    return { name, node, isVoter, isUp: answers && !isDiscarded && !conflicts.has(name), isDead }
   })
   const voters = members.filter(({ isVoter }) => isVoter)
   const strays = replicas.filter(({ name }) => ![...members, ...intents].some((one) => one.name === name))
-  const moves = intents.filter(({ name }) => progress?.givenUp.includes(name) !== true && !doubts.has(name))
-  const kept = keptStrays(strays, identified, termOf(view), cluster)
-  const leader = progress?.reading?.leader ?? view?.leader
-  const outage = outageOf(group, heard, nodes)
-  const held = { replicas, intents, admitted, records }
-  const status = {
-    group,
-    wanted,
-    registered: cluster.entries?.get(group)?.group,
-    leader,
-    outage,
-    members,
-    voters,
-    moves,
-    strays,
-    kept,
-    progress,
-    ...held,
-    ...identified
-  }
+  const moves = intents.filter(
+    ({ name }) => progress?.givenUp.includes(name) !== true && !conflicts.has(name)
+  )
+  // While nothing responds, the members look like strays too.
+  const outside = strays.filter(({ name }) => identity?.members.includes(name) !== true)
+  const evidence = { ...identified, intents, strays: outside, term: termOf(view) }
+  const states = new Map(replicas.map((one) => [one.name, classifyReplica(one, evidence, cluster)]))
+  const [leader, outage] = [progress?.reading?.leader ?? view?.leader, outageOf(group, heard, nodes)]
+  const stored = { replicas, intents, admitted, records, registered: cluster.entries?.get(group)?.group }
+  const derived = { leader, outage, members, voters, moves, strays, states }
+  const status = { group, wanted, progress, ...stored, ...derived, ...identified }
   return { ...status, isSettled: isSettled(status, reported, nodes) }
 }
 
@@ -125,7 +117,7 @@ const outageOf = (group: string, replicas: ReadonlyArray<ReportedReplica>, nodes
 const termOf = (view: LocalView | undefined) => (view?.leader === undefined ? undefined : view.term)
 
 const isSettled = (
-  { admitted, identity, intents, kept, strays, voters, wanted }: Omit<GroupStatus, "isSettled">,
+  { admitted, identity, intents, states, strays, voters, wanted }: Omit<GroupStatus, "isSettled">,
   reported: ReturnType<typeof membersIn>,
   nodes: ClusterState["nodes"]
 ): boolean => {
@@ -140,7 +132,8 @@ const isSettled = (
     return false
   return identity === undefined
     ? strays.length === 0
-    : areSame(identity.voters, names) && strays.every((one) => kept.has(one.name) && !mustStop(one, identity))
+    : areSame(identity.voters, names) &&
+        strays.every((one) => isKept(states.get(one.name)) && !mustStop(one, identity))
 }
 
 /** Nothing is known about a member that is not ours, so it counts as healthy. */
@@ -200,22 +193,22 @@ export const sourceOf = ({ replaces }: ReplicaIntent, { nodes }: ClusterState): 
   replaces === undefined ? undefined : nodeOfReplica(replaces, nodes)
 
 export const groupState = (group: GroupStatus): Overview["groups"][number]["state"] => {
-  const { doubts, identity, intents, leader, progress, voters, wanted } = group
+  const { conflicts, identity, intents, leader, progress, voters, wanted } = group
   if (wanted === undefined) return "unmanaged"
   if (leader === undefined || workingVoters(group) * 2 <= voters.length) return "unavailable"
   if (group.outage !== undefined) return "degraded"
   if (intents.length > 0) return "moving"
-  const isHeldUp = progress?.kind === "Blocked" || (identity === undefined && doubts.size > 0)
+  const isHeldUp = progress?.kind === "Blocked" || (identity === undefined && conflicts.size > 0)
   if (workingVoters(group) !== wanted || voters.length !== wanted || isHeldUp) return "degraded"
   return hasLeftovers(group) ? "moving" : "ok"
 }
 
-const hasLeftovers = ({ kept, members, strays }: GroupStatus): boolean =>
-  strays.some(({ name }) => !kept.has(name)) ||
+const hasLeftovers = ({ states, members, strays }: GroupStatus): boolean =>
+  strays.some(({ name }) => !isKept(states.get(name))) ||
   members.some(({ isVoter, name, node = name }) => !isVoter && node !== name)
 
-export const confirmedVoters = ({ doubts, identity, replicas }: GroupStatus) =>
-  replicas.filter(({ name }) => identity?.voters.includes(name) === true && !doubts.has(name))
+export const confirmedVoters = ({ conflicts, identity, replicas }: GroupStatus) =>
+  replicas.filter(({ name }) => identity?.voters.includes(name) === true && !conflicts.has(name))
 
 /** The id that a new replica gets. The list can lag behind a recovery, and a replica with the former id would count as left behind. */
 export const idOfVoters = (status: GroupStatus, { id }: GroupSpec): string => {

@@ -1,9 +1,9 @@
+/** Decides from the nodes' reports alone where a group's clients may go. */
 import { isDeleted } from "../../model/core/groupIds.ts"
 import { isLater } from "../../model/core/identity.ts"
 import { isQuarantined } from "../../model/core/membershipRecord.ts"
 import type { GroupIdentity } from "../../model/records.ts"
 import type { DeletedIds } from "../../model/RegistryEntry.ts"
-/** Decides from the nodes' reports alone where a group's clients may go. */
 import type { ReportedReplica } from "./ClusterState.ts"
 
 interface Reported {

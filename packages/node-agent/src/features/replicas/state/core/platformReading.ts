@@ -1,10 +1,10 @@
+/** Makes one reading of a platform out of several agents' readings. Every agent chooses the same readers, and so gives the same answer. */
 import type { EngineMember, EngineReading, Unchecked } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 
 import type { ReadingScope } from "../../../../runtime/engines/EngineHealth.ts"
 import { isQuarantined } from "../../model/core/membershipRecord.ts"
-/** Makes one reading of a platform out of several agents' readings. Every agent chooses the same readers, and so gives the same answer. */
 import { type GroupReport, votersKnownTo } from "./ClusterState.ts"
 
 /** A group as the nodes' reports show it. */

@@ -1,6 +1,6 @@
+/** Finds the nodes that a deletion still waits for, and hides the replicas that it applies to. */
 import { deletedIdsOf, isDeleted, union } from "../../model/core/groupIds.ts"
 import type { RegistryEntry, Tombstone } from "../../model/RegistryEntry.ts"
-/** Finds the nodes that a deletion still waits for, and hides the replicas that it applies to. */
 import {
   type ClusterState,
   type GroupReport,

@@ -47,7 +47,7 @@ const members = Object.fromEntries(voters.map((name) => [name, viewOf(voters, "n
 
 const isKeptOnceStopped = (view) => {
   const identity = keepingRivals(replaced, snapshotOf(replaced, { ...members, n3: view }).status)
-  return snapshotOf(identity, { ...members, n3: undefined }).status.kept.has("n3")
+  return snapshotOf(identity, { ...members, n3: undefined }).status.states.get("n3")._tag !== "Removed"
 }
 
 it("a removed replica that has led a cluster of its own keeps its data after it stops", () => {

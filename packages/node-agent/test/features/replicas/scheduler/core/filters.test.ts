@@ -44,15 +44,15 @@ describe("round trips", () => {
 
   it("don't count without locality", () => {
     const cluster = statusOf("abxy", times(4, "abx"))
-    assert.strictEqual(targetsOf({ ...state, roundTrips: undefined }), "yyy")
+    assert.strictEqual(targetsOf({ ...cluster, roundTrips: undefined }), "yyy")
   })
 
   it("hold back the moves that need a link until it is measured", () => {
     const { between: measured } = statusOf("", []).roundTrips
     const between = (one, other) => ([one, other].includes("d") ? undefined : measured(one, other))
     const cluster = statusOf("abxd", times(4, "abx"), { between })
-    const cluster = [...makePlanner()(cluster).moves.values()].map(({ from }) => from)
-    assert.deepStrictEqual([...new Set(cluster)], ["x"])
+    const sources = [...makePlanner()(cluster).moves.values()].map(({ from }) => from)
+    assert.deepStrictEqual([...new Set(sources)], ["x"])
   })
 
   it("make a repair take a near node, although a distant one is emptier, and a distant one if there is no other", () => {

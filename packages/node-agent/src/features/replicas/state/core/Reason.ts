@@ -1,0 +1,39 @@
+/** Why Coterie neither trusts nor deletes a replica. */
+import { listed } from "@coterie/election/rules"
+
+import { theVoters } from "../../model/core/identity.ts"
+
+type Voters = ReadonlyArray<string>
+
+export type Reason =
+  | { readonly _tag: "voided" | "removalUnproven" }
+  | { readonly _tag: "earlierChain"; readonly own: Voters | undefined; readonly theirs: Voters }
+  | { readonly _tag: "otherVoters" | "ownCluster"; readonly own: Voters; readonly theirs: Voters }
+  | { readonly _tag: "rival"; readonly own: Voters; readonly rival: string; readonly theirs: Voters }
+  | { readonly _tag: "shrunk"; readonly own: Voters }
+  | { readonly _tag: "laterTerm"; readonly own: number; readonly theirs: number }
+  | { readonly _tag: "addressListed"; readonly by: string }
+
+/** A sentence that names both sides. */
+export const describeReason = (name: string, reason: Reason): string => {
+  switch (reason._tag) {
+    case "voided":
+      return `a recovery has left ${name} behind`
+    case "earlierChain":
+      return `${name} belongs to an earlier group of this name${reason.own ? ` with ${theVoters(reason.own)}` : ""}, and the group has ${theVoters(reason.theirs)}`
+    case "otherVoters":
+      return `${name} lists ${theVoters(reason.own)}, but the group has ${theVoters(reason.theirs)}`
+    case "rival":
+      return `${name} lists ${theVoters(reason.own)}, but ${reason.rival} lists ${theVoters(reason.theirs)}`
+    case "shrunk":
+      return `${name} lists ${theVoters(reason.own)}, but it has been in a larger cluster`
+    case "ownCluster":
+      return `${listed(reason.own)} run a cluster of their own, but the group has ${theVoters(reason.theirs)}`
+    case "laterTerm":
+      return `${name} has followed a leader in term ${reason.own}, but the group is only in term ${reason.theirs}`
+    case "removalUnproven":
+      return `${name} is no member, but nothing shows that this group has removed it`
+    case "addressListed":
+      return `${name} reserves an address that group ${reason.by} still lists`
+  }
+}
