@@ -20,7 +20,7 @@ export type FoundingSource =
   | { readonly _tag: "empty" }
   /** The stream fails if the upload is cut off. */
   | { readonly _tag: "backup"; readonly bytes: AsyncIterable<Uint8Array> }
-  /** Another replica on this node, running or not. The host stops it for good, and keeps its directory. */
+  /** Another replica on this node, running or not. The host stops it until `resume`, and keeps its directory. */
   | { readonly _tag: "survivor"; readonly replica: Replica }
 
 /** Starts the first replica of a group. A host needs it for `coterie group create`, and to recover a group without manual steps. */
@@ -40,6 +40,13 @@ export interface GroupFounder {
    * operator. Until then `list` shows it as not running, also after a crash. It is called once for a replica, and may take minutes.
    */
   found(replica: Replica, source: FoundingSource): Promise<ReadonlyArray<string> | void>
+  /** Lets a survivor run again, because its recovery was not committed. Without it, the survivor stays stopped. */
+  resume?(survivor: Replica): Promise<void>
+  /**
+   * Called once, when the agent has asked the others which groups were deleted or recovered. Until then the host should start no replica by
+   * itself, and afterwards only those that `mayStart` allows. Without it, an old replica may serve until the agent stops it.
+   */
+  allowStarts?(mayStart: (spec: ReplicaSpec | undefined) => boolean): void
   /** The last entry in the replica's Raft log, or undefined if that cannot be read. The replica may have no leader. */
   lastEntry(replica: Replica): Promise<{ readonly term: number; readonly index: number } | undefined>
 }

@@ -27,7 +27,7 @@ export class Replicas extends Context.Service<
       LeaderUnavailable | PlacementRefused
     >
     /** As `coterie group recover GROUP --from NODE --yes`. */
-    recover(group: string, survivor: { readonly from: string }): Decided
+    recover(group: string, survivor: { readonly from: string; readonly again?: boolean }): Decided
     /** As `coterie group discard GROUP NODE --yes`. */
     discard(group: string, replica: { readonly node: string }): Decided
     /** As `coterie group create GROUP --detach`. This, `set` and `delete` need a host with a `founder`. */

@@ -8,8 +8,6 @@ import { Duration, Effect, Layer, Ref } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { MutationRefused } from "../../api/problems.ts"
-import { asOf } from "../../api/responses.ts"
-import { serve } from "../../api/Routes.ts"
 import { termFloor } from "../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
@@ -23,22 +21,22 @@ import { Overrides } from "../drain/Overrides.ts"
 import { type RunningMove, Turns } from "../drain/Turns.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { Groups } from "../groups/Groups.ts"
-import { asReport, caller, createRequest, serveGroupList } from "./api/handlers.ts"
+import { createRequest, serveGroupList, serveRoutes } from "./api/handlers.ts"
 import { makeLocateLeaders } from "./api/locateLeaders.ts"
-import { ReplicasApi } from "./api/routes.ts"
 import { serveRestarts } from "./api/serveRestarts.ts"
 import type { ReplicasConfig } from "./config.ts"
 import { askCoordinator, type Coordinator } from "./coordinator/askCoordinator.ts"
 import { coordinate } from "./coordinator/coordinate.ts"
 import { noCoordinator, replicasRules } from "./findings/core/rules.ts"
 import { replicasStatus } from "./findings/status.ts"
+import type { ReplicaRequest } from "./model/coordinatorCalls.ts"
 import { movingReplica } from "./model/core/describeMove.ts"
 import type { GroupChange } from "./model/responses.ts"
 import { checkedHost } from "./node/checkedHost.ts"
+import { openEndedGroups } from "./node/EndedGroups.ts"
 import { serveRoundTrips } from "./node/measureRoundTrips.ts"
 import { openReplicaStore } from "./node/ReplicaStore.ts"
 import { serveNode } from "./node/serveNode.ts"
-import type { SettleRequest } from "./operations/settle.ts"
 import type { ActiveRound } from "./reconciler/GroupTools.ts"
 import { loopMetrics } from "./reconciler/recordStep.ts"
 import { serveSteps } from "./reconciler/stepInGroup.ts"
@@ -60,17 +58,19 @@ export const replicasLayer = (config: ReplicasConfig) =>
       const engine = yield* hostedEngine
       const host = checkedHost(yield* ReplicaHost, settings)
       const { agents } = yield* PeerNetwork
-      const store = yield* openReplicaStore(join(yield* openStateFolder(config), "replicas.json"), () =>
+      const directory = yield* openStateFolder(config)
+      const ended = yield* openEndedGroups(join(directory, "ended-groups.json"))
+      const store = yield* openReplicaStore(join(directory, "replicas.json"), () =>
         termFloor(agents.current())
       )
       const { locateLeaders, observer } = yield* Groups
       const measureAt = yield* serveRoundTrips
-      const node = { host, store, engine, observer, settings }
+      const node = { host, store, ended, engine, observer, settings }
       const nodes = { ...(yield* serveNode(node)), step: yield* serveSteps(node) }
-      const reportOf = makeLastReports(nodes)
-      yield* readPlatform(engine, reportOf)
+      const reports = makeLastReports(nodes)
+      yield* readPlatform(engine, reports)
       if (locateLeaders !== undefined)
-        yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, reportOf, settings))
+        yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, reports, settings))
 
       let state: ReturnType<Latest>
       const coordinator = yield* askCoordinator(
@@ -78,7 +78,7 @@ export const replicasLayer = (config: ReplicasConfig) =>
         yield* followConsent(config)
       )
       yield* serveRoutes(coordinator)
-      const { endpoints } = yield* serveGroupList(coordinator, nodes, reportOf)
+      const { endpoints } = yield* serveGroupList(coordinator, nodes, reports)
       yield* serveRestarts(host)
       yield* showStatus(coordinator, () => state)
       yield* holdDrains(coordinator)
@@ -106,10 +106,10 @@ export const replicasLayer = (config: ReplicasConfig) =>
 
 /** A feature has no operator to ask, so it takes the id from a dry run. */
 const decide = <E>(
-  send: (how: { id?: string | undefined; dryRun?: boolean }) => Effect.Effect<GroupChange, E>
+  send: (how: Pick<ReplicaRequest, "dryRun" | "id" | "replica">) => Effect.Effect<GroupChange, E>
 ) =>
   send({ dryRun: true }).pipe(
-    Effect.flatMap(({ id }) => send({ id })),
+    Effect.flatMap(({ id, replica }) => send({ id, replica })),
     Effect.map(({ sentences }) => sentences)
   )
 
@@ -118,11 +118,11 @@ const serviceOf = (
   endpoints: Replicas["Service"]["endpoints"]
 ): Replicas["Service"] => {
   const by = "a feature"
-  const settle = (action: SettleRequest["action"], group: string, node: string) =>
-    decide((how) => coordinator.settle({ action, group, node, by, ...how }))
+  const settle = (action: ReplicaRequest["action"], group: string, node: string, again?: boolean) =>
+    decide((how) => coordinator.settle({ action, group, node, again, by, ...how }))
   return {
     place: (group, replicas) => coordinator.place({ group, replicas }),
-    recover: (group, { from }) => settle("recover", group, from),
+    recover: (group, { again, from }) => settle("recover", group, from, again),
     discard: (group, { node }) => settle("discard", group, node),
     create: (group, wanted = {}) =>
       Effect.map(coordinator.create(createRequest(group, wanted, by)), ({ sentences }) => sentences),
@@ -181,39 +181,6 @@ const hostedEngine = Effect.gen(function* () {
     })
   engine.setLocalGroups([])
   return engine
-})
-
-const serveRoutes = Effect.fnUntraced(function* (coordinator: Coordinator) {
-  const node = (yield* CurrentConfig).node.id
-  const settle = Effect.fnUntraced(function* (request: Omit<SettleRequest, "by">) {
-    return asReport(yield* coordinator.settle({ ...request, by: yield* caller }))
-  })
-  yield* serve(ReplicasApi, {
-    recover: ({ params, payload: { from, ...payload } }) =>
-      settle({ action: "recover", ...params, ...payload, node: from }),
-    discard: ({ params, payload }) => settle({ action: "discard", ...params, ...payload }),
-    replicas: () =>
-      Effect.zipWith(coordinator.overview(), asOf, (overview, at) => ({
-        schema: "replicas/v1" as const,
-        node,
-        asOf: at,
-        ...overview
-      })),
-    why: ({ query: { group } }) =>
-      Effect.zipWith(coordinator.why(group), asOf, (sentences, at) => ({
-        schema: "explain-replicas/v1" as const,
-        node,
-        asOf: at,
-        group,
-        sentences
-      })),
-    placement: ({ query }) =>
-      Effect.map(coordinator.place(query), (replicas) => ({
-        schema: "replica-placement/v1" as const,
-        group: query.group,
-        replicas
-      }))
-  })
 })
 
 /** Any agent shows the coordinator's findings when it is asked. Only the coordinator watches them, so the others send nothing at rest. */

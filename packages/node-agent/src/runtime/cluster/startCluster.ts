@@ -20,6 +20,7 @@ import { arePeersProven } from "../../config/peerTrust.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { manyVotersNotice } from "../../config/voters.ts"
 import { listCall } from "../agents/spreadList.ts"
+import { endedCallName } from "../peers/endedCallName.ts"
 import { openStateFolder } from "../stateFolder.ts"
 import { openKeys } from "./openKeys.ts"
 import { buildSwim } from "./startSwim.ts"
@@ -123,7 +124,7 @@ const buildHeartbeats = Effect.fnUntraced(function* (
     self: node.id,
     ...(advertise === undefined ? {} : { advertise }),
     peers: membership.peers,
-    openCalls: arePeersProven(config) ? [listCall.name] : [],
+    openCalls: arePeersProven(config) ? [listCall.name, endedCallName] : [],
     ...(election.voters === undefined ? {} : { voters: election.voters }),
     interval: membership.interval,
     deadAfter: membership.deadAfter

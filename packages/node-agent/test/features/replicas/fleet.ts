@@ -117,10 +117,13 @@ export const makeFleet = Effect.fnUntraced(function* (
     loseList: (id: string) => rmSync(`${stateFolder}/test/${id}/notes`, { recursive: true }),
     stateFolder,
     /** A request to an agent's API. Returns the status, with the fields of the response. */
-    request: (path: string, { at = "n1", body }: { at?: string; body?: object } = {}) =>
+    request: (
+      path: string,
+      { at = "n1", body, method = "POST" }: { at?: string; method?: string; body?: object } = {}
+    ) =>
       Effect.promise(async () => {
         const post = {
-          method: "POST",
+          method,
           headers: { "content-type": "application/json" },
           body: JSON.stringify(body)
         }

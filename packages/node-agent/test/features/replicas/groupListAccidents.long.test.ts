@@ -23,7 +23,7 @@ describe("after a recovery", () => {
     return { ...fleet, old }
   })
 
-  it.effect("a repeated command does not go back to the old replica, unless it names that", () =>
+  it.effect("a repeated command does not go back to the old replica, unless it says so", () =>
     Effect.gen(function* () {
       const { old, replicas, run, start } = yield* recovered
       yield* start("n4")
@@ -33,7 +33,10 @@ describe("after a recovery", () => {
         yield* run("group recover acme --from n1 --yes"),
         `5: group acme has gone on without ${old}`
       )
-      assert.include(yield* run(`group recover acme --from ${old} --yes`), `continues from a copy of ${old}`)
+      assert.include(
+        yield* run(`group recover acme --from ${old} --again --yes`),
+        `continues from a copy of ${old}`
+      )
     }).pipe(quickly)
   )
 
@@ -66,7 +69,7 @@ describe("after a recovery", () => {
       yield* powerOn(...three)
       yield* waitFor(() => old.every(({ isRunning }) => !isRunning))
       assert.isEmpty(urls(yield* run("group endpoints acme")))
-      assert.match(yield* run("group recover acme"), /from before the last recovery[^]*--from n\d\.\w+$/)
+      yield* says("group recover acme", /from before the last recovery[^]*--from n\d\.\w+$/)
       yield* powerOn("n4")
       yield* says("group show acme", isWhole)
       assert.includeMembers(urls(yield* run("group endpoints acme")), recoveredAt)

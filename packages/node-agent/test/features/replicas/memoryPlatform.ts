@@ -56,6 +56,8 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     profiles: undefined as Record<string, string[]> | undefined,
     /** By node, the index of the last entry in its replicas' logs. */
     lastIndex: {} as Record<string, number>,
+    /** By node, what its agent has given to `allowStarts`. */
+    mayStart: {} as Record<string, (spec: object) => boolean>,
     /** By node: methods that replace those of its host. */
     faults: {} as Record<string, object>,
     /** Every change of members and every call that changes a host. */
@@ -179,12 +181,15 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     }
     return () => void groups.set(group, cluster)
   }
+  /** By id. A copy becomes the cluster that new replicas join only once one of them gets its id. */
+  const grow = new Map<string, () => void>()
   const found = async (replica, source) => {
     let data = source._tag === "survivor" ? `a copy of ${source.replica.name.split(".")[0]}` : ""
     for await (const chunk of source.bytes ?? []) data += Buffer.from(chunk).toString()
     if (source._tag === "backup" && !data.startsWith("backup")) throw new Error("the file is no backup")
     if (source._tag === "survivor") find(replica.group, source.replica.name).isRunning = false
-    splitOff(replica.group, [replica.name])()
+    grow.set(find(replica.group, replica.name).spec.id, splitOff(replica.group, [replica.name]))
+    if (source._tag !== "survivor") grow.get(find(replica.group, replica.name).spec.id)()
     act(`found with "${data.slice(0, 20)}" of ${data.length} bytes`, replica).isRunning = true
   }
   const hostOf = (node: string): ReplicaHost["Service"] => {
@@ -196,6 +201,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       cpu: async () => state.cpu,
       found,
       prepare: async (group, name, spec) => {
+        grow.get(spec?.id)?.()
         if (!act("prepare", { group, name }))
           replicas.push({ ...addressesOf(group, name), node, isRunning: false, ...(spec && { spec }) })
         return addressesOf(group, name)
@@ -216,6 +222,8 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     const methods = Object.fromEntries(Object.keys(sound).map(method))
     const founder = state.profiles && {
       found: methods.found,
+      resume: async (replica) => void (act("resume", replica).isRunning = true),
+      allowStarts: (mayStart) => void (state.mayStart[node] = mayStart),
       profiles: async () => state.profiles[node] ?? ["default"],
       lastEntry: async () => ({ term: 1, index: state.lastIndex[node] ?? 0 })
     }

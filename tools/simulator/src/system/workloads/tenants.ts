@@ -25,14 +25,14 @@ export const tenants: Workload<typeof Api> = {
     })
     const all = new Tenants(platform)
     const owner = new Owner(world, all)
-    void Promise.all([owner.work(), owner.beClients()])
+    void Promise.all([owner.work(), owner.beClients(), owner.watchMachines()])
     return {
       hosts,
       args: agentArgs,
       leaseMillis: 4000,
       leaseName: undefined,
       stopMillis: 30_000,
-      recoveryMillis: 180_000,
+      recoveryMillis: 240_000,
       main: async (process, api) => {
         api.main(all.beside(process))
         if ((await process.ended) !== "SIGKILL" && process.terminated === undefined)

@@ -3,27 +3,23 @@ import { Membership } from "@coterie/membership"
 import { Effect, Fiber } from "effect"
 
 import { Caller } from "../../../api/Caller.ts"
-import { EngineUnavailable, NotThere } from "../../../api/problems.ts"
+import { asOf } from "../../../api/responses.ts"
 import { serve } from "../../../api/Routes.ts"
 import { withUpload } from "../../../api/server/uploads.ts"
+import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
 import type { Coordinator } from "../coordinator/askCoordinator.ts"
-import { noSuchGroup, refuse } from "../model/errors.ts"
+import { refuse } from "../model/errors.ts"
 import type { GroupChange } from "../model/responses.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
-import { isGone } from "../state/collectReports.ts"
-import { locateGroup } from "../state/core/mayServe.ts"
 import type { LastReports } from "../state/lastReports.ts"
-import { GroupBackupApi, GroupListApi } from "./routes.ts"
+import { checkFields } from "./checkFields.ts"
+import { makeEndpoints } from "./endpoints.ts"
+import { GroupBackupApi, GroupListApi, ReplicasApi } from "./routes.ts"
 
 interface RequestedGroup {
   readonly replicas?: number | undefined
   readonly profile?: string | undefined
 }
-
-export const caller = Effect.map(Effect.service(Caller), ({ who }) => who.slice(0, 128))
-
-export const asReport = ({ group, id, isDone, sentences }: GroupChange) =>
-  ({ schema: "group-change/v1", group, id, isDone, sentences }) as const
 
 export const createRequest = (
   group: string,
@@ -36,21 +32,73 @@ export const createRequest = (
   by
 })
 
-const asCaller = <E>(request: (by: string) => Effect.Effect<GroupChange, E>) =>
-  Effect.map(Effect.flatMap(caller, request), asReport)
+/** Checks the request, and makes the change in the name of its caller. */
+const changing = Effect.fnUntraced(function* <E>(
+  request: Parameters<typeof checkFields>[0],
+  known: Parameters<typeof checkFields>[1],
+  make: (by: string) => Effect.Effect<GroupChange, E>
+) {
+  yield* checkFields(request, known)
+  const { group, id, isDone, replica, sentences } = yield* make((yield* Caller).who.slice(0, 128))
+  return { schema: "group-change/v1", group, id, replica, isDone, sentences } as const
+})
+
+const creationFields = ["replicas", "profile", "dryRun"]
+
+const strictly = (...fields: Array<string>) => ({ body: [...fields, "id", "dryRun"], isStrict: true })
+
+export const serveRoutes = Effect.fnUntraced(function* (coordinator: Coordinator) {
+  const node = (yield* CurrentConfig).node.id
+
+  yield* serve(ReplicasApi, {
+    recover: ({ params, payload: { from, ...payload }, request }) =>
+      changing(request, strictly("from", "replica", "again"), (by) =>
+        coordinator.settle({ action: "recover", ...params, ...payload, node: from, by })
+      ),
+    discard: ({ params, payload, request }) =>
+      changing(request, strictly("node", "replica"), (by) =>
+        coordinator.settle({ action: "discard", ...params, ...payload, by })
+      ),
+    replicas: () =>
+      Effect.zipWith(coordinator.overview(), asOf, (overview, at) => ({
+        schema: "replicas/v1" as const,
+        node,
+        asOf: at,
+        ...overview
+      })),
+    why: ({ query: { group } }) =>
+      Effect.zipWith(coordinator.why(group), asOf, (sentences, at) => ({
+        schema: "explain-replicas/v1" as const,
+        node,
+        asOf: at,
+        group,
+        sentences
+      })),
+    placement: ({ query }) =>
+      Effect.map(coordinator.place(query), (replicas) => ({
+        schema: "replica-placement/v1" as const,
+        group: query.group,
+        replicas
+      }))
+  })
+})
 
 export const serveGroupList = Effect.fnUntraced(function* (
   coordinator: Coordinator,
   nodes: NodeCalls,
-  reportOf: LastReports
+  reports: LastReports
 ) {
-  const endpoints = yield* makeEndpoints(nodes, reportOf)
+  const endpoints = yield* makeEndpoints(nodes, reports)
   const restore = yield* makeRestore(coordinator, nodes)
   yield* serve(GroupListApi, {
-    create: ({ params, payload }) =>
-      asCaller((by) => coordinator.create(createRequest(params.group, payload, by))),
-    set: ({ params, payload }) => asCaller((by) => coordinator.resize({ ...params, ...payload, by })),
-    delete: ({ params, payload }) => asCaller((by) => coordinator.delete({ ...params, ...payload, by })),
+    create: ({ params, payload, request }) =>
+      changing(request, { body: creationFields }, (by) =>
+        coordinator.create({ ...createRequest(params.group, payload, by), dryRun: payload.dryRun })
+      ),
+    set: ({ params, payload, request }) =>
+      changing(request, { body: ["replicas"] }, (by) => coordinator.resize({ ...params, ...payload, by })),
+    delete: ({ params, payload, request }) =>
+      changing(request, strictly(), (by) => coordinator.delete({ ...params, ...payload, by })),
     show: ({ params }) =>
       Effect.map(coordinator.show(params.group), (record) => ({ schema: "group/v1" as const, ...record })),
     endpoints: ({ params }) =>
@@ -58,7 +106,7 @@ export const serveGroupList = Effect.fnUntraced(function* (
   })
   yield* serve(GroupBackupApi, {
     restore: ({ params, query, request }) =>
-      asCaller((by) =>
+      changing(request, { query: creationFields }, (by) =>
         withUpload(request, (bytes) =>
           restore({ ...createRequest(params.group, query, by), dryRun: query.dryRun === "true" }, bytes)
         )
@@ -87,50 +135,5 @@ const makeRestore = Effect.fnUntraced(function* (coordinator: Coordinator, nodes
     // A caller that leaves ends the upload, and the coordinator must still learn of that.
     const warnings = yield* Fiber.join(yield* Effect.forkIn(restoring, scope))
     return { ...change, sentences: [...change.sentences, ...warnings] }
-  })
-})
-
-/** However many clients ask, a node is asked at most this often. */
-const maxAgeMillis = 250
-
-const makeEndpoints = Effect.fnUntraced(function* (nodes: NodeCalls, reportOf: LastReports) {
-  const { members } = yield* Membership
-  return Effect.fnUntraced(function* (group: string) {
-    const reports = yield* Effect.forEach(
-      yield* members,
-      (member) =>
-        Effect.map(
-          reportOf(member.id, ({ responds }) => ({
-            maxAgeMillis: isGone(member) ? Infinity : responds ? maxAgeMillis : 4 * maxAgeMillis
-          })),
-          ({ groupReports, responds }) => ({
-            replicas: groupReports.get(group)?.replicas ?? [],
-            isCurrent: responds && !isGone(member)
-          })
-        ),
-      { concurrency: "unbounded" }
-    )
-    const located = locateGroup(reports, nodes.deletedIds())
-    if (located._tag !== "found") {
-      if (located._tag === "founding")
-        return yield* new EngineUnavailable({ detail: `group ${group} is still being created` })
-      return yield* reports.every(({ isCurrent }) => isCurrent)
-        ? noSuchGroup(group)
-        : new NotThere({ detail: `no node that responds has a replica of group ${group}` })
-    }
-    if (located.voters.length === 0)
-      return yield* new EngineUnavailable({
-        detail: `no voter of group ${group} runs on a node that responds; coterie why replicas ${group} says more`
-      })
-    const all = located.voters.map(({ follows, name, node, url }) => ({
-      node,
-      name,
-      url,
-      isLeader: follows === name
-    }))
-    const endpoints = all.toSorted(
-      (one, other) => +other.isLeader - +one.isLeader || (one.name < other.name ? -1 : 1)
-    )
-    return { group, id: located.id, endpoints }
   })
 })

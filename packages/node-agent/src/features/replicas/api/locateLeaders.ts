@@ -5,21 +5,24 @@ import { Duration, Effect } from "effect"
 
 import type { LocateLeaders } from "../../groups/Groups.ts"
 import type { Settings } from "../config.ts"
-import { isQuarantined } from "../model/core/membershipRecord.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { ReportedReplica } from "../state/core/ClusterState.ts"
+import { knowledgeOf, mayServe } from "../state/core/mayServe.ts"
 import type { LastReport, LastReports } from "../state/lastReports.ts"
+import { makeIsReplaced } from "./endpoints.ts"
 
 /** A node is asked at most this often for a replica that its last report does not show as the leader. */
 const missMillis = 1000
 
 export const makeLocateLeaders = Effect.fnUntraced(function* (
   nodes: NodeCalls,
-  reportOf: LastReports,
+  reports: LastReports,
   settings: Settings
 ) {
   const { members, self } = yield* Membership
-  const replicaAt = makeReplicaFinder(reportOf, settings)
+  const [replicaAt, isReplaced] = [makeReplicaFinder(reports, settings), yield* makeIsReplaced]
+  const serves = (replica: ReportedReplica) =>
+    !isReplaced() && mayServe(replica, knowledgeOf(reports.replicasOf(replica.group), nodes.ends))
   const locate: LocateLeaders = Effect.fnUntraced(function* (groups) {
     const states = new Map((yield* members).map(({ id, state }) => [id, state]))
     const find = (group: string, name: string) => {
@@ -30,7 +33,7 @@ export const makeLocateLeaders = Effect.fnUntraced(function* (
     const realLeader = Effect.fnUntraced(function* (group: string, quarantined: ReportedReplica | undefined) {
       const names = (quarantined?.record?.identity?.voters ?? []).filter((name) => name !== quarantined?.name)
       const voters = yield* Effect.forEach(names, (name) => find(group, name), { concurrency: "unbounded" })
-      const real = voters.find((one) => one !== undefined && leads(one) && !isQuarantined(one.record))
+      const real = voters.find((one) => one !== undefined && leads(one) && serves(one))
       return { leader: real?.name, leaderNode: real?.node, leaderUrl: real?.url, term: real?.view?.term }
     })
     return yield* Effect.forEach(
@@ -44,7 +47,7 @@ export const makeLocateLeaders = Effect.fnUntraced(function* (
         // A load balancer's probe must not wait for the next poll.
         const isProbe = groups.length === 1 && node === self
         if (
-          !isQuarantined(replica?.record) &&
+          (replica === undefined ? !isReplaced() : serves(replica)) &&
           !(isProbe && (yield* nodes.isQuarantinedNow({ group, name: leader })))
         )
           return { ...row, leaderNode: node, leaderUrl: replica?.url }
@@ -64,7 +67,8 @@ const leads = ({ follows, name }: ReportedReplica): boolean => follows === name
 
 /** Returns a function that finds a replica in its node's report. A replica that has begun to lead may have been emptied, so its node reads it again. */
 const makeReplicaFinder =
-  (reportOf: LastReports, settings: Settings) => (node: string, group: string, name: string) => {
+  ({ reportOf }: LastReports, settings: Settings) =>
+  (node: string, group: string, name: string) => {
     const find = ({ groupReports }: LastReport) =>
       groupReports.get(group)?.replicas.find((replica) => replica.name === name)
     const wanted = (last: LastReport) => {

@@ -1,6 +1,6 @@
 /** These routes show the replicas of many groups, and create, change and delete groups. Any agent serves them. */
 import { Schema } from "effect"
-import { HttpApiEndpoint, HttpApiGroup, OpenApi } from "effect/http-api"
+import { HttpApiEndpoint, HttpApiError, HttpApiGroup, OpenApi } from "effect/http-api"
 
 import { CarriesFiles } from "../../../api/apiOf.ts"
 import { describe } from "../../../api/parameters.ts"
@@ -14,6 +14,13 @@ import {
   PlacementReport,
   ReplicasReport
 } from "../model/responses.ts"
+
+/** The request has a field, parameter or header that the route must not ignore. */
+export class UnknownField extends HttpApiError.Problem<UnknownField>()("UnknownField", {
+  type: "urn:coterie:unknown-field",
+  status: 400,
+  title: "Unknown field"
+}) {}
 
 const group = Schema.NonEmptyString.check(Schema.isMaxLength(128))
 
@@ -32,8 +39,16 @@ const changeFields = {
 const change = {
   params: { group },
   success: GroupChangeReport,
-  error: [GroupChangeRefused, LeaderUnavailable, MutationRefused, NotThere]
+  error: [GroupChangeRefused, LeaderUnavailable, MutationRefused, NotThere, UnknownField]
 } as const
+
+const replica = Schema.optional(Schema.String).annotate({
+  description: "The replica's name, as a dry run returns it. The request then concerns no other replica."
+})
+
+const again = Schema.optional(Schema.Boolean).annotate({
+  description: "Use the source of an earlier recovery again, and give up all writes since then."
+})
 
 export const ReplicasApi = HttpApiGroup.make("replicas")
   .add(
@@ -53,7 +68,7 @@ export const ReplicasApi = HttpApiGroup.make("replicas")
     }).annotateMerge(describe("The nodes and names for the replicas of a new group.")),
     HttpApiEndpoint.post("recover", "/v1/groups/:group/recover", {
       ...change,
-      payload: Schema.Struct({ from: Schema.optional(node), ...changeFields })
+      payload: Schema.Struct({ from: Schema.optional(node), replica, again, ...changeFields })
     }).annotateMerge(
       describe(
         "Make one node's replica the group, under a new id; the others keep their data. Without `from`, only name the most recent one."
@@ -61,7 +76,7 @@ export const ReplicasApi = HttpApiGroup.make("replicas")
     ),
     HttpApiEndpoint.post("discard", "/v1/groups/:group/discard", {
       ...change,
-      payload: Schema.Struct({ node, ...changeFields })
+      payload: Schema.Struct({ node, replica, ...changeFields })
     }).annotateMerge(describe("Give one node's replica up. A voter is rebuilt before its data is deleted."))
   )
   .annotateMerge(OpenApi.annotations({ description: "Which node holds which replicas." }))
@@ -75,7 +90,7 @@ export const GroupListApi = HttpApiGroup.make("groupList")
   .add(
     HttpApiEndpoint.put("create", "/v1/groups/:group", {
       ...change,
-      payload: Schema.Struct({ replicas: Schema.optional(Schema.Int), profile })
+      payload: Schema.Struct({ replicas: Schema.optional(Schema.Int), profile, dryRun: changeFields.dryRun })
     }).annotateMerge(
       describe("Create an empty group, by default with 3 replicas. A repeat changes nothing.")
     ),

@@ -10,7 +10,7 @@ import type { Feature } from "../../../Feature.ts"
 
 const queries = () => import("./queries.ts")
 
-const settling = () => import("./settle.ts")
+const givingUp = () => import("./giveUp.ts")
 
 const managing = () => import("./groups.ts")
 
@@ -71,9 +71,10 @@ const recoverCommand = Command.make(
       Flag.optional,
       Flag.map(Option.getOrUndefined)
     ),
+    again: onOff("again", "Use the source of an earlier recovery again, and give up all writes since then"),
     ...consent
   },
-  (wanted) => asking(settling, ({ settle }) => settle("recover", wanted))
+  (wanted) => asking(givingUp, ({ recover }) => recover(wanted))
 ).pipe(
   withHelp({
     description: "Make one node's replica the group, and stop the others without deleting their data",
@@ -94,7 +95,7 @@ const discardCommand = Command.make(
     ),
     ...consent
   },
-  (wanted) => asking(settling, ({ settle }) => settle("discard", wanted))
+  (wanted) => asking(givingUp, ({ discard }) => discard(wanted))
 ).pipe(
   withHelp({
     description: "Give one node's replica up; a voter is rebuilt before its data is deleted",
@@ -173,7 +174,7 @@ const endpointsCommand = Command.make("endpoints", { group }, ({ group }) =>
 )
 
 const deleteCommand = Command.make("delete", { group, ...consent }, (wanted) =>
-  asking(managing, ({ remove }) => remove(wanted))
+  asking(givingUp, ({ remove }) => remove(wanted))
 ).pipe(
   withHelp({
     description: "Delete a group with all of its data",

@@ -1,4 +1,4 @@
-/** Runs `coterie group create`, `set`, `show`, `endpoints` and `delete`. */
+/** Runs `coterie group create`, `set`, `show`, and `endpoints`. */
 import { open } from "node:fs/promises"
 
 import { Duration, Effect, Schedule, Stream } from "effect"
@@ -8,8 +8,12 @@ import { ask } from "../../../cli/client/askAgent.ts"
 import { type CliFailure, exitCode, refusedError, usageError } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { GroupBackupApi, GroupListApi } from "../api/routes.ts"
-import { EndpointsReport, type GroupRecord, GroupRecordReport } from "../model/responses.ts"
-import { changePatience, confirmChange, type Consent, printChange } from "./settle.ts"
+import {
+  EndpointsReport,
+  GroupChangeReport,
+  type GroupRecord,
+  GroupRecordReport
+} from "../model/responses.ts"
 
 interface GroupFlags {
   readonly group: string
@@ -64,17 +68,20 @@ const pollMillis = 300
 /** The agents may change their leader meanwhile, or this agent may restart. */
 const failuresMax = 100
 
-/** Prints each new step. The id tells the group from a successor. */
-const untilWhole = Effect.fnUntraced(function* (group: string, id: string | undefined) {
-  const goesOn = `the agents go on; coterie group show ${group} shows the progress`
-  const next = Effect.retry(recordOf(group), {
+export const pollRecord = (group: string) =>
+  Effect.retry(recordOf(group), {
     while: ({ code }) => code === exitCode.unreachable,
     times: failuresMax,
     schedule: Schedule.spaced(pollMillis)
   })
+
+/** Prints each new step. The id tells the group from a successor. */
+const untilWhole = Effect.fnUntraced(function* (group: string, id: string | undefined) {
+  const goesOn = `the agents go on; coterie group show ${group} shows the progress`
+
   const watch = Effect.gen(function* () {
     for (let last = ""; ; yield* Effect.sleep(pollMillis)) {
-      const record = yield* next
+      const record = yield* pollRecord(group)
       if (record.id !== id)
         return yield* refusedError(`group ${group} has been replaced meanwhile; ${goesOn}`)
       if (record.hasStalled) return yield* refusedError(`group ${group} was not created: ${record.problem}`)
@@ -119,10 +126,8 @@ export const endpoints = Effect.fnUntraced(function* (group: string) {
   yield* printReport(EndpointsReport, report, () => [report.endpoints.map(({ url }) => url).join(",")])
 })
 
-export const remove = ({ group, ...consent }: Consent & { readonly group: string }) =>
-  confirmChange(
-    consent,
-    (payload) =>
-      ask(GroupListApi, ({ groupList }) => groupList.delete({ params: { group }, payload }), changePatience),
-    ({ sentences }) => sentences
-  )
+/** The coordinator may read the group and inspect its data first. */
+export const changePatience = Duration.seconds(50)
+
+export const printChange = (report: typeof GroupChangeReport.Type, lines: ReadonlyArray<string>) =>
+  printReport(GroupChangeReport, report, () => lines)

@@ -4,7 +4,7 @@ import { applyRules } from "@coterie/election/rules"
 import { type Membership, monotonicMillis, type PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, Schedule, Schema } from "effect"
 
-import { LeaderUnavailable, type MutationRefused, NotThere } from "../../../api/problems.ts"
+import { LeaderUnavailable, type MutationRefused } from "../../../api/problems.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import type { EventLog } from "../../../runtime/events/EventLog.ts"
 import { explainGroup } from "../findings/core/explainGroup.ts"
@@ -25,11 +25,13 @@ import {
   statusCall,
   whyCall
 } from "../model/coordinatorCalls.ts"
+import { noSuchGroup } from "../model/errors.ts"
 import type { ReplicasSummary } from "../model/responses.ts"
 import { createGroup, endRestore } from "../operations/create.ts"
 import { deleteGroup } from "../operations/delete.ts"
+import { discardReplica } from "../operations/discard.ts"
+import { recoverGroup } from "../operations/recover.ts"
 import { resizeGroup } from "../operations/resize.ts"
-import { settleGroup } from "../operations/settle.ts"
 import type { ActiveRound } from "../reconciler/GroupTools.ts"
 import { plannedMoves, type Round, runningMoves } from "../scheduler/core/Round.ts"
 import { balancingHolds } from "../scheduler/core/selectTasks.ts"
@@ -76,11 +78,7 @@ export const askCoordinator = Effect.fnUntraced(function* (
     ),
     why: yield* serve(whyCall, (last, name) => {
       const group = last.cluster.groups.get(name)
-      return group === undefined
-        ? Effect.fail(
-            new NotThere({ detail: `there is no group ${name}; coterie replicas lists the groups` })
-          )
-        : Effect.succeed(explainGroup(group, last))
+      return group === undefined ? Effect.fail(noSuchGroup(name)) : Effect.succeed(explainGroup(group, last))
     }),
     drain: yield* serve(drainCall, (last, { drained, node }) =>
       Effect.succeed(replicasOn(node, drained, last))
@@ -89,7 +87,12 @@ export const askCoordinator = Effect.fnUntraced(function* (
       last.tools.placer.place(group, replicas, last)
     ),
     settle: yield* serve(settleCall, (last, request) =>
-      Effect.andThen(maySettle, changing(settleGroup(request, last)))
+      Effect.andThen(
+        maySettle,
+        request.action === "recover"
+          ? changing(recoverGroup(request, last))
+          : changing(discardReplica(request, last))
+      )
     ),
     create: yield* serve(createCall, (last, request) => changing(createGroup(request, last))),
     restored: yield* serve(restoredCall, (last, request) => changing(endRestore(request, last))),

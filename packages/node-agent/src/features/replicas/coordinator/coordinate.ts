@@ -9,13 +9,14 @@ import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { Status } from "../../../runtime/status/Status.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Settings } from "../config.ts"
-import { deletedIdsOf } from "../model/core/groupIds.ts"
+import { deletedIdsOf, type Ends } from "../model/core/groupIds.ts"
 import type { GroupIdentity } from "../model/records.ts"
-import type { RegistryEntry } from "../model/RegistryEntry.ts"
+import type { EndedIds, RegistryEntry } from "../model/RegistryEntry.ts"
 import type { CheckedHost } from "../node/checkedHost.ts"
+import { endedIdsMax } from "../node/EndedGroups.ts"
 import type { MeasureAt } from "../node/measureRoundTrips.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
-import { makeListKeeper } from "../operations/keepRegistry.ts"
+import { makeRegistryKeeper } from "../operations/keepRegistry.ts"
 import type { ActiveRound, GroupTools } from "../reconciler/GroupTools.ts"
 import { makeRecordKeeper } from "../reconciler/keepRecords.ts"
 import { loopMetrics, makeGauges } from "../reconciler/recordStep.ts"
@@ -107,8 +108,8 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   const records = yield* makeRecordKeeper({ identities: memory.identities, reports, token, wake })
   const forget = (group: string) =>
     Effect.suspend(() => Effect.as(wake, memory.progressByGroup.delete(group)))
-  const list =
-    stored && (yield* makeListKeeper({ stored, bootstraps: memory.bootstraps, settings, forget, wake }))
+  const registry =
+    stored && (yield* makeRegistryKeeper({ stored, bootstraps: memory.bootstraps, forget, wake }))
   const placer = makePlacer()
   let hasHeardAll = false
   return Effect.gen(function* () {
@@ -122,7 +123,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
     )
     const retired = yield* (yield* Status).retiredMembers
     const latest = clusterStateOf(
-      { memory, reports, decisions, settings, retired, all: stored?.entries },
+      { memory, reports, decisions, settings, retired, all: stored?.entries, ends: nodes.ends },
       known.groups
     )
     const [now, from] = [yield* monotonicMillis, yield* latest]
@@ -146,11 +147,11 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
       memory.busy.add(group)
       if (planned !== undefined) for (const moves of [beginning, memory.beginning]) moves.set(group, planned)
     }
-    const tools = { nodes, reports, records, token, cluster: latest, placer, registry: list?.keeper }
+    const tools = { nodes, reports, records, token, cluster: latest, placer, registry: registry?.keeper }
     const term = { ...round, tools }
     publish(term)
     yield* records.afterRound(cluster)
-    if (list !== undefined) yield* list.afterRound(term, memory.busy)
+    if (registry !== undefined) yield* registry.afterRound(term, memory.busy)
     for (const task of tasks)
       yield* Effect.forkScoped(Effect.andThen(runTask(task, tools, memory, settings), wake))
     yield* setGauges(round)
@@ -169,8 +170,15 @@ const registryOnceOpen = Effect.fnUntraced(function* ({ notes, publish }: Coordi
   return yield* Effect.never
 })
 
-const deletedIn = ({ entries }: Registry) =>
-  deletedIdsOf([...entries.values()].flatMap(({ deletions = [] }) => deletions))
+const deletedIn = ({ entries }: Registry): EndedIds => ({
+  ...deletedIdsOf([...entries.values()].flatMap(({ deletions = [] }) => deletions)),
+  // A request has room for only so many, so each group's latest come first.
+  voided: [...entries.values()]
+    .flatMap(({ group }) => [...(group?.voided ?? []).toReversed().entries()])
+    .toSorted(([one], [other]) => one - other)
+    .slice(0, endedIdsMax)
+    .map(([, id]) => id)
+})
 
 const noMemory = (): Memory => ({
   progressByGroup: new Map(),
@@ -188,12 +196,13 @@ interface Inputs {
   readonly decisions: Decisions
   readonly settings: Settings
   readonly retired: ReadonlyArray<string>
+  readonly ends: Ends
   /** The agents' list. */
   readonly all: ReadonlyMap<string, RegistryEntry> | undefined
 }
 
 const clusterStateOf = Effect.fnUntraced(function* (
-  { all, memory, decisions, reports: { contacts }, retired, settings }: Inputs,
+  { all, ends, memory, decisions, reports: { contacts }, retired, settings }: Inputs,
   byHost: ClusterState["wanted"]
 ) {
   const { backoffs, earlier, bootstraps, identities, progressByGroup } = memory
@@ -210,6 +219,7 @@ const clusterStateOf = Effect.fnUntraced(function* (
     entries: all && new Map(listed),
     bootstraps,
     retired,
+    ends,
     progressByGroup,
     identities,
     replaceMillis: Duration.toMillis(settings().replaceAfter)

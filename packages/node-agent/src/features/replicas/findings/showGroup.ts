@@ -3,8 +3,9 @@ import { Effect } from "effect"
 
 import { noSuchGroup } from "../model/errors.ts"
 import type { GroupRecord } from "../model/responses.ts"
+import { idOf } from "../operations/preconditions.ts"
 import { type ActiveRound, snapshotOf } from "../reconciler/GroupTools.ts"
-import { isBootstrapping } from "../state/core/ClusterState.ts"
+import { groupPhase } from "../state/core/groupPhase.ts"
 import { groupState, type GroupStatus, workingVoters } from "../state/core/groupStatus.ts"
 import { noTarget, obstacleOf } from "./core/overview.ts"
 import { foundingProblem } from "./core/registryRules.ts"
@@ -12,20 +13,22 @@ import { foundingProblem } from "./core/registryRules.ts"
 /** Looks at the latest reports, because the last round may be older than the request that has created the group. */
 export const showGroup = Effect.fnUntraced(function* (group: string, round: ActiveRound) {
   const { status, cluster } = yield* snapshotOf(group, round.tools)
-  const { registered, identity, wanted } = status
-  if (wanted === undefined) return yield* noSuchGroup(group)
-  const isBuilding = isBootstrapping(group, cluster)
+  const { registered, wanted = 0 } = status
+  const phase = groupPhase(status, cluster)
+  if (phase === "Unmanaged") return yield* noSuchGroup(group)
+  const isBuilding = phase === "Bootstrapping" || phase === "Recovering"
   const isWhole = !isBuilding && hasAllVoters(status)
   const { obstacle, step } = progressOf(status, isBuilding)
   const stalled = foundingProblem(status, { ...round, cluster: { ...round.cluster, ...cluster } })
   return {
     group,
-    id: registered?.id ?? identity?.id,
+    id: idOf(status),
     state: registered?.founding === undefined ? "ready" : "founding",
     replicas: wanted,
     profile: registered?.profile,
     voters: workingVoters(status),
     isWhole,
+    isRecovering: phase === "Recovering" ? true : undefined,
     step: isWhole ? undefined : step,
     problem: stalled ?? (round.plan.stranded.has(group) ? whyStranded(round) : obstacle),
     hasStalled: stalled !== undefined

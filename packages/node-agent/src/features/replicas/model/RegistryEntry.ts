@@ -1,22 +1,26 @@
-/** The agents' list has one listing for each name. It holds the group that has the name now, and the deletions that some nodes have not carried out yet. */
+/** The registry has one entry for each name. It holds the group that has the name now, and the deletions that some nodes have not carried out yet. */
 import { Schema } from "effect"
 
-import { Names } from "./records.ts"
+import { Names, Text } from "./records.ts"
 
 const GroupSpec = Schema.Struct({
   id: Schema.String,
   replicas: Schema.Natural,
+  /** Counts the resizes, so that the nodes can show one that the registry has lost. */
+  revision: Schema.optional(Schema.Natural),
   profile: Schema.String,
   /** Its source and first node, until a majority of the wanted voters is first confirmed. */
   founding: Schema.optional(
     Schema.Struct({ source: Schema.Literals(["empty", "backup"]), node: Schema.String })
   ),
-  /** Its other ids, also those of failed recoveries, and the nodes that had replicas then. A deletion must reach those too. */
+  /** Its former ids, and the nodes that had replicas then. A deletion must reach those too. */
   earlier: Schema.optional(Schema.Struct({ ids: Names, nodes: Names })),
-  /** A recovery has been ordered, and has not been seen to serve. If it has failed, the group goes on under the id before. */
+  /** Written only by earlier releases: see `withoutUncommitted`. */
   isRecovering: Schema.optional(Schema.Boolean),
   /** The ids that a successful recovery has left behind. The recovered replicas know that too, but their nodes may be down. */
-  voided: Schema.optional(Names)
+  voided: Schema.optional(Names),
+  /** The replica whose data the latest recovery took. */
+  source: Text
 })
 export type GroupSpec = typeof GroupSpec.Type
 
@@ -26,7 +30,7 @@ const Tombstone = Schema.Struct({
   nodes: Names,
   /** The nodes of the voters. Until a majority of them has obeyed, the rest could still serve. */
   voters: Names,
-  /** No operator has asked for it: a founding was given up. A list may be out of date, so this spares a replica that has been ready. */
+  /** No operator has asked for it: a founding was given up. The registry may be out of date, so this spares a replica that has been ready. */
   isAbandoned: Schema.optional(Schema.Boolean)
 })
 export type Tombstone = typeof Tombstone.Type
@@ -37,6 +41,6 @@ export const RegistryEntry = Schema.Struct({
 })
 export type RegistryEntry = typeof RegistryEntry.Type
 
-/** The ids whose replicas must go. An id is never used again, so this stays true for good. */
-export const DeletedIds = Schema.Struct({ deleted: Names, abandoned: Names })
-export type DeletedIds = typeof DeletedIds.Type
+/** The ids that are no longer those of a group. An id is never used again, so this stays true for good. */
+export const EndedIds = Schema.Struct({ deleted: Names, abandoned: Names, voided: Schema.optional(Names) })
+export type EndedIds = typeof EndedIds.Type

@@ -7,7 +7,7 @@ import { LeaderUnavailable, MutationRefused, NotThere } from "../../../api/probl
 import { NodeDrainReport } from "../../drain/responses.ts"
 import { GroupChangeRefused, PlacementRefused } from "./errors.ts"
 import { BootstrapCommand } from "./nodeCalls.ts"
-import { Names, Text } from "./records.ts"
+import { Flag, Names, Text } from "./records.ts"
 import { GroupChange, GroupRecord, Overview, Places, ReplicasSummary } from "./responses.ts"
 
 const group = Schema.String
@@ -24,7 +24,7 @@ const CreateRequest = Schema.Struct({
   profile: Schema.String,
   /** The node that has a backup to begin with. It carries the order out itself. */
   backupAt: Text,
-  dryRun: Schema.optional(Schema.Boolean),
+  dryRun: Flag,
   by: Schema.String
 })
 export type CreateRequest = typeof CreateRequest.Type
@@ -53,7 +53,7 @@ export const resizeCall = PeerCall.make({
 const DeleteRequest = Schema.Struct({
   group,
   id: Text,
-  dryRun: Schema.optional(Schema.Boolean),
+  dryRun: Flag,
   by: Schema.String
 })
 export type DeleteRequest = typeof DeleteRequest.Type
@@ -114,18 +114,20 @@ export const placeCall = PeerCall.make({
   ...queryLimits
 })
 
+const ReplicaRequest = Schema.Struct({
+  ...DeleteRequest.fields,
+  action: Schema.Literals(["discard", "recover"]),
+  /** A node, or the name of a replica. Without it, `recover` only names a survivor. */
+  node: Text,
+  /** The replica that a dry run has named. The request concerns no other. */
+  replica: Text,
+  again: Flag
+})
+export type ReplicaRequest = typeof ReplicaRequest.Type
+
 export const settleCall = PeerCall.make({
   name: "replicas.settle",
-  request: Schema.Struct({
-    action: Schema.Literals(["discard", "recover"]),
-    group: Schema.String,
-    node: Schema.optional(Schema.String),
-    id: Schema.optional(Schema.String),
-    dryRun: Schema.optional(Schema.Boolean),
-    by: Schema.String
-  }),
+  request: ReplicaRequest,
   reply: GroupChange,
-  error: Schema.Union([GroupChangeRefused, LeaderUnavailable, MutationRefused, NotThere]),
-  timeout: "45 seconds",
-  isSlow: true
+  ...limits
 })

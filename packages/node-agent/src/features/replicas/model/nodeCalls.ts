@@ -15,7 +15,7 @@ import {
   ReplicaSpec,
   Text
 } from "./records.ts"
-import { DeletedIds } from "./RegistryEntry.ts"
+import { EndedIds } from "./RegistryEntry.ts"
 import { MoveCause } from "./responses.ts"
 
 const addresses = { url: Schema.String, peerAddress: Schema.String }
@@ -89,8 +89,8 @@ const ReportRequest = Schema.Struct({
   refresh: Text,
   /** The node first stores these. */
   assign: Schema.optional(Schema.Array(Assignment)),
-  /** All deletions that some node has yet to obey. */
-  deleted: Schema.optional(DeletedIds)
+  /** All deletions that some node has yet to obey, and the ids that recoveries have voided. */
+  deleted: Schema.optional(EndedIds)
 })
 export type ReportRequest = typeof ReportRequest.Type
 
@@ -232,7 +232,9 @@ export const BootstrapCommand = Schema.Struct({
   identity: GroupIdentity,
   /** For a recovery: the replica whose data it takes, and the number of replicas, because the group serves at once. */
   survivor: Text,
-  wanted: Schema.optional(Schema.Natural)
+  wanted: Schema.optional(Schema.Natural),
+  /** The ids that the commit of the recovery ends. A coordinator of an earlier release sends none, and has committed already. */
+  voids: Schema.optional(Names)
 })
 export type BootstrapCommand = typeof BootstrapCommand.Type
 
@@ -250,5 +252,20 @@ export const lastEntryCall = PeerCall.make({
   request: Schema.Struct(named),
   reply: Schema.NullOr(Schema.Struct({ term: Schema.Finite, index: Schema.Finite })),
   timeout: "10 seconds",
+  isSlow: true
+})
+
+const RecoveryOutcome = Schema.Struct({
+  token: Schema.Finite,
+  id: Schema.String,
+  isCommitted: Schema.Boolean
+})
+export type RecoveryOutcome = typeof RecoveryOutcome.Type
+
+export const endRecoveryCall = PeerCall.make({
+  name: "replicas.end-recovery",
+  request: RecoveryOutcome,
+  error: Schema.String,
+  timeout: "15 seconds",
   isSlow: true
 })

@@ -51,7 +51,8 @@ const assignedFields = {
   joined: Schema.optional(Schema.Struct({ id: Schema.String, epoch: Schema.Finite })),
   isDoubtful: Flag,
   /** The number of replicas, once a group of the agents' list is ready. It lets clients in, and restores a lost list. */
-  wanted: Schema.optional(Schema.Natural)
+  wanted: Schema.optional(Schema.Natural),
+  revision: Schema.optional(Schema.Natural)
 }
 
 export const Assignment = Schema.Struct({ ...assignedFields, hasEnded: Flag })
@@ -64,9 +65,21 @@ const MembershipRecord = Schema.Struct({
   addresses: Schema.optional(Names),
   term: Schema.optional(Schema.Finite),
   /** Its voters have changed in a way that no ordinary change explains. */
-  hasJumped: Flag
+  hasJumped: Flag,
+  /** A recovery has taken its data. */
+  wasSource: Flag
 })
 export type MembershipRecord = typeof MembershipRecord.Type
+
+/** The first replica of a recovery, until its node learns whether the registry has committed its id. It is then stored as a record, or removed. */
+const PendingCopy = Schema.Struct({
+  ...assignedFields,
+  id: Schema.String,
+  survivor: Schema.String,
+  voids: Names,
+  isBuilt: Flag
+})
+export type PendingCopy = typeof PendingCopy.Type
 
 /** What a node keeps on disk about its replicas, and reports. */
 export const Records = Schema.Struct({
@@ -78,7 +91,9 @@ export const Records = Schema.Struct({
   /** The nodes of the members of its groups. Membership forgets a dead node, and its members would then count as foreign. */
   knownNodes: Schema.optional(Names),
   /** One for each replica. Absent in the report of an agent that keeps none: one of an earlier release, or without keys. */
-  records: Schema.optional(Schema.Array(MembershipRecord))
+  records: Schema.optional(Schema.Array(MembershipRecord)),
+  /** Absent in the report of an earlier release, whose copies wait for no commit. */
+  copies: Schema.optional(Schema.Array(PendingCopy))
 })
 export type Records = typeof Records.Type
 

@@ -101,6 +101,8 @@ export const GroupChange = Schema.Struct({
   group: Schema.String,
   /** The group's id, after the change unless this is a dry run. */
   id: Text,
+  /** The replica that `recover` or `discard` has chosen. */
+  replica: Text,
   /** The decision is recorded, by this request or an earlier one. */
   isDone: Schema.Boolean,
   /** What happens, and what is given up. */
@@ -127,6 +129,7 @@ export const GroupRecord = Schema.Struct({
   /** How many respond. */
   voters: Schema.Natural,
   isWhole: Schema.Boolean,
+  isRecovering: Schema.optional(Schema.Boolean),
   step: Text,
   problem: Text,
   /** Its founding has stopped, for the reason in `problem`. */

@@ -1,11 +1,8 @@
-/** The ledger is this node's state on disk. It holds the highest fencing token that the node has seen, and its records of moves and replicas. */
-import { readFile } from "node:fs/promises"
-
-import { replaceFile } from "@coterie/membership/replaceFile"
+/** This is the node's state on disk. It holds the highest fencing token that the node has seen, and its records of moves and replicas. */
 import { Effect, Schema, Semaphore, Struct } from "effect"
 
-import { AgentFailed } from "../../../AgentFailed.ts"
 import { Records, StartRecord } from "../model/records.ts"
+import { readState, writeState } from "./stateFile.ts"
 
 /** A later version may only add fields, and they must be optional. */
 const Content = Schema.Struct({
@@ -43,16 +40,7 @@ export interface ReplicaStore {
 
 /** Fails if the file is unreadable: without its token, a deposed coordinator could delete data. Tokens below `floor` are refused too. */
 export const openReplicaStore = Effect.fnUntraced(function* (path: string, floor: () => number = () => 0) {
-  let content = yield* Effect.tryPromise(() => readFile(path, "utf8").catch(emptyIfMissing)).pipe(
-    Effect.flatMap(Schema.decodeUnknownEffect(Schema.fromJsonString(Content))),
-    Effect.mapError(
-      ({ cause, message }) =>
-        new AgentFailed({
-          key: "node.stateFolder",
-          detail: `cannot read ${path}: ${cause instanceof Error ? cause.message : message}; restore it, or delete it to cancel the moves to this node`
-        })
-    )
-  )
+  let content = yield* readState(path, Content, empty, "to cancel the moves to this node")
   const lock = yield* Semaphore.make(1)
   const admit = Effect.fnUntraced(function* (token: number, change?: StoreChange) {
     if (token < content.token)
@@ -60,12 +48,7 @@ export const openReplicaStore = Effect.fnUntraced(function* (path: string, floor
         `it has seen the fencing token ${content.token}, and the coordinator has ${token}; if the election has lost its state, delete ${path} and restart the agent`
       )
     const next = { ...content, ...change?.(content), token }
-    const text = JSON.stringify(next)
-    if (text === JSON.stringify(content)) return
-    yield* Effect.tryPromise({
-      try: () => replaceFile(path, `${text}\n`),
-      catch: (cause) => `cannot write ${path}: ${String(cause)}`
-    })
+    if (JSON.stringify(next) !== JSON.stringify(content)) yield* writeState(path, next)
     content = next
   })
   const withLock = <E>(write: () => Effect.Effect<void, E>) =>
@@ -83,8 +66,3 @@ export const openReplicaStore = Effect.fnUntraced(function* (path: string, floor
     update: (change) => withLock(() => admit(content.token, change))
   } satisfies ReplicaStore
 })
-
-const emptyIfMissing = (cause: unknown): string => {
-  if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return JSON.stringify(empty)
-  throw cause
-}

@@ -1,66 +1,135 @@
-/** A node starts a group's first replica. Creation, restore and recovery differ only in the data with which it begins. */
-import type { FoundingSource } from "@coterie/rebalancer"
-import { Effect, Fiber } from "effect"
+/**
+ * A node starts a group's first replica: empty, from a backup, or as a copy of a survivor. A copy appears in no report and voids nothing until the
+ * node has stored that the registry has committed it.
+ */
+import type { Replica } from "@coterie/rebalancer"
+import { Effect, Fiber, Semaphore } from "effect"
 
-import type { BootstrapCommand } from "../model/nodeCalls.ts"
+import { endOf, union } from "../model/core/groupIds.ts"
+import { isSame, without } from "../model/core/membershipRecord.ts"
+import type { BootstrapCommand, RecoveryOutcome } from "../model/nodeCalls.ts"
+import type { PendingCopy } from "../model/records.ts"
 import { removeReplica } from "./deletions.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 
-export const makeFounder = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
-  const scope = yield* Effect.scope
-  /** By the replica's name. It outlasts the founding, so that a doubled order cannot found the group twice. */
-  const orders = new Map<string, { readonly group: string; readonly fiber: FoundingFiber }>()
+type Building = Fiber.Fiber<ReadonlyArray<string>, string>
+
+export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
+  const [scope, lock] = [yield* Effect.scope, yield* Semaphore.make(1)]
+  /** By the replica's name. It outlasts the work, so that a doubled command cannot found the group twice. */
+  const commands = new Map<string, { readonly group: string; readonly fiber: Building }>()
+  const copies = () => node.store.records().copies ?? []
+  const end = (id: string, how: typeof commit) =>
+    lock.withPermit(
+      Effect.suspend(() =>
+        Effect.forEach(
+          copies().filter((one) => one.id === id),
+          (one) => how(one, node, local),
+          { discard: true }
+        )
+      )
+    )
+  // No coordinator commits a copy that was never finished, so the survivor need not wait for one.
+  for (const { id, isBuilt } of copies())
+    if (isBuilt !== true) yield* Effect.forkScoped(Effect.ignore(end(id, abort)))
+  const recover = (command: BootstrapCommand, survivor: string) =>
+    buildCopy(command, survivor, node, local).pipe(
+      Effect.tap(() => (command.voids === undefined ? end(command.spec.id, commit) : Effect.void)),
+      Effect.tapError(() => Effect.ignore(end(command.spec.id, abort)))
+    )
   return {
     /** Returns the host's warnings, and goes on when its caller gives up. A failure leaves no replica behind. */
-    found: Effect.fnUntraced(function* (order: BootstrapCommand, backup?: AsyncIterable<Uint8Array>) {
-      const { group, name } = order
-      const fiber =
-        orders.get(name)?.fiber ?? (yield* Effect.forkIn(found(order, backup, node, local), scope))
-      orders.set(name, { group, fiber })
+    found: Effect.fnUntraced(function* (command: BootstrapCommand, bytes?: AsyncIterable<Uint8Array>) {
+      const { group, name, survivor } = command
+      const work =
+        survivor === undefined ? createFirst(command, bytes, node, local) : recover(command, survivor)
+      const fiber = commands.get(name)?.fiber ?? (yield* Effect.forkIn(work, scope))
+      commands.set(name, { group, fiber })
       return yield* Fiber.join(fiber)
+    }),
+    endRecovery: Effect.fnUntraced(function* ({ id, isCommitted, token }: RecoveryOutcome) {
+      const building = commands.get(copies().find((one) => one.id === id)?.name ?? "")
+      if (building !== undefined) yield* Fiber.await(building.fiber)
+      yield* node.store.admit(token)
+      yield* Fiber.join(yield* Effect.forkIn(end(id, isCommitted ? commit : abort), scope))
     }),
     /** The groups whose first replica this node is building. */
     founding: (): ReadonlyArray<string> =>
-      [...orders.values()].flatMap(({ fiber, group }) => (fiber.pollUnsafe() === undefined ? [group] : []))
+      [...commands.values()].flatMap(({ fiber, group }) => (fiber.pollUnsafe() === undefined ? [group] : []))
   }
 })
 
-type FoundingFiber = Fiber.Fiber<ReadonlyArray<string>, string>
+const firstRecord = ({ group, identity, name, wanted }: BootstrapCommand, { peerAddress }: Replica) => {
+  const joined = { id: identity.id, epoch: identity.epoch }
+  return { group, name, wanted, joined, identity: { ...identity, addresses: [peerAddress] } }
+}
 
-const found = Effect.fnUntraced(function* (
-  order: BootstrapCommand,
-  backup: AsyncIterable<Uint8Array> | undefined,
+const createFirst = Effect.fnUntraced(function* (
+  command: BootstrapCommand,
+  bytes: AsyncIterable<Uint8Array> | undefined,
   node: LocalNode,
   local: LocalReplicas
 ) {
-  const { group, name, spec, token, wanted } = order
-  const { host, store } = node
+  const [{ group, name, spec, token }, { host, store }] = [command, node]
   yield* store.admit(token)
-  const source = yield* firstData(order, backup, local)
   const replica = yield* host.prepare(group, name, spec)
-  const begin = Effect.gen(function* () {
-    // The record comes first, so that no coordinator takes the replica for a rival, or gives it another id.
-    yield* local.list
-    const identity = { ...order.identity, addresses: [replica.peerAddress] }
-    const joined = { id: identity.id, epoch: identity.epoch }
-    yield* local.report({ token, assign: [{ group, name, identity, joined, wanted }] })
-    yield* store.admit(token)
-    if (store.records().records?.some((one) => one.name === name && one.joined?.id === joined.id) !== true)
-      return yield* Effect.fail(`the record of ${name} could not be stored`)
-    return yield* host.found(replica, source)
-  })
-  const warnings = yield* Effect.tapError(begin, () => Effect.ignore(removeReplica(replica, node, local)))
-  yield* local.report({ refresh: group })
+  // The record comes first, so that no coordinator takes the replica for a rival, or gives it another id.
+  const record = store.admit(token, ({ records = [] }) => ({
+    records: [...without(records, replica), firstRecord(command, replica)]
+  }))
+  return yield* Effect.andThen(local.list, record).pipe(
+    Effect.andThen(host.found(replica, bytes === undefined ? { _tag: "empty" } : { _tag: "backup", bytes })),
+    Effect.tapError(() => Effect.ignore(removeReplica(replica, node, local))),
+    Effect.tap(local.report({ refresh: group }))
+  )
+})
+
+const buildCopy = Effect.fnUntraced(function* (
+  command: BootstrapCommand,
+  survivor: string,
+  { host, store }: LocalNode,
+  local: LocalReplicas
+) {
+  const { group, name, spec, token } = command
+  const source = (yield* local.list).find(isSame({ group, name: survivor }))
+  if (source?.spec === undefined) return yield* Effect.fail(`list() omits ${survivor} of group ${group}`)
+  const copy = { group, name, id: spec.id, survivor, voids: union(command.voids ?? [], [source.spec.id]) }
+  const save = (next: PendingCopy) =>
+    store.admit(token, ({ copies = [] }) => ({ copies: [...without(copies, copy), next] }))
+  yield* save(copy)
+  const replica = yield* host.prepare(group, name, spec)
+  const warnings = yield* host.found(replica, { _tag: "survivor", replica: source })
+  yield* save({ ...copy, ...firstRecord(command, replica), isBuilt: true })
   return warnings
 })
 
-const firstData = Effect.fnUntraced(function* (
-  { group, survivor }: BootstrapCommand,
-  bytes: AsyncIterable<Uint8Array> | undefined,
-  local: LocalReplicas
-): Effect.fn.Return<FoundingSource, string> {
-  if (survivor === undefined) return bytes === undefined ? { _tag: "empty" } : { _tag: "backup", bytes }
-  const replica = (yield* local.list).find((one) => one.group === group && one.name === survivor)
-  if (replica === undefined) return yield* Effect.fail(`list() omits ${survivor} of group ${group}`)
-  return { _tag: "survivor", replica }
+const commit = Effect.fnUntraced(function* (copy: PendingCopy, node: LocalNode, local: LocalReplicas) {
+  const { group, identity, joined, name, voids, wanted } = copy
+  const source = { group, name: copy.survivor }
+  yield* node.ended.learn({ deleted: [], abandoned: [], voided: voids }, "recent")
+  yield* local.list
+  yield* node.store.update(({ copies = [], records = [] }) => ({
+    copies: without(copies, copy),
+    records: [
+      ...without(records, source),
+      { ...source, ...records.find(isSame(source)), wasSource: true },
+      { group, name, identity, joined, wanted, voters: [name] }
+    ]
+  }))
+  yield* local.report({ refresh: group })
+})
+
+/** The survivor comes first, because removing the copy may fail for the same cause as building it. */
+const abort: typeof commit = Effect.fnUntraced(function* (copy, node, local) {
+  const { ended, host, store } = node
+  const all = yield* local.list
+  const [replica, survivor] = [all.find(isSame(copy)), all.find(isSame({ ...copy, name: copy.survivor }))]
+  if (
+    survivor &&
+    endOf(survivor, ended.ends) === undefined &&
+    !store.records().retired.some(isSame(survivor))
+  )
+    yield* host.resume(survivor)
+  if (replica !== undefined) yield* removeReplica(replica, node, local)
+  yield* store.update(({ copies = [] }) => ({ copies: without(copies, copy) }))
 })

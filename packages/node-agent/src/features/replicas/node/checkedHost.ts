@@ -109,6 +109,9 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
     stop: (replica: Replica) => call("stop", () => host.stop(only(replica)), timeoutsLocked),
     destroy: (replica: Replica, how: { readonly isReplaced: boolean }) =>
       call("destroy", () => host.destroy(only(replica), how), timeoutsLocked),
+    allowStarts: (mayStart: (spec: typeof ReplicaSpec.Type | undefined) => boolean) =>
+      host.founder?.allowStarts?.(mayStart),
+    resume: (replica: Replica) => call("resume", async () => host.founder?.resume?.(only(replica))),
     canFound: host.founder !== undefined,
     profiles: ask("profiles", Schema.UndefinedOr(Names), async () => host.founder?.profiles()),
     /** It has no timeout, because an upload takes as long as it takes. */

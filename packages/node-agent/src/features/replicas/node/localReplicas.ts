@@ -5,11 +5,12 @@ import { Deferred, Effect, Random, Result } from "effect"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import type { GroupObserver, ObserverUpdates } from "../../groups/observe/GroupObserver.ts"
 import type { Settings } from "../config.ts"
-import { isQuarantined, keyOf, type Named } from "../model/core/membershipRecord.ts"
+import { isQuarantined, isSame, keyOf, type Named } from "../model/core/membershipRecord.ts"
 import type { NodeReport, ReportReply, ReportRequest } from "../model/nodeCalls.ts"
 import type { Records } from "../model/records.ts"
 import type { CheckedHost, Listed } from "./checkedHost.ts"
 import { roundedDisk, roundedSize, steadyLoad, type SteadyLoad } from "./core/steadyReadings.ts"
+import type { EndedGroups } from "./EndedGroups.ts"
 import { keepSettings, type KeptSettings } from "./keepSettings.ts"
 import { makeViews } from "./localViews.ts"
 import { makeOwnRecords } from "./ownRecords.ts"
@@ -19,6 +20,7 @@ import type { ReplicaStore } from "./ReplicaStore.ts"
 export interface LocalNode {
   readonly host: CheckedHost
   readonly store: ReplicaStore
+  readonly ended: EndedGroups
   readonly engine: OpenEngine
   readonly observer: Pick<GroupObserver & ObserverUpdates, "noteHandOver" | "own">
   readonly settings: Settings
@@ -27,6 +29,8 @@ export interface LocalNode {
 export interface LocalReplicas {
   /** Asks the host now. */
   readonly list: Effect.Effect<Listed, string>
+  /** Its latest list, without the copies that wait for a commit. */
+  readonly last: () => Listed
   readonly planStart: KeptSettings["planStart"]
   noteStart(replica: Named): Effect.Effect<void>
   /** Reads the replica now, and says whether clients must stay away from it. */
@@ -81,6 +85,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     for (const key of openingVoters(store.records(), views)) if (startedAt.has(key)) startedAt.set(key, now)
     for (const [key, at] of startedAt) if (now - at > startMillis) startedAt.delete(key)
     const current: NodeReport = {
+      copies: [],
       ...store.records(),
       records: records.reported(),
       replicas: listing.last().map(reported),
@@ -93,6 +98,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
   })
   return {
     list: listing.list,
+    last: listing.last,
     planStart: kept.planStart,
     noteStart: (replica) => Effect.map(monotonicMillis, (now) => void startedAt.set(keyOf(replica), now)),
     isQuarantinedNow: records.isQuarantinedNow,
@@ -131,7 +137,11 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
   let [last, problem]: [Listed, string | undefined] = [[], "list() has not returned yet"]
   let [asked, answered] = [0, 0]
   let disk: NodeReport["disk"]
-  const tellDrivers = () => engine.setLocalGroups(localGroups(last, store.records()))
+  const visible = () => {
+    const { copies = [] } = store.records()
+    return last.filter((one) => !copies.some(isSame(one)))
+  }
+  const tellDrivers = () => engine.setLocalGroups(localGroups(visible(), store.records()))
   const list = Effect.gen(function* () {
     const ticket = (asked += 1)
     const result = yield* Effect.result(host.list)
@@ -145,7 +155,7 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
     }
     return yield* Effect.fromResult(result)
   })
-  return { list, tellDrivers, last: () => last, disk: () => disk, problem: () => problem }
+  return { list, tellDrivers, last: visible, disk: () => disk, problem: () => problem }
 }
 
 /**

@@ -3,7 +3,10 @@ import { Duration, Effect } from "effect"
 
 import { delegate } from "../../../runtime/peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
+import { endOf } from "../model/core/groupIds.ts"
+import { isSame } from "../model/core/membershipRecord.ts"
 import {
+  endRecoveryCall,
   foundCall,
   hostCall,
   type HostCommand,
@@ -12,8 +15,9 @@ import {
   type ReportReply,
   type ReportRequest
 } from "../model/nodeCalls.ts"
-import { makeFounder } from "./bootstrap.ts"
+import { makeBootstrapper } from "./bootstrap.ts"
 import { makeDeleter } from "./deletions.ts"
+import { fenceEnded } from "./fenceEnded.ts"
 import { followOutages } from "./followOutages.ts"
 import { makeCommandHandler } from "./hostCommands.ts"
 import { type LocalNode, watchLocalReplicas } from "./localReplicas.ts"
@@ -24,17 +28,20 @@ export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
 export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   // Without keys anyone could send these calls, so no change is accepted where `mode: act` is refused.
   const mayAct = Effect.asVoid((yield* Overrides).required)
-  const local = yield* watchLocalReplicas(node, yield* Effect.isSuccess(mayAct))
+  const isTrusted = yield* Effect.isSuccess(mayAct)
+  const local = yield* watchLocalReplicas(node, isTrusted)
+  if (!isTrusted) node.host.allowStarts(() => true)
+  const askForEnds = isTrusted && node.host.canFound ? yield* fenceEnded(node, local) : Effect.void
   const outages = yield* followOutages(node.settings)
   const obey = yield* makeCommandHandler(node, local)
-  const { found, founding } = yield* makeFounder(node, local)
-  const deleter = yield* makeDeleter(node, local, (group) => founding().includes(group))
-  // An abandoned founding may turn out to have been ready, and must then grow.
-  const isTooLate = ({ spec }: Pick<HostCommand, "spec">) => deleter.known().deleted.includes(spec?.id ?? "")
+  const { endRecovery, found, founding } = yield* makeBootstrapper(node, local)
+  const removeDeleted = yield* makeDeleter(node, local, (group) => founding().includes(group))
+  const isTooLate = (command: Pick<HostCommand, "spec">) => endOf(command, node.ended.ends) !== undefined
   const report = Effect.fnUntraced(function* (request: ReportRequest) {
     const may = yield* Effect.isSuccess(mayAct)
     const { deleted, token = 0 } = request
-    if (may && deleted !== undefined && !node.store.isDeposed(token)) yield* deleter.hear(deleted)
+    if (may && deleted !== undefined && !node.store.isDeposed(token))
+      yield* Effect.andThen(node.ended.learn(deleted, "recent"), () => removeDeleted(deleted))
     const reply = yield* local.report(may ? request : { ...request, token: undefined, assign: undefined })
     const own: ReportReply = { ...reply, mode: node.settings().mode, outages: outages() }
     if (!node.host.canFound) return own
@@ -46,7 +53,9 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   })
   return {
     isQuarantinedNow: local.isQuarantinedNow,
-    deletedIds: deleter.known,
+    ends: node.ended.ends,
+    askForEnds: Effect.asVoid(askForEnds),
+    endRecovery: yield* delegate(endRecoveryCall, (outcome) => Effect.andThen(mayAct, endRecovery(outcome))),
     report: yield* delegate(reportCall, report),
     restore: found,
     found: yield* delegate(
@@ -56,7 +65,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     ),
     lastEntry: yield* delegate(lastEntryCall, ({ group, name }) =>
       local.list.pipe(
-        Effect.map((all) => all.find((one) => one.group === group && one.name === name)),
+        Effect.map((all) => all.find(isSame({ group, name }))),
         Effect.flatMap((replica) =>
           replica === undefined ? Effect.undefined : node.host.lastEntry(replica)
         ),

@@ -1,22 +1,22 @@
 /** Creates a group, empty or from a backup: records it in the registry, and has a node start its first replica. */
-import { fewOf, listed, shellLine } from "@coterie/election/rules"
+import { fewOf, listed } from "@coterie/election/rules"
 import { replicaName } from "@coterie/rebalancer/replicas"
 import { Effect, Random } from "effect"
 
 import type { CreateRequest } from "../model/coordinatorCalls.ts"
 import { isGroupName, union, withTombstone } from "../model/core/groupIds.ts"
 import { newIdentity } from "../model/core/identity.ts"
-import { refuse } from "../model/errors.ts"
+import { messageOf, refuse } from "../model/errors.ts"
 import type { BootstrapCommand } from "../model/nodeCalls.ts"
 import type { GroupSpec, RegistryEntry } from "../model/RegistryEntry.ts"
 import type { GroupChange } from "../model/responses.ts"
-import { type ActiveRound, type GroupTools, snapshotOf } from "../reconciler/GroupTools.ts"
+import { type ActiveRound, type GroupTools, refreshNodes, snapshotOf } from "../reconciler/GroupTools.ts"
 import { announce } from "../reconciler/recordStep.ts"
 import { whyUnable } from "../scheduler/core/explainTargets.ts"
-import { isBootstrapping, responds } from "../state/core/ClusterState.ts"
-import { type GroupSnapshot, groupState } from "../state/core/groupStatus.ts"
+import { groupPhase } from "../state/core/groupPhase.ts"
+import type { GroupSnapshot } from "../state/core/groupStatus.ts"
 import { holdersOf, nameHeldBy } from "../state/core/tombstones.ts"
-import { checkCount, enoughNodes, registryFor, tokenToAct } from "./preconditions.ts"
+import { checkCount, deleteLine, enoughNodes, registryFor, tokenToAct } from "./preconditions.ts"
 
 const groupsMax = 1000
 
@@ -52,8 +52,7 @@ export const createGroup = Effect.fnUntraced(function* (
   const begin = Effect.fnUntraced(function* (entry: RegistryEntry) {
     // A restore begins without an order from here, so only its node knows whether it is under way.
     const first = entry.group?.founding?.node
-    if (first !== undefined && responds((yield* tools.cluster).nodes.get(first)))
-      yield* tools.reports.refresh(first, group)
+    if (first !== undefined) yield* refreshNodes(group, tools, [first])
     const snapshot = yield* snapshotOf(group, tools)
     if (stalled !== undefined && entry.group?.id !== stalled) return entry
     if (yield* isRepeated(request, entry, snapshot)) return entry
@@ -73,15 +72,17 @@ export const createGroup = Effect.fnUntraced(function* (
     return { group, id, isDone, sentences: [sentence] } satisfies GroupChange
   }
   const { node, order } = founded
-  if (backupAt === undefined) yield* registry.launch(node, order, tools)
+  const announceEnd =
+    registry.entries.get(group)?.deletions === undefined ? Effect.void : refreshNodes(group, tools)
+  yield* backupAt === undefined
+    ? registry.track(order, Effect.andThen(announceEnd, bootstrapOn(node, order, tools)))
+    : announceEnd
   yield* announce(
     `${group}: ${by} ${backupAt === undefined ? "created it" : "began to restore it from a backup"} on ${node}`
   )
   const sentences = [`group ${group} begins on ${node}, with the id ${order.spec.id}`]
   return { group, id, isDone: true, sentences, order: backupAt === undefined ? undefined : order }
 })
-
-const deleteLine = (name: string) => shellLine(["coterie", "group", "delete", name])
 
 const checkFree = Effect.fnUntraced(function* (
   name: string,
@@ -111,11 +112,7 @@ const isRepeated = Effect.fnUntraced(function* (
   const [{ group }, { status, cluster }] = [entry, snapshot]
   const remove = deleteLine(name)
   if (group === undefined) return yield* Effect.as(checkFree(name, entry, snapshot), false)
-  const wasReady = status.replicas.some(
-    ({ record, spec }) => spec?.id === group.id && record?.wanted !== undefined
-  )
-  const isStalled = groupState(status) === "unavailable" && !isBootstrapping(name, cluster) && !wasReady
-  if (group.founding !== undefined && isStalled) {
+  if (group.founding !== undefined && groupPhase(status, cluster) === "Stalled") {
     if (group.founding.source === "empty" || backupAt !== undefined) return false
     return yield* refuse(
       `the restore of ${name} was cut off; give its file again with --from, or run ${remove}`
@@ -178,3 +175,12 @@ export const endRestore = Effect.fnUntraced(function* (
   if (registry.entries.get(group)?.group?.id !== id)
     return yield* refuse(`nothing was restored: group ${group} has been deleted or created again meanwhile`)
 })
+
+/** Returns the host's warnings. */
+export const bootstrapOn = (node: string, command: BootstrapCommand, { nodes, reports }: GroupTools) =>
+  nodes.found(node, command).pipe(
+    Effect.mapError((failure) => refuse(`on ${node}, ${messageOf(failure)}`)),
+    Effect.result,
+    Effect.tap(reports.refresh(node, command.group)),
+    Effect.flatMap(Effect.fromResult)
+  )

@@ -4,15 +4,15 @@ import { Effect, Schedule } from "effect"
 
 import type { DeleteRequest } from "../model/coordinatorCalls.ts"
 import { union, withTombstone } from "../model/core/groupIds.ts"
-import { noSuchGroup, refuse } from "../model/errors.ts"
+import { noSuchGroup } from "../model/errors.ts"
 import type { RegistryEntry } from "../model/RegistryEntry.ts"
 import type { GroupChange } from "../model/responses.ts"
-import { type ActiveRound, type GroupTools, snapshotOf } from "../reconciler/GroupTools.ts"
+import { type ActiveRound, type GroupTools, refreshNodes, snapshotOf } from "../reconciler/GroupTools.ts"
 import { announce } from "../reconciler/recordStep.ts"
 import { nodeOfMember, responds } from "../state/core/ClusterState.ts"
 import type { GroupSnapshot } from "../state/core/groupStatus.ts"
 import { awaitedBy, holdersOf } from "../state/core/tombstones.ts"
-import { registryFor } from "./preconditions.ts"
+import { checkId, registryFor } from "./preconditions.ts"
 
 export const deleteGroup = Effect.fnUntraced(function* (request: DeleteRequest, round: ActiveRound) {
   const { by, dryRun = false, group } = request
@@ -23,10 +23,7 @@ export const deleteGroup = Effect.fnUntraced(function* (request: DeleteRequest, 
     const { id, tombstone } = tombstoneOf(entry, yield* snapshotOf(group, tools))
     if (id === undefined)
       return entry.deletions === undefined && request.id === undefined ? yield* noSuchGroup(group) : entry
-    if (request.id !== id && !(dryRun && request.id === undefined))
-      return yield* refuse(
-        `group ${group} has the id ${id}, and the request has ${request.id === undefined ? "none" : `the id ${request.id}`}; a dry run returns the current one`
-      )
+    yield* checkId(request, [id])
     const sentence = `this stops all replicas of group ${group}, and gives up all of its data`
     preview = { group, id, isDone: false, sentences: [sentence] }
     return dryRun ? entry : withTombstone(entry, tombstone)
@@ -44,7 +41,7 @@ export const deleteGroup = Effect.fnUntraced(function* (request: DeleteRequest, 
 const tombstoneOf = ({ group }: RegistryEntry, { status, cluster }: GroupSnapshot) => {
   const reported = status.replicas.flatMap(({ spec }) => spec?.id ?? [])
   const { earlier, founding, id = reported.toSorted()[0] } = group ?? {}
-  const voters = (status.latestIdentity?.voters ?? []).flatMap(
+  const voters = ((status.identity ?? status.latestIdentity)?.voters ?? []).flatMap(
     (one) => nodeOfMember(one, cluster.nodes) ?? []
   )
   // If no node that responds knows the group, it may be on any of the others.
@@ -59,16 +56,14 @@ const tombstoneOf = ({ group }: RegistryEntry, { status, cluster }: GroupSnapsho
 }
 
 /** Tells every node, and waits a while for those that respond. Returns the nodes that have yet to obey. */
-const spreadDeletion = Effect.fnUntraced(function* (group: string, { reports, cluster }: GroupTools) {
-  const awaited = Effect.map(cluster, (now) => {
+const spreadDeletion = Effect.fnUntraced(function* (group: string, tools: GroupTools) {
+  const awaited = Effect.map(tools.cluster, (now) => {
     const deletions = now.entries?.get(group)?.deletions ?? []
     const all = union(...deletions.map((tombstone) => awaitedBy(tombstone, group, now)))
     return { all, live: all.filter((id) => responds(now.nodes.get(id))) }
   })
-  const tell = (nodes: ReadonlyArray<string>) =>
-    Effect.forEach(nodes, (node) => reports.refresh(node, group), { concurrency: "unbounded" })
-  yield* tell([...(yield* cluster).nodes.values()].filter(responds).map(({ id }) => id))
-  yield* Effect.tap(awaited, ({ live }) => tell(live)).pipe(
+  yield* refreshNodes(group, tools)
+  yield* Effect.tap(awaited, ({ live }) => refreshNodes(group, tools, live)).pipe(
     Effect.repeat({ until: ({ live }) => live.length === 0, schedule: Schedule.spaced("250 millis") }),
     Effect.timeoutOption("20 seconds")
   )

@@ -1,107 +1,112 @@
-/**
- * The coordinator updates the list from the nodes' reports, and tells nodes to found new groups. If the founding of an empty group stalls, the
- * coordinator starts it again.
- */
-import { Duration, Effect, FiberMap, Result } from "effect"
+/** After each round, the coordinator updates the registry, settles the recoveries that nobody is running, and begins stalled creations again. */
+import { Effect, FiberMap } from "effect"
 
-import type { Settings } from "../config.ts"
-import { messageOf } from "../model/errors.ts"
-import { type ActiveRound, type ListKeeper, snapshotOf } from "../reconciler/GroupTools.ts"
+import {
+  type ActiveRound,
+  type GroupTools,
+  type RegistryKeeper,
+  snapshotOf
+} from "../reconciler/GroupTools.ts"
 import type { Registry } from "../registry/Registry.ts"
 import type { Round } from "../scheduler/core/Round.ts"
-import { type Bootstrap, type ClusterState, isBootstrapping } from "../state/core/ClusterState.ts"
-import { groupState, type GroupStatus, groupStatusOf } from "../state/core/groupStatus.ts"
-import { followListing, stallMillis } from "./core/followEntry.ts"
+import { type Bootstrap, isBootstrapping } from "../state/core/ClusterState.ts"
+import { groupPhase, pendingCopies } from "../state/core/groupPhase.ts"
+import { type GroupStatus, groupStatusOf } from "../state/core/groupStatus.ts"
+import { followEntry, stallMillis } from "./core/followEntry.ts"
 import { createGroup } from "./create.ts"
+import { settleCopy } from "./recover.ts"
 
-interface KeepListOptions {
+interface KeeperOptions extends Pick<RegistryKeeper, "forget"> {
   readonly stored: Registry
   readonly bootstraps: Map<string, Bootstrap>
-  readonly settings: Settings
-  readonly forget: ListKeeper["forget"]
   readonly wake: Effect.Effect<unknown>
 }
 
-const once = { onlyIfMissing: true }
-
 /** Work that is under way ends with the scope. */
-export const makeListKeeper = Effect.fnUntraced(function* (options: KeepListOptions) {
-  const { forget, bootstraps, stored, wake } = options
-  const scope = yield* Effect.scope
-  const updates = yield* FiberMap.make<string>()
-  const keeper: ListKeeper = {
+export const makeRegistryKeeper = Effect.fnUntraced(function* ({
+  bootstraps,
+  forget,
+  stored,
+  wake
+}: KeeperOptions) {
+  const [scope, updates] = [yield* Effect.scope, yield* FiberMap.make<string>()]
+  const inBackground = <A, E, R>(name: string, work: Effect.Effect<A, E, R>) =>
+    FiberMap.run(updates, name, Effect.ignore(work), { onlyIfMissing: true })
+  const keeper: RegistryKeeper = {
     entries: stored.entries,
     change: (name, next) => Effect.tap(stored.change(name, next), wake),
     forget,
-    launch: Effect.fnUntraced(function* (node, order, { nodes, reports }) {
-      const { group } = order
-      const own: Bootstrap = { id: order.spec.id, isRunning: true }
-      bootstraps.set(group, own)
-      const send = Effect.gen(function* () {
-        const result = yield* Effect.result(
-          Effect.mapError(nodes.found(node, order), (failure) => `on ${node}, ${messageOf(failure)}`)
+    track: ({ group, spec: { id } }, work) =>
+      Effect.suspend(() => {
+        bootstraps.set(group, { id, isRunning: true })
+        const end = (failure?: string) => {
+          if (bootstraps.get(group)?.id === id) bootstraps.set(group, { id, isRunning: false, failure })
+          return forget(group)
+        }
+        return work.pipe(
+          Effect.tap(() => end()),
+          Effect.tapError(({ message }) => end(message)),
+          Effect.forkIn(scope)
         )
-        yield* reports.refresh(node, group)
-        const failure = Result.isFailure(result) ? result.failure : undefined
-        if (bootstraps.get(group) === own) bootstraps.set(group, { id: own.id, isRunning: false, failure })
-        yield* forget(group)
-        return yield* Effect.fromResult(result)
       })
-      return yield* Effect.forkIn(send, scope)
-    })
   }
-
+  const follow = Effect.fnUntraced(function* (name: string, tools: GroupTools, changesId: boolean) {
+    if (changesId) yield* tools.nodes.askForEnds
+    // The round may be older than the entry.
+    yield* keeper.change(name, (entry) =>
+      Effect.map(snapshotOf(name, tools), (snapshot) => {
+        const next = followEntry(entry, snapshot)
+        return changesId || next.group?.id === entry.group?.id ? next : entry
+      })
+    )
+    if (changesId) yield* forget(name)
+  })
   /** `busy` are the groups whose step is running, and may yet prepare a replica. */
   const afterRound = Effect.fnUntraced(function* (round: ActiveRound, busy: ReadonlySet<string>) {
-    const { now, cluster, tools } = round
+    const { cluster, tools } = round
     for (const [name, { isRunning }] of bootstraps)
-      if (!isRunning && stored.entries.get(name)?.group?.founding === undefined) bootstraps.delete(name)
-    // The round may be older than the listing, so the change looks again.
-    const follow = (name: string) =>
-      keeper.change(name, (latest) =>
-        Effect.map(snapshotOf(name, tools), (snapshot) =>
-          followListing(latest, snapshot.status, snapshot.cluster)
+      if (!isRunning && !cluster.groups.has(name)) bootstraps.delete(name)
+    for (const copy of pendingCopies(cluster))
+      if (!isBootstrapping(copy.group, cluster))
+        yield* inBackground(
+          ` ${copy.id}`,
+          Effect.andThen(Effect.ignore(settleCopy(copy, keeper, tools)), Effect.sleep("2 seconds"))
         )
-      )
     for (const name of new Set([...stored.entries.keys(), ...cluster.groups.keys()])) {
-      const entry = stored.entries.get(name) ?? {}
+      const [entry = {}, status = groupStatusOf(name, cluster)] = [
+        stored.entries.get(name),
+        cluster.groups.get(name)
+      ]
       if (entry.group === undefined && busy.has(name)) continue
-      const next = followListing(entry, cluster.groups.get(name) ?? groupStatusOf(name, cluster), cluster)
-      if (next !== entry) yield* FiberMap.run(updates, name, Effect.ignore(follow(name)), once)
-      else if (watchFounding(name, round, options) && entry.group !== undefined) {
-        const { id, profile, replicas } = entry.group
-        bootstraps.set(name, { ...bootstraps.get(name), id, isRunning: false, stalledSince: now })
-        const again = createGroup({ group: name, profile, replicas, by: "the coordinator" }, round, id)
-        yield* FiberMap.run(updates, name, Effect.ignore(again), once)
-      }
+      const next = followEntry(entry, { cluster, status })
+      if (next !== entry) yield* inBackground(name, follow(name, tools, next.group?.id !== entry.group?.id))
+      else
+        yield* Effect.forEach(dueCreation(status, round, bootstraps), ({ id, profile, replicas }) =>
+          inBackground(
+            name,
+            createGroup({ group: name, profile, replicas, by: "the coordinator" }, round, id)
+          )
+        )
     }
   })
   return { keeper, afterRound }
 })
 
-/** Returns whether an empty founding has waited long enough to begin again. */
-const watchFounding = (name: string, { now, cluster }: Round, options: KeepListOptions): boolean => {
-  const { bootstraps, settings, stored } = options
-  const [listed, group, known] = [
-    stored.entries.get(name)?.group,
-    cluster.groups.get(name),
-    bootstraps.get(name)
-  ]
-  if (known?.isRunning === true || isBootstrapping(name, cluster)) return false
-  if (listed?.founding === undefined || group === undefined) return false
-  const { founding, id } = listed
-  if (groupState(group) !== "unavailable") {
-    bootstraps.delete(name)
-    return false
-  }
-  const before = known?.id === id ? known : { id, isRunning: false }
-  const { failure, stalledSince = now } = before
-  bootstraps.set(name, { ...before, stalledSince })
-  const isLost = failure === undefined && mayBeLost(founding.node, group, cluster)
-  const patience = isLost ? stallMillis : Math.max(stallMillis, Duration.toMillis(settings().replaceAfter))
-  return founding.source === "empty" && now - stalledSince >= patience
+/** Measures how long a creation has stalled. Returns its spec if it is empty, and has waited long enough to begin again. */
+const dueCreation = (status: GroupStatus, { cluster, now }: Round, bootstraps: Map<string, Bootstrap>) => {
+  const { group, registered, replicas } = status
+  if (registered?.founding === undefined) return []
+  const { founding, id } = registered
+  const [phase, known] = [groupPhase(status, cluster), bootstraps.get(group)]
+  if (phase === "Growing") bootstraps.delete(group)
+  if (phase !== "Stalled") return []
+  const { failure, stalledSince = now } = known?.id === id ? known : {}
+  // The command may have been lost with the last coordinator.
+  const isLost =
+    failure === undefined && replicas.length === 0 && cluster.nodes.get(founding.node)?.state === "up"
+  const isDue =
+    founding.source === "empty" &&
+    now - stalledSince >= Math.max(stallMillis, isLost ? 0 : cluster.replaceMillis)
+  bootstraps.set(group, { id, isRunning: false, failure, stalledSince: isDue ? now : stalledSince })
+  return isDue ? [registered] : []
 }
-
-/** The order may have been lost with the last coordinator. */
-const mayBeLost = (node: string, { replicas }: GroupStatus, { nodes }: ClusterState): boolean =>
-  replicas.length === 0 && nodes.get(node)?.state === "up"

@@ -1,13 +1,16 @@
 /** The checks that come before a change to a group. A refusal changes nothing. */
-import { listed } from "@coterie/election/rules"
+import { listed, shellLine } from "@coterie/election/rules"
 import { Effect } from "effect"
 
+import type { DeleteRequest, ReplicaRequest } from "../model/coordinatorCalls.ts"
 import { isValidCount, union } from "../model/core/groupIds.ts"
-import { refuse } from "../model/errors.ts"
-import { type ActiveRound, snapshotOf } from "../reconciler/GroupTools.ts"
+import { noSuchGroup, refuse } from "../model/errors.ts"
+import { type ActiveRound, type GroupTools, refreshNodes, snapshotOf } from "../reconciler/GroupTools.ts"
 import { whyUnable } from "../scheduler/core/explainTargets.ts"
 import { runsProfile, takesReplicas } from "../scheduler/core/filters.ts"
+import { isKept } from "../state/core/classifyReplica.ts"
 import type { ClusterState } from "../state/core/ClusterState.ts"
+import type { GroupStatus } from "../state/core/groupStatus.ts"
 
 /** The list, unless the host's `wanted` owns this group or all of them. */
 export const registryFor = Effect.fnUntraced(function* (group: string, { tools }: ActiveRound) {
@@ -49,3 +52,45 @@ export const enoughNodes = Effect.fnUntraced(function* (
     `${replicas} replicas need ${replicas} nodes with the profile ${profile}, and ${which} can take one; ${reasons.length === 0 ? "add a node" : reasons.join("; ")}`
   )
 })
+
+/** A request must have an id that the operator has seen, so that a retry cannot hit a successor. The first id is the one to show. */
+export const checkId = ({ dryRun, group, id }: DeleteRequest, ids: ReadonlyArray<string | undefined>) => {
+  if (id === undefined ? dryRun === true || ids[0] === undefined : ids.includes(id)) return Effect.void
+  const [has, given] = [
+    ids[0] === undefined ? "no id" : `the id ${ids[0]}`,
+    id === undefined ? "none" : `the id ${id}`
+  ]
+  return Effect.fail(
+    refuse(`group ${group} has ${has}, and the request has ${given}; a dry run returns the current one`)
+  )
+}
+
+export const idOf = ({ identity, registered }: GroupStatus) => registered?.id ?? identity?.id
+
+/** The group by fresh reports, for `recover` and `discard`. Only a recovery can adopt a group that the registry omits. */
+export const checkedSnapshot = Effect.fnUntraced(function* (request: ReplicaRequest, tools: GroupTools) {
+  const { action, group, node } = request
+  const holders = (yield* snapshotOf(group, tools)).status.replicas.map((replica) => replica.node)
+  yield* refreshNodes(group, tools, [node ?? "", ...holders])
+  const { cluster, status } = yield* snapshotOf(group, tools)
+  if (status.wanted === undefined) {
+    if (status.replicas.length === 0) return yield* noSuchGroup(group)
+    if (tools.registry === undefined || status.replicas.every(({ spec }) => spec === undefined))
+      return yield* refuse(`the host's wanted() omits group ${group}, so Coterie leaves it alone`)
+    if (action === "discard")
+      return yield* refuse(`the registry omits group ${group}; ${deleteLine(group)} removes its replicas`)
+  }
+  yield* checkId(node === undefined ? { ...request, dryRun: true } : request, [
+    idOf(status),
+    status.identity?.id
+  ])
+  return { cluster, status }
+})
+
+/** Whether the request means this replica. A kept replica may be named as its node, and that name must not choose its successor there. */
+export const isMeant =
+  ({ node: word = "", replica }: ReplicaRequest, { states }: GroupStatus) =>
+  ({ name, node }: { readonly name: string; readonly node?: string | undefined }): boolean =>
+    (replica ?? name) === name && (word === name || (word === node && !isKept(states.get(word))))
+
+export const deleteLine = (name: string) => shellLine(["coterie", "group", "delete", name])

@@ -1,183 +1,178 @@
-/** Carries out `coterie group recover` for a group of the agents' list. The surviving replica's host runs the engine's recovery on a copy of the data. */
-import { listed, shellLine } from "@coterie/election/rules"
+/** Recovers a group of the registry. The survivor's node builds a copy first, and one write to the registry then commits the copy's id. */
 import { Effect, Fiber, Option } from "effect"
 
-import { isVoided, union, withId } from "../model/core/groupIds.ts"
+import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
+import { isOutsider, withId } from "../model/core/groupIds.ts"
 import { refuse } from "../model/errors.ts"
-import type { GroupSpec, RegistryEntry } from "../model/RegistryEntry.ts"
-import type { GroupChange } from "../model/responses.ts"
+import type { BootstrapCommand } from "../model/nodeCalls.ts"
+import type { GroupSpec } from "../model/RegistryEntry.ts"
 import { readingRequest } from "../reconciler/core/facts.ts"
-import { type ActiveRound, type GroupTools, type ListKeeper, snapshotOf } from "../reconciler/GroupTools.ts"
+import { type ActiveRound, type GroupTools, refreshNodes, snapshotOf } from "../reconciler/GroupTools.ts"
 import { announce } from "../reconciler/recordStep.ts"
 import { readGroup } from "../reconciler/takeStep.ts"
+import type { Registry } from "../registry/Registry.ts"
 import { runsProfile } from "../scheduler/core/filters.ts"
-import { isBootstrapping, type ReportedReplica, responds, votersKnownTo } from "../state/core/ClusterState.ts"
-import type { GroupSnapshot } from "../state/core/groupStatus.ts"
+import type { ReportedReplica } from "../state/core/ClusterState.ts"
+import { groupPhase, type pendingCopies } from "../state/core/groupPhase.ts"
+import type { GroupSnapshot, GroupStatus } from "../state/core/groupStatus.ts"
 import { holdersOf } from "../state/core/tombstones.ts"
-import { bootstrapCommand } from "./create.ts"
-import { tokenToAct } from "./preconditions.ts"
-
-interface Request {
-  /** A node, or the name of a replica. */
-  readonly node: string
-  readonly dryRun?: boolean | undefined
-  readonly by: string
-}
+import { acceptRecovery } from "./acceptRecovery.ts"
+import { bootstrapCommand, bootstrapOn } from "./create.ts"
+import { checkedSnapshot, idOf, tokenToAct } from "./preconditions.ts"
+import { nameSurvivor, recoverFrom, survivorOn, whatIsGivenUp } from "./survivors.ts"
 
 /** Less than the timeout of the call. A longer recovery goes on without its caller. */
-const patience = "30 seconds"
+const patience = "25 seconds"
 
-export const recoverListed = Effect.fnUntraced(function* (
-  { by, dryRun, node: from }: Request,
-  snapshot: GroupSnapshot,
-  {
-    registered,
-    registry,
-    round
-  }: { readonly registered: GroupSpec; readonly registry: ListKeeper; readonly round: ActiveRound }
-) {
-  const [{ status, cluster }, { tools }] = [snapshot, round]
-  const { group, identity } = status
-  const done = (...sentences: Array<string>): GroupChange => ({
-    group,
-    id: identity?.id,
-    isDone: true,
-    sentences
-  })
-  if (registered.founding !== undefined)
-    return yield* refuse(`group ${group} has never been ready; repeat coterie group create, or delete it`)
-  if (isBootstrapping(group, cluster))
-    return done(`a recovery of ${group} is under way; coterie group show ${group} shows the progress`)
-  const survivor = yield* survivorOn(from, snapshot)
-  const { name, node } = survivor
-  const isMember = identity?.members.includes(name) === true && !status.conflicts.has(name)
-  const hasQuorum = yield* Effect.isSuccess(readGroup(readingRequest(snapshot), tools))
-  if (isMember && hasQuorum)
-    return done(`group ${group} has a quorum, and ${name} belongs to it, so there is nothing to recover`)
-  // The recovered replica may have moved on, so that a repeated command finds only the old one on its node.
-  if (from !== name && (hasQuorum || isVoided(survivor, registered)))
-    return yield* refuse(
-      `group ${group} has gone on without ${name}, the replica on ${node}; to go back to its data and give up all later writes, run ${recoverFrom(group, name)}`
-    )
+export const recoverGroup = Effect.fnUntraced(function* (request: ReplicaRequest, round: ActiveRound) {
+  const [{ by, group }, { tools }, { registry }] = [request, round, round.tools]
+  const snapshot = yield* checkedSnapshot(request, tools)
+  const { cluster, status } = snapshot
+  if (registry === undefined || (status.registered === undefined && status.wanted !== undefined))
+    return yield* acceptRecovery(request, snapshot, tools)
+  if (request.node === undefined) return yield* nameSurvivor(snapshot, tools)
+  yield* checkPhase(snapshot)
+  const survivor = yield* survivorOn(request, snapshot)
+  const [{ name, node }, spec] = [survivor, specOf(survivor, status)]
+  const change = { group, id: idOf(status), replica: name }
+  const hadQuorum = yield* hasQuorum(group, tools)
+  if (hadQuorum && status.identity?.members.includes(name) === true && !status.conflicts.has(name))
+    return {
+      ...change,
+      isDone: true,
+      sentences: [`group ${group} has a quorum, and ${name} belongs to it, so there is nothing to recover`]
+    }
+  yield* checkSource(request, survivor, spec, hadQuorum)
   const token = yield* tokenToAct(round)
-  if (!runsProfile(cluster.nodes.get(node), registered.profile))
-    return yield* refuse(`${node} cannot run the profile ${registered.profile}; check its replicas.profiles`)
+  if (!runsProfile(cluster.nodes.get(node), spec.profile))
+    return yield* refuse(`${node} cannot run the profile ${spec.profile}; check its replicas.profiles`)
   const sentences = yield* whatIsGivenUp(name, snapshot, tools)
-  if (dryRun === true) return { group, id: identity?.id, isDone: false, sentences } satisfies GroupChange
+  if (request.dryRun === true) return { ...change, isDone: false, sentences }
 
-  const first = yield* bootstrapCommand({ node, profile: registered.profile, token }, snapshot, tools)
-  const recovered = { ...first.identity, isRecovered: true }
-  const order = { ...first, identity: recovered, survivor: name, wanted: registered.replicas }
-  yield* registry.change(group, (entry: RegistryEntry) =>
-    entry.group?.id === registered.id
-      ? Effect.succeed({
-          ...entry,
-          group: { ...withId(entry.group, recovered.id, holdersOf(status, cluster)), isRecovering: true }
-        })
-      : Effect.fail(refuse(`group ${group} has just changed; try again`))
+  const first = yield* bootstrapCommand({ node, profile: spec.profile, token }, snapshot, tools)
+  const { id } = first.spec
+  const identity = { ...first.identity, isRecovered: true }
+  const command = {
+    ...first,
+    identity,
+    survivor: name,
+    wanted: spec.replicas,
+    voids: withId(spec, id, []).voided
+  }
+  // The readings above took time, in which the same command may have begun or ended a recovery.
+  const latest = yield* snapshotOf(group, tools)
+  yield* checkPhase(latest)
+  if (latest.status.registered?.id !== status.registered?.id) return yield* changedMeanwhile(group)
+  const recovery = buildAndCommit({ command, hadQuorum, node, snapshot, spec }, registry, tools).pipe(
+    Effect.tap(announce(`${group}: ${by} recovered it from ${node}`)),
+    Effect.tapError(({ message }) => announce(`${group}: ${message}`))
   )
-  const founding = yield* registry.launch(node, order, tools)
-  yield* announce(`${group}: ${by} recovered it from ${node}`)
-  const warnings = yield* Fiber.join(founding).pipe(
-    Effect.mapError((why) => refuse(`the recovery has failed, and ${name} keeps its data: ${why}`)),
-    Effect.timeoutOption(patience)
-  )
-  // The other nodes must know before a client asks them.
-  yield* tools.records.store(yield* snapshotOf(group, tools))
+  const warnings = yield* Effect.timeoutOption(Fiber.join(yield* registry.track(command, recovery)), patience)
   const outcome = Option.getOrElse(warnings, () => [`${node} is still copying the data of ${name}`])
-  return {
-    group,
-    id: recovered.id,
-    isDone: true,
-    sentences: [...sentences, ...outcome]
-  } satisfies GroupChange
+  return { ...change, id, isDone: Option.isSome(warnings), sentences: [...sentences, ...outcome] }
 })
 
-const recoverFrom = (group: string, from: string) =>
-  shellLine(["coterie", "group", "recover", group, "--from", from])
+/** A replica that the registry omits brings its own spec. */
+const specOf = ({ record, spec }: ReportedReplica, { registered }: GroupStatus): GroupSpec =>
+  registered ?? { id: spec?.id ?? "", profile: spec?.profile ?? "default", replicas: record?.wanted ?? 3 }
 
-/** The replicas that pass the test, or all of them if none does. */
-const preferring = (all: ReadonlyArray<ReportedReplica>, test: (replica: ReportedReplica) => boolean) =>
-  all.some(test) ? all.filter(test) : all
+const changedMeanwhile = (group: string) => refuse(`group ${group} has been deleted or recovered meanwhile`)
 
-/** A replica that has never listed any voters has no data, such as the leftover of a recovery that was cut off. */
-const candidatesIn = ({ status, cluster }: GroupSnapshot): ReadonlyArray<ReportedReplica> => {
-  const reachable = status.replicas.filter(({ node }) => responds(cluster.nodes.get(node)))
-  const withData = reachable.filter((replica) => votersKnownTo(replica) !== undefined)
-  const isOutdone = (replica: ReportedReplica) =>
-    !withData.includes(replica) && withData.some(({ node }) => node === replica.node)
-  return reachable.filter((replica) => !isOutdone(replica))
+const checkPhase = Effect.fnUntraced(function* ({ cluster, status }: GroupSnapshot) {
+  const [{ group }, phase] = [status, groupPhase(status, cluster)]
+  if (phase === "Recovering")
+    return yield* refuse(
+      `a recovery of ${group} is under way; coterie group show ${group} shows the progress`
+    )
+  if (phase !== "Ready" && phase !== "Unmanaged")
+    return yield* refuse(`group ${group} has never been ready; repeat coterie group create, or delete it`)
+})
+
+/** A repeated command must not go back to the data from before its first run. */
+const checkSource = (
+  request: ReplicaRequest,
+  survivor: ReportedReplica,
+  spec: GroupSpec,
+  hadQuorum: boolean
+) => {
+  const { group, name, node, record } = survivor
+  const wasSource = spec.source === name || record?.wasSource === true
+  // The recovered replica may have moved on, so that the node has only the old one.
+  const needsName = request.node !== name && (hadQuorum || isOutsider(survivor, spec))
+  if (!needsName && (!wasSource || request.again === true)) return Effect.void
+  const line = `${recoverFrom(group, name)}${wasSource ? " --again" : ""}`
+  return Effect.fail(
+    refuse(
+      `group ${group} has gone on without ${name}, the replica on ${node}; to go back to its data and give up all later writes, run ${line}`
+    )
+  )
 }
 
-const survivorOn = Effect.fnUntraced(function* (from: string, snapshot: GroupSnapshot) {
-  const { registered, group, identity } = snapshot.status
-  const named = candidatesIn(snapshot).filter(({ name, node }) => from === name || from === node)
-  const current = preferring(named, (replica) => !isVoided(replica, registered))
-  const [survivor, ...more] = preferring(current, ({ name }) => identity?.members.includes(name) === true)
-  if (survivor === undefined)
-    return yield* refuse(`no responding node reports a replica of group ${group} on ${from}`)
-  if (more.length === 0) return survivor
-  const names = listed(named.map(({ name }) => name))
-  return yield* refuse(`${from} has the replicas ${names} of group ${group}; give a replica's name instead`)
+const hasQuorum = Effect.fnUntraced(function* (group: string, tools: GroupTools) {
+  const snapshot = yield* snapshotOf(group, tools)
+  return (
+    snapshot.status.registered !== undefined &&
+    (yield* Effect.isSuccess(readGroup(readingRequest(snapshot), tools)))
+  )
 })
 
-/** The members whose logs can be read, the most recent first. Logs of different ids cannot be compared. */
-const byRecency = Effect.fnUntraced(function* (snapshot: GroupSnapshot, { nodes }: GroupTools) {
-  const { conflicts, registered, group } = snapshot.status
-  const current = preferring(candidatesIn(snapshot), (replica) => !isVoided(replica, registered))
-  const members = preferring(current, ({ name }) => !conflicts.has(name))
-  const read = ({ name, node }: ReportedReplica) =>
-    Effect.match(nodes.lastEntry(node, { group, name }), {
-      onSuccess: (last) => (last === null ? [] : [{ name, node, ...last }]),
-      onFailure: () => []
-    })
-  const logs = yield* Effect.forEach(members, read, { concurrency: "unbounded" })
-  return logs.flat().toSorted((one, other) => other.term - one.term || other.index - one.index)
-})
+interface Recovery {
+  readonly command: BootstrapCommand
+  readonly node: string
+  /** These three are from before the copy. */
+  readonly spec: GroupSpec
+  readonly snapshot: GroupSnapshot
+  readonly hadQuorum: boolean
+}
 
-const whatIsGivenUp = Effect.fnUntraced(function* (
-  survivor: string,
-  snapshot: GroupSnapshot,
+const buildAndCommit = Effect.fnUntraced(function* (
+  recovery: Recovery,
+  registry: Registry,
   tools: GroupTools
 ) {
-  const { group, identity, replicas } = snapshot.status
-  const all = union(
-    identity?.members ?? [],
-    replicas.map(({ name }) => name)
+  const {
+    command,
+    hadQuorum,
+    node,
+    snapshot: { cluster, status },
+    spec
+  } = recovery
+  const [{ group, survivor: source }, { id }] = [command, command.spec]
+  const settle = Effect.ignore(settleCopy({ group, id, node }, registry, tools))
+  const attempt = Effect.gen(function* () {
+    const warnings = yield* bootstrapOn(node, command, tools)
+    yield* refreshNodes(group, tools)
+    // An agent of an earlier release cannot take its copy back.
+    if (!hadQuorum && cluster.nodes.get(node)?.copies !== undefined && (yield* hasQuorum(group, tools)))
+      return yield* refuse(`group ${group} has regained its quorum`)
+    yield* registry.change(group, (entry) =>
+      entry.group?.id === status.registered?.id &&
+      entry.deletions?.some(({ ids }) => ids.includes(spec.id)) !== true
+        ? Effect.succeed({
+            ...entry,
+            group: { ...withId(entry.group ?? spec, id, holdersOf(status, cluster)), source }
+          })
+        : Effect.fail(changedMeanwhile(group))
+    )
+    return warnings
+  })
+  const warnings = yield* Effect.catchTag(attempt, "GroupChangeRefused", ({ message }) =>
+    Effect.andThen(settle, refuse(`the recovery has failed, and ${source} keeps its data: ${message}`))
   )
-  const others = all.filter((name) => name !== survivor)
-  const logs = yield* byRecency(snapshot, tools)
-  const [best, own] = [logs[0], logs.find(({ name }) => name === survivor)]
-  const isBehind = best && own && (best.term > own.term || best.index > own.index)
-  return [
-    `group ${group} continues from a copy of ${survivor}, under a new id and at new addresses`,
-    ...(others.length === 0
-      ? []
-      : [`this gives up every write that only ${listed(others)} ${others.length === 1 ? "has" : "have"}`]),
-    ...(isBehind === true ? [`${best.name} on ${best.node} has a more recent log than ${survivor}`] : []),
-    "Coterie stops the old replicas, and keeps their data until you discard them"
-  ]
+  // The old replicas stop before the copy serves.
+  yield* refreshNodes(group, tools)
+  yield* settle
+  yield* tools.records.store(yield* snapshotOf(group, tools))
+  return warnings
 })
 
-/** What `recover` says without `--from`. It changes nothing. */
-export const nameSurvivor = Effect.fnUntraced(function* (snapshot: GroupSnapshot, tools: GroupTools) {
-  const { registered, group, replicas } = snapshot.status
-  const [best, ...others] = yield* byRecency(snapshot, tools)
-  if (best === undefined) {
-    const nodes = union(candidatesIn(snapshot).map(({ node }) => node))
-    return yield* refuse(
-      nodes.length === 0
-        ? `no responding node has a replica of group ${group}; start one of its nodes, or restore a backup`
-        : `no log of group ${group} can be read; choose ${listed(nodes, "or")} with --from`
-    )
-  }
-  const isOld = replicas.some((replica) => replica.name === best.name && isVoided(replica, registered))
-  const sentences = [
-    ...(isOld ? ["these replicas are from before the last recovery, and lack all writes since then"] : []),
-    ...[best, ...others].map(
-      ({ index, name, node, term }) => `${name} on ${node}: term ${term}, index ${index}`
-    ),
-    `${best.node} has the most recent log; if the other voters are gone for good, run ${recoverFrom(group, isOld ? best.name : best.node)}`
-  ]
-  return { group, id: snapshot.status.identity?.id, isDone: false, sentences } satisfies GroupChange
+/** Tells a node whether the registry has its copy's id. A refusal is written first, so that no uncertain commit can take effect afterwards. */
+export const settleCopy = Effect.fnUntraced(function* (
+  { group, id, node }: ReturnType<typeof pendingCopies>[number],
+  registry: Registry,
+  { nodes, reports, token = 0 }: GroupTools
+) {
+  yield* registry.change(group, (entry) => Effect.succeed(entry.group?.id === id ? entry : { ...entry }))
+  yield* nodes.endRecovery(node, { token, id, isCommitted: registry.entries.get(group)?.group?.id === id })
+  yield* reports.refresh(node, group)
 })

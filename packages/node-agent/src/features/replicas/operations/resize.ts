@@ -19,7 +19,7 @@ export const resizeGroup = Effect.fnUntraced(function* (
     if (entry.group.replicas === replicas) return entry
     if (replicas > entry.group.replicas)
       yield* enoughNodes(replicas, entry.group.profile, yield* round.tools.cluster)
-    return { ...entry, group: { ...entry.group, replicas } }
+    return { ...entry, group: { ...entry.group, replicas, revision: (entry.group.revision ?? 0) + 1 } }
   })
   yield* registry.change(group, resize)
   yield* announce(`${group}: ${by} set it to ${replicas} replicas`)

@@ -8,7 +8,7 @@ import type { Registry } from "../registry/Registry.ts"
 import type { Round } from "../scheduler/core/Round.ts"
 import type { Placer } from "../scheduler/makePlanner.ts"
 import type { Reports } from "../state/collectReports.ts"
-import type { ClusterState } from "../state/core/ClusterState.ts"
+import { type ClusterState, responds } from "../state/core/ClusterState.ts"
 import { type GroupSnapshot, groupStatusOf } from "../state/core/groupStatus.ts"
 import type { RecordKeeper } from "./keepRecords.ts"
 import type { StepAt } from "./stepInGroup.ts"
@@ -24,21 +24,20 @@ export interface GroupTools {
   readonly records: RecordKeeper
   readonly placer: Placer
   /** Undefined unless the host can found groups. */
-  readonly registry: ListKeeper | undefined
+  readonly registry: RegistryKeeper | undefined
   readonly token: number | undefined
   /** As of now, with the latest reports. */
   readonly cluster: Effect.Effect<ClusterState, never, Membership>
 }
 
-export interface ListKeeper extends Registry {
+export interface RegistryKeeper extends Registry {
+  /** Runs the start of a first replica beyond its caller's patience. The group takes no step meanwhile, and `show` reports a failure. */
+  track<A, E extends Error, R>(
+    command: BootstrapCommand,
+    work: Effect.Effect<A, E, R>
+  ): Effect.Effect<Fiber.Fiber<A, E>, never, R>
   /** Drops the last reading of a name whose group has been replaced, and starts a round. */
   readonly forget: (group: string) => Effect.Effect<unknown>
-  /** Sends the order. The outcome is also kept for `show`. */
-  launch(
-    node: string,
-    order: BootstrapCommand,
-    tools: GroupTools
-  ): Effect.Effect<Fiber.Fiber<ReadonlyArray<string>, string>>
 }
 
 export const snapshotOf = (
@@ -46,3 +45,14 @@ export const snapshotOf = (
   tools: GroupTools
 ): Effect.Effect<GroupSnapshot, never, Membership> =>
   Effect.map(tools.cluster, (cluster) => ({ cluster, status: groupStatusOf(group, cluster) }))
+
+/** Has these nodes, by default all, read the group again. They also learn which ids have ended. */
+export const refreshNodes = Effect.fnUntraced(function* (
+  group: string,
+  tools: GroupTools,
+  ids?: Iterable<string>
+) {
+  const { nodes } = yield* tools.cluster
+  const responding = [...new Set(ids ?? nodes.keys())].filter((id) => responds(nodes.get(id)))
+  yield* Effect.forEach(responding, (id) => tools.reports.refresh(id, group), { concurrency: "unbounded" })
+})

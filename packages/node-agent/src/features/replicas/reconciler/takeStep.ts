@@ -7,13 +7,12 @@ import { messageOf } from "../model/errors.ts"
 import type { HostCommand, StepReply, StepRequest } from "../model/nodeCalls.ts"
 import type { Task } from "../scheduler/core/selectTasks.ts"
 import { mustStop } from "../state/core/classifyReplica.ts"
-import { responds } from "../state/core/ClusterState.ts"
 import type { StepResult } from "../state/core/GroupProgress.ts"
-import { type GroupSnapshot, type GroupStatus, idOfVoters } from "../state/core/groupStatus.ts"
+import type { GroupSnapshot, GroupStatus } from "../state/core/groupStatus.ts"
 import { describeReason } from "../state/core/Reason.ts"
 import { delegatesOf, distrustedIn, factsOf } from "./core/facts.ts"
 import { guarded } from "./core/guards.ts"
-import { type GroupTools, snapshotOf } from "./GroupTools.ts"
+import { type GroupTools, refreshNodes, snapshotOf } from "./GroupTools.ts"
 import { recordStep } from "./recordStep.ts"
 
 interface StepTools extends GroupTools {
@@ -23,9 +22,7 @@ interface StepTools extends GroupTools {
 export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTools) {
   const { group, mayAct } = task
   const snapshot = snapshotOf(group, tools)
-  yield* Effect.forEach(changingNodes(yield* snapshot), (node) => tools.reports.refresh(node, group), {
-    concurrency: "unbounded"
-  })
+  yield* refreshNodes(group, tools, changingNodes(yield* snapshot))
   yield* tools.records.store(yield* snapshot)
   const { status, cluster } = yield* snapshot
   if (mayAct) yield* stopVoided(status, tools)
@@ -50,11 +47,11 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
 
 /** Needs no reading, because the group may be unreadable for as long as these replicas disturb it. */
 const stopVoided = (
-  { registered, group, identity, replicas }: GroupStatus,
+  { conflicts, group, identity, replicas }: GroupStatus,
   { nodes, reports, token }: StepTools
 ) =>
   Effect.forEach(
-    replicas.filter((replica) => mustStop(replica, identity, registered)),
+    replicas.filter((replica) => mustStop(replica, { conflicts, identity })),
     Effect.fnUntraced(function* ({ name, node }) {
       if (token === undefined || reports.contacts.get(node)?.state !== "responds") return
       const step = `stop ${name}, which the recovery has left behind`
@@ -72,7 +69,7 @@ const changingNodes = (snapshot: GroupSnapshot) => {
   const { intents, strays } = snapshot.status
   const nodes = [...intents, ...strays].map(({ node }) => node)
   const member = strays.length > 0 ? delegatesOf(snapshot).slice(0, 1) : []
-  return new Set([...nodes, ...member].filter((node) => responds(snapshot.cluster.nodes.get(node))))
+  return [...nodes, ...member]
 }
 
 /** The reply of the first agent whose reading is one of this group. Fails with a sentence if there is none. */
@@ -142,5 +139,5 @@ const specFor = (order: HostCommand["order"], status: GroupStatus): HostCommand[
   const { registered, replicas } = status
   if (order._tag !== "Prepare" || registered === undefined) return undefined
   const isRebuilt = replicas.some(({ isBroken, name }) => name === order.replaces && isBroken === true)
-  return { id: idOfVoters(status, registered), profile: registered.profile, ...(isRebuilt && { isRebuilt }) }
+  return { id: registered.id, profile: registered.profile, ...(isRebuilt && { isRebuilt }) }
 }

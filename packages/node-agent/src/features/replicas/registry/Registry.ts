@@ -1,11 +1,12 @@
-import { LeaderNote } from "@coterie/election"
 /** Stores the agents' list of groups on a majority of the voters, in the same way as the leader's note. A note is small, so the list is split over several notes. */
+import { LeaderNote } from "@coterie/election"
 import { Context, Effect, Layer, Schema } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
 import { LeaderUnavailable } from "../../../api/problems.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { makeChangeQueue } from "../../../runtime/election/changeQueue.ts"
+import { withoutUncommitted } from "../model/core/groupIds.ts"
 import { GroupChangeRefused } from "../model/errors.ts"
 import { RegistryEntry } from "../model/RegistryEntry.ts"
 
@@ -58,7 +59,8 @@ export const openRegistry = Effect.fnUntraced(function* (notes: RegistryNotes) {
   const openPage = Effect.fnUntraced(function* ({ open }: RegistryNotes[number]) {
     const note = yield* open
     const text = yield* note.change(Effect.succeed)
-    const held = new Map(text === "" ? [] : (yield* Schema.decodeEffect(Page)(text)).listings)
+    const stored = text === "" ? [] : (yield* Schema.decodeEffect(Page)(text)).listings
+    const held = new Map(stored.map(([name, entry]) => [name, withoutUncommitted(entry)]))
     for (const [name, entry] of held) entries.set(name, entry)
     return { note, held, enqueue: yield* makeChangeQueue }
   })

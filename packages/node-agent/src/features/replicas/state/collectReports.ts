@@ -18,6 +18,7 @@ export interface Contact extends Pick<ReportReply, "founding" | "mode" | "outage
   readonly knownNodes?: ReadonlyArray<string> | undefined
   readonly keepsRecords?: boolean | undefined
   readonly disk?: NodeReport["disk"]
+  readonly copies?: NodeReport["copies"]
   readonly cpu?: number | undefined
   readonly problem?: string | undefined
 }
@@ -100,7 +101,7 @@ const heard = (
 ): Contact => {
   const isOlder = before?.version?.run === version.run && before.version.sequence >= version.sequence
   if (report === undefined || isOlder) return { ...before, state: "responds", cpu: undefined, ...now }
-  const { disk, knownNodes, problem, records } = report
+  const { copies, disk, knownNodes, problem, records } = report
   const [groupReports, keepsRecords] = [groupReportsOf(node, report), records !== undefined]
-  return { state: "responds", ...now, version, groupReports, keepsRecords, knownNodes, problem, disk }
+  return { state: "responds", ...now, version, groupReports, keepsRecords, knownNodes, problem, disk, copies }
 }

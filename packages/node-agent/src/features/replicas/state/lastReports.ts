@@ -30,10 +30,10 @@ interface Entry {
   last: LastReport
 }
 
-/** Returns a function that gives a node's report. `wanted` sees the last one, and says how old that may be. */
+/** `reportOf` gives a node's report. `wanted` sees the last one, and says how old that may be. */
 export const makeLastReports = (nodes: NodeCalls) => {
   const entries = new Map<string, Entry>()
-  return (node: string, wanted: (last: LastReport) => ReportWanted): Effect.Effect<LastReport> => {
+  const reportOf = (node: string, wanted: (last: LastReport) => ReportWanted): Effect.Effect<LastReport> => {
     const entry: Entry = entries.get(node) ?? {
       lock: Semaphore.makeUnsafe(1),
       atMillis: -Infinity,
@@ -59,4 +59,8 @@ export const makeLastReports = (nodes: NodeCalls) => {
     })
     return entry.lock.withPermit(get)
   }
+  /** The group's replicas in all reports that this agent has, however old they are. */
+  const replicasOf = (group: string) =>
+    [...entries.values()].flatMap(({ last }) => last.groupReports.get(group)?.replicas ?? [])
+  return { reportOf, replicasOf }
 }

@@ -51,18 +51,8 @@ const pendingFailure = (backoff: Backoff | undefined, now: number): NodeStatus["
     : { problem: backoff.problem, atMillis: backoff.untilMillis - backoff.forMillis }
 
 const asHeard = (member: Member, { backoffs, contacts, now }: Known) => {
-  const {
-    cpu,
-    disk,
-    founding,
-    groupReports = nothing,
-    keepsRecords,
-    mode,
-    outages,
-    problem,
-    profiles,
-    state
-  } = contacts.get(member.id) ?? { state: "silent" }
+  const contact: Contact = contacts.get(member.id) ?? { state: "silent" }
+  const { groupReports = nothing, keepsRecords, problem, state } = contact
   const known = {
     isListed: state !== "lacksFeature",
     isStopping: isDraining(member),
@@ -73,15 +63,10 @@ const asHeard = (member: Member, { backoffs, contacts, now }: Known) => {
   const backoff = backoffs.get(member.id)
   const overdue = now - (backoff?.untilMillis ?? -Infinity)
   return {
+    ...contact,
     ...known,
     state: problem !== undefined || overdue < 0 ? "failing" : "up",
-    cpu,
-    disk,
     failure: pendingFailure(backoff, now),
-    mode,
-    outages,
-    founding,
-    profiles,
     problem: problem ?? (overdue < lingerMillis ? backoff?.problem : undefined)
   } as const
 }

@@ -37,7 +37,7 @@ const groupsPerCall = 400
 const readersMax = 2
 
 /** Serves the other agents until the scope closes. An engine without `inspect` keeps the reading that is made of the observed groups. */
-export const readPlatform = Effect.fnUntraced(function* (engine: OpenEngine, reportOf: LastReports) {
+export const readPlatform = Effect.fnUntraced(function* (engine: OpenEngine, { reportOf }: LastReports) {
   if (engine.session().inspect === undefined) return
   const [{ members, self }, calls] = [yield* Membership, yield* PeerCalls]
   const { retiredMembers } = yield* Status

@@ -1,8 +1,9 @@
 /** The operator of a platform, who creates, resizes, deletes and recovers its groups during the faults, and her clients. */
 import type { Agent } from "../../entries/platform.ts"
-import { unsettledGroup } from "../../promises/replicas.ts"
+import { ledgerOf, unsettledGroup } from "../../promises/replicas.ts"
 import type { Process } from "../../world/Process.ts"
 import type { World } from "../../world/World.ts"
+import { isUp, type Replica } from "../replicas/Cluster.ts"
 import { ask } from "../replicas/OnCall.ts"
 import type { Tenants } from "./Tenants.ts"
 
@@ -16,6 +17,8 @@ export class Owner {
   /** The names that should exist in the end, with 3 replicas each. */
   readonly #kept = new Set<string>()
   #isDone = false
+  /** A replica whose id ended while its machine was off. */
+  #old: Replica | undefined
   readonly #world: World
   readonly #tenants: Tenants
 
@@ -26,7 +29,10 @@ export class Owner {
 
   /** What is not yet as she wants it. A recovery leaves stopped replicas behind, which stay. */
   missing(): string | undefined {
-    if (!this.#isDone) return "the operator's changes are not confirmed"
+    return this.#unsettled() ?? (this.#isDone ? undefined : "the operator's changes are not confirmed")
+  }
+
+  #unsettled(): string | undefined {
     const { hosts } = this.#world
     const goal = { living: [], open: hosts, foreign: new Set<never>() }
     for (const name of names) {
@@ -57,6 +63,8 @@ export class Owner {
     }
     await timeline.sleep(world.troubleUntilMillis - timeline.now)
     for (const name of names) while (!(await this.#settle(name))) await timeline.sleep(2000)
+    while (this.#unsettled() !== undefined) await timeline.sleep(500)
+    if (this.#kept.size > 0 && random.chance(0.6)) await this.#bringBackOld(random.pick([...this.#kept]))
     this.#isDone = true
   }
 
@@ -73,20 +81,50 @@ export class Owner {
     }
   }
 
+  /** Notices the machines that are off. Clients keep trying the old addresses, at which nothing may respond after a boot. */
+  async watchMachines(): Promise<never> {
+    const world = this.#world
+    for (;;) {
+      await world.timeline.sleep(100)
+      for (const host of world.hosts.filter(({ isOn }) => !isOn))
+        for (const replica of this.#tenants.platform.replicasOn(host)) this.#tenants.holdUntilAllowed(replica)
+      if (this.#old !== undefined && isUp(this.#old, world.timeline.now))
+        world.violate(
+          "oldReplicaServes",
+          `${this.#old.name} responds after a boot, although its id has ended`
+        )
+    }
+  }
+
+  /** A machine returns with a replica from before a recovery, or from an image that is older than a deletion. It can reach the other agents. */
+  async #bringBackOld(name: string): Promise<void> {
+    const [world, { platform }] = [this.#world, this.#tenants]
+    const [survivor, old] = platform.groups.get(name)?.rightful.voters ?? []
+    if (survivor === undefined || old === undefined) return
+    const { host } = old
+    if (world.random.chance(0.5)) {
+      if ((await this.#recover(name)) && !host.isOn && !survivor.isRunning) this.#old = old
+      return world.timeline.sleep(world.troubleUntilMillis + 3000 - world.timeline.now)
+    }
+    const paths = [ledgerOf(host), ledgerOf(host).replace("replicas", "ended-groups")]
+    const image = paths.map((path) => [path, host.disk.files.get(path)?.text] as const)
+    while (!(await this.#delete(name)) || old.exists) await world.timeline.sleep(2000)
+    await world.timeline.sleep(500)
+    platform.powerOff(host, 1000)
+    platform.rules.forgetFence(host)
+    for (const [path, text] of image) host.disk.replace(path, text)
+    this.#old = Object.assign(old, { exists: true, isRunning: true })
+    await world.timeline.sleep(8000)
+    if (await this.#change("set", name, 3))
+      world.violate("groupRevived", `an old image has brought ${name} back`)
+    while (!(await this.#delete(name)) || old.exists) await world.timeline.sleep(2000)
+  }
+
   async #settle(name: string): Promise<boolean> {
     if (!this.#kept.has(name)) return this.#delete(name)
     // An earlier attempt may have had any number of replicas.
     await this.#change("set", name, 3)
-    if (!(await this.#create(name))) return false
-    const { rightful } = this.#tenants.platform.groups.get(name) ?? {}
-    const stopped = rightful?.voters.find((voter) => !voter.isRunning)
-    if (stopped === undefined) return rightful?.leader !== undefined && rightful.voters.length >= 3
-    // A recovery that was cut off has stopped its survivor.
-    await this.#send(name, ({ settle }) =>
-      settle(rightful?.leader ? "discard" : "recover", name, stopped.name)
-    )
-    this.#tenants.platform.rules.discarded.add(stopped)
-    return false
+    return this.#create(name)
   }
 
   async #create(name: string): Promise<boolean> {
@@ -112,18 +150,28 @@ export class Owner {
     return isConfirmed
   }
 
-  /** One voter's machine dies, and the other voters but one hang. They all return. */
-  async #recover(name: string): Promise<void> {
+  /** One voter's machine dies, and the other voters but one hang. They all return, sometimes during the copy. She then repeats her command. */
+  async #recover(name: string): Promise<boolean> {
     const { platform } = this.#tenants
-    const { timeline } = this.#world
+    const { hosts, isStormy, random, timeline } = this.#world
     const [survivor, dead, ...hung] = platform.groups.get(name)?.rightful.voters ?? []
-    if (survivor === undefined || dead === undefined || !this.#world.hosts.every(({ isOn }) => isOn)) return
-    platform.powerOff(dead.host, outageMillis)
-    for (const replica of hung) replica.opensAtMillis = timeline.now + outageMillis
+    if (survivor === undefined || dead === undefined || !hosts.every(({ isOn }) => isOn)) return false
+    const millis = isStormy && random.chance(0.4) ? random.between(2000, 6000) : outageMillis
+    platform.powerOff(dead.host, millis)
+    for (const replica of hung) replica.opensAtMillis = Math.max(replica.opensAtMillis, timeline.now + millis)
+    const from = random.pick([survivor.name, survivor.host.name])
+    const recover = () =>
+      this.#send(`${name} (recover ${from})`, async ({ settle }) => {
+        const refusal = await settle("recover", name, from)
+        if (refusal?.includes(`has failed, and ${survivor.name}`) === true)
+          this.#tenants.noteFailure(survivor)
+        return refusal
+      })
     for (let tries = 0; tries < 4; tries++) {
       await timeline.sleep(2000)
-      if (await this.#send(name, ({ settle }) => settle("recover", name, survivor.host.name))) return
+      if (await recover()) return recover().then(() => true)
     }
+    return false
   }
 
   #change(verb: "create" | "set", name: string, replicas: number): Promise<boolean> {

@@ -3,7 +3,7 @@ import type { FoundingSource, ReplicaHost, ReplicaSpec } from "@coterie/rebalanc
 
 import type { Surroundings } from "../../entries/platform.ts"
 import type { Process } from "../../world/Process.ts"
-import { erase, type Replica } from "../replicas/Cluster.ts"
+import { type Cluster, erase, type Replica } from "../replicas/Cluster.ts"
 import { foundingCommand } from "../replicas/commands.ts"
 import type { Founder, Group } from "../replicas/Group.ts"
 import { localEngine } from "../replicas/localEngine.ts"
@@ -11,6 +11,12 @@ import { localHost } from "../replicas/localHost.ts"
 import type { Platform } from "../replicas/Platform.ts"
 
 type Named = Pick<Replica, "group" | "name">
+
+/** What a recovery has built. */
+interface Copy {
+  readonly cluster: Cluster
+  readonly source: Replica
+}
 
 /** Follows each id from its first replica to its deletion. */
 export class Tenants {
@@ -24,6 +30,12 @@ export class Tenants {
   readonly #served = new Set<string>()
   readonly #recovered = new Set<string>()
   readonly #givenUp = new Set<string>()
+  /** By id. */
+  readonly #copies = new Map<string, Copy>()
+  /** The ids of the recoveries that the operator was told have failed. */
+  readonly #refused = new Set<string>()
+  /** Their machines have lost power, and their hosts have not started them since. */
+  readonly #awaitingStart = new Set<Replica>()
   /** For each agent and name, the oldest id that the agent may still hand out. */
   readonly #known = new WeakMap<Process, Map<string, number>>()
 
@@ -62,6 +74,37 @@ export class Tenants {
     })
   }
 
+  /** Like the built-in host, a machine starts its replicas after a boot only once its agent allows that. */
+  holdUntilAllowed(replica: Replica): void {
+    if (!replica.isRunning) return
+    this.#awaitingStart.add(replica)
+    replica.opensAtMillis = Infinity
+  }
+
+  /** The operator was told that the latest recovery from this replica has failed. */
+  noteFailure(source: Replica): void {
+    const [id] = [...this.#copies].findLast(([, copy]) => copy.source === source) ?? []
+    if (id !== undefined) this.#refused.add(id)
+  }
+
+  /** A copy is the group from the moment at which it grows or gets a client. */
+  #noteUse(id: string, group: Group): void {
+    const copy = this.#copies.get(id)
+    if (copy === undefined || this.#recovered.has(id)) return
+    const violate = (rule: string, why: string) =>
+      group.world.violate(rule, `${group.name} continues from ${copy.source.name}, ${why}`)
+    if (this.#refused.has(id)) violate("refusalTookEffect", "although that recovery has failed")
+    if ([...this.#recovered].some((one) => this.#copies.get(one)?.source === copy.source))
+      violate("repeatedRecovery", "for the second time")
+    this.#recovered.add(id)
+    if (group.clusters.indexOf(copy.cluster) > group.clusters.indexOf(group.rightful))
+      group.rightful = copy.cluster
+  }
+
+  #release(replica: Replica): void {
+    if (this.#awaitingStart.delete(replica)) replica.opensAtMillis = 0
+  }
+
   /** The operator is about to delete the name. Returns how many ids it has had. */
   giveUp(name: string): number {
     const ids = this.#ids.get(name) ?? []
@@ -79,9 +122,12 @@ export class Tenants {
   checkEndpoints(agent: Process, name: string): (urls: ReadonlyArray<string>) => void {
     const oldest = this.#known.get(agent)?.get(name) ?? 0
     return (urls) => {
-      for (const replica of this.platform.groups.get(name)?.replicas ?? []) {
+      const group = this.platform.groups.get(name)
+      if (group === undefined) return
+      for (const replica of group.replicas) {
         if (!urls.includes(replica.url)) continue
         const id = this.#specs.get(replica)?.id ?? ""
+        this.#noteUse(id, group)
         const place = this.#ids.get(name)?.indexOf(id) ?? 0
         const violate = (rule: string, why: string) =>
           agent.world.violate(rule, `${agent.name} sends a client to ${replica.name} of ${name}, ${why}`)
@@ -106,9 +152,15 @@ export class Tenants {
     return {
       ...plain,
       wanted: async () => [],
-      list: async () => (await plain.list()).map((one) => Object.assign({}, one, { spec: specOf(one) })),
+      list: async () =>
+        (await plain.list()).map((one) =>
+          Object.assign({}, one, {
+            spec: specOf(one),
+            isRunning: one.isRunning && find(one)?.opensAtMillis !== Infinity
+          })
+        ),
       prepare: async (group, name, spec) => {
-        if (!platform.groups.has(group)) platform.create(group, [])
+        this.#noteUse(spec?.id ?? "", platform.groups.get(group) ?? platform.create(group, []))
         const prepared = await plain.prepare(group, name)
         const [replica, ids = []] = [find(prepared), this.#ids.get(group)]
         if (replica === undefined || spec === undefined) throw new Error("a listed replica needs a spec")
@@ -119,7 +171,8 @@ export class Tenants {
       },
       stop: async (named) => {
         const replica = find(named)
-        if (replica !== undefined) Object.assign(replica, { isRunning: false, joining: undefined })
+        if (replica !== undefined)
+          this.#release(Object.assign(replica, { isRunning: false, joining: undefined }))
       },
       destroy: async (named) => {
         const [replica, id = ""] = [find(named), specOf(named)?.id]
@@ -132,6 +185,11 @@ export class Tenants {
       founder: {
         profiles: async () => ["default"],
         lastEntry: async (named) => ({ term: 1, index: find(named)?.position ?? 0 }),
+        resume: async (named) => void Object.assign(find(named) ?? {}, { isRunning: true }),
+        allowStarts: (mayStart) => {
+          for (const replica of platform.replicasOn(host))
+            if (mayStart(specOf(replica))) this.#release(replica)
+        },
         found: async (named, source) => {
           const [group, replica] = [platform.groups.get(named.group), find(named)]
           if (group === undefined || replica === undefined) throw new Error("it is not prepared")
@@ -147,13 +205,16 @@ export class Tenants {
     const survivor = source._tag === "survivor" ? group.find(host, source.replica.name) : undefined
     if (survivor !== undefined) survivor.isRunning = false
     await process.sleep(random.between(10, world.isStormy ? 2500 : 100))
+    // The agent dies just before or after the commit.
+    if (survivor !== undefined && world.isStormy && random.chance(0.25))
+      world.timeline.after(random.between(0, 30), () => this.platform.powerOff(host, 3000))
     if (world.isStormy && random.chance(this.platform.settings.badShare)) throw new Error("it has exited")
     world.log(process.name, `${group.name}: found ${replica.name} as ${id}, ${source._tag}`)
     const { cluster, position = 0 } = survivor ?? {}
     const command = foundingCommand(group, replica, [replica])
     Object.assign(replica, { isRunning: true, copyMillis: 0, cluster, position, command })
     const founded = group.found([replica], survivor === undefined ? "platform" : "hand")
-    if (survivor !== undefined) this.#recovered.add(id)
-    if (this.#ids.get(group.name)?.at(-1) === id) group.rightful = founded
+    if (survivor !== undefined) this.#copies.set(id, { cluster: founded, source: survivor })
+    else if (this.#ids.get(group.name)?.at(-1) === id) group.rightful = founded
   }
 }

@@ -1,6 +1,7 @@
 /** Finds the replicas that wait for an operator, and recommends a command for each. The findings and `why replicas` share these sentences. */
 import { shellLine } from "@coterie/election/rules"
 
+import { recoverFrom } from "../../operations/survivors.ts"
 import { isKept, reasonOf } from "../../state/core/classifyReplica.ts"
 import type { ClusterState } from "../../state/core/ClusterState.ts"
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
@@ -27,7 +28,7 @@ export const discardLine = (group: GroupStatus, name: string): string =>
 /** In a group of the agents' list, only its own name chooses a replica that is quarantined. */
 const recoverLine = (group: GroupStatus, name: string): string => {
   const from = group.registered === undefined ? handleOf(group, name) : name
-  return shellLine(["coterie", "group", "recover", group.group, "--from", from])
+  return recoverFrom(group.group, from)
 }
 
 /** `discard` needs a confirmed group, so without one the operator must choose a side with `recover`. */

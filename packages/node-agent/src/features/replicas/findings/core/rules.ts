@@ -2,6 +2,8 @@
 import { fewOf, rule, type Rule } from "@coterie/election/rules"
 
 import { about, agentDown } from "../../../../runtime/status/core/rules.ts"
+import { deleteLine } from "../../operations/preconditions.ts"
+import { recoverFrom } from "../../operations/survivors.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import { groupState, type GroupStatus, workingVoters } from "../../state/core/groupStatus.ts"
 import { groupsThat, hasLasted } from "./groupsThat.ts"
@@ -208,11 +210,19 @@ const unmanaged = rule({
   detect: groupsThat(({ wanted }) => wanted === undefined),
   summary: ({ named }, { cluster }) =>
     `${cluster.entries === undefined ? "the host's wanted()" : "the list of groups"} omits ${named}, so nothing is moved or deleted there`,
+  remedy: ({
+    first: {
+      group,
+      replicas: [replica]
+    }
+  }) =>
+    replica?.spec &&
+    `to keep its data, start its other nodes or run ${recoverFrom(group, replica.name)}; otherwise run ${deleteLine(group)}`,
   page: {
     meaning: "Nodes hold replicas of a group that is not wanted. Coterie never deletes a group.",
     seen: "A host's `list` has the group, and the coordinator's `wanted` does not.",
     remedy:
-      "Name the group in `wanted`, or delete its replicas yourself. With the built-in host, run `coterie group delete`."
+      "Name the group in `wanted`, or delete its replicas yourself. With the built-in host, `coterie group recover` adopts a replica, and `coterie group delete` removes it."
   }
 })
 

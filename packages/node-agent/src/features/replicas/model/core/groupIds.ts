@@ -1,7 +1,7 @@
-/** Changes a group's entry in the agents' list, and finds the replicas that its deletions apply to. */
-import type { DeletedIds, GroupSpec, RegistryEntry, Tombstone } from "../RegistryEntry.ts"
+/** Says what has become of the id that a host keeps with a replica's data, and changes a group's id in the registry. */
+import type { EndedIds, GroupSpec, RegistryEntry, Tombstone } from "../RegistryEntry.ts"
 
-export const deletedIdsOf = (deletions: ReadonlyArray<Tombstone>): DeletedIds => ({
+export const deletedIdsOf = (deletions: ReadonlyArray<Tombstone>): EndedIds => ({
   deleted: deletions.flatMap(({ ids, isAbandoned }) => (isAbandoned === true ? [] : ids)),
   abandoned: deletions.flatMap(({ ids, isAbandoned }) => (isAbandoned === true ? ids : []))
 })
@@ -11,12 +11,26 @@ interface Held {
   readonly record?: { readonly wanted?: number | undefined } | undefined
 }
 
-export const isDeleted = ({ record, spec }: Held, { abandoned, deleted }: DeletedIds): boolean =>
-  spec !== undefined &&
-  (deleted.includes(spec.id) || (abandoned.includes(spec.id) && record?.wanted === undefined))
+/** A node gets the number of replicas only once the group is ready. */
+export const hasBeenReady = ({ record }: Held): boolean => record?.wanted !== undefined
 
-export const isVoided = ({ spec }: Held, group: GroupSpec | undefined): boolean =>
-  spec !== undefined && group?.voided?.includes(spec.id) === true
+/** Whether a tombstone applies to the replica. */
+export const isDeleted = (replica: Held, { abandoned, deleted }: EndedIds): boolean =>
+  deleted.includes(replica.spec?.id ?? "") ||
+  (abandoned.includes(replica.spec?.id ?? "") && !hasBeenReady(replica))
+
+/** By id, how it has ended. */
+export type Ends = ReadonlyMap<string, keyof EndedIds>
+
+/** An abandoned creation may turn out to have been ready, so it ends no replica. */
+export const endOf = ({ spec }: Held, ends: Ends | undefined): "deleted" | "voided" | undefined => {
+  const end = ends?.get(spec?.id ?? "")
+  return end === "abandoned" ? undefined : end
+}
+
+/** Whether the registry names another id than that of the replica. */
+export const isOutsider = ({ spec }: Held, group: GroupSpec | undefined): boolean =>
+  spec !== undefined && group !== undefined && spec.id !== group.id
 
 export const union = (...lists: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray<string> =>
   [...new Set(lists.flat())].toSorted()
@@ -25,14 +39,18 @@ export const union = (...lists: ReadonlyArray<ReadonlyArray<string>>): ReadonlyA
 const earlierIdsMax = 16
 
 /** The group under a new id. `nodes` may have replicas of the old one. */
-export const withId = (group: GroupSpec, id: string, nodes: ReadonlyArray<string>): GroupSpec => ({
-  ...group,
-  id,
-  earlier: {
-    ids: [...(group.earlier?.ids ?? []).filter((one) => one !== id), group.id].slice(-earlierIdsMax),
-    nodes: union(group.earlier?.nodes ?? [], nodes)
-  }
-})
+export const withId = (group: GroupSpec, id: string, nodes: ReadonlyArray<string>): GroupSpec => {
+  const ids = [...(group.earlier?.ids ?? []).filter((one) => one !== id), group.id].slice(-earlierIdsMax)
+  const earlier = { ids, nodes: union(group.earlier?.nodes ?? [], nodes) }
+  return { ...group, id, earlier, voided: ids, founding: undefined }
+}
+
+/** Earlier releases stored a recovery's id before its copy was built. It counts only once the copy has run: see `correctSpec`. */
+export const withoutUncommitted = (entry: RegistryEntry): RegistryEntry => {
+  const [{ group }, id] = [entry, entry.group?.earlier?.ids.at(-1)]
+  if (group?.isRecovering !== true || id === undefined) return entry
+  return { ...entry, group: { ...withId(group, id, []), voided: group.voided, isRecovering: undefined } }
+}
 
 /** The listing without its group, whose replicas must go. */
 export const withTombstone = ({ deletions = [] }: RegistryEntry, tombstone: Tombstone): RegistryEntry => ({

@@ -93,3 +93,9 @@ export const withoutRemovalOf = (before: GroupIdentity, names: Names): GroupIden
 /** Such as "the voters n1, n2 and n3". */
 export const theVoters = (voters: Names): string =>
   voters.length === 1 ? `only the voter ${voters[0]}` : `the voters ${listed(voters.toSorted())}`
+
+export const latestOf = (all: ReadonlyArray<GroupIdentity | undefined>): GroupIdentity | undefined =>
+  all.reduce(
+    (best, one) => (best === undefined || (one && isLater(one, best)) === true ? one : best),
+    undefined
+  )

@@ -28,11 +28,17 @@ const expectedAtFirst = ({ identity, joined, name }: MembershipRecord, { leader,
 /** An assignment that arrives late changes nothing. */
 export const afterAssignment = (
   before: MembershipRecord,
-  { identity, isDoubtful, joined, wanted }: Assignment
+  { identity, isDoubtful, joined, revision, wanted }: Assignment
 ) =>
   before.identity !== undefined && identity !== undefined && isLater(before.identity, identity)
     ? before
-    : withoutSettledJump({ ...before, identity, isDoubtful, joined, ...(wanted !== undefined && { wanted }) })
+    : withoutSettledJump({
+        ...before,
+        identity,
+        isDoubtful,
+        joined,
+        ...(wanted !== undefined && { wanted, revision })
+      })
 
 /** The agent may only have missed some changes of its group. */
 const withoutSettledJump = (record: MembershipRecord): MembershipRecord => {

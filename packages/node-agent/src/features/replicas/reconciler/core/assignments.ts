@@ -1,8 +1,10 @@
 /** Compares the nodes' records with the coordinator's picture, and says which records must change. */
 import { nodeOfReplica } from "@coterie/election/rules"
 
-import { agree, keepsMajority } from "../../model/core/identity.ts"
+import { isOutsider } from "../../model/core/groupIds.ts"
+import { agree, keepsMajority, latestOf } from "../../model/core/identity.ts"
 import type { Assignment, GroupIdentity, MembershipRecord } from "../../model/records.ts"
+import type { GroupSpec } from "../../model/RegistryEntry.ts"
 import { isKept } from "../../state/core/classifyReplica.ts"
 import {
   type ClusterState,
@@ -57,22 +59,35 @@ const assignmentOf = (
   group: GroupStatus,
   cluster: ClusterState
 ): Assignment | undefined => {
-  const { conflicts, registered, identity, states } = group
+  const { conflicts, registered, states } = group
   const { name } = replica
   const record: Partial<MembershipRecord> = replica.record ?? {}
+  // A node never goes back to an earlier chain, and the replica of another id may have a later one.
+  const identity = isOutsider(replica, registered)
+    ? latestOf([group.identity, record.identity])
+    : group.identity
   const isDoubtful = conflicts.has(name) || isKept(states.get(name)) ? true : undefined
   const joined =
     identity !== undefined && joins(replica, identity, group) && isEstablished(identity, group, cluster)
       ? { id: identity.id, epoch: identity.epoch }
       : record.joined
-  const wanted =
-    registered === undefined || registered.founding !== undefined ? record.wanted : registered.replicas
+  const { revision, wanted } = sizeFor(replica, registered)
   const isCurrent =
+    (record.revision ?? revision) === revision &&
     isDoubtful === record.isDoubtful &&
     wanted === record.wanted &&
     isSameJoin(identity, record.identity) &&
     isSameJoin(joined, record.joined)
-  return isCurrent ? undefined : { group: group.group, name, identity, joined, isDoubtful, wanted }
+  return isCurrent ? undefined : { group: group.group, name, identity, joined, isDoubtful, wanted, revision }
+}
+
+/** A record with a later revision stays, because it corrects the registry. */
+const sizeFor = (replica: ReportedReplica, spec: GroupSpec | undefined): Partial<MembershipRecord> => {
+  const { record = {} }: { readonly record?: Partial<MembershipRecord> | undefined } = replica
+  if (spec === undefined || spec.founding !== undefined || isOutsider(replica, spec)) return record
+  return (record.revision ?? 0) > (spec.revision ?? 0)
+    ? record
+    : { wanted: spec.replicas, revision: spec.revision }
 }
 
 const isSameJoin = (one: MembershipRecord["joined"], other: MembershipRecord["joined"]): boolean =>

@@ -1,7 +1,7 @@
 /** Decides whether a reading comes from this group, and what it adds to the group's identity. */
 import { listed, nodeOfReplica } from "@coterie/election/rules"
 
-import { isVoided } from "../../model/core/groupIds.ts"
+import { isOutsider } from "../../model/core/groupIds.ts"
 import {
   type Confirmed,
   keepsMajority,
@@ -120,7 +120,8 @@ const whyNoFirstId = ({ members, voters }: Confirmed, group: GroupStatus): strin
   const found = `it has no id yet, and its reading has ${theVoters(voters)}`
   for (const replica of replicas) {
     const { isRetired, name } = replica
-    if (isRetired || isVoided(replica, registered) || intents.some((intent) => intent.name === name)) continue
+    if (isRetired || isOutsider(replica, registered) || intents.some((intent) => intent.name === name))
+      continue
     const known = votersKnownTo(replica)
     if (known !== undefined && !keepsMajority(known, voters))
       return `${found}, but ${name} lists ${theVoters(known)}`

@@ -7,6 +7,7 @@ import {
   type ReplicaIntent
 } from "@coterie/rebalancer/replicas"
 
+import type { Ends } from "../../model/core/groupIds.ts"
 import { isQuarantined } from "../../model/core/membershipRecord.ts"
 import type { NodeReport, ReportReply } from "../../model/nodeCalls.ts"
 import type { GroupIdentity, MembershipRecord } from "../../model/records.ts"
@@ -26,6 +27,7 @@ export interface NodeStatus
   extends HostState, Pick<ReportReply, "founding" | "mode" | "outages" | "profiles"> {
   readonly zone?: string | undefined
   readonly disk?: NodeReport["disk"]
+  readonly copies?: NodeReport["copies"]
   /** Its latest failure as a target, for an hour. */
   readonly failure?: { readonly problem: string; readonly atMillis: number } | undefined
   readonly cpu?: number | undefined
@@ -64,6 +66,8 @@ export interface ClusterState {
   /** The agents' list, without the groups that the host wants. `wanted` includes its groups. */
   readonly entries?: ReadonlyMap<string, RegistryEntry> | undefined
   readonly bootstraps?: ReadonlyMap<string, Bootstrap> | undefined
+  /** The ids that this agent knows as ended. */
+  readonly ends?: Ends | undefined
   /** The nodes that have left for good. */
   readonly retired?: ReadonlyArray<string> | undefined
 }

@@ -6,7 +6,7 @@ import { theVoters } from "../../model/core/identity.ts"
 type Voters = ReadonlyArray<string>
 
 export type Reason =
-  | { readonly _tag: "voided" | "removalUnproven" }
+  | { readonly _tag: "deleted" | "voided" | "otherId" | "removalUnproven" }
   | { readonly _tag: "earlierChain"; readonly own: Voters | undefined; readonly theirs: Voters }
   | { readonly _tag: "otherVoters" | "ownCluster"; readonly own: Voters; readonly theirs: Voters }
   | { readonly _tag: "rival"; readonly own: Voters; readonly rival: string; readonly theirs: Voters }
@@ -17,6 +17,10 @@ export type Reason =
 /** A sentence that names both sides. */
 export const describeReason = (name: string, reason: Reason): string => {
   switch (reason._tag) {
+    case "deleted":
+      return `${name} belongs to a deleted group of this name`
+    case "otherId":
+      return `${name} belongs to another group of this name`
     case "voided":
       return `a recovery has left ${name} behind`
     case "earlierChain":

@@ -6,10 +6,8 @@
  * - The registry has a tombstone for its id. Its own node removes it (`node/deletions.ts`), and it gets no state here.
  * - It is the first replica of a creation or recovery that has failed, so it has never served (`node/bootstrap.ts`).
  */
-import { isVoided } from "../../model/core/groupIds.ts"
 import { keepsMajority } from "../../model/core/identity.ts"
 import type { GroupIdentity } from "../../model/records.ts"
-import type { GroupSpec } from "../../model/RegistryEntry.ts"
 import {
   type ClusterState,
   type GroupReport,
@@ -98,14 +96,16 @@ const reservedAddressOf = (stray: ReportedReplica, cluster: ClusterState): Reaso
   return by === undefined ? undefined : { _tag: "addressListed", by }
 }
 
-/** After a recovery, a replica of an earlier id must not serve, or pull the survivor back. */
+/** After a recovery, a replica of an earlier chain must not serve, or pull the survivor back. Its node must have accepted the new chain. */
 export const mustStop = (
-  replica: ReportedReplica,
-  identity: GroupIdentity | undefined,
-  registered?: GroupSpec
+  { isRunning, name, record }: ReportedReplica,
+  { conflicts, identity }: Pick<Identified, "conflicts" | "identity">
 ): boolean => {
-  const { isRunning, name, record } = replica
+  if (!isRunning || record?.isDoubtful !== true) return false
   const isLeftBehind =
-    identity?.isRecovered === true && !identity.members.includes(name) && record?.joined?.id !== identity.id
-  return isRunning && record?.isDoubtful === true && (isLeftBehind || isVoided(replica, registered))
+    identity?.isRecovered === true &&
+    !identity.members.includes(name) &&
+    record.identity?.id === identity.id &&
+    record.joined?.id !== identity.id
+  return isLeftBehind || conflicts.get(name)?._tag === "voided"
 }

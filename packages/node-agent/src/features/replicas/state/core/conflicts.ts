@@ -1,7 +1,8 @@
 /** Finds a group's current identity among the nodes' records, and the replicas that contradict it. */
-import { isVoided } from "../../model/core/groupIds.ts"
-import { agree, isLater, keepsMajority, mayHaveHad } from "../../model/core/identity.ts"
+import { endOf, isOutsider } from "../../model/core/groupIds.ts"
+import { agree, keepsMajority, latestOf, mayHaveHad } from "../../model/core/identity.ts"
 import type { GroupIdentity } from "../../model/records.ts"
+import type { GroupSpec } from "../../model/RegistryEntry.ts"
 import {
   type ClusterState,
   type GroupReport,
@@ -24,20 +25,31 @@ export const identify = (
   { records, replicas }: Pick<GroupReport, "records" | "replicas">,
   cluster: ClusterState
 ): Identified => {
-  let latest = cluster.identities.get(group)
-  for (const { identity } of records)
-    if (identity !== undefined && (latest === undefined || isLater(identity, latest))) latest = identity
+  const registered = cluster.entries?.get(group)?.group
+  const own = replicas.filter((replica) => outsideReason(replica, registered, cluster) === undefined)
+  // The registry names the id, so the chain of any other id has no say, however recent it is.
+  const foreign = new Set([...chainsOf(replicas), ...(registered?.earlier?.ids ?? [])])
+  for (const id of [registered?.id, ...chainsOf(own)]) foreign.delete(id)
+  const known = [cluster.identities.get(group), ...records.map((record) => record.identity)]
+  const latest = latestOf(known.filter((one) => !foreign.has(one?.id)))
   // A host may delete a group and create it again between two polls.
   const identity = latest?.voters.some((name) => mayExist(group, name, cluster)) === true ? latest : undefined
   const conflicts = new Map<string, Reason>()
-  const registered = cluster.entries?.get(group)?.group
-  const rivals = replicas.filter((replica) => !isVoided(replica, registered))
   for (const replica of replicas) {
-    const conflict = identity === undefined ? rivalryOf(replica, rivals) : contradictionOf(replica, identity)
-    if (!rivals.includes(replica)) conflicts.set(replica.name, { _tag: "voided" })
-    else if (conflict !== undefined) conflicts.set(replica.name, conflict)
+    const conflict =
+      outsideReason(replica, registered, cluster) ??
+      (identity === undefined ? rivalryOf(replica, own) : contradictionOf(replica, identity))
+    if (conflict !== undefined) conflicts.set(replica.name, conflict)
   }
-  return { identity, latestIdentity: latest, conflicts }
+  return { identity, latestIdentity: latestOf(known), conflicts }
+}
+
+const chainsOf = (replicas: ReadonlyArray<ReportedReplica>) =>
+  replicas.flatMap(({ record, spec }) => [spec?.id, record?.joined?.id])
+
+const outsideReason = (replica: ReportedReplica, group: GroupSpec | undefined, { ends }: ClusterState) => {
+  const _tag = endOf(replica, ends) ?? (isOutsider(replica, group) ? ("otherId" as const) : undefined)
+  return _tag && ({ _tag } as const)
 }
 
 export const hasOtherId = ({ record }: ReportedReplica, { id }: GroupIdentity): boolean =>

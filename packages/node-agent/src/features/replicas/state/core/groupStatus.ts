@@ -117,7 +117,7 @@ const outageOf = (group: string, replicas: ReadonlyArray<ReportedReplica>, nodes
 const termOf = (view: LocalView | undefined) => (view?.leader === undefined ? undefined : view.term)
 
 const isSettled = (
-  { admitted, identity, intents, states, strays, voters, wanted }: Omit<GroupStatus, "isSettled">,
+  { admitted, conflicts, identity, intents, states, strays, voters, wanted }: Omit<GroupStatus, "isSettled">,
   reported: ReturnType<typeof membersIn>,
   nodes: ClusterState["nodes"]
 ): boolean => {
@@ -133,7 +133,7 @@ const isSettled = (
   return identity === undefined
     ? strays.length === 0
     : areSame(identity.voters, names) &&
-        strays.every((one) => isKept(states.get(one.name)) && !mustStop(one, identity))
+        strays.every((one) => isKept(states.get(one.name)) && !mustStop(one, { conflicts, identity }))
 }
 
 /** Nothing is known about a member that is not ours, so it counts as healthy. */
@@ -206,15 +206,6 @@ export const groupState = (group: GroupStatus): Overview["groups"][number]["stat
 const hasLeftovers = ({ states, members, strays }: GroupStatus): boolean =>
   strays.some(({ name }) => !isKept(states.get(name))) ||
   members.some(({ isVoter, name, node = name }) => !isVoter && node !== name)
-
-export const confirmedVoters = ({ conflicts, identity, replicas }: GroupStatus) =>
-  replicas.filter(({ name }) => identity?.voters.includes(name) === true && !conflicts.has(name))
-
-/** The id that a new replica gets. The list can lag behind a recovery, and a replica with the former id would count as left behind. */
-export const idOfVoters = (status: GroupStatus, { id }: GroupSpec): string => {
-  const ids = confirmedVoters(status).flatMap(({ spec }) => spec?.id ?? [])
-  return ids.includes(id) ? id : (ids[0] ?? id)
-}
 
 /** One group as of one moment. */
 export interface GroupSnapshot {

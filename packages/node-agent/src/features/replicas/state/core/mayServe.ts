@@ -1,44 +1,44 @@
-/** Decides from the nodes' reports alone where a group's clients may go. */
-import { isDeleted } from "../../model/core/groupIds.ts"
-import { isLater } from "../../model/core/identity.ts"
+/** Decides when a client is sent to a replica. It needs only the nodes' reports, so it works without a coordinator. */
+import { endOf, type Ends, hasBeenReady } from "../../model/core/groupIds.ts"
+import { agree, latestOf } from "../../model/core/identity.ts"
 import { isQuarantined } from "../../model/core/membershipRecord.ts"
 import type { GroupIdentity } from "../../model/records.ts"
-import type { DeletedIds } from "../../model/RegistryEntry.ts"
 import type { ReportedReplica } from "./ClusterState.ts"
+import { hasOtherId } from "./conflicts.ts"
 
-interface Reported {
-  readonly replicas: ReadonlyArray<ReportedReplica>
-  /** An old report still tells of a recovery, but not of what runs now. */
-  readonly isCurrent: boolean
+/** What an agent knows about a group. */
+export interface Knowledge {
+  readonly identity: GroupIdentity | undefined
+  /** The ids that have been ready. */
+  readonly readyIds: ReadonlySet<string | undefined>
+  readonly ends: Ends
 }
 
-export type Located =
-  | { readonly _tag: "unknown" | "founding" }
-  | {
-      readonly _tag: "found"
-      readonly id: string | undefined
-      readonly voters: ReadonlyArray<ReportedReplica>
-    }
+/** `replicas` may come from old reports, which still tell of a recovery. A quarantined replica does not speak for its own chain. */
+export const knowledgeOf = (replicas: ReadonlyArray<ReportedReplica>, ends: Ends): Knowledge => {
+  const records = replicas.flatMap((one) => (endOf(one, ends) === "deleted" ? [] : (one.record ?? [])))
+  const credible = records.filter((one) => one.isDoubtful !== true || one.joined?.id !== one.identity?.id)
+  const readyIds = new Set(replicas.filter(hasBeenReady).map(({ spec }) => spec?.id))
+  return { identity: latestOf(credible.map(({ identity }) => identity)), readyIds, ends }
+}
 
-const isFounding = ({ record, spec }: ReportedReplica) => spec !== undefined && record?.wanted === undefined
+export const mayServe = (replica: ReportedReplica, known: Knowledge): boolean =>
+  replica.isRunning &&
+  endOf(replica, known.ends) === undefined &&
+  !isBeingCreated(replica, known) &&
+  !isQuarantined(replica.record) &&
+  isCurrentVoter(replica, known.identity)
 
-export const locateGroup = (reports: ReadonlyArray<Reported>, deleted: DeletedIds): Located => {
-  const alive = ({ replicas }: Reported) => replicas.filter((replica) => !isDeleted(replica, deleted))
-  const all = reports.flatMap(alive)
-  if (all.length === 0) return { _tag: "unknown" }
-  let identity: GroupIdentity | undefined
-  for (const { record } of all)
-    if (record?.identity !== undefined && (identity === undefined || isLater(record.identity, identity)))
-      identity = record.identity
-  const isVoter = ({ name, record, view }: ReportedReplica) =>
-    identity === undefined
-      ? view?.voters.includes(name) === true
-      : identity.voters.includes(name) &&
-        !identity.discarded.includes(name) &&
-        record?.joined?.id === identity.id
-  const voters = all.filter(isVoter)
-  if (voters.length > 0 && voters.every(isFounding)) return { _tag: "founding" }
-  const current = new Set(reports.filter(({ isCurrent }) => isCurrent).flatMap(alive))
-  const serving = voters.filter((one) => current.has(one) && one.isRunning && !isQuarantined(one.record))
-  return { _tag: "found", id: identity?.id, voters: serving }
+/** Until it is ready, a new group may still be given up. */
+export const isBeingCreated = ({ spec }: ReportedReplica, { readyIds }: Knowledge): boolean =>
+  spec !== undefined && !readyIds.has(spec.id)
+
+const isCurrentVoter = (replica: ReportedReplica, identity: GroupIdentity | undefined): boolean => {
+  const { follows, name, record, view } = replica
+  const voters = view?.voters ?? []
+  if (identity === undefined) return voters.includes(name)
+  if (identity.discarded.includes(name) || hasOtherId(replica, identity)) return false
+  // The chain may lag behind a new voter that leads already, and a node may have no record yet.
+  if (identity.voters.includes(name)) return record?.joined !== undefined || agree(voters, identity.voters)
+  return follows === name && agree(voters, identity.voters)
 }

@@ -1,0 +1,82 @@
+/** Runs `coterie group delete`, `recover` and `discard`. Each prints the result of a dry run first, and then asks for confirmation. */
+import { Effect, Schedule } from "effect"
+
+import { ask } from "../../../cli/client/askAgent.ts"
+import { confirm } from "../../../cli/confirm.ts"
+import { type CliFailure, refusedError } from "../../../cli/exit.ts"
+import { note } from "../../../cli/print/output.ts"
+import { GroupListApi, ReplicasApi } from "../api/routes.ts"
+import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
+import type { GroupChange, GroupChangeReport } from "../model/responses.ts"
+import { changePatience, pollRecord, printChange } from "./groups.ts"
+
+interface Consent {
+  readonly group: string
+  readonly yes: boolean
+  readonly dryRun: boolean
+}
+
+type Send<R> = (
+  how: Pick<ReplicaRequest, "dryRun" | "id" | "replica">
+) => Effect.Effect<typeof GroupChangeReport.Type, CliFailure, R>
+
+/** Sends the change with the id and the replica that the operator has seen. */
+const confirmChange = Effect.fnUntraced(function* <R>(
+  { dryRun, yes }: Consent,
+  send: Send<R>,
+  ...closing: Array<string>
+) {
+  const preview = yield* send({ dryRun: true })
+  if (dryRun || preview.isDone) return yield* printChange(preview, preview.sentences)
+  yield* note(preview.sentences.join("\n"))
+  if (!yes) yield* confirm
+  const report = yield* send({ id: preview.id, replica: preview.replica })
+  const news = report.sentences.filter((sentence) => !preview.sentences.includes(sentence))
+  if (report.isDone) return yield* printChange(report, [...news, ...closing])
+  yield* Effect.andThen(note(news.join("\n")), untilRecovered(report))
+  yield* printChange({ ...report, isDone: true, sentences: preview.sentences }, closing)
+})
+
+const untilRecovered = Effect.fnUntraced(function* ({ group, id }: GroupChange) {
+  const schedule = Schedule.spaced("500 millis")
+  const record = yield* Effect.repeat(pollRecord(group), {
+    until: (one) => one.isRecovering !== true,
+    schedule
+  })
+  if (record.id !== id)
+    return yield* refusedError(
+      `the recovery has failed, and group ${group} is as it was; coterie events at the coordinator says why`
+    )
+})
+
+const recorded = ({ group }: Consent) => `recorded; coterie why replicas ${group} shows the progress`
+
+export const remove = (params: Consent) =>
+  confirmChange(params, (payload) =>
+    ask(GroupListApi, ({ groupList }) => groupList.delete({ params, payload }), changePatience)
+  )
+
+/** Without a node, it only names a survivor. */
+export const recover = ({ again, node: from, ...params }: Consent & Pick<ReplicaRequest, "again" | "node">) =>
+  confirmChange(
+    { ...params, dryRun: params.dryRun || from === undefined },
+    (how) =>
+      ask(
+        ReplicasApi,
+        ({ replicas }) => replicas.recover({ params, payload: { ...how, from, again } }),
+        changePatience
+      ),
+    recorded(params)
+  )
+
+export const discard = ({ node, ...params }: Consent & { readonly node: string }) =>
+  confirmChange(
+    params,
+    (how) =>
+      ask(
+        ReplicasApi,
+        ({ replicas }) => replicas.discard({ params, payload: { ...how, node } }),
+        changePatience
+      ),
+    recorded(params)
+  )

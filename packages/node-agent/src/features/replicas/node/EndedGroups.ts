@@ -1,0 +1,53 @@
+/** Each node remembers the ids of deleted and recovered groups outside the registry, so that no old disk or old registry brings one back. */
+import { Effect, Queue, Schema, Semaphore } from "effect"
+
+import type { Ends } from "../model/core/groupIds.ts"
+import { EndedIds } from "../model/RegistryEntry.ts"
+import { readState, writeState } from "./stateFile.ts"
+
+/** A later version may only add fields, and they must be optional. */
+const Content = Schema.Struct({ schema: Schema.Literal("ended-groups/v1"), ...EndedIds.fields })
+
+/** So many ids of each kind are kept on disk. */
+export const endedIdsMax = 1000
+
+/** A later kind overrides an earlier one. */
+const kinds = ["abandoned", "voided", "deleted"] as const
+
+export type EndedGroups = Effect.Success<ReturnType<typeof openEndedGroups>>
+
+export const openEndedGroups = Effect.fnUntraced(function* (path: string) {
+  const empty: typeof Content.Type = { schema: "ended-groups/v1", deleted: [], abandoned: [] }
+  const ends = new Map<string, keyof EndedIds>()
+  const [lock, news] = [yield* Semaphore.make(1), yield* Queue.sliding<void>(1)]
+  let latest = empty
+  const add = (ids: EndedIds, age: "recent" | "unknown") => {
+    for (const [rank, kind] of kinds.entries()) {
+      const added = (ids[kind] ?? []).filter((id) => kinds.findIndex((one) => one === ends.get(id)) < rank)
+      if (added.length === 0) continue
+      for (const id of added) ends.set(id, kind)
+      const all = age === "recent" ? [...(latest[kind] ?? []), ...added] : [...added, ...(latest[kind] ?? [])]
+      latest = { ...latest, [kind]: all.slice(-endedIdsMax) }
+      Queue.offerUnsafe(news, undefined)
+    }
+  }
+  add(yield* readState(path, Content, empty, "to rely on the other agents' copies"), "recent")
+  let saved = latest
+  const save = Effect.gen(function* () {
+    const next = latest
+    if (next !== saved) yield* writeState(path, next)
+    saved = next
+  }).pipe(Effect.uninterruptible, lock.withPermits(1), Effect.ignore)
+  return {
+    ends: ends as Ends,
+    latest: (): EndedIds => latest,
+    /** Waits for an id that is new to this node. */
+    nextChange: Queue.take(news),
+    /** Ids of unknown age push no recent ones off the disk. If the disk fails, the next call writes them. */
+    learn: (ids: EndedIds, age: "recent" | "unknown") =>
+      Effect.andThen(
+        Effect.sync(() => add(ids, age)),
+        save
+      )
+  }
+})

@@ -1,0 +1,89 @@
+/** Keeps the replicas of deleted and voided ids from running. The node asks the other agents after a boot or a partition, and needs no coordinator. */
+import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
+import { nodeOfReplica } from "@coterie/rebalancer/replicas"
+import { Effect, FiberMap, Option, Schedule } from "effect"
+
+import { versionLabel } from "../../../runtime/cluster/memberLabels.ts"
+import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
+import { endedCallName } from "../../../runtime/peers/endedCallName.ts"
+import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
+import { endOf, union } from "../model/core/groupIds.ts"
+import { keyOf } from "../model/core/membershipRecord.ts"
+import { EndedIds } from "../model/RegistryEntry.ts"
+import type { Listed } from "./checkedHost.ts"
+import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
+
+const endedCall = PeerCall.make({
+  name: endedCallName,
+  reply: EndedIds,
+  timeout: "2 seconds",
+  isSlow: true,
+  replyBytesMax: 262_144
+})
+
+/** After a boot, the host waits at most this long for agents that do not respond. */
+const bootPatience = "10 seconds"
+
+/** Runs until the scope closes. Returns an effect that asks all living agents again. */
+export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
+  const { ended, host, store } = node
+  const [{ members, self }, calls, { agents }] = [yield* Membership, yield* PeerCalls, yield* PeerNetwork]
+  yield* endedCall.serve(calls, () => Effect.sync(ended.latest))
+  const ask = (peer: string) =>
+    Effect.flatMap(endedCall.call(calls, peer), (ids) => ended.learn(ids, "unknown"))
+  /** For each agent that has responded, whether it has been in contact ever since. */
+  const heard = new Map<string, boolean>()
+  const asking = yield* FiberMap.make<string>()
+  const askSilent = Effect.fnUntraced(function* (others: ReadonlyArray<string>) {
+    const all = (yield* members).filter(({ metadata }) => metadata[versionLabel] !== undefined)
+    const alive = new Set(all.filter(({ state }) => state === "alive").map(({ id }) => id))
+    const peers = union(
+      [...all, ...agents.current().list.peers].map(({ id }) => id),
+      others
+    ).filter((id) => id !== self)
+    for (const peer of peers.filter((id) => heard.get(id) !== true || !alive.has(id))) {
+      if (heard.has(peer)) heard.set(peer, false)
+      const hear = Effect.map(ask(peer), () => heard.set(peer, alive.has(peer)))
+      yield* FiberMap.run(asking, peer, Effect.ignore(hear), { onlyIfMissing: true })
+    }
+    return peers.every((peer) => heard.has(peer))
+  })
+  // Membership may not have met the nodes of the other voters yet.
+  const voters = (store.records().records ?? []).flatMap(({ identity }) => identity?.voters ?? [])
+  yield* Effect.repeat(askSilent(voters.flatMap((name) => nodeOfReplica(name, new Set()) ?? [])), {
+    until: (hasAll) => hasAll,
+    schedule: Schedule.spaced("250 millis")
+  }).pipe(
+    Effect.timeoutOption(bootPatience),
+    Effect.map(() => host.allowStarts((spec) => endOf({ spec }, ended.ends) === undefined)),
+    Effect.andThen(Effect.repeat(askSilent([]), Schedule.spaced("1 second"))),
+    Effect.forkScoped
+  )
+  yield* Effect.forkScoped(keepStopped(node, local))
+  return Effect.flatMap(members, (all) =>
+    gather(
+      livingAgents(all).filter((id) => id !== self),
+      ask
+    )
+  )
+})
+
+/** A replica that is not running gets one stop too, so that it stays stopped after its id is forgotten. */
+const keepStopped = Effect.fnUntraced(function* ({ ended, host, settings }: LocalNode, local: LocalReplicas) {
+  const stopped = new Set<string>()
+  const isDue = (one: Listed[number]) =>
+    endOf(one, ended.ends) !== undefined && (one.isRunning || !stopped.has(keyOf(one)))
+  const stop = Effect.fnUntraced(function* (replica: Listed[number]) {
+    const fields = { event: "replicas.fence", group: replica.group, replica: replica.name }
+    if (replica.isRunning) yield* Effect.logInfo("stopping a replica of a deleted or recovered group", fields)
+    yield* host.stop(replica)
+    stopped.add(keyOf(replica))
+  })
+  for (;;) {
+    const isNews = Option.isSome(yield* Effect.timeoutOption(ended.nextChange, settings().interval))
+    if (isNews) yield* Effect.ignore(local.list)
+    yield* Effect.forEach(local.last().filter(isDue), (one) => Effect.ignore(stop(one)), {
+      concurrency: "unbounded"
+    })
+  }
+})
