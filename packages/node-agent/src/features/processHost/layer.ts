@@ -29,6 +29,7 @@ import { makeProfiles } from "./profiles.ts"
 import { deleteExpired } from "./removedReplicas.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 import { checkVersion } from "./replicaVersion.ts"
+import { makeStartGate } from "./startGate.ts"
 
 export const hostLayer = (config: HostConfig) =>
   Layer.effect(
@@ -75,6 +76,7 @@ const partsOf = Effect.fnUntraced(function* (config: HostConfig) {
     keys: { ...host, directory: resolve(host.directory) },
     engine,
     profiles: yield* makeProfiles(() => profilesOf(current), engine),
+    gate: yield* makeStartGate(config),
     disk: yield* dataDisk(resolve(host.directory))
   }
 })
@@ -132,6 +134,8 @@ const replicaHost = (
     founder: {
       profiles: () => run(profiles.names),
       programs: () => run(profiles.programs),
+      allowStarts: parts.gate.open,
+      resume: (replica) => run(Effect.flatMap(known(replica), (one) => one.exclusively(one.home.enable))),
       found: (replica, source) =>
         run(
           Effect.gen(function* () {

@@ -15,6 +15,7 @@ import { writeJson } from "./jsonFile.ts"
 import { spawnRecorded } from "./processes.ts"
 import type { Profiles, Runnable } from "./profiles.ts"
 import { keyOf, replicaFiles, type ReplicaRecord } from "./replicaRecord.ts"
+import type { StartGate } from "./startGate.ts"
 
 /** What the parts of the host share. */
 export interface HostParts {
@@ -23,6 +24,7 @@ export interface HostParts {
   readonly engine: EngineProcesses
   readonly profiles: Profiles
   readonly disk: DataDisk
+  readonly gate: StartGate
 }
 
 export type ReplicaHome = ReturnType<typeof replicaHome>

@@ -144,7 +144,7 @@ const makeRunner = (parts: HostParts, home: ReplicaHome, noteVersions: Effect.Ef
       if (!runs || restarts === noFailures) yield* Effect.ignore(settleUpgrade(home, runs))
       if (runs && restarts === noFailures) yield* endProbation(home)
       if (runs) return yield* noteVersions
-      if (now < restarts.notBefore) return
+      if (now < restarts.notBefore || !parts.gate.allows(home.record().spec)) return
       yield* requireData(parts, home)
       const fields = { event: "replicas.restart", group, replica: name, failures: restarts.failures }
       yield* Effect.annotateLogs(Effect.logInfo("starting a replica that is not running"), fields)
