@@ -86,7 +86,8 @@ export class Owner {
     const world = this.#world
     for (;;) {
       await world.timeline.sleep(100)
-      for (const host of world.hosts.filter(({ isOn }) => !isOn))
+      // A suspended machine keeps its processes.
+for (const host of world.hosts.filter((one) => !one.isOn && !world.alive.some((it) => it.host === one)))
         for (const replica of this.#tenants.platform.replicasOn(host)) this.#tenants.holdUntilAllowed(replica)
       if (this.#old !== undefined && isUp(this.#old, world.timeline.now))
         world.violate(
