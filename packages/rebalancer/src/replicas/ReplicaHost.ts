@@ -6,7 +6,7 @@ import { Context } from "effect"
 
 import type { Replica } from "./core/GroupFacts.ts"
 
-/** Describes a new replica of a group in the agents' list. The host keeps it with the replica's data, and lists it unchanged. */
+/** Describes a new replica of a group in the registry. The host keeps it with the replica's data, and lists it unchanged. */
 export interface ReplicaSpec {
   /** The group's id. A group that is created again or recovered has a new one. */
   readonly id: string
@@ -105,7 +105,7 @@ export class ReplicaHost extends Context.Service<
     restart?(replica: Replica): Promise<void>
     /** Deletes the data of a stopped replica. `isReplaced` is true if its group has all of that data, and false after a `delete` or a `discard`. */
     destroy(replica: Replica, how?: { readonly isReplaced: boolean }): Promise<void>
-    /** With it, the agents keep a list of groups themselves, beside those of `wanted`. */
+    /** With it, the agents keep a registry of groups themselves, beside those of `wanted`. */
     readonly founder?: GroupFounder | undefined
     /** `start` adds the group's settings itself. Then `command` has no flag of the other members, and no difference blocks a vote. */
     readonly suppliesSettings?: boolean | undefined

@@ -116,7 +116,7 @@ describe("create", () => {
     Effect.gen(function* () {
       const { run } = yield* oneGroup("learner")
       for (const line of ["create t2", "set t1 --replicas 4", "delete t1 --yes"])
-        assert.match(yield* run(`group ${line}`), /wanted\(\) of this program's own host owns the list/)
+        assert.match(yield* run(`group ${line}`), /wanted\(\) of this program's own host owns the registry/)
       assert.lengthOf(urls(yield* run("group endpoints t1", "n4")), 3)
     }).pipe(quickly)
   )

@@ -115,7 +115,7 @@ it.effect("a decommissioned node that returns does not bring a deleted group bac
     yield* says("decommission n3 --dead --allow-fewer --accept-unchecked", /n3 is decommissioned/)
     yield* until(run("status"), (said) => !said.includes("deletion"))
     yield* powerOn("n3")
-    yield* says("status", /the list of groups omits group acme/)
+    yield* says("status", /the registry omits group acme/)
     yield* until(run("group endpoints acme", "n3"), (said) => urls(said).length === 0)
     assert.match(yield* run("recommission n3"), /^0: /)
     yield* Effect.sleep("10 seconds")

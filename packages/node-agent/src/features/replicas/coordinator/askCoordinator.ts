@@ -87,12 +87,7 @@ export const askCoordinator = Effect.fnUntraced(function* (
       last.tools.placer.place(group, replicas, last)
     ),
     settle: yield* serve(settleCall, (last, request) =>
-      Effect.andThen(
-        maySettle,
-        request.action === "recover"
-          ? changing(recoverGroup(request, last))
-          : changing(discardReplica(request, last))
-      )
+      Effect.andThen(maySettle, changing(operations[request.action](request, last)))
     ),
     create: yield* serve(createCall, (last, request) => changing(createGroup(request, last))),
     restored: yield* serve(restoredCall, (last, request) => changing(endRestore(request, last))),
@@ -103,6 +98,11 @@ export const askCoordinator = Effect.fnUntraced(function* (
     show: yield* serve(showCall, (last, group) => changing(showGroup(group, last)))
   }
 })
+
+const operations: Record<"discard" | "recover", typeof recoverGroup> = {
+  discard: discardReplica,
+  recover: recoverGroup
+}
 
 const changes = new Set<object>([settleCall, createCall, resizeCall, deleteCall])
 

@@ -1,4 +1,4 @@
-/** The agents' leader runs this loop. Each round builds a picture of all groups from the nodes' reports, plans moves, and starts the next steps. */
+/** The agents' leader runs this loop. Each round builds the status of all groups from the nodes' reports, plans moves, and starts the next steps. */
 import { LeaderLease } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
@@ -140,13 +140,8 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
       now
     }
     const forgotten = forgetSettled(round, memory)
-    const tasks = selectTasks(cluster, round.plan, round.policy, { busy: memory.busy, now }).filter(
-      ({ group }) => !forgotten.has(group) && !isBootstrapping(group, cluster)
-    )
-    for (const { group, planned } of tasks) {
-      memory.busy.add(group)
-      if (planned !== undefined) for (const moves of [beginning, memory.beginning]) moves.set(group, planned)
-    }
+    const tasks = claimTasks(round, memory, forgotten)
+    for (const { group, planned } of tasks) if (planned !== undefined) beginning.set(group, planned)
     const tools = { nodes, reports, records, token, cluster: latest, placer, registry: registry?.keeper }
     const term = { ...round, tools }
     publish(term)
@@ -162,7 +157,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
 /** Undefined unless the host can found groups. */
 const registryOnceOpen = Effect.fnUntraced(function* ({ notes, publish }: CoordinatorOptions, self: string) {
   if (notes === undefined) return undefined
-  const waiting = `the coordinator ${self} is waiting for the list of groups`
+  const waiting = `the coordinator ${self} is waiting for the registry of groups`
   publish(`${waiting}, which a majority of the agents' voters must keep`)
   const opened = yield* Effect.result(openRegistry(notes))
   if (Result.isSuccess(opened)) return opened.success
@@ -174,7 +169,7 @@ const deletedIn = ({ entries }: Registry): EndedIds => ({
   ...deletedIdsOf([...entries.values()].flatMap(({ deletions = [] }) => deletions)),
   // A request has room for only so many, so each group's latest come first.
   voided: [...entries.values()]
-    .flatMap(({ group }) => [...(group?.voided ?? []).toReversed().entries()])
+    .flatMap(({ group }) => Array.from((group?.voided ?? []).toReversed().entries()))
     .toSorted(([one], [other]) => one - other)
     .slice(0, endedIdsMax)
     .map(([, id]) => id)
@@ -197,7 +192,7 @@ interface Inputs {
   readonly settings: Settings
   readonly retired: ReadonlyArray<string>
   readonly ends: Ends
-  /** The agents' list. */
+  /** The registry. */
   readonly all: ReadonlyMap<string, RegistryEntry> | undefined
 }
 
@@ -225,6 +220,21 @@ const clusterStateOf = Effect.fnUntraced(function* (
     replaceMillis: Duration.toMillis(settings().replaceAfter)
   } satisfies ClusterState
 })
+
+const claimTasks = (
+  { cluster, now, plan, policy }: Round,
+  { beginning, busy }: Memory,
+  skipped: ReadonlySet<string>
+) => {
+  const tasks = selectTasks(cluster, plan, policy, { busy, now }).filter(
+    ({ group }) => !skipped.has(group) && !isBootstrapping(group, cluster)
+  )
+  for (const { group, planned } of tasks) {
+    busy.add(group)
+    if (planned !== undefined) beginning.set(group, planned)
+  }
+  return tasks
+}
 
 /** A group is read no more once the reports show what its last reading did. Returns the groups that were forgotten. */
 const forgetSettled = ({ now, cluster }: Round, { busy, progressByGroup }: Memory): ReadonlySet<string> => {

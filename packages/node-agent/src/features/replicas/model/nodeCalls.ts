@@ -119,7 +119,7 @@ const HostCommand = Schema.Struct({
   token: Schema.Finite,
   group: Schema.String,
   order: HostOrder,
-  /** For `Prepare`, in a group of the agents' list. */
+  /** For `Prepare`, in a group of the registry. */
   spec: Schema.optional(ReplicaSpec),
   ...startFields
 })

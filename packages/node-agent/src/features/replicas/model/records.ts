@@ -50,7 +50,7 @@ const assignedFields = {
   /** The last link to which the replica belonged. */
   joined: Schema.optional(Schema.Struct({ id: Schema.String, epoch: Schema.Finite })),
   isDoubtful: Flag,
-  /** The number of replicas, once a group of the agents' list is ready. It lets clients in, and restores a lost list. */
+  /** The number of replicas, once a group of the registry is ready. It lets clients in, and restores a lost registry. */
   wanted: Schema.optional(Schema.Natural),
   revision: Schema.optional(Schema.Natural)
 }
@@ -97,7 +97,7 @@ export const Records = Schema.Struct({
 })
 export type Records = typeof Records.Type
 
-/** Their values may be secrets, so they go only into the order to start and into the ledger. */
+/** Their values may be secrets, so they go only into the order to start and into the store. */
 export const CopiedFlags = Schema.optional(
   Schema.Array(
     Schema.Struct({

@@ -1,7 +1,6 @@
 /** Each node remembers the ids of deleted and recovered groups outside the registry, so that no old disk or old registry brings one back. */
 import { Effect, Queue, Schema, Semaphore } from "effect"
 
-import type { Ends } from "../model/core/groupIds.ts"
 import { EndedIds } from "../model/RegistryEntry.ts"
 import { readState, writeState } from "./stateFile.ts"
 
@@ -22,14 +21,14 @@ export const openEndedGroups = Effect.fnUntraced(function* (path: string) {
   const [lock, news] = [yield* Semaphore.make(1), yield* Queue.sliding<void>(1)]
   let latest = empty
   const add = (ids: EndedIds, age: "recent" | "unknown") => {
-    for (const [rank, kind] of kinds.entries()) {
+    kinds.forEach((kind, rank) => {
       const added = (ids[kind] ?? []).filter((id) => kinds.findIndex((one) => one === ends.get(id)) < rank)
-      if (added.length === 0) continue
+      if (added.length === 0) return
       for (const id of added) ends.set(id, kind)
       const all = age === "recent" ? [...(latest[kind] ?? []), ...added] : [...added, ...(latest[kind] ?? [])]
       latest = { ...latest, [kind]: all.slice(-endedIdsMax) }
       Queue.offerUnsafe(news, undefined)
-    }
+    })
   }
   add(yield* readState(path, Content, empty, "to rely on the other agents' copies"), "recent")
   let saved = latest
@@ -39,7 +38,7 @@ export const openEndedGroups = Effect.fnUntraced(function* (path: string) {
     saved = next
   }).pipe(Effect.uninterruptible, lock.withPermits(1), Effect.ignore)
   return {
-    ends: ends as Ends,
+    ends,
     latest: (): EndedIds => latest,
     /** Waits for an id that is new to this node. */
     nextChange: Queue.take(news),

@@ -50,7 +50,8 @@ export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, lo
     endRecovery: Effect.fnUntraced(function* ({ id, isCommitted, token }: RecoveryOutcome) {
       const building = commands.get(copies().find((one) => one.id === id)?.name ?? "")
       if (building !== undefined) yield* Fiber.await(building.fiber)
-      yield* node.store.admit(token)
+      // This check needs no write, so the survivor also runs again if the copy has filled the disk.
+      if (node.store.isDeposed(token)) return yield* Effect.fail("a later coordinator has been here")
       yield* Fiber.join(yield* Effect.forkIn(end(id, isCommitted ? commit : abort), scope))
     }),
     /** The groups whose first replica this node is building. */

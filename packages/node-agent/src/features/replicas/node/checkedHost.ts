@@ -50,6 +50,8 @@ const Wanted = Schema.Array(Schema.Struct({ group: name(128), replicas: Schema.N
   })
 )
 
+const Cpu = Schema.UndefinedOr(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })))
+
 const LastEntry = Schema.Struct({ term: Schema.Finite, index: Schema.Finite })
 
 const noFounder = { found: () => Promise.reject(new Error("its host cannot found a group")) }
@@ -92,7 +94,6 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
         ({ message }) => `${method}() returned an invalid result: ${shortened(message)}`
       )
     )
-  const Cpu = Schema.UndefinedOr(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })))
   return {
     wanted: ask("wanted", Wanted, () => host.wanted()),
     list: ask("list", Listed, () => host.list()),

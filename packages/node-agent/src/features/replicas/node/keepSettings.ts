@@ -1,4 +1,4 @@
-/** Keeps the flags of this node's new replicas in the ledger, and watches whether they run with them. */
+/** Keeps the flags of this node's new replicas in the store, and watches whether they run with them. */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 

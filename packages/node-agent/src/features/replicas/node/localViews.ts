@@ -19,7 +19,7 @@ interface ViewInputs {
 
 type Seen = GroupObservation | GroupStatus
 
-/** The views change only when the caller asks for that, so that it can keep the ledger in step with them. */
+/** The views change only when the caller asks for that, so that it can keep the store in step with them. */
 export const makeViews = ({ engine, observer, settings }: ViewInputs) => {
   const views = new Map<string, { readonly atMillis: number; readonly seen: Seen | undefined }>()
   const note = (group: string, atMillis: number, seen: Seen | undefined) => {

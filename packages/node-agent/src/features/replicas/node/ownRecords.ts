@@ -1,4 +1,4 @@
-/** Writes what the local replicas say, and what the coordinator assigns, to the ledger. */
+/** Writes what the local replicas say, and what the coordinator assigns, to the store. */
 import { Membership } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"

@@ -99,7 +99,8 @@ const checkFree = Effect.fnUntraced(function* (
       `${fewOf(holdersOf(status, cluster))} may have replicas of ${name}; run ${deleteLine(name)}`
     )
   const count = [...(cluster.entries?.values() ?? [])].filter((one) => one.group !== undefined).length
-  if (count >= groupsMax) return yield* refuse(`the list is full at ${groupsMax} groups; delete one first`)
+  if (count >= groupsMax)
+    return yield* refuse(`the registry is full at ${groupsMax} groups; delete one first`)
 })
 
 /** Whether the group exists as the request wants it. Fails if the name is taken in any other way. */

@@ -37,7 +37,7 @@ export const deleteGroup = Effect.fnUntraced(function* (request: DeleteRequest, 
   return { group, id: preview?.id, isDone: true, sentences } satisfies GroupChange
 })
 
-/** A leftover of a group that the list does not know can be deleted too. */
+/** A leftover of a group that the registry does not know can be deleted too. */
 const tombstoneOf = ({ group }: RegistryEntry, { status, cluster }: GroupSnapshot) => {
   const reported = status.replicas.flatMap(({ spec }) => spec?.id ?? [])
   const { earlier, founding, id = reported.toSorted()[0] } = group ?? {}

@@ -50,17 +50,6 @@ export const makeRegistryKeeper = Effect.fnUntraced(function* ({
         )
       })
   }
-  const follow = Effect.fnUntraced(function* (name: string, tools: GroupTools, changesId: boolean) {
-    if (changesId) yield* tools.nodes.askForEnds
-    // The round may be older than the entry.
-    yield* keeper.change(name, (entry) =>
-      Effect.map(snapshotOf(name, tools), (snapshot) => {
-        const next = followEntry(entry, snapshot)
-        return changesId || next.group?.id === entry.group?.id ? next : entry
-      })
-    )
-    if (changesId) yield* forget(name)
-  })
   /** `busy` are the groups whose step is running, and may yet prepare a replica. */
   const afterRound = Effect.fnUntraced(function* (round: ActiveRound, busy: ReadonlySet<string>) {
     const { cluster, tools } = round
@@ -79,7 +68,8 @@ export const makeRegistryKeeper = Effect.fnUntraced(function* ({
       ]
       if (entry.group === undefined && busy.has(name)) continue
       const next = followEntry(entry, { cluster, status })
-      if (next !== entry) yield* inBackground(name, follow(name, tools, next.group?.id !== entry.group?.id))
+      if (next !== entry)
+        yield* inBackground(name, follow(name, keeper, tools, next.group?.id !== entry.group?.id))
       else
         yield* Effect.forEach(dueCreation(status, round, bootstraps), ({ id, profile, replicas }) =>
           inBackground(
@@ -110,3 +100,21 @@ const dueCreation = (status: GroupStatus, { cluster, now }: Round, bootstraps: M
   bootstraps.set(group, { id, isRunning: false, failure, stalledSince: isDue ? now : stalledSince })
   return isDue ? [registered] : []
 }
+
+/** An id changes only after all living agents have said which ids have ended. */
+const follow = Effect.fnUntraced(function* (
+  name: string,
+  keeper: RegistryKeeper,
+  tools: GroupTools,
+  changesId: boolean
+) {
+  if (changesId) yield* tools.nodes.askForEnds
+  // The round may be older than the entry.
+  yield* keeper.change(name, (entry) =>
+    Effect.map(snapshotOf(name, tools), (snapshot) => {
+      const next = followEntry(entry, snapshot)
+      return changesId || next.group?.id === entry.group?.id ? next : entry
+    })
+  )
+  if (changesId) yield* keeper.forget(name)
+})

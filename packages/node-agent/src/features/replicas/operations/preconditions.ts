@@ -12,12 +12,12 @@ import { isKept } from "../state/core/classifyReplica.ts"
 import type { ClusterState } from "../state/core/ClusterState.ts"
 import type { GroupStatus } from "../state/core/groupStatus.ts"
 
-/** The list, unless the host's `wanted` owns this group or all of them. */
+/** The registry, unless the host's `wanted` owns this group or all of them. */
 export const registryFor = Effect.fnUntraced(function* (group: string, { tools }: ActiveRound) {
   const { registered, wanted } = (yield* snapshotOf(group, tools)).status
   const isHosts = wanted !== undefined && registered === undefined
   if (tools.registry !== undefined && !isHosts) return tools.registry
-  const owned = tools.registry === undefined ? "the list of groups" : `group ${group}`
+  const owned = tools.registry === undefined ? "the registry of groups" : `group ${group}`
   return yield* refuse(`the wanted() of this program's own host owns ${owned}; change it there`)
 })
 

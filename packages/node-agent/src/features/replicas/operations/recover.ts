@@ -1,11 +1,15 @@
 /** Recovers a group of the registry. The survivor's node builds a copy first, and one write to the registry then commits the copy's id. */
+import type { Membership } from "@coterie/membership"
 import { Effect, Fiber, Option } from "effect"
 
+import type { LeaderUnavailable, NotThere } from "../../../api/problems.ts"
+import type { EventLog } from "../../../runtime/events/EventLog.ts"
 import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
 import { isOutsider, withId } from "../model/core/groupIds.ts"
-import { refuse } from "../model/errors.ts"
+import { type GroupChangeRefused, refuse } from "../model/errors.ts"
 import type { BootstrapCommand } from "../model/nodeCalls.ts"
 import type { GroupSpec } from "../model/RegistryEntry.ts"
+import type { GroupChange } from "../model/responses.ts"
 import { readingRequest } from "../reconciler/core/facts.ts"
 import { type ActiveRound, type GroupTools, refreshNodes, snapshotOf } from "../reconciler/GroupTools.ts"
 import { announce } from "../reconciler/recordStep.ts"
@@ -24,7 +28,10 @@ import { nameSurvivor, recoverFrom, survivorOn, whatIsGivenUp } from "./survivor
 /** Less than the timeout of the call. A longer recovery goes on without its caller. */
 const patience = "25 seconds"
 
-export const recoverGroup = Effect.fnUntraced(function* (request: ReplicaRequest, round: ActiveRound) {
+export const recoverGroup = Effect.fnUntraced(function* (
+  request: ReplicaRequest,
+  round: ActiveRound
+): Effect.fn.Return<GroupChange, GroupChangeRefused | LeaderUnavailable | NotThere, EventLog | Membership> {
   const [{ by, group }, { tools }, { registry }] = [request, round, round.tools]
   const snapshot = yield* checkedSnapshot(request, tools)
   const { cluster, status } = snapshot

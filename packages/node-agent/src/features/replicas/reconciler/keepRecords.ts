@@ -34,7 +34,7 @@ export const makeRecordKeeper = Effect.fnUntraced(function* ({
   const origin = Effect.all({ now: monotonicMillis, random: Random.nextInt }).pipe(
     Effect.map((drawn): Origin => ({ ...drawn, token }))
   )
-  /** Returns whether it was news. A picture may be older than a step that has ended since. */
+  /** Returns whether it was news. A status may be older than a step that has ended since. */
   const keep = (group: string, identity: GroupIdentity): boolean => {
     const known = identities.get(group)
     const isNews = known === undefined || isLater(identity, known)

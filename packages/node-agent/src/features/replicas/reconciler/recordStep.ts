@@ -32,7 +32,7 @@ const moveAge = Metric.gauge("replicas_move_age_seconds", {
 const count = (cause: string, outcome: string) =>
   Metric.update(Metric.withAttributes(moves, { cause, outcome }), 1)
 
-/** Records a step that was carried out. `picture` is from before the step. */
+/** Records a step that was carried out. `status` is from before the step. */
 export const recordStep = Effect.fnUntraced(function* (
   { host, sent, summary }: StepReply,
   { group, planned }: Task,

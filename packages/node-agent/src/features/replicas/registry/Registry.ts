@@ -1,4 +1,4 @@
-/** Stores the agents' list of groups on a majority of the voters, in the same way as the leader's note. A note is small, so the list is split over several notes. */
+/** Stores the registry of groups on a majority of the voters, in the same way as the leader's note. A note is small, so the registry is split over several notes. */
 import { LeaderNote } from "@coterie/election"
 import { Context, Effect, Layer, Schema } from "effect"
 
@@ -36,7 +36,7 @@ export const serveRegistryNotes = Effect.gen(function* () {
   if (namedNotes === undefined)
     return yield* new AgentFailed({
       key: "election.strategy",
-      detail: "must be voters, because the agents' voters keep the list of groups"
+      detail: "must be voters, because the agents' voters keep the registry of groups"
     })
   const names = Array.from({ length: pageCount }, (_, page) => `groups-${page}`)
   return yield* Effect.forEach(names, (name) =>
@@ -69,7 +69,7 @@ export const openRegistry = Effect.fnUntraced(function* (notes: RegistryNotes) {
   )
   const change: Registry["change"] = (name, next) => {
     const page = pages[pageOf(name)]
-    if (page === undefined) return Effect.die("a page of the list is missing")
+    if (page === undefined) return Effect.die("a page of the registry is missing")
     const work = Effect.gen(function* () {
       const before = page.held.get(name) ?? {}
       const after = yield* next(before)
@@ -90,7 +90,7 @@ export const openRegistry = Effect.fnUntraced(function* (notes: RegistryNotes) {
 })
 
 const full =
-  "the list of groups is full; delete a group, or decommission the dead nodes that earlier deletions wait for"
+  "the registry of groups is full; delete a group, or decommission the dead nodes that earlier deletions wait for"
 
 const uncertain = "the agents changed their leader, so the change may or may not be recorded; repeat it"
 

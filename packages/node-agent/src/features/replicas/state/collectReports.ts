@@ -37,7 +37,7 @@ interface CollectOptions {
   /** Each call carries it, so that the nodes refuse earlier coordinators from the first report on. */
   readonly token: number | undefined
   readonly settings: Settings
-  /** Undefined unless the agents keep a list of groups. */
+  /** Undefined unless the agents keep a registry of groups. */
   readonly deleted?: (() => ReportRequest["deleted"]) | undefined
   readonly onChange: Effect.Effect<unknown>
 }

@@ -1,4 +1,4 @@
-/** Combines membership, the reports and the operators' orders into the coordinator's picture of each node. */
+/** Combines membership, the reports and the operators' decisions into the status of each node. */
 import type { Member } from "@coterie/membership"
 
 import { isDraining } from "../../../runtime/cluster/memberLabels.ts"

@@ -87,7 +87,7 @@ export class Owner {
     for (;;) {
       await world.timeline.sleep(100)
       // A suspended machine keeps its processes.
-for (const host of world.hosts.filter((one) => !one.isOn && !world.alive.some((it) => it.host === one)))
+      for (const host of world.hosts.filter((one) => !one.isOn && !world.alive.some((it) => it.host === one)))
         for (const replica of this.#tenants.platform.replicasOn(host)) this.#tenants.holdUntilAllowed(replica)
       if (this.#old !== undefined && isUp(this.#old, world.timeline.now))
         world.violate(
@@ -107,9 +107,12 @@ for (const host of world.hosts.filter((one) => !one.isOn && !world.alive.some((i
       if ((await this.#recover(name)) && !host.isOn && !survivor.isRunning) this.#old = old
       return world.timeline.sleep(world.troubleUntilMillis + 3000 - world.timeline.now)
     }
+    const remove = async () => {
+      while (!(await this.#delete(name)) || old.exists) await world.timeline.sleep(2000)
+    }
     const paths = [ledgerOf(host), ledgerOf(host).replace("replicas", "ended-groups")]
     const image = paths.map((path) => [path, host.disk.files.get(path)?.text] as const)
-    while (!(await this.#delete(name)) || old.exists) await world.timeline.sleep(2000)
+    await remove()
     await world.timeline.sleep(500)
     platform.powerOff(host, 1000)
     platform.rules.forgetFence(host)
@@ -118,7 +121,7 @@ for (const host of world.hosts.filter((one) => !one.isOn && !world.alive.some((i
     await world.timeline.sleep(8000)
     if (await this.#change("set", name, 3))
       world.violate("groupRevived", `an old image has brought ${name} back`)
-    while (!(await this.#delete(name)) || old.exists) await world.timeline.sleep(2000)
+    await remove()
   }
 
   async #settle(name: string): Promise<boolean> {

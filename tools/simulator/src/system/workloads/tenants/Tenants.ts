@@ -204,11 +204,12 @@ export class Tenants {
     const id = this.#specs.get(replica)?.id ?? ""
     const survivor = source._tag === "survivor" ? group.find(host, source.replica.name) : undefined
     if (survivor !== undefined) survivor.isRunning = false
+    const happens = (share: number) => world.isStormy && random.chance(share)
     await process.sleep(random.between(10, world.isStormy ? 2500 : 100))
     // The agent dies just before or after the commit.
-    if (survivor !== undefined && world.isStormy && random.chance(0.25))
+    if (survivor !== undefined && happens(0.25))
       world.timeline.after(random.between(0, 30), () => this.platform.powerOff(host, 3000))
-    if (world.isStormy && random.chance(this.platform.settings.badShare)) throw new Error("it has exited")
+    if (happens(this.platform.settings.badShare)) throw new Error("it has exited")
     world.log(process.name, `${group.name}: found ${replica.name} as ${id}, ${source._tag}`)
     const { cluster, position = 0 } = survivor ?? {}
     const command = foundingCommand(group, replica, [replica])

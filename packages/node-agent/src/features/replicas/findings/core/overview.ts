@@ -1,4 +1,4 @@
-/** Turns the coordinator's picture into the overview that `coterie replicas` shows. */
+/** Turns the coordinator's last round into the overview that `coterie replicas` shows. */
 import type { Overview } from "../../model/responses.ts"
 import { plannedMoves, type Round, runningMoves } from "../../scheduler/core/Round.ts"
 import { balancingHolds } from "../../scheduler/core/selectTasks.ts"

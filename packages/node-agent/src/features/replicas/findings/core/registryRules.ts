@@ -1,4 +1,4 @@
-/** These rules report problems of the groups in the agents' list: with their founding, with their deletion, and with rebuilds that have not helped. */
+/** These rules report problems of the groups in the registry: with their founding, with their deletion, and with rebuilds that have not helped. */
 import { fewOf, listed, rule, type Rule, shellLine } from "@coterie/election/rules"
 
 import { stallMillis } from "../../operations/core/followEntry.ts"

@@ -25,7 +25,7 @@ const handleOf = ({ replicas }: GroupStatus, name: string): string => {
 export const discardLine = (group: GroupStatus, name: string): string =>
   shellLine(["coterie", "group", "discard", group.group, handleOf(group, name)])
 
-/** In a group of the agents' list, only its own name chooses a replica that is quarantined. */
+/** In a group of the registry, only its own name chooses a replica that is quarantined. */
 const recoverLine = (group: GroupStatus, name: string): string => {
   const from = group.registered === undefined ? handleOf(group, name) : name
   return recoverFrom(group.group, from)

@@ -13,7 +13,7 @@ const doubtful = rule({
   level: "problem",
   detect: groupsThat((group) => harmfulIn(group) !== undefined),
   summary: ({ first, named }) =>
-    `a replica of ${named} is quarantined (${first.group}: ${harmfulIn(first)?.why})`,
+    `a replica of ${named} is ${first.states.get(harmfulIn(first)?.name ?? "")?._tag.toLowerCase()} (${first.group}: ${harmfulIn(first)?.why})`,
   remedy: ({ first }) => remedyFor(first, harmfulIn(first)?.name ?? ""),
   page: {
     meaning:

@@ -209,7 +209,7 @@ const unmanaged = rule({
   level: "note",
   detect: groupsThat(({ wanted }) => wanted === undefined),
   summary: ({ named }, { cluster }) =>
-    `${cluster.entries === undefined ? "the host's wanted()" : "the list of groups"} omits ${named}, so nothing is moved or deleted there`,
+    `${cluster.entries === undefined ? "the host's wanted()" : "the registry"} omits ${named}, so nothing is moved or deleted there`,
   remedy: ({
     first: {
       group,

@@ -52,7 +52,7 @@ export const withoutUncommitted = (entry: RegistryEntry): RegistryEntry => {
   return { ...entry, group: { ...withId(group, id, []), voided: group.voided, isRecovering: undefined } }
 }
 
-/** The listing without its group, whose replicas must go. */
+/** The entry without its group, whose replicas must go. */
 export const withTombstone = ({ deletions = [] }: RegistryEntry, tombstone: Tombstone): RegistryEntry => ({
   deletions: [...deletions, tombstone]
 })

@@ -1,4 +1,4 @@
-/** Compares the nodes' records with the coordinator's picture, and says which records must change. */
+/** Compares the nodes' records with the group's status, and says which records must change. */
 import { nodeOfReplica } from "@coterie/election/rules"
 
 import { isOutsider } from "../../model/core/groupIds.ts"
@@ -39,7 +39,7 @@ export const assignmentsAt = (
   ]
 }
 
-/** Its group may have been deleted. The record keeps clients away, and the group out of the list, also after `coterie recommission`. */
+/** Its group may have been deleted. The record keeps clients away, and the group out of the registry, also after `coterie recommission`. */
 const leftoverOf = (
   { group, name, node, record, spec }: ReportedReplica,
   cluster: ClusterState

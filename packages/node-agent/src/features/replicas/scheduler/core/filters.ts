@@ -27,7 +27,7 @@ export const openMoves = (cluster: ClusterStatus): ReadonlyArray<OpenMove> =>
 export interface Candidate extends Pick<ConsideredMove, "from" | "isRepair" | "replicas" | "to"> {
   readonly group: GroupStatus | undefined
   readonly wanted: number
-  /** Only a group of the agents' list has one. */
+  /** Only a group of the registry has one. */
   readonly profile?: string | undefined
   /** What the same plan already sends to the target. */
   readonly arrivingBytes: () => number

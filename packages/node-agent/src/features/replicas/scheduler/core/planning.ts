@@ -1,4 +1,4 @@
-/** Turns the picture into the planner's input, and the planner's output into moves of replicas. */
+/** Turns the cluster's status into the planner's input, and the planner's output into moves of replicas. */
 import type { ConsideredMove, ExplainedPlan, SnapshotInput } from "@coterie/rebalancer"
 import type { ReplicaMoveCause } from "@coterie/rebalancer/replicas"
 

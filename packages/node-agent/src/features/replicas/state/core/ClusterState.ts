@@ -55,7 +55,7 @@ export interface Bootstrap {
   readonly stalledSince?: number | undefined
 }
 
-/** What the pictures are made from. */
+/** The statuses of the groups are made from this. */
 export interface ClusterState {
   readonly nodes: ReadonlyMap<string, NodeStatus>
   readonly wanted: ReadonlyMap<string, number>
@@ -63,7 +63,7 @@ export interface ClusterState {
   /** The latest identities that this coordinator has seen, also on nodes that have died since. */
   readonly identities: ReadonlyMap<string, GroupIdentity>
   readonly replaceMillis: number
-  /** The agents' list, without the groups that the host wants. `wanted` includes its groups. */
+  /** The registry, without the groups that the host wants. `wanted` includes its groups. */
   readonly entries?: ReadonlyMap<string, RegistryEntry> | undefined
   readonly bootstraps?: ReadonlyMap<string, Bootstrap> | undefined
   /** The ids that this agent knows as ended. */

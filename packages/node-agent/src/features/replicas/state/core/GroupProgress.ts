@@ -1,4 +1,4 @@
-/** A track holds what the coordinator remembers about a group that needs attention. A new coordinator begins without tracks, and counts anew. */
+/** This is what the coordinator remembers about a group that needs attention. A new coordinator counts anew. */
 import type { StepReply } from "../../model/nodeCalls.ts"
 
 /** All times are ms of the coordinator's monotonic clock. */

@@ -1,4 +1,4 @@
-/** Combines the nodes' reports, and the last reading where there is one, into the coordinator's picture of each group. */
+/** Combines the nodes' reports, and the last reading where there is one, into the status of each group. */
 import { type HostedReplica, nodeOfReplica, type ReplicaIntent } from "@coterie/rebalancer/replicas"
 
 import { areSame } from "../../model/core/identity.ts"
@@ -30,7 +30,7 @@ export interface GroupStatus extends GroupReport, Identified {
   readonly group: string
   /** Undefined if the group is to be left alone. */
   readonly wanted: number | undefined
-  /** Its entry in the agents' list, if they own it. */
+  /** Undefined for a group of a host's `wanted`. */
   readonly registered?: GroupSpec | undefined
   readonly leader: string | undefined
   /** Why it fails its clients, by the diagnosis of an agent beside a member. */

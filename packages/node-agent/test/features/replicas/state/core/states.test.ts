@@ -53,7 +53,7 @@ const snapshotOf = (
   }
   const cluster = {
     nodes: new Map([...voters, "n4"].map(nodeOf)),
-    wanted: new Map(entry.group === undefined ? [] : [["g", 3]]),
+    wanted: new Map(Object.keys(entry).length === 0 ? [] : [["g", 3]]),
     entries: new Map([["g", entry]]),
     ends: new Map(Object.entries(ends)),
     progressByGroup: new Map(),
