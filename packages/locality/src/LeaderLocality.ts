@@ -5,7 +5,7 @@
  * engine's members.
  */
 import type { ConsensusError, ConsensusGroups, GroupStatus } from "@coterie/election"
-import { checkOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Context, type Duration, Effect, Layer, type Stream } from "effect"
 
 import type { LatencyMatrix } from "./latency/core/latencyMatrix.ts"
@@ -18,6 +18,7 @@ import type { AssumptionInvalid, GroupPlanReport } from "./placement/LocalityPla
 import type { LocalityStance } from "./placement/LocalityStance.ts"
 import type { PlacementDecision } from "./placement/PlacementDecision.ts"
 import { makeReconciler } from "./placement/reconcile.ts"
+import { warnOfIneffective } from "./placement/warnOfIneffective.ts"
 
 /** What the application knows, and the agents cannot tell each other. */
 export interface LocalityInputs {
@@ -110,8 +111,8 @@ export class LeaderLocality extends Context.Service<
   ): Layer.Layer<LeaderLocality, never, ConsensusGroups | RttProbe> =>
     Layer.effect(
       LeaderLocality,
-      Effect.flatMap(checkOptions("LeaderLocality", LocalityOptions, options), (checked) =>
-        makeReconciler(checked, { checkTransfer, draining })
+      Effect.flatMap(checkLayerOptions("LeaderLocality", LocalityOptions, options), (checked) =>
+        Effect.andThen(warnOfIneffective(checked), makeReconciler(checked, { checkTransfer, draining }))
       )
     )
 }

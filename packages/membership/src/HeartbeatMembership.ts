@@ -25,9 +25,12 @@ import { makePiggybacks } from "./heartbeat/piggybacks.ts"
 import { makeSentPayloads } from "./heartbeat/sentPayloads.ts"
 import { makeSetMetadata } from "./members/setMetadata.ts"
 import { Membership } from "./Membership.ts"
+import { keepRunning } from "./platform/keepRunning.ts"
 import { checked } from "./platform/options.ts"
+import { warnOfUnknownIn } from "./platform/unknownOptions.ts"
 
 const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
+  yield* warnOfUnknownIn("HeartbeatMembership", HeartbeatOptions.ast, input)
   const options = yield* checked(HeartbeatOptions, HeartbeatOptionsInvalid, input)
   const transport = yield* HeartbeatTransport
   const node = yield* makeHeartbeatNode(options)
@@ -45,6 +48,7 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
     Effect.flatMap((millis) => Effect.sleep(Math.max(0, Math.ceil(millis)))),
     Effect.andThen(heartbeatLoop.iteration(round)),
     Effect.forever,
+    keepRunning("heartbeat", heartbeatLoop),
     heartbeatLoop.whileRunning,
     Effect.forkScoped
   )

@@ -24,8 +24,9 @@ import { CircuitBreaker } from "effect/persistence"
 import { PeerCall } from "./calls/PeerCall.ts"
 import { CallFailed, PeerCalls } from "./calls/PeerCalls.ts"
 import { Membership, type NodeId } from "./Membership.ts"
+import { keepRunning } from "./platform/keepRunning.ts"
 import { makeLoopMetrics } from "./platform/LoopMetrics.ts"
-import { checkOptions, duration, timeProblem, withDefault } from "./platform/options.ts"
+import { checkLayerOptions, duration, timeProblem, withDefault } from "./platform/options.ts"
 
 /** What the latest calls to a peer have shown. */
 export type PeerReach = "reachable" | "unreachable"
@@ -100,9 +101,10 @@ export class Reachability extends Context.Service<
   static readonly layer = (
     options: ReachabilityOptions = {}
   ): Layer.Layer<Reachability, never, Membership | PeerCalls> =>
-    Layer.effect(Reachability, Effect.flatMap(checkOptions("Reachability", Options, options), make)).pipe(
-      Layer.provide(CircuitBreaker.layerStoreMemory())
-    )
+    Layer.effect(
+      Reachability,
+      Effect.flatMap(checkLayerOptions("Reachability", Options, options), make)
+    ).pipe(Layer.provide(CircuitBreaker.layerStoreMemory()))
 }
 
 const probeCall = PeerCall.make({ name: "reachability.probe" })
@@ -226,10 +228,12 @@ const keepTrying = Effect.fnUntraced(function* (
         member.state === "alive" && (previous !== "alive" || unreachable.has(member.id))
     ),
     Stream.runForEach(({ member }) => renew(member.id)),
+    keepRunning("reachability", loop),
     Effect.forkScoped({ startImmediately: true })
   )
   yield* Effect.delay(loop.iteration(round), probeInterval).pipe(
     Effect.forever,
+    keepRunning("reachability", loop),
     loop.whileRunning,
     Effect.forkScoped
   )

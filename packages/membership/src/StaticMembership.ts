@@ -1,7 +1,7 @@
 /**
  * Membership that never changes by itself: single nodes, tests, and the in-memory twin of the other layers.
  */
-import { Effect, Layer } from "effect"
+import { Effect, Layer, Schema } from "effect"
 
 import { makeChangeFeed } from "./members/changeFeed.ts"
 import { changeKind } from "./members/changeKind.ts"
@@ -16,6 +16,7 @@ import {
   type NodeId
 } from "./Membership.ts"
 import { monotonicMillis } from "./platform/monotonicMillis.ts"
+import { checkLayerOptions } from "./platform/options.ts"
 
 /** Options of `StaticMembership`. */
 export interface StaticMembershipOptions {
@@ -34,8 +35,21 @@ export interface ControlledMembership {
   readonly setState: (id: NodeId, state: MemberState, reason: string) => Effect.Effect<void>
 }
 
+const Options = Schema.Struct({
+  self: Schema.String,
+  members: Schema.optionalKey(
+    Schema.Array(
+      Schema.Struct({
+        id: Schema.String,
+        address: Schema.optional(Schema.String),
+        metadata: Schema.optional(Schema.Unknown)
+      })
+    )
+  )
+})
+
 const make = Effect.fnUntraced(function* (options: StaticMembershipOptions) {
-  const { self } = options
+  const { self } = yield* checkLayerOptions("StaticMembership", Options, options)
   const feed = yield* makeChangeFeed<MembershipChange>("membership")
   const startMillis = yield* monotonicMillis
   const members = new Map<NodeId, Member>()

@@ -1,5 +1,6 @@
 /** The planner takes the owners and loads of the shards, and finds the moves that are worth making. */
 import { logSeldom } from "@coterie/membership/logSeldom"
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Context, Effect, Layer, Schema, Semaphore } from "effect"
 
 import type { LoadPlanOptions } from "./compat/nodedb/core/loadPlan.ts"
@@ -38,13 +39,10 @@ export class Planner extends Context.Service<
    * every node that stays hot. A plan that takes more than a moment is made in a worker thread.
    *
    * It averages the readings so that noise causes no moves, so use one planner per cluster and give it one snapshot per round. A value
-   * outside its range is a defect: decode untrusted options with `PlannerOptions`.
+   * outside its range is a defect (`OptionInvalid`): decode untrusted options with `PlannerOptions`.
    */
   static readonly layer = (options: PlannerOptionsInput = {}): Layer.Layer<Planner> =>
-    Layer.effect(
-      Planner,
-      Effect.suspend(() => makePlanner(PlannerOptions.make(options)))
-    )
+    Layer.effect(Planner, Effect.flatMap(checkLayerOptions("Planner", PlannerOptions, options), makePlanner))
 
   /** The rule of the `nodedbCompat` policy. It compares one score per node, and does not check whether a move is an improvement. */
   static readonly layerNodedbCompat = (options: Omit<LoadPlanOptions, "weights">): Layer.Layer<Planner> =>

@@ -1,31 +1,31 @@
 /**
  * The rebalancer port. Each sweep compares the nodes' loads, and moves the leaders of shards from hot nodes to cold ones.
  *
- * Run it on only one node of a cluster, or every move is dispatched several times: `election.whileLeader(rebalancer.run())`. If `Decisions`
- * is provided, it starts no move to a drained node, during a pause only moves that empty a node, and none while it cannot read the decisions.
+ * Run it on only one node of a cluster, or every move is dispatched several times: `campaign(rebalancer.run())`. If `Decisions` is provided,
+ * it empties drained nodes. During a pause it starts only moves that empty a node, and none while it cannot read the decisions.
  */
-import { checkOptions } from "@coterie/membership/options"
-import { Context, DateTime, Duration, Effect, Latch, Layer, Option, PubSub, Semaphore, Stream } from "effect"
+import { reportDefect } from "@coterie/membership/keepRunning"
+import { checkLayerOptions } from "@coterie/membership/options"
+import { Cause, Context, DateTime, Duration, Effect, Latch, Layer, PubSub, Semaphore, Stream } from "effect"
 
 import type { LoadPlan } from "./compat/nodedb/core/loadPlan.ts"
 import { decideSweep, type SweepInputs } from "./compat/nodedb/decideSweep.ts"
-import { Decisions } from "./overrides/Decisions.ts"
 import { Planner } from "./Planner.ts"
 import type { DecidedPlan } from "./planner/core/explain.ts"
-import { mustBeEmptied } from "./planner/core/snapshot.ts"
 import { decidePlacement, type PlacementInputs } from "./sweep/decidePlacement.ts"
-import { makeDispatches } from "./sweep/dispatchMoves.ts"
-import type { MigrationDispatcher, PlannedMove } from "./sweep/MigrationDispatcher.ts"
+import { type DispatchState, makeDispatches } from "./sweep/dispatchMoves.ts"
+import type { MigrationDispatcher } from "./sweep/MigrationDispatcher.ts"
 import { countNoMove, loopMetrics } from "./sweep/rebalancerMetrics.ts"
 import { RebalancerOptions, type RebalancerOptionsInput } from "./sweep/RebalancerOptions.ts"
 import { runSweepLoop } from "./sweep/runSweepLoop.ts"
+import { stillWanted } from "./sweep/stillWanted.ts"
 import {
   explainSkip,
   type SweepAction,
   type SweepDecision,
   type SweepTrigger
 } from "./sweep/SweepDecision.ts"
-import type { SweepOutcome } from "./sweep/sweepSteps.ts"
+import { skip, type SweepOutcome, truncateDetail } from "./sweep/sweepSteps.ts"
 
 /** Moves shards from hot nodes to cold ones, and reports what it decided. */
 export class Rebalancer extends Context.Service<
@@ -80,7 +80,7 @@ export class Rebalancer extends Context.Service<
     Layer.effect(
       Rebalancer,
       Effect.flatMap(placementOptions(options), (decoded) =>
-        makeRebalancer(decoded, (underWay) => decidePlacement(decoded, underWay))
+        makeRebalancer(decoded, (earlier) => decidePlacement(decoded, earlier))
       )
     )
 
@@ -90,7 +90,8 @@ export class Rebalancer extends Context.Service<
   )
 }
 
-const checked = (options: RebalancerOptionsInput) => checkOptions("Rebalancer", RebalancerOptions, options)
+const checked = (options: RebalancerOptionsInput) =>
+  checkLayerOptions("Rebalancer", RebalancerOptions, options)
 
 const placementOptions = Effect.fnUntraced(function* (given: RebalancerOptionsInput) {
   const decoded = yield* checked(given)
@@ -108,11 +109,10 @@ const placementOptions = Effect.fnUntraced(function* (given: RebalancerOptionsIn
 
 const makeRebalancer = Effect.fnUntraced(function* <R>(
   options: RebalancerOptions,
-  decide: (underWay: ReadonlyArray<PlannedMove>) => Effect.Effect<SweepOutcome, never, R>
+  decide: (earlier: DispatchState) => Effect.Effect<SweepOutcome, never, R>
 ) {
   const services = yield* Effect.context<R>()
   const dispatches = yield* makeDispatches(options.maxMovesPending)
-  const decisions = Option.getOrUndefined(yield* Effect.serviceOption(Decisions))
   const published = yield* PubSub.sliding<SweepDecision>(options.history)
   const sweeping = yield* Semaphore.make(1)
   const running = yield* Semaphore.make(1)
@@ -125,10 +125,17 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
 
   const sweep = Effect.fn("Rebalancer.sweep")(function* (trigger: SweepTrigger) {
     const at = DateTime.formatIso(yield* DateTime.now)
-    const [took, outcome] = yield* Effect.timed(decide(dispatches.pending())).pipe(Effect.provide(services))
-    const action = yield* stillWanted(outcome, decisions, options)
-    const { decided, plan } = outcome
-    if (action._tag === "Dispatched") yield* dispatches.start(action.moves)
+    const [took, { action, decided, isRepairing, plan }] = yield* decide(dispatches.state()).pipe(
+      Effect.flatMap((outcome) => stillWanted(outcome, options)),
+      Effect.catchCause(skipAfterDefect),
+      Effect.timed,
+      Effect.provide(services)
+    )
+    if (action._tag === "Dispatched")
+      yield* dispatches.start(
+        [...(action.changes ?? []), ...action.moves],
+        isRepairing === true ? Effect.delay(kicked.open, followUpAfter) : Effect.void
+      )
     yield* loopMetrics.completed(took)
     sweeps += 1
     lastPlan = plan ?? lastPlan
@@ -156,39 +163,24 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
   })
 })
 
-/**
- * Reading and planning take time, so operators' decisions are read last, right before the moves start. This node's copy would not do: it is
- * empty for a moment after a restart.
- */
-const stillWanted = Effect.fnUntraced(function* (
-  { action, decided }: SweepOutcome,
-  decisions: Decisions["Service"] | undefined,
-  { readTimeout }: RebalancerOptions
-): Effect.fn.Return<SweepAction> {
-  if (action._tag === "Skipped" || decisions === undefined) return action
-  const read = yield* Effect.option(Effect.timeout(decisions.read, readTimeout))
-  if (Option.isNone(read))
-    return {
-      _tag: "Skipped",
-      reason: { _tag: "metricsUnavailable", detail: "the drains and pauses cannot be read" }
-    }
-  const { drained, paused } = read.value
-  const leaving = new Set(
-    decided?.snapshot.nodes.flatMap(({ condition, id }) => (mustBeEmptied(condition) ? [id] : []))
+/** A plan holds only so many moves. The repairs that it has left out, as of a dead node, follow this soon after them. */
+const followUpAfter = Duration.seconds(1)
+
+/** One of the user's services threw, or interrupted itself. */
+const skipAfterDefect = (cause: Cause.Cause<never>): Effect.Effect<SweepOutcome> =>
+  Effect.as(
+    reportDefect("rebalancer", cause, loopMetrics),
+    skip({
+      _tag: "metricsUnavailable",
+      detail: truncateDetail(`the sweep failed: ${Cause.prettyErrors(cause)[0]?.message}`)
+    })
   )
-  const moves = action.moves.filter(
-    ({ source, target }) =>
-      !drained.includes(target) && (paused === null || leaving.has(source) || drained.includes(source))
-  )
-  const detail = paused === null ? "operators drained the targets of all moves" : "operators paused the moves"
-  return moves.length > 0
-    ? { ...action, moves }
-    : { _tag: "Skipped", reason: { _tag: "nothingToMove", detail } }
-})
 
 const report = (action: SweepAction) =>
   action._tag === "Dispatched"
-    ? Effect.logInfo("The sweep dispatched moves").pipe(Effect.annotateLogs({ moves: action.moves.length }))
+    ? Effect.logInfo("The sweep dispatched moves").pipe(
+        Effect.annotateLogs({ moves: action.moves.length + (action.changes?.length ?? 0) })
+      )
     : Effect.andThen(
         countNoMove(action.reason._tag),
         Effect.logDebug("The sweep moved nothing").pipe(

@@ -59,7 +59,12 @@ export {
 export { shardOfKey } from "./shards/core/shardOfKey.ts"
 export { type ElectingGroup, ElectionGate } from "./sweep/ElectionGate.ts"
 export { layerKickOnMembershipChange } from "./sweep/KickOnMembershipChange.ts"
-export { DispatchFailed, MigrationDispatcher, PlannedMove } from "./sweep/MigrationDispatcher.ts"
+export {
+  DispatchFailed,
+  MigrationDispatcher,
+  PlannedMove,
+  ReplicaChange
+} from "./sweep/MigrationDispatcher.ts"
 export type { Replica } from "./replicas/core/GroupFacts.ts"
 export {
   type FoundingSource,

@@ -3,7 +3,6 @@ import { hostname } from "node:os"
 import process from "node:process"
 
 import { NodeId } from "@coterie/membership"
-import { logSeldom } from "@coterie/membership/logSeldom"
 import {
   checkOptions,
   duration,
@@ -11,6 +10,7 @@ import {
   type OptionsInput,
   Time,
   timeProblem,
+  warnOfUnknown,
   wrongOption
 } from "@coterie/membership/options"
 import type { LoggerOption } from "@coterie/membership/programLogger"
@@ -59,18 +59,6 @@ export const checkJobsOptions = Effect.fnUntraced(function* (input: OpenJobsOpti
   } = options
   return { ...options, lease, self }
 })
-
-/** Plain JavaScript has no compiler to catch a misspelt option. Rejecting it would break programs that pass their whole settings object. */
-export const warnOfUnknown = (
-  of: string,
-  known: ReadonlyArray<string>,
-  input: object
-): Effect.Effect<void> => {
-  const unknown = Object.keys(input).filter((key) => !known.includes(key))
-  if (unknown.length === 0) return Effect.void
-  const message = `${of}: ignores ${unknown.join(", ")}; the options are ${known.join(", ")}`
-  return Effect.logWarning(message).pipe(logSeldom(message))
-}
 
 const periodRange = { minimum: Duration.millis(100), maximum: Duration.days(366) }
 

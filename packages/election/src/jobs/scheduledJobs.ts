@@ -1,5 +1,5 @@
 /** `runOnce` of the handle: keeps the latest tick of each job, and runs it when this process leads and the record allows it. */
-import { checkOptions, OptionInvalid, Time } from "@coterie/membership/options"
+import { checkOptions, OptionInvalid, Time, warnOfUnknown } from "@coterie/membership/options"
 import { type Duration, Effect, Fiber, Latch, Predicate, Schema } from "effect"
 
 import { Election } from "../Election.ts"
@@ -8,7 +8,7 @@ import { LeaderLease } from "../leadership/LeaderLease.ts"
 import { retryDelay } from "../leadership/untilKnown.ts"
 import { isBefore, type Tick } from "./core/ticks.ts"
 import { type HandleWatch, makeHandleWatch } from "./handleWarnings.ts"
-import { periodProblem, warnOfUnknown } from "./jobOptions.ts"
+import { periodProblem } from "./jobOptions.ts"
 import { type JobRecord, makeTick, openJobRecord } from "./jobRecord.ts"
 import { fieldsOf } from "./tickFields.ts"
 

@@ -7,30 +7,69 @@ import { clearTimeout, setTimeout } from "node:timers"
 const repeatMillis = 500
 
 /**
- * Keeps these signals from ending the process for a moment, or until the result is called. `onRepeat` is told whether the program has sent
- * the signal to itself, which is a common way to exit after a cleanup. Node does not name a signal's sender, so this watches `process._kill`.
- * Every form of `process.kill` calls that, also one that was imported by name.
+ * Keeps these signals from ending the process for a moment, or until the result is called. Call it while they still have a listener.
+ * `onOwn` is told when the program sends one to itself, which is a common way to exit after a cleanup.
  */
 export const holdRepeats = (
   signals: ReadonlyArray<NodeJS.Signals>,
-  onRepeat: (signal: NodeJS.Signals, isOwn: boolean) => void
+  { isHidden, onOwn }: { readonly isHidden: boolean; readonly onOwn: (signal: NodeJS.Signals) => void }
 ): (() => void) => {
-  const listener = (signal: NodeJS.Signals): void => onRepeat(signal, false)
+  const undo = [isHidden ? catchUnseen(signals) : catchByListener(signals), watchOwn(signals, onOwn)]
+  const release = (): void => {
+    clearTimeout(timer)
+    for (const step of undo.splice(0)) step()
+  }
+  const timer = setTimeout(release, repeatMillis).unref()
+  return release
+}
+
+/** The listener that catches a repeat, unless the hold is hidden. */
+export const ignoreRepeat = (): void => {}
+
+const catchByListener = (signals: ReadonlyArray<NodeJS.Signals>) => {
+  for (const signal of signals) process.prependListener(signal, ignoreRepeat)
+  return (): void => {
+    for (const signal of signals) process.off(signal, ignoreRepeat)
+  }
+}
+
+const isListener = (value: unknown): value is (...event: Array<unknown>) => void =>
+  typeof value === "function"
+
+/**
+ * Many exit hooks end the process only if no other listener is left, so they would wait for ours forever. Node catches a signal until the event
+ * `removeListener` tells it that the last listener is gone. This delays that event, and so needs no listener.
+ */
+const catchUnseen = (signals: ReadonlyArray<string | symbol>) => {
+  const emitter: NodeJS.EventEmitter = process
+  const watchers = emitter.listeners("removeListener").filter(isListener)
+  const delayed: Array<ReadonlyArray<unknown>> = []
+  const forward = (name: string | symbol, listener: unknown): void => {
+    if (signals.includes(name)) delayed.push([name, listener])
+    else for (const watcher of watchers) watcher.call(emitter, name, listener)
+  }
+  emitter.removeAllListeners("removeListener").on("removeListener", forward)
+  return (): void => {
+    emitter.off("removeListener", forward)
+    for (const watcher of watchers) emitter.on("removeListener", watcher)
+    for (const event of delayed) emitter.emit("removeListener", ...event)
+  }
+}
+
+/**
+ * No public API names a signal's sender, so this watches the private `process._kill`. Wrapping `process.kill` would miss a program that
+ * has kept a reference to it, and that program would never end.
+ */
+const watchOwn = (signals: ReadonlyArray<NodeJS.Signals>, onOwn: (signal: NodeJS.Signals) => void) => {
   const kill: unknown = Reflect.get(process, "_kill")
   const watchedKill = (pid: number, number: number): unknown => {
     const result: unknown = typeof kill === "function" && Reflect.apply(kill, process, [pid, number])
     const signal = signals.find((name) => constants.signals[name] === number)
-    // Told at once, because Node drops a signal whose listener is gone before it is delivered.
-    if (signal !== undefined && [0, process.pid].includes(Math.abs(pid))) onRepeat(signal, true)
+    if (signal !== undefined && [0, process.pid].includes(Math.abs(pid))) onOwn(signal)
     return result
   }
-  const release = (): void => {
-    clearTimeout(timer)
-    for (const signal of signals) process.off(signal, listener)
+  Reflect.set(process, "_kill", watchedKill)
+  return (): void => {
     if (Reflect.get(process, "_kill") === watchedKill) Reflect.set(process, "_kill", kill)
   }
-  const timer = setTimeout(release, repeatMillis).unref()
-  for (const signal of signals) process.prependListener(signal, listener)
-  Reflect.set(process, "_kill", watchedKill)
-  return release
 }

@@ -53,7 +53,7 @@ export const placeProblem = (options: Place) => {
   if ((store === undefined) === (peers === undefined)) {
     return "set store to a database that all processes reach, such as sqlite:coterie.db, or peers to the processes themselves"
   }
-  if (typeof store === "string" && !storeName.test(store)) {
+  if (typeof store === "string" && !storeName.test(store.trim())) {
     return wrongOption(
       options,
       "store",

@@ -15,7 +15,7 @@ export const storeName =
 
 /** Whether the store is a Lease of Kubernetes. Many accounts may read one, so it keeps no secret. */
 export const isKubernetes = (store: Store | undefined): boolean =>
-  typeof store === "string" && store.startsWith("kubernetes:")
+  typeof store === "string" && store.trim().startsWith("kubernetes:")
 
 /** The default lease in Kubernetes, as in its own controllers: API servers pause for longer than databases. */
 export const kubernetesLease = Duration.seconds(15)
@@ -30,7 +30,9 @@ export const openStore = (
       return (await import("../stores/postgres/postgresStore.ts")).layerOfPool(
         "pool" in store ? store : { pool: store }
       )
-    const [, kind, place = ""] = storeName.exec(store) ?? []
+    // A URL from a file or a Kubernetes Secret often ends with a line break.
+    const url = store.trim()
+    const [, kind, place = ""] = storeName.exec(url) ?? []
     if (kind === "sqlite")
       return (await import("../stores/sqlite/sqlite.ts")).layerSqlite({
         path: place,
@@ -46,13 +48,13 @@ export const openStore = (
         ...accessIn(place),
         timeout: Math.max(5000, Math.round(Duration.toMillis(lease) / 3))
       })
-    if (/^(redis|valkey)/.test(store))
+    if (/^(redis|valkey)/.test(url))
       return (await import("../stores/redis/redis.ts")).layerRedis({
-        url: Redacted.make(store),
+        url: Redacted.make(url),
         // Before the election gives a call up, so that a silent server is left in time for another try.
         timeout: Math.min(2000, Duration.toMillis(lease) / 4)
       })
-    return (await import("../stores/postgres/postgres.ts")).layerPostgres({ url: Redacted.make(store) })
+    return (await import("../stores/postgres/postgres.ts")).layerPostgres({ url: Redacted.make(url) })
   })
 
 const accessOptions = ["namespace", "tokenFile", "caFile"]

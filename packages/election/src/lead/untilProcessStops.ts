@@ -5,7 +5,7 @@ import { clearTimeout, setTimeout } from "node:timers"
 
 import { Predicate } from "effect"
 
-import { holdRepeats } from "./holdRepeats.ts"
+import { holdRepeats, ignoreRepeat } from "./holdRepeats.ts"
 
 const signals = ["SIGTERM", "SIGINT"] as const
 
@@ -44,14 +44,15 @@ const unlisten = (): void => {
 const stop = (signal: NodeJS.Signals): void => {
   const graceMillis = Math.min(delayMillisMax, Math.max(...hooks.values()))
   stopping = { signal, isHandled: programListeners(signal) > 1, deadline: setTimeout(end, graceMillis) }
-  // False after `once`. Then a second signal may have come from npm, while the program is still cleaning up.
-  let hasListenedOn = false
-  queueMicrotask(() => (hasListenedOn = programListeners(signal) > 1))
-  releaseRepeats = holdRepeats(signals, (repeat, isOwn) => {
+  releaseRepeats = holdRepeats(signals, {
+    // `signal-exit` must see a listener, or it would end the process before the hooks have run.
+    isHidden: stopping.isHandled && signalExitListeners() === 0,
     // A program may end by removing its listener and sending itself the signal, as NestJS does.
-    if (programListeners(repeat) > 1 || !(isOwn || hasListenedOn)) return
-    if (stopping === undefined) raise(repeat)
-    else stopping.isExitWanted = true
+    onOwn: (repeat) => {
+      if (programListeners(repeat) > 0) return
+      if (stopping === undefined) raise(repeat)
+      else stopping.isExitWanted = true
+    }
   })
   unlisten()
   for (const hook of hooks.keys()) abort(hook, signal)
@@ -62,8 +63,10 @@ const stop = (signal: NodeJS.Signals): void => {
  * for the other. Its versions 3 and 4 publish their number of listeners, to recognize each other.
  */
 const programListeners = (signal: NodeJS.Signals): number =>
-  process.listenerCount(signal) -
-  countOf(Reflect.get(process, "__signal_exit_emitter__")) -
+  process.listenerCount(signal) - process.listenerCount(signal, ignoreRepeat) - signalExitListeners()
+
+const signalExitListeners = (): number =>
+  countOf(Reflect.get(process, "__signal_exit_emitter__")) +
   countOf(Reflect.get(globalThis, Symbol.for("signal-exit emitter")))
 
 const countOf = (emitter: unknown): number =>

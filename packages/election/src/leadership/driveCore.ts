@@ -4,6 +4,7 @@
  * The time comes from the lease clock, which keeps running while the machine is suspended.
  */
 import { makeAlarm } from "@coterie/membership/alarm"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { Clock, Effect, Latch, Semaphore } from "effect"
 
 import { leaseTimeReader } from "./SuspendClock.ts"
@@ -81,8 +82,7 @@ export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Eve
     return core.deadlineMillis(now) <= now ? apply(core.tick) : Effect.andThen(setAlarm, due.await)
   })
   yield* stepped.await.pipe(
-    Effect.andThen(Effect.forever(tickOrSleep)),
-    Effect.tapDefect((defect) => Effect.logError("the timer of an election or of shards died", { defect })),
+    Effect.andThen(Effect.forever(tickOrSleep).pipe(keepRunning("timer"))),
     Effect.forkScoped
   )
 

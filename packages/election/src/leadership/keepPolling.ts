@@ -1,6 +1,7 @@
 /** Polls an election regularly, except while it rests. */
 import { monotonicMillisOf } from "@coterie/membership"
 import { makeAlarm, nextBeat } from "@coterie/membership/alarm"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { Clock, Duration, Effect } from "effect"
 
 import { leaseTimeReader } from "./SuspendClock.ts"
@@ -30,5 +31,10 @@ export const keepPolling = Effect.fnUntraced(function* (node: Polled, interval: 
     check(monotonicMillisOf(clock))
     return Effect.sync(alarm.clear)
   })
-  return yield* rest.pipe(Effect.andThen(node.poll), Effect.delay(interval), Effect.forever)
+  return yield* rest.pipe(
+    Effect.andThen(node.poll),
+    Effect.delay(interval),
+    Effect.forever,
+    keepRunning("election")
+  )
 })

@@ -1,5 +1,6 @@
 /** What `resign` and `transfer` share across strategies: only the leader can step down, and stepping down cannot be interrupted. */
 import type { NodeId } from "@coterie/membership"
+import { closingTimeout } from "@coterie/membership/closingTimeout"
 import { type Duration, Effect, Exit, Fiber, Scope } from "effect"
 
 import { type Election, type Leadership, NotLeading, TransferRefused } from "../Election.ts"
@@ -41,7 +42,7 @@ export const stepDownAtClose = (
   Effect.addFinalizer(() =>
     stepDown.pipe(
       Effect.ignore,
-      Effect.timeoutOption(within),
+      closingTimeout(within),
       Effect.andThen(Scope.close(scope, Exit.void)),
       Effect.andThen(leadership),
       Effect.flatMap(({ term }) => announce({ leader: undefined, term }))

@@ -1,6 +1,6 @@
 /** `LeaderNote` stored with the lease of a `LeaseElection`. It is as durable as that store. */
-import { OptionInvalid } from "@coterie/membership/options"
-import { Effect, Layer } from "effect"
+import { checkLayerOptions, OptionInvalid } from "@coterie/membership/options"
+import { Effect, Layer, Schema } from "effect"
 
 import { LeaderLease, type LeadershipLost } from "../leadership/LeaderLease.ts"
 import { retryDelay, untilKnown } from "../leadership/untilKnown.ts"
@@ -11,9 +11,14 @@ import { LeaderNote, makeOpenNote } from "./LeaderNote.ts"
 /** The leader's note in the store of its lease. */
 export const StoreNote = {
   /** `name` as in the options of `LeaseElection`, default `leader`. A store that keeps no notes is a defect (`OptionInvalid`). */
-  layer: ({ name = "leader" }: { readonly name?: string } = {}): Layer.Layer<LeaderNote, never, LeaseStore> =>
-    Layer.effect(LeaderNote, make(name))
+  layer: (options: { readonly name?: string } = {}): Layer.Layer<LeaderNote, never, LeaseStore> =>
+    Layer.effect(
+      LeaderNote,
+      Effect.flatMap(checkLayerOptions("StoreNote", Options, options), ({ name = "leader" }) => make(name))
+    )
 }
+
+const Options = Schema.Struct({ name: Schema.optionalKey(Schema.String) })
 
 /** The note's name in the store. */
 const note = "text"

@@ -6,6 +6,7 @@
  */
 import { Heartbeats, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Deferred, Duration, Effect, Layer, Option, Schema } from "effect"
 
 import { LeaderLease, type LeadershipLost } from "../leadership/LeaderLease.ts"
@@ -25,9 +26,10 @@ export const VotersNote = {
     readonly file: string
     readonly name?: string | undefined
   }): Layer.Layer<LeaderNote, NoteFileFailed, Heartbeats | PeerCalls> =>
-    Layer.effect(LeaderNote, make(options))
+    Layer.effect(LeaderNote, Effect.flatMap(checkLayerOptions("VotersNote", Options, options), make))
 }
 
+const Options = Schema.Struct({ file: Schema.String, name: Schema.optionalKey(Schema.String) })
 type Options = Parameters<typeof VotersNote.layer>[0]
 
 /** `list` is the version of the leader's list of voters, unless that is 0. The reply is null if the voter could not answer. */

@@ -12,6 +12,9 @@ it.concurrent.for([
   ["can end by sending itself the signal during the stop", "resend", "slow", [null, "SIGTERM"]],
   ["can end by sending itself the signal just after the stop", "resend", "quick", [null, "SIGTERM"]],
   ["can end by sending itself the signal after a blocking cleanup", "resend", "blocking", [null, "SIGTERM"]],
+  ["finds no other listener during the stop", "if alone", "slow", [143, null]],
+  ["finds no other listener just after the stop", "if alone later", "quick", [143, null]],
+  ["is ended by a second signal that comes later", "late repeat", "slow", [null, "SIGTERM"]],
   ["can end through a `kill` that it has imported by name", "resend by name", "slow", [null, "SIGTERM"]]
 ])("a program that listens with once %s", async ([, exit, stop, ending], { expect, onTestFinished }) => {
   const child = spawn(process.execPath, ["--conditions=@coterie/source", program, exit, stop])

@@ -8,6 +8,8 @@ const [, , exit, stop] = argv
 const hook = untilProcessStops()
 setTimeout(() => {}, 60_000)
 
+const exitIfAlone = () => process.listenerCount("SIGTERM") === 0 && process.exit(143)
+
 process.once("SIGTERM", () => {
   setTimeout(() => process.exit(7), 6000)
   if (stop === "quick") hook.ended()
@@ -18,6 +20,9 @@ process.once("SIGTERM", () => {
   if (stop === "blocking") execFileSync("sleep", ["0.6"])
   if (exit === "resend") process.kill(process.pid, "SIGTERM")
   else if (exit === "resend by name") kill(process.pid, "SIGTERM")
+  else if (exit === "if alone") exitIfAlone()
+  else if (exit === "if alone later") setTimeout(exitIfAlone, 100)
+  else if (exit === "late repeat") setTimeout(() => execFileSync("sh", ["-c", `kill ${process.pid}`]), 700)
   // Another process repeats the signal, as npm does.
   else execFileSync("sh", ["-c", `kill ${process.pid}`])
 })

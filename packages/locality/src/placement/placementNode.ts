@@ -4,6 +4,7 @@
  * It does not use `driveCore`, because a caller that requests a pass waits for all the answers that follow from it.
  */
 import { monotonicMillis } from "@coterie/membership"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { DateTime, Duration, Effect, Fiber, Latch, Metric, Random, Semaphore } from "effect"
 
 import { RowExchange } from "../latency/exchange/RowExchange.ts"
@@ -83,7 +84,8 @@ export const makePlacementNode = Effect.fnUntraced(function* (
   const nextMillis = passTurn.withPermits(1)(Effect.sync(() => wakeMillis(state)))
   const watch = Effect.andThen(sleepUntil(nextMillis, rescheduled), wake(false))
   yield* loop.register
-  yield* Effect.forkScoped(loop.whileRunning(Effect.forever(watch)))
+  const pause = Duration.min(options.interval, Duration.seconds(10))
+  yield* Effect.forkScoped(loop.whileRunning(keepRunning("locality", loop, pause)(Effect.forever(watch))))
   return {
     apply,
     reschedule: rescheduled.open,

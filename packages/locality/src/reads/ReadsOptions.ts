@@ -16,7 +16,7 @@ const isOrigin = (text: string): boolean =>
 
 /** Splits `rqlite:http://...` into the engine and its URL. */
 export const storeParts = (store: string): { readonly engine: string; readonly url: string } => {
-  const [, engine = "", url = ""] = /^(\w+):(.*)$/.exec(store) ?? []
+  const [, engine = "", url = ""] = /^(\w+):(.*)$/.exec(store.trim()) ?? []
   return { engine, url }
 }
 

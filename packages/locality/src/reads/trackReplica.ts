@@ -1,5 +1,6 @@
 /** Runs the rounds of `core/closedTime.ts` against an engine, for as long as somebody asks. */
 import { type ConsensusError, leaseTimeReader, type ReadableState } from "@coterie/election"
+import { reportDefect } from "@coterie/membership/keepRunning"
 import { Duration, Effect, FiberSet, Latch, Metric, type Scope } from "effect"
 
 import { awaitsObservation, confirm, observe, type Tracker, untracked } from "./core/closedTime.ts"
@@ -93,7 +94,7 @@ export const trackReplica = Effect.fnUntraced(function* (
         if (!["TimedOut", "Unavailable"].includes(error.reason._tag)) unansweredSinceMillis = Infinity
         return false
       }
-    }),
+    }).pipe(Effect.catchCause((cause) => Effect.as(reportDefect("reads", cause, roundsLoop), false))),
     false
   )
 
@@ -150,7 +151,11 @@ const runRounds = Effect.fnUntraced(function* (
       return yield* Metric.remove(age)
     }
     yield* Metric.update(age, ageMillis() / 1000)
-    if ((yield* FiberSet.size(rounds)) < roundsMax) yield* FiberSet.run(rounds, round)
+    if ((yield* FiberSet.size(rounds)) < roundsMax)
+      yield* FiberSet.run(
+        rounds,
+        Effect.catchCause(round, (cause) => reportDefect("reads", cause, roundsLoop))
+      )
     yield* Effect.sleep(interval)
   })
   yield* roundsLoop.register

@@ -6,6 +6,7 @@ import { Effect, FiberMap, type Schema, type Scope, Semaphore } from "effect"
 
 import type { CallFailed } from "../calls/PeerCalls.ts"
 import type { NodeId } from "../Membership.ts"
+import { reportDefect } from "../platform/keepRunning.ts"
 import { makeLoopMetrics } from "../platform/LoopMetrics.ts"
 import type { DocumentInvalid, DocumentTooLarge } from "./documentCodec.ts"
 import type { VersionNotNewer } from "./documentCopy.ts"
@@ -50,6 +51,7 @@ export const makeDocumentPull = Effect.fnUntraced(function* ({
           Effect.logDebug("pulling a document failed", { peer, version, reason: error.message })
         )
       ),
+      Effect.catchCause((cause) => reportDefect("document_pull", cause, pullLoop)),
       pullLoop.iteration,
       permits.withPermits(1)
     )

@@ -10,7 +10,9 @@ import { Duration, Effect, FiberMap, Layer, Schema } from "effect"
 import { PeerCalls } from "../calls/PeerCalls.ts"
 import { votersMax } from "../members/core/clusterLimits.ts"
 import { Membership, NodeId } from "../Membership.ts"
+import { keepRunning } from "../platform/keepRunning.ts"
 import { checked } from "../platform/options.ts"
+import { warnOfUnknownIn } from "../platform/unknownOptions.ts"
 import { Swim } from "../swim/Swim.ts"
 import { heartbeatLoop } from "./heartbeatMetrics.ts"
 import { beatTiming, listedTwice, timingProblem } from "./HeartbeatOptions.ts"
@@ -49,6 +51,7 @@ export class SwimHeartbeatsInvalid extends Schema.TaggedError<SwimHeartbeatsInva
 }
 
 const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
+  yield* warnOfUnknownIn("SwimHeartbeats", SwimHeartbeatsOptions.ast, input)
   const { deadAfter, interval, voters } = yield* checked(SwimHeartbeatsOptions, SwimHeartbeatsInvalid, input)
   const { changes, self } = yield* Membership
   const calls = yield* PeerCalls
@@ -75,6 +78,7 @@ const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
   yield* Effect.sleep(interval).pipe(
     Effect.andThen(heartbeatLoop.iteration(round)),
     Effect.forever({ disableYield: true }),
+    keepRunning("heartbeat", heartbeatLoop),
     heartbeatLoop.whileRunning,
     Effect.forkScoped
   )

@@ -1,12 +1,13 @@
 /** One round of beats. The order of its steps matters to elections: beats go out, piggybacks tick, and only then replies count. */
-import { Effect, FiberSet, Latch } from "effect"
+import { Cause, Effect, FiberSet, Latch } from "effect"
 
 import type { NodeId } from "../Membership.ts"
+import { reportDefect } from "../platform/keepRunning.ts"
 import { makeBeatFailures } from "./beatFailures.ts"
 import type { HeartbeatEffect } from "./core/heartbeat.ts"
 import { hasNews } from "./core/skippedBeats.ts"
 import type { Exchange, ExchangeFailure } from "./heartbeatExchange.ts"
-import { recordMembers } from "./heartbeatMetrics.ts"
+import { heartbeatLoop, recordMembers } from "./heartbeatMetrics.ts"
 import type { HeartbeatNode } from "./heartbeatNode.ts"
 import { makeNewsSearch } from "./newsSearch.ts"
 import type { Payloads, Piggybacks } from "./piggybacks.ts"
@@ -36,7 +37,7 @@ export const makeRound = ({
 
   const beat = (peer: NodeId, address: string, payloads: Payloads, ticked: Latch.Latch) =>
     Effect.gen(function* () {
-      const reply = yield* Effect.result(exchange.beat(address, payloads, peer))
+      const reply = yield* attempt(() => exchange.beat(address, payloads, peer))
       yield* ticked.await
       if (reply._tag === "Success") {
         yield* exchange.accept(reply.success)
@@ -95,3 +96,15 @@ const noAddress: ExchangeFailure = {
   kind: "no_address",
   detail: "no address is configured, and none was learned yet"
 }
+
+/** A transport that throws has not reached the peer. */
+const attempt = <A>(send: () => Effect.Effect<A, ExchangeFailure>) =>
+  Effect.suspend(send).pipe(
+    Effect.catchDefect((defect) =>
+      Effect.andThen(
+        reportDefect("heartbeat", Cause.die(defect), heartbeatLoop),
+        Effect.fail<ExchangeFailure>({ kind: "unreachable", detail: String(defect) })
+      )
+    ),
+    Effect.result
+  )

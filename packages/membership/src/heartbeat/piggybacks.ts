@@ -37,7 +37,10 @@ export const makePiggybacks = (isConfigured: (peer: NodeId) => boolean = () => t
     const payloads: Array<readonly [string, Schema.Json]> = []
     for (const rider of piggybacks.values()) {
       if (!meets(rider, peer)) continue
-      const payload = yield* guarded(rider.name, ask(rider))
+      const payload = yield* guarded(
+        rider.name,
+        Effect.suspend(() => ask(rider))
+      )
       if (payload !== undefined) payloads.push([rider.name, payload])
     }
     return Object.fromEntries(payloads)

@@ -4,6 +4,7 @@ import { Duration, Effect, FiberMap, Latch, Random, Schema, type Scope } from "e
 import { PeerCall } from "../calls/PeerCall.ts"
 import type { PeerCalls } from "../calls/PeerCalls.ts"
 import type { NodeId } from "../Membership.ts"
+import { reportDefect } from "../platform/keepRunning.ts"
 import type { Swim } from "../swim/Swim.ts"
 import { makeBeatFailures } from "./beatFailures.ts"
 import { beatChance, metPerRound } from "./core/beatChance.ts"
@@ -48,7 +49,11 @@ export const makeSwimRound = (parts: SwimRoundParts): Effect.Effect<void> => {
       sent.note(peer, payload)
       yield* failures.answered(peer)
     },
-    (beating, peer) => beating.pipe(Effect.catch((error) => failures.failed(peer, error)))
+    (beating, peer) =>
+      beating.pipe(
+        Effect.catch((error) => failures.failed(peer, error)),
+        Effect.catchCause((cause) => reportDefect("heartbeat", cause))
+      )
   )
 
   return Effect.gen(function* () {

@@ -6,8 +6,10 @@ import { Duration, Effect, Option, Predicate, Schema, SchemaAST, SchemaGetter, S
 
 import { problemOf, wrongOption } from "./optionProblem.ts"
 import { readTime, type TimeInput } from "./readTime.ts"
+import { warnOfUnknownIn } from "./unknownOptions.ts"
 
 export { wrongOption } from "./optionProblem.ts"
+export { warnOfUnknown } from "./unknownOptions.ts"
 export { readTime, type TimeInput } from "./readTime.ts"
 
 /** Gives an option a default: it may be left out in code and where options are decoded. */
@@ -117,6 +119,15 @@ export const checkOptions = <S extends Schema.Top>(
     .makeEffect(withoutUnset(schema.ast, input))
     .pipe(Effect.catch((issue) => Effect.die(new OptionInvalid({ of, ...problemOf(issue, input) }))))
 
+/** `checkOptions`, after a warning about unknown options. `others` are the options that the schema does not describe. */
+export const checkLayerOptions = <S extends Schema.Top>(
+  of: string,
+  schema: S,
+  input: S["~type.make.in"] | OptionsInput<S>,
+  others: ReadonlyArray<string> = []
+): Effect.Effect<S["Type"]> =>
+  Effect.andThen(warnOfUnknownIn(of, schema.ast, input, others), checkOptions(of, schema, input))
+
 /** Checks options for a layer that has its own error. Fails with a `Refusal` whose `detail` says what is wrong. */
 export const checked = <S extends Schema.Top, E>(
   schema: S,
@@ -124,6 +135,18 @@ export const checked = <S extends Schema.Top, E>(
   input: S["~type.make.in"]
 ): Effect.Effect<S["Type"], E> =>
   Effect.mapError(
-    schema.makeEffect(input),
+    schema.makeEffect(withoutUnset(schema.ast, input)),
     (issue) => new Refusal({ detail: problemOf(issue, input).detail })
   )
+
+/** Dies with `OptionInvalid` unless the port is unset, a whole number, or its digits. The system judges the range. */
+export const checkPort = (of: string, port: number | string | undefined): Effect.Effect<void> =>
+  port === undefined || /^-?\d+$/.test(String(port))
+    ? Effect.void
+    : Effect.die(
+        new OptionInvalid({
+          of,
+          option: "port",
+          detail: wrongOption({ port }, "port", "must be a whole number from 0 to 65535").issue
+        })
+      )

@@ -4,10 +4,11 @@
  * Either mount `HttpInbox` in a server you have (`layer`) or open a listener for heartbeats alone
  * (`layerListening`).
  */
-import { Context, Effect, Layer } from "effect"
+import { Context, Effect, Layer, Schema } from "effect"
 
 import { messageBytesMax } from "../heartbeat/HeartbeatMessage.ts"
 import { HeartbeatTransport } from "../heartbeat/HeartbeatTransport.ts"
+import { checkLayerOptions, checkPort, warnOfUnknown } from "../platform/options.ts"
 import { defaultPath, type HttpClientOptions, makeHttpSend } from "./httpClient.ts"
 import { handleThrough, HttpInbox } from "./HttpInbox.ts"
 import { HttpListener, type HttpListenerOptions, listen, type ListenFailed } from "./HttpListener.ts"
@@ -30,6 +31,8 @@ export interface HttpListeningOptions extends Omit<HttpClientOptions, "path"> {
   readonly listen: HttpListenerOptions
 }
 
+const clientOptions = ["headers", "tls", "seal"]
+
 const build = Effect.fnUntraced(function* (options: HttpClientOptions) {
   const inbox = makeInbox()
   const transport = HeartbeatTransport.of({ send: yield* makeHttpSend(options), serve: inbox.serve })
@@ -42,7 +45,11 @@ const build = Effect.fnUntraced(function* (options: HttpClientOptions) {
 export const HttpTransport = {
   /** Sends over HTTP. Your own server passes incoming heartbeats to `HttpInbox.handle`. */
   layer: (options: HttpClientOptions = {}): Layer.Layer<HeartbeatTransport | HttpInbox> =>
-    Layer.effectContext(Effect.map(build(options), ({ context }) => context)),
+    warnOfUnknown("HttpTransport", ["path", ...clientOptions], options).pipe(
+      Effect.andThen(build(options)),
+      Effect.map(({ context }) => context),
+      Layer.effectContext
+    ),
 
   /**
    * Sends over HTTP and listens on a port of its own. Fails with `ListenFailed` when the port cannot be
@@ -53,6 +60,14 @@ export const HttpTransport = {
   ): Layer.Layer<HeartbeatTransport | HttpInbox | HttpListener, ListenFailed> =>
     Layer.effectContext(
       Effect.gen(function* () {
+        yield* checkLayerOptions(
+          "HttpTransport",
+          Schema.Struct({ listen: Schema.ObjectKeyword }),
+          options,
+          clientOptions
+        )
+        yield* warnOfUnknown("HttpTransport.listen", ["host", "port", "path", "tls"], options.listen)
+        yield* checkPort("HttpTransport.listen", options.listen.port)
         const path = options.listen.path ?? defaultPath
         const { inbox, handle, transport, context } = yield* build({ ...options, path })
         const streams = yield* makeTlsStreams(requestUpgrade({ ...options, path }))

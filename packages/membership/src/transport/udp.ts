@@ -10,6 +10,7 @@ import { isIP, isIPv6, type Socket as TcpSocket } from "node:net"
 import { Clock, Effect, Layer, Metric, Schema } from "effect"
 
 import { formatHostPort, isWildcard } from "../platform/hostPort.ts"
+import { checkLayerOptions, checkPort } from "../platform/options.ts"
 import { SwimTransport, type SwimTransportHandler } from "../swim/SwimTransport.ts"
 import { parseIpAddress } from "./ipAddress.ts"
 import { resolveSeed } from "./seedNames.ts"
@@ -60,7 +61,14 @@ const freePortTries = 8
 /** Members know each other by IP address, and this is the one name that needs no look-up. */
 const withoutLocalhost = (text: string): string => text.replace(/^localhost(?=:|$)/i, "127.0.0.1")
 
+const Options = Schema.Struct({
+  host: Schema.optionalKey(Schema.String),
+  advertise: Schema.optionalKey(Schema.String)
+})
+
 const build = Effect.fnUntraced(function* ({ port = 7946, ...options }: UdpTransportOptions) {
+  yield* checkLayerOptions("UdpTransport", Options, options, ["port"])
+  yield* checkPort("UdpTransport", port)
   const host = withoutLocalhost(options.host ?? "localhost")
   const advertise = options.advertise === undefined ? undefined : withoutLocalhost(options.advertise)
   const failed = (detail: string) => new UdpTransportFailed({ host, port, detail })

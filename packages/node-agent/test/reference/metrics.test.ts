@@ -35,6 +35,7 @@ const sections = Object.entries({
   Rebalancer: /^(rebalancer|drain)_/,
   Replicas: /^replicas_/,
   Shards: /^shards_/,
+  "Every package": /^background_/,
   "The agent": /^/
 })
 

@@ -6,6 +6,7 @@
  */
 import { askLeader, Election, type NoLeader } from "@coterie/election"
 import { monotonicMillis, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { OptionInvalid } from "@coterie/membership/options"
 import { Clock, Duration, Effect, Layer, Random, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 
@@ -167,6 +168,7 @@ const withEndedPauses = Effect.fnUntraced(function* (
   yield* changes.pipe(
     Stream.switchMap((decided) => Stream.fromEffect(follow(decided))),
     Stream.runDrain,
+    keepRunning("overrides"),
     Effect.forkScoped
   )
   return Stream.changes(SubscriptionRef.changes(known))

@@ -1,6 +1,7 @@
 /** The leader's side of operators' overrides: only the leader reads and changes the note that stores them, and ends a pause that has expired. */
 import { type Election, LeaderNote, type OpenNote } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { Clock, Effect, Fiber, Schema, Stream } from "effect"
 
 import { decide } from "./core/decided.ts"
@@ -84,7 +85,7 @@ export const decideAsLeader = Effect.fnUntraced(function* (
     const ending = endPauses(opened, (text) => apply(text, { _tag: "resume" }))
     yield* Effect.all([Stream.runForEach(opened.texts, publish), ending], { concurrency: 2 })
   })
-  yield* Effect.forkScoped(Effect.forever(Effect.ignore(election.whileLeader(lead))))
+  yield* forkForever(election.whileLeader(lead))
 
   const inTime = makeDeadline()
   const change = Effect.fnUntraced(
@@ -192,3 +193,6 @@ const countDown = Effect.fnUntraced(function* (
   // Fails only when leadership ends, and then the next leader ends the pause.
   yield* Effect.ignore(note.change(step))
 })
+
+const forkForever = <E, R>(term: Effect.Effect<void, E, R>) =>
+  term.pipe(Effect.ignore, Effect.forever, keepRunning("overrides"), Effect.forkScoped)

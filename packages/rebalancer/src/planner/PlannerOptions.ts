@@ -1,5 +1,5 @@
 /** One schema holds the planner's options, with their defaults and ranges. */
-import { withDefault } from "@coterie/membership/options"
+import { withDefault, wrongOption } from "@coterie/membership/options"
 import { Schema } from "effect"
 
 import { defaultSettings } from "./core/settings.ts"
@@ -15,7 +15,7 @@ export const PlannerOptions = Schema.Struct({
   start: withDefault(between(0.01, 10), defaultSettings.start),
   /** Balancing continues until no node exceeds its fair share by this fraction. It must be below `start`. 0.005 to 10, default 0.05. */
   settle: withDefault(between(0.005, 10), defaultSettings.settle),
-  /** Maximum number of moves in one plan, 1 to 1,000,000. Default: a tenth of the shards, at least 10 and at most 10,000. */
+  /** Maximum number of moves in one plan, 1 to 1,000,000. If you set it, it also limits the moves in progress. Default: a tenth of the shards, at least 10 and at most 10,000. */
   maxMoves: Schema.optionalKey(countBetween(1, 1_000_000)),
   /** How many moves may enter one node at a time, and how many may leave it, 1 to 100,000. Default 256. */
   movesPerNode: withDefault(countBetween(1, 100_000), defaultSettings.movesPerNode),
@@ -23,7 +23,14 @@ export const PlannerOptions = Schema.Struct({
   seed: withDefault(Schema.Int, defaultSettings.seed)
 }).check(
   Schema.makeFilter(({ settle, start }) =>
-    settle < start ? undefined : "settle must be less than start, or every balance would start the next one"
+    settle < start
+      ? undefined
+      : wrongOption(
+          { settle },
+          "settle",
+          `must be less than start (${start})`,
+          "otherwise every balance would start the next one"
+        )
   )
 )
 /** The options with every default filled in. */

@@ -51,7 +51,10 @@ const ReplayText = Schema.fromJsonString(
     pending: Schema.optionalKey(Schema.Array(Move)),
     resting: Schema.optionalKey(Schema.Array(Schema.Int)),
     amounts: Schema.optionalKey(Strings),
-    prefersRuns: Schema.optionalKey(Schema.Boolean)
+    prefersRuns: Schema.optionalKey(Schema.Boolean),
+    without: Schema.optionalKey(Schema.Array(Schema.Literals(["adds", "drops", "balancing"]))),
+    movesAtOnce: Schema.optionalKey(Schema.Int),
+    failed: Schema.optionalKey(Schema.Array(Schema.Int))
   })
 )
 

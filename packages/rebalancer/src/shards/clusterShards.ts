@@ -1,7 +1,7 @@
 /** `Shards` of a cluster. */
 import { Election } from "@coterie/election"
 import { Membership } from "@coterie/membership"
-import { checkOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Context, Deferred, Duration, Effect, Layer, Scope, Struct } from "effect"
 
 import { notMine, refuse, type Send } from "./calls/Attempt.ts"
@@ -42,7 +42,10 @@ type Input<State, R, R2> = (typeof ShardsOptions)["~type.make.in"] & ShardCode<S
 
 /** Takes part until the scope closes; then it hands its shards over first. */
 export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(input: Input<State, R, R2>) {
-  const options = yield* checkOptions("Shards", ShardsOptions, Struct.omit(input, ["run", "state"]))
+  const options = yield* checkLayerOptions("Shards", ShardsOptions, Struct.omit(input, ["run", "state"]), [
+    "run",
+    "state"
+  ])
   const { handOver, name, shards: count } = options
   // Outlives the handover at the end, which needs leases to be renewed and calls to go on.
   const inScope = Scope.provide(yield* Scope.fork(yield* Effect.scope))

@@ -1,6 +1,7 @@
 /** `Shards` without a cluster: this process owns them all. */
-import { checkOptions } from "@coterie/membership/options"
-import { Duration, Effect, Schema, Struct, SubscriptionRef } from "effect"
+import { closingTimeout } from "@coterie/membership/closingTimeout"
+import { checkLayerOptions } from "@coterie/membership/options"
+import { Duration, Effect, Schema, SubscriptionRef } from "effect"
 
 import { effectCall, makeCaller } from "./calls/callOwner.ts"
 import { makeCallQueue } from "./calls/callQueue.ts"
@@ -38,11 +39,7 @@ const handOver = Duration.seconds(10)
 export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
   input: Omit<LocalShardsOptions<R>, "run"> & ShardCode<State, R, R2>
 ) {
-  const { name, shards: count } = yield* checkOptions(
-    "Shards",
-    LocalOptions,
-    Struct.omit(input, ["run", "state"])
-  )
+  const { name, shards: count } = yield* checkLayerOptions("Shards", LocalOptions, input, ["run", "state"])
   const { reads, work } = yield* hostWork({ ...soleHost({ name, shards: count }), self, handOver }, input)
   const sendRead = makeCallQueue(deliverReads(reads)).send
   const reader = yield* makeReader({
@@ -67,7 +64,7 @@ export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
     concurrency: "unbounded",
     discard: true
   }).pipe(Effect.timeoutOption(handOverTime(handOver)), Effect.andThen(SubscriptionRef.set(owned, [])))
-  yield* Effect.addFinalizer(() => drain)
+  yield* Effect.addFinalizer(() => drain.pipe(closingTimeout(Infinity)))
 
   const service: ShardsService = {
     name,

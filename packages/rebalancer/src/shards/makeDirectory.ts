@@ -1,5 +1,5 @@
 /** `ShardDirectory` of one node. */
-import { checkOptions, type TimeInput } from "@coterie/membership/options"
+import { checkLayerOptions, type TimeInput } from "@coterie/membership/options"
 import { Effect, Predicate, Schema } from "effect"
 
 import type { DirectoryAnswer } from "./directoryMessages.ts"
@@ -12,7 +12,7 @@ const Options = Schema.Struct({ interval: ShardsOptions.fields.interval })
 
 /** Queries the current coordinator, which may be this node. */
 export const makeDirectory = Effect.fnUntraced(function* (options: { readonly interval?: TimeInput }) {
-  const { interval } = yield* checkOptions("ShardDirectory", Options, options)
+  const { interval } = yield* checkLayerOptions("ShardDirectory", Options, options)
   const node = yield* nodeShards(yield* timingOf({ interval }))
   return {
     spaces: node.describe({ _tag: "Spaces" }).pipe(

@@ -1,5 +1,6 @@
 /** What the rebalancer does when the membership changes. */
 import { type Member, Membership } from "@coterie/membership"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { Effect, Layer, Stream } from "effect"
 
 import { Rebalancer } from "../Rebalancer.ts"
@@ -20,6 +21,7 @@ export const layerKickOnMembershipChange: Layer.Layer<never, never, Membership |
           return shouldKick(before, member.state)
         }),
         Stream.runForEach(() => rebalancer.kick),
+        keepRunning("rebalancer"),
         Effect.forkScoped({ startImmediately: true })
       )
     })

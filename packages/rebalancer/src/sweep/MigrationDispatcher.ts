@@ -8,6 +8,8 @@ import { applyMove } from "../compat/nodedb/core/controlState.ts"
 /** A decision to move the leader of a shard's group to another node. */
 export const PlannedMove = Schema.Struct({
   shard: Schema.Natural,
+  /** The shard's name, if the snapshot has names. */
+  name: Schema.optionalKey(Schema.String),
   /** The node that leads the group when the move is planned. */
   source: NodeId,
   target: NodeId,
@@ -18,6 +20,17 @@ export const PlannedMove = Schema.Struct({
 })
 /** A decision to move the leader of a shard's group to another node. */
 export type PlannedMove = typeof PlannedMove.Type
+
+/** A decision to add a replica on a node, or to drop the one that is there. */
+export const ReplicaChange = Schema.Struct({
+  kind: Schema.Literals(["add", "drop"]),
+  shard: Schema.Natural,
+  /** The shard's name, if the snapshot has names. */
+  name: Schema.optionalKey(Schema.String),
+  node: NodeId
+})
+/** A decision to add a replica on a node, or to drop the one that is there. */
+export type ReplicaChange = typeof ReplicaChange.Type
 
 /** The move was not carried out. The next sweep plans again. */
 export class DispatchFailed extends Schema.TaggedError<DispatchFailed>()("DispatchFailed", {
@@ -43,6 +56,10 @@ export class MigrationDispatcher extends Context.Service<
      * `dispatch` is called for each move.
      */
     dispatchAll?(moves: ReadonlyArray<PlannedMove>): Effect.Effect<ReadonlyArray<DispatchFailed>>
+    /** Adds a replica, and returns when it is there. A shard's first replica leads. Without this method, the loop adds none, and warns. */
+    addReplica?(change: ReplicaChange): Effect.Effect<void, Error>
+    /** Drops a replica, after handing its leadership over if it leads. Without this method, the loop drops none, and warns. */
+    dropReplica?(change: ReplicaChange): Effect.Effect<void, Error>
   }
 >()("@coterie/rebalancer/MigrationDispatcher") {
   /** Changes the routing table in the control store and nothing else, for groups whose engine follows that table. */

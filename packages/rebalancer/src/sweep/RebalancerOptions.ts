@@ -44,7 +44,7 @@ export const RebalancerOptions = Schema.Struct({
   imbalanceThresholdPercent: withDefault(countBetween(0, 255), 20),
   /** Maximum number of moves of one shard's copies in one sweep, 0 to 1000. Default: no limit, and 1 with `nodedbCompat`. */
   maxMovesPerGroup: withDefault(countBetween(0, 1000), 1),
-  /** Maximum number of moves in one sweep, 0 to 1000. Default: no limit, and 10 with `nodedbCompat`. */
+  /** Maximum number of moves in one sweep, 0 to 1000. `layerPlacement` counts those that are still running too. Default: no limit, and 10 with `nodedbCompat`. */
   maxMovesTotal: withDefault(countBetween(0, 1000), 10),
   /** Only for `nodedbCompat`: what each kind of load adds to a node's score. Each weight is at least 0. */
   weights: withDefault(LoadWeights, LoadWeights.make({})),

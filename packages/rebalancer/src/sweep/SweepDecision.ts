@@ -2,7 +2,7 @@
 import { NodeId } from "@coterie/membership"
 import { Schema } from "effect"
 
-import { PlannedMove } from "./MigrationDispatcher.ts"
+import { PlannedMove, ReplicaChange } from "./MigrationDispatcher.ts"
 
 /** Why a sweep moved nothing; each `detail` is at most 300 characters. */
 export const SkipReason = Schema.TaggedUnion({
@@ -33,8 +33,8 @@ export type SkipReason = typeof SkipReason.Type
 /** What a sweep did. */
 export const SweepAction = Schema.TaggedUnion({
   Skipped: { reason: SkipReason },
-  /** The moves were passed to the dispatcher; the sweep does not wait for them. */
-  Dispatched: { moves: Schema.Array(PlannedMove) }
+  /** The moves, and any additions and drops of replicas, were passed to the dispatcher; the sweep does not wait for them. */
+  Dispatched: { moves: Schema.Array(PlannedMove), changes: Schema.optionalKey(Schema.Array(ReplicaChange)) }
 })
 /** What a sweep did. */
 export type SweepAction = typeof SweepAction.Type

@@ -1,17 +1,24 @@
 /** Decides one sweep over a `Placement`: check the gate, read who owns what, plan. It changes nothing in the cluster. */
+import { fewOf } from "@coterie/election/rules"
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect } from "effect"
 
 import type { Planner } from "../Planner.ts"
-import { type ClusterSnapshot, mustBeEmptied } from "../planner/core/snapshot.ts"
+import { hasNodeToEmpty, listUndone, withDrains } from "../planner/core/backlog.ts"
+import type { DecidedPlan } from "../planner/core/explain.ts"
+import type { ClusterSnapshot } from "../planner/core/snapshot.ts"
+import { onlyEmptying, pendingWith, readySteps, renumber, type Step } from "./core/steps.ts"
 import { findBusyNode, withinLimits } from "./core/sweepLimits.ts"
+import type { DispatchState } from "./dispatchMoves.ts"
 import type { ElectionGate } from "./ElectionGate.ts"
-import type { PlannedMove } from "./MigrationDispatcher.ts"
 import { Placement, PlacementUnavailable } from "./Placement.ts"
 import { loopMetrics, reportPlan } from "./rebalancerMetrics.ts"
 import type { RebalancerOptions } from "./RebalancerOptions.ts"
+import { overridesUnreadable, readOverrides } from "./stillWanted.ts"
+import { explainSkip, type SkipReason } from "./SweepDecision.ts"
 import {
   checkGate,
+  dispatching,
   runPlanner,
   truncateDetail,
   countFailure,
@@ -29,7 +36,7 @@ const evacuationsMin = 2000
 /** Decides one sweep, counting the moves in progress as done. */
 export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
   options: RebalancerOptions,
-  underWay: ReadonlyArray<PlannedMove>
+  earlier: DispatchState
 ): Effect.fn.Return<SweepOutcome, never, PlacementInputs> {
   const electing = yield* checkGate(options)
   if (electing !== undefined) return skip(electing)
@@ -40,49 +47,95 @@ export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
     yield* countFailure("metrics_snapshot", "No placement for this sweep", detail)
     return skip({ _tag: "metricsUnavailable", detail })
   }
-  const pending = underWay.map(({ shard, source, target }) => ({ shard, from: source, to: target }))
+  const overrides = yield* readOverrides(options)
+  if (overrides === undefined) return overridesUnreadable
+  const running = renumber(earlier.running, read.success)
+  const snapshot: ClusterSnapshot = {
+    ...withDrains(read.success, overrides.drained),
+    pending: pendingWith(read.success, running),
+    failed: renumber(earlier.failed, read.success).map(({ shard }) => shard),
+    movesAtOnce: Math.max(0, Math.min(options.maxMovesTotal, options.maxMovesPending) - running.length),
+    without: [...(read.success.without ?? []), ...earlier.unsupported]
+  }
   // Each step reads all shards. Timers run between the steps, so that a large cluster does not cost the lease.
   yield* Effect.yieldNow
+  return yield* planSteps(snapshot, { running, isPaused: overrides.paused !== null }, options)
+})
+
+const planSteps = Effect.fnUntraced(function* (
+  snapshot: ClusterSnapshot,
+  { isPaused, running }: { readonly isPaused: boolean; readonly running: ReadonlyArray<Step> },
+  options: RebalancerOptions
+): Effect.fn.Return<SweepOutcome, never, Placement | Planner> {
+  const undone = yield* warnOfUndone(snapshot)
+  const busy = yield* findPressure(snapshot, options.backpressureCpu)
+  const isHeld = isPaused || busy !== undefined
   const decided = yield* runPlanner(
-    {
-      ...read.success,
-      pending: [...(read.success.pending ?? []), ...pending]
-    },
+    // A drain must not wait for a step that is held back.
+    isHeld && hasNodeToEmpty(snapshot) ? { ...snapshot, without: ["adds", "drops", "balancing"] } : snapshot,
     Math.max(evacuationsMin, options.maxMovesPending)
   )
   if (decided === undefined) return unplannable
   yield* Effect.yieldNow
   yield* reportPlan(decided)
-  const moves = decided.plan.moves.flatMap((move): ReadonlyArray<PlannedMove> => {
-    const { from, kind, shard, to } = move
-    // Only the first wave starts; later sweeps plan the rest again. A shard without an owner has no source to move from.
-    if (from === undefined || ("wave" in move && move.wave !== 0)) return []
-    return [{ shard, source: from, target: to, group: shard, kind }]
-  })
-  if (moves.length === 0) return { ...skip(decided.plan.rest ?? { _tag: "nothingToMove" }), decided }
+  const ready = readySteps(decided.snapshot, decided.plan, running)
+  if (ready.length === 0) return { ...skip(reasonToWait(decided, running, undone)), decided }
   yield* Effect.yieldNow
-  return { ...(yield* limit(moves, decided.snapshot, options)), decided }
+  const allowed = isHeld ? onlyEmptying(ready, snapshot) : ready
+  if (allowed.length > 0) return { ...limit(allowed, decided, running, options), decided }
+  if (busy === undefined) return { ...skip(nothingToMove("operators paused the moves")), decided }
+  yield* loopMetrics.failed("backpressure")
+  return { ...skip({ _tag: "backpressure", ...busy }), decided }
 })
 
-/** A busy node holds back every move but those that empty a node. */
-const limit = Effect.fnUntraced(function* (
-  planned: ReadonlyArray<PlannedMove>,
-  snapshot: ClusterSnapshot,
-  options: RebalancerOptions
-): Effect.fn.Return<SweepOutcome, never, Placement> {
-  const busy = yield* findPressure(snapshot, options.backpressureCpu)
-  const leaving = new Set(
-    snapshot.nodes.flatMap(({ condition, id }) => (mustBeEmptied(condition) ? [id] : []))
-  )
-  const allowed = busy === undefined ? planned : planned.filter(({ source }) => leaving.has(source))
-  if (busy !== undefined && allowed.length === 0) {
-    yield* loopMetrics.failed("backpressure")
-    return skip({ _tag: "backpressure", ...busy })
-  }
-  const moves = withinLimits(allowed, options)
-  return moves.length > 0
-    ? { action: { _tag: "Dispatched", moves } }
-    : skip({ _tag: "nothingToMove", detail: "maxMovesTotal or maxMovesPerGroup is 0" })
+const nothingToMove = (detail: string): SkipReason => ({
+  _tag: "nothingToMove",
+  detail: truncateDetail(detail)
+})
+
+const waiting = nothingToMove("the sweep is waiting for the moves in progress")
+
+/** A cluster is not balanced while steps are running, or have been left undone. */
+const reasonToWait = (
+  { plan: { rest }, snapshot: { pending = [] } }: DecidedPlan,
+  running: ReadonlyArray<Step>,
+  undone: string | undefined
+): SkipReason => {
+  if (rest !== undefined && rest._tag !== "balanced" && rest._tag !== "idle")
+    return undone === undefined ? rest : nothingToMove(`${explainSkip(rest)}; ${undone}`)
+  if (running.length + pending.length > 0) return waiting
+  if (undone !== undefined) return nothingToMove(undone)
+  return rest ?? nothingToMove("the plan has no step that the dispatcher can take")
+}
+
+const limit = (
+  allowed: ReadonlyArray<Step>,
+  { plan }: DecidedPlan,
+  running: ReadonlyArray<Step>,
+  { maxMovesPerGroup, maxMovesTotal }: RebalancerOptions
+): SweepOutcome => {
+  const steps = withinLimits(allowed, {
+    maxMovesPerGroup,
+    maxMovesTotal: Math.max(0, maxMovesTotal - running.length)
+  })
+  if (steps.length === 0)
+    return skip(running.length > 0 ? waiting : nothingToMove("maxMovesTotal or maxMovesPerGroup is 0"))
+  const repairs = (plan.drops?.length ?? 0) + plan.moves.filter(({ cause }) => cause !== "balance").length
+  const isCut = "remaining" in plan && plan.remaining !== 0
+  // With `maxMovesTotal`, the user has chosen a pace.
+  const isRepairing = maxMovesTotal === Infinity && repairs > (isCut ? 0 : steps.length)
+  return { action: dispatching(steps), isRepairing }
+}
+
+/** Warns of the replicas that the dispatcher cannot add or drop, and returns that sentence. */
+const warnOfUndone = Effect.fnUntraced(function* (snapshot: ClusterSnapshot) {
+  const undone = listUndone(snapshot)
+  if (undone.length === 0) return undefined
+  const detail = `the dispatcher cannot ${fewOf(undone)}`
+  yield* Effect.logWarning(
+    "Some shards have too few or too many replicas; give the MigrationDispatcher addReplica and dropReplica, or change them yourself"
+  ).pipe(Effect.annotateLogs({ detail, shards: undone.length }), logSeldom("replicas left undone"))
+  return detail
 })
 
 const findPressure = Effect.fnUntraced(function* (snapshot: ClusterSnapshot, threshold: number) {

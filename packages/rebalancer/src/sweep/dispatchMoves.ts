@@ -1,80 +1,118 @@
 /** Passes moves to the dispatcher without waiting for them. Each move ends by itself, and a failure is counted when it happens. */
 import { monotonicMillis } from "@coterie/membership"
-import { Cause, Effect, FiberSet, type Scope } from "effect"
+import { Effect, FiberSet, type Scope } from "effect"
 
 import { noteMoves, type RecentMoves } from "./core/recentMoves.ts"
-import { type DispatchFailed, MigrationDispatcher, type PlannedMove } from "./MigrationDispatcher.ts"
+import { isChange, isMove, type Step } from "./core/steps.ts"
+import { type DispatchFailed, MigrationDispatcher } from "./MigrationDispatcher.ts"
 import { countMoves, countRepeatedMoves, loopMetrics, reportPendingMoves } from "./rebalancerMetrics.ts"
 
-/** The moves in progress. */
-export interface Dispatches {
-  /** Starts moves; one beyond the limit is refused and counted. */
-  readonly start: (moves: ReadonlyArray<PlannedMove>) => Effect.Effect<void>
-  /** Interrupts the moves that have not ended, and waits for that. */
-  readonly interrupt: Effect.Effect<void>
-  /** Moves that were started and have not ended. */
-  readonly pending: () => ReadonlyArray<PlannedMove>
+/** What a sweep must know about the dispatcher. */
+export interface DispatchState {
+  /** Steps that were started and have not ended. */
+  readonly running: ReadonlyArray<Step>
+  /** The last step of each shard, if it failed; the oldest first. */
+  readonly failed: ReadonlyArray<Step>
+  readonly unsupported: ReadonlyArray<"adds" | "drops">
 }
 
-/** Keeps at most `maxPending` moves in progress at a time; interrupts them when the scope ends. */
-export const makeDispatches: (
+/** The steps in progress. */
+export interface Dispatches {
+  /** Starts steps; one beyond the limit is refused and counted. `onCompleted` runs once all that were started have succeeded. */
+  readonly start: (steps: ReadonlyArray<Step>, onCompleted: Effect.Effect<unknown>) => Effect.Effect<void>
+  /** Interrupts the steps that have not ended, and waits for that. */
+  readonly interrupt: Effect.Effect<void>
+  readonly state: () => DispatchState
+}
+
+/** One call of the dispatcher. It fails as a whole, or returns the moves that failed. */
+interface Call {
+  readonly steps: ReadonlyArray<Step>
+  readonly run: () => Effect.Effect<ReadonlyArray<DispatchFailed>, Error>
+}
+
+/** Deleted shards never succeed, so only this many failures are remembered. */
+const failuresMax = 10_000
+
+/** Keeps at most `maxPending` steps in progress at a time; interrupts them when the scope ends. */
+export const makeDispatches = Effect.fnUntraced(function* (
   maxPending: number
-) => Effect.Effect<Dispatches, never, MigrationDispatcher | Scope.Scope> = Effect.fnUntraced(
-  function* (maxPending) {
-    const dispatcher = yield* MigrationDispatcher
-    const fibers = yield* FiberSet.make()
-    const pending = new Set<PlannedMove>()
-    const recent: RecentMoves = new Map()
-    const begin = (moves: ReadonlyArray<PlannedMove>) =>
-      Effect.suspend(() => {
-        for (const move of moves) pending.add(move)
-        return reportPendingMoves(pending.size)
-      })
-    const end = (moves: ReadonlyArray<PlannedMove>) =>
-      Effect.suspend(() => {
-        for (const move of moves) pending.delete(move)
-        return reportPendingMoves(pending.size)
-      })
-
-    const complete = Effect.fnUntraced(function* (moves: ReadonlyArray<PlannedMove>) {
-      const shards = moves.map(({ shard }) => shard)
-      yield* countRepeatedMoves(noteMoves(recent, shards, yield* monotonicMillis))
-      yield* countMoves("completed", moves)
+): Effect.fn.Return<Dispatches, never, MigrationDispatcher | Scope.Scope> {
+  const dispatcher = yield* MigrationDispatcher
+  const fibers = yield* FiberSet.make()
+  const pending = new Set<Step>()
+  const failed = new Map<number | string, Step>()
+  const recent: RecentMoves = new Map()
+  const track = (change: "add" | "delete", steps: ReadonlyArray<Step>) =>
+    Effect.suspend(() => {
+      for (const step of steps) pending[change](step)
+      return reportPendingMoves(pending.size)
     })
 
-    /** Follows moves to their end; `work` returns those that failed. */
-    const follow = (
-      moves: ReadonlyArray<PlannedMove>,
-      work: () => Effect.Effect<ReadonlyArray<DispatchFailed>, DispatchFailed>
-    ) =>
-      Effect.suspend(work).pipe(
-        Effect.tap(reportFailures),
-        Effect.flatMap((failures) => {
-          const failed = new Set(failures.map(({ move }) => move.shard))
-          return complete(moves.filter(({ shard }) => !failed.has(shard)))
-        }),
-        Effect.catchCause((cause) =>
-          Cause.hasInterruptsOnly(cause) ? Effect.void : report(moves, "failed", cause)
-        ),
-        Effect.ensuring(end(moves)),
-        (ending) => Effect.andThen(begin(moves), FiberSet.run(fibers, ending))
+  /** Returns whether every step succeeded. */
+  const follow = Effect.fnUntraced(function* (call: Call) {
+    const unfinished = yield* attempt(call)
+    if (failed.size > failuresMax) failed.clear()
+    for (const step of call.steps) {
+      failed.delete(step.name ?? step.shard)
+      if (unfinished.has(step.shard)) failed.set(step.name ?? step.shard, step)
+    }
+    const completed = call.steps.filter(({ shard }) => !unfinished.has(shard))
+    const moved = completed.filter(isMove).map(({ shard }) => shard)
+    yield* countRepeatedMoves(noteMoves(recent, moved, yield* monotonicMillis))
+    yield* countMoves("completed", completed)
+    return unfinished.size === 0
+  })
+
+  yield* reportPendingMoves(0)
+  const start: Dispatches["start"] = Effect.fnUntraced(function* (steps, onCompleted) {
+    const room = Math.max(0, maxPending - pending.size)
+    if (steps.length > room)
+      yield* report(steps.slice(room), "refused", `${maxPending} moves are under way already`)
+    const calls = callsFor(dispatcher, steps.slice(0, room))
+    let left = calls.length
+    for (const call of calls)
+      yield* track("add", call.steps).pipe(
+        Effect.andThen(follow(call)),
+        Effect.ensuring(track("delete", call.steps)),
+        Effect.flatMap((hasSucceeded) => (hasSucceeded && --left === 0 ? onCompleted : Effect.void)),
+        FiberSet.run(fibers)
       )
-
-    yield* reportPendingMoves(0)
-    const start = Effect.fnUntraced(function* (moves: ReadonlyArray<PlannedMove>) {
-      const room = Math.max(0, maxPending - pending.size)
-      const accepted = moves.slice(0, room)
-      if (moves.length > room)
-        yield* report(moves.slice(room), "refused", `${maxPending} moves are under way already`)
-      if (dispatcher.dispatchAll === undefined) {
-        for (const move of accepted) yield* follow([move], () => Effect.as(dispatcher.dispatch(move), []))
-      } else if (accepted.length > 0) {
-        yield* follow(accepted, () => dispatcher.dispatchAll?.(accepted) ?? Effect.succeed([]))
-      }
-    })
-    return { start, interrupt: FiberSet.clear(fibers), pending: () => [...pending] }
+  })
+  const unsupported = [
+    ...(dispatcher.addReplica === undefined ? (["adds"] as const) : []),
+    ...(dispatcher.dropReplica === undefined ? (["drops"] as const) : [])
+  ]
+  return {
+    start,
+    interrupt: FiberSet.clear(fibers),
+    state: () => ({ running: [...pending], failed: [...failed.values()], unsupported })
   }
-)
+})
+
+const callsFor = (
+  dispatcher: MigrationDispatcher["Service"],
+  steps: ReadonlyArray<Step>
+): ReadonlyArray<Call> => {
+  const take = (step: Step) =>
+    isMove(step)
+      ? dispatcher.dispatch(step)
+      : (dispatcher[`${step.kind}Replica`]?.(step) ?? Effect.die(`${step.kind}Replica returned no Effect`))
+  const alone = (step: Step): Call => ({ steps: [step], run: () => Effect.as(take(step), []) })
+  const [moves, dispatchAll] = [steps.filter(isMove), dispatcher.dispatchAll?.bind(dispatcher)]
+  return dispatchAll === undefined || moves.length === 0
+    ? steps.map(alone)
+    : [...steps.filter(isChange).map(alone), { steps: moves, run: () => dispatchAll(moves) }]
+}
+
+/** Makes the call, reports its failures, and returns their shards. */
+const attempt = ({ run, steps }: Call): Effect.Effect<ReadonlySet<number>> =>
+  Effect.suspend(run).pipe(
+    Effect.tap(reportFailures),
+    Effect.map((failures): ReadonlyArray<Step> => failures.map(({ move }) => move)),
+    Effect.catchCause((cause) => Effect.as(report(steps, "failed", cause), steps)),
+    Effect.map((failed) => new Set(failed.map(({ shard }) => shard)))
+  )
 
 /** Logs one line per cause: when an engine moves thousands of shards with one command, they all fail for the same reason. */
 const reportFailures = (failures: ReadonlyArray<DispatchFailed>) =>
@@ -90,7 +128,7 @@ const reportFailures = (failures: ReadonlyArray<DispatchFailed>) =>
   )
 
 /** The line names the first move, and how many there are. */
-const report = (moves: ReadonlyArray<PlannedMove>, outcome: "failed" | "refused", why: unknown) =>
+const report = (moves: ReadonlyArray<Step>, outcome: "failed" | "refused", why: unknown) =>
   Effect.logWarning("A move was not carried out", why).pipe(
     Effect.annotateLogs({ ...moves[0], outcome, moves: moves.length }),
     Effect.andThen(Effect.forEach(moves, () => loopMetrics.failed("dispatch"), { discard: true })),

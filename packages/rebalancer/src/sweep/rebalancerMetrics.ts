@@ -4,13 +4,14 @@ import { Duration, Effect, Metric } from "effect"
 
 import type { DecidedPlan } from "../planner/core/explain.ts"
 import { mustBeEmptied } from "../planner/core/snapshot.ts"
-import type { PlannedMove } from "./MigrationDispatcher.ts"
+import type { PlannedMove, ReplicaChange } from "./MigrationDispatcher.ts"
 import type { SkipReason } from "./SweepDecision.ts"
 
 /** Errors that the loop counts; a sweep held back by a busy node counts as one. */
 export type RebalancerErrorKind =
   | "backpressure"
   | "control_store"
+  | "defect"
   | "dispatch"
   | "metrics_snapshot"
   | "planner"
@@ -95,7 +96,7 @@ export const countNoMove = (reason: SkipReason["_tag"]): Effect.Effect<void> =>
 /** Counts moves that ended; `refused` never started because too many were in progress, `withdrawn` because they were no longer wanted. */
 export const countMoves = (
   outcome: "completed" | "failed" | "refused" | "withdrawn",
-  ended: ReadonlyArray<PlannedMove>
+  ended: ReadonlyArray<PlannedMove | ReplicaChange>
 ): Effect.Effect<void> =>
   Effect.forEach(
     Map.groupBy(ended, ({ kind = "leader" }) => kind),

@@ -7,6 +7,7 @@ import { Planner } from "../Planner.ts"
 import { emptyFirst } from "../planner/core/emptyFirst.ts"
 import type { DecidedPlan } from "../planner/core/explain.ts"
 import type { ClusterSnapshot } from "../planner/core/snapshot.ts"
+import { isChange, isMove, type Step } from "./core/steps.ts"
 import { ElectionGate } from "./ElectionGate.ts"
 import { loopMetrics, type RebalancerErrorKind, reportPlanning } from "./rebalancerMetrics.ts"
 import type { RebalancerOptions } from "./RebalancerOptions.ts"
@@ -18,9 +19,14 @@ export interface SweepOutcome {
   /** Only for a sweep over the control store. */
   readonly plan?: LoadPlan
   readonly decided?: DecidedPlan
+  /** Whether further repairs may be waiting for these steps to end. */
+  readonly isRepairing?: boolean
 }
 
-/** Runs the planner and applies `emptyFirst` to its plan, which adds at most `movesMax` moves. Logs and returns undefined when the planner refuses the snapshot. */
+/**
+ * Runs the planner. Logs and returns undefined when it refuses the snapshot. `emptyFirst` adds at most `movesMax` moves, and none to a plan
+ * that states what is `remaining`: such a plan has left them out because of a limit.
+ */
 export const runPlanner = Effect.fnUntraced(function* (
   snapshot: ClusterSnapshot,
   movesMax: number = Infinity
@@ -28,7 +34,11 @@ export const runPlanner = Effect.fnUntraced(function* (
   const [took, planned] = yield* Effect.timed(Effect.result((yield* Planner).plan(snapshot)))
   yield* reportPlanning(took)
   yield* Effect.yieldNow
-  if (planned._tag === "Success") return { snapshot, plan: emptyFirst(snapshot, planned.success, movesMax) }
+  if (planned._tag === "Success")
+    return {
+      snapshot,
+      plan: emptyFirst(snapshot, planned.success, "remaining" in planned.success ? 0 : movesMax)
+    }
   yield* countFailure("planner", "No plan for this sweep", truncateDetail(planned.failure.message))
   return undefined
 })
@@ -40,6 +50,12 @@ export const unplannable: SweepOutcome = {
 
 /** The outcome of a sweep that moves nothing. */
 export const skip = (reason: SkipReason): SweepOutcome => ({ action: { _tag: "Skipped", reason } })
+
+/** The action that starts these steps. */
+export const dispatching = (steps: ReadonlyArray<Step>): SweepAction => {
+  const changes = steps.filter(isChange)
+  return { _tag: "Dispatched", moves: steps.filter(isMove), ...(changes.length > 0 && { changes }) }
+}
 
 /** Counts and logs what kept a sweep from planning. */
 export const countFailure = (kind: RebalancerErrorKind, message: string, detail: string) =>

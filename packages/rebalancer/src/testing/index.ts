@@ -1,6 +1,10 @@
 export { controlStoreContract } from "./controlStoreContract.ts"
 export { decisionsContract } from "./decisionsContract.ts"
-export { dispatchState, migrationDispatcherContract } from "./migrationDispatcherContract.ts"
+export {
+  dispatchState,
+  makeDispatcherContract,
+  migrationDispatcherContract
+} from "./migrationDispatcherContract.ts"
 export { layerRecordingDispatcher } from "./recordingDispatcher.ts"
 export { plannerContract } from "./plannerContract.ts"
 export { shardDirectoryContract } from "./shardDirectoryContract.ts"

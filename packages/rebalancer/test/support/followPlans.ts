@@ -3,7 +3,7 @@ import { makeSnapshot, planShards } from "../../src/index.ts"
 
 const plansMax = 300
 
-const demand = (holds: boolean, otherwise: () => string): void => {
+export const demand = (holds: boolean, otherwise: () => string): void => {
   if (!holds) throw new Error(otherwise())
 }
 
@@ -35,12 +35,12 @@ export const followPlans = (input, settings = {}) => {
 
 const nodeOf = ({ nodes }, id) => nodes.find((node) => node.id === id)
 const conditionOf = (cluster, id) => nodeOf(cluster, id).condition ?? "active"
-const isLeaving = (cluster, id) => ["draining", "dead", "removed"].includes(conditionOf(cluster, id))
+export const isLeaving = (cluster, id) => ["draining", "dead", "removed"].includes(conditionOf(cluster, id))
 const tenantOf = ({ tenants }, shard) => tenants?.find(({ shards }) => shards.includes(shard))
 const say = ({ cause, from, kind, shard, to }) =>
   `the ${kind} move of ${shard} from ${from} to ${to} (${cause})`
 
-const replicasAfter = ({ shards }, { from, kind, shard, to }) => {
+export const replicasAfter = ({ shards }, { from, kind, shard, to }) => {
   const { replicas } = shards[shard]
   if (kind === "leader") return [to, ...replicas.filter((id) => id !== to)]
   return from === undefined ? [...replicas, to] : replicas.map((id) => (id === from ? to : id))
@@ -67,7 +67,7 @@ const suits = (cluster, shard, id) => {
 }
 
 /** The guide leaves open which replica takes over from a dropped leader, so that varies. */
-const carryOutDrop = (cluster, { node, shard }, round) => {
+export const carryOutDrop = (cluster, { node, shard }, round) => {
   const { replicas, wanted } = cluster.shards[shard]
   demand(replicas.includes(node) && replicas.length > wanted, () => `${shard} cannot drop ${node}`)
   const left = replicas.filter((id) => id !== node)
@@ -79,7 +79,7 @@ const carryOutDrop = (cluster, { node, shard }, round) => {
     replicas[0] === node && (round + shard) % 2 === 1 ? left.toReversed() : left
 }
 
-const checkWave = (cluster, moves, { movesPerNode = 256 }) => {
+export const checkWave = (cluster, moves, { movesPerNode = 256 }) => {
   demand(
     new Set(moves.map(({ shard }) => shard)).size === moves.length,
     () => "a shard moves twice in a wave"
@@ -101,7 +101,7 @@ const checkWave = (cluster, moves, { movesPerNode = 256 }) => {
   }
 }
 
-const carryOutMove = (cluster, move) => {
+export const carryOutMove = (cluster, move) => {
   const { cause, from, kind, shard, to } = move
   const { replicas, wanted = 1 } = cluster.shards[shard]
   const isPossible =
@@ -132,7 +132,7 @@ const hasPlainHome = (cluster, shard) => {
   )
 }
 
-const checkLastPlan = (cluster, { remaining, rest, stranded }) => {
+export const checkLastPlan = (cluster, { remaining, rest, stranded }) => {
   demand(remaining === 0, () => `the last plan leaves ${remaining} moves for later`)
   const undone = findUnmet(cluster)
   for (const [shard, { replicas, wanted }] of cluster.shards.entries()) {

@@ -5,6 +5,7 @@ import { ControlStore, MigrationDispatcher, type PlannedMove } from "../../src/i
 import {
   dispatchState,
   layerRecordingDispatcher,
+  makeDispatcherContract,
   migrationDispatcherContract
 } from "../../src/testing/index.ts"
 import { threeNodes } from "../support/world.ts"
@@ -23,6 +24,35 @@ const layers = {
 
 describe.for(Object.entries(layers))("MigrationDispatcher.%s", ([, layer]) => {
   for (const { name, run } of migrationDispatcherContract) it.effect(name, () => Effect.provide(run, layer))
+})
+
+describe("the contract that reads the cluster", () => {
+  const cases = makeDispatcherContract((shard) =>
+    ControlStore.use(({ read }) =>
+      Effect.map(read, ({ state }) => state.routing.groups.get(shard + 1).members)
+    )
+  )
+  const failures = (dispatcher) =>
+    Effect.filter(cases, ({ run }) =>
+      Effect.isFailure(
+        Effect.provide(run, Layer.provideMerge(dispatcher, ControlStore.layerMemory(dispatchState)))
+      )
+    )
+
+  it.effect("passes layerControlStore", () =>
+    Effect.map(failures(MigrationDispatcher.layerControlStore), (failed) => assert.isEmpty(failed))
+  )
+
+  it.effect("catches each method that does nothing", () => {
+    const idle = {
+      dispatch: () => Effect.void,
+      dispatchAll: () => Effect.succeed([]),
+      addReplica: () => Effect.void
+    }
+    return Effect.map(failures(Layer.succeed(MigrationDispatcher, idle)), (failed) =>
+      assert.lengthOf(failed, 3)
+    )
+  })
 })
 
 const move = { shard: 0, source: "1", target: "2", group: 1 }

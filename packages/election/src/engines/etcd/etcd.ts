@@ -7,7 +7,7 @@
  * A transfer needs a user with the role `root` from 3.4.42, 3.5.28
  * and 3.6.0 on; before that, etcd lets anybody transfer leadership, even with authentication on.
  */
-import { checkOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Cache, Effect, Layer } from "effect"
 
 import { ConsensusGroups } from "../../ConsensusGroups.ts"
@@ -33,7 +33,9 @@ export const layerEtcd = (
 ): Layer.Layer<ConsensusGroups> =>
   Layer.effect(
     ConsensusGroups,
-    Effect.flatMap(checkOptions("engine/etcd", EtcdOptions, options), (checked) => makeGroups(checked, hooks))
+    Effect.flatMap(checkLayerOptions("engine/etcd", EtcdOptions, options), (checked) =>
+      makeGroups(checked, hooks)
+    )
   )
 
 const makeGroups = Effect.fnUntraced(function* (options: EtcdOptions, hooks: EngineHooks) {

@@ -3,7 +3,7 @@
  *
  * Asks for status, the list of members, a member's command line, a hash and a transfer, and adds, promotes and removes members. With authentication on, the user needs the role `root`.
  */
-import { checkOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/options"
 import { type Duration, Effect, Layer } from "effect"
 
 import { type ProtocolViolation, Unauthorized, Unavailable, Unsupported } from "../../ConsensusGroups.ts"
@@ -45,7 +45,7 @@ export const layerEtcdMembers = (
   Layer.effect(
     GroupMembers,
     Effect.gen(function* () {
-      const options = yield* checkOptions("members/etcd", EtcdOptions, input)
+      const options = yield* checkLayerOptions("members/etcd", EtcdOptions, input)
       const { responseBytesMax } = options
       const http = withGrpc(
         yield* makeEngineHttp({ ...hooks, engine: "etcd", responseBytesMax }),

@@ -6,7 +6,7 @@
  * `$JS.API.ACCOUNT.STREAM.{MOVE,CANCEL_MOVE}.*.*`. The own account needs `$JS.API.STREAM.NAMES`, `$JS.API.CONSUMER.NAMES.*` and
  * `$SYS.REQ.USER.INFO`, which show the streams and consumers that no server serves.
  */
-import { checkOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Effect, Layer } from "effect"
 
 import { Unauthorized, Unavailable, UnknownGroup } from "../../ConsensusGroups.ts"
@@ -38,7 +38,7 @@ export const layerNatsMembers = (input: (typeof NatsOptions)["~type.make.in"]): 
   Layer.effect(
     GroupMembers,
     Effect.gen(function* () {
-      const options = yield* checkOptions("members/nats", NatsOptions, input)
+      const options = yield* checkLayerOptions("members/nats", NatsOptions, input)
       const link = { options, connections: yield* makeConnections(options) }
       const known = ["meta"]
       return membersOver({

@@ -5,7 +5,7 @@
  * The account needs `$JS.API.STREAM.{LIST,INFO.*,LEADER.STEPDOWN.*}` and the same of `CONSUMER`. Terms, `meta`, positions and round trips of the servers need the system account.
  * Servers that want TLS before they say anything (`handshake_first`) are not supported.
  */
-import { checkOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Effect, identity, Layer } from "effect"
 
 import { ConsensusGroups, type StepDownOptions, UnknownGroup } from "../../ConsensusGroups.ts"
@@ -35,7 +35,9 @@ export const layerNats = (
 ): Layer.Layer<ConsensusGroups> =>
   Layer.effect(
     ConsensusGroups,
-    Effect.flatMap(checkOptions("engine/nats", NatsOptions, options), (checked) => makeGroups(checked, hooks))
+    Effect.flatMap(checkLayerOptions("engine/nats", NatsOptions, options), (checked) =>
+      makeGroups(checked, hooks)
+    )
   )
 
 /** Names that an error lists at most. */

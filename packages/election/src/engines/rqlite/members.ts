@@ -3,7 +3,7 @@
  *
  * Asks `GET /status`, `/nodes` and `/debug/vars`, `POST /leader` and `DELETE /remove`. Users need the permissions `status`, `leader-ops` and `remove`.
  */
-import { checkOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Duration, Effect, Layer } from "effect"
 
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
@@ -38,7 +38,7 @@ export const layerRqliteMembers = (
   Layer.effect(
     GroupMembers,
     Effect.gen(function* () {
-      const options = yield* checkOptions("members/rqlite", RqliteOptions, input)
+      const options = yield* checkLayerOptions("members/rqlite", RqliteOptions, input)
       const { responseBytesMax } = options
       const http = yield* makeEngineHttp({ ...hooks, engine: "rqlite", responseBytesMax })
       const { find, list } = yield* makeGroupDirectory(options, hooks)

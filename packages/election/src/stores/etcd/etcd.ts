@@ -6,7 +6,7 @@
  * cause two leaders. So the key outlives its holder, and contenders measure expiry by their own clocks, as in every store. The user needs
  * permission to read and write the keys under `prefix`.
  */
-import { checkOptions, duration, timeProblem, withDefault } from "@coterie/membership/options"
+import { checkLayerOptions, duration, timeProblem, withDefault } from "@coterie/membership/options"
 import { Effect, Layer, Schema } from "effect"
 
 import { EtcdAuth } from "../../engines/etcd/EtcdOptions.ts"
@@ -45,7 +45,7 @@ export const EtcdLeaseOptions = Schema.Struct({
 
 /** Keeps leases in etcd. An invalid option is a defect (`OptionInvalid`). The layer starts even if the cluster is down. */
 export const layerEtcd = (options: (typeof EtcdLeaseOptions)["~type.make.in"]): Layer.Layer<LeaseStore> =>
-  Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/etcd", EtcdLeaseOptions, options), make))
+  Layer.effect(LeaseStore, Effect.flatMap(checkLayerOptions("store/etcd", EtcdLeaseOptions, options), make))
 
 /**
  * Returns a condition for an etcd transaction, which is true while the lease is held with the epoch `token`. Put it under `compare`, and a deposed

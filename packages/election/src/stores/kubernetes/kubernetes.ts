@@ -6,7 +6,7 @@
  * held, because its holder may not know yet, and restores the notes when it creates the Lease again.
  */
 import { monotonicMillis } from "@coterie/membership"
-import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
+import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
 import { Clock, Effect, Layer, Schema } from "effect"
 
 import { ProtocolViolation } from "../../ConsensusGroups.ts"
@@ -62,7 +62,7 @@ export const layerKubernetes = (
 ): Layer.Layer<LeaseStore> =>
   Layer.effect(
     LeaseStore,
-    Effect.flatMap(checkOptions("store/kubernetes", KubernetesLeaseOptions, options), make)
+    Effect.flatMap(checkLayerOptions("store/kubernetes", KubernetesLeaseOptions, options), make)
   )
 
 const make = Effect.fnUntraced(function* (options: typeof KubernetesLeaseOptions.Type) {

@@ -4,7 +4,7 @@
  * Connect to the primary. A failover to a lagging standby rolls epochs back, and with them the fencing tokens; only synchronous replication
  * prevents that. The store keeps no session state, so it works through poolers such as PgBouncer, in any mode.
  */
-import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
+import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
 import { Effect, Layer, Redacted, Schema } from "effect"
 
 import { EngineTls } from "../../engines/optionFields.ts"
@@ -48,7 +48,7 @@ export const layerPostgres = (
 ): Layer.Layer<LeaseStore> =>
   Layer.effect(
     LeaseStore,
-    Effect.flatMap(checkOptions("store/postgres", PostgresLeaseOptions, options), make)
+    Effect.flatMap(checkLayerOptions("store/postgres", PostgresLeaseOptions, options), make)
   )
 
 /**
@@ -64,6 +64,6 @@ export const leaseLock = (name: string, token: number, schema?: string): SqlStat
 
 const make = Effect.fnUntraced(function* (options: typeof PostgresLeaseOptions.Type) {
   const pg = yield* loadPg
-  const url = yield* usableUrl(pg, options.url)
+  const url = yield* usableUrl(pg, Redacted.make(Redacted.value(options.url).trim()))
   return yield* makePostgresStore(pg, { ...options, server: url })
 })

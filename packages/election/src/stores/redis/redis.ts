@@ -7,7 +7,7 @@
  */
 import { monotonicMillis } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
-import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
+import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Redacted, Schema } from "effect"
 
 import { LeaseStore, type LeaseStoreError, type TakeOver } from "../LeaseStore.ts"
@@ -34,7 +34,7 @@ const RedisLeaseOptions = Schema.Struct({
  * is down.
  */
 export const layerRedis = (options: (typeof RedisLeaseOptions)["~type.make.in"]): Layer.Layer<LeaseStore> =>
-  Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/redis", RedisLeaseOptions, options), make))
+  Layer.effect(LeaseStore, Effect.flatMap(checkLayerOptions("store/redis", RedisLeaseOptions, options), make))
 
 const make = Effect.fnUntraced(function* (options: typeof RedisLeaseOptions.Type) {
   const { call, memoryOf } = yield* makeCalls(options)
@@ -99,7 +99,7 @@ const noNotes: Notes = { atMillis: 0, byName: {} }
 
 /** Runs the script, remembers what it read, and reports a change only once it counts. */
 const makeCalls = Effect.fnUntraced(function* ({ timeout, url }: typeof RedisLeaseOptions.Type) {
-  const place = readRedisUrl(Redacted.value(url))
+  const place = readRedisUrl(Redacted.value(url).trim())
   const timeoutMillis = Math.ceil(Duration.toMillis(timeout))
   const connect = yield* makeConnect(place, timeoutMillis)
   const run = makeRedisPrimary(place, connect, timeoutMillis)

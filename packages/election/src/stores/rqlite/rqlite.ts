@@ -3,7 +3,7 @@
  *
  * The user needs the permissions `execute` and `query`.
  */
-import { checkOptions, duration, timeProblem } from "@coterie/membership/options"
+import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Result, Schema } from "effect"
 
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
@@ -44,7 +44,10 @@ export const RqliteLeaseOptions = Schema.Struct({
  * if the cluster is down.
  */
 export const layerRqlite = (options: (typeof RqliteLeaseOptions)["~type.make.in"]): Layer.Layer<LeaseStore> =>
-  Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/rqlite", RqliteLeaseOptions, options), make))
+  Layer.effect(
+    LeaseStore,
+    Effect.flatMap(checkLayerOptions("store/rqlite", RqliteLeaseOptions, options), make)
+  )
 
 const make = Effect.fnUntraced(function* (options: typeof RqliteLeaseOptions.Type) {
   const { execute, query } = yield* makeSql(options)

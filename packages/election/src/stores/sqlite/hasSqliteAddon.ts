@@ -2,21 +2,25 @@
 import { readFileSync } from "node:fs"
 import process from "node:process"
 
-import { Schema } from "effect"
+/** What each addon was found to be. An addon is never unloaded, so each is read only once. */
+const verdicts = new Map<string, boolean>()
 
-const isReport = Schema.is(Schema.Struct({ sharedObjects: Schema.Array(Schema.String) }))
-
-/** Whether a native addon contains SQLite or links to it. This reads every addon, so ask it rarely. */
+/** Whether a native addon contains SQLite or links to it. */
 export const hasSqliteAddon = (): boolean =>
-  loadedLibraries().some((path) => path.endsWith(".node") && usesSqlite(path))
+  loadedAddons().some((path) => {
+    if (!verdicts.has(path)) verdicts.set(path, usesSqlite(path))
+    return verdicts.get(path) === true
+  })
 
-const loadedLibraries = (): ReadonlyArray<string> => {
-  const excludeNetwork: unknown = Reflect.get(process.report, "excludeNetwork")
-  // Otherwise the report blocks the process while it looks up the name of each socket's peer.
-  Reflect.set(process.report, "excludeNetwork", true)
-  const report = process.report.getReport()
-  Reflect.set(process.report, "excludeNetwork", excludeNetwork)
-  return isReport(report) ? report.sharedObjects : []
+/** `process.report` lists them too, but it blocks until every worker thread has responded. */
+const loadedAddons = (): ReadonlyArray<string> => {
+  try {
+    return readFileSync("/proc/self/maps", "utf8").match(/\/.*\.node(?=( \(deleted\))?$)/gm) ?? []
+  } catch {
+    // Outside Linux, only the addons that this thread has required are known.
+    const { cache } = process.getBuiltinModule("node:module").createRequire(process.execPath)
+    return Object.keys(cache).filter((path) => path.endsWith(".node"))
+  }
 }
 
 const usesSqlite = (addon: string): boolean => {

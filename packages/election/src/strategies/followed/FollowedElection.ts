@@ -1,6 +1,8 @@
 /** The election on a non-voting node, which asks the voters who leads and never leads itself. */
 import { Membership, monotonicMillis, type NodeId, type PeerCall, PeerCalls } from "@coterie/membership"
-import { Duration, Effect, Layer, Option, Schedule, Stream, SubscriptionRef } from "effect"
+import { keepRunning } from "@coterie/membership/keepRunning"
+import { checkLayerOptions, Time, withDefault } from "@coterie/membership/options"
+import { Duration, Effect, Layer, Option, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 
 import { Election, type Leadership, NotLeading, type Quorum } from "../../Election.ts"
 import { explainCall } from "../../leadership/clusterLeader.ts"
@@ -20,11 +22,18 @@ export interface FollowOptions {
   readonly termsFence: boolean
 }
 
+const Options = Schema.Struct({
+  voters: Schema.Array(Schema.String),
+  interval: Time,
+  deadAfter: Time,
+  termsFence: withDefault(Schema.Boolean, false)
+})
+
 /** Provides `Election` for a node that has no vote, and only learns from the voters who leads. */
 export const FollowedElection = {
   /** Follows the election until its scope closes. `whileLeader` never starts its work. */
   layer: (options: FollowOptions): Layer.Layer<Election, never, Membership | PeerCalls> =>
-    Layer.effect(Election, make(options))
+    Layer.effect(Election, Effect.flatMap(checkLayerOptions("FollowedElection", Options, options), make))
 }
 
 /** What a node without a vote was told last. */
@@ -113,7 +122,12 @@ const follow = Effect.fnUntraced(function* (
     yield* SubscriptionRef.set(told, { quorum: now.quorum, leadership })
   })
   const pause = Effect.map(members, (all) => restMillis(Duration.toMillis(interval), all))
-  yield* Effect.forkScoped(Effect.forever(Effect.andThen(look, Effect.flatMap(pause, Effect.sleep))))
+  yield* look.pipe(
+    Effect.andThen(Effect.flatMap(pause, Effect.sleep)),
+    Effect.forever,
+    keepRunning("election"),
+    Effect.forkScoped
+  )
 
   const forgetWhenSilent = Effect.gen(function* () {
     const silentMillis = (yield* monotonicMillis) - (silentSinceMillis ?? Infinity)
@@ -136,6 +150,7 @@ const makeCalm = Effect.gen(function* () {
   yield* hintCall.serve(yield* PeerCalls, () => end)
   yield* (yield* Membership).changes.pipe(
     Stream.runForEach(() => end),
+    keepRunning("election"),
     Effect.forkScoped({ startImmediately: true })
   )
   return {

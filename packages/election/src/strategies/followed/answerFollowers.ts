@@ -1,6 +1,7 @@
 /** How voters serve nodes without a vote: they answer who leads, and send a hint when the leader changes. */
 import { NodeId, PeerCall, type PeerCalls } from "@coterie/membership"
 import { makeChangeHints } from "@coterie/membership/changeHints"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { Effect, Schema, Stream } from "effect"
 
 import type { Election } from "../../Election.ts"
@@ -34,7 +35,11 @@ export const answerFollowers = Effect.fnUntraced(function* (
 ) {
   if (votes === false) return yield* leadershipCall.serve(calls, () => Effect.succeed(noVote))
   const hints = yield* makeChangeHints(calls, hintCall.name)
-  yield* Effect.forkScoped(Stream.runForEach(election.changes, () => hints.send))
+  yield* election.changes.pipe(
+    Stream.runForEach(() => hints.send),
+    keepRunning("election"),
+    Effect.forkScoped
+  )
   yield* leadershipCall.serve(
     calls,
     Effect.fnUntraced(function* (_, from) {

@@ -7,7 +7,7 @@
  *
  * Wall clocks play no part. Provide `layerSuspendClock` if machines may be suspended.
  */
-import { checkOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Random, Scope } from "effect"
 
 import { Election, type Leadership } from "../../Election.ts"
@@ -43,7 +43,10 @@ export const LeaseElection = {
    * That takes as long as running work takes to stop, and at most `ttl`. An invalid option is a defect (`OptionInvalid`).
    */
   layer: (options: LeaseElectionOptionsInput): Layer.Layer<Election, never, LeaseStore> =>
-    Layer.effect(Election, Effect.flatMap(checkOptions("LeaseElection", LeaseElectionOptions, options), make))
+    Layer.effect(
+      Election,
+      Effect.flatMap(checkLayerOptions("LeaseElection", LeaseElectionOptions, options), make)
+    )
 }
 
 const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.Type) {

@@ -3,6 +3,7 @@
  * sent immediately, as a separate call.
  */
 import { Heartbeats, NodeId, PeerCall, PeerCalls } from "@coterie/membership"
+import { closingTimeout } from "@coterie/membership/closingTimeout"
 import { Effect, FiberSet, Layer, Option, Schema } from "effect"
 
 import { ElectionConfig, piggybackConfig } from "../../leadership/configPiggyback.ts"
@@ -137,7 +138,7 @@ const makeExchange = Effect.fnUntraced(function* ({
   const inFlight = yield* FiberSet.make()
   // What a leader that closes hands over still goes out, also to a peer that is slow, but not for as long as a dead one may take.
   yield* Effect.addFinalizer(() =>
-    Effect.timeoutOption(FiberSet.awaitEmpty(inFlight), Math.max(intervalMillis, closingMillis))
+    FiberSet.awaitEmpty(inFlight).pipe(closingTimeout(Math.max(intervalMillis, closingMillis)))
   )
   const outbox = makeLeaseOutbox()
   const exchange: { handlers: LeaseHandlers | undefined } = { handlers: undefined }

@@ -10,7 +10,8 @@
  * through `ChangingVoters`. A handover takes three round trips and two disk writes.
  */
 import type { NodeId } from "@coterie/membership"
-import { checkOptions } from "@coterie/membership/options"
+import { keepRunning } from "@coterie/membership/keepRunning"
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Option, Scope, Stream } from "effect"
 
 import { Election, TransferRefused } from "../../Election.ts"
@@ -46,7 +47,7 @@ export const LeasedQuorumElection = {
   ): Layer.Layer<Election, PromiseStoreFailed, LeaseTransport | PromiseStore> =>
     Layer.effect(
       Election,
-      Effect.flatMap(checkOptions("LeasedQuorumElection", LeasedQuorumOptions, options), make)
+      Effect.flatMap(checkLayerOptions("LeasedQuorumElection", LeasedQuorumOptions, options), make)
     )
 }
 
@@ -70,6 +71,7 @@ const followVoters = Effect.fnUntraced(function* (node: Node) {
     Stream.runForEach(({ ids, version }) =>
       node.apply({ _tag: "Relisted", members: ids, listVersion: version })
     ),
+    keepRunning("election"),
     Effect.forkScoped
   )
 })

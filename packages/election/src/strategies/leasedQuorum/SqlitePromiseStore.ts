@@ -1,6 +1,7 @@
 /** `PromiseStore` in a SQLite database (WAL, synchronous = FULL), which several elections and several processes may share. */
 import type { DatabaseSync } from "node:sqlite"
 
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Effect, Layer, Schema } from "effect"
 
 import { PromisedEpoch, PromiseStore, PromiseStoreFailed } from "./PromiseStore.ts"
@@ -19,10 +20,16 @@ export const SqlitePromiseStore = {
   layer: (options: {
     readonly path: string
     readonly node: string
-  }): Layer.Layer<PromiseStore, PromiseStoreFailed> => Layer.effect(PromiseStore, make(options))
+  }): Layer.Layer<PromiseStore, PromiseStoreFailed> =>
+    Layer.effect(
+      PromiseStore,
+      Effect.flatMap(checkLayerOptions("SqlitePromiseStore", Options, options), make)
+    )
 }
 
-const make = Effect.fnUntraced(function* ({ node, path }: { readonly path: string; readonly node: string }) {
+const Options = Schema.Struct({ path: Schema.String, node: Schema.String })
+
+const make = Effect.fnUntraced(function* ({ node, path }: typeof Options.Type) {
   const attempt = <A>(operation: "load" | "save", run: () => A) =>
     Effect.try({ try: run, catch: (cause) => new PromiseStoreFailed({ operation, location: path, cause }) })
   // Node 22 warns when SQLite is loaded: only those who use it should read that.

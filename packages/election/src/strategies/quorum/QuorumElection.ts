@@ -7,7 +7,8 @@
  * `core/quorumElection.ts`.
  */
 import { type HeartbeatPiggyback, Heartbeats, monotonicMillisOf, NodeId } from "@coterie/membership"
-import { checkOptions, duration, withDefault } from "@coterie/membership/options"
+import { closingTimeout } from "@coterie/membership/closingTimeout"
+import { checkLayerOptions, duration, withDefault } from "@coterie/membership/options"
 import { Clock, Duration, Effect, Layer, Metric, Option, Schema, Stream, SubscriptionRef } from "effect"
 
 import { Election, type Leadership } from "../../Election.ts"
@@ -67,7 +68,7 @@ export const QuorumElection = {
   layer: (options: QuorumElectionOptions = {}): Layer.Layer<Election, never, Heartbeats> =>
     Layer.effect(
       Election,
-      Effect.flatMap(checkOptions("QuorumElection", QuorumElectionOptions, options), make)
+      Effect.flatMap(checkLayerOptions("QuorumElection", QuorumElectionOptions, options), make)
     )
 }
 
@@ -103,7 +104,7 @@ const make = Effect.fnUntraced(function* (options: typeof QuorumElectionOptions.
     mustLead(view).pipe(
       Effect.andThen(release),
       Effect.andThen(heartbeats.beatNow ?? Effect.void),
-      Effect.timeoutOption(heartbeats.deadAfterMillis),
+      closingTimeout(heartbeats.deadAfterMillis),
       Effect.ignore
     )
   )

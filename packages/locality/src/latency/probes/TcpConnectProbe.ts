@@ -7,7 +7,7 @@
 import { connect } from "node:net"
 
 import { parseHostPort } from "@coterie/membership/hostPort"
-import { checkOptions, duration, timeProblem, type TimeInput } from "@coterie/membership/options"
+import { checkLayerOptions, duration, timeProblem, type TimeInput } from "@coterie/membership/options"
 import { Clock, Duration, Effect, Layer, Schema } from "effect"
 
 import { ProbeFailed, type ProbeTarget, RttProbe } from "./RttProbe.ts"
@@ -30,7 +30,7 @@ export const TcpConnectProbe = {
   layer: (options: TcpConnectProbeOptions = {}): Layer.Layer<RttProbe> =>
     Layer.effect(
       RttProbe,
-      Effect.map(checkOptions("TcpConnectProbe", Limits, options), ({ timeout }) => ({
+      Effect.map(checkLayerOptions("TcpConnectProbe", Limits, options, ["addressOf"]), ({ timeout }) => ({
         measure: makeMeasure(timeout, options)
       }))
     )

@@ -11,8 +11,9 @@ import { isIP } from "node:net"
 
 import { monotonicMillis } from "@coterie/membership"
 import { parseHostPort } from "@coterie/membership/hostPort"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { logSeldom } from "@coterie/membership/logSeldom"
-import { checkOptions, OptionInvalid, type TimeInput } from "@coterie/membership/options"
+import { checkLayerOptions, OptionInvalid, type TimeInput } from "@coterie/membership/options"
 import { Clock, Deferred, Duration, Effect, Layer, Redacted, Result, Schedule } from "effect"
 import { NetAddress } from "effect/net"
 import { DatagramSocket } from "effect/socket"
@@ -54,7 +55,7 @@ const keyLengthMin = 16
 type Pending = Deferred.Deferred<bigint>
 
 const make = Effect.fnUntraced(function* (options: UdpEchoProbeOptions) {
-  const limits = yield* checkOptions("UdpEchoProbe", EchoLimits, options)
+  const limits = yield* checkLayerOptions("UdpEchoProbe", EchoLimits, options, ["key", "addressOf"])
   const secret = Redacted.value(options.key)
   if (secret.length < keyLengthMin) {
     return yield* Effect.die(
@@ -108,6 +109,7 @@ const make = Effect.fnUntraced(function* (options: UdpEchoProbeOptions) {
       )
     ),
     Effect.retry(Schedule.spaced("1 second")),
+    keepRunning("udp_echo"),
     Effect.forkScoped
   )
   const family = (yield* Deferred.await(opened))._tag === "InetAddressV6" ? 6 : 4

@@ -5,6 +5,7 @@ import { Result, Schema, type SchemaAST, SchemaIssue } from "effect"
 
 import { nearestWord } from "../../core/nearestWord.ts"
 import { unknownKey } from "../configValues.ts"
+import { missingFeature } from "../missingFeature.ts"
 import { type ConfigProblem, originOf, type Path, pathKey, type SourceTree } from "./SourceTree.ts"
 
 const formatIssue = SchemaIssue.makeFormatterStandardSchemaV1()
@@ -37,20 +38,36 @@ export const decodeConfig = <Config>(
       seen.add(pathKey(path))
       if (!message.startsWith(unknownKey))
         return [
-          { origin: originOf(tree.origins, path), path, message: `${message}${got(tree, path, message)}` }
+          {
+            origin: originOf(tree.origins, path),
+            path,
+            message: `${message}${got(tree, path, message)}${featureFor(tree, path, message)}`
+          }
         ]
-      const meant = nearestWord(String(path.at(-1)), message.slice(unknownKey.length).split(", "))
+      const remedy = missingFeature(path)
+      const meant =
+        remedy !== undefined
+          ? undefined
+          : nearestWord(String(path.at(-1)), message.slice(unknownKey.length).split(", "))
       // A key that is misspelt is not missing as well.
       if (meant !== undefined) seen.add(pathKey([...path.slice(0, -1), meant]))
       return [
         {
           origin: tree.keys.get(pathKey(path)) ?? originOf(tree.origins, path),
           path,
-          message: meant === undefined ? message : `unknown key; did you mean ${meant}?`
+          message: meant === undefined ? (remedy ?? message) : `unknown key; did you mean ${meant}?`
         }
       ]
     })
   })
+
+/** The feature that offers a value which is not among the expected ones. */
+const featureFor = (tree: SourceTree, path: Path, message: string): string => {
+  const value = writtenAt(tree, path)
+  if (typeof value !== "string" || !message.startsWith("expected")) return ""
+  const remedy = missingFeature(path, value)
+  return remedy === undefined ? "" : `; ${value} ${remedy}`
+}
 
 const secretName = /password|secret|token|keys?$/i
 

@@ -8,6 +8,7 @@
 import type { Schema } from "effect"
 
 import { nearestWord } from "../../core/nearestWord.ts"
+import { missingFeature } from "../missingFeature.ts"
 import { keysAt, shapeAt } from "./schemaKeys.ts"
 import { type ConfigProblem, type Origin, type Path, pathKey, type SourceTree } from "./SourceTree.ts"
 import { readYaml } from "./yamlDocument.ts"
@@ -62,7 +63,7 @@ const unknownKey = (schema: Schema.Top, path: Path, segment: string): string => 
     meant === undefined
       ? `known there: ${known.join(", ")}`
       : `did you mean ${[...path.map(String), meant].join(".")}?`
-  return `names no key of ${where}; ${help}`
+  return missingFeature([...path, segment]) ?? `names no key of ${where}; ${help}`
 }
 
 const parseValue = (

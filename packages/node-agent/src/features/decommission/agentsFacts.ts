@@ -55,7 +55,8 @@ export const agentsFacts = Effect.fnUntraced(function* (
 const storeAddresses = ({ election }: RuntimeConfig): ReadonlyArray<string> => {
   const given = Predicate.hasProperty(election, "store") ? election.store : undefined
   const store: unknown = Redacted.isRedacted(given) ? Redacted.value(given) : given
-  const urls = typeof store === "string" ? /^(?:etcd|rqlite):(.+)$/.exec(store)?.[1]?.split(",") : undefined
+  const urls =
+    typeof store === "string" ? /^(?:etcd|rqlite):(.+)$/.exec(store.trim())?.[1]?.split(",") : undefined
   return (urls ?? []).flatMap((url) => URL.parse(url)?.host ?? [])
 }
 

@@ -29,7 +29,7 @@ export type LeaseConfig = ConfigWith<typeof leaseSections>
 
 /** The address of the store; empty without one, and until `store_file` has been read. */
 export const storeOf = ({ store = "" }: Pick<LeaseConfig["election"], "store">): string =>
-  typeof store === "string" ? store : Redacted.value(store)
+  (typeof store === "string" ? store : Redacted.value(store)).trim()
 
 /** What is wrong with the keys as they are written, if anything. */
 export const storeProblem = ({ election }: LeaseConfig): string | undefined => {

@@ -6,6 +6,7 @@
  * and retries once.
  */
 import { Membership, type MembershipChange, type NodeId } from "@coterie/membership"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { Context, Effect, Layer, Ref, Schema, Stream } from "effect"
 
 import { carryHints, forgetLeader } from "../../sweep/core/liveness.ts"
@@ -67,10 +68,12 @@ const makeRouting = Effect.fnUntraced(function* () {
 
   yield* store.changes.pipe(
     Stream.runForEach(({ state }) => adopt(state.routing)),
+    keepRunning("routing"),
     Effect.forkScoped({ startImmediately: true })
   )
   yield* membership.changes.pipe(
     Stream.runForEach(({ member }) => doubt(member)),
+    keepRunning("routing"),
     Effect.forkScoped({ startImmediately: true })
   )
   yield* Effect.forEach(yield* membership.members, doubt, { discard: true })

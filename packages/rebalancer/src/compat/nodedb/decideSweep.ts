@@ -3,10 +3,12 @@ import { Membership } from "@coterie/membership"
 import { Effect, Option } from "effect"
 
 import type { Planner } from "../../Planner.ts"
+import { withDrains } from "../../planner/core/backlog.ts"
 import { emptyFirst } from "../../planner/core/emptyFirst.ts"
 import type { ElectionGate } from "../../sweep/ElectionGate.ts"
 import { loopMetrics } from "../../sweep/rebalancerMetrics.ts"
 import type { RebalancerOptions } from "../../sweep/RebalancerOptions.ts"
+import { readOverrides } from "../../sweep/stillWanted.ts"
 import type { SkipReason } from "../../sweep/SweepDecision.ts"
 import {
   checkGate,
@@ -65,10 +67,7 @@ const emptyNodesOr = Effect.fnUntraced(function* (
 ): Effect.fn.Return<SweepOutcome, never, ControlStore> {
   const control = yield* Effect.result(readControl(options))
   if (control._tag === "Failure") return skip(reason)
-  const { snapshot, toPlannedMoves } = viewControlState(control.success.state, {
-    scores: new Map(),
-    gone: yield* goneMembers
-  })
+  const { snapshot, toPlannedMoves } = yield* view(control.success.state, new Map(), options)
   const plan = emptyFirst(snapshot, { moves: [], rest: undefined })
   const moves = toPlannedMoves(plan.moves).slice(0, options.maxMovesTotal)
   return moves.length === 0
@@ -77,15 +76,15 @@ const emptyNodesOr = Effect.fnUntraced(function* (
 })
 
 const planSweep = Effect.fnUntraced(function* (
-  { maxMovesTotal, weights }: RebalancerOptions,
+  options: RebalancerOptions,
   records: ReadonlyArray<LoadRecord>,
   state: ControlState
 ): Effect.fn.Return<SweepOutcome, never, Planner> {
-  const scores = new Map(records.map((record) => [record.node, normalizedScore(record, weights)]))
-  const { snapshot, toPlannedMoves } = viewControlState(state, { scores, gone: yield* goneMembers })
+  const scores = new Map(records.map((record) => [record.node, normalizedScore(record, options.weights)]))
+  const { snapshot, toPlannedMoves } = yield* view(state, scores, options)
   const decided = yield* runPlanner(snapshot)
   if (decided === undefined) return unplannable
-  const moves = toPlannedMoves(decided.plan.moves).slice(0, maxMovesTotal)
+  const moves = toPlannedMoves(decided.plan.moves).slice(0, options.maxMovesTotal)
   const ranked = rankScores([...scores].map(([node, score]) => ({ node, score })))
   if (moves.length > 0) {
     const plan = { _tag: "Planned" as const, scores: ranked, moves }
@@ -93,6 +92,16 @@ const planSweep = Effect.fnUntraced(function* (
   }
   const reason = decided.plan.rest ?? { _tag: "nothingToMove" }
   return { ...skip(reason), plan: { _tag: "NoPlan", scores: ranked, reason }, decided }
+})
+
+/** The control state with dead members and operators' drains. If the drains cannot be read, `stillWanted` holds the moves back. */
+const view = Effect.fnUntraced(function* (
+  state: ControlState,
+  scores: ReadonlyMap<string, number>,
+  options: RebalancerOptions
+) {
+  const { snapshot, toPlannedMoves } = viewControlState(state, { scores, gone: yield* goneMembers })
+  return { snapshot: withDrains(snapshot, (yield* readOverrides(options))?.drained ?? []), toPlannedMoves }
 })
 
 /** Members that died or left; empty when the program has no `Membership`. */

@@ -2,7 +2,7 @@
  * Valkey or Redis outside a Cluster: a single server, a primary with replicas, or all the primaries that some Sentinels watch. It reads them,
  * and hands a primary over without losing an acknowledged write. docs/operators/sentinel.md lists the permissions that this needs.
  */
-import { checkOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Duration, Effect, type Scope } from "effect"
 
 import { lookTwice } from "../valkey/inspectCluster.ts"
@@ -73,7 +73,7 @@ export const makeSentinelDriver = Effect.fnUntraced(function* ({
   ...options
 }: SentinelOptions): Effect.fn.Return<SentinelDriver, ValkeyClientMissing, Scope.Scope> {
   const connections = yield* makeConnections(
-    yield* checkOptions("engine/sentinel", ValkeyOptions, options),
+    yield* checkLayerOptions("engine/sentinel", ValkeyOptions, options),
     sentinelLogin
   )
   const take = makeSurvey(connections)

@@ -25,7 +25,7 @@ import { rulesOf } from "./ValkeyOptions.ts"
 
 export interface ClusterDispatcher {
   readonly mover: Omit<SlotMover["Service"], "hurry">
-  readonly service: Required<MigrationDispatcher["Service"]>
+  readonly service: Required<Pick<MigrationDispatcher["Service"], "dispatch" | "dispatchAll">>
   readonly gate: ElectionGate["Service"]
 }
 

@@ -4,7 +4,7 @@
  * The user needs `+info +cluster|shards +cluster|nodes +cluster|failover +cluster|reset +cluster|forget`, and `+acl|dryrun` for `checkRights`.
  * With `min-replicas-to-write`, it also needs `+config|get`.
  */
-import { checkOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Effect, type Scope } from "effect"
 
 import { checkRights, type Precheck } from "./checkRights.ts"
@@ -42,7 +42,7 @@ export interface ValkeyMembers {
 export const makeValkeyMembers = Effect.fnUntraced(function* (
   input: (typeof ValkeyOptions)["~type.make.in"]
 ): Effect.fn.Return<ValkeyMembers, ValkeyClientMissing, Scope.Scope> {
-  const options = yield* checkOptions("members/valkey", ValkeyOptions, input)
+  const options = yield* checkLayerOptions("members/valkey", ValkeyOptions, input)
   const send = yield* makeSend(() => options)
   const ask = (address: string) => readView(send, address, options.tls !== undefined)
   const clusterAt = (address: string) =>

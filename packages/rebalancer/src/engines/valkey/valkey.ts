@@ -9,7 +9,7 @@
  * `+cluster|getslotmigrations +cluster|migrateslots`, on Redis `+cluster|migration`, `+config|set` for `enableSlotStats`, and
  * `+cluster|failover` for `ValkeyFailover`. With `+function|list` it compares the code of function libraries, and without it their number.
  */
-import { checkOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Context, Effect, Layer, Semaphore } from "effect"
 
 import { ElectionGate } from "../../sweep/ElectionGate.ts"
@@ -71,7 +71,7 @@ export const layerValkey = (
 > =>
   Layer.effectContext(
     Effect.gen(function* () {
-      const cluster = yield* makeCluster(yield* checkOptions("engine/valkey", ValkeyOptions, options))
+      const cluster = yield* makeCluster(yield* checkLayerOptions("engine/valkey", ValkeyOptions, options))
       const placement = makePlacement(cluster)
       const turn = yield* Semaphore.make(1)
       const dispatcher = makeDispatcher(cluster, placement.restart, turn)

@@ -5,7 +5,7 @@ import { netMoves } from "./netMoves.ts"
 import type { MoveCause } from "./plan.ts"
 import { type Imbalance, isProgress, rounding } from "./progress.ts"
 import { type Mended, repair, repairs } from "./repair.ts"
-import { type Allowance, schedule } from "./schedule.ts"
+import { type Allowance, loadAfter, schedule } from "./schedule.ts"
 import { type Search, startSearch } from "./search.ts"
 import type { PlannerSettings } from "./settings.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
@@ -38,7 +38,8 @@ export const draftPlan = (task: Task, searched: SearchOutcome): Omit<Decided, "d
   const stranded = findStranded(layout, snapshot)
   const whole = draftOf(task, searched)
   const { count } = whole.scheduled.moves
-  const draft = count === 0 || isUseful(task, whole) ? whole : draftStepwise(task)
+  const draft =
+    count === 0 || (isUseful(task, whole) && startsWell(task, whole)) ? whole : draftStepwise(task)
   const made = draft.scheduled.order.length
   // Only a move that is made, or is in progress, can make the other moves possible.
   const isStuck = count > 0 && made + unsettled.shards.size === 0
@@ -61,6 +62,8 @@ export const draftOf = (
     before,
     maxMoves: settings.maxMoves ?? Math.min(10_000, Math.max(10, Math.ceil(layout.shards / 10))),
     movesPerNode: settings.movesPerNode,
+    firstWaveMax: settings.maxMoves,
+    failed: task.snapshot.failed,
     unsettled,
     hasRuns,
     isWorthIt,
@@ -88,6 +91,21 @@ const causesIn =
 const isUseful = ({ before, imbalance, layout }: Task, { scheduled }: Draft): boolean =>
   isProgress(before, scheduled, imbalance) ||
   (scheduled.order.length === scheduled.moves.count && countMisplaced(layout) < countMisplaced(before))
+
+/** A caller that makes only the first moves must not get half of an exchange, which its next plan would undo. */
+const startsWell = (
+  { before, imbalance, snapshot: { movesAtOnce } }: Task,
+  { scheduled }: Draft
+): boolean => {
+  if (movesAtOnce === undefined) return true
+  const order = scheduled.order.subarray(0, movesAtOnce).filter((index) => scheduled.wave[index] === 0)
+  if (order.length < Math.max(1, movesAtOnce) || order.length === scheduled.order.length) return true
+  return isProgress(
+    before,
+    { ...scheduled, order, load: loadAfter(before, scheduled.moves, order) },
+    imbalance
+  )
+}
 
 /** One kind of repair alone, or else moves that each improve the balance. */
 const draftStepwise = (task: Task): Draft => {

@@ -6,6 +6,7 @@ import { rehome } from "./repair.ts"
 import { findRoomy, type Search } from "./search.ts"
 import { defaultSettings } from "./settings.ts"
 import { accepts, type ClusterSnapshot, mustBeEmptied, type SnapshotNode } from "./snapshot.ts"
+import { findUnsettled } from "./unsettled.ts"
 
 /**
  * Puts what the plan lacks in front of it: moves off nodes that must be emptied, and homes for shards that nobody owns. Moves to a node
@@ -14,7 +15,8 @@ import { accepts, type ClusterSnapshot, mustBeEmptied, type SnapshotNode } from 
 export const emptyFirst = <P extends Plan>(snapshot: ClusterSnapshot, plan: P, most = Infinity): P | Plan => {
   const condition = new Map(snapshot.nodes.map((node) => [node.id, node.condition]))
   const allowed = plan.moves.filter(({ to }) => accepts(condition.get(to) ?? "removed"))
-  const missing = hasHomeless(snapshot) ? evacuate(snapshot, { ...plan, moves: allowed }, most) : []
+  const missing =
+    most > 0 && hasHomeless(snapshot) ? evacuate(snapshot, { ...plan, moves: allowed }, most) : []
   if (missing.length === 0 && allowed.length === plan.moves.length) return plan
   const moves = [...missing, ...allowed]
   const { drops } = plan
@@ -39,7 +41,8 @@ const evacuate = (
   { drops = [], moves: planned }: Plan,
   most: number
 ): ReadonlyArray<ShardMove> => {
-  const layout = makeLayout(snapshot)
+  const plain = makeLayout(snapshot)
+  const layout = { ...plain, rules: { ...plain.rules, limits: findUnsettled(snapshot, plain).limits } }
   for (const { node, shard } of drops) {
     const copies = layout.home.subarray(shard * layout.copies, (shard + 1) * layout.copies)
     const copy = copies.findIndex((index) => snapshot.nodes[index]?.id === node)

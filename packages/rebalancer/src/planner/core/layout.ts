@@ -115,7 +115,7 @@ const addUpLoads = (layout: Layout): Float64Array => {
     const node = home[row]!
     if (node < 0) {
       // A shard without an owner will be somebody's load.
-      if (row % copies === 0)
+      if (row % copies === 0 && layout.rules.leavesOrphans !== true)
         for (let d = 0; d < dimensions; d++) total[d]! += lead[firstLoadOf(layout, row) + d]!
       continue
     }

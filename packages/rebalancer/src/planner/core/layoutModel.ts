@@ -48,6 +48,10 @@ export interface Rules {
   readonly levels: ReadonlyArray<DomainLevel>
   /** S: how many copies each shard should have, 0 for as many as it has; undefined if no shard states a number. */
   readonly wanted?: Int32Array | undefined
+  /** Whether a shard without an owner must stay so, because no copy can be added. */
+  readonly leavesOrphans?: boolean
+  /** Whether copies move only to empty a node. */
+  readonly onlyEmpties?: boolean
   /** Node that a pinned shard's leading copy belongs on, by shard. */
   readonly pins: ReadonlyMap<number, number>
   /** By shard: 1 where only a repair may move it, since it is pinned, moving already, or moved too recently. */

@@ -23,6 +23,13 @@ export const afterPending = ({ nodes, pending = [], shards }: ClusterSnapshot): 
 export const copiesOf = ({ copies }: ShardColumns, replicas: Int32Array, shard: number): Int32Array =>
   replicas.subarray(shard * copies, (shard + 1) * copies)
 
+/** How many copies the shard has in these rows of `width` entries. */
+export const countCopies = (replicas: Int32Array, width: number, shard: number): number => {
+  let count = 0
+  for (let row = shard * width; row < (shard + 1) * width; row++) if (replicas[row]! >= 0) count++
+  return count
+}
+
 const finishAddition = (copies: Int32Array, target: number, wanted: number): void => {
   const isNewOwner = wanted === 0 && (copies[0]! < 0 || copies.length === 1)
   if (isNewOwner) finishMove(copies, { giver: 0, target, wanted })

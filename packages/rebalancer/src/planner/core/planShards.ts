@@ -69,7 +69,8 @@ export interface Prepared {
 export const planLayout = (prepared: Prepared, settings: PlannerSettings): ExplainedPlan => {
   const { bounds, doubt, isMended, isStuck = false, snapshot } = prepared
   const { crowding } = bounds
-  const hasCounts = isCounted(prepared.layout)
+  const mayBalance = prepared.layout.rules.onlyEmpties !== true
+  const hasCounts = mayBalance && isCounted(prepared.layout)
   const isHot = (layout: Layout): boolean => isOutOfBalance(layout, { crowding }, settings)
   const isHotBeyondDoubt = (layout: Layout): boolean =>
     doubt === undefined ? isHot(layout) : isOutOfBalance(layout, { crowding, doubt }, settings)
@@ -87,7 +88,11 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
   const { drops, layout } = dropSurplus(snapshot, prepared.layout)
   const before = { ...layout, ...firstStanding(layout) }
   const search = startSearch(layout, settings)
-  const outcome = searchFor(snapshot, hasCounts)(search, settings, () => !isStuck && isHotBeyondDoubt(layout))
+  const outcome = searchFor(snapshot, hasCounts)(
+    search,
+    settings,
+    () => mayBalance && !isStuck && isHotBeyondDoubt(layout)
+  )
   if (search.effort <= 0) prepared.onExhausted?.()
   const isUncertain = !isStuck && !outcome.wasHot && isHot(layout)
   const decided = draftPlan(

@@ -2,6 +2,7 @@
  * Before balancing, this phase repairs unowned shards, missing copies and nodes that must be emptied, and enforces pins, tenants, failure domains and
  * limits. It moves only copies that violate a constraint. What it cannot fix stays in place and is reported.
  */
+import { displaceForStranded } from "./displace.ts"
 import { isEmptying } from "./isEmptying.ts"
 import {
   copiesAt,
@@ -34,25 +35,30 @@ export type Mended = ReadonlyMap<number, "tenant" | "domain" | "limit">
 /** One kind of repair. It returns the copies that it moved, if their node or pin does not show why. */
 interface Repair {
   readonly cause?: "tenant" | "domain" | "limit"
+  /** Whether it runs without `balancing` too. */
+  readonly isUrgent?: boolean
   readonly run: (search: Search) => ReadonlyArray<number> | void
 }
 
 /** The most urgent first. */
 export const repairs: ReadonlyArray<Repair> = [
-  { run: (search) => rehome(search) },
-  { run: (search) => addMissing(search) },
+  { isUrgent: true, run: (search) => rehome(search) },
+  { isUrgent: true, run: (search) => addMissing(search) },
   { run: (search) => followPins(search) },
   { cause: "tenant", run: (search) => obeyTenants(search) },
   { cause: "domain", run: (search) => spreadOverDomains(search) },
-  { cause: "limit", run: (search) => respectLimits(search) }
+  { cause: "limit", run: (search) => respectLimits(search) },
+  { run: displaceForStranded }
 ]
 
-/** Fixes what can be fixed. With `isDrainAlone`, nodes above a limit wait while other nodes are being emptied. */
+/** Fixes what can be fixed. With `isDrainAlone`, nodes above a limit wait while other nodes are being emptied, and no copy is displaced. */
 export const repair = (search: Search, isDrainAlone = false, kinds = repairs): Mended => {
   findRoomy(search)
   const mended = new Map<number, "tenant" | "domain" | "limit">()
-  for (const { cause, run } of kinds) {
+  const allowed = kinds.filter(({ isUrgent = false }) => isUrgent || search.layout.rules.onlyEmpties !== true)
+  for (const { cause, run } of allowed) {
     if (cause === "limit" && isDrainAlone && isEmptying(search.layout)) continue
+    if (run === displaceForStranded && isDrainAlone) continue
     for (const row of run(search) ?? []) {
       const shard = Math.floor(row / search.layout.copies)
       if (cause !== undefined && !mended.has(shard)) mended.set(shard, cause)
@@ -117,11 +123,11 @@ const addMissing = (search: Search): void => {
 }
 
 const findHomeless = (search: Search): ReadonlyArray<number> => {
-  const { closing, copies, dimensions, home } = search.layout
+  const { closing, copies, dimensions, home, rules } = search.layout
   const found: Array<{ readonly row: number; readonly size: number }> = []
   for (let row = 0; row < home.length; row++) {
     const node = home[row]!
-    if (node < 0 ? row % copies !== 0 : closing[node] === 0) continue
+    if (node < 0 ? row % copies !== 0 || rules.leavesOrphans === true : closing[node] === 0) continue
     found.push({ row, size: sizeOf(search.layout, row) })
   }
   search.effort -= home.length + found.length * dimensions
@@ -162,6 +168,7 @@ const followPins = ({ layout }: Search): void => {
   for (const [shard, node] of rules.pins) {
     const leading = shard * copies
     if (node < 0 || open[node] === 0 || home[leading] === node) continue
+    if (home[leading]! < 0 && rules.leavesOrphans === true) continue
     const there = home.subarray(leading, leading + copies).indexOf(node)
     if (there > 0 && mayLead(layout, leading + there)) handLead(layout, leading + there)
     else if (mayHold(layout, leading, node)) place(layout, leading, node)

@@ -1,6 +1,7 @@
 /** These hard constraints say where a copy may be placed. Balancing never violates them. */
 import type { DomainLevel, Layout, Rules } from "./layoutModel.ts"
 import { wasOn } from "./penalty.ts"
+import { afterPending, countCopies } from "./pending.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
 import { makeTenants, tenantAllows } from "./tenants.ts"
 
@@ -14,7 +15,9 @@ export const makeRules = (snapshot: ClusterSnapshot): Rules => {
   const hasLimits = nodes.some(({ limit }) => limit !== undefined)
   return {
     levels: Array.from({ length: depth }, (_, level) => domainLevel(nodes, level, shards.copies)),
-    wanted: shards.wanted,
+    wanted: reachableCounts(snapshot),
+    leavesOrphans: snapshot.without?.includes("adds") === true,
+    onlyEmpties: snapshot.without?.includes("balancing") === true,
     pins: new Map(pins.map(({ node, shard }) => [shard, indexes.get(node) ?? -1])),
     resting: restingShards(shards.count, [...resting, ...[...pins, ...pending].map(({ shard }) => shard)]),
     limits: hasLimits
@@ -23,6 +26,16 @@ export const makeRules = (snapshot: ClusterSnapshot): Rules => {
     isAmount: dimensions.map((dimension) => snapshot.amounts?.includes(dimension) === true),
     tenants: makeTenants(snapshot)
   }
+}
+
+/** A shard keeps its number of copies if the step that would change it cannot be taken. */
+const reachableCounts = (snapshot: ClusterSnapshot): Int32Array | undefined => {
+  const { shards, without = [] } = snapshot
+  if (shards.wanted === undefined || without.length === 0) return shards.wanted
+  const replicas = afterPending(snapshot)
+  return shards.wanted.map((wanted, shard) =>
+    without.includes(countCopies(replicas, shards.copies, shard) < wanted ? "adds" : "drops") ? 0 : wanted
+  )
 }
 
 const restingShards = (count: number, resting: ReadonlyArray<number>): Uint8Array => {
@@ -70,10 +83,8 @@ export const isCrowded = (layout: Layout, level: DomainLevel, row: number, node:
 
 /** A shard that states no number keeps the one that it has. */
 const copiesWanted = ({ copies, rules, start }: Layout, shard: number): number => {
-  let count = rules.wanted?.[shard] ?? 0
-  if (count > 0) return count
-  for (let row = shard * copies; row < (shard + 1) * copies; row++) if (start[row]! >= 0) count++
-  return count
+  const stated = rules.wanted?.[shard] ?? 0
+  return stated > 0 ? stated : countCopies(start, copies, shard)
 }
 
 /** Whether the shard is in as many domains as before, at every level, when this copy goes from `from` to the node. A new copy must add one. */

@@ -27,6 +27,10 @@ export interface Schedule {
 export interface Allowance {
   readonly maxMoves: number
   readonly movesPerNode: number
+  /** Maximum number of moves in the first wave, with those in progress. */
+  readonly firstWaveMax?: number | undefined
+  /** `failed` of the snapshot. */
+  readonly failed?: ReadonlyArray<number> | undefined
   /** The working copy before the moves. With it, tenants and failure domains are checked at each move. */
   readonly before?: Layout
   readonly unsettled?: Unsettled
@@ -96,9 +100,14 @@ export const schedule = (
 
 /** Returns a function that adds a move to the plan, if it is possible after the moves so far. */
 const makeMover = (before: Layout, made: Loads & Omit<Schedule, "order">, allowance: Allowance) => {
-  const { isRepair, isWorthIt, movesPerNode, unsettled } = allowance
+  const { firstWaveMax = Infinity, isRepair, isWorthIt, movesPerNode, unsettled } = allowance
   const { fullness: filled, moves, wave } = made
-  const waveOf = makeWaves(before, moves, { movesPerNode, limits: unsettled?.limits ?? before.rules.limits })
+  const waveOf = makeWaves(before, moves, {
+    movesPerNode,
+    firstWaveMax,
+    running: unsettled?.running ?? [],
+    limits: unsettled?.limits ?? before.rules.limits
+  })
   const rehearsal = allowance.before && makeRehearsal(allowance.before, moves)
   const helps = (index: number): boolean => {
     if (isWorthIt === undefined) return true
@@ -136,7 +145,11 @@ const sortByWave = (wave: Int32Array): Uint32Array => {
 }
 
 /** Repairs, then moves by how full their source still is when their turn comes; each source gives its largest first. */
-const inOrder = (progress: Loads, moves: NetMoves, { hasRuns, isRepair }: Allowance): Uint32Array => {
+const inOrder = (
+  progress: Loads,
+  moves: NetMoves,
+  { failed = [], hasRuns, isRepair }: Allowance
+): Uint32Array => {
   const firsts = firstOfEachShard(moves)
   const sizes = new Float64Array(firsts.length)
   for (let rank = 0; rank < firsts.length; rank++) sizes[rank] = reliefBy(progress, moves, firsts[rank]!)
@@ -153,7 +166,15 @@ const inOrder = (progress: Loads, moves: NetMoves, { hasRuns, isRepair }: Allowa
   }
   const ordered = new Uint32Array(moves.count)
   let count = 0
-  for (const rank of largestFirst(urgencies)) {
+  const ranks = largestFirst(urgencies)
+  // Otherwise a few moves that always fail would fill every plan.
+  if (failed.length > 0 && hasRuns !== true) {
+    const turns = new Map(failed.map((shard, index) => [shard, index + 1]))
+    const turnOf = (rank: number): number =>
+      (urgencies[rank]! > most ? 0 : failed.length + 1) + (turns.get(moves.shard[firsts[rank]!]!) ?? 0)
+    ranks.sort((a, b) => turnOf(a) - turnOf(b))
+  }
+  for (const rank of ranks) {
     const end = firsts[rank + 1] ?? moves.count
     for (let index = firsts[rank]!; index < end; index++) ordered[count++] = index
   }
@@ -168,6 +189,13 @@ const firstOfEachShard = ({ count, shard }: NetMoves): Uint32Array => {
     if (index === 0 || shard[index] !== shard[index - 1]) firsts[found++] = index
   }
   return firsts.subarray(0, found)
+}
+
+/** The loads after only these moves. */
+export const loadAfter = (before: Loads, moves: NetMoves, order: Uint32Array): Float64Array => {
+  const after = copyOf(before)
+  for (const index of order) carryOut(after, moves, index)
+  return after.load
 }
 
 const carryOut = (progress: Loads, moves: NetMoves, index: number): void => {

@@ -101,6 +101,12 @@ export interface ClusterSnapshot {
   readonly amounts?: ReadonlyArray<string>
   /** Prefers to move runs of neighbouring shards, for clients that load the owners as ranges. Only for shards with one copy. */
   readonly prefersRuns?: boolean
+  /** Steps that cannot be taken now: `adds` or `drops` of replicas, or `balancing`, which is every move that does not empty a node. The loop sets it. */
+  readonly without?: ReadonlyArray<"adds" | "drops" | "balancing">
+  /** Shards whose last move failed, the oldest failure first. Equally urgent moves of other shards go first. The loop sets it. */
+  readonly failed?: ReadonlyArray<number>
+  /** The caller starts at most this many moves of the first wave, and then plans again. If that cuts the plan short, those moves are an improvement by themselves. The loop sets it. */
+  readonly movesAtOnce?: number
 }
 
 /** A shard for `makeSnapshot`. */

@@ -106,6 +106,7 @@ export const planRound = (
     memory.isUnfinished ? { ...settings, start: settings.settle } : settings
   )
   remember(memory, plan, { standing, takers })
+  if (isInFlux(snapshot, plan)) memory.stuck = undefined
   // A balance that goes on also looks at nodes that are not hot enough to start one, or to speak of.
   const hot = plan.hot.filter(({ ratio }) => ratio > 1 + settings.start)
   const named = nameHotShards(hot, { layout, snapshot, hotFrom: 1 + settings.start })
@@ -131,6 +132,12 @@ const remember = (
   const isInVain = !isBalancing && !isWaiting && plan.hot.some(({ reason }) => reason._tag !== "uncertain")
   memory.stuck = isInVain ? (memory.stuck ?? standing) : undefined
 }
+
+/** A search says little about later ones while copies are on the move, or may not move. */
+const isInFlux = (
+  { pending = [], without = [] }: ClusterSnapshot,
+  { drops = [], moves }: ExplainedPlan
+): boolean => pending.length + drops.length + moves.length > 0 || without.includes("balancing")
 
 /** A node is not hot by chance when one of its shards alone is too much for any node: more readings change nothing about that. */
 const nameHotShards = (
@@ -226,7 +233,10 @@ const noteArrivals = (
     memory.lastArrival = memory.round
   }
   for (const [shard, round] of memory.arrivals) {
-    if (memory.round - round >= rest) memory.arrivals.delete(shard)
+    if (memory.round - round < rest) continue
+    memory.arrivals.delete(shard)
+    // The searches so far could not move this shard.
+    if (rest > 0) memory.stuck = undefined
   }
   memory.leaders = leaders
   memory.ids = ids

@@ -12,7 +12,8 @@ export const findStranded = (layout: Layout, snapshot: ClusterSnapshot): Explain
   const add = (shard: number, node: number) =>
     stranded.push({ shard, ...nameOf(snapshot, shard), node: snapshot.nodes[node]?.id })
   for (let shard = 0; shard < layout.shards; shard++) {
-    if (home[shard * copies]! < 0 || missingCopies(layout, shard) > 0) add(shard, -1)
+    const needsOwner = home[shard * copies]! < 0 && layout.rules.leavesOrphans !== true
+    if (needsOwner || missingCopies(layout, shard) > 0) add(shard, -1)
     for (let row = shard * copies; row < (shard + 1) * copies; row++) {
       const node = home[row]!
       if (node >= 0 && (closing[node] === 1 || !tenantAllows(layout, row, node))) add(shard, node)

@@ -9,6 +9,8 @@ import type { ClusterSnapshot } from "./snapshot.ts"
 
 export interface Unsettled {
   readonly shards: ReadonlySet<number>
+  /** The pending moves, with nodes by index; -1 for none. */
+  readonly running: ReadonlyArray<{ readonly shard: number; readonly from: number; readonly to: number }>
   /** N x D: the limits, less the room that is kept. Undefined without limits. */
   readonly limits: Float64Array | undefined
 }
@@ -24,7 +26,13 @@ export const findUnsettled = (
     .filter(({ node, shard }) => nodes[shards.replicas[shard * shards.copies]!]?.id === node)
     .map(({ shard }) => shard)
   const { limits } = layout.rules
+  const indexes = new Map<string | undefined, number>(nodes.map(({ id }, index) => [id, index]))
   return {
+    running: pending.map(({ from, shard, to }) => ({
+      shard,
+      from: indexes.get(from) ?? -1,
+      to: indexes.get(to) ?? -1
+    })),
     shards: new Set([...pending.map(({ shard }) => shard), ...leaderless]),
     limits: limits && withRoomKept(limits.slice(), snapshot, layout, leaderless)
   }

@@ -1,10 +1,15 @@
 /** Chooses the wave of each move. The moves of one wave run concurrently, so none of them may need the room that another one frees. */
 import type { Layout } from "./layout.ts"
 import type { NetMoves } from "./netMoves.ts"
+import type { Unsettled } from "./unsettled.ts"
 
 /** What the waves must respect. */
 export interface WaveLimits {
   readonly movesPerNode: number
+  /** The moves in progress, which count as part of the first wave. */
+  readonly running: Unsettled["running"]
+  /** Maximum number of moves in the first wave. */
+  readonly firstWaveMax: number
   /** N x D */
   readonly limits: Float64Array | undefined
 }
@@ -13,21 +18,32 @@ export interface WaveLimits {
  * Returns a function that takes moves as they come, and gives each the first wave from `earliest` on in which both nodes have a turn left, and
  * which follows the moves that make room for it. It gives -1 to a move that would still break a limit.
  */
-export const makeWaves = (layout: Layout, moves: NetMoves, { limits, movesPerNode }: WaveLimits) => {
+export const makeWaves = (
+  layout: Layout,
+  moves: NetMoves,
+  { firstWaveMax, limits, movesPerNode, running }: WaveLimits
+) => {
   const departures = makeTurns(layout.nodes, movesPerNode)
   const arrivals = makeTurns(layout.nodes, movesPerNode)
   const room = limits && makeRoom(layout, moves, limits)
-  const seats = makeSeats(layout, moves)
+  const seats = makeSeats(layout, moves, running)
+  for (const { from, to } of running) {
+    if (from >= 0) departures.take(from, 0)
+    if (to >= 0) arrivals.take(to, 0)
+  }
+  let inFirstWave = running.length
 
   return (index: number, earliest: number): number => {
     const [from, to] = [moves.from[index]!, moves.to[index]!]
     let wave = Math.max(earliest, room?.firstWave(index) ?? 0, seats.firstWave(index))
     if (wave === Infinity) return -1
+    if (wave === 0 && inFirstWave >= firstWaveMax) wave = 1
     for (let next = -1; next !== wave;) {
       next = wave
       wave = arrivals.firstFree(to, wave)
       if (from >= 0) wave = departures.firstFree(from, wave)
     }
+    if (wave === 0) inFirstWave++
     arrivals.take(to, wave)
     if (from >= 0) departures.take(from, wave)
     seats.take(index, wave)
@@ -37,17 +53,18 @@ export const makeWaves = (layout: Layout, moves: NetMoves, { limits, movesPerNod
 }
 
 /** A tenant with a `perNodeMax` sends a copy to a node only after its other copies have left that node. */
-const makeSeats = ({ nodes, rules: { tenants } }: Layout, moves: NetMoves) => {
+const makeSeats = ({ nodes, rules: { tenants } }: Layout, moves: NetMoves, running: Unsettled["running"]) => {
   /** By tenant and node: the wave after the last one in which a copy leaves. */
   const vacated = new Map<number, number>()
-  const keyOf = (index: number, node: number): number => {
-    const tenant = tenants?.ofShard[moves.shard[index]!] ?? -1
+  const keyOf = (shard: number, node: number): number => {
+    const tenant = tenants?.ofShard[shard] ?? -1
     return node >= 0 && tenant >= 0 && tenants!.perNodeMax[tenant]! < Infinity ? tenant * nodes + node : -1
   }
+  for (const { from, shard } of running) if (keyOf(shard, from) >= 0) vacated.set(keyOf(shard, from), 1)
   return {
-    firstWave: (index: number): number => vacated.get(keyOf(index, moves.to[index]!)) ?? 0,
+    firstWave: (index: number): number => vacated.get(keyOf(moves.shard[index]!, moves.to[index]!)) ?? 0,
     take: (index: number, wave: number): void => {
-      const key = keyOf(index, moves.from[index]!)
+      const key = keyOf(moves.shard[index]!, moves.from[index]!)
       if (key >= 0) vacated.set(key, Math.max(wave + 1, vacated.get(key) ?? 0))
     }
   }

@@ -1,6 +1,7 @@
 /** The caller's side of a call: it makes attempts until one is taken or the time is over, and ends with one outcome. */
 import { monotonicMillisOf, type NodeId } from "@coterie/membership"
 import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { Clock, Duration, Effect, Latch, Metric, Result, type Schema } from "effect"
 
 import { shardOfKey } from "../core/shardOfKey.ts"
@@ -108,6 +109,7 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
     Effect.andThen(route.refresh),
     Effect.andThen(Effect.sleep(pauseMillis.first)),
     Effect.forever,
+    keepRunning("shards"),
     Effect.forkScoped
   )
   const stop = (): void => {

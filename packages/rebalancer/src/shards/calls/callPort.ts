@@ -4,6 +4,7 @@
  * A connection carries only the calls of shards whose membership has the key that the connection was opened under.
  */
 import type { NodeId, PeerStreams } from "@coterie/membership"
+import { closingTimeout } from "@coterie/membership/closingTimeout"
 import { Clock, Effect, Latch, Scope } from "effect"
 
 import { type Attempt, notMine, refuse, type Send } from "./Attempt.ts"
@@ -85,7 +86,7 @@ const openPort = Effect.gen(function* () {
     Effect.fnUntraced(function* () {
       isClosed = true
       for (const connection of inbound) connection.sayGoodbye()
-      yield* Effect.timeoutOption(hasNoCallers.await, goodbyeTime)
+      yield* hasNoCallers.await.pipe(closingTimeout(goodbyeTime))
       for (const connection of inbound) connection.destroy()
     })
   )

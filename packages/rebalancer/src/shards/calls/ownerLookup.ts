@@ -1,5 +1,6 @@
 /** Finds the owner of a shard in the copy of this process, with the address where it is reached. */
 import { Membership, type NodeId } from "@coterie/membership"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { Effect, Stream } from "effect"
 
 import { ownerOf, type OwnerTable } from "../core/ownerTable.ts"
@@ -18,6 +19,7 @@ export const makeOwnerLookup = Effect.fnUntraced(function* (table: OwnerTable) {
   })
   yield* membership.changes.pipe(
     Stream.runForEach(() => note),
+    keepRunning("shards"),
     Effect.forkScoped({ startImmediately: true })
   )
   yield* note

@@ -1,5 +1,5 @@
 /** Who should run which shard: by the planner that the layer was given, or else by one for each space. */
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { reportDefect } from "@coterie/membership/keepRunning"
 import { Effect, Option, Scope } from "effect"
 
 import { makePlanner, Planner } from "../../Planner.ts"
@@ -26,10 +26,7 @@ export const planShardSets = Effect.gen(function* () {
     plannerOf(name).pipe(
       Effect.flatMap((planner) => planner.plan(snapshot)),
       Effect.catchCause((cause) =>
-        Effect.as(
-          Effect.logError("the planner failed", cause).pipe(logSeldom(`planner failed: ${name}`)),
-          planShards(snapshot, settings)
-        )
+        Effect.as(reportDefect("shard_planner", cause), planShards(snapshot, settings))
       )
     )
   return plan

@@ -5,6 +5,7 @@
  */
 import { Election, LeaderLease, LeadershipLost } from "@coterie/election"
 import { leaseClock } from "@coterie/election/driveCore"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { Duration, Effect, Schema, type Scope } from "effect"
 
 /** A term in which this node coordinates. */
@@ -25,13 +26,18 @@ export const takeTerms = Effect.fnUntraced(function* (
   const nowMillis = yield* leaseClock
   const termAtStart = (yield* election.leadership).term
   let highest = 0
+  let lastTerm: number | undefined
 
   const lead = Effect.gen(function* () {
     const lease = yield* LeaderLease
     const wonAtMillis = yield* nowMillis
     let { overlap = Duration.zero } = lease
-    // Under a leadership that began before this call, an earlier layer of this process may have coordinated.
-    let vacancyMillis = lease.term > termAtStart ? Duration.toMillis(lease.vacancy ?? Duration.zero) : 0
+    // Under a leadership that began before this call, an earlier layer of this process may have coordinated. So may a run that a defect ended.
+    let vacancyMillis =
+      lease.term > termAtStart && lease.term !== lastTerm
+        ? Duration.toMillis(lease.vacancy ?? Duration.zero)
+        : 0
+    lastTerm = lease.term
     // A new store has no lease either.
     const isLong = Duration.isGreaterThan(overlap, election.failOver ?? Duration.zero)
     if ((highest > 0 || isLong) && Duration.isPositive(overlap))
@@ -50,7 +56,9 @@ export const takeTerms = Effect.fnUntraced(function* (
       vacancyMillis = 0
     }
   })
-  return yield* Effect.retry(election.whileLeader(lead), { while: isLost })
+  return yield* election
+    .whileLeader(lead)
+    .pipe(Effect.retry({ while: isLost }), keepRunning("shards", undefined, "1 second"))
 })
 
 const forgotten =

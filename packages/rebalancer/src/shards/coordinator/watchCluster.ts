@@ -1,5 +1,6 @@
 /** What the coordinator of shards learns besides renewals: who is in the cluster, and what operators decided. */
 import { Membership } from "@coterie/membership"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { Effect, Option, Stream } from "effect"
 
 import { Decisions } from "../../overrides/Decisions.ts"
@@ -19,6 +20,7 @@ export const watchCluster = Effect.gen(function* () {
     )
     yield* membership.changes.pipe(
       Stream.runForEach(() => publishMembers),
+      keepRunning("shards"),
       Effect.forkScoped({ startImmediately: true })
     )
     if (Option.isSome(decisions))
@@ -26,6 +28,7 @@ export const watchCluster = Effect.gen(function* () {
         Stream.runForEach(({ drained, paused, pins }) =>
           apply({ _tag: "Decided", decisions: { drained, pins, paused: paused !== null } })
         ),
+        keepRunning("shards"),
         Effect.forkScoped({ startImmediately: true })
       )
     yield* publishMembers

@@ -6,6 +6,7 @@
 import { leaseTimeReader } from "@coterie/election"
 import { type CoreDriver, driveCore } from "@coterie/election/driveCore"
 import type { NodeId } from "@coterie/membership"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect, Latch, type Scope, Stream } from "effect"
 
@@ -80,6 +81,7 @@ export const hostShards = Effect.fnUntraced(function* (options: HostOptions, dep
     Effect.andThen(hasNews.close),
     Effect.andThen(driver.apply({ _tag: "Tick" })),
     Effect.forever,
+    keepRunning("shards"),
     Effect.forkScoped
   )
 

@@ -1,6 +1,7 @@
 /** Joins the shards of one name: this process hosts the shards that the coordinator leases to it, and tracks the owners of the others. */
 import { Election } from "@coterie/election"
 import { runName } from "@coterie/election/core/memberRuns"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { Clock, Duration, Effect, Option, Random, Stream } from "effect"
 
 import { Planner } from "../../Planner.ts"
@@ -51,6 +52,7 @@ export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
   })
   yield* (election.confirmedChanges ?? election.changes).pipe(
     Stream.runForEach(({ leader }) => host.apply({ _tag: "LeaderKnown", node: leader })),
+    keepRunning("shards"),
     Effect.forkScoped
   )
   return { host, node, timing, ...hosted, ...(yield* makeOwnerLookup(host.state.owners)) }

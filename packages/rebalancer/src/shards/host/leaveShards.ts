@@ -1,4 +1,5 @@
 /** How a process stops running shards: gently while others can take them, and at once when nobody can. Every wait here has a limit. */
+import { closingTimeout } from "@coterie/membership/closingTimeout"
 import { Duration, Effect, Option } from "effect"
 
 import type { ShardHost } from "./hostShards.ts"
@@ -62,8 +63,7 @@ export const leaveShards = (
       Effect.raceFirst(endCalls, Effect.andThen(untilAlone(host), Effect.sleep(coordinatorTimeout)))
     ),
     Effect.andThen(closeCopies),
-    Effect.timeoutOption(stopTime(handOver)),
-    Effect.asVoid
+    closingTimeout(stopTime(handOver))
   )
 
 /** Returns when the coordinator has moved all shards away, or when nobody is there to take them. */

@@ -2,6 +2,7 @@
 import { performance } from "node:perf_hooks"
 
 import { monotonicMillis } from "@coterie/membership"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { Effect, Metric, Option } from "effect"
 
 import { Planner } from "../../Planner.ts"
@@ -80,7 +81,7 @@ export const reportShards = Effect.fnUntraced(function* (
       }
     })
   })
-  yield* report.pipe(Effect.delay(options.interval), Effect.forever, Effect.forkScoped)
+  yield* report.pipe(Effect.delay(options.interval), Effect.forever, keepRunning("shards"), Effect.forkScoped)
 })
 
 type Measure = (shards: ReadonlyArray<number>) => Effect.Effect<HostUsage | undefined>

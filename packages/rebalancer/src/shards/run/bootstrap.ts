@@ -152,7 +152,8 @@ export const RunOptions = Schema.Struct({
       return wrongOption(options, "storeOutage", "must be longer than lease, and 1 day at most")
     const aboutSecret = secretProblem(options)
     if (aboutSecret !== undefined) return aboutSecret
-    if ((typeof store === "string" && store.startsWith("sqlite:")) || host !== undefined) return undefined
+    if ((typeof store === "string" && store.trim().startsWith("sqlite:")) || host !== undefined)
+      return undefined
     return {
       path: ["host"],
       issue: "host is needed with this store: the IP address at which the other processes reach this one"

@@ -2,6 +2,7 @@
 import { Election, type Leadership } from "@coterie/election"
 import { holderAddress, nameTaken } from "@coterie/election/lead/holderAddress"
 import { Membership, monotonicMillis, type NodeId } from "@coterie/membership"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { Duration, Effect, Option, Schedule, Stream } from "effect"
 
 import type { StoreSecret } from "./storeSecret.ts"
@@ -41,6 +42,7 @@ export const followHolder = Effect.fnUntraced(function* (follower: Follower) {
       )
     ),
     Stream.runDrain,
+    keepRunning("shards"),
     Effect.forkScoped
   )
   const first = Option.flatten(yield* Effect.timeoutOption(firstLeader(holders.changes), firstAnswerTimeout))

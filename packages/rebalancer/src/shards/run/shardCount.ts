@@ -1,5 +1,6 @@
 /** The store remembers the number of shards, in a note beside the lease. With another number, keys would be looked for in the wrong shards. */
 import { Election, LeaderLease, LeaseStore, type LeaseStoreError } from "@coterie/election"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { OptionInvalid } from "@coterie/membership/options"
 import { Effect, Layer, Option, Schedule } from "effect"
 
@@ -58,6 +59,7 @@ export const rememberShardCount = ({
       )
       yield* accepted.pipe(
         Effect.andThen(Effect.forever(Effect.ignore(election.whileLeader(whileLeading)))),
+        keepRunning("shards"),
         Effect.forkScoped
       )
     })

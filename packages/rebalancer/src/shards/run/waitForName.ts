@@ -1,5 +1,6 @@
 /** A second process with one name is no member of the cluster. It waits until the first is gone, and must not lead meanwhile: no process could reach it. */
 import { Membership, monotonicMillis, Swim } from "@coterie/membership"
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { Duration, Effect, Schedule } from "effect"
 
 /** While another process has this one's name, tries to join every second, until the scope closes. `mayTake` says whether it may claim an epoch now. */
@@ -20,7 +21,7 @@ export const waitForName = Effect.fnUntraced(function* (lease: Duration.Duration
     // Membership logs why a join fails.
     yield* Effect.ignore(membership.join(others))
   })
-  yield* Effect.forkScoped(Effect.repeat(joinAgain, Schedule.spaced("1 second")))
+  yield* joinAgain.pipe(Effect.repeat(Schedule.spaced("1 second")), keepRunning("shards"), Effect.forkScoped)
   const mayTake = Effect.fnUntraced(function* (epoch: number) {
     if (yield* isSuperseded) return false
     if (!isInDoubt) return true

@@ -1,4 +1,5 @@
 /** Keeps the coordinator informed of the copies in this process. */
+import { keepRunning } from "@coterie/membership/keepRunning"
 import { Effect } from "effect"
 
 import { writeStates } from "../host/core/hostCopies.ts"
@@ -18,5 +19,10 @@ export const announceCopies = Effect.fnUntraced(function* (
     return host.apply({ _tag: "CopiesChanged", copies })
   })
   yield* announce
-  yield* Effect.forkScoped(Effect.forever(Effect.andThen(hasChanged.await, announce)))
+  yield* hasChanged.await.pipe(
+    Effect.andThen(announce),
+    Effect.forever,
+    keepRunning("shards"),
+    Effect.forkScoped
+  )
 })

@@ -4,6 +4,7 @@
  * It decides nothing itself: the core does. This file runs the user's `open` and `catchUp`, holds what they made, and wakes those who wait.
  */
 import { driveCore, leaseClock } from "@coterie/election/driveCore"
+import { closingTimeout } from "@coterie/membership/closingTimeout"
 import { Cause, Deferred, Effect, Exit, Fiber, Latch, Scope } from "effect"
 
 import { describeThrown } from "../calls/values.ts"
@@ -100,7 +101,7 @@ export const keepCopies = Effect.fnUntraced(function* <State>(
     for (const shard of keeper.held.keys()) yield* close(keeper, shard, "this process has stopped")
     yield* Fiber.awaitAll([...keeper.closing.values()])
   })
-  yield* Effect.addFinalizer(() => Effect.timeoutOption(stop, closeTime))
+  yield* Effect.addFinalizer(() => stop.pipe(closingTimeout(closeTime)))
   const driver = yield* driveCore<CopiesEvent, CopiesEffect>({
     nowMillis: yield* leaseClock,
     step: (event, nowMillis) => (isStopped ? [] : stepCopies(state, event, nowMillis)),

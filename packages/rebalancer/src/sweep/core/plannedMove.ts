@@ -2,6 +2,7 @@
 export interface PlannedMove {
   /** The shard that the move is about, from 0. */
   readonly shard: number
+  readonly name?: string
   /** The node that leads the group when the move is planned. */
   readonly source: string
   readonly target: string

@@ -22,15 +22,15 @@ export const findBusyNode = (snapshot: ClusterSnapshot, threshold: number) => {
 }
 
 /** The first moves that fit both limits. */
-export const withinLimits = <Move extends Pick<PlannedMove, "group">>(
+export const withinLimits = <Move extends Pick<PlannedMove, "shard">>(
   moves: ReadonlyArray<Move>,
   { maxMovesPerGroup, maxMovesTotal }: { readonly maxMovesPerGroup: number; readonly maxMovesTotal: number }
 ): ReadonlyArray<Move> => {
   const counts = new Map<number, number>()
   return moves
-    .filter(({ group }) => {
-      const count = (counts.get(group) ?? 0) + 1
-      counts.set(group, count)
+    .filter(({ shard }) => {
+      const count = (counts.get(shard) ?? 0) + 1
+      counts.set(shard, count)
       return count <= maxMovesPerGroup
     })
     .slice(0, maxMovesTotal)

@@ -33,6 +33,17 @@ describe("plans that are carried out until one is empty", () => {
     assert.deepStrictEqual(cluster.shards[0].replicas, ["b", "c"])
   })
 
+  it.each([1, 10])("move a replica aside for one that fits nowhere else, with maxMoves %i", (maxMoves) => {
+    const nodes = ["a", "b", "c"].map((id) => ({ id, limit: [2] }))
+    for (const start of [
+      ["", "", ""],
+      ["ab", "ba", "c"]
+    ]) {
+      const shards = start.map((on) => ({ replicas: on.split(""), wanted: 2, load: [1] }))
+      assert.isEmpty(followPlans({ dimensions: ["replicas"], nodes, shards }, { maxMoves }).plan.stranded)
+    }
+  })
+
   it("balance one move at a time", () => {
     const shards = [9, 8, 7, 6, 5, 4, 3, 2, 1].map((load) => ({ replicas: ["a"], load: [load] }))
     const nodes = [{ id: "a" }, { id: "b" }, { id: "c" }]

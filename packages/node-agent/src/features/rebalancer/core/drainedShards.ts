@@ -2,16 +2,6 @@
 import { fewOf } from "@coterie/election/rules"
 import { type ClusterSnapshot, mustBeEmptied } from "@coterie/rebalancer/core/planner/snapshot"
 
-/** The snapshot with these nodes `draining`. A node that is dead or removed stays so. */
-export const withDrains = (snapshot: ClusterSnapshot, drained: ReadonlyArray<string>): ClusterSnapshot => ({
-  ...snapshot,
-  nodes: snapshot.nodes.map((node) =>
-    drained.includes(node.id) && !mustBeEmptied(node.condition)
-      ? Object.assign({}, node, { condition: "draining" as const })
-      : node
-  )
-})
-
 /** How many copies of shards the node has. */
 export const copiesOn = ({ nodes, shards }: ClusterSnapshot, node: string): number => {
   const index = nodes.findIndex(({ id }) => id === node)
@@ -41,7 +31,3 @@ export const describeStranded = (stranded: ReadonlyArray<Stranded>): ReadonlyArr
   const shards = stranded.map(({ name, node, shard }) => `shard ${name ?? shard} of ${node ?? "no node"}`)
   return shards.length === 0 ? [] : [`no node can take ${fewOf(shards)}: add a node, or undrain one`]
 }
-
-/** Whether a node that must be emptied still has a copy. */
-export const isEmptying = ({ nodes, shards }: ClusterSnapshot): boolean =>
-  nodes.some(({ condition }, index) => mustBeEmptied(condition) && shards.replicas.includes(index))

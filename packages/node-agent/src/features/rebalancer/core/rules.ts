@@ -1,6 +1,7 @@
 /** The findings about the shards that a custom agent balances. */
 import { fewOf, rule } from "@coterie/election/rules"
 import type { DecidedPlan, SkipReason, SweepAction } from "@coterie/rebalancer"
+import { listUndone } from "@coterie/rebalancer/backlog"
 
 import { describeStranded } from "./drainedShards.ts"
 
@@ -147,8 +148,8 @@ const notAMove = rule({
   level: "problem",
   page: {
     meaning:
-      "A shard needs an owner, or has too few or too many replicas. A `MigrationDispatcher` can only move the replicas that exist.",
-    seen: "The last plan adds or drops a replica.",
+      "A shard needs an owner, or has too few or too many replicas. The feature `rebalancer` only moves the replicas that exist.",
+    seen: "The last snapshot needs a replica to be added or dropped.",
     remedy: "Add or drop the replica yourself. The feature `replicas` does it for groups of etcd and rqlite."
   },
   detect: ({ last }: ShardFacts) => {
@@ -156,7 +157,8 @@ const notAMove = rule({
     const named = (shard: number) => `shard ${last?.snapshot.shards.names?.[shard] ?? shard}`
     const changes = [
       ...adds.map(({ shard, to }) => `add ${named(shard)} on ${to}`),
-      ...(last?.plan.drops ?? []).map(({ node, shard }) => `drop ${named(shard)} on ${node}`)
+      ...(last?.plan.drops ?? []).map(({ node, shard }) => `drop ${named(shard)} on ${node}`),
+      ...(last === undefined ? [] : listUndone(last.snapshot))
     ]
     return changes.length === 0 ? [] : [{ members: [], changes }]
   },

@@ -131,7 +131,8 @@ const makeManualBalance = Effect.fnUntraced(function* ({ moves, planning, settin
   })
   const plan = Effect.gen(function* () {
     const decided = yield* overrides.latest()
-    const snapshot = yield* planning.placement.read
+    // `apply` only moves replicas, so no move may need the room that a drop would make.
+    const snapshot = { ...(yield* planning.placement.read), without: ["adds", "drops"] as const }
     const made = yield* Effect.mapError(
       planning.planner.plan(snapshot),
       ({ message }) => new PlacementUnavailable({ detail: message })

@@ -8,13 +8,13 @@ import {
   Planner,
   Rebalancer
 } from "@coterie/rebalancer"
+import { hasNodeToEmpty } from "@coterie/rebalancer/backlog"
 import { Context, Effect, Layer, Ref, Stream, SubscriptionRef } from "effect"
 
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { sweepRefusal } from "../balance/balanceLoop.ts"
 import { type RebalancerConfig, sweepOptions } from "../config.ts"
-import { isEmptying } from "../core/drainedShards.ts"
 import { holdIn, type ShardFacts } from "../core/rules.ts"
 import type { Moves } from "./watchedMoves.ts"
 import type { Planning } from "./watchedPlanning.ts"
@@ -68,7 +68,7 @@ const hurry = Effect.fnUntraced(
     const { failure, last } = planning.facts()
     const { drained } = yield* (yield* Overrides).current
     const isHeld = (yield* Ref.get(hold)) !== undefined || failure?.step === "plan yet"
-    const isDraining = last === undefined ? drained.length > 0 : isEmptying(last.snapshot)
+    const isDraining = last === undefined ? drained.length > 0 : hasNodeToEmpty(last.snapshot)
     if (moves.idle.isOpen() && (isHeld || isDraining)) yield* kick
   },
   (round) => Effect.forever(round)

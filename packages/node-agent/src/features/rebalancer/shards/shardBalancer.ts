@@ -1,11 +1,12 @@
 /** A user's shards, as the routes of `coterie rebalance` show them. */
 import { type DecidedPlan, explainNode, explainShard, sayHotNode } from "@coterie/rebalancer"
+import { hasNodeToEmpty } from "@coterie/rebalancer/backlog"
 import { Effect } from "effect"
 
 import { NotThere } from "../../../api/problems.ts"
 import { planIf } from "../balance/explainingPlanner.ts"
 import type { Balancer } from "../Balancer.ts"
-import { copiesOn, describeStranded, isEmptying } from "../core/drainedShards.ts"
+import { copiesOn, describeStranded } from "../core/drainedShards.ts"
 import { loadsOf, movesByWay } from "../core/planMoves.ts"
 import type { ShardBalance } from "./ShardBalance.ts"
 
@@ -36,7 +37,7 @@ export const shardBalancer = (balance: ShardBalance["Service"]): Balancer => {
           .map((node) => ({ node: node.id, slots: copiesOn(snapshot, node.id) }))
           .filter(({ slots }) => slots > 0),
         // A pause does not hold back the moves that empty a node.
-        obstacle: isEmptying(snapshot) ? undefined : yield* balance.pause,
+        obstacle: hasNodeToEmpty(snapshot) ? undefined : yield* balance.pause,
         moves: movesByWay(plan.moves, (shards) => ({ slots: shards.join(", ") })),
         commands: []
       }

@@ -7,10 +7,10 @@ import {
   type Plan,
   Planner
 } from "@coterie/rebalancer"
+import { withDrains } from "@coterie/rebalancer/backlog"
 import { Duration, Effect } from "effect"
 
 import { Overrides } from "../../drain/Overrides.ts"
-import { withDrains } from "../core/drainedShards.ts"
 import type { ShardFacts } from "../core/rules.ts"
 
 /** Shorter than a sweep and a command wait, so that they get this failure and not their own timeout. */

@@ -1,0 +1,53 @@
+/** How sweeps obey operators' drains and pauses. */
+import { Effect, Option } from "effect"
+
+import { nothingDecided } from "../overrides/core/decided.ts"
+import { type Decided, Decisions } from "../overrides/Decisions.ts"
+import { withDrains } from "../planner/core/backlog.ts"
+import { onlyEmptying, targetOf } from "./core/steps.ts"
+import type { RebalancerOptions } from "./RebalancerOptions.ts"
+import { countFailure, dispatching, skip, type SweepOutcome, truncateDetail } from "./sweepSteps.ts"
+
+/** Undefined if they cannot be read. This node's copy would not do: it is empty for a moment after a restart. */
+export const readOverrides = Effect.fnUntraced(function* ({
+  readTimeout
+}: RebalancerOptions): Effect.fn.Return<Pick<Decided, "drained" | "paused"> | undefined> {
+  const decisions = yield* Effect.serviceOption(Decisions)
+  if (Option.isNone(decisions)) return nothingDecided
+  const read = yield* Effect.result(Effect.timeout(decisions.value.read, readTimeout))
+  if (read._tag === "Success") return read.success
+  yield* countFailure(
+    "metrics_snapshot",
+    "No drains and pauses for this sweep",
+    truncateDetail(String(read.failure))
+  )
+  return undefined
+})
+
+export const overridesUnreadable: SweepOutcome = skip({
+  _tag: "metricsUnavailable",
+  detail: "the drains and pauses cannot be read"
+})
+
+/** Planning takes time, so this reads the overrides again right before the steps start. */
+export const stillWanted = Effect.fnUntraced(function* (
+  outcome: SweepOutcome,
+  options: RebalancerOptions
+): Effect.fn.Return<SweepOutcome> {
+  const { action, decided } = outcome
+  if (action._tag === "Skipped" || decided === undefined) return outcome
+  const overrides = yield* readOverrides(options)
+  if (overrides === undefined) return { ...outcome, ...overridesUnreadable }
+  const { drained, paused } = overrides
+  const snapshot = withDrains(decided.snapshot, drained)
+  const hasNewDrain = snapshot.nodes.some((node, index) => node !== decided.snapshot.nodes[index])
+  const allowed = [...(action.changes ?? []), ...action.moves].filter((step) => {
+    const target = targetOf(step)
+    // A drop was chosen by the condition of the shard's other nodes.
+    return target === undefined ? !hasNewDrain : !drained.includes(target)
+  })
+  const steps = paused === null ? allowed : onlyEmptying(allowed, snapshot)
+  if (steps.length > 0) return { ...outcome, action: dispatching(steps) }
+  const detail = paused === null ? "operators drained the targets of all moves" : "operators paused the moves"
+  return { ...outcome, ...skip({ _tag: "nothingToMove", detail }) }
+})

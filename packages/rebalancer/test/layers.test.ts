@@ -1,0 +1,97 @@
+/** What users expect of every layer, tried on whole stacks. */
+import {
+  HeartbeatLeaseTransport,
+  LeasedQuorumElection,
+  LeaseElection,
+  LeaseStore,
+  PromiseStore,
+  QuorumElection
+} from "@coterie/election"
+import { HeartbeatMembership, StaticMembership, SwimHeartbeats, SwimMembership } from "@coterie/membership"
+import { makeMemoryNetwork, makeSwimMemoryNetwork } from "@coterie/membership/testing"
+import { HttpTransport } from "@coterie/membership/transport/http"
+import { UdpTransport } from "@coterie/membership/transport/udp"
+import { assert, describe, it } from "@effect/vitest"
+import { Cause, Effect, Layer, Logger } from "effect"
+import { TestClock } from "effect/testing"
+
+import { Planner, Rebalancer, Shards } from "../src/index.ts"
+
+const voters = ["a", "b", "c"]
+const memberships = {
+  SWIM: Effect.map(
+    makeSwimMemoryNetwork,
+    (network) => (self) =>
+      SwimHeartbeats.layer({ voters }).pipe(
+        Layer.provideMerge(SwimMembership.layer({ cluster: "test", self, seeds: ["a"], plaintext: true })),
+        Layer.provide(network.layer(self))
+      )
+  ),
+  heartbeats: Effect.map(
+    makeMemoryNetwork,
+    (network) => (self) =>
+      Layer.provide(
+        HeartbeatMembership.layer({
+          cluster: "test",
+          self,
+          peers: voters.map((id) => ({ id, address: id }))
+        }),
+        network.layer(self)
+      )
+  )
+}
+const withShards = (election) =>
+  Layer.provide(Shards.layer({ name: "rooms", shards: 6, run: () => Effect.never }), election)
+const stacks = {
+  "shards over voters": () =>
+    withShards(
+      Layer.provide(LeasedQuorumElection.layer(), [HeartbeatLeaseTransport.layer, PromiseStore.layerMemory])
+    ),
+  "shards over a store": (self, store) =>
+    withShards(Layer.provide(LeaseElection.layer({ self }), Layer.succeedContext(store))),
+  QuorumElection: () => QuorumElection.layer(),
+  "local shards with a slow cleanup": () =>
+    Shards.layerLocal({
+      name: "rooms",
+      shards: 2,
+      run: () => Effect.addFinalizer(() => Effect.sleep("1 second"))
+    })
+}
+
+describe.concurrent.for(Object.entries(memberships))("under TestClock, with %s", ([, makeMembership]) => {
+  for (const [name, stack] of Object.entries(stacks))
+    it.effect(`the scope of ${name} closes`, () =>
+      Effect.gen(function* () {
+        const [membership, store] = [yield* makeMembership, yield* Layer.build(LeaseStore.layerMemory)]
+        for (const self of voters)
+          yield* Layer.build(Layer.fresh(Layer.provide(stack(self, store), membership(self))))
+        yield* Effect.repeat(TestClock.adjust("500 millis"), { times: 50 })
+      }).pipe(Effect.scoped, Effect.provide(Logger.layer([])))
+    )
+})
+
+describe("a layer names a wrong or unknown option", () => {
+  for (const [layer, expected] of [
+    [Planner.layer({ start: 0.03 }), "Planner: settle must be less than start (0.03), not 0.05"],
+    [Planner.layer({ maxMove: 1 }), "Planner: ignores maxMove;"],
+    [Rebalancer.layer({ weights: { shard: 1 } }), "Rebalancer.weights: ignores shard;"],
+    [LeaseElection.layer({ self: "a", nmae: "x" }), "LeaseElection: ignores nmae;"],
+    [StaticMembership.layer({}), "StaticMembership: self is missing"],
+    [
+      HeartbeatMembership.layer({ cluster: "c", self: "a", peers: [{ id: "a", adress: "a" }] }),
+      "HeartbeatMembership.peers: ignores adress;"
+    ],
+    [UdpTransport.layer({ port: Number.NaN }), "UdpTransport: port must be"],
+    [HttpTransport.layerListening({ port: 0 }), "HttpTransport: listen is missing"]
+  ])
+    it.effect(expected, () =>
+      Effect.gen(function* () {
+        const told = []
+        yield* Layer.build(layer).pipe(
+          Effect.catchCause((cause) => Effect.logError(Cause.squash(cause).message)),
+          Effect.provide(Logger.layer([Logger.make(({ message }) => told.push(message))]))
+        )
+        assert.include(told.join(), expected)
+      })
+    )
+})

@@ -1,0 +1,219 @@
+/** Lets the loop work on a made-up cluster under faults, and judges each of its steps with the checks of `followPlans`. */
+import { Clock, Effect, Fiber, Layer, Logger } from "effect"
+import { TestClock } from "effect/testing"
+import * as fc from "fast-check"
+
+import {
+  DispatchFailed,
+  ElectionGate,
+  makeSnapshot,
+  MigrationDispatcher,
+  Overrides,
+  Placement,
+  Planner,
+  planShards,
+  Rebalancer
+} from "../../src/index.ts"
+import {
+  carryOutDrop,
+  carryOutMove,
+  checkLastPlan,
+  checkWave,
+  demand,
+  isLeaving,
+  replicasAfter
+} from "./followPlans.ts"
+
+const intervalMillis = 10_000
+/** Longer than a shard rests after a move. */
+const quietSweeps = 13
+const sweepsMax = 600
+
+/** A sweep yields between its phases. */
+const settle = Effect.repeat(Effect.yieldNow, { times: 12 })
+
+const few = fc.integer({ min: 1, max: 4 })
+
+export const anyScenario = fc.record({
+  options: fc.record(
+    { maxMovesTotal: few, maxMovesPending: few, maxMovesPerGroup: few },
+    { requiredKeys: [], noNullPrototype: true }
+  ),
+  methods: fc.oneof(
+    fc.constant(["addReplica", "dropReplica"]),
+    fc.subarray(["addReplica", "dropReplica", "dispatchAll"])
+  ),
+  readMillis: fc.constantFrom(0, 2000),
+  /** One for each step, in turn. Later steps are quick and succeed. */
+  fates: fc.array(
+    fc.record({
+      millis: fc.constantFrom(0, 9000, 25_000, 55_000),
+      end: fc.constantFrom("done", "done", "fails", "throws")
+    }),
+    { maxLength: 20, size: "max" }
+  ),
+  /** One for each interval. */
+  events: fc.array(
+    fc.record({
+      kind: fc.constantFrom("none", "bad read", "new leader", "drain", "undrain", "pause", "resume"),
+      node: fc.nat(7)
+    }),
+    { maxLength: 12, size: "max" }
+  )
+})
+
+const copyOf = (cluster) => ({ ...cluster, shards: cluster.shards.map((shard) => ({ ...shard })) })
+
+const makeWorld = (input, settings, { fates, methods, options, readMillis }) => {
+  const world = {
+    cluster: copyOf({ pending: [], ...input }),
+    running: new Set(),
+    broken: [],
+    steps: 0,
+    isPaused: false,
+    isReadBad: false
+  }
+  const { cluster, running } = world
+
+  const checkStart = (step) => {
+    const others = [...running, ...cluster.pending]
+    demand(!others.some(({ shard }) => shard === step.shard), () => `shard ${step.shard} is moving already`)
+    demand(
+      !world.isPaused || isLeaving(cluster, step.from ?? step.node ?? step.to),
+      () => "a step starts in a pause"
+    )
+    for (const limit of ["maxMovesTotal", "maxMovesPending"])
+      demand(running.size < (options[limit] ?? Infinity), () => `${limit} is exceeded`)
+    if (step.kind === "drop") return carryOutDrop(copyOf(cluster), step, 0)
+    const moves = others.filter(({ kind }) => kind !== "drop")
+    demand(moves.length < (settings.maxMoves ?? Infinity), () => "maxMoves is exceeded")
+    for (const end of step.from === undefined ? ["to"] : ["from", "to"])
+      demand(
+        moves.filter((move) => move[end] === step[end]).length < (settings.movesPerNode ?? 256),
+        () => `too many moves ${end} ${step[end]}`
+      )
+    checkWave({ ...cluster, pending: moves }, [step], settings)
+    return carryOutMove(copyOf(cluster), step)
+  }
+  const finish = (step) => {
+    const shard = cluster.shards[step.shard]
+    shard.replicas =
+      step.kind === "drop" ? shard.replicas.filter((id) => id !== step.node) : replicasAfter(cluster, step)
+  }
+  const take = (step, failure) =>
+    Effect.gen(function* () {
+      // The loop would catch a throw.
+      yield* Effect.catchDefect(
+        Effect.sync(() => checkStart(step)),
+        (error) => Effect.sync(() => world.broken.push(error))
+      )
+      running.add(step)
+      const { end, millis } = fates[world.steps++] ?? { end: "done", millis: 100 }
+      yield* Effect.sleep(millis)
+      if (end === "done") return finish(step)
+      return yield* end === "fails" ? Effect.fail(failure) : Effect.die(failure)
+    }).pipe(Effect.ensuring(Effect.sync(() => running.delete(step))))
+
+  const dispatch = (move) => {
+    if (!["leader", "replica"].includes(move.kind) || !move.source || !move.target)
+      world.broken.push(new Error("dispatch got a step that is no move"))
+    return take({ ...move, from: move.source, to: move.target }, new DispatchFailed({ move, detail: "no" }))
+  }
+  const optional = {
+    addReplica: ({ node, shard }) => take({ kind: "replica", shard, to: node }, new Error("no")),
+    dropReplica: (drop) => take(drop, new Error("no")),
+    dispatchAll: (moves) =>
+      Effect.forEach(
+        moves,
+        (move) => Effect.match(dispatch(move), { onSuccess: () => [], onFailure: (failure) => [failure] }),
+        { concurrency: "unbounded" }
+      ).pipe(Effect.map((failures) => failures.flat()))
+  }
+  // The reading knows nothing of operators' drains, and is out of date when it arrives.
+  const read = Effect.sync(() => {
+    demand(!world.isReadBad, () => "a metric is missing")
+    return makeSnapshot({ ...cluster, nodes: input.nodes })
+  }).pipe(Effect.tap(Effect.sleep(readMillis)))
+  const layer = Layer.provide(Rebalancer.layerPlacement({ ...options, interval: intervalMillis }), [
+    Layer.succeed(Placement, { read }),
+    Layer.succeed(MigrationDispatcher, {
+      dispatch,
+      ...Object.fromEntries(methods.map((name) => [name, optional[name]]))
+    }),
+    Planner.layer(settings),
+    ElectionGate.layerAlwaysReady
+  ])
+  return Object.assign(world, { finish, layer })
+}
+
+const checkEnd = (cluster, settings, { methods, options }, { reason }) => {
+  const without = ["add", "drop"].flatMap((step) => (methods.includes(`${step}Replica`) ? [] : [`${step}s`]))
+  const isUndone = cluster.shards.some(
+    ({ replicas: { length }, wanted = Math.max(1, length) }) =>
+      length !== wanted && without.includes(length < wanted ? "adds" : "drops")
+  )
+  // After so few readings, the loop's planner still takes up to 5 % of a load for noise.
+  const start = (1 + (settings.start ?? 0.1)) * 1.05 - 1
+  const movesAtOnce = Math.min(options.maxMovesTotal ?? 256, options.maxMovesPending ?? 256)
+  const snapshot = { ...makeSnapshot(cluster), movesAtOnce, ...(isUndone && { without }) }
+  const exact = planShards(snapshot, settings)
+  const plan = exact.rest === undefined ? planShards(snapshot, { ...settings, start }) : exact
+  const [next] = [...(plan.drops ?? []), ...plan.moves]
+  demand(next === undefined, () => `the loop rests, but the planner goes on with ${JSON.stringify(next)}`)
+  if (isUndone) demand(/cannot (add|drop)/.test(reason.detail), () => "the loop hides what it left undone")
+  else checkLastPlan(cluster, { ...plan, rest: reason })
+}
+
+/** Two nodes take turns at leading. After the last event, the loop runs until it rests. */
+export const followLoop = (input, settings, scenario) =>
+  Effect.gen(function* () {
+    const world = makeWorld(input, settings, scenario)
+    const { cluster } = world
+    const overrides = yield* Overrides
+    const start = Effect.flatMap(Layer.build(Layer.fresh(world.layer)), (built) =>
+      Effect.provide(Effect.service(Rebalancer), built)
+    )
+    let [leader, standby] = [yield* start, yield* start]
+    let loop = yield* Effect.forkChild(leader.run())
+    const wait = Effect.map(Effect.andThen(TestClock.adjust(intervalMillis), settle), () =>
+      demand(world.broken.length === 0, () => world.broken[0].message)
+    )
+
+    for (const { kind, node } of [...scenario.events, { kind: "resume", node: 0 }]) {
+      yield* wait
+      world.isReadBad = kind === "bad read"
+      if (kind === "new leader") {
+        yield* Fiber.interrupt(loop)
+        demand(world.running.size === 0, () => "a former leader's step is still running")
+        ;[leader, standby] = [standby, leader]
+        loop = yield* Effect.forkChild(leader.run())
+      }
+      if (!["drain", "undrain", "pause", "resume"].includes(kind)) continue
+      const untilMillis = (yield* Clock.currentTimeMillis) + 1e9
+      const { drained, paused } = yield* overrides.decide({
+        _tag: kind,
+        node: `n${node % input.nodes.length}`,
+        untilMillis
+      })
+      world.isPaused = paused !== null
+      cluster.nodes = input.nodes.map((one) =>
+        drained.includes(one.id) && !isLeaving(input, one.id) ? { ...one, condition: "draining" } : one
+      )
+    }
+    cluster.pending.forEach(world.finish)
+    cluster.pending = []
+    for (let quiet = 0, sweeps = 0; quiet < quietSweeps; sweeps++) {
+      demand(sweeps < sweepsMax, () => `${sweepsMax} sweeps have not come to an end`)
+      const { steps } = world
+      yield* wait
+      quiet = world.steps === steps && world.running.size === 0 ? quiet + 1 : 0
+    }
+    demand(loop.pollUnsafe() === undefined, () => "the loop has ended")
+    const { action } = (yield* leader.recent).at(-1)
+    checkEnd(cluster, settings, scenario, action)
+    return action
+  }).pipe(
+    Effect.scoped,
+    Effect.provide([Overrides.layerMemory, TestClock.layer(), Logger.layer([])]),
+    Effect.runPromise
+  )

@@ -1,0 +1,20 @@
+import { assert, it } from "@effect/vitest"
+import * as fc from "fast-check"
+
+import { anyCluster, anySettings } from "../support/anyCluster.ts"
+import { anyScenario, followLoop } from "../support/followLoop.ts"
+
+/** `COTERIE_SNAPSHOTS=10000` searches longer. */
+const numRuns = Number(process.env["COTERIE_SNAPSHOTS"] ?? 150)
+
+it(
+  "the loop keeps every limit under faults, and ends where the planner would",
+  { timeout: 60_000 + 200 * numRuns },
+  () =>
+    fc.assert(
+      fc.asyncProperty(anyCluster, anySettings, anyScenario, async (...input) =>
+        assert.strictEqual((await followLoop(...input))._tag, "Skipped")
+      ),
+      { numRuns }
+    )
+)
