@@ -54,6 +54,7 @@ export const agentCases = [
   ["agent.twoLeaders", { leaders: ["n2", "n1"], strategy: "quorum" }, "n1 and n2 lead at the same time"],
   ["agent.down", ["n2"], "n2 is dead"],
   ["agent.cannotWrite", [{ agent: "n2", directory: "/state", error: "the disk is full" }], "n2 cannot write"],
+  ["agent.voteBlocked", { voter: "n2", problem: "no spare", remedy: "add one" }, "n2 cannot move"],
   ["agent.notListed", ["n4"], "n4 is waiting for its place"],
   ["agent.stalled", [{ name: "event-loop", ok: false }], "did not run for 5 s"],
   ["agent.reloadFailed", { agent: "n1", error: "bad key" }, "bad key"],

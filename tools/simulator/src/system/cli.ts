@@ -3,7 +3,7 @@ import { randomInt } from "node:crypto"
 import { parseArgs } from "node:util"
 
 import { oneOf, whole } from "../flags.ts"
-import { mistakeNames } from "./mistakes.ts"
+import { mistakeNames, workloadOf } from "./mistakes.ts"
 import type { Search, SearchRow } from "./search.ts"
 import { workloadNames } from "./workloads/workloads.ts"
 
@@ -11,7 +11,7 @@ import { workloadNames } from "./workloads/workloads.ts"
 export const usage = `usage: npm run sim -- system [--workload ${workloadNames.join("|")}] [--seconds N | --runs N] [--seed S] [--stop-at STEP|each] [--mistake NAME] [--trace] [--json]
 Runs the real code under faults. Without --seed the seeds are fresh, and without --runs it takes 60 seconds.
 --stop-at makes short runs without faults, in which one process is told to stop after that many steps.
---mistake plants one in the workload replicas, which should then fail: ${mistakeNames.join(", ")}.`
+--mistake plants one in the product, and runs the workload that should then fail: ${mistakeNames.join(", ")}.`
 
 const flags = {
   workload: { type: "string" },
@@ -33,7 +33,7 @@ export const readCommand = (args: ReadonlyArray<string>): (Search & { readonly j
     const { values } = parseArgs({ args: args.slice(1), options: flags })
     const runs = positive("runs", values.runs)
     const mistake = values.mistake === undefined ? undefined : oneOf("mistake", mistakeNames, values.mistake)
-    const names = mistake === undefined ? workloadNames : (["replicas"] as const)
+    const names = mistake === undefined ? workloadNames : ([workloadOf(mistake)] as const)
     return {
       workloads: values.workload === undefined ? names : [oneOf("workload", names, values.workload)],
       mistake,

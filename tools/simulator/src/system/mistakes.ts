@@ -1,7 +1,9 @@
-/** Mistakes that the workload `replicas` must catch. Each is an edit of the bundle, so the product has no switch for it. */
+/** Mistakes that a workload must catch. Each is an edit of the bundle, so the product has no switch for it. */
 
 /** Replaces `right` with `wrong` in the file with this ending. */
 export interface Mistake {
+  /** Default: `replicas`. */
+  readonly workload?: "votes"
   readonly file: string
   readonly right: string
   readonly wrong: string
@@ -44,11 +46,29 @@ export const mistakes = {
     file: "/members/MembersDriver.ts",
     right: "applied <= known",
     wrong: "true"
+  },
+  "two-votes-at-once": {
+    workload: "votes",
+    file: "/decommission/core/nextList.ts",
+    right: "nextVoters(list, voterChanges(list, changes))",
+    // The spare takes the failed voter's place in a single change.
+    wrong: `list.version > 0 && changes.failed
+      ? [...reports].map(([id, { folder }]) => ({ id, folder }))
+      : nextVoters(list, voterChanges(list, changes))`
+  },
+  "change-before-copy": {
+    workload: "votes",
+    file: "/runtime/election/namedNotes.ts",
+    right: "opened === term",
+    wrong: "true"
   }
 } satisfies Record<string, Mistake>
 
 /** The name of a mistake. */
 export type MistakeName = keyof typeof mistakes
+
+/** The workload that must catch it. */
+export const workloadOf = (name: MistakeName) => (mistakes[name] as Mistake).workload ?? "replicas"
 
 /** All names. */
 export const mistakeNames = Object.keys(mistakes) as ReadonlyArray<MistakeName>

@@ -7,7 +7,7 @@ import { workloadNames } from "../../src/system/workloads/workloads.ts"
 const isLong = process.env["COTERIE_LONG"] === "1"
 
 /** One run of each takes seconds. */
-const slow = new Set(["replicas", "tenants"])
+const slow = new Set(["replicas", "tenants", "votes"])
 const names = workloadNames.filter((name) => isLong || !slow.has(name))
 
 /** Runs that once broke a promise. A change to a workload gives its seeds other meanings: find them anew by undoing each fix. */

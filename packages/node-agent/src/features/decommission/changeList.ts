@@ -4,19 +4,18 @@ import { Membership } from "@coterie/membership"
 import { heartbeatPeersMax, votersMax } from "@coterie/membership/core/clusterLimits"
 import { Effect, Option, Stream } from "effect"
 
+import { Health } from "../../Health.ts"
 import { type AgentList, voterIds } from "../../runtime/agents/core/ownList.ts"
-import type { KeptAgents } from "../../runtime/agents/keepList.ts"
-import type { AgentsExchange } from "../../runtime/agents/spreadList.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { type PartReport, pending } from "../../runtime/engines/MemberRemover.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"
 import { gather } from "../../runtime/peers/gather.ts"
 import { hasLeft, isUnderWay, type Operation } from "../drain/intents/Operation.ts"
-import { nextList } from "./core/nextList.ts"
+import { type ListChanges, nextList } from "./core/nextList.ts"
 import type { OperationStore } from "./OperationStore.ts"
 
-const livingMembers = Membership.use(({ members }) =>
+export const livingMembers = Membership.use(({ members }) =>
   Effect.map(members, (all) =>
     all.filter(({ state }) => state === "alive" || state === "suspect").map(({ id }) => id)
   )
@@ -56,15 +55,23 @@ const wonUnder = Effect.map(
 )
 
 const areNotesWritten = Effect.gen(function* () {
+  // A feature that has not started yet may have notes too.
+  if ((yield* (yield* Health).startup) !== undefined) return false
   const [{ namedNotes }, lease] = [yield* AgentElection, yield* Effect.serviceOption(LeaderLease)]
   return Option.isNone(lease) || namedNotes?.areOpenIn(lease.value.term) !== false
 })
 
 /** Takes the next step, if there is one, and returns whether there was. Agents of the operations in `ended` are taken out. */
-export const stepInList = Effect.fnUntraced(function* (
+export const stepInList = (
   store: OperationStore,
   all: ReadonlyArray<Operation>,
   ended: ReadonlyArray<Operation> = all.filter(hasLeft)
+) => changeList(store, wantedChanges(all, ended))
+
+/** Stores the next list once that is safe. Returns whether a change is in progress. */
+export const changeList = Effect.fnUntraced(function* <R>(
+  store: OperationStore,
+  wanted: Effect.Effect<ListChanges | undefined, never, R>
 ) {
   const { agents, agentsExchange: exchange } = yield* PeerNetwork
   if (exchange === undefined) return false
@@ -74,7 +81,7 @@ export const stepInList = Effect.fnUntraced(function* (
     return yield* Effect.as(exchange.announce(stored), true)
   // The next list needs a term that was won under this one.
   if (own.list.voters.length > 0 && (yield* wonUnder) !== own.list.version) return true
-  const changes = yield* wantedChanges({ agents, exchange }, all, ended)
+  const changes = yield* wanted
   const next = changes && nextList(own, changes)
   if (next === undefined || next.peers.length > heartbeatPeersMax || !(yield* canChangeList)) return false
   if (!(yield* areNotesWritten)) return true
@@ -91,10 +98,11 @@ const record = Effect.fnUntraced(function* (next: AgentList) {
 
 /** Undefined, without a call to any agent, if nothing is wanted. */
 const wantedChanges = Effect.fnUntraced(function* (
-  { agents, exchange }: { readonly agents: KeptAgents; readonly exchange: AgentsExchange },
   all: ReadonlyArray<Operation>,
   ended: ReadonlyArray<Operation>
 ) {
+  const { agents, agentsExchange: exchange } = yield* PeerNetwork
+  if (exchange === undefined) return undefined
   const { list, version } = agents.current()
   const { self: leader } = agents.part
   const barred = barredBy(all)

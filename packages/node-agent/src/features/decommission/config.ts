@@ -7,6 +7,11 @@ export const decommissionSections = {
       Switch,
       false,
       "Allow `coterie decommission` and `replace`, which change the engines' members, and `recover-quorum`. Set it on every agent. If you turn it off, a running operation waits."
+    ),
+    moveVotes: withDefault(
+      Switch,
+      true,
+      "Give the vote of an agent that has been dead, or unable to write, for `replicas.replaceAfter` to a spare agent. Needs `enabled`, `replicas.host` and `replicas.mode: act`."
     )
   }
 }

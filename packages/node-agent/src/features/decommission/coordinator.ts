@@ -18,6 +18,7 @@ import { shareOperationStatus, statusOf } from "./operationStatus.ts"
 import type { OperationStore } from "./OperationStore.ts"
 import type { Progress } from "./responses.ts"
 import { renewDrains, type Returned, watchDecommissioned } from "./returnedNodes.ts"
+import type { VoteMover } from "./votes/moveVotes.ts"
 
 /** Time between two checks for decommissioned nodes that are back. */
 const watchMillis = 10_000
@@ -35,7 +36,8 @@ interface Latest {
 export const makeCoordinator = Effect.fnUntraced(function* (
   store: OperationStore,
   election: Election["Service"],
-  isEnabled: () => boolean
+  isEnabled: () => boolean,
+  votes: VoteMover
 ) {
   const publish = yield* shareOperationStatus
   const lock = yield* Semaphore.make(1)
@@ -43,24 +45,22 @@ export const makeCoordinator = Effect.fnUntraced(function* (
   let latest: Latest | undefined
   let returned: Returned = []
   let stored: ReadonlyArray<Operation> = []
-  yield* Effect.forkScoped(
-    Stream.runForEach(
-      listNews(() => stored),
-      () => ordered.open
-    )
-  )
   // An undrain of a decommissioned node is taken back at once.
-  yield* Effect.forkScoped(Stream.runForEach((yield* Overrides).changes, () => ordered.open))
+  const news = listNews(() => stored).pipe(Stream.merge((yield* Overrides).changes))
+  yield* Effect.forkScoped(Stream.runForEach(news, () => ordered.open))
 
   const announce = Effect.gen(function* () {
-    yield* publish((yield* election.leadership).term, statusOf(yield* store.read, latest, returned))
+    yield* publish(
+      (yield* election.leadership).term,
+      statusOf(yield* store.read, latest, [...returned, ...votes.findings()])
+    )
   })
   /** Returns how long to wait before the next turn. */
   const turn = Effect.gen(function* () {
     yield* ordered.close
     if (!isEnabled()) return Infinity
     const all = (stored = yield* store.read)
-    if (yield* stepInList(store, all)) return relistMillis
+    if ((yield* votes.step) || (yield* stepInList(store, all))) return relistMillis
     const operation = all.find(isUnderWay)
     returned = operation === undefined ? yield* watchDecommissioned(all) : []
     if (operation !== undefined) {
@@ -71,11 +71,13 @@ export const makeCoordinator = Effect.fnUntraced(function* (
     }
     yield* announce
     if (operation !== undefined) return latest?.tracking.pauseMillis ?? 0
-    return all.some(hasLeft) ? watchMillis : Infinity
+    return Math.min(all.some(hasLeft) ? watchMillis : Infinity, votes.pollMillis())
   })
   // Each change of the list of agents begins a term, under the same leader.
   const forgetAfterGap = Effect.map(Effect.serviceOption(LeaderLease), (lease) => {
-    if (Option.getOrUndefined(lease)?.continues === undefined) latest = undefined
+    if (Option.getOrUndefined(lease)?.continues !== undefined) return
+    latest = undefined
+    votes.forget()
   })
   return {
     loop: lock

@@ -14,7 +14,7 @@ import { decommissionStatus } from "./status.ts"
 export const decommission = defineFeature({
   name: "decommission",
   config: decommissionSections,
-  reloadable: ["decommission.enabled"],
+  reloadable: ["decommission.enabled", "decommission.moveVotes"],
   commands: [decommissionCommand, replaceCommand, recommissionCommand, recoverQuorumCommand],
   status: [decommissionStatus],
   tables: async () => (await import("./tables.ts")).decommissionTables,

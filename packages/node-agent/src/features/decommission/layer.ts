@@ -18,6 +18,8 @@ import { makeFence } from "./makeFence.ts"
 import { MemberDrivers } from "./MemberDrivers.ts"
 import { makeOperationStore } from "./OperationStore.ts"
 import { serveQuorumRecovery } from "./recoverQuorum.ts"
+import { serveCandidacy } from "./votes/candidacy.ts"
+import { makeVoteMover } from "./votes/moveVotes.ts"
 
 type Config = ConfigWith<typeof decommissionSections>
 
@@ -26,7 +28,7 @@ export const decommissionLayer = (config: Config) =>
   Layer.effectDiscard(
     Effect.gen(function* () {
       let isEnabled = false
-      const prepare = yield* serve(() => isEnabled).pipe(Effect.catch(serveNothing))
+      const prepare = yield* serve(config, () => isEnabled).pipe(Effect.catch(serveNothing))
       yield* serveQuorumRecovery(() => isEnabled)
       const prepareSwitch = Effect.fnUntraced(function* ({ decommission: { enabled } }: Config) {
         const start = enabled ? yield* prepare : Effect.void
@@ -41,14 +43,16 @@ export const decommissionLayer = (config: Config) =>
   )
 
 /** Returns what prepares the start. Fails with a sentence where the agents keep no overrides, as an operation could not be stored. */
-const serve = Effect.fnUntraced(function* (isEnabled: () => boolean) {
+const serve = Effect.fnUntraced(function* (config: Config, isEnabled: () => boolean) {
   const { election, intents } = yield* openIntents
   const { all } = yield* OpenEngines
   const removing = all.filter(({ session }) => session().removal !== undefined)
   const { agents } = yield* PeerNetwork
   const fence = makeFence(election, () => termFloor(agents.current()))
   const drivers = { groups: yield* makeGroupDelegates(isEnabled, fence), removing }
-  const { ask, start } = yield* makeLeaderRequests(makeOperationStore(intents), election, isEnabled).pipe(
+  const store = makeOperationStore(intents)
+  const votes = makeVoteMover(store, election, yield* serveCandidacy(config))
+  const { ask, start } = yield* makeLeaderRequests(store, election, isEnabled, votes).pipe(
     Effect.provideService(MemberDrivers, drivers)
   )
   yield* serveDecommissions(ask)

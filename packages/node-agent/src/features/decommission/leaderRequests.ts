@@ -12,6 +12,7 @@ import { type Coordinator, makeCoordinator } from "./coordinator.ts"
 import type { OperationStore } from "./OperationStore.ts"
 import { begin, cancel, find, recommission } from "./orders.ts"
 import { DecommissionRequest, Progress } from "./responses.ts"
+import type { VoteMover } from "./votes/moveVotes.ts"
 
 const order = { node: NodeId, by: Schema.String }
 const Request = Schema.TaggedUnion({
@@ -43,14 +44,15 @@ const requestCall = PeerCall.make({
 export const makeLeaderRequests = Effect.fnUntraced(function* (
   store: OperationStore,
   election: Election["Service"],
-  isEnabled: () => boolean
+  isEnabled: () => boolean,
+  votes: VoteMover
 ) {
   const agentElection = yield* AgentElection
   const services = yield* Effect.context<
     Effect.Services<ReturnType<typeof answer | typeof makeCoordinator> | Coordinator["loop"]> | Scope.Scope
   >()
   const started = yield* Effect.cached(
-    Effect.tap(Effect.orDie(makeCoordinator(store, election, isEnabled)), ({ loop }) =>
+    Effect.tap(Effect.orDie(makeCoordinator(store, election, isEnabled, votes)), ({ loop }) =>
       agentElection.whileLeading(Effect.provideContext(loop, services))
     ).pipe(Effect.provideContext(services), Effect.uninterruptible)
   )

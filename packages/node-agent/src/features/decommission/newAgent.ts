@@ -3,7 +3,7 @@ import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { hostIn, newAgentAddress } from "../../core/agentAddress.ts"
-import { leavesVote, voterIds } from "../../runtime/agents/core/ownList.ts"
+import { isFormerVoter, leavesVote, voterIds } from "../../runtime/agents/core/ownList.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import { Reloader } from "../../runtime/reload/Reloader.ts"
@@ -26,8 +26,12 @@ export const voteHandover = Effect.fnUntraced(function* (
   const isRunning = livingAgents(yield* (yield* Membership).members).includes(replacement.name)
   if (exchange === undefined || !isRunning || !(yield* canChangeList)) return undefined
   return yield* Effect.match(exchange.reportOf(replacement.name), {
-    onSuccess: ({ folder, isAppointable }) =>
-      folder === undefined ? (isAppointable === true ? "byAppointment" : "impossible") : undefined,
+    onSuccess: ({ folder, isAppointable, isSpare = false }) =>
+      folder === undefined || isSpare || isFormerVoter(list, replacement.name)
+        ? isAppointable === true
+          ? "byAppointment"
+          : "impossible"
+        : undefined,
     onFailure: () => "impossible" as const
   })
 })

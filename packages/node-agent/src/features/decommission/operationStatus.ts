@@ -88,18 +88,18 @@ export const statusOf = (
   latest:
     | { readonly node: string; readonly tracking: Tracking; readonly report: PartReport | undefined }
     | undefined,
-  returned: ReadonlyArray<Finding>
+  others: ReadonlyArray<Finding>
 ): OperationStatus => {
   const decommissioned = all.filter(hasLeft).map(({ node }) => node)
   const operation = all.find(isUnderWay)
-  if (operation === undefined) return { decommissioned, findings: returned, ...sentencesOf(returned) }
+  if (operation === undefined) return { decommissioned, findings: others, ...sentencesOf(others) }
   const turn = latest?.node === operation.node ? latest : undefined
   const findings = applyRules([blocked, awaitsStart], {
     node: operation.node,
     command: commandOf(operation),
     blockers: turn?.tracking.blockers ?? [],
     newcomer: turn?.report?.start?.name
-  })
+  }).concat(others)
   return { leaving: operation.node, decommissioned, findings, ...sentencesOf(findings) }
 }
 

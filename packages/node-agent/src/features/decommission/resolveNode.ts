@@ -60,8 +60,14 @@ export const resolveNode = Effect.fnUntraced(function* (wanted: Wanted, survey: 
 /** Membership forgets a dead agent when all others restart. Their list still has it. */
 const knownAgents = (members: ReadonlyArray<Member>) =>
   PeerNetwork.useSync(({ agents }) => {
-    const { peers, recovery, voters } = agents.current().list
-    return [...new Set([...[...members, ...peers, ...voters].map(({ id }) => id), ...(recovery?.lost ?? [])])]
+    const { moved, peers, recovery, voters } = agents.current().list
+    return [
+      ...new Set([
+        ...[...members, ...peers, ...voters].map(({ id }) => id),
+        ...(recovery?.lost ?? []),
+        ...(moved?.former ?? [])
+      ])
+    ]
   })
 
 /** A name that only an engine's group knows cannot be drained. */

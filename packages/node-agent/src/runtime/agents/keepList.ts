@@ -35,6 +35,10 @@ export interface KeptAgents {
   isAppointed(): boolean
   /** Records that. The agent votes once the leader has added it to the list. */
   readonly appoint: Effect.Effect<void, AgentFailed>
+  /** Whether the leader has chosen this agent for the vote of a failed one. */
+  isSpare(): boolean
+  /** Records that. */
+  readonly becomeSpare: Effect.Effect<void, AgentFailed>
   /** Uses a list that the leader's note has confirmed, unless it is an old one. */
   adopt(list: Core.AgentList): Effect.Effect<void, AgentFailed>
 }
@@ -45,7 +49,8 @@ const Content = Schema.fromJsonString(
     configured: AgentList,
     version: Schema.Natural,
     list: Schema.optional(AgentList),
-    isAppointed: Schema.optional(Schema.Boolean)
+    isAppointed: Schema.optional(Schema.Boolean),
+    isSpare: Schema.optional(Schema.Boolean)
   })
 )
 
@@ -68,11 +73,13 @@ export const configuredList = (config: RuntimeConfig): KeptAgents => {
     becomeFounder: refusal,
     isAppointed: () => false,
     appoint: refusal,
+    isSpare: () => false,
+    becomeSpare: refusal,
     adopt: () => refusal
   }
 }
 
-/** Fails with `AgentFailed` when the file is damaged. */
+/** Fails with `AgentFailed` when the file is damaged, or the voters were edited unsafely. */
 export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
   const fixed = configuredList(config)
   if (!arePeersProven(config) || !["leased", "lease"].includes(config.election.strategy)) return fixed
@@ -98,6 +105,8 @@ export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
     turn.withPermits(1),
     Effect.uninterruptible
   )
+  const record = (flag: keyof Core.Appointment) =>
+    Effect.asVoid(change((before) => (before[flag] === true ? before : { ...before, [flag]: true })))
   const agents: KeptAgents = {
     canChange: true,
     part,
@@ -111,9 +120,9 @@ export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
     isFounder: () => isFounder,
     becomeFounder: Effect.map(writeText(founderPath, ""), () => void (isFounder = true)),
     isAppointed: () => kept?.isAppointed === true,
-    appoint: Effect.asVoid(
-      change((before) => (before.isAppointed === true ? before : { ...before, isAppointed: true }))
-    ),
+    appoint: record("isAppointed"),
+    isSpare: () => kept?.isSpare === true,
+    becomeSpare: record("isSpare"),
     adopt: (list) =>
       Effect.asVoid(
         change((before) =>
@@ -123,6 +132,13 @@ export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
   }
   return agents
 })
+
+/** Whether this agent is waiting for the leader to change the list. */
+export const awaitsChange = (agents: KeptAgents): boolean =>
+  Core.needsChange(agents.part, agents.current(), agents.config().membership.mode === "heartbeat", {
+    isAppointed: agents.isAppointed(),
+    isSpare: agents.isSpare()
+  })
 
 const withList = (config: RuntimeConfig, list: Core.AgentList): RuntimeConfig =>
   list.version === 0
@@ -136,6 +152,11 @@ const withList = (config: RuntimeConfig, list: Core.AgentList): RuntimeConfig =>
 const start = Effect.fnUntraced(function* (path: string, configured: Core.AgentList) {
   const found = yield* read(path)
   if (found === undefined) return undefined
+  if (Core.isUnsafeEdit(found, configured))
+    return yield* new AgentFailed({
+      key: "election.voters",
+      detail: `the agents have moved votes, and their stored list is [${Core.voterIds(found.list ?? configured).join(", ")}]; undo the edit, or write that list with at most one voter added or removed`
+    })
   const kept = Core.afterEdits(found, configured)
   if (kept !== found) yield* write(path, kept)
   if (kept.list === undefined && kept.version > 0)

@@ -8,12 +8,12 @@ import {
   PeerCalls
 } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"
-import { Effect, FiberMap, PubSub, Schema, Stream } from "effect"
+import { Effect, FiberMap, PubSub, Random, Schema, Stream } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
 import { AgentList, AgentReport } from "./AgentList.ts"
 import * as Core from "./core/ownList.ts"
-import type { KeptAgents } from "./keepList.ts"
+import { awaitsChange, type KeptAgents } from "./keepList.ts"
 
 const list = Schema.optional(AgentList)
 
@@ -112,10 +112,11 @@ const serveReport = Effect.fnUntraced(function* (agents: KeptAgents) {
     const wantsVote = Core.wantsVote(agents.part, agents.isAppointed())
     return {
       address: (yield* members).find(({ id }) => id === self)?.address,
-      folder: wantsVote ? yield* asSentence(agents.folder) : undefined,
+      folder: wantsVote || agents.isSpare() ? yield* asSentence(agents.folder) : undefined,
       votes: agents.current().votes,
       isFounder: agents.isFounder(),
-      isAppointable: true
+      isAppointable: true,
+      isSpare: agents.isSpare() && !wantsVote
     }
   })
   yield* reportCall.serve(calls, () => report)
@@ -170,7 +171,8 @@ const followList = (agents: KeptAgents, heartbeats: Heartbeats["Service"]) =>
 
 /**
  * An agent that needs a change asks all voters, or all peers where there are none, since it may not know the leader. Any other agent calls
- * those that seem silent: with different lists, two agents may refuse each other's heartbeats.
+ * those that seem silent: with different lists, two agents may refuse each other's heartbeats. While most voters are gone, other members are
+ * asked too, because the votes may have moved.
  */
 const keepInTouch = Effect.fnUntraced(function* (
   agents: KeptAgents,
@@ -185,15 +187,16 @@ const keepInTouch = Effect.fnUntraced(function* (
     Stream.filter(changes, ({ member }) => member.state === "dead")
   )
   if (!agents.part.joins) yield* Stream.runHead(reasons)
-  const listsAll = agents.config().membership.mode === "heartbeat"
   const round = Effect.gen(function* () {
-    const own = agents.current()
-    const { peers, voters } = own.list
-    const asks = Core.needsChange(agents.part, own, listsAll, agents.isAppointed())
+    const { peers, voters } = agents.current().list
+    const asks = awaitsChange(agents)
     const request = asks ? yield* report : undefined
     const living = new Set((yield* members).filter(({ state }) => state === "alive").map(({ id }) => id))
-    for (const { id } of voters.length > 0 ? voters : peers)
-      if (asks || !living.has(id)) yield* exchange(id, request)
+    const isCutOff =
+      voters.length > 0 && 2 * voters.filter(({ id }) => living.has(id)).length <= voters.length
+    const listed = voters.length === 0 || (asks && isCutOff) ? [...voters, ...peers] : voters
+    for (const { id } of listed) if (asks || !living.has(id)) yield* exchange(id, request)
+    if (isCutOff) for (const id of (yield* Random.shuffle(living)).slice(0, 2)) yield* exchange(id, request)
   })
   const pause = Effect.timeoutOption(
     Stream.runHead(Stream.drop(agents.changes, 1)),

@@ -47,7 +47,8 @@ export const watchStateDisks = Effect.fnUntraced(function* (config: RuntimeConfi
       ({ answers }) => cannotWrite.find(answers.flatMap(({ value }) => value ?? []))
     )
   const ofVoters = Effect.flatMap(members, (all) => {
-    const asked = new Set([self, ...voterIds(agents.current().list)])
+    const { list } = agents.current()
+    const asked = new Set([self, ...voterIds(list), ...(list.moved?.former ?? [])])
     return failuresOf(livingAgents(all).filter((id) => asked.has(id)))
   })
   yield* (yield* Status).reportFindings("agents.disks", {

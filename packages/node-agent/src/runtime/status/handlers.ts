@@ -8,7 +8,8 @@ import { asOf } from "../../api/responses.ts"
 import { serve } from "../../api/Routes.ts"
 import { Health } from "../../Health.ts"
 import { ProgramVersion } from "../../version.ts"
-import { needsChange } from "../agents/core/ownList.ts"
+import { voterIds } from "../agents/core/ownList.ts"
+import { awaitsChange } from "../agents/keepList.ts"
 import { PeerNetwork } from "../cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../CurrentConfig.ts"
 import { AgentElection } from "../election/AgentElection.ts"
@@ -57,11 +58,9 @@ const agentProblems = Effect.gen(function* () {
 
 const waitForList = Effect.gen(function* () {
   const retired = yield* (yield* Status).retiredMembers
-  const { agents, swim } = yield* PeerNetwork
+  const { agents } = yield* PeerNetwork
   const { self } = agents.part
-  const waits =
-    needsChange(agents.part, agents.current(), swim === undefined, agents.isAppointed()) &&
-    !retired.includes(self)
+  const waits = awaitsChange(agents) && !retired.includes(self)
   return { findings: notListed.find(waits ? [self] : []) }
 })
 
@@ -109,7 +108,9 @@ const electionReport = Effect.gen(function* () {
   const { leader, term } = yield* election.leadership
   const isLeader = yield* election.isLeader
   const quorum = yield* quorumNow(election)
-  return { strategy: config.election.strategy, leader, isLeader, term, quorum }
+  const { list } = (yield* PeerNetwork).agents.current()
+  const voters = list.voters.length > 0 ? voterIds(list) : undefined
+  return { strategy: config.election.strategy, leader, isLeader, term, quorum, voters }
 })
 
 const countStates = (members: ReadonlyArray<Member>) => {

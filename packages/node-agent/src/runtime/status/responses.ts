@@ -40,7 +40,9 @@ export const StatusReport = Schema.Struct({
       leader: Schema.optional(Schema.String),
       isLeader: Schema.Boolean,
       term: Schema.Finite,
-      quorum: QuorumReport
+      quorum: QuorumReport,
+      /** The current voters, with `election.strategy: voters`. They may differ from the configured ones. */
+      voters: Schema.optional(Schema.Array(Schema.String))
     })
   )
 })

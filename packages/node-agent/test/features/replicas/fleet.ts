@@ -58,7 +58,12 @@ export const makeFleet = Effect.fnUntraced(function* (
     string,
     { services: Context.Context<ApiServer | Overrides | PeerCalls | Replicas | Turns>; scope: Scope.Scope }
   >()
-  const start = Effect.fnUntraced(function* (id: string, node = {}, features = []) {
+  const start = Effect.fnUntraced(function* (
+    id: string,
+    node = {},
+    features = [],
+    { membership, ...sections } = {}
+  ) {
     const program = makeAgent([
       drain,
       groups,
@@ -74,11 +79,18 @@ export const makeFleet = Effect.fnUntraced(function* (
       node: { id, stateFolder, ...node },
       api: { ops: "127.0.0.1:0" },
       peer: { listen: "127.0.0.1:0" },
-      membership: { mode: "swim", seeds: [addressOf("n1"), addressOf("n2")], ...trust, deadAfter: "5s" },
+      membership: {
+        mode: "swim",
+        seeds: [addressOf("n1"), addressOf("n2")],
+        ...trust,
+        deadAfter: "5s",
+        ...membership
+      },
       election: { voters },
       backend: { kind: "memory" },
       decommission: { enabled: hasKeys },
-      replicas: { mode: "act", interval: "2s", replaceAfter: "20s", hostTimeout: "2s", ...settings }
+      replicas: { mode: "act", interval: "2s", replaceAfter: "20s", hostTimeout: "2s", ...settings },
+      ...sections
     })
     const layer = program.layer(config, { swimTransport: network.layer(addressOf(id)) })
     agents.set(id, yield* together(Effect.all({ services: Layer.build(layer), scope: Effect.scope })))
@@ -109,6 +121,7 @@ export const makeFleet = Effect.fnUntraced(function* (
     start: (...ids: string[]) => Effect.forEach(ids, (id) => start(id), { concurrency: 5 }),
     startWith: (features: object[], ...ids: string[]) =>
       Effect.forEach(ids, (id) => start(id, {}, features), { concurrency: 5 }),
+    startAs: start,
     startIn: (id: string, zone: string) => start(id, { zone }),
     stop: (id: string) => Scope.close(agents.get(id).scope, Exit.void),
     /** Deletes the ledger of a stopped agent. */

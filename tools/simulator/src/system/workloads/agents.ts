@@ -3,13 +3,14 @@ import { createHash } from "node:crypto"
 
 import type * as Api from "../entries/agent.ts"
 import { checkAgents, isDrainedByCommands } from "../promises/agents.ts"
-import { checkLeaders, type LeaderEvent, missingLeader } from "../promises/leader.ts"
+import { checkLeaders, missingLeader } from "../promises/leader.ts"
 import type { Workload } from "../Workload.ts"
 import type { Host } from "../world/Host.ts"
 import type { Process } from "../world/Process.ts"
 import type { World } from "../world/World.ts"
 import { Engine } from "./agents/Engine.ts"
 import { Operator } from "./agents/Operator.ts"
+import { watchLeaders } from "./agents/watchLeaders.ts"
 
 const leaseMillis = 2000
 const deadlineMillis = 25_000
@@ -89,27 +90,6 @@ const writeConfig = (
   host.disk.create(configFile).text = JSON.stringify(config)
   host.disk.sync(configFile)
   host.disk.sync("/etc")
-}
-
-/** Asks all agents, also the paused ones, whether they lead. */
-const watchLeaders = (world: World) => {
-  const events: Array<LeaderEvent> = []
-  const tokens = new Map<Process, () => number | undefined>()
-  const leaders = () => [...tokens].filter(([{ isAlive }, token]) => isAlive && token() !== undefined)
-  return {
-    events,
-    running: () => [...tokens.keys()].filter(({ isAlive }) => isAlive),
-    leader: () => leaders()[0]?.[0],
-    watch: async (process: Process, token: () => number | undefined): Promise<void> => {
-      const { timeline } = world
-      for (tokens.set(process, token); process.isAlive; await timeline.sleep(50)) {
-        const held = token()
-        const { awakeMillis, name } = process
-        const origin = { process: name, at: timeline.now, awakeMillis, troubleUntilMillis: Infinity }
-        if (held !== undefined) events.push({ _tag: "Leads", token: held, ...origin })
-      }
-    }
-  }
 }
 
 /** An agent ends only when it is told to, whatever its engine does. Without faults, its exit code is 0, or 130 before it has started. */

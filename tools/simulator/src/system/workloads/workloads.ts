@@ -7,9 +7,10 @@ import { replicas } from "./replicas.ts"
 import { shards } from "./shards.ts"
 import { starved } from "./starved.ts"
 import { tenants } from "./tenants.ts"
+import { votes } from "./votes.ts"
 
 /** Every workload that `npm run sim -- system` and CI run. */
-export const workloads = { lead, jobs, starved, members, shards, agents, replicas, tenants }
+export const workloads = { lead, jobs, starved, members, shards, agents, replicas, tenants, votes }
 
 /** The name of a workload. */
 export type WorkloadName = keyof typeof workloads

@@ -13,6 +13,8 @@ export class Disk {
   files = new Map<string, File>()
   /** Until this true time, no operation ends. */
   stalledUntilMillis = 0
+  /** While it is, no file can be created or replaced. */
+  isFull = false
   readonly #synced = new Map<string, File>()
 
   /** Throws `ENOENT` if there is no such file. */
@@ -24,6 +26,7 @@ export class Disk {
 
   /** Makes the file, or empties it. */
   create(path: string): File {
+    if (this.isFull) throw Object.assign(new Error("ENOSPC: no space left on device"), { code: "ENOSPC" })
     const file = this.files.get(path) ?? { text: "", syncedText: "" }
     this.files.set(path, Object.assign(file, { text: "" }))
     return file

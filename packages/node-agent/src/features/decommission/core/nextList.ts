@@ -1,21 +1,26 @@
 /** The next list of agents: peers are added and dropped around the changes of the voters. */
 import { nextVoters, type VoterChanges, type VoterReport } from "@coterie/election/core/voterList"
 
-import type { AgentList, OwnList } from "../../../runtime/agents/core/ownList.ts"
+import { type AgentList, hasVacancy, type OwnList, voterIds } from "../../../runtime/agents/core/ownList.ts"
 
 export interface ListChanges extends VoterChanges {
-  readonly reports: ReadonlyMap<string, VoterReport & { readonly address?: string | undefined }>
+  readonly reports: ReadonlyMap<
+    string,
+    VoterReport & { readonly address?: string | undefined; readonly isSpare?: boolean | undefined }
+  >
   /** The agents that must be among the peers, with their addresses. */
   readonly newcomers: AgentList["peers"]
   /** Agents that are alive or suspect. */
   readonly living: ReadonlyArray<string>
+  /** A voter that loses its vote to a spare, and stays a peer. */
+  readonly failed?: string | undefined
 }
 
 /** Undefined if nothing can change now. A configured list is first stored as it is. */
 export const nextList = ({ list, version }: OwnList, changes: ListChanges): AgentList | undefined => {
   const { leader, leaving, living, newcomers, reports } = changes
   const next = { ...list, version: version + 1 }
-  const voters = list.voters.length === 0 ? undefined : nextVoters(list, changes)
+  const voters = list.voters.length === 0 ? undefined : nextVoters(list, voterChanges(list, changes))
   if (list.version === 0) {
     if (voters === undefined && list.voters.length > 0) return undefined
     // A configuration need not list its own agent.
@@ -33,5 +38,50 @@ export const nextList = ({ list, version }: OwnList, changes: ListChanges): Agen
   )
   const kept = list.peers.filter(({ id }) => !isGone(id) && !added.some((one) => one.id === id))
   const isSame = voters === undefined && added.length === 0 && kept.length === list.peers.length
-  return isSame ? undefined : { ...next, peers: [...kept, ...added], voters: voters ?? list.voters }
+  if (isSame) return undefined
+  const moved = voters && movedAfter(list, voters, changes)
+  return { ...next, peers: [...kept, ...added], voters: voters ?? list.voters, ...(moved && { moved }) }
+}
+
+/** The former voters, except those that an operator has named as the successor of a voter. */
+const formerVoters = (list: AgentList, { leaving }: ListChanges): ReadonlyArray<string> =>
+  (list.moved?.former ?? []).filter(
+    (former) => !leaving.some(({ id, successor }) => successor === former && voterIds(list).includes(id))
+  )
+
+/** Spares and former voters only fill vacancies. */
+const voterChanges = (list: AgentList, changes: ListChanges): VoterChanges => {
+  const { failed, leaving, reports } = changes
+  const former = formerVoters(list, changes)
+  const eligible = [...reports].filter(
+    ([id, { isSpare = false }]) =>
+      hasVacancy(list) || voterIds(list).includes(id) || !(isSpare || former.includes(id))
+  )
+  return {
+    ...changes,
+    reports: new Map(eligible),
+    leaving: failed === undefined ? leaving : [...leaving, { id: failed }]
+  }
+}
+
+/** The list shares 32 KiB with the operators' decisions. A former voter that is forgotten and returns becomes an additional voter. */
+const formerMax = 32
+
+/** Only operators change the wanted number: by taking a voter out, or by adding one while there is no vacancy. */
+const movedAfter = (
+  list: AgentList,
+  voters: AgentList["voters"],
+  changes: ListChanges
+): AgentList["moved"] => {
+  if (list.moved === undefined && changes.failed === undefined) return undefined
+  const isOut = (id: string) => !voters.some((voter) => voter.id === id)
+  const removed = voterIds(list).filter(isOut)
+  const ordered = removed.filter((id) => changes.leaving.some((one) => one.id === id))
+  return {
+    wanted: Math.max(voters.length, (list.moved?.wanted ?? list.voters.length) - ordered.length),
+    former: [
+      ...formerVoters(list, changes).filter(isOut),
+      ...removed.filter((id) => !ordered.includes(id))
+    ].slice(-formerMax)
+  }
 }

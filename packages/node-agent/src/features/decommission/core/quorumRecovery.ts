@@ -96,6 +96,7 @@ export const recoveredList = (
     version: term,
     peers: [...before.peers, ...unlisted.map(({ address, id }) => ({ id, address }))],
     voters,
+    ...(before.moved && { moved: { ...before.moved, former: [...before.moved.former, ...lost] } }),
     recovery: {
       term,
       lost: [...new Set([...stillLost(before), ...lost])],

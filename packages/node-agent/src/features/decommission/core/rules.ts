@@ -2,6 +2,7 @@
 import { rule, type RuleInfo } from "@coterie/election/rules"
 
 import { about } from "../../../runtime/status/core/rules.ts"
+import type { VoteObstacle } from "../votes/core/nextVoteStep.ts"
 
 /** The operation that is in progress. */
 interface Running {
@@ -70,4 +71,28 @@ export const stillVoter = rule({
   }
 })
 
-export const decommissionRules: ReadonlyArray<RuleInfo> = [blocked, awaitsStart, returned, stillVoter]
+export const voteBlocked = rule({
+  code: "agent.voteBlocked",
+  level: "note",
+  detect: ({ voter }: VoteObstacle) => [
+    voter === undefined ? { members: [], level: "problem" as const } : about(voter)
+  ],
+  summary: (_, { problem, voter }) =>
+    `${voter === undefined ? "a vote in the agents' election is vacant" : `the vote of agent ${voter} cannot move`}: ${problem}`,
+  remedy: (_, { remedy }) => remedy,
+  page: {
+    meaning:
+      "The agents of a platform cannot replace one of their own voters, so they survive fewer failures. It is a problem if the old voter has already lost its vote.",
+    seen: "A voter has been dead or unable to write for `replicas.replaceAfter`, or there are fewer voters than before a move.",
+    remedy:
+      "Fix the cause that the finding names. A spare is an undrained agent without a vote that has `replicas.host`, `replicas.mode: act`, and both keys of `decommission` switched on."
+  }
+})
+
+export const decommissionRules: ReadonlyArray<RuleInfo> = [
+  blocked,
+  awaitsStart,
+  returned,
+  stillVoter,
+  voteBlocked
+]

@@ -16,10 +16,19 @@ interface Recovery {
   readonly votersBefore: number
 }
 
+/** Present once the agents have moved a vote by themselves. Every later list keeps it. */
+interface MovedVotes {
+  /** How many voters there should be. */
+  readonly wanted: number
+  /** Agents that have lost their vote. Whatever their configuration says, they regain it only while there are fewer voters. */
+  readonly former: ReadonlyArray<string>
+}
+
 /** The agents' peers and voters. Version 0 is the list of a configuration. Without an election by votes there are no voters. */
 export interface AgentList extends VoterList {
   readonly peers: ReadonlyArray<Peer>
   readonly recovery?: Recovery | undefined
+  readonly moved?: MovedVotes | undefined
 }
 
 /** What an agent keeps on disk, once the list has begun to change. */
@@ -34,7 +43,11 @@ export interface KeptList {
   readonly list?: AgentList | undefined
   /** `coterie replace` has given this agent a vote, though its configuration does not. An edit of the voters ends that. */
   readonly isAppointed?: boolean | undefined
+  /** The leader has chosen this agent for the vote of a failed one. That alone gives it no claim to a vote, because the move may be called off. */
+  readonly isSpare?: boolean | undefined
 }
+
+export type Appointment = Pick<KeptList, "isAppointed" | "isSpare">
 
 /** What the configuration says about this agent. */
 export interface OwnPart {
@@ -53,6 +66,11 @@ export interface OwnList {
 }
 
 export const voterIds = ({ voters }: VoterList): ReadonlyArray<string> => voters.map(({ id }) => id)
+
+export const hasVacancy = ({ moved, voters }: AgentList): boolean => voters.length < (moved?.wanted ?? 0)
+
+export const isFormerVoter = ({ moved }: AgentList, id: string): boolean =>
+  moved?.former.includes(id) === true
 
 /** Fencing tokens below this one belong to leaders from before a recovery. */
 export const termFloor = ({ list }: OwnList): number => list.recovery?.term ?? 0
@@ -82,6 +100,15 @@ const onlyIn = (one: AgentList, other: AgentList): ReadonlyArray<Peer> =>
     ({ address, id }) => !other.peers.some((peer) => peer.id === id && peer.address === address)
   )
 
+const votersOnlyIn = (one: AgentList, other: AgentList): number =>
+  voterIds(one).filter((id) => !voterIds(other).includes(id)).length
+
+/** After an automatic move, nobody has updated the files. An edit of such a file could name a majority that does not overlap with the real one. */
+export const isUnsafeEdit = ({ configured: before, list }: KeptList, configured: AgentList): boolean =>
+  list?.moved !== undefined &&
+  !haveSameVoters(before, configured) &&
+  votersOnlyIn(list, configured) + votersOnlyIn(configured, list) > 1
+
 /**
  * At the start: what was edited in the configuration applies. Its voters replace the stored ones only if they were edited themselves, so that a
  * new address in an old file does not bring old voters back.
@@ -91,7 +118,12 @@ export const afterEdits = (kept: KeptList, configured: AgentList): KeptList => {
   const [added, removed] = [onlyIn(configured, before), onlyIn(before, configured)]
   const votersStay = haveSameVoters(before, configured)
   if (votersStay && added.length + removed.length === 0) return kept
-  const edited = { ...kept, configured, ...(kept.isAppointed === true && { isAppointed: votersStay }) }
+  const edited = {
+    ...kept,
+    configured,
+    ...(kept.isAppointed === true && { isAppointed: votersStay }),
+    ...(kept.isSpare === true && { isSpare: votersStay })
+  }
   if (list === undefined || !(votersStay || haveSameVoters(list, configured)))
     return { ...edited, list: undefined }
   const isEdited = (id: string) =>
@@ -124,9 +156,12 @@ export const needsChange = (
   part: OwnPart,
   { list, version, votes }: OwnList,
   listsAll: boolean,
-  isAppointed = false
+  { isAppointed = false, isSpare = false }: Appointment = {}
 ): boolean => {
   if (list.version === 0) return part.joins && version === 0
   const isMissing = listsAll && !list.peers.some(({ id }) => id === part.self)
-  return isMissing || votes !== wantsVote(part, isAppointed)
+  const wants = wantsVote(part, isAppointed)
+  return (
+    isMissing || (votes ? !wants && !isSpare : wants && (hasVacancy(list) || !isFormerVoter(list, part.self)))
+  )
 }

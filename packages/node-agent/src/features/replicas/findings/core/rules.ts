@@ -180,7 +180,7 @@ const deadAgentVoter = rule({
   remedy: ({ subject }) => `start it, or run coterie replace ${subject} --with NEW --dead`,
   page: {
     meaning:
-      "The agents replace a dead node's replicas, but never its vote in their own election. Without a majority of those voters, nothing is repaired.",
+      "A dead node still has a vote in the agents' own election. Without a majority of those voters, nothing is repaired. With the built-in host, the vote moves to a spare after `replicas.replaceAfter`.",
     seen: "Membership has declared a voter of the agents dead, or it has left. A voter that `coterie recover-quorum` has dropped counts until it is replaced.",
     remedy:
       "Start the agent. If its node is gone for good, give its vote to another agent with `coterie replace`."

@@ -1,0 +1,133 @@
+/** On a platform, the agents' leader watches the voters, and gives the vote of one that has failed to a spare. */
+import type { Election, Finding } from "@coterie/election"
+import { Membership, monotonicMillis } from "@coterie/membership"
+import { Effect } from "effect"
+
+import { hasVacancy, voterIds } from "../../../runtime/agents/core/ownList.ts"
+import { isDraining } from "../../../runtime/cluster/memberLabels.ts"
+import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
+import { gather } from "../../../runtime/peers/gather.ts"
+import { hasLeft, isUnderWay } from "../../drain/intents/Operation.ts"
+import { namesInTurn } from "../../drain/intents/Turn.ts"
+import { Overrides } from "../../drain/Overrides.ts"
+import { changeList, livingMembers } from "../changeList.ts"
+import type { ListChanges } from "../core/nextList.ts"
+import { voteBlocked } from "../core/rules.ts"
+import type { OperationStore } from "../OperationStore.ts"
+import type { Candidacy } from "./candidacy.ts"
+import { nextVoteStep } from "./core/nextVoteStep.ts"
+
+export type VoteMover = ReturnType<typeof makeVoteMover>
+
+export const makeVoteMover = (store: OperationStore, election: Election["Service"], candidacy: Candidacy) => {
+  let failingSince = new Map<string, number>()
+  let findings: ReadonlyArray<Finding> = []
+  let nextPollMillis = -Infinity
+  const pollMillis = () => {
+    const millis = candidacy.replaceAfterMillis()
+    return millis === undefined ? Infinity : Math.min(30_000, Math.max(1000, millis / 10))
+  }
+  const forget = () => {
+    failingSince = new Map()
+    findings = []
+  }
+  const nextStep = Effect.fnUntraced(function* (replaceAfterMillis: number) {
+    const { list } = (yield* PeerNetwork).agents.current()
+    const failures = yield* failuresOf(voterIds(list), candidacy)
+    const now = yield* monotonicMillis
+    failingSince = new Map(failures.map(({ forMillis, id }) => [id, failingSince.get(id) ?? now - forMillis]))
+    const overdue = [...failingSince].flatMap(([id, since]) =>
+      now - since >= replaceAfterMillis ? [id] : []
+    )
+    if (overdue.length === 0 && !hasVacancy(list)) return undefined
+    const failing = [...failingSince.keys()]
+    return nextVoteStep({
+      leader: election.self,
+      list,
+      failing,
+      overdue,
+      ...(yield* survey(store, candidacy))
+    })
+  })
+  return {
+    /** Takes the next step, if there is one, and returns whether there was. */
+    step: Effect.gen(function* () {
+      const [replaceAfterMillis, now] = [candidacy.replaceAfterMillis(), yield* monotonicMillis]
+      if (replaceAfterMillis === undefined) forget()
+      if (replaceAfterMillis === undefined || now < nextPollMillis) return false
+      const step = yield* nextStep(replaceAfterMillis)
+      findings = step?._tag === "Blocked" ? voteBlocked.find(step) : []
+      // The resignation ends this work, and so must not be part of it.
+      if (step?._tag === "Resign") yield* Effect.forkDetach(Effect.ignore(election.resign))
+      const isMoving =
+        step?._tag === "Move" &&
+        (yield* changeList(store, changesFor(step, [...failingSince.keys()], candidacy)))
+      if (!isMoving) nextPollMillis = now + pollMillis() / 2
+      return isMoving
+    }),
+    /** How soon `step` should run again. */
+    pollMillis,
+    findings: () => findings,
+    /** Restarts the timers. A voter may have worked while this agent did not lead. */
+    forget
+  }
+}
+
+/** The voters that are dead, cannot write, or have lost their state directory. `forMillis` is 0 unless the voter knows better. */
+const failuresOf = Effect.fnUntraced(function* (voters: ReadonlyArray<string>, { ask }: Candidacy) {
+  const living = yield* livingMembers
+  const { answers } = yield* gather(
+    voters.filter((id) => living.includes(id)),
+    ask
+  )
+  return [
+    ...voters.filter((id) => !living.includes(id)).map((id) => ({ id, forMillis: 0 })),
+    ...answers
+      .filter(({ value }) => !value.votes || value.unwritableMillis !== undefined)
+      .map(({ agent, value }) => ({ id: agent, forMillis: value.unwritableMillis ?? 0 }))
+  ]
+})
+
+/** Asks every living member, and reads what operators have decided. */
+const survey = Effect.fnUntraced(function* (store: OperationStore, { ask }: Candidacy) {
+  const { answers, silent } = yield* gather(yield* livingMembers, ask)
+  const members = new Map((yield* (yield* Membership).members).map((member) => [member.id, member]))
+  const { drained, paused } = yield* (yield* Overrides).latest()
+  const operations = yield* store.read
+  const candidates = answers.map(({ agent: id, value: { isWilling, unwritableMillis } }) => {
+    const metadata = members.get(id)?.metadata ?? {}
+    const isDrained = drained.includes(id) || isDraining({ metadata })
+    return { id, zone: metadata["zone"], isFit: isWilling && unwritableMillis === undefined && !isDrained }
+  })
+  const busy = [
+    ...namesInTurn(yield* store.restart.read),
+    ...operations.filter(hasLeft).map(({ node }) => node),
+    ...operations.filter(isUnderWay).flatMap(({ node, replacement }) => [node, replacement?.name ?? node])
+  ]
+  return { candidates, silent: silent.map(({ agent }) => agent), busy, isPaused: paused !== null }
+})
+
+/** Undefined unless the spare has stored its appointment. Failing voters are not asked, so they don't count towards the new majority. */
+const changesFor = Effect.fnUntraced(function* (
+  { spare, voter }: { readonly spare: string; readonly voter: string | undefined },
+  failing: ReadonlyArray<string>,
+  { appoint }: Candidacy
+) {
+  const { agents, agentsExchange: exchange } = yield* PeerNetwork
+  if (exchange === undefined || !(yield* Effect.isSuccess(appoint(spare)))) return undefined
+  const { list } = agents.current()
+  const asked = [...voterIds(list).filter((id) => !failing.includes(id)), spare]
+  const { answers } = yield* gather(asked, (agent) => exchange.reportOf(agent))
+  const reports = new Map(answers.map(({ agent, value }) => [agent, value]))
+  if (!reports.has(spare)) return undefined
+  const isPeer = list.peers.some(({ id }) => id === spare)
+  return {
+    leader: agents.part.self,
+    reports,
+    failed: voter,
+    leaving: [],
+    newcomers: isPeer ? [] : [{ id: spare, address: reports.get(spare)?.address }],
+    living: [],
+    votersMax: list.moved?.wanted ?? list.voters.length
+  } satisfies ListChanges
+})
