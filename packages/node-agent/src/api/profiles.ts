@@ -18,6 +18,11 @@ export class ReplicaRestartFailed extends HttpApiError.Problem<ReplicaRestartFai
 
 export const NamedReplicas = Schema.Array(Schema.Struct({ group: Schema.String, name: Schema.String }))
 
+/** `versionProblem` says why the profile's program must not run the replica. */
+export const OutdatedReplicas = Schema.Array(
+  Schema.Struct({ group: Schema.String, name: Schema.String, versionProblem: Schema.optional(Schema.String) })
+)
+
 export const ReplicaNames = Schema.Array(Schema.String).check(Schema.isMinLength(1))
 
 export const ProfilesApi = HttpApiGroup.make("profiles")
@@ -25,7 +30,7 @@ export const ProfilesApi = HttpApiGroup.make("profiles")
     HttpApiEndpoint.get("outdated", "/v1/replicas/outdated", {
       success: Schema.Struct({
         schema: Schema.Literal("outdated-replicas/v1"),
-        nodes: Schema.Array(Schema.Struct({ node: Schema.String, replicas: NamedReplicas })),
+        nodes: Schema.Array(Schema.Struct({ node: Schema.String, replicas: OutdatedReplicas })),
         unchecked: Schema.Array(Schema.Struct({ node: Schema.String, reason: Schema.String }))
       })
     }).annotateMerge(describe("The replicas that run with an earlier version of their profile, by node.")),

@@ -120,6 +120,11 @@ export const agentCases = [
     round({ replicas: [{ ...voter, group: "g", node: "a", isBroken: true, problem: "boom" }] }),
     "a-1 of group g cannot run on a: boom"
   ],
+  [
+    "replicas.wrongVersion",
+    round({ replicas: [{ ...voter, node: "a", versionProblem: "install 3.5" }] }),
+    "the program on a cannot run g: install 3.5"
+  ],
   ["replicas.notListed", round({ replicas: [], progress: { reading: {}, stepSince: 0 } }), "(g: a-1)"],
   ["replicas.wantedFailing", round({}, { coordinator: "a", wantedProblem: "it threw" }), "it threw"],
   ["replicas.unavailable", round({ leader: undefined }), "group g cannot be read or repaired"],

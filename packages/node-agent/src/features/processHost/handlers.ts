@@ -10,7 +10,7 @@ import { Overrides } from "../drain/Overrides.ts"
 import { DisksApi } from "./api.ts"
 
 const acceptCall = PeerCall.make({
-  name: "host.acceptDisk",
+  name: "host.accept-disk",
   reply: NamedReplicas,
   error: Schema.String,
   timeout: "20 seconds",

@@ -75,7 +75,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
   const clusterOf = (replica) => clusters.get(replica) ?? groups.get(replica.group)
   const runs = (group: string, name: string, cluster?: object) => {
     const replica = find(group, name)
-    const isRunning = replica?.isRunning === true && !state.down.has(replica.node)
+    const isRunning = replica?.isRunning === true && replica.hangs !== true && !state.down.has(replica.node)
     return isRunning && (cluster === undefined || clusterOf(replica) === cluster)
   }
   /** The group as the replica on this node sees it. */
@@ -212,6 +212,11 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
         if (joinsAs === "voter" && ![...voters, ...learners].includes(replica.name))
           (role === "voter" ? voters : learners).push(replica.name)
       },
+      restart: async (replica) => {
+        const one = act("restart", replica)
+        Object.assign(one, { hangs: one.keepsHanging, process: { ...one.process, id: `${one.process.id}+` } })
+      },
+      programs: async () => [],
       stop: async (replica) => void (act("stop", replica).isRunning = false),
       destroy: async (replica) => void replicas.splice(replicas.indexOf(act("destroy", replica)), 1)
     }
@@ -222,6 +227,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     const methods = Object.fromEntries(Object.keys(sound).map(method))
     const founder = state.profiles && {
       found: methods.found,
+      programs: methods.programs,
       resume: async (replica) => void (act("resume", replica).isRunning = true),
       allowStarts: (mayStart) => void (state.mayStart[node] = mayStart),
       profiles: async () => state.profiles[node] ?? ["default"],

@@ -4,7 +4,13 @@ import { type CallFailed, Membership, PeerCall, PeerCalls } from "@coterie/membe
 import { Effect, Schema } from "effect"
 
 import { MutationRefused } from "../../../api/problems.ts"
-import { NamedReplicas, ProfilesApi, ReplicaNames, ReplicaRestartFailed } from "../../../api/profiles.ts"
+import {
+  NamedReplicas,
+  OutdatedReplicas,
+  ProfilesApi,
+  ReplicaNames,
+  ReplicaRestartFailed
+} from "../../../api/profiles.ts"
 import { serve } from "../../../api/Routes.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
 import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
@@ -16,7 +22,7 @@ const limits = { isSlow: true, replyBytesMax: 1_048_576 } as const
 
 const outdatedCall = PeerCall.make({
   name: "replicas.outdated",
-  reply: NamedReplicas,
+  reply: OutdatedReplicas,
   error: Schema.String,
   timeout: "5 seconds",
   ...limits
@@ -38,7 +44,9 @@ export const serveRestarts = Effect.fnUntraced(function* (host: CheckedHost) {
   const [{ members, self }, calls] = [yield* Membership, yield* PeerCalls]
   const services = yield* Effect.context<EventLog | Overrides | Turns>()
   const outdated = Effect.map(host.list, (all) =>
-    withNamesOnly(all.filter(({ isOutdated }) => isOutdated === true))
+    all.flatMap(({ group, isOutdated, name, versionProblem }) =>
+      isOutdated === true ? [{ group, name, ...(versionProblem !== undefined && { versionProblem }) }] : []
+    )
   )
   const restart = (names: ReadonlyArray<string>) =>
     Effect.provideContext(restartHere(host, self, names), services)
@@ -49,7 +57,7 @@ export const serveRestarts = Effect.fnUntraced(function* (host: CheckedHost) {
       const all = yield* members
       const { answers, silent } = yield* gather(
         livingAgents(all).toSorted(),
-        (node): Effect.Effect<typeof NamedReplicas.Type, CallFailed | string> =>
+        (node): Effect.Effect<typeof OutdatedReplicas.Type, CallFailed | string> =>
           node === self ? outdated : outdatedCall.call(calls, node)
       )
       return {

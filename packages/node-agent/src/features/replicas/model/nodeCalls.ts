@@ -37,6 +37,15 @@ const LocalView = Schema.Struct({
 })
 export type LocalView = typeof LocalView.Type
 
+/** The version of each profile's program, and the versions of the groups that it can join. */
+export const Programs = Schema.Array(
+  Schema.Struct({
+    profile: Schema.String,
+    version: Schema.String,
+    joins: Schema.Struct({ from: Schema.optional(Schema.String), before: Schema.optional(Schema.String) })
+  })
+)
+
 const NodeReport = Schema.Struct({
   ...Records.fields,
   replicas: Schema.Array(
@@ -48,6 +57,10 @@ const NodeReport = Schema.Struct({
       isBroken: Flag,
       problem: Text,
       isOutdated: Flag,
+      /** Absent if its node does not look for hangs. */
+      isHung: Flag,
+      version: Schema.optional(Schema.String),
+      versionProblem: Schema.optional(Schema.String),
       spec: Schema.optional(ReplicaSpec),
       settings: Schema.optional(ReplicaSettings),
       load: Schema.optional(Schema.Record(Schema.String, Schema.Finite)),
@@ -57,6 +70,7 @@ const NodeReport = Schema.Struct({
     })
   ),
   disk: Schema.optional(Schema.Struct({ totalBytes: Schema.Finite, freeBytes: Schema.Finite })),
+  programs: Schema.optional(Programs),
   /** Why the host or the disk fails. `replicas` is then the last list that the host gave. */
   problem: Text
 })
@@ -130,6 +144,15 @@ export const hostCall = PeerCall.make({
   name: "replicas.host",
   request: HostCommand,
   error: Schema.String,
+  isSlow: true
+})
+
+/** The restart goes on if the call times out. */
+export const restartHungCall = PeerCall.make({
+  name: "replicas.restart-hung",
+  request: Schema.Struct({ token: Schema.Finite, group: Schema.String, name: Schema.String }),
+  error: Schema.String,
+  timeout: "20 seconds",
   isSlow: true
 })
 

@@ -4,6 +4,7 @@ import { Duration, Effect, Schema } from "effect"
 
 import { formatDuration, httpOrigin, matching, name } from "../../../config/configValues.ts"
 import type { Settings } from "../config.ts"
+import { Programs } from "../model/nodeCalls.ts"
 import { Names, ReplicaSpec } from "../model/records.ts"
 
 const replicaFields = {
@@ -23,12 +24,21 @@ const Disk = Schema.Struct({ totalBytes: Bytes.check(Schema.isGreaterThan(0)), f
   )
 )
 
+/** A host that is older than these fields may use their names for values of its own. */
+const lenient = <A>(schema: Schema.Codec<A, unknown>) =>
+  Schema.optional(schema).pipe(Schema.catchDecoding(() => Effect.succeedNone))
+
 const Listed = Schema.Array(
   Schema.Struct({
     ...replicaFields,
     isRunning: Schema.Boolean,
     isBroken: Schema.optional(Schema.Boolean),
     problem: Schema.optional(Schema.String),
+    version: lenient(Schema.String),
+    versionProblem: Schema.optional(Schema.String),
+    process: lenient(
+      Schema.Struct({ id: Schema.String, isBusy: Schema.Boolean, isSuspended: Schema.Boolean })
+    ),
     isOutdated: Schema.optional(Schema.Boolean),
     spec: Schema.optional(ReplicaSpec),
     load: Schema.optional(Load),
@@ -64,9 +74,7 @@ const repeated = (names: ReadonlyArray<string>): string | undefined => {
 /** A call that has timed out may still be at work. Its group stays locked until it ends, or for this many timeouts. */
 const timeoutsLocked = 4
 
-export type CheckedHost = ReturnType<typeof checkedHost>
-
-export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) => {
+const boundedCalls = (settings: Settings) => {
   const call = (method: string, run: () => Promise<unknown>, timeouts = 1, hide = (text: string) => text) =>
     Effect.suspend(() => {
       const duration = Duration.times(settings().hostTimeout, timeouts)
@@ -94,6 +102,13 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
         ({ message }) => `${method}() returned an invalid result: ${shortened(message)}`
       )
     )
+  return { call, ask }
+}
+
+export type CheckedHost = ReturnType<typeof checkedHost>
+
+export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) => {
+  const { ask, call } = boundedCalls(settings)
   return {
     wanted: ask("wanted", Wanted, () => host.wanted()),
     list: ask("list", Listed, () => host.list()),
@@ -114,6 +129,7 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
       host.founder?.allowStarts?.(mayStart),
     resume: (replica: Replica) => call("resume", async () => host.founder?.resume?.(only(replica))),
     canFound: host.founder !== undefined,
+    programs: ask("programs", Schema.UndefinedOr(Programs), async () => host.founder?.programs?.()),
     profiles: ask("profiles", Schema.UndefinedOr(Names), async () => host.founder?.profiles()),
     /** It has no timeout, because an upload takes as long as it takes. */
     found: (replica: Replica, source: FoundingSource) =>

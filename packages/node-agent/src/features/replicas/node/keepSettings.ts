@@ -2,12 +2,13 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
+import { hideValues } from "../../../core/hideValues.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import { keyOf, type Named } from "../model/core/membershipRecord.ts"
 import type { HostCommand } from "../model/nodeCalls.ts"
 import type { ReplicaSettings, StartRecord } from "../model/records.ts"
 import type { CheckedHost, Listed } from "./checkedHost.ts"
-import { hideValues, recordFor, withFlags } from "./core/settings.ts"
+import { recordFor, withFlags } from "./core/settings.ts"
 import type { ReplicaStore } from "./ReplicaStore.ts"
 
 interface Parts {
@@ -46,7 +47,7 @@ export const keepSettings = ({ engine, host, store }: Parts) => {
       attempts.set(keyOf(own), { role, count: exits + 1, at: yield* monotonicMillis })
       return {
         command: withFlags(launch?.command ?? command, record, role),
-        hide: (text: string) => hideValues(text, record)
+        hide: (text: string) => hideValues(text, record.flags?.map(({ argument }) => argument) ?? [])
       }
     }),
     /** Follows the latest list of the host. If the disk fails, the next one tries again. */

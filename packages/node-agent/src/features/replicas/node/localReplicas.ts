@@ -15,6 +15,7 @@ import { keepSettings, type KeptSettings } from "./keepSettings.ts"
 import { makeViews } from "./localViews.ts"
 import { makeOwnRecords } from "./ownRecords.ts"
 import type { ReplicaStore } from "./ReplicaStore.ts"
+import { watchHangs } from "./watchHangs.ts"
 
 /** What the parts of a node share. */
 export interface LocalNode {
@@ -32,6 +33,7 @@ export interface LocalReplicas {
   /** Its latest list, without the copies that wait for a commit. */
   readonly last: () => Listed
   readonly planStart: KeptSettings["planStart"]
+  restartHung(replica: Named): Effect.Effect<void, string>
   noteStart(replica: Named): Effect.Effect<void>
   /** Reads the replica now, and says whether clients must stay away from it. */
   isQuarantinedNow(replica: Named): Effect.Effect<boolean>
@@ -51,6 +53,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
   const views = makeViews(node)
   const records = yield* makeOwnRecords({ store, listing, views, keepsRecords })
   const kept = keepSettings(node)
+  const hangs = watchHangs(node, listing.last, (replica) => views.of(replica) !== undefined)
   const startedAt = new Map<string, number>()
   let loads = new Map<string, SteadyLoad>()
   let cpu: Result.Result<number | undefined, string> = Result.succeed(undefined)
@@ -59,7 +62,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     yield* Effect.ignore(listing.list)
     loads = loadsAfter(loads, listing.last())
     yield* views.follow(listing.last())
-    yield* records.followViews
+    yield* Effect.andThen(hangs.poll, records.followViews)
     cpu = yield* Effect.result(host.cpu)
     yield* Deferred.succeed(polled, undefined)
     if (listing.problem() === undefined) yield* kept.follow(listing.last())
@@ -69,6 +72,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
 
   const reported = (replica: Listed[number]) => ({
     ...replica,
+    ...hangs.reported(replica),
     isStarting: startedAt.has(keyOf(replica)),
     settings: kept.reported(replica),
     load: loads.get(keyOf(replica))?.reported,
@@ -81,15 +85,13 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     const fenced = yield* Effect.result(records.assign(assign, token))
     const again = refresh === undefined ? Effect.void : readAgain(refresh)
     yield* Effect.ignore(Effect.timeout(Effect.andThen(Deferred.await(polled), again), refreshTimeout))
-    const now = yield* monotonicMillis
-    for (const key of openingVoters(store.records(), views)) if (startedAt.has(key)) startedAt.set(key, now)
-    for (const [key, at] of startedAt) if (now - at > startMillis) startedAt.delete(key)
+    expireStarts(startedAt, openingVoters(store.records(), views), yield* monotonicMillis)
     const current: NodeReport = {
       copies: [],
       ...store.records(),
       records: records.reported(),
       replicas: listing.last().map(reported),
-      disk: listing.disk(),
+      ...listing.capacity(),
       problem: failureOf(fenced) ?? listing.problem() ?? failureOf(cpu)
     }
     const version = versionOf(current)
@@ -99,6 +101,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
   return {
     list: listing.list,
     last: listing.last,
+    restartHung: hangs.restart,
     planStart: kept.planStart,
     noteStart: (replica) => Effect.map(monotonicMillis, (now) => void startedAt.set(keyOf(replica), now)),
     isQuarantinedNow: records.isQuarantinedNow,
@@ -116,6 +119,11 @@ const makeVersions = Effect.map(Random.nextInt, (run) => {
     return { run, sequence }
   }
 })
+
+const expireStarts = (startedAt: Map<string, number>, opening: ReadonlyArray<string>, now: number): void => {
+  for (const key of opening) if (startedAt.has(key)) startedAt.set(key, now)
+  for (const [key, at] of startedAt) if (now - at > startMillis) startedAt.delete(key)
+}
 
 /** A new voter's time to join begins once it responds. Otherwise it could be stopped just as it joins. */
 const openingVoters = ({ intents }: Records, views: ReturnType<typeof makeViews>): ReadonlyArray<string> =>
@@ -137,6 +145,7 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
   let [last, problem]: [Listed, string | undefined] = [[], "list() has not returned yet"]
   let [asked, answered] = [0, 0]
   let disk: NodeReport["disk"]
+  let programs: NodeReport["programs"]
   const visible = () => {
     const { copies = [] } = store.records()
     return last.filter((one) => !copies.some(isSame(one)))
@@ -147,6 +156,7 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
     const result = yield* Effect.result(host.list)
     // Read with each list, so that the disk never lags behind the replicas that are on it.
     const space = yield* Effect.result(host.disk)
+    if (host.canFound) programs = yield* Effect.orElseSucceed(host.programs, () => programs)
     if (ticket > answered) {
       ;[answered, problem, last] = [ticket, failureOf(result), Result.getOrElse(result, () => last)]
       problem ??= failureOf(space)
@@ -155,7 +165,14 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
     }
     return yield* Effect.fromResult(result)
   })
-  return { list, tellDrivers, last: visible, disk: () => disk, problem: () => problem }
+  return {
+    list,
+    tellDrivers,
+    last: visible,
+    capacity: () => ({ disk, programs }),
+
+    problem: () => problem
+  }
 }
 
 /**

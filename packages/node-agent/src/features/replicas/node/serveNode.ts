@@ -12,6 +12,7 @@ import {
   type HostCommand,
   lastEntryCall,
   reportCall,
+  restartHungCall,
   type ReportReply,
   type ReportRequest
 } from "../model/nodeCalls.ts"
@@ -57,6 +58,9 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     askForEnds: Effect.asVoid(askForEnds),
     endRecovery: yield* delegate(endRecoveryCall, (outcome) => Effect.andThen(mayAct, endRecovery(outcome))),
     report: yield* delegate(reportCall, report),
+    restartHung: yield* delegate(restartHungCall, (request) =>
+      mayAct.pipe(Effect.andThen(node.store.admit(request.token)), Effect.andThen(local.restartHung(request)))
+    ),
     restore: found,
     found: yield* delegate(
       foundCall,

@@ -13,6 +13,7 @@ import type { GroupChange } from "../model/responses.ts"
 import { type ActiveRound, type GroupTools, refreshNodes, snapshotOf } from "../reconciler/GroupTools.ts"
 import { announce } from "../reconciler/recordStep.ts"
 import { whyUnable } from "../scheduler/core/explainTargets.ts"
+import { possibleFounders } from "../scheduler/core/versions.ts"
 import { groupPhase } from "../state/core/groupPhase.ts"
 import type { GroupSnapshot } from "../state/core/groupStatus.ts"
 import { holdersOf, nameHeldBy } from "../state/core/tombstones.ts"
@@ -135,7 +136,15 @@ const firstNode = Effect.fnUntraced(function* (
   round: ActiveRound
 ) {
   const { backupAt, group, profile, replicas } = request
-  const able = yield* enoughNodes(replicas, profile, snapshot.cluster)
+  const able = possibleFounders(
+    yield* enoughNodes(replicas, profile, snapshot.cluster),
+    request,
+    snapshot.cluster
+  )
+  if (able.length === 0)
+    return yield* refuse(
+      `fewer than ${replicas} nodes have versions that can run together; give the profile ${profile} the same version on all nodes`
+    )
   if (backupAt !== undefined && !able.includes(backupAt))
     return yield* refuse(
       `${backupAt} cannot take a replica of the profile ${profile}; send the backup to the agent of ${listed(able.slice(0, 3), "or")}`
@@ -144,8 +153,10 @@ const firstNode = Effect.fnUntraced(function* (
     round.tools.placer.anew(group, { replicas, profile }, round),
     (error) => refuse([error.message, ...whyUnable(profile, snapshot.cluster)].join("; "))
   )
+  const placed = places.map(({ node }) => node).filter((node) => able.includes(node))
+  const choices = placed.length > 0 ? placed : able
   // A node on which the last attempt has failed is then not chosen every time.
-  return backupAt ?? places[yield* Random.nextIntBetween(0, places.length - 1)]?.node ?? ""
+  return backupAt ?? choices[yield* Random.nextIntBetween(0, choices.length - 1)] ?? ""
 })
 
 const abandoning = (

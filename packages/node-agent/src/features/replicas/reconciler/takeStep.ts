@@ -9,11 +9,13 @@ import type { Task } from "../scheduler/core/selectTasks.ts"
 import { mustStop } from "../state/core/classifyReplica.ts"
 import type { StepResult } from "../state/core/GroupProgress.ts"
 import type { GroupSnapshot, GroupStatus } from "../state/core/groupStatus.ts"
+import { hasHostFault } from "../state/core/hostFaults.ts"
 import { describeReason } from "../state/core/Reason.ts"
 import { delegatesOf, distrustedIn, factsOf } from "./core/facts.ts"
 import { guarded } from "./core/guards.ts"
 import { type GroupTools, refreshNodes, snapshotOf } from "./GroupTools.ts"
 import { recordStep } from "./recordStep.ts"
+import { restartHung } from "./restartHung.ts"
 
 interface StepTools extends GroupTools {
   readonly onHostFailure: (node: string, problem: string) => Effect.Effect<void>
@@ -31,8 +33,10 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
   const reply = yield* Effect.result(readGroup({ group, facts, token }, tools))
   const outcome = Result.isFailure(reply)
     ? ({ reading: undefined, kind: "Unreadable", summary: reply.failure, ...notDone } as const)
-    : { ...reply.success, ...(yield* carryOut(reply.success, task, status, tools)) }
+    : { ...reply.success, ...(yield* carryOut(reply.success, task, { status, cluster }, tools)) }
   if (Result.isSuccess(reply) && outcome.isDone) yield* recordStep(reply.success, task, status, cluster)
+  if (Result.isSuccess(reply) && mayAct && !outcome.isDone)
+    yield* restartHung(reply.success.reading, { status, cluster }, tools)
   const after = (yield* snapshot).status
   return {
     ...outcome,
@@ -108,7 +112,7 @@ const rechecked = (reply: StepReply, delegate: string, { status, cluster }: Grou
 const carryOut = Effect.fnUntraced(function* (
   { host, sent }: StepReply,
   { group, planned }: Task,
-  status: GroupStatus,
+  { status, cluster }: GroupSnapshot,
   { nodes, onHostFailure, reports, token }: StepTools
 ): Effect.fn.Return<Pick<StepResult, "failure" | "isDone">, never, Turns> {
   if (sent !== undefined)
@@ -118,7 +122,14 @@ const carryOut = Effect.fnUntraced(function* (
     }
   if (host === undefined || token === undefined) return notDone
   const { command, launch, node, order } = host
-  const call = nodes.host(node, { token, group, order, command, launch, spec: specFor(order, status) })
+  const call = nodes.host(node, {
+    token,
+    group,
+    order,
+    command,
+    launch,
+    spec: specFor(order, { status, cluster })
+  })
   const concerned = [node, ...status.members.flatMap((member) => member.node ?? [])]
   const result = yield* Effect.result(
     planned !== undefined && order._tag === "Prepare"
@@ -135,9 +146,12 @@ const carryOut = Effect.fnUntraced(function* (
   return { isDone: false, failure }
 })
 
-const specFor = (order: HostCommand["order"], status: GroupStatus): HostCommand["spec"] => {
+const specFor = (order: HostCommand["order"], { status, cluster }: GroupSnapshot): HostCommand["spec"] => {
   const { registered, replicas } = status
   if (order._tag !== "Prepare" || registered === undefined) return undefined
-  const isRebuilt = replicas.some(({ isBroken, name }) => name === order.replaces && isBroken === true)
+  const isRebuilt = replicas.some(
+    ({ isBroken, name, node }) =>
+      name === order.replaces && isBroken === true && !hasHostFault(cluster.nodes.get(node))
+  )
   return { id: registered.id, profile: registered.profile, ...(isRebuilt && { isRebuilt }) }
 }

@@ -17,6 +17,7 @@ export interface Contact extends Pick<ReportReply, "founding" | "mode" | "outage
   readonly groupReports?: ReadonlyMap<string, GroupReport> | undefined
   readonly knownNodes?: ReadonlyArray<string> | undefined
   readonly keepsRecords?: boolean | undefined
+  readonly programs?: NodeReport["programs"]
   readonly disk?: NodeReport["disk"]
   readonly copies?: NodeReport["copies"]
   readonly cpu?: number | undefined
@@ -101,7 +102,18 @@ const heard = (
 ): Contact => {
   const isOlder = before?.version?.run === version.run && before.version.sequence >= version.sequence
   if (report === undefined || isOlder) return { ...before, state: "responds", cpu: undefined, ...now }
-  const { copies, disk, knownNodes, problem, records } = report
+  const { copies, disk, knownNodes, problem, programs, records } = report
   const [groupReports, keepsRecords] = [groupReportsOf(node, report), records !== undefined]
-  return { state: "responds", ...now, version, groupReports, keepsRecords, knownNodes, problem, disk, copies }
+  return {
+    state: "responds",
+    ...now,
+    version,
+    groupReports,
+    keepsRecords,
+    knownNodes,
+    problem,
+    programs,
+    disk,
+    copies
+  }
 }

@@ -14,15 +14,30 @@ import type { RestartNode, RestartProgress } from "../responses.ts"
 const isMissingRoute = (error: unknown): boolean =>
   HttpClientError.isHttpClientError(error) && error.response?.status === 404
 
-/** The names of the outdated replicas; undefined if the agent runs no platform. It prints which nodes were not checked. */
+/** The outdated replicas; undefined if the agent runs no platform. It prints which nodes were not checked. */
 export const askOutdated = Effect.gen(function* () {
   const report = yield* ask(ProfilesApi, ({ profiles }) =>
     Effect.catchIf(profiles.outdated(), isMissingRoute, () => Effect.undefined)
   )
   for (const { node, reason } of report?.unchecked ?? [])
     yield* note(printable(`not checked: the replicas on ${node}; ${reason}`))
-  return report?.nodes.flatMap(({ replicas }) => replicas.map(({ name }) => name))
+  return report?.nodes.flatMap(({ node, replicas }) => replicas.map((replica) => ({ ...replica, node })))
 })
+
+type Outdated = NonNullable<Effect.Success<typeof askOutdated>>
+
+/** Why these replicas must not restart with the programs of their profiles. */
+export const versionRefusal = (outdated: Outdated, names: ReadonlyArray<string>): string | undefined => {
+  const unfit = outdated.filter(
+    ({ name, versionProblem }) => versionProblem !== undefined && names.includes(name)
+  )
+  const reasons = Array.from(
+    Map.groupBy(unfit, ({ versionProblem }) => versionProblem),
+    ([problem, same]) =>
+      `cannot restart ${fewOf(same.map(({ group, node }) => `${group} on ${node}`))}: ${problem}`
+  )
+  return reasons.length === 0 ? undefined : reasons.join("\n")
+}
 
 const commandPrefix = "profile "
 
@@ -36,13 +51,13 @@ export const interruptedReplica = (unfinished: RestartProgress | undefined): str
 /** Of these replicas, the outdated ones, and those of a turn that has not ended. Those may be down, and are then not outdated. */
 export const dueReplicas = (
   replicas: ReadonlyArray<RestartNode>,
-  outdated: ReadonlyArray<string>,
+  outdated: Outdated,
   unfinished: RestartProgress | undefined
 ): ReadonlyArray<RestartNode> => {
   const stopped = interruptedReplica(unfinished) === undefined ? undefined : unfinished
   const [inTurn, left] = [stopped?.inTurn ?? [], stopped?.left ?? []]
   return replicas.filter(
-    ({ name }) => outdated.includes(name) || (left.includes(name) && inTurn.includes(name))
+    ({ name }) => outdated.some((one) => one.name === name) || (left.includes(name) && inTurn.includes(name))
   )
 }
 

@@ -25,7 +25,8 @@ import {
   dueReplicas,
   interruptedReplica,
   newProfileCommand,
-  restartReplicas
+  restartReplicas,
+  versionRefusal
 } from "./outdatedReplicas.ts"
 import { checkPlan, showPlan } from "./showPlan.ts"
 import { type Run, takeSteps } from "./takeSteps.ts"
@@ -92,6 +93,8 @@ interface Method<R> extends Pick<Run<R>, "restartByHost"> {
   readonly hash: string
   /** The command of each node that is to restart. */
   commandsIn(view: View): ReturnType<typeof commandsFor>
+  /** Why these nodes must not restart. */
+  refusalOf?(names: ReadonlyArray<string>): string | undefined
 }
 
 const byCommand = <R>(wanted: RestartArguments, template: ReadonlyArray<string>): Method<R> => {
@@ -125,10 +128,11 @@ const rollProfiles = Effect.fnUntraced(function* (wanted: RestartArguments) {
     hash: newProfileCommand(),
     commandsIn: (view) => {
       const nodes = selectNodes(view.nodes, wanted.words)
-      return "mistake" in nodes
-        ? nodes
-        : new Map(dueReplicas(nodes, outdated, unfinished).map(({ name }) => [name, []]))
+      if ("mistake" in nodes) return nodes
+      const hung = wanted.words.length === 0 ? [] : nodes.filter(({ answers }) => !answers)
+      return new Map([...hung, ...dueReplicas(nodes, outdated, unfinished)].map(({ name }) => [name, []]))
     },
+    refusalOf: (names) => versionRefusal(outdated, names),
     restartByHost: restartReplicas
   })
 })
@@ -141,6 +145,8 @@ const withAgents = Effect.fnUntraced(function* (wanted: RestartArguments, method
   const access = makeAgentsAccess()
   const { names, runFrom } = yield* prepare(wanted, method, yield* orEngine(access.read("thorough")))
   if (names.length === 0) return yield* nothingToRestart
+  const refusal = method.refusalOf?.(names)
+  if (refusal !== undefined) return yield* refusedError(refusal)
   const { unfinished } = yield* askRestart((routes) => routes.show())
   const expected = progressFor(names, unfinished)
   const isTaken = unfinished?.silentMs !== undefined

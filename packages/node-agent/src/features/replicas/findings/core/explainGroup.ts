@@ -10,7 +10,15 @@ import { nodeOfMember, responds } from "../../state/core/ClusterState.ts"
 import { groupState, type GroupStatus, workingVoters } from "../../state/core/groupStatus.ts"
 import { noTarget, obstacleOf } from "./overview.ts"
 import { foundingProblem } from "./registryRules.ts"
-import { discardLine, keptReplicas, movedVoter, rebuildAdvice, remedyFor, stoppedVoter } from "./remedies.ts"
+import {
+  discardLine,
+  keptReplicas,
+  movedVoter,
+  rebuildAdvice,
+  remedyFor,
+  restartAdvice,
+  stoppedVoter
+} from "./remedies.ts"
 
 /** For `coterie why replicas`. */
 export const explainGroup = (group: GroupStatus, round: Round): ReadonlyArray<string> => {
@@ -109,7 +117,7 @@ const explainSilence = (
     return `${silence}; it is replaced after ${replaceAfter} if its node is dead or drained, or it is broken`
   const moved = movedVoter(group)
   const cause = moved?.name === name ? moved.why : "its node is up"
-  return `${silence}, and ${cause}; restart it, or rebuild it with ${discardLine(group, name)}`
+  return `${silence}, and ${cause}; ${restartAdvice(group, name)}`
 }
 
 const explainMoves = (group: GroupStatus, round: Round): ReadonlyArray<string> => {

@@ -2,9 +2,10 @@
 import { fewOf, plural, rule, type Rule } from "@coterie/election/rules"
 
 import type { Round } from "../../scheduler/core/Round.ts"
+import { mayDelete } from "../../state/core/classifyReplica.ts"
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
 import { groupsThat, hasLasted } from "./groupsThat.ts"
-import { discardLine, keptReplicas, movedVoter, remedyFor, stoppedVoter } from "./remedies.ts"
+import { discardLine, keptReplicas, movedVoter, remedyFor, restartAdvice, stoppedVoter } from "./remedies.ts"
 
 const harmfulIn = (group: GroupStatus) => keptReplicas(group).find(({ isHarmless }) => !isHarmless)
 
@@ -46,11 +47,10 @@ const stopped = rule({
   detect: groupsThat((group, round) => stoppedVoter(group, round) !== undefined && hasLasted(group, round)),
   summary: ({ first, named }, round) =>
     `a voter of ${named} is down on a healthy node (${first.group}: ${stoppedVoter(first, round)})`,
-  remedy: ({ first }, round) =>
-    `restart it, or rebuild it with ${discardLine(first, stoppedVoter(first, round) ?? "")}`,
+  remedy: ({ first }, round) => restartAdvice(first, stoppedVoter(first, round) ?? ""),
   page: {
     meaning:
-      "A group survives fewer failures than it should. Coterie does not replace the voter, because an operator may have stopped it.",
+      "A group survives fewer failures than it should. Coterie does not replace the voter, because an operator may have stopped it. A replica of the built-in host that hangs is restarted after `replicas.replaceAfter`.",
     seen: "A voter does not respond. Its node is up, and its host lists it without `isBroken`.",
     remedy:
       "Read the replica's log, and start it. If its data is damaged, `coterie group discard` rebuilds it from the other voters."
@@ -81,7 +81,7 @@ export const cannotRun: Rule<Round> = rule({
   level: "problem",
   detect: ({ cluster }: Round) => {
     const broken = [...cluster.groups.values()]
-      .flatMap((group) => group.replicas)
+      .flatMap(({ replicas, states }) => replicas.filter(({ name }) => !mayDelete(states.get(name))))
       .filter(({ isBroken, isRetired, problem }) => isBroken === true && problem !== undefined && !isRetired)
       .toSorted((one, other) => (one.group < other.group ? -1 : 1))
     return [...Map.groupBy(broken, ({ node }) => node)].flatMap(([node, [first, ...others]]) =>
@@ -93,7 +93,7 @@ export const cannotRun: Rule<Round> = rule({
   remedy: "fix the cause, or let the agents rebuild the replica after replicas.replaceAfter",
   page: {
     meaning: "A host cannot start a replica, so its group has one voter fewer.",
-    seen: "The host lists the replica as broken, with a `problem`. The built-in host does so if the replica's data is gone, or five starts in a row have failed.",
+    seen: "The host lists the replica as broken, with a `problem`. The built-in host does so if the replica's data is gone or is a stale copy, five starts in a row have failed, or it still hangs after a restart.",
     remedy:
       "Read the replica's log, and fix its profile or its disk; the host keeps trying. Otherwise the agents rebuild it after `replicas.replaceAfter`."
   }
@@ -105,7 +105,10 @@ export const outdated: Rule<Round> = rule({
   detect: ({ cluster }: Round) => {
     const replicas = [...cluster.groups.values()]
       .flatMap((group) => group.replicas)
-      .filter(({ isOutdated, isRetired }) => isOutdated === true && !isRetired)
+      .filter(
+        ({ isOutdated, isRetired, versionProblem }) =>
+          isOutdated === true && !isRetired && versionProblem === undefined
+      )
       .map(({ group, node }) => `${group} on ${node}`)
     return replicas.length === 0 ? [] : [{ members: [], replicas: replicas.toSorted() }]
   },

@@ -12,6 +12,7 @@ import { registryRules } from "./registryRules.ts"
 import { rebuildAdvice } from "./remedies.ts"
 import { cannotRun, identityRules, outdated } from "./replicaRules.ts"
 import { settingsRules } from "./settingsRules.ts"
+import { wrongVersion } from "./versionRule.ts"
 
 /** A move without progress for this long is reported, long before it is given up. */
 const stuckMillis = 60_000
@@ -245,6 +246,7 @@ const foreignMember = rule({
 export const replicasRules: ReadonlyArray<Rule<Round>> = [
   hostFailing,
   cannotRun,
+  wrongVersion,
   notListed,
   wantedFailing,
   unavailable,

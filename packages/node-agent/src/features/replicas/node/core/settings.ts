@@ -45,23 +45,6 @@ export const withFlags = (
   return [program, ...added.map(({ argument }) => argument), ...own]
 }
 
-/** Shorter values, such as `1h`, would match ordinary words. */
-const secretLengthMin = 4
-
-/** Hides the values of copied flags in a host's error, which may quote the command. */
-export const hideValues = (text: string, { flags = [] }: Pick<StartRecord, "flags">): string =>
-  flags
-    .filter(({ argument, name }) => argument !== name)
-    .toSorted((one, other) => other.argument.length - one.argument.length)
-    .reduce((shown, { argument, name }) => {
-      const value = argument.slice(name.length + 1)
-      const spellings = value.length < secretLengthMin ? [] : [value, JSON.stringify(value).slice(1, -1)]
-      return spellings.reduce(
-        (rest, one) => rest.replaceAll(one, "***"),
-        shown.replaceAll(argument, `${name}=***`)
-      )
-    }, text)
-
 /** The differences that keep a learner from its vote. Flags that the engine has refused have a finding instead, so that the move ends. */
 export const blockingDifferences = (
   differsIn: ReadonlyArray<string>,

@@ -2,11 +2,12 @@
 import { type GroupFacts, replicaName } from "@coterie/rebalancer/replicas"
 
 import type { StepRequest } from "../../model/nodeCalls.ts"
-import { excessOf, sizeOf } from "../../scheduler/core/diskRoom.ts"
+import { sizeOf } from "../../scheduler/core/diskRoom.ts"
 import type { Task } from "../../scheduler/core/selectTasks.ts"
 import { isKept, reasonOf } from "../../state/core/classifyReplica.ts"
 import { type ClusterState, groupThatLists, responds, votersKnownTo } from "../../state/core/ClusterState.ts"
 import type { GroupSnapshot, GroupStatus } from "../../state/core/groupStatus.ts"
+import { excessOf } from "../../state/core/hostFaults.ts"
 
 export const factsOf = (
   task: Task,

@@ -1,16 +1,10 @@
 /** Decides whether a node's disk has room for a replica, and which replicas must leave a disk that is nearly full. */
 import type { NodeStatus } from "../../state/core/ClusterState.ts"
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import { excessOf } from "../../state/core/hostFaults.ts"
 
 /** A node gets a replica only if its disk is then at most this full. */
 const takeUpTo = 0.9
-
-/** A fuller node sheds replicas. The gap to `takeUpTo` keeps them from coming back. */
-const shedAbove = 0.95
-
-/** The bytes that a node must free. It is positive only if its disk is nearly full. */
-export const excessOf = ({ disk }: NodeStatus): number =>
-  disk === undefined ? 0 : (1 - shedAbove) * disk.totalBytes - disk.freeBytes
 
 /** A new replica grows as large as the group's largest. 0 if no host reports a size. */
 export const sizeOf = ({ replicas }: GroupStatus): number =>

@@ -90,6 +90,7 @@ const sayObjection = (
   { roundTrips }: ClusterStatus
 ): string => {
   if (objection._tag === "failed") return `other nodes are tried first, because ${failure?.problem}`
+  if (objection._tag === "wrongVersion") return objection.why
   if (objection._tag === "noProfile") return `it cannot run the profile ${objection.profile}`
   if (objection._tag === "occupied") return `it still has the replica ${objection.by}`
   if (objection._tag === "noRoom") {

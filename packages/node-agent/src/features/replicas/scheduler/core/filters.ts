@@ -7,6 +7,7 @@ import { type GroupStatus, sourceOf } from "../../state/core/groupStatus.ts"
 import { type OpenMove, roomOf, sizeOf } from "./diskRoom.ts"
 import { fastestQuorum, type RoundTrips, slowdown } from "./quorumTime.ts"
 import type { ClusterStatus } from "./Round.ts"
+import { versionMismatch } from "./versions.ts"
 
 export const takesReplicas = ({ hasTurn, isDrained, isStopping, state }: NodeStatus): boolean =>
   state === "up" && !isDrained && !hasTurn && !isStopping
@@ -36,6 +37,7 @@ export interface Candidate extends Pick<ConsideredMove, "from" | "isRepair" | "r
 /** What speaks against a target, the gravest first. */
 export type Objection =
   | { readonly _tag: "noProfile"; readonly profile: string }
+  | { readonly _tag: "wrongVersion"; readonly why: string }
   | { readonly _tag: "noRoom"; readonly neededBytes: number; readonly roomBytes: number }
   /** The node still has a replica of the group that is broken, discarded or quarantined. */
   | { readonly _tag: "occupied"; readonly by: string; readonly isRepair: boolean }
@@ -47,7 +49,8 @@ const failedPenalty = 1e9
 
 export const penaltyOf = (objection: Objection | undefined): number => {
   if (objection === undefined) return 0
-  if (objection._tag === "noRoom" || objection._tag === "noProfile") return Infinity
+  if (objection._tag === "noRoom" || objection._tag === "noProfile" || objection._tag === "wrongVersion")
+    return Infinity
   if (objection._tag === "occupied") return objection.isRepair ? failedPenalty / 2 : Infinity
   return objection._tag === "failed" ? failedPenalty + objection.rank : objection.steps
 }
@@ -59,15 +62,21 @@ export const makeTargetFilter = (cluster: ClusterStatus): TargetFilter => {
   const failed = failedTargets(cluster)
   const filterByDistance = cluster.roundTrips && makeDistanceFilter(cluster, cluster.roundTrips)
   return (candidate) => {
-    const { group, isRepair, profile = group?.registered?.profile, to = "" } = candidate
-    if (profile !== undefined && to !== "" && !runsProfile(cluster.nodes.get(to), profile))
-      return { _tag: "noProfile", profile }
-    const tooSmall = lackOfRoom(room.get(to), candidate)
-    if (tooSmall !== undefined) return tooSmall
+    const { group, isRepair, to = "" } = candidate
+    const unable = unfitProgram(cluster.nodes.get(to), candidate) ?? lackOfRoom(room.get(to), candidate)
+    if (unable !== undefined) return unable
     if (isRepair && failed.includes(to)) return { _tag: "failed", rank: failed.indexOf(to) }
     const by = group && unwantedOn(group).find(({ node }) => node === to)?.name
     return by === undefined ? filterByDistance?.(candidate) : { _tag: "occupied", by, isRepair }
   }
+}
+
+const unfitProgram = (node: NodeStatus | undefined, candidate: Candidate): Objection | undefined => {
+  const { group, profile = group?.registered?.profile, to } = candidate
+  if (profile === undefined || to === undefined) return undefined
+  if (!runsProfile(node, profile)) return { _tag: "noProfile", profile }
+  const why = versionMismatch(node, group)
+  return why === undefined ? undefined : { _tag: "wrongVersion", why }
 }
 
 const lackOfRoom = (free: number | undefined, { arrivingBytes, group }: Candidate): Objection | undefined => {

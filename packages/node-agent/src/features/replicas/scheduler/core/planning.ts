@@ -14,6 +14,7 @@ import {
   unwantedOn
 } from "./filters.ts"
 import type { ClusterStatus, PlannedMove, ReplicaPlan } from "./Round.ts"
+import { oldestVersionIn } from "./versions.ts"
 
 /** The planner empties whole nodes. So a replica that must leave a full disk is shown on a draining node of its own. No node's id has a space. */
 const exitOf = (node: string): string => `${node} exit`
@@ -141,8 +142,9 @@ export const penaltyInputs = (cluster: ClusterStatus): unknown => {
   const sizes = room.length === 0 ? [] : [...cluster.groups.values()].map(sizeOf)
   const unwanted = [...cluster.groups.values()].flatMap(unwantedOn).map(({ group, name }) => [group, name])
   const { slowdownMax, version } = cluster.roundTrips ?? {}
-  const profiles = [...cluster.nodes.values()].map((node) => node.profiles)
-  return [room, sizes, unwanted, profiles, failedTargets(cluster), version, slowdownMax]
+  const profiles = [...cluster.nodes.values()].map((node) => [node.profiles, node.programs])
+  const releases = [...cluster.groups.values()].map(oldestVersionIn)
+  return [room, sizes, unwanted, profiles, releases, failedTargets(cluster), version, slowdownMax]
 }
 
 /** `locality` places the leaders, so the plan's moves of leaders are ignored. */

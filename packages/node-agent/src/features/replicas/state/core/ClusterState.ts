@@ -26,6 +26,7 @@ export interface GroupReport {
 export interface NodeStatus
   extends HostState, Pick<ReportReply, "founding" | "mode" | "outages" | "profiles"> {
   readonly zone?: string | undefined
+  readonly programs?: NodeReport["programs"]
   readonly disk?: NodeReport["disk"]
   readonly copies?: NodeReport["copies"]
   /** Its latest failure as a target, for an hour. */

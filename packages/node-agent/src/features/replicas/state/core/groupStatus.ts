@@ -5,16 +5,18 @@ import { areSame } from "../../model/core/identity.ts"
 import type { LocalView } from "../../model/nodeCalls.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
 import type { Overview } from "../../model/responses.ts"
-import { classifyReplica, isKept, mustStop, type ReplicaState } from "./classifyReplica.ts"
+import { classifyReplica, isKept, mayDelete, mustStop, type ReplicaState } from "./classifyReplica.ts"
 import {
   type ClusterState,
   type GroupReport,
   nodeOfMember,
+  type NodeStatus,
   type ReportedReplica,
   responds
 } from "./ClusterState.ts"
 import { type Identified, identify } from "./conflicts.ts"
 import type { GroupProgress } from "./GroupProgress.ts"
+import { hasHostFault } from "./hostFaults.ts"
 
 export interface MemberStatus {
   readonly name: string
@@ -106,7 +108,18 @@ const combine = (
   const states = new Map(replicas.map((one) => [one.name, classifyReplica(one, evidence, cluster)]))
   const [leader, outage] = [progress?.reading?.leader ?? view?.leader, outageOf(group, heard, nodes)]
   const stored = { replicas, intents, admitted, records, registered: cluster.entries?.get(group)?.group }
-  const derived = { leader, outage, members, voters, moves, strays, states }
+  // A failed disk may stay for weeks, and the group must not wait for the deletion of what is on it.
+  const isOutOfReach = ({ name, node, spec }: ReportedReplica) =>
+    spec !== undefined && nodes.get(node)?.state === "failing" && mayDelete(states.get(name))
+  const derived = {
+    leader,
+    outage,
+    members,
+    voters,
+    moves,
+    strays: strays.filter((one) => !isOutOfReach(one)),
+    states
+  }
   const status = { group, wanted, progress, ...stored, ...derived, ...identified }
   return { ...status, isSettled: isSettled(status, reported, nodes) }
 }
@@ -166,7 +179,7 @@ const bestView = (replicas: ReadonlyArray<ReportedReplica>): LocalView | undefin
 const isReplaceable = (
   { group, name, node }: Pick<HostedReplica, "group" | "name" | "node">,
   isDoubtful: boolean,
-  { nodes, replaceMillis, progressByGroup }: ClusterState
+  { entries, nodes, replaceMillis, progressByGroup }: ClusterState
 ): boolean => {
   const progress = progressByGroup.get(group)
   const since = progress?.silentSince.get(name)
@@ -175,11 +188,15 @@ const isReplaceable = (
   const host = nodes.get(node)
   if (host === undefined) return silentMillis >= replaceMillis
   const replica = host.groupReports.get(group)?.replicas.find((one) => one.name === name)
-  const isLost = replica === undefined || needsRebuild(replica) || isDoubtful
-  const isGone = host.state === "dead" || host.isDrained || (host.state === "up" && isLost)
+  const isGone = hasLost(host, replica, isDoubtful) || (entries?.has(group) === true && hasHostFault(host))
   const limit = host.isWrittenOff ? Math.min(writtenOffMillis, replaceMillis) : replaceMillis
   return isGone && !host.hasTurn && silentMillis >= limit
 }
+
+const hasLost = (host: NodeStatus, replica: ReportedReplica | undefined, isDoubtful: boolean): boolean =>
+  host.state === "dead" ||
+  host.isDrained ||
+  (host.state === "up" && (replica === undefined || needsRebuild(replica) || isDoubtful))
 
 /** A rebuilt replica that breaks again is left to the operator. */
 const needsRebuild = ({ isBroken, spec }: ReportedReplica): boolean =>
