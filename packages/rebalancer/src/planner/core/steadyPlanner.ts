@@ -126,11 +126,13 @@ const remember = (
   const isBalancing = plan.moves.some(({ cause }) => cause === "balance")
   if (plan.moves.some(({ cause, to }) => cause === "balance" && !takers.includes(to)))
     memory.lastBalance = memory.round
+  // A plan that continues another has other thresholds, so its search says nothing about the next one.
+  const wasContinued = memory.isUnfinished
   memory.isUnfinished = plan.moves.some(({ wave }) => wave > 0 || plan.remaining > 0)
   // Shards that rest now may move soon: a search without them says little.
   const isWaiting = memory.arrivals.size > 0 && plan.hot.some(({ reason }) => reason._tag === "shardsRest")
   const isInVain = !isBalancing && !isWaiting && plan.hot.some(({ reason }) => reason._tag !== "uncertain")
-  memory.stuck = isInVain ? (memory.stuck ?? standing) : undefined
+  memory.stuck = isInVain && !wasContinued ? (memory.stuck ?? standing) : undefined
 }
 
 /** A search says little about later ones while copies are on the move, or may not move. */
