@@ -5,6 +5,7 @@ import type { ComponentChildren } from "preact"
 
 import { groupPhrase, onlyGroup } from "../../src/core/groupPhrase.ts"
 import type { ReplicasReport } from "../../src/features/replicas/model/responses.ts"
+import { causesFirst } from "../../src/runtime/status/core/causes.ts"
 import { bySentence } from "../../src/runtime/status/core/sentencesOf.ts"
 import { nameOf, placementOf } from "../cluster/placement.ts"
 import {
@@ -41,7 +42,8 @@ import { isShowroom, Showroom, Writes } from "./Showroom.tsx"
 export const Overview = ({ status }: { readonly status: Status }) => {
   const store = useStore()
   const groups = store.data?.groups ?? []
-  const problems = [...status.problems, ...(useShards().data?.spaces.flatMap(problemsOf) ?? [])]
+  const { consequences, shown } = causesFirst(status.problems, listWith(status.findings, "code"))
+  const problems = [...shown, ...(useShards().data?.spaces.flatMap(problemsOf) ?? [])]
   const platform = useReplicas().data
   const [tone, headline] =
     alarmOf(status, problems.length, groups, platform) ?? calmVerdictOf(status, groups, platform?.moves)
@@ -59,6 +61,7 @@ export const Overview = ({ status }: { readonly status: Status }) => {
   return (
     <>
       <Verdict tone={tone} headline={headline} facts={factsOf(status)} problems={problems} draw={draw}>
+        <Consequences notes={consequences} draw={draw} />
         {pausedUntil !== undefined && <Paused until={pausedUntil} />}
         <Notes notes={status.notes} draw={draw} />
         {unchecked.filter(({ isLimit }) => isLimit !== true).map(uncheckedNote)}
@@ -131,6 +134,14 @@ const Found = ({ finding: { code, command, remedy, summary } }: { readonly findi
   </>
 )
 
+const Consequences = ({ draw, notes = [] }: NotesProps) =>
+  notes.length === 0 ? null : (
+    <details>
+      <summary>Consequences</summary>
+      {notes.map((text) => (<Note key={text} tone="warn">{draw(text)}</Note>))}
+    </details>
+  )
+
 const uncheckedNote = ({ needs, what }: Unchecked) => (
   <Note key={what} tone="idle">
     Not checked: {what}. That needs {needs}.
@@ -192,6 +203,11 @@ const alarmOf = (
   if (unavailable.length > 0) return ["bad", `${subjectOf(unavailable, "is", "are")} unavailable`]
   if (listWith(findings, "level").some(({ level }) => level === "outage"))
     return ["bad", "The engine has an outage, so requests fail"]
+  const down = listWith(findings, "code").flatMap(({ code, subject = "" }) =>
+    code === "replicas.machineDown" ? subject : []
+  )
+  if (down.length > 0)
+    return ["warn", down.length === 1 ? `Machine ${down[0]} is down` : `Machines ${fewOf(down)} are down`]
   const degraded = tenants.filter(({ state }) => state === "degraded")
   if (degraded.length > 0) return ["warn", `${subjectOf(degraded, "is", "are")} degraded`]
   return ["warn", problems === 1 ? "1 problem needs attention" : `${whole(problems)} problems need attention`]

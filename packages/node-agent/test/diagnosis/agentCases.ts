@@ -188,6 +188,11 @@ export const agentCases = [
     round({ replicas: [{ ...voter, group: "g", node: "a", isOutdated: true }] }),
     "g on a"
   ],
+  [
+    "replicas.machineDown",
+    [{ subject: "b", members: [], affected: "group g", remedy: "start b" }],
+    "machine b is down"
+  ],
   ["replicas.deadAgentVoter", round({}, { agentVoters: ["b"] }), "agent b is down"],
   ["replicas.unmanaged", round({ wanted: undefined }), "omits group g"],
   ["replicas.foreignMember", round({ members: [{ name: "x" }] }), "(x)"],

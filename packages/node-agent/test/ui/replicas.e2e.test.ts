@@ -40,14 +40,14 @@ const storeOf = ({ groups }) => ({
 })
 
 /** The page follows later changes of the report. */
-const openWith = async (report, notes = [], problems = []) => {
+const openWith = async (report, notes = [], problems = [], findings = []) => {
   const agent = await startAgent(agentConfig("n1"))
   const page = await newTab()
   await page.route("**/v1/replicas", (route) => route.fulfill({ json: report }))
   await page.route("**/v1/store", (route) => route.fulfill({ json: storeOf(report) }))
   const status = await (await fetch(`${agent.url}/v1/status`)).json()
   await page.route("**/v1/status", (route) =>
-    route.fulfill({ json: { ...status, status: "ok", problems, notes, replicas: { mode: "act" } } })
+    route.fulfill({ json: { ...status, status: "ok", problems, notes, findings, replicas: { mode: "act" } } })
   )
   await page.goto(`${agent.url}/ui`)
   return page
@@ -97,6 +97,18 @@ describe.skipIf(!hasBrowser)("the card of replicas", () => {
     assert.include(await cellsOf(card(page, "Replicas"), "t0"), "ok nothing proves the removal of n4")
     sick[1].state = "unavailable"
     await sees(page, "Group t2 is unavailable")
+  })
+
+  it("begins with a dead machine, and folds its consequences away", async () => {
+    const findings = [
+      { code: "member.silent", summary: "n3.0000000a does not answer", role: "consequence" },
+      { code: "replicas.machineDown", subject: "n3", summary: "it affects group t1", role: "cause" }
+    ]
+    const page = await openWith(platformOf(3, 5), [], findings.map(({ summary }) => summary), findings)
+    await sees(page, "Machine n3 is down")
+    assert.isFalse(await page.getByText("does not answer").isVisible())
+    await page.getByText("Consequences").click()
+    await sees(page, "does not answer")
   })
 
   it("stays short with 1,000 groups on 50 nodes, and finds a group by its state or its node", async () => {

@@ -6,7 +6,9 @@ import type { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import type { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { missingLeader } from "../../runtime/election/missingLeader.ts"
+import { withHostedRemedies } from "../../runtime/engines/core/hostedRemedies.ts"
 import { EngineHealth, type EngineReport } from "../../runtime/engines/EngineHealth.ts"
+import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import type { EventLog } from "../../runtime/events/EventLog.ts"
 import type { Checked } from "../../runtime/status/core/problemChanges.ts"
 import type { FindingSource } from "../../runtime/status/FindingSource.ts"
@@ -23,7 +25,15 @@ import { asOfObservations } from "./reports/storeReport.ts"
 /** The source of these problems. It also gives `EngineHealth` the groups of these engines, as it observes them anyway. */
 export const groupProblems = Effect.fnUntraced(function* (engines: Parameters<typeof groupsByEngine>[1]) {
   const services = yield* Effect.context<
-    AgentElection | CurrentConfig | EngineHealth | EventLog | Groups | Membership | PeerNetwork | Status
+    | AgentElection
+    | CurrentConfig
+    | EngineHealth
+    | EventLog
+    | Groups
+    | Membership
+    | OpenEngines
+    | PeerNetwork
+    | Status
   >()
   const { observer } = yield* Groups
   const health = yield* EngineHealth
@@ -46,13 +56,15 @@ export const groupProblems = Effect.fnUntraced(function* (engines: Parameters<ty
 
 const diagnoseAgents = Effect.fnUntraced(function* (view: ClusterView, reports: ReadonlyArray<EngineReport>) {
   const status = yield* Status
-  return checkAgents(view, {
+  const checked = checkAgents(view, {
     self: (yield* Membership).self,
     readings: reports.map(({ reading }) => reading),
     noLeader: yield* missingLeader(view.gone),
     retired: yield* status.retiredMembers,
     muted: reports.flatMap(({ diagnosis }) => diagnosis.muted)
   })
+  const isHosted = (yield* OpenEngines).all.some((engine) => engine.isHosted())
+  return isHosted ? { ...checked, findings: withHostedRemedies(checked.findings) } : checked
 })
 
 /** Diagnoses after each piece of news, at the pace of `core/watchPace.ts`. The same view tells who leads each group. */

@@ -33,7 +33,8 @@ export const replicas = defineFeature({
   status: [replicasStatus],
   rules: async () => {
     const { noCoordinator, replicasRules } = await import("./findings/core/rules.ts")
-    return [noCoordinator, ...replicasRules]
+    const { machineDown } = await import("./findings/core/machineDown.ts")
+    return [machineDown, noCoordinator, ...replicasRules]
   },
   layer: async (config): Promise<Layer.Layer<Replicas, AgentFailed, Needs>> =>
     (await import("./layer.ts")).replicasLayer(config)

@@ -1,8 +1,9 @@
 /** Starts the feature `replicas`. Every agent reports its replicas and obeys the coordinator, which is the agents' leader. */
 import { join } from "node:path"
 
+import type { Finding } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
-import { monotonicMillis } from "@coterie/membership"
+import { Membership, monotonicMillis } from "@coterie/membership"
 import { ReplicaHost } from "@coterie/rebalancer"
 import { Duration, Effect, Layer, Ref } from "effect"
 
@@ -27,6 +28,7 @@ import { serveRestarts } from "./api/serveRestarts.ts"
 import type { ReplicasConfig } from "./config.ts"
 import { askCoordinator, type Coordinator } from "./coordinator/askCoordinator.ts"
 import { coordinate } from "./coordinator/coordinate.ts"
+import { deadMachinesIn } from "./findings/core/machineDown.ts"
 import { noCoordinator, replicasRules } from "./findings/core/rules.ts"
 import { replicasStatus } from "./findings/status.ts"
 import type { ReplicaRequest } from "./model/coordinatorCalls.ts"
@@ -80,7 +82,7 @@ export const replicasLayer = (config: ReplicasConfig) =>
       yield* serveRoutes(coordinator)
       const { endpoints } = yield* serveGroupList(coordinator, nodes, reports)
       yield* serveRestarts(host)
-      yield* showStatus(coordinator, () => state)
+      yield* showStatus(coordinator, () => state, host.canFound)
       yield* holdDrains(coordinator)
       yield* (yield* Turns).register(Effect.sync(() => unfinishedMoves(state)))
       yield* (yield* Status).logAtStart({ replicas: settings().mode })
@@ -184,7 +186,11 @@ const hostedEngine = Effect.gen(function* () {
 })
 
 /** Any agent shows the coordinator's findings when it is asked. Only the coordinator watches them, so the others send nothing at rest. */
-const showStatus = Effect.fnUntraced(function* (coordinator: Coordinator, latest: Latest) {
+const showStatus = Effect.fnUntraced(function* (
+  coordinator: Coordinator,
+  latest: Latest,
+  hasRegistry: boolean
+) {
   const status = yield* Status
   const interval = Duration.times((yield* CurrentConfig).membership.interval, 3)
   yield* status.show(
@@ -195,11 +201,19 @@ const showStatus = Effect.fnUntraced(function* (coordinator: Coordinator, latest
     const state = latest()
     return { findings: typeof state === "object" ? applyRules(replicasRules, { ...state, now }) : [] }
   })
+  const read = Effect.flatMap((yield* Membership).members, (members) => {
+    const gone = new Set(members.flatMap(({ id, state }) => (state === "dead" || state === "left" ? id : [])))
+    return Effect.match(coordinator.status(), {
+      onSuccess: ({ causes = [], findings }) => ({ findings, causesOf: () => causes }),
+      onFailure: ({ message }) => ({
+        findings: noCoordinator.find(message),
+        causesOf: (all: ReadonlyArray<Finding>) => deadMachinesIn(gone, all)
+      })
+    })
+  })
   yield* status.reportFindings("replicas", {
-    read: Effect.match(coordinator.status(), {
-      onSuccess: ({ findings }) => ({ findings }),
-      onFailure: ({ message }) => ({ findings: noCoordinator.find(message) })
-    }),
+    // A custom host has its own ways to add and start machines.
+    read: hasRegistry ? read : Effect.map(read, ({ findings }) => ({ findings })),
     watch: (report) => Effect.forever(Effect.delay(Effect.flatMap(ownFindings, report), interval))
   })
 })

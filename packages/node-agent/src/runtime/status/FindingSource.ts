@@ -9,6 +9,8 @@ export interface FindingSource {
   readonly read: Effect.Effect<{
     readonly findings: ReadonlyArray<Finding>
     readonly unchecked?: ReadonlyArray<Unchecked> | undefined
+    /** Given the findings of all sources, returns their common causes. People see each cause in place of the findings that it explains. */
+    readonly causesOf?: ((findings: ReadonlyArray<Finding>) => ReadonlyArray<Finding>) | undefined
     /** When the facts were read, in RFC 3339, if that was earlier than now. */
     readonly asOf?: string | undefined
   }>

@@ -1,5 +1,4 @@
 /** The agent at a glance, and what is wrong with its surroundings. */
-import { resolve } from "@coterie/election/rules"
 import { type Member, Membership, type MemberState } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
@@ -19,6 +18,7 @@ import { quorumNow } from "../election/quorumNow.ts"
 import { reportRivalLeaders } from "../election/rivalLeaders.ts"
 import type { LivenessCheck } from "../health/core/liveness.ts"
 import { isTaken, statusApi, statusSchema } from "./api.ts"
+import { resolveWithCauses } from "./core/causes.ts"
 import { agentDown, notListed, stalled } from "./core/rules.ts"
 import { sentencesOf } from "./core/sentencesOf.ts"
 import type { StatusReport } from "./responses.ts"
@@ -73,10 +73,9 @@ const reportWith = Effect.fnUntraced(function* (declared: ReadonlyArray<StatusFi
     { concurrency: 2 }
   )
   const checks = yield* health.liveness
-  const { findings, muted } = resolve(
-    [...stalled.find(checks), ...[...reports, fields].flatMap((report) => report.findings)],
-    { muted: yield* status.mutedCodes }
-  )
+  const found = [...stalled.find(checks), ...[...reports, fields].flatMap((report) => report.findings)]
+  const causes = reports.flatMap(({ causesOf }) => causesOf?.(found) ?? [])
+  const { findings, muted } = resolveWithCauses(causes, found, yield* status.mutedCodes)
   const { notes, problems } = sentencesOf(findings, muted)
   return {
     schema: "status/v1",

@@ -20,7 +20,15 @@ export const StatusReport = Schema.Struct({
   /** What is worth knowing though nothing is wrong, one sentence each. */
   notes: Schema.optional(Schema.Array(Schema.String)),
   /** The same problems and notes as data, each with its code; the worst first. */
-  findings: Schema.optional(Schema.Array(Finding)),
+  findings: Schema.optional(
+    Schema.Array(
+      Schema.Struct({
+        ...Finding.fields,
+        /** `cause` if it sums up other findings, and `consequence` for each of those. */
+        role: Schema.optional(Schema.String)
+      })
+    )
+  ),
   /** What could not be checked about an engine, and what that needs. */
   unchecked: Schema.optional(Schema.Array(Unchecked)),
   /** The features' lines of `coterie status`. */

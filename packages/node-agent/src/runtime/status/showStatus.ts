@@ -8,6 +8,7 @@ import { fieldLines } from "../../cli/print/table.ts"
 import { shortDuration } from "../../core/shortDuration.ts"
 import { describeQuorum, leaderName } from "../election/describeLeadership.ts"
 import { isTaken, statusApi, statusSchema } from "./api.ts"
+import { causesFirst } from "./core/causes.ts"
 import type { StatusReport } from "./responses.ts"
 import { featureLines, type StatusField } from "./StatusField.ts"
 
@@ -36,6 +37,7 @@ export const describeStatus = (
     .filter((state) => state === "alive" || membership[state] > 0)
     .map((state) => `${membership[state]} ${state}`)
   const findings = isTaken(fields, "findings") ? [] : report.findings
+  const { consequences, shown } = causesFirst(report.problems, findings)
   return [
     ...fieldLines({
       status: report.status === "ok" ? paint.good("ok") : paint.bad(report.status),
@@ -47,7 +49,7 @@ export const describeStatus = (
         `${leaderName(election.leader, election.isLeader)}, term ${election.term}, quorum ${describeQuorum(election.quorum)}`,
       ...Object.fromEntries(featureLines(fields, report).map(({ label, text }) => [label, text]))
     }),
-    ...problemLines(report.problems, paint, findings),
+    ...problemLines(isVerbose ? [...shown, ...consequences] : shown, paint, findings),
     ...noteLines(report.notes, paint, findings),
     ...uncheckedLines(isTaken(fields, "unchecked") ? [] : report.unchecked, paint, isVerbose)
   ]

@@ -8,6 +8,7 @@ import { LeaderUnavailable, type MutationRefused } from "../../../api/problems.t
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import type { EventLog } from "../../../runtime/events/EventLog.ts"
 import { explainGroup } from "../findings/core/explainGroup.ts"
+import { deadMachines } from "../findings/core/machineDown.ts"
 import { overviewOf } from "../findings/core/overview.ts"
 import { replicasOn } from "../findings/core/replicasOn.ts"
 import { replicasRules } from "../findings/core/rules.ts"
@@ -73,9 +74,7 @@ export const askCoordinator = Effect.fnUntraced(function* (
     Effect.provideContext(change, services)
   return {
     overview: yield* serve(overviewCall, (last) => Effect.succeed(overviewOf(last))),
-    status: yield* serve(statusCall, (last) =>
-      Effect.succeed({ summary: summaryOf(last), findings: applyRules(replicasRules, last) })
-    ),
+    status: yield* serve(statusCall, (last) => Effect.succeed(statusOf(last))),
     why: yield* serve(whyCall, (last, name) => {
       const group = last.cluster.groups.get(name)
       return group === undefined ? Effect.fail(noSuchGroup(name)) : Effect.succeed(explainGroup(group, last))
@@ -144,6 +143,12 @@ const askAcrossFailover: typeof askBriefly = (peerCall, options) => {
   return (request) =>
     first(request).pipe(Effect.catch((error) => (isTransient(error) ? again(request) : Effect.fail(error))))
 }
+
+const statusOf = (round: Round) => ({
+  summary: summaryOf(round),
+  findings: applyRules(replicasRules, round),
+  causes: deadMachines(round)
+})
 
 const summaryOf = (round: Round): typeof ReplicasSummary.Type => {
   const { cluster, plan, policy } = round

@@ -85,7 +85,11 @@ export const overviewCall = PeerCall.make({
 
 export const statusCall = PeerCall.make({
   name: "replicas.status",
-  reply: Schema.Struct({ summary: ReplicasSummary, findings: Schema.Array(Finding) }),
+  reply: Schema.Struct({
+    summary: ReplicasSummary,
+    findings: Schema.Array(Finding),
+    causes: Schema.optional(Schema.Array(Finding))
+  }),
   error: LeaderUnavailable,
   ...queryLimits
 })

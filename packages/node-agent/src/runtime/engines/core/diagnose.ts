@@ -2,7 +2,7 @@
 import type { EngineReading, Finding } from "@coterie/election"
 import { applyRules, resolve, type ResolveOptions } from "@coterie/election/rules"
 
-import { withGroupRecovery } from "./hostedRemedies.ts"
+import { withHostedRemedies } from "./hostedRemedies.ts"
 import { titleOf } from "./leadership.ts"
 import { unreadableRule } from "./rules/reading.ts"
 import { type RemedyOptions, sharedFacts } from "./sharedFacts.ts"
@@ -37,7 +37,7 @@ export const diagnose = (reading: EngineReading, options: DiagnoseOptions = {}):
   const accepted = mutable(options.muted ?? [])
   const facts = sharedFacts(reading, options, accepted)
   const all = [...applyRules(firstRules, facts), ...reading.findings, ...applyRules(lastRules, facts)]
-  const found = options.isHosted === true ? all.map((finding) => withGroupRecovery(finding, reading)) : all
+  const found = options.isHosted === true ? withHostedRemedies(all, reading.groups) : all
   const { findings, muted } = resolve(found, { ...options, muted: accepted })
   return {
     verdict: findings.every(({ level }) => level === "note") ? "ok" : "degraded",

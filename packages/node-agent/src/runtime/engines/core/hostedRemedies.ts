@@ -15,19 +15,95 @@ export const hostedStart = (name: string, { groups }: EngineReading): string => 
     : `${start}, or rebuild it with ${shellLine(["coterie", "group", "discard", driverIdOf(group), name])}`
 }
 
-/** The remedies of these findings end with the engine's steps for a forced recovery. */
-const lostQuorum = /^group\.no(Quorum|Copy)$|\.isolated$/
+/** The commands that fit a finding. */
+interface Commands {
+  readonly discard: string
+  readonly recover: string
+  readonly why: string
+}
 
-/** One finding covers all groups that lack the same voters, so the command can name a group only if there is just one. */
-export const withGroupRecovery = (finding: Finding, { groups }: EngineReading): Finding => {
-  if (!lostQuorum.test(finding.code)) return finding
-  const [group, ...others] = groups.filter(
-    ({ copies, leader }) =>
-      leader === undefined && copies.some(({ member }) => finding.members.includes(member))
+const applyProfiles = "run coterie reload at each agent, and then coterie restart"
+
+/** By code; the first match counts. Undefined keeps the usual remedy. */
+const remedies: ReadonlyArray<
+  readonly [RegExp, (commands: Commands, finding: Finding) => string | undefined]
+> = [
+  [
+    /^group\.no(Quorum|Copy)$|\.isolated$/,
+    ({ recover }) =>
+      `start the machines and agents of the missing voters, and check the network to them; only if they are gone for good, run ${recover}`
+  ],
+  [
+    /\.(notStarted|learner|reaped)$/,
+    ({ why }) => `the agents add and promote replicas themselves; ${why} says what they are waiting for`
+  ],
+  [/\.(clusterIdMismatch|noVote|idChanged|walLost)$/, ({ discard }) => `rebuild the replica with ${discard}`],
+  [
+    /\.(alone|split|notMember|duplicateId)$/,
+    ({ why }) => `keep clients away from the stray replica, and keep its data; ${why} says how to go on`
+  ],
+  [
+    /\.(addressChanged|wrongAddress|peerPortClosed)$/,
+    ({ discard }) =>
+      `check replicas.host.address and the firewall of its machine; if the address has changed, rebuild the replica with ${discard}`
+  ],
+  [
+    /\.(settingsDiffer|noTls|peerScheme)$/,
+    () => `give every machine the same flags in replicas.profiles, ${applyProfiles}`
+  ],
+  [
+    /\.(corrupt|diverged|writesFailed|databaseUnreadable)$/,
+    (_, { command, remedy }) =>
+      remedy === undefined || command !== undefined
+        ? undefined
+        : `${remedy}; coterie group discard GROUP NODE replaces a replica`
+  ],
+  [
+    /\.(certificate|peerCertificate)Expires$/,
+    (_, { members }) =>
+      members.length === 0
+        ? "if the files of backend.tls are already renewed, run coterie reload at each agent; otherwise renew them first"
+        : "if its file is already renewed, load it with coterie restart NODE; otherwise renew it before you restart any replica"
+  ],
+  [
+    /^agent\.(cannotRead|otherCluster|sharedReplica)$/,
+    (_, { remedy = "" }) =>
+      remedy.includes("backend.url")
+        ? "read the logs of that machine's replicas, and check the addresses that its host gives them; coterie replicas shows their state"
+        : undefined
+  ]
+]
+
+/** The host writes `--initial-cluster` for the first start only, so former members in it mean nothing. */
+const irrelevant = "etcd.removed"
+
+/** The findings as a platform's operator needs them. */
+export const withHostedRemedies = (
+  findings: ReadonlyArray<Finding>,
+  groups: EngineReading["groups"] = []
+): ReadonlyArray<Finding> =>
+  findings.filter(({ code }) => code !== irrelevant).map((finding) => withRemedy(finding, groups))
+
+const withRemedy = (finding: Finding, groups: EngineReading["groups"]): Finding => {
+  const remedy = remedies.find(([codes]) => codes.test(finding.code))?.[1](
+    commandsFor(finding, groups),
+    finding
   )
-  const name = group === undefined || others.length > 0 ? "GROUP" : driverIdOf(group)
+  const { command: _command, ...rest } = finding
+  return remedy === undefined ? finding : { ...rest, remedy }
+}
+
+/** One finding may cover several groups or members, so a command names one only if there is just one. */
+const commandsFor = ({ members }: Finding, groups: EngineReading["groups"]): Commands => {
+  const concerned = groups.filter(({ copies }) => copies.some(({ member }) => members.includes(member)))
+  const leaderless = concerned.filter(({ leader }) => leader === undefined)
+  const group = onlyOf(concerned.map(driverIdOf)) ?? "GROUP"
   return {
-    ...finding,
-    remedy: `start the machines and agents of the missing voters, and check the network to them; only if they are gone for good, run ${shellLine(["coterie", "group", "recover", name])}`
+    discard: shellLine(["coterie", "group", "discard", group, onlyOf(members) ?? "NODE"]),
+    recover: shellLine(["coterie", "group", "recover", onlyOf(leaderless.map(driverIdOf)) ?? "GROUP"]),
+    why: shellLine(["coterie", "why", "replicas", group])
   }
 }
+
+const onlyOf = (names: ReadonlyArray<string>): string | undefined =>
+  names.length === 1 ? names[0] : undefined
