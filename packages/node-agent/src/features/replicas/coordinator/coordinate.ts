@@ -35,7 +35,8 @@ import {
   type Backoff,
   blamedReplicas,
   type GroupProgress,
-  type ProgressLimits
+  type ProgressLimits,
+  type Silences
 } from "../state/core/GroupProgress.ts"
 import { groupStatuses } from "../state/core/groupStatus.ts"
 import { withoutDeleted } from "../state/core/tombstones.ts"
@@ -50,6 +51,8 @@ export interface CoordinatorOptions {
   readonly settings: Settings
   /** Undefined unless the host can found groups. */
   readonly notes?: RegistryNotes | undefined
+  /** By group. It outlasts a term, because each move of a vote begins a new one, just when the repairs are due. */
+  readonly silences: Map<string, Silences>
   /** Receives each round, or what the coordinator must learn before it can make one. */
   readonly publish: (state: ActiveRound | string) => void
 }
@@ -74,6 +77,8 @@ const roundGap = Duration.millis(50)
 export const coordinate = Effect.fnUntraced(
   function* (options: CoordinatorOptions) {
     const { self } = yield* Membership
+    const lease = Option.getOrUndefined(yield* Effect.serviceOption(LeaderLease))
+    if (lease?.continues === undefined) options.silences.clear()
     const changed = yield* Queue.sliding<void>(1)
     const round = yield* makeRound(options, Queue.offer(changed, undefined))
     const waitFor = (missing: string) =>
@@ -148,7 +153,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
     yield* records.afterRound(cluster)
     if (registry !== undefined) yield* registry.afterRound(term, memory.busy)
     for (const task of tasks)
-      yield* Effect.forkScoped(Effect.andThen(runTask(task, tools, memory, settings), wake))
+      yield* Effect.forkScoped(Effect.andThen(runTask(task, tools, memory, options), wake))
     yield* setGauges(round)
     return forgotten.size > 0 ? 0 : untilDue(memory, now)
   })
@@ -259,7 +264,7 @@ const runTask = Effect.fnUntraced(function* (
   task: Task,
   tools: GroupTools,
   { backoffs, beginning, busy, progressByGroup }: Memory,
-  settings: Settings
+  { settings, silences }: CoordinatorOptions
 ) {
   const { group } = task
   const limits = Effect.map(monotonicMillis, (now) => limitsOf(settings(), now))
@@ -270,8 +275,10 @@ const runTask = Effect.fnUntraced(function* (
     })
   const result = yield* takeStep(task, { ...tools, onHostFailure: avoid })
   const before = progressByGroup.get(group)
-  const progress = afterStep(before, result, yield* limits)
+  const progress = afterStep(before, result, yield* limits, silences.get(group))
   progressByGroup.set(group, progress)
+  if (progress.silentSince.size > 0) silences.set(group, progress)
+  else silences.delete(group)
   if (result.failure !== undefined) yield* loopMetrics.failed("step")
   for (const name of blamedReplicas(before, progress)) {
     const givenUp = `the move of ${group} was given up at "${result.summary}"`

@@ -11,8 +11,8 @@ import { makeFleet, quickly, three, until } from "../../replicas/fleet.ts"
 /** Votes move only where this key is set. */
 const hostKey = defineFeature({ name: "hostKey", config: { replicas: { host: Schema.String } } })
 
-const platformOf = Effect.fnUntraced(function* (ids, sections = {}) {
-  const fleet = yield* makeFleet("learner", { host: "memory", replaceAfter: "5s" }, true, three)
+const platformOf = Effect.fnUntraced(function* (ids, sections = {}, replaceAfter = "5s") {
+  const fleet = yield* makeFleet("learner", { host: "memory", replaceAfter }, true, three)
   fleet.state.profiles = {}
   const start = (id, own = sections) => fleet.startAs(id, {}, [hostKey], own)
   yield* Effect.forEach(ids, (id) => start(id), { concurrency: 5 })
@@ -90,6 +90,20 @@ it.effect("a moved vote survives an outdated file and a wiped disk, but not an o
     yield* start("n3")
     yield* says("decommission n4 --allow-fewer", /^0: /)
     yield* keepVoting("n1", "n2")
+  }).pipe(quickly)
+)
+
+it.effect("the move of a vote does not put off the repair of a group", () =>
+  Effect.gen(function* () {
+    const { election, run, start, state, stop, vote } = yield* platformOf(three, {}, "30s")
+    assert.match(yield* run("group create acme"), /^0: /)
+    const victim = (yield* election("n2")).leader === "n3" ? "n1" : "n3"
+    yield* stop(victim)
+    yield* Effect.sleep("10 seconds")
+    state.down.add(victim)
+    yield* start("n4")
+    yield* vote(...three.filter((id) => id !== victim), "n4")
+    assert.match(yield* Effect.delay(run("group show acme"), "22 seconds"), /ready, with 3 of 3/)
   }).pipe(quickly)
 )
 

@@ -70,10 +70,14 @@ const gapMillisMax = 60_000
 /** A move is given up when a host was asked for the same thing this often. */
 const attemptsMax = 5
 
+export type Silences = Pick<GroupProgress, "readAt" | "silentSince">
+
+/** `inherited` is what the same coordinator knew in its previous term. */
 export const afterStep = (
   before: GroupProgress | undefined,
   result: StepResult,
-  limits: ProgressLimits
+  limits: ProgressLimits,
+  inherited?: Silences
 ): GroupProgress => {
   const { failure, hadPlan, isDone, kind, reading, summary } = result
   const { now, pollMillis } = limits
@@ -86,7 +90,7 @@ export const afterStep = (
   const pause = Math.min(pauseMax, 200 * 2 ** (isUrgent ? repeats : 2 * repeats + 1))
   return {
     reading,
-    ...silences(before, reading, now),
+    ...silences(before ?? inherited, reading, now),
     kind,
     step,
     summary,
@@ -113,7 +117,7 @@ const stepOf = ({ host, kind, moving, reading, sent }: StepResult): Step => {
 
 const stepKey = ({ action, kind, stage, subject }: Step) => [kind, action, subject, stage].join(" ")
 
-const silences = (before: GroupProgress | undefined, reading: GroupProgress["reading"], now: number) => {
+const silences = (before: Silences | undefined, reading: GroupProgress["reading"], now: number) => {
   const known = before !== undefined && now - before.readAt <= gapMillisMax ? before : undefined
   if (reading === undefined)
     return { readAt: known?.readAt ?? now, silentSince: known?.silentSince ?? new Map<string, number>() }
