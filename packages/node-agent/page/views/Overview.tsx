@@ -138,7 +138,11 @@ const Consequences = ({ draw, notes = [] }: NotesProps) =>
   notes.length === 0 ? null : (
     <details>
       <summary>Consequences</summary>
-      {notes.map((text) => (<Note key={text} tone="warn">{draw(text)}</Note>))}
+      {notes.map((text) => (
+        <Note key={text} tone="warn">
+          {draw(text)}
+        </Note>
+      ))}
     </details>
   )
 

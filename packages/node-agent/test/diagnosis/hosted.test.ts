@@ -1,6 +1,8 @@
 /** The remedies on a platform, for the recordings of real clusters. */
+import { applyRules } from "@coterie/election/rules"
 import { assert, it } from "vitest"
 
+import { agentRules } from "../../src/features/groups/core/agentRules.ts"
 import { diagnose } from "../../src/runtime/engines/core/diagnose.ts"
 import { casesOf, judge } from "./Suite.ts"
 import { suites } from "./suites.ts"
@@ -14,8 +16,8 @@ it.each(["etcd", "rqlite"])(
       judged
         .flatMap(({ reading }) => diagnose(reading, { isHosted }).findings)
         // A profile cannot have the flag behind this finding.
-.filter(({ code }) => code !== "rqlite.cannotRejoin")
-.map(({ code, command, remedy }) => `${code}: ${remedy} ${command}`)
+        .filter(({ code }) => code !== "rqlite.cannotRejoin")
+        .map(({ code, command, remedy }) => `${code}: ${remedy} ${command}`)
         .join("\n")
     const byHand =
       /peers\.json|--force-new-cluster|if it exits, read its log|--initial-cluster| -join|member (add|remove|promote|update)|: renew it/
@@ -28,3 +30,20 @@ it.each(["etcd", "rqlite"])(
     assert.match(remedies(true), /or rebuild it with coterie group discard default \w/)
   }
 )
+
+it("a platform's operator is not sent to backend.url", () => {
+  const facts = {
+    rejected: [],
+    gone: [],
+    unread: [
+      { agent: "a", cause: "unreachable" },
+      { agent: "b", cause: "other" }
+    ],
+    atOtherCluster: [{ agent: "a", replica: "r" }],
+    doubled: [{ decides: "a", idle: ["b"], replica: "r" }]
+  }
+  const count = (isHosted) =>
+    applyRules(agentRules, { ...facts, isHosted }).filter(({ remedy }) => remedy.includes("backend.url"))
+      .length
+  assert.deepStrictEqual([count(false), count(true)], [4, 0])
+})

@@ -104,7 +104,12 @@ describe.skipIf(!hasBrowser)("the card of replicas", () => {
       { code: "member.silent", summary: "n3.0000000a does not answer", role: "consequence" },
       { code: "replicas.machineDown", subject: "n3", summary: "it affects group t1", role: "cause" }
     ]
-    const page = await openWith(platformOf(3, 5), [], findings.map(({ summary }) => summary), findings)
+    const page = await openWith(
+      platformOf(3, 5),
+      [],
+      findings.map(({ summary }) => summary),
+      findings
+    )
     await sees(page, "Machine n3 is down")
     assert.isFalse(await page.getByText("does not answer").isVisible())
     await page.getByText("Consequences").click()

@@ -52,7 +52,7 @@ export const makeCoordinator = Effect.fnUntraced(function* (
   const announce = Effect.gen(function* () {
     yield* publish(
       (yield* election.leadership).term,
-      statusOf(yield* store.read, latest, [...returned, ...votes.findings()])
+      statusOf(yield* store.read, latest, returned, votes.obstacle())
     )
   })
   /** Returns how long to wait before the next turn. */

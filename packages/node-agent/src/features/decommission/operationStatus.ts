@@ -14,9 +14,10 @@ import { sentencesOf } from "../../runtime/status/core/sentencesOf.ts"
 import { findingsIn } from "../../runtime/status/ProblemSource.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { commandOf, hasLeft, isUnderWay, type Operation } from "../drain/intents/Operation.ts"
-import { awaitsStart, blocked, stillVoter } from "./core/rules.ts"
+import { awaitsStart, blocked, stillVoter, voteBlocked } from "./core/rules.ts"
 import type { Tracking } from "./core/tracking.ts"
 import { decommissionStatus } from "./status.ts"
+import type { VoteObstacle } from "./votes/core/nextVoteStep.ts"
 
 const OperationStatus = Schema.Struct({
   /** The node of the operation in progress. */
@@ -88,8 +89,10 @@ export const statusOf = (
   latest:
     | { readonly node: string; readonly tracking: Tracking; readonly report: PartReport | undefined }
     | undefined,
-  others: ReadonlyArray<Finding>
+  returned: ReadonlyArray<Finding>,
+  obstacle: VoteObstacle | undefined
 ): OperationStatus => {
+  const others = obstacle === undefined ? returned : [...returned, ...voteBlocked.find(obstacle)]
   const decommissioned = all.filter(hasLeft).map(({ node }) => node)
   const operation = all.find(isUnderWay)
   if (operation === undefined) return { decommissioned, findings: others, ...sentencesOf(others) }

@@ -16,6 +16,7 @@ import type { AgentObservation } from "./observe/Observation.ts"
 interface AgentContext {
   readonly self: string
   readonly readings: ReadonlyArray<EngineReading>
+  readonly isHosted?: boolean
   readonly noLeader?: NoLeader | undefined
   /** Nobody should be told to start these agents, or the engines beside them. */
   readonly retired?: ReadonlyArray<string>
@@ -26,7 +27,7 @@ interface AgentContext {
 /** An agent's problem is hidden while the engine's reading shows the cause: the node beside it is down, or has no quorum. */
 export const checkAgents = (
   { gone: allGone, groups, sights: observations }: ClusterView,
-  { muted = [], noLeader, readings, retired = [], self }: AgentContext
+  { isHosted, muted = [], noLeader, readings, retired = [], self }: AgentContext
 ): Checked => {
   const isWanted = (id: string | undefined) => id === undefined || !retired.includes(id)
   const replicas = new Map(groups.flatMap((group) => group.replicas).map((replica) => [replica.id, replica]))
@@ -65,6 +66,7 @@ export const checkAgents = (
     ...noLeaderRule.find({ noLeader, running: allGone.filter(isRunning) }),
     ...applyRules(agentRules, {
       self,
+      isHosted,
       rejected,
       gone,
       unread,

@@ -6,7 +6,6 @@ import type { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { CurrentConfig } from "../../runtime/CurrentConfig.ts"
 import type { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { missingLeader } from "../../runtime/election/missingLeader.ts"
-import { withHostedRemedies } from "../../runtime/engines/core/hostedRemedies.ts"
 import { EngineHealth, type EngineReport } from "../../runtime/engines/EngineHealth.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import type { EventLog } from "../../runtime/events/EventLog.ts"
@@ -56,15 +55,14 @@ export const groupProblems = Effect.fnUntraced(function* (engines: Parameters<ty
 
 const diagnoseAgents = Effect.fnUntraced(function* (view: ClusterView, reports: ReadonlyArray<EngineReport>) {
   const status = yield* Status
-  const checked = checkAgents(view, {
+  return checkAgents(view, {
     self: (yield* Membership).self,
     readings: reports.map(({ reading }) => reading),
     noLeader: yield* missingLeader(view.gone),
+    isHosted: (yield* OpenEngines).all.some((engine) => engine.isHosted()),
     retired: yield* status.retiredMembers,
     muted: reports.flatMap(({ diagnosis }) => diagnosis.muted)
   })
-  const isHosted = (yield* OpenEngines).all.some((engine) => engine.isHosted())
-  return isHosted ? { ...checked, findings: withHostedRemedies(checked.findings) } : checked
 })
 
 /** Diagnoses after each piece of news, at the pace of `core/watchPace.ts`. The same view tells who leads each group. */

@@ -1,5 +1,5 @@
 /** On a platform, the agents' leader watches the voters, and gives the vote of one that has failed to a spare. */
-import type { Election, Finding } from "@coterie/election"
+import type { Election } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
@@ -12,16 +12,15 @@ import { namesInTurn } from "../../drain/intents/Turn.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { changeList, livingMembers } from "../changeList.ts"
 import type { ListChanges } from "../core/nextList.ts"
-import { voteBlocked } from "../core/rules.ts"
 import type { OperationStore } from "../OperationStore.ts"
 import type { Candidacy } from "./candidacy.ts"
-import { nextVoteStep } from "./core/nextVoteStep.ts"
+import { nextVoteStep, type VoteObstacle } from "./core/nextVoteStep.ts"
 
 export type VoteMover = ReturnType<typeof makeVoteMover>
 
 export const makeVoteMover = (store: OperationStore, election: Election["Service"], candidacy: Candidacy) => {
   let failingSince = new Map<string, number>()
-  let findings: ReadonlyArray<Finding> = []
+  let obstacle: VoteObstacle | undefined
   let nextPollMillis = -Infinity
   const pollMillis = () => {
     const millis = candidacy.replaceAfterMillis()
@@ -29,7 +28,7 @@ export const makeVoteMover = (store: OperationStore, election: Election["Service
   }
   const forget = () => {
     failingSince = new Map()
-    findings = []
+    obstacle = undefined
   }
   const nextStep = Effect.fnUntraced(function* (replaceAfterMillis: number) {
     const { list } = (yield* PeerNetwork).agents.current()
@@ -56,7 +55,7 @@ export const makeVoteMover = (store: OperationStore, election: Election["Service
       if (replaceAfterMillis === undefined) forget()
       if (replaceAfterMillis === undefined || now < nextPollMillis) return false
       const step = yield* nextStep(replaceAfterMillis)
-      findings = step?._tag === "Blocked" ? voteBlocked.find(step) : []
+      obstacle = step?._tag === "Blocked" ? step : undefined
       // The resignation ends this work, and so must not be part of it.
       if (step?._tag === "Resign") yield* Effect.forkDetach(Effect.ignore(election.resign))
       const isMoving =
@@ -67,7 +66,7 @@ export const makeVoteMover = (store: OperationStore, election: Election["Service
     }),
     /** How soon `step` should run again. */
     pollMillis,
-    findings: () => findings,
+    obstacle: () => obstacle,
     /** Restarts the timers. A voter may have worked while this agent did not lead. */
     forget
   }

@@ -17,6 +17,8 @@ export interface UnreadEngine {
 /** What all agents observe, without the agents that are decommissioned. */
 export interface AgentFacts {
   readonly self: string
+  /** On a platform, the hosts name the replicas, and there is no `backend.url`. */
+  readonly isHosted?: boolean | undefined
   readonly rejected: ReadonlyArray<RejectedPeer>
   /** Each with the running replicas that have no other agent. */
   readonly gone: ReadonlyArray<GoneAgent & { readonly unwatched: ReadonlyArray<string> }>
@@ -107,7 +109,9 @@ const rejected = rule({
   }
 })
 
-const unreadWords = ({ agent, cause, detail }: UnreadEngine) =>
+const checkReplicas = "read the logs of that machine's replicas; coterie replicas shows their state"
+
+const unreadWords = ({ agent, cause, detail }: UnreadEngine, isHosted = false) =>
   ({
     credentials: {
       summary: `the engine rejects the credentials of agent ${agent}`,
@@ -119,18 +123,19 @@ const unreadWords = ({ agent, cause, detail }: UnreadEngine) =>
     },
     unreachable: {
       summary: `agent ${agent} cannot read its engine (${detail})`,
-      remedy: "start it, or correct backend.url there"
+      remedy: isHosted ? checkReplicas : "start it, or correct backend.url there"
     },
     other: {
       summary: `agent ${agent} cannot read its engine (${detail})`,
-      remedy: "read the log of that engine node, and check backend.url there"
+      remedy: isHosted ? checkReplicas : "read the log of that engine node, and check backend.url there"
     }
   })[cause]
 
 export const cannotRead = rule({
   code: "agent.cannotRead",
   level: "problem",
-  detect: ({ unread }: AgentFacts) => unread.map((one) => Object.assign(about(one.agent), unreadWords(one))),
+  detect: ({ isHosted, unread }: AgentFacts) =>
+    unread.map((one) => Object.assign(about(one.agent), unreadWords(one, isHosted))),
   summary: ({ summary }) => summary,
   remedy: ({ remedy }) => remedy,
   page: {
@@ -147,7 +152,10 @@ const otherCluster = rule({
     atOtherCluster.map((one) => Object.assign(about(one.agent), one)),
   summary: ({ agent, replica }) =>
     `agent ${agent} watches ${replica}, which belongs to a different engine cluster than the other agents' replicas`,
-  remedy: "correct backend.url there, or name its groups differently",
+  remedy: (_, { isHosted = false }) =>
+    isHosted
+      ? "keep clients away from that replica; coterie why replicas GROUP says how to go on"
+      : "correct backend.url there, or name its groups differently",
   page: {
     meaning: "The agents watch two clusters that have a group of the same name.",
     seen: "One agent's group has no replica in common with that of the other agents.",
@@ -162,8 +170,10 @@ const sharedReplica = rule({
     doubled.map((one) => Object.assign(about(one.decides), one, { members: [one.replica] })),
   summary: ({ decides, idle, replica }) =>
     `${listed([decides, ...idle].toSorted())} ${idle.length === 1 ? "both" : "all"} watch ${replica}, and only ${decides} decides`,
-  remedy: ({ idle }) =>
-    `set backend.url of ${listed(idle)} to ${idle.length === 1 ? "the engine node beside it" : "the engine nodes beside them, a different one for each"}`,
+  remedy: ({ idle }, { isHosted = false }) =>
+    isHosted
+      ? "give each machine its own address and directory for replicas"
+      : `set backend.url of ${listed(idle)} to ${idle.length === 1 ? "the engine node beside it" : "the engine nodes beside them, a different one for each"}`,
   page: {
     meaning: "Several agents watch the same engine node, as happens when a configuration is copied.",
     seen: "Their engine nodes report the same id and address.",

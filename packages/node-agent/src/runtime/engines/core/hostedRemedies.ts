@@ -64,13 +64,6 @@ const remedies: ReadonlyArray<
       members.length === 0
         ? "if the files of backend.tls are already renewed, run coterie reload at each agent; otherwise renew them first"
         : "if its file is already renewed, load it with coterie restart NODE; otherwise renew it before you restart any replica"
-  ],
-  [
-    /^agent\.(cannotRead|otherCluster|sharedReplica)$/,
-    (_, { remedy = "" }) =>
-      remedy.includes("backend.url")
-        ? "read the logs of that machine's replicas, and check the addresses that its host gives them; coterie replicas shows their state"
-        : undefined
   ]
 ]
 
@@ -80,7 +73,7 @@ const irrelevant = "etcd.removed"
 /** The findings as a platform's operator needs them. */
 export const withHostedRemedies = (
   findings: ReadonlyArray<Finding>,
-  groups: EngineReading["groups"] = []
+  groups: EngineReading["groups"]
 ): ReadonlyArray<Finding> =>
   findings.filter(({ code }) => code !== irrelevant).map((finding) => withRemedy(finding, groups))
 
