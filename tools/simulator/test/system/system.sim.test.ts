@@ -67,8 +67,9 @@ describe("the real code in the simulator", () => {
     assert.deepStrictEqual((await runSystem(run)).violations, [])
   })
 
-  // In the first, a deposed coordinator's order reaches a deleted group. In the second, a group grows before the list knows of its recovery.
-  it.for([594_938_444, 594_938_453])(
+  // In the first, a deposed coordinator's order reaches a deleted group. In the second, a group grows just after its recovery.
+  // In the third, a deletion misses a prepared replica.
+  it.for([594_938_444, 594_938_453, 1028])(
     "keeps its promises with the seed %i of tenants",
     async (seed, { skip }) => {
       skip(!isLong, "it runs only with COTERIE_LONG=1")

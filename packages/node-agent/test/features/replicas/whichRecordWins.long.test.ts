@@ -1,5 +1,5 @@
 /** The registry against recoveries that end halfway, and against disks from an earlier time. */
-import { cpSync, rmSync } from "node:fs"
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs"
 
 import { assert, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
@@ -110,5 +110,52 @@ it.effect.each([
     restore()
     yield* start("n1")
     yield* until(run("group show acme"), (said) => said === after)
+  }).pipe(quickly)
+)
+
+it.effect("a commit that is stored late is undone if the group has regained its quorum", () =>
+  Effect.gen(function* () {
+    const { before, bringBack, copy, has, outcome, says, stateFolder } = yield* recovering
+    const notes = `${stateFolder}/test/n1/notes`
+    renameSync(notes, `${notes}.away`)
+    writeFileSync(notes, "")
+    copy.resolve()
+    assert.match(yield* outcome, /may still take effect/)
+    bringBack()
+    rmSync(notes)
+    renameSync(`${notes}.away`, notes)
+    yield* has(3)
+    assert.strictEqual(yield* says("group show acme", isWhole), before)
+  }).pipe(quickly)
+)
+
+it.effect("a copy that cannot be removed does not block a recovery from another node", () =>
+  Effect.gen(function* () {
+    const { copy, outcome, run, state } = yield* recovering
+    state.faults.n2 = { destroy: () => Promise.reject(new Error("read-only")) }
+    copy.reject(new Error("read-only"))
+    yield* outcome
+    assert.match(yield* run("group recover acme --from n3 --yes"), /^0/)
+  }).pipe(quickly)
+)
+
+it.effect("a group goes on after an earlier release has stored two failed recoveries", () =>
+  Effect.gen(function* () {
+    const { replicas, run, says, start, stateFolder, stop } = yield* withAcme("voter")
+    const [before, { id }, notes] = [
+      yield* run("group show acme"),
+      replicas[0].spec,
+      `${stateFolder}/test/n1/notes`
+    ]
+    yield* stop("n1")
+    const page = readdirSync(notes)
+      .map((name) => `${notes}/${name}`)
+      .find((path) => readFileSync(path, "utf8").includes(id))
+    const failed = `c","isRecovering":true,"earlier":{"ids":["${id}","b"],"nodes":[]}`.replaceAll('"', '\\"')
+    const text = readFileSync(page, "utf8").replace(`${id}\\"`, failed)
+    assert.include(text, "isRecovering")
+    writeFileSync(page, text)
+    yield* start("n1")
+    assert.strictEqual(yield* says("group show acme", isWhole), before)
   }).pipe(quickly)
 )

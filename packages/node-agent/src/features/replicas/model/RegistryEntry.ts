@@ -15,7 +15,7 @@ const GroupSpec = Schema.Struct({
   ),
   /** Its former ids, and the nodes that had replicas then. A deletion must reach those too. */
   earlier: Schema.optional(Schema.Struct({ ids: Names, nodes: Names })),
-  /** Written only by earlier releases: see `withoutUncommitted`. */
+  /** Written only by earlier releases: see `settleEarlierRecovery`. */
   isRecovering: Schema.optional(Schema.Boolean),
   /** The ids that a successful recovery has left behind. The recovered replicas know that too, but their nodes may be down. */
   voided: Schema.optional(Names),

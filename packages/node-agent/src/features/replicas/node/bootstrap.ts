@@ -120,17 +120,18 @@ const commit = Effect.fnUntraced(function* (copy: PendingCopy, node: LocalNode, 
   yield* local.report({ refresh: group })
 })
 
-/** The survivor comes first, because removing the copy may fail for the same cause as building it. */
+/** The survivor may need the room that the copy takes. A copy that cannot be removed stays as a quarantined replica. */
 const abort: typeof commit = Effect.fnUntraced(function* (copy, node, local) {
   const { ended, host, store } = node
   const all = yield* local.list
   const [replica, survivor] = [all.find(isSame(copy)), all.find(isSame({ ...copy, name: copy.survivor }))]
+  if (replica !== undefined) yield* Effect.ignore(removeReplica(replica, node, local))
   if (
     survivor &&
     endOf(survivor, ended.ends) === undefined &&
     !store.records().retired.some(isSame(survivor))
   )
     yield* host.resume(survivor)
-  if (replica !== undefined) yield* removeReplica(replica, node, local)
+
   yield* store.update(({ copies = [] }) => ({ copies: without(copies, copy) }))
 })

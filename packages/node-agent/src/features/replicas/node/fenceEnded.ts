@@ -8,9 +8,10 @@ import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { endedCallName } from "../../../runtime/peers/endedCallName.ts"
 import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
 import { endOf, union } from "../model/core/groupIds.ts"
-import { keyOf } from "../model/core/membershipRecord.ts"
+import { isSame, keyOf } from "../model/core/membershipRecord.ts"
 import { EndedIds } from "../model/RegistryEntry.ts"
 import type { Listed } from "./checkedHost.ts"
+import { removeReplica } from "./deletions.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 
 const endedCall = PeerCall.make({
@@ -38,7 +39,7 @@ export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: L
     const all = (yield* members).filter(({ metadata }) => metadata[versionLabel] !== undefined)
     const alive = new Set(all.filter(({ state }) => state === "alive").map(({ id }) => id))
     const peers = union(
-      [...all, ...agents.current().list.peers].map(({ id }) => id),
+      [...all, ...agents.current().list.peers, ...agents.current().list.voters].map(({ id }) => id),
       others
     ).filter((id) => id !== self)
     for (const peer of peers.filter((id) => heard.get(id) !== true || !alive.has(id))) {
@@ -46,7 +47,7 @@ export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: L
       const hear = Effect.map(ask(peer), () => heard.set(peer, alive.has(peer)))
       yield* FiberMap.run(asking, peer, Effect.ignore(hear), { onlyIfMissing: true })
     }
-    return peers.every((peer) => heard.has(peer))
+    return peers.length > 0 && peers.every((peer) => heard.has(peer))
   })
   // Membership may not have met the nodes of the other voters yet.
   const voters = (store.records().records ?? []).flatMap(({ identity }) => identity?.voters ?? [])
@@ -69,14 +70,19 @@ export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: L
 })
 
 /** A replica that is not running gets one stop too, so that it stays stopped after its id is forgotten. */
-const keepStopped = Effect.fnUntraced(function* ({ ended, host, settings }: LocalNode, local: LocalReplicas) {
+const keepStopped = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
+  const { ended, host, settings, store } = node
   const stopped = new Set<string>()
   const isDue = (one: Listed[number]) =>
     endOf(one, ended.ends) !== undefined && (one.isRunning || !stopped.has(keyOf(one)))
   const stop = Effect.fnUntraced(function* (replica: Listed[number]) {
     const fields = { event: "replicas.fence", group: replica.group, replica: replica.name }
     if (replica.isRunning) yield* Effect.logInfo("stopping a replica of a deleted or recovered group", fields)
-    yield* host.stop(replica)
+    // No other node may know of a replica that is still joining, so a tombstone can miss it.
+    const isJoining = store.records().intents.some((one) => isSame(one)(replica) && one.stage !== "voter")
+    yield* isJoining && endOf(replica, ended.ends) === "deleted"
+      ? removeReplica(replica, node, local)
+      : host.stop(replica)
     stopped.add(keyOf(replica))
   })
   for (;;) {

@@ -12,9 +12,9 @@ import {
   type HostCommand,
   lastEntryCall,
   reportCall,
-  restartHungCall,
   type ReportReply,
-  type ReportRequest
+  type ReportRequest,
+  restartHungCall
 } from "../model/nodeCalls.ts"
 import { makeBootstrapper } from "./bootstrap.ts"
 import { makeDeleter } from "./deletions.ts"

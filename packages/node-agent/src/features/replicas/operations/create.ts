@@ -17,7 +17,8 @@ import { possibleFounders } from "../scheduler/core/versions.ts"
 import { groupPhase } from "../state/core/groupPhase.ts"
 import type { GroupSnapshot } from "../state/core/groupStatus.ts"
 import { holdersOf, nameHeldBy } from "../state/core/tombstones.ts"
-import { checkCount, deleteLine, enoughNodes, registryFor, tokenToAct } from "./preconditions.ts"
+import { deleteLine } from "./core/commandLines.ts"
+import { checkCount, enoughNodes, registryFor, tokenToAct } from "./preconditions.ts"
 
 const groupsMax = 1000
 

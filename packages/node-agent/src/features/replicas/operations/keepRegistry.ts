@@ -34,7 +34,7 @@ export const makeRegistryKeeper = Effect.fnUntraced(function* ({
     FiberMap.run(updates, name, Effect.ignore(work), { onlyIfMissing: true })
   const keeper: RegistryKeeper = {
     entries: stored.entries,
-    change: (name, next) => Effect.tap(stored.change(name, next), wake),
+    change: (name, next, recheck) => Effect.tap(stored.change(name, next, recheck), wake),
     forget,
     track: ({ group, spec: { id } }, work) =>
       Effect.suspend(() => {

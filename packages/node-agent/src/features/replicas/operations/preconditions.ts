@@ -1,5 +1,5 @@
 /** The checks that come before a change to a group. A refusal changes nothing. */
-import { listed, shellLine } from "@coterie/election/rules"
+import { listed } from "@coterie/election/rules"
 import { Effect } from "effect"
 
 import type { DeleteRequest, ReplicaRequest } from "../model/coordinatorCalls.ts"
@@ -11,6 +11,7 @@ import { runsProfile, takesReplicas } from "../scheduler/core/filters.ts"
 import { isKept } from "../state/core/classifyReplica.ts"
 import type { ClusterState } from "../state/core/ClusterState.ts"
 import type { GroupStatus } from "../state/core/groupStatus.ts"
+import { deleteLine } from "./core/commandLines.ts"
 
 /** The registry, unless the host's `wanted` owns this group or all of them. */
 export const registryFor = Effect.fnUntraced(function* (group: string, { tools }: ActiveRound) {
@@ -92,5 +93,3 @@ export const isMeant =
   ({ node: word = "", replica }: ReplicaRequest, { states }: GroupStatus) =>
   ({ name, node }: { readonly name: string; readonly node?: string | undefined }): boolean =>
     (replica ?? name) === name && (word === name || (word === node && !isKept(states.get(word))))
-
-export const deleteLine = (name: string) => shellLine(["coterie", "group", "delete", name])

@@ -2,7 +2,7 @@
 import type { Membership } from "@coterie/membership"
 import { Effect, Fiber, Option } from "effect"
 
-import type { LeaderUnavailable, NotThere } from "../../../api/problems.ts"
+import { LeaderUnavailable, type NotThere } from "../../../api/problems.ts"
 import type { EventLog } from "../../../runtime/events/EventLog.ts"
 import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
 import { isOutsider, withId } from "../model/core/groupIds.ts"
@@ -11,19 +11,26 @@ import type { BootstrapCommand } from "../model/nodeCalls.ts"
 import type { GroupSpec } from "../model/RegistryEntry.ts"
 import type { GroupChange } from "../model/responses.ts"
 import { readingRequest } from "../reconciler/core/facts.ts"
-import { type ActiveRound, type GroupTools, refreshNodes, snapshotOf } from "../reconciler/GroupTools.ts"
+import {
+  type ActiveRound,
+  type GroupTools,
+  refreshNodes,
+  type RegistryKeeper,
+  snapshotOf
+} from "../reconciler/GroupTools.ts"
 import { announce } from "../reconciler/recordStep.ts"
 import { readGroup } from "../reconciler/takeStep.ts"
 import type { Registry } from "../registry/Registry.ts"
 import { runsProfile } from "../scheduler/core/filters.ts"
-import type { ReportedReplica } from "../state/core/ClusterState.ts"
+import { isBootstrapping, type ReportedReplica } from "../state/core/ClusterState.ts"
 import { groupPhase, type pendingCopies } from "../state/core/groupPhase.ts"
 import type { GroupSnapshot, GroupStatus } from "../state/core/groupStatus.ts"
 import { holdersOf } from "../state/core/tombstones.ts"
 import { acceptRecovery } from "./acceptRecovery.ts"
+import { recoverFrom } from "./core/commandLines.ts"
 import { bootstrapCommand, bootstrapOn } from "./create.ts"
 import { checkedSnapshot, idOf, tokenToAct } from "./preconditions.ts"
-import { nameSurvivor, recoverFrom, survivorOn, whatIsGivenUp } from "./survivors.ts"
+import { nameSurvivor, survivorOn, whatIsGivenUp } from "./survivors.ts"
 
 /** Less than the timeout of the call. A longer recovery goes on without its caller. */
 const patience = "25 seconds"
@@ -32,12 +39,31 @@ export const recoverGroup = Effect.fnUntraced(function* (
   request: ReplicaRequest,
   round: ActiveRound
 ): Effect.fn.Return<GroupChange, GroupChangeRefused | LeaderUnavailable | NotThere, EventLog | Membership> {
-  const [{ by, group }, { tools }, { registry }] = [request, round, round.tools]
+  const [{ group }, { tools }, { registry }] = [request, round, round.tools]
+  const current = registry?.entries.get(group)?.group
+  if (current !== undefined && hasLedTo(request, current))
+    return {
+      group,
+      id: current.id,
+      replica: current.source,
+      isDone: true,
+      sentences: [`the recovery of ${group} is committed already`]
+    }
   const snapshot = yield* checkedSnapshot(request, tools)
-  const { cluster, status } = snapshot
+  const { status } = snapshot
   if (registry === undefined || (status.registered === undefined && status.wanted !== undefined))
     return yield* acceptRecovery(request, snapshot, tools)
   if (request.node === undefined) return yield* nameSurvivor(snapshot, tools)
+  return yield* recoverFromCopy(request, snapshot, registry, round)
+})
+
+const recoverFromCopy = Effect.fnUntraced(function* (
+  request: ReplicaRequest,
+  snapshot: GroupSnapshot,
+  registry: RegistryKeeper,
+  round: ActiveRound
+) {
+  const [{ by, group }, { cluster, status }, { tools }] = [request, snapshot, round]
   yield* checkPhase(snapshot)
   const survivor = yield* survivorOn(request, snapshot)
   const [{ name, node }, spec] = [survivor, specOf(survivor, status)]
@@ -79,6 +105,10 @@ export const recoverGroup = Effect.fnUntraced(function* (
   return { ...change, id, isDone: Option.isSome(warnings), sentences: [...sentences, ...outcome] }
 })
 
+/** The response to a request may be lost after its commit. */
+const hasLedTo = ({ id, replica }: ReplicaRequest, { earlier, source }: GroupSpec): boolean =>
+  source !== undefined && replica === source && id === earlier?.ids.at(-1)
+
 /** A replica that the registry omits brings its own spec. */
 const specOf = ({ record, spec }: ReportedReplica, { registered }: GroupStatus): GroupSpec =>
   registered ?? { id: spec?.id ?? "", profile: spec?.profile ?? "default", replicas: record?.wanted ?? 3 }
@@ -87,11 +117,12 @@ const changedMeanwhile = (group: string) => refuse(`group ${group} has been dele
 
 const checkPhase = Effect.fnUntraced(function* ({ cluster, status }: GroupSnapshot) {
   const [{ group }, phase] = [status, groupPhase(status, cluster)]
-  if (phase === "Recovering")
+  // A copy that its node cannot remove must not block the next attempt.
+  if (phase === "Recovering" && isBootstrapping(group, cluster))
     return yield* refuse(
       `a recovery of ${group} is under way; coterie group show ${group} shows the progress`
     )
-  if (phase !== "Ready" && phase !== "Unmanaged")
+  if (status.registered?.founding !== undefined && phase !== "Ready")
     return yield* refuse(`group ${group} has never been ready; repeat coterie group create, or delete it`)
 })
 
@@ -103,7 +134,9 @@ const checkSource = (
   hadQuorum: boolean
 ) => {
   const { group, name, node, record } = survivor
-  const wasSource = spec.source === name || record?.wasSource === true
+  // Earlier releases record no source, so any replica that they have voided may have been one.
+  const mayBeSource = spec.source === undefined && spec.voided?.includes(survivor.spec?.id ?? "") === true
+  const wasSource = spec.source === name || record?.wasSource === true || mayBeSource
   // The recovered replica may have moved on, so that the node has only the old one.
   const needsName = request.node !== name && (hadQuorum || isOutsider(survivor, spec))
   if (!needsName && (!wasSource || request.again === true)) return Effect.void
@@ -145,21 +178,27 @@ const buildAndCommit = Effect.fnUntraced(function* (
     spec
   } = recovery
   const [{ group, survivor: source }, { id }] = [command, command.spec]
-  const settle = Effect.ignore(settleCopy({ group, id, node }, registry, tools))
-  const attempt = Effect.gen(function* () {
-    const warnings = yield* bootstrapOn(node, command, tools)
+  const settle = Effect.isSuccess(settleCopy({ group, id, node }, registry, tools))
+  // An agent of an earlier release waits for no commit, and cannot take its copy back.
+  const awaitsCommit = cluster.nodes.get(node)?.copies !== undefined
+  const checkStillLost = Effect.gen(function* () {
     yield* refreshNodes(group, tools)
-    // An agent of an earlier release cannot take its copy back.
-    if (!hadQuorum && cluster.nodes.get(node)?.copies !== undefined && (yield* hasQuorum(group, tools)))
+    if (!hadQuorum && awaitsCommit && (yield* hasQuorum(group, tools)))
       return yield* refuse(`group ${group} has regained its quorum`)
-    yield* registry.change(group, (entry) =>
-      entry.group?.id === status.registered?.id &&
-      entry.deletions?.some(({ ids }) => ids.includes(spec.id)) !== true
-        ? Effect.succeed({
-            ...entry,
-            group: { ...withId(entry.group ?? spec, id, holdersOf(status, cluster)), source }
-          })
-        : Effect.fail(changedMeanwhile(group))
+  })
+  const attempt = Effect.gen(function* () {
+    const warnings = yield* Effect.tap(bootstrapOn(node, command, tools), checkStillLost)
+    yield* registry.change(
+      group,
+      (entry) =>
+        entry.group?.id === status.registered?.id &&
+        entry.deletions?.some(({ ids }) => ids.includes(spec.id)) !== true
+          ? Effect.succeed({
+              ...entry,
+              group: { ...withId(entry.group ?? spec, id, holdersOf(status, cluster)), source }
+            })
+          : Effect.fail(changedMeanwhile(group)),
+      checkStillLost
     )
     return warnings
   })
@@ -168,7 +207,10 @@ const buildAndCommit = Effect.fnUntraced(function* (
   )
   // The old replicas stop before the copy serves.
   yield* refreshNodes(group, tools)
-  yield* settle
+  if (!(yield* settle) && awaitsCommit) {
+    const detail = `the recovery is committed, but ${group} serves only once ${node} has stored that; check its agent and its disk`
+    return yield* new LeaderUnavailable({ detail, mayTakeEffect: true })
+  }
   yield* tools.records.store(yield* snapshotOf(group, tools))
   return warnings
 })

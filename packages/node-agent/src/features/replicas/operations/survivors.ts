@@ -1,5 +1,5 @@
 /** Finds the replicas from which a group can be recovered, and says what each choice gives up. */
-import { listed, shellLine } from "@coterie/election/rules"
+import { listed } from "@coterie/election/rules"
 import { Effect } from "effect"
 
 import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
@@ -9,10 +9,8 @@ import type { GroupChange } from "../model/responses.ts"
 import type { GroupTools } from "../reconciler/GroupTools.ts"
 import { type ReportedReplica, responds, votersKnownTo } from "../state/core/ClusterState.ts"
 import type { GroupSnapshot, GroupStatus } from "../state/core/groupStatus.ts"
+import { recoverFrom } from "./core/commandLines.ts"
 import { idOf, isMeant } from "./preconditions.ts"
-
-export const recoverFrom = (group: string, from: string) =>
-  shellLine(["coterie", "group", "recover", group, "--from", from])
 
 /** The replicas that pass the test, or all of them if none does. */
 const preferring = (all: ReadonlyArray<ReportedReplica>, test: (replica: ReportedReplica) => boolean) =>

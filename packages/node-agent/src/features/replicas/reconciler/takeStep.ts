@@ -27,7 +27,7 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
   yield* refreshNodes(group, tools, changingNodes(yield* snapshot))
   yield* tools.records.store(yield* snapshot)
   const { status, cluster } = yield* snapshot
-  if (mayAct) yield* stopVoided(status, tools)
+  if (mayAct && status.registered?.isRecovering !== true) yield* stopVoided(status, tools)
   const token = mayAct && status.identity !== undefined ? tools.token : undefined
   const facts = factsOf(task, status, cluster, yield* Random.nextIntBetween(0, 2 ** 32 - 1))
   const reply = yield* Effect.result(readGroup({ group, facts, token }, tools))

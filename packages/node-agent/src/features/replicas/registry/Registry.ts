@@ -1,12 +1,11 @@
 /** Stores the registry of groups on a majority of the voters, in the same way as the leader's note. A note is small, so the registry is split over several notes. */
 import { LeaderNote } from "@coterie/election"
-import { Context, Effect, Layer, Schema } from "effect"
+import { Context, Duration, Effect, Layer, Schema } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
 import { LeaderUnavailable } from "../../../api/problems.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { makeChangeQueue } from "../../../runtime/election/changeQueue.ts"
-import { withoutUncommitted } from "../model/core/groupIds.ts"
 import { GroupChangeRefused } from "../model/errors.ts"
 import { RegistryEntry } from "../model/RegistryEntry.ts"
 
@@ -46,10 +45,14 @@ export const serveRegistryNotes = Effect.gen(function* () {
 
 export interface Registry {
   readonly entries: ReadonlyMap<string, RegistryEntry>
-  /** Returns once a majority has the result. `next` sees every earlier change of this name. The change outlasts its caller. */
+  /**
+   * Returns once a majority has the result. `next` sees every earlier change of this name. The change outlasts its caller. If the write has been
+   * slow, `recheck` runs before anything sees the change, and its refusal undoes the write.
+   */
   change<E, R>(
     name: string,
-    next: (entry: RegistryEntry) => Effect.Effect<RegistryEntry, E, R>
+    next: (entry: RegistryEntry) => Effect.Effect<RegistryEntry, E, R>,
+    recheck?: Effect.Effect<void, GroupChangeRefused, R>
   ): Effect.Effect<void, E | GroupChangeRefused | LeaderUnavailable, R>
 }
 
@@ -59,17 +62,21 @@ export const openRegistry = Effect.fnUntraced(function* (notes: RegistryNotes) {
   const openPage = Effect.fnUntraced(function* ({ open }: RegistryNotes[number]) {
     const note = yield* open
     const text = yield* note.change(Effect.succeed)
-    const stored = text === "" ? [] : (yield* Schema.decodeEffect(Page)(text)).listings
-    const held = new Map(stored.map(([name, entry]) => [name, withoutUncommitted(entry)]))
+    const held = new Map(text === "" ? [] : (yield* Schema.decodeEffect(Page)(text)).listings)
     for (const [name, entry] of held) entries.set(name, entry)
     return { note, held, enqueue: yield* makeChangeQueue }
   })
   const pages = yield* Effect.forEach(notes, openPage, { concurrency: "unbounded" }).pipe(
     Effect.mapError(({ message }) => message)
   )
-  const change: Registry["change"] = (name, next) => {
+  const change: Registry["change"] = (name, next, recheck) => {
     const page = pages[pageOf(name)]
     if (page === undefined) return Effect.die("a page of the registry is missing")
+    const write = (text: string) =>
+      Effect.mapError(
+        page.note.change(() => Effect.succeed(text)),
+        () => new LeaderUnavailable({ detail: uncertain })
+      )
     const work = Effect.gen(function* () {
       const before = page.held.get(name) ?? {}
       const after = yield* next(before)
@@ -78,10 +85,9 @@ export const openRegistry = Effect.fnUntraced(function* (notes: RegistryNotes) {
       const isNew = before.group === undefined && after.group?.founding !== undefined
       if (Buffer.byteLength(text) > (isNew ? fullBytes : pageBytesMax))
         return yield* new GroupChangeRefused({ detail: full })
-      yield* Effect.mapError(
-        page.note.change(() => Effect.succeed(text)),
-        () => new LeaderUnavailable({ detail: uncertain })
-      )
+      const [time] = yield* Effect.timed(write(text))
+      if (recheck !== undefined && Duration.toSeconds(time) > 1)
+        yield* Effect.tapError(recheck, () => write(textOf(page.held)))
       for (const all of [page.held, entries]) put(all, name, after)
     })
     return page.enqueue(work)

@@ -1,7 +1,7 @@
 /** Finds the replicas that wait for an operator, and recommends a command for each. The findings and `why replicas` share these sentences. */
 import { shellLine } from "@coterie/election/rules"
 
-import { recoverFrom } from "../../operations/survivors.ts"
+import { recoverFrom } from "../../operations/core/commandLines.ts"
 import { isKept, reasonOf } from "../../state/core/classifyReplica.ts"
 import type { ClusterState } from "../../state/core/ClusterState.ts"
 import type { GroupStatus } from "../../state/core/groupStatus.ts"

@@ -32,7 +32,7 @@ const kept = rule({
   summary: ({ first, named }) =>
     `a stopped replica of ${named} keeps its data (${first.group}: ${keptReplicas(first).find(({ isHarmless }) => isHarmless)?.why})`,
   remedy: ({ first }) =>
-    `if you no longer need it, run ${discardLine(first, keptReplicas(first).find(({ isHarmless }) => isHarmless)?.name ?? "")}`,
+    `if you no longer need it, run ${discardLine(first, keptReplicas(first).find(({ isHarmless }) => isHarmless)?.name ?? "")}${keptReplicas(first).length > 1 ? `; coterie why replicas ${first.group} lists the others` : ""}`,
   page: {
     meaning:
       "A replica is no member, and may hold writes that the group lacks. It takes up disk space until you discard it.",

@@ -2,8 +2,8 @@
 import { fewOf, rule, type Rule } from "@coterie/election/rules"
 
 import { about, agentDown } from "../../../../runtime/status/core/rules.ts"
-import { deleteLine } from "../../operations/preconditions.ts"
-import { recoverFrom } from "../../operations/survivors.ts"
+import { endOf } from "../../model/core/groupIds.ts"
+import { deleteLine, recoverFrom } from "../../operations/core/commandLines.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import { groupState, type GroupStatus, workingVoters } from "../../state/core/groupStatus.ts"
 import { groupsThat, hasLasted } from "./groupsThat.ts"
@@ -211,14 +211,13 @@ const unmanaged = rule({
   detect: groupsThat(({ wanted }) => wanted === undefined),
   summary: ({ named }, { cluster }) =>
     `${cluster.entries === undefined ? "the host's wanted()" : "the registry"} omits ${named}, so nothing is moved or deleted there`,
-  remedy: ({
-    first: {
-      group,
-      replicas: [replica]
-    }
-  }) =>
-    replica?.spec &&
-    `to keep its data, start its other nodes or run ${recoverFrom(group, replica.name)}; otherwise run ${deleteLine(group)}`,
+  remedy: ({ first: { group, replicas } }, { cluster }) => {
+    const [replica] = replicas
+    if (replica?.spec === undefined) return undefined
+    return endOf(replica, cluster.ends) === "deleted"
+      ? `${group} has been deleted; ${deleteLine(group)} removes what is left on ${replica.node}`
+      : `to keep its data, start its other nodes or run ${recoverFrom(group, replica.name)}; otherwise run ${deleteLine(group)}`
+  },
   page: {
     meaning: "Nodes hold replicas of a group that is not wanted. Coterie never deletes a group.",
     seen: "A host's `list` has the group, and the coordinator's `wanted` does not.",

@@ -42,14 +42,7 @@ const earlierIdsMax = 16
 export const withId = (group: GroupSpec, id: string, nodes: ReadonlyArray<string>): GroupSpec => {
   const ids = [...(group.earlier?.ids ?? []).filter((one) => one !== id), group.id].slice(-earlierIdsMax)
   const earlier = { ids, nodes: union(group.earlier?.nodes ?? [], nodes) }
-  return { ...group, id, earlier, voided: ids, founding: undefined }
-}
-
-/** Earlier releases stored a recovery's id before its copy was built. It counts only once the copy has run: see `correctSpec`. */
-export const withoutUncommitted = (entry: RegistryEntry): RegistryEntry => {
-  const [{ group }, id] = [entry, entry.group?.earlier?.ids.at(-1)]
-  if (group?.isRecovering !== true || id === undefined) return entry
-  return { ...entry, group: { ...withId(group, id, []), voided: group.voided, isRecovering: undefined } }
+  return { ...group, id, earlier, voided: ids, founding: undefined, isRecovering: undefined }
 }
 
 /** The entry without its group, whose replicas must go. */

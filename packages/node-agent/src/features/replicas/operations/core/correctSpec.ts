@@ -63,10 +63,7 @@ const committedSize = ({ follows, record, view }: ReportedReplica): number | und
 /** Earlier releases record no ended ids, and the nodes that have recorded one may be down. The chains then show the order. */
 const supersedes = ({ hasMajority, identity }: Shown, spec: GroupSpec, status: GroupStatus): boolean => {
   if (spec.founding !== undefined) return hasMajority && status.replicas.every((one) => isOutsider(one, spec))
-  if (identity?.isRecovered !== true) return false
-  return status.identity === undefined
-    ? spec.earlier?.ids.at(-1) === identity.id
-    : isLater(identity, status.identity)
+  return identity?.isRecovered === true && status.identity !== undefined && isLater(identity, status.identity)
 }
 
 const withLostResize = (spec: GroupSpec, { replicas }: GroupStatus): GroupSpec => {

@@ -3,7 +3,8 @@
  *
  * - It is `Removed` or `Discarded` (`mayDelete`). `strayStep` of the rebalancer then stops it, reads the group again, and deletes the data once the
  *   group has the wanted number of sound voters.
- * - The registry has a tombstone for its id. Its own node removes it (`node/deletions.ts`), and it gets no state here.
+ * - The registry has a tombstone for its id. Its own node removes it (`node/deletions.ts`), and it gets no state here. If it was still joining,
+ *   any word of the deletion is enough (`node/fenceEnded.ts`).
  * - It is the first replica of a creation or recovery that has failed, so it has never served (`node/bootstrap.ts`).
  */
 import { keepsMajority } from "../../model/core/identity.ts"

@@ -31,7 +31,10 @@ export const identify = (
   const foreign = new Set([...chainsOf(replicas), ...(registered?.earlier?.ids ?? [])])
   for (const id of [registered?.id, ...chainsOf(own)]) foreign.delete(id)
   const known = [cluster.identities.get(group), ...records.map((record) => record.identity)]
-  const latest = latestOf(known.filter((one) => !foreign.has(one?.id)))
+  const best = latestOf(known.filter((one) => !foreign.has(one?.id)))
+  // Nobody goes back to an earlier chain. If a failed recovery of an earlier release has spread its own, a new one must supersede both.
+  const accepted = latestOf([best, known[0], ...own.map(({ record }) => record?.identity)])
+  const latest = accepted === best ? best : undefined
   // A host may delete a group and create it again between two polls.
   const identity = latest?.voters.some((name) => mayExist(group, name, cluster)) === true ? latest : undefined
   const conflicts = new Map<string, Reason>()

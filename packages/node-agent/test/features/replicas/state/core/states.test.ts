@@ -1,8 +1,7 @@
 /** What follows from the nodes' reports: a replica's state, a group's phase, whether clients may come, and corrections of the registry. */
 import { assert, it } from "vitest"
 
-import { withoutUncommitted } from "../../../../../src/features/replicas/model/core/groupIds.ts"
-import { correctSpec } from "../../../../../src/features/replicas/operations/core/correctSpec.ts"
+import { followEntry } from "../../../../../src/features/replicas/operations/core/followEntry.ts"
 import { mayDelete } from "../../../../../src/features/replicas/state/core/classifyReplica.ts"
 import { groupPhase } from "../../../../../src/features/replicas/state/core/groupPhase.ts"
 import { groupStatusOf } from "../../../../../src/features/replicas/state/core/groupStatus.ts"
@@ -118,9 +117,7 @@ it.each([
 })
 
 const halfRecovered = {
-  entry: withoutUncommitted({
-    group: { ...spec, id: "B", isRecovering: true, earlier: { ids: ["A"], nodes: [] } }
-  })
+  entry: { group: { ...spec, id: "B", isRecovering: true, earlier: { ids: ["A", "failed too"], nodes: [] } } }
 }
 
 it.each([
@@ -135,5 +132,5 @@ it.each([
   ["an earlier release has failed to", "A", [n1, copy({ voters: undefined })], halfRecovered]
 ])("if %s, the registry has the id %s", (_, expected, replicas, options) => {
   const snapshot = snapshotOf(replicas, options)
-  assert.strictEqual(correctSpec(snapshot.status.registered, snapshot)?.id, expected)
+  assert.strictEqual(followEntry({ group: snapshot.status.registered }, snapshot).group?.id, expected)
 })
