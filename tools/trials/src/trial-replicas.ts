@@ -10,7 +10,7 @@ import { locate, missingFor } from "@coterie/tools-engines"
 import { seedsOf } from "./harness/seedsOf.ts"
 import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
-import { planSteps, stepKinds } from "./replicas/builtIn/core/planSteps.ts"
+import { machineAccidents, planSteps, type StepKind, stepKinds } from "./replicas/builtIn/core/planSteps.ts"
 import { builtInTable, describeBuiltInSeed } from "./replicas/builtIn/report.ts"
 import { runBuiltInSeeds } from "./replicas/builtIn/runSeeds.ts"
 import { accidentKinds, type EngineName, engineNames, planSeed } from "./replicas/core/planSeed.ts"
@@ -19,7 +19,7 @@ import { runSeeds } from "./replicas/runSeeds.ts"
 
 const usage = `usage: npm run trial:replicas -- [--engine ${engineNames.join("|")}]... [--seed N | --seed FIRST-LAST] [--groups N] [--parallel N] [--keep]
   with the example's host: [--rounds N] [--accidents none | KIND,...]
-  with --built-in:         [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]`
+  with --built-in:         [--unattended] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]`
 
 const engineNamed = (given: string) => {
   const engine = engineNames.find((name) => name === given)
@@ -46,6 +46,7 @@ const readFlags = () =>
       rounds: { type: "string" },
       accidents: { type: "string" },
       "built-in": { type: "boolean" },
+      unattended: { type: "boolean" },
       steps: { type: "string" },
       megabytes: { type: "string" },
       oldest: { type: "boolean" },
@@ -90,11 +91,16 @@ const withExample = (flags: Flags): Trial => {
 }
 
 const withBuiltIn = (flags: Flags): Trial => {
-  const steps = kindsOf("steps", stepKinds, flags.steps)
+  const steps = kindsOf<StepKind>(
+    "steps",
+    flags.unattended === true ? machineAccidents : stepKinds,
+    flags.steps
+  )
   const size = {
     groups: wholeNumber("groups", flags.groups ?? "2"),
     megabytes: steps?.includes("move") === true ? wholeNumber("megabytes", flags.megabytes ?? "1000") : 0,
-    steps
+    steps,
+    isUnattended: flags.unattended
   }
   const options = optionsOf(flags, (engine, seed) => planSteps(engine, seed, size))
   const programs = { program: flags.program, isOldest: flags.oldest }
@@ -112,7 +118,9 @@ const readCommand = (): Trial => {
   const missing = missingFor("network-namespaces")
   if (missing !== undefined) throw new Error(`the trial needs network namespaces: ${missing}`)
   const isBuiltIn = flags["built-in"] === true
-  const foreign = isBuiltIn ? ["rounds", "accidents"] : ["steps", "megabytes", "oldest", "program"]
+  const foreign = isBuiltIn
+    ? ["rounds", "accidents"]
+    : ["unattended", "steps", "megabytes", "oldest", "program"]
   const wrong = foreign.find((flag) => flag in flags)
   if (wrong !== undefined) throw new Error(`--${wrong} ${isBuiltIn ? "excludes" : "needs"} --built-in`)
   return isBuiltIn ? withBuiltIn(flags) : withExample(flags)

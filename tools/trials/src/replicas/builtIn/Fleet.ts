@@ -6,11 +6,12 @@ import { pollUntil, type PollTimeout } from "@coterie/tools-engines"
 
 import type { Timeline } from "../../valkey/chaos/Timeline.ts"
 import { type GroupHistory, nodeOf, type Outage } from "../core/brokenPromises.ts"
+import { agentVoters } from "../core/planSeed.ts"
 import type { Engine } from "../engines.ts"
 import { Unsettled } from "../Platform.ts"
 import { Tenant } from "../Tenant.ts"
-import type { AgentRestart, Direction, Ending, History, LargeMove } from "./core/judge.ts"
-import type { Fault } from "./core/planSteps.ts"
+import type { AgentRestart, Direction, Ending, Healing, History, LargeMove } from "./core/judge.ts"
+import { type Fault, isAccident } from "./core/planSteps.ts"
 import { Machine, type Running } from "./Machine.ts"
 import { type SeedJob, Site } from "./Site.ts"
 
@@ -38,30 +39,30 @@ export class Fleet {
   readonly site: Site
   readonly engine: Engine
   readonly timeline: Timeline
-  readonly machines: ReadonlyArray<Machine>
+  readonly machines: Array<Machine> = []
   readonly groups: Map<string, Group> = new Map()
   /** Every replica that has ever run, by its URL. The host reuses no port within a seed. */
   readonly seen: Map<string, Running> = new Map()
   readonly endings: Array<Ending> = []
   readonly restarts: Array<AgentRestart> = []
   readonly largeMoves: Array<LargeMove> = []
+  readonly healings: Array<Healing> = []
   /** The groups for whose endpoints a client keeps asking each agent. */
   readonly watched: Set<string> = new Set()
   readonly #directions: Array<Direction> = []
   readonly #outages: Array<{ -readonly [Key in keyof Outage]: Outage[Key] }> = []
   readonly #finished: Array<GroupHistory> = []
   readonly #patienceMs: number
+  readonly #job: SeedJob
+  readonly #condemned = new Set<Machine>()
 
   constructor(job: SeedJob, timeline: Timeline) {
     this.site = new Site(job)
     this.timeline = timeline
     this.engine = { ...this.site.engine, command: async (url) => this.seen.get(url)?.command ?? [] }
     this.#patienceMs = 120_000 + 300 * job.plan.megabytes
-    this.machines = ["n1", "n2", "n3", "n4", "n5"].map((id) => new Machine(id, job.folder, job.coterie))
-    for (const machine of this.machines) {
-      this.site.install(machine)
-      void this.#keepAsking(machine)
-    }
+    this.#job = job
+    while (this.machines.length < 5) this.#addMachine(agentVoters)
     setInterval(() => this.#observe(), 500)
   }
 
@@ -70,7 +71,43 @@ export class Fleet {
   }
 
   get machinesOn(): ReadonlyArray<Machine> {
-    return this.machines.filter(({ isOn }) => isOn)
+    return this.machines.filter(({ isUp }) => isUp)
+  }
+
+  /** Those that are on, and whose disks work. */
+  get soundMachines(): ReadonlyArray<Machine> {
+    return this.machines.filter((machine) => machine.isOn && !this.#condemned.has(machine))
+  }
+
+  /** Its disk is about to fail, so no voter may stay there. Returns what takes that back. */
+  condemn(machine: Machine): () => void {
+    this.beginOutage(machine)
+    this.#condemned.add(machine)
+    return () => void this.#condemned.delete(machine)
+  }
+
+  async addSpare(): Promise<void> {
+    const spare = this.#addMachine(await this.agentVoters(itemOf(this.machinesOn, 0)))
+    this.timeline.note(`${spare.id} is set up`)
+    await this.start(spare)
+  }
+
+  /** The voters in the agents' own election, as this machine's agent names them. */
+  async agentVoters({ url }: Machine): Promise<ReadonlyArray<string>> {
+    const { election } = await this.site.askAgent<{ election: { voters: Array<string> } }>(`${url}/v1/status`)
+    return election.voters.toSorted()
+  }
+
+  /** Undefined once every group has its wanted voters on sound machines, and each voter confirms that it has a leader. */
+  async lackOfVoters(): Promise<string | undefined> {
+    for (const { name, tenant, wanted } of this.groups.values()) {
+      const { voters } = tenant
+      const sound = voters.filter((voter) => this.soundMachines.includes(this.machineOf(voter.name)))
+      if (sound.length !== wanted || voters.length !== wanted)
+        return `${name} has the voters ${listed(voters.map((voter) => voter.name))}`
+      await Promise.all(voters.map(({ url }) => this.engine.confirm(url)))
+    }
+    return undefined
   }
 
   /** The machine with this id, or the one that holds the replica with this name. */
@@ -78,14 +115,14 @@ export class Fleet {
     return this.machines.find(({ id }) => id === nodeOf(name)) as Machine
   }
 
-  start(machine: Machine): Promise<void> {
-    return machine.start((url) => this.site.askAgent(`${url}/health/startup`))
+  start(machine: Machine, { withoutDataDisk = false }: { withoutDataDisk?: boolean } = {}): Promise<void> {
+    return machine.start((url) => this.site.askAgent(`${url}/health/startup`), withoutDataDisk)
   }
 
   /** The machine counts as out until the cluster is next at rest. */
   powerOff(machine: Machine): Promise<void> {
     this.timeline.note(`${machine.id} is off`)
-    this.#beginOutage(machine)
+    this.beginOutage(machine)
     return machine.powerOff()
   }
 
@@ -93,7 +130,7 @@ export class Fleet {
   cut(machine: Machine): () => void {
     const others = this.machines.filter((other) => other !== machine)
     const repairs = [machine.dropPacketsTo(others), ...others.map((other) => other.dropPacketsTo([machine]))]
-    const outage = this.#beginOutage(machine)
+    const outage = this.beginOutage(machine)
     return () => {
       for (const repair of repairs) repair()
       outage.toMs = this.timeline.now()
@@ -109,7 +146,7 @@ export class Fleet {
     this.timeline.note(`${kind} at ${machine.id}`)
     if (kind === "cut") await pause(forMs, this.cut(machine)).then((repair) => repair())
     else if (kind === "kill") {
-      this.#beginOutage(machine)
+      this.beginOutage(machine)
       for (const { pid } of machine.replicas.slice(0, 1)) process.kill(pid, "SIGKILL")
     } else {
       await (kind === "crash" ? machine.crashAgent() : this.powerOff(machine))
@@ -190,14 +227,25 @@ export class Fleet {
   /** Stops all clients. */
   async finish(unsettled: string | undefined): Promise<History> {
     await Promise.all([...this.groups.values()].map((group) => this.release(group)))
-    const { endings, largeMoves, restarts } = this
+    const { endings, healings, largeMoves, restarts } = this
     const [groups, outages, directions, moves] = [
       this.#finished,
       this.#outages,
       this.#directions,
       this.seen.size
     ]
-    return { groups, outages, join: undefined, moves, unsettled, directions, endings, restarts, largeMoves }
+    return {
+      groups,
+      outages,
+      join: undefined,
+      moves,
+      unsettled,
+      directions,
+      endings,
+      restarts,
+      largeMoves,
+      healings
+    }
   }
 
   /** Repeats the request until it succeeds. */
@@ -229,7 +277,8 @@ export class Fleet {
         return `${name} has the members ${listed(names)}`
       for (const { url } of tenant.voters) voters.add(url)
     }
-    const { running } = this
+    // A host whose disk has failed cannot record a stop, so it gets no such order.
+    const running = this.soundMachines.flatMap(({ replicas }) => replicas)
     const stray = running.find(({ url }) => !voters.has(url))
     if (stray !== undefined) return `${stray.name} of ${stray.group} still runs`
     if (running.length !== voters.size) return `${running.length} processes run for ${voters.size} voters`
@@ -252,7 +301,18 @@ export class Fleet {
     return this.machineOf(coordinator)
   }
 
-  #beginOutage({ id }: Machine) {
+  #addMachine(voters: ReadonlyArray<string>): Machine {
+    const { coterie, folder, plan } = this.#job
+    const machine = new Machine(`n${this.machines.length + 1}`, folder, coterie)
+    if (plan.steps.some(({ kind }) => isAccident(kind))) machine.addDataDisk(500 * (plan.groups + 1))
+    this.machines.push(machine)
+    this.site.install(machine, voters)
+    void this.#keepAsking(machine)
+    return machine
+  }
+
+  /** It lasts until the cluster is next at rest. */
+  beginOutage({ id }: Machine): { toMs: number } {
     const outage = { node: id, fromMs: this.timeline.now(), toMs: Number.MAX_SAFE_INTEGER }
     this.#outages.push(outage)
     return outage
@@ -271,7 +331,9 @@ export class Fleet {
     for (const { name, tenant } of this.groups.values())
       tenant.observe(
         [...this.seen.values()].filter(({ group }) => group === name),
-        ({ url }) => globSync(`${this.seen.get(url)?.home}/${this.engine.vitalFile}`).length > 0
+        ({ name, url }) =>
+          !this.machineOf(name).hasLostData &&
+          globSync(`${this.seen.get(url)?.home}/${this.engine.vitalFile}`).length > 0
       )
   }
 }

@@ -6,6 +6,8 @@ import { join } from "node:path"
 import type { Replica } from "@coterie/rebalancer"
 import { EngineProcess, pollUntil } from "@coterie/tools-engines"
 
+import { DataDisk } from "./DataDisk.ts"
+
 /** A replica's process, as the kernel shows it. */
 export interface Running extends Replica {
   readonly pid: number
@@ -34,7 +36,10 @@ export const startNetwork = (): void => {
 
 /** Process 1 of a machine. It hides the other machines' disks, and then only reaps. */
 const boot = `mount -t tmpfs tmpfs /run && mkdir /run/etc && cp -a /etc/ld.so.* /etc/passwd /run/etc && cp -a "$1/etc" /run/etc/coterie &&
+  mkdir /run/data && mount --bind "$1/data" /run/data &&
   mount --bind /run/etc /etc && mount --bind "$1/lib" /var/lib && mount -t tmpfs tmpfs "$1/.." && touch /run/booted && sleep infinity; exit`
+
+const dataDirectory = "/var/lib/coterie/replicas"
 
 /** It is off at first. */
 export class Machine {
@@ -47,6 +52,8 @@ export class Machine {
   readonly #log: string
   readonly #power: EngineProcess
   #agent: EngineProcess | undefined
+  #dataDisk: DataDisk | undefined
+  #isSuspended = false
 
   /** `coterie` is the program's command. Its log goes into the directory, and its disk below that. */
   constructor(id: string, folder: string, coterie: ReadonlyArray<string>) {
@@ -56,7 +63,8 @@ export class Machine {
     this.etc = join(this.#disk, "etc")
     this.#coterie = coterie
     this.#log = join(folder, `${id}.log`)
-    for (const path of ["etc", "lib/coterie"]) fs.mkdirSync(join(this.#disk, path), { recursive: true })
+    for (const path of ["etc", "data", "lib/coterie/replicas"])
+      fs.mkdirSync(join(this.#disk, path), { recursive: true })
     ip(`netns add ${id}`)
     ip(`link add ${id} up master switch type veth peer name eth0 netns ${id}`)
     ip(`-netns ${id} address add ${addressOf(id)}/24 dev eth0`)
@@ -79,13 +87,56 @@ export class Machine {
     return this.#power.pid !== undefined
   }
 
+  /** Its agent is expected to respond. */
+  get isUp(): boolean {
+    return this.isOn && !this.#isSuspended
+  }
+
+  /** The cache may still show the files of a dead disk. */
+  get hasLostData(): boolean {
+    return this.#dataDisk?.isDead === true
+  }
+
+  get dataDisk(): DataDisk {
+    if (this.#dataDisk === undefined) throw new Error(`${this.id} has no data disk of its own`)
+    return this.#dataDisk
+  }
+
+  /** Without this, its data directory is on the trial's own file system. Call it before the first boot. */
+  addDataDisk(megabytes: number): void {
+    this.#dataDisk = new DataDisk(join(this.#disk, "data"), megabytes)
+  }
+
+  /** Rejects if anything has been created in the disk's place. */
+  async mountDataDisk(): Promise<void> {
+    const created = fs.readdirSync(dataDirectory.replace("/var", this.#disk))
+    if (created.length > 0) throw new Error(`${this.id} has created ${created.join()} in place of its disk`)
+    const { code, output } = await this.#run(["mount", "--bind", "/run/data", dataDirectory])
+    if (code !== 0) throw new Error(output)
+  }
+
+  /** Returns the repair. */
+  suspendAgent(): () => void {
+    const nsenter = this.#agent?.pid ?? Number.NaN
+    const agent = Number.parseInt(fs.readFileSync(`/proc/${nsenter}/task/${nsenter}/children`, "utf8"))
+    process.kill(agent, "SIGSTOP")
+    this.#isSuspended = true
+    return () => {
+      // nsenter stops itself when its child stops.
+      for (const pid of [agent, nsenter]) process.kill(pid, "SIGCONT")
+      this.#isSuspended = false
+    }
+  }
+
   /** Boots if it is off, starts the agent, and waits until that has started. */
-  async start(hasStarted: (url: string) => Promise<unknown>): Promise<void> {
+  async start(hasStarted: (url: string) => Promise<unknown>, withoutDataDisk: boolean): Promise<void> {
+    const mounts = !this.isOn && !withoutDataDisk
     this.#power.start()
     // It looks from outside, because a process that entered too early would become process 1, and its exit would end the machine.
     const root = `/proc/${this.#power.pid}/root`
     const hasBooted = () => (fs.existsSync(`${root}/run/booted`) ? undefined : `${this.id} has not booted`)
     await pollUntil(hasBooted, { timeoutMillis: 30_000 })
+    if (mounts) await this.mountDataDisk()
     // The agent ends with nsenter, which is the process that the trial can kill.
     const words = [
       "setpriv",
@@ -149,7 +200,7 @@ export class Machine {
     if (name === undefined || address === undefined) return []
     const directory = fs.readlinkSync(`/proc/${pid}/cwd`)
     const group = /\bt\d+\b/.exec(directory)?.[0] ?? ""
-    const home = directory.replace("/var", this.#disk)
+    const home = directory.replace(dataDirectory, join(this.#disk, "data"))
     return [{ group, name, url: `https://${address}`, peerAddress: "", pid: Number(pid), command, home }]
   }
 

@@ -89,8 +89,8 @@ export class Site {
     return enginesThrough[this.#engine](this.askEngine)
   }
 
-  /** Writes the machine's /etc/coterie. */
-  install({ etc, id }: Machine): void {
+  /** Writes the machine's /etc/coterie. `voters` are those that the agents have now. */
+  install({ etc, id }: Machine, voters: ReadonlyArray<string>): void {
     fs.cpSync(this.#shared, etc, { recursive: true })
     this.#issue(join(etc, "node"), addressOf(id))
     const config = {
@@ -101,8 +101,9 @@ export class Site {
       membership: {
         mode: "swim",
         keys_file: "keys",
-        peers: agentVoters.map((voter) => ({ id: voter, address: `${addressOf(voter)}:7481` }))
+        peers: voters.map((voter) => ({ id: voter, address: `${addressOf(voter)}:7481` }))
       },
+      election: { voters: agentVoters },
       backend: { kind: this.#engine, username: "root", password_file: "password", tls: { ca, cert, key } },
       decommission: { enabled: true },
       replicas: {

@@ -10,7 +10,11 @@ type Result = SeedResult<Plan, History>
 const describeStep = ({ fault, kind }: Step): string =>
   fault === undefined ? kind : `${kind} with a ${fault.kind}`
 
-const measurements = ({ largeMoves, restarts }: History): ReadonlyArray<string> => [
+const measurements = ({ healings, largeMoves, restarts }: History): ReadonlyArray<string> => [
+  ...healings.map(
+    ({ agentsMs, groupsMs, kind, node }) =>
+      `${kind} at ${node}: the groups were whole after ${seconds(groupsMs)}, and the agents after ${seconds(agentsMs)}`
+  ),
   ...restarts.map(
     ({ after, before, failures, writes }) =>
       `all agents restarted: ${before.filter((one) => after.includes(one)).length} of ${before.length} replicas ran on, and ${failures.length} of ${writes + failures.length} writes failed`

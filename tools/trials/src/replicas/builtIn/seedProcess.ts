@@ -4,7 +4,9 @@ import { join } from "node:path"
 
 import { Timeline } from "../../valkey/chaos/Timeline.ts"
 import { Unsettled } from "../Platform.ts"
+import { suffer } from "./accidents.ts"
 import type { History } from "./core/judge.ts"
+import { isAccident } from "./core/planSteps.ts"
 import { Fleet } from "./Fleet.ts"
 import { startNetwork } from "./Machine.ts"
 import type { SeedJob } from "./Site.ts"
@@ -23,7 +25,9 @@ const runSeed = async (fleet: Fleet): Promise<History> => {
     await fleet.settle()
     for (const step of plan.steps) {
       timeline.note(`step: ${step.kind}`)
-      await steps[step.kind](fleet, step, plan)
+      await (isAccident(step.kind)
+        ? suffer(fleet, step.kind, step.choice)
+        : steps[step.kind](fleet, step, plan))
       await fleet.settle()
       await Promise.all([...fleet.groups.values()].map(({ tenant }) => tenant.audit()))
     }

@@ -3,7 +3,7 @@ import { setTimeout as pause } from "node:timers/promises"
 
 import { nodeOf, pausesOf } from "../core/brokenPromises.ts"
 import { agentVoters } from "../core/planSeed.ts"
-import type { Plan, Step, StepKind } from "./core/planSteps.ts"
+import type { AccidentKind, Plan, Step, StepKind } from "./core/planSteps.ts"
 import { type Fleet, type Group, itemOf } from "./Fleet.ts"
 import type { Machine } from "./Machine.ts"
 
@@ -170,7 +170,7 @@ const move: Run = async (fleet, { choice }, { megabytes }) => {
 }
 
 /** By kind. */
-export const steps: Record<StepKind, Run> = {
+export const steps: Record<Exclude<StepKind, AccidentKind>, Run> = {
   create,
   grow,
   shrink,

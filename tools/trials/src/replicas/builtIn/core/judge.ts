@@ -39,12 +39,21 @@ export interface LargeMove {
   readonly longestPauseMs: number
 }
 
+/** How long it took after an accident until every group, and the agents, had all their voters. */
+export interface Healing {
+  readonly kind: string
+  readonly node: string
+  readonly groupsMs: number
+  readonly agentsMs: number
+}
+
 /** What happened in a seed. `unsettled` also tells of a process that a deletion has left behind. */
 export interface History extends MovesHistory {
   readonly directions: ReadonlyArray<Direction>
   readonly endings: ReadonlyArray<Ending>
   readonly restarts: ReadonlyArray<AgentRestart>
   readonly largeMoves: ReadonlyArray<LargeMove>
+  readonly healings: ReadonlyArray<Healing>
 }
 
 /** An agent knows of an ending once it has confirmed the command, or has answered without the old id. */

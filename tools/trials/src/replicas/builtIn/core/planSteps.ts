@@ -5,8 +5,25 @@ import type { EngineName } from "../../core/planSeed.ts"
 /** What the operator does. `steps.ts` describes each. */
 export const stepKinds = ["create", "grow", "shrink", "delete", "recover", "restartAgents", "move"] as const
 
-/** One of them. */
-export type StepKind = (typeof stepKinds)[number]
+/** Any three seeds in a row have every accident, and one of them loses all three first machines. */
+const accidentSeries = [
+  ["fullDisk", "readOnlyDisk", "hungAgent"],
+  ["death", "death", "death", "reboot"],
+  ["deadDisk", "lateMount", "hungReplica"]
+] as const
+
+/** What happens while nobody attends the platform. `accidents.ts` describes each. */
+export type AccidentKind = (typeof accidentSeries)[number][number]
+
+/** Each of them once. */
+export const machineAccidents: ReadonlyArray<AccidentKind> = [...new Set(accidentSeries.flat())]
+
+/** What the operator does, or an accident. */
+export type StepKind = (typeof stepKinds)[number] | AccidentKind
+
+/** No command belongs to such a step. */
+export const isAccident = (kind: StepKind): kind is AccidentKind =>
+  machineAccidents.some((one) => one === kind)
 
 const faultKinds = ["crash", "reboot", "cut", "kill"] as const
 
@@ -40,21 +57,24 @@ export interface Plan {
 /** Without `steps`, the seed has every kind but `move`, in an order of its own. */
 export interface Size extends Pick<Plan, "groups" | "megabytes"> {
   readonly steps?: ReadonlyArray<StepKind> | undefined
+  /** The seed has accidents instead. */
+  readonly isUnattended?: boolean | undefined
 }
 
 /** These steps measure, so nothing else may disturb the writes. */
-const undisturbed: ReadonlySet<StepKind> = new Set(["restartAgents", "move"])
+const undisturbed: ReadonlySet<StepKind> = new Set(["restartAgents", "move", ...machineAccidents])
 
 /** The kinds of fault take turns. */
-export const planSteps = (engine: EngineName, seed: number, { groups, megabytes, steps }: Size): Plan => {
+export const planSteps = (
+  engine: EngineName,
+  seed: number,
+  { groups, isUnattended, megabytes, steps }: Size
+): Plan => {
   const draw = drawFrom(seed)
-  const blocks: ReadonlyArray<ReadonlyArray<StepKind>> = [
-    ["create"],
-    ["grow", "shrink"],
-    ["delete"],
-    ["recover"],
-    ["restartAgents"]
-  ]
+  const blocks: ReadonlyArray<ReadonlyArray<StepKind>> =
+    isUnattended === true
+      ? (accidentSeries[seed % accidentSeries.length] ?? []).map((kind) => [kind])
+      : [["create"], ["grow", "shrink"], ["delete"], ["recover"], ["restartAgents"]]
   const shuffled = blocks
     .map((kinds) => ({ kinds, place: draw.next() }))
     .toSorted((one, other) => one.place - other.place)
