@@ -31,7 +31,12 @@ export const serveDisks = Effect.fnUntraced(function* (
       Effect.mapBoth(acceptAt(node, undefined), {
         onSuccess: (lost) => ({ schema: "accepted-disk/v1" as const, node, lost }),
         onFailure: (why) =>
-          new MutationRefused({ detail: typeof why === "string" ? `${node}: ${why}` : why.message })
+          new MutationRefused({
+            detail:
+              typeof why === "string"
+                ? `${node}: ${why}`
+                : `cannot ask the agent ${node}: ${why.message}; coterie replicas lists the nodes`
+          })
       })
   })
 })

@@ -48,16 +48,23 @@ export const newProfileCommand = (): string => commandPrefix + randomUUID()
 export const interruptedReplica = (unfinished: RestartProgress | undefined): string | undefined =>
   unfinished?.command?.startsWith(commandPrefix) === true ? unfinished.started?.node : undefined
 
-/** Of these replicas, the outdated ones, and those of a turn that has not ended. Those may be down, and are then not outdated. */
+/**
+ * Of these replicas, the outdated ones, and those of a turn that has not ended. Those may be down, and are then not outdated. If the operator has
+ * named the replicas or their nodes, those that do not respond are due too.
+ */
 export const dueReplicas = (
   replicas: ReadonlyArray<RestartNode>,
   outdated: Outdated,
-  unfinished: RestartProgress | undefined
+  unfinished: RestartProgress | undefined,
+  areNamed: boolean
 ): ReadonlyArray<RestartNode> => {
   const stopped = interruptedReplica(unfinished) === undefined ? undefined : unfinished
   const [inTurn, left] = [stopped?.inTurn ?? [], stopped?.left ?? []]
   return replicas.filter(
-    ({ name }) => outdated.some((one) => one.name === name) || (left.includes(name) && inTurn.includes(name))
+    ({ answers, name }) =>
+      (areNamed && !answers) ||
+      outdated.some((one) => one.name === name) ||
+      (left.includes(name) && inTurn.includes(name))
   )
 }
 

@@ -129,8 +129,8 @@ const rollProfiles = Effect.fnUntraced(function* (wanted: RestartArguments) {
     commandsIn: (view) => {
       const nodes = selectNodes(view.nodes, wanted.words)
       if ("mistake" in nodes) return nodes
-      const hung = wanted.words.length === 0 ? [] : nodes.filter(({ answers }) => !answers)
-      return new Map([...hung, ...dueReplicas(nodes, outdated, unfinished)].map(({ name }) => [name, []]))
+      const due = dueReplicas(nodes, outdated, unfinished, wanted.words.length > 0)
+      return new Map(due.map(({ name }) => [name, []]))
     },
     refusalOf: (names) => versionRefusal(outdated, names),
     restartByHost: restartReplicas
