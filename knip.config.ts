@@ -63,7 +63,7 @@ export default {
         "src/valkey/agent.ts"
       ],
       ignoreDependencies: ["redlock"],
-      ignoreBinaries: ["ip", "mount"],
+      ignoreBinaries: ["fallocate", "ip", "mount"],
       project: ["**/*.ts"]
     }
   }

@@ -44,11 +44,11 @@ it.effect("gives up the replicas of a missing directory, and of no other", () =>
 
     yield* Effect.promise(() => host.prepare("acme", "a"))
     yield* until(accept, ({ out }) => /nothing was changed/.test(out))
-    assert.lengthOf(yield* Effect.promise(host.list), 1)
+    assert.lengthOf(yield* Effect.promise(() => host.list()), 1)
 
     renameSync(`${folder}/2`, `${folder}/old`)
     assert.match((yield* accept).out, /n2 uses its new disk, and has given up its replicas of acme/)
-    assert.isEmpty(yield* Effect.promise(host.list))
+    assert.isEmpty(yield* Effect.promise(() => host.list()))
     yield* Effect.promise(() => host.prepare("acme", "b"))
     assert.isTrue(existsSync(`${folder}/old/acme@a`))
   }).pipe(quickly)

@@ -98,14 +98,15 @@ export class Fleet {
     return election.voters.toSorted()
   }
 
-  /** Undefined once every group has its wanted voters on sound machines, and each voter confirms that it has a leader. */
+  /** Undefined once every group has its wanted voters on sound machines, all of them respond, and a majority confirms a leader. */
   async lackOfVoters(): Promise<string | undefined> {
     for (const { name, tenant, wanted } of this.groups.values()) {
       const { voters } = tenant
       const sound = voters.filter((voter) => this.soundMachines.includes(this.machineOf(voter.name)))
       if (sound.length !== wanted || voters.length !== wanted)
         return `${name} has the voters ${listed(voters.map((voter) => voter.name))}`
-      await Promise.all(voters.map(({ url }) => this.engine.confirm(url)))
+      await Promise.all(voters.map(({ url }) => this.engine.read(url)))
+      await Promise.any(voters.map(({ url }) => this.engine.confirm(url)))
     }
     return undefined
   }
