@@ -24,7 +24,7 @@ import { foundGroup } from "./foundGroup.ts"
 import { serveDisks } from "./handlers.ts"
 import { type Hosted, hostedReplicas, type HostedReplicas } from "./hostedReplicas.ts"
 import { diskOf, makeCpuMeter } from "./measure.ts"
-import { isSuspended } from "./processes.ts"
+import { isSuspended, killProcess, runsOnFailedDisk } from "./processes.ts"
 import { makeProfiles } from "./profiles.ts"
 import { deleteExpired } from "./removedReplicas.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
@@ -44,11 +44,7 @@ export const hostLayer = (config: HostConfig) =>
       )
       yield* serveDisks(acceptDisk)
       yield* reportFindings(owner.node, replicas)
-      yield* deleteExpired(parts.keys).pipe(
-        Effect.catch((detail) =>
-          Effect.logWarning("the data of a removed replica is still there", { detail })
-        ),
-        Effect.when(Effect.isSuccess(parts.disk.requireWritable)),
+      yield* tendDisk(parts, replicas).pipe(
         Effect.andThen(Effect.sleep("5 seconds")),
         Effect.forever,
         Effect.forkScoped
@@ -59,6 +55,20 @@ export const hostLayer = (config: HostConfig) =>
       )
     })
   )
+
+/** A follower that can store nothing may keep responding, and would then never be rebuilt. */
+const tendDisk = Effect.fnUntraced(function* ({ disk, keys }: HostParts, replicas: HostedReplicas) {
+  if (yield* Effect.isSuccess(disk.requireWritable))
+    return yield* deleteExpired(keys).pipe(
+      Effect.catch((detail) => Effect.logWarning("the data of a removed replica is still there", { detail }))
+    )
+  for (const { home } of replicas.all()) {
+    const { group, name, process } = home.record()
+    if (!(yield* runsOnFailedDisk(process))) continue
+    yield* Effect.logWarning("ending a replica whose disk has failed", { group, replica: name })
+    yield* Effect.ignore(Effect.timeout(killProcess(process), "1 second"))
+  }
+})
 
 const partsOf = Effect.fnUntraced(function* (config: HostConfig) {
   const [{ host }, [only]] = [config.replicas, enginesOf(config)]

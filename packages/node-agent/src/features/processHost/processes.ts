@@ -8,6 +8,7 @@ import { promisify } from "node:util"
 import { Effect, Schema } from "effect"
 
 import { attempt, codeOf } from "../../runtime/engines/attempt.ts"
+import { refusesWrites } from "./directory/dataDisk.ts"
 
 /** `birth` says when the process began, and in which boot of the machine. */
 export const ProcessId = Schema.Struct({
@@ -86,6 +87,10 @@ export const runsElsewhere = (id: ProcessId | undefined, directory: string): Eff
 
 export const runsInDeletedDirectory = (id: ProcessId | undefined): Effect.Effect<boolean> =>
   inspect(id, async (path) => (await readlink(`${path}/cwd`)).endsWith(" (deleted)"))
+
+/** Whether the file system in which it runs is dead or read-only, whatever is mounted at that path now. */
+export const runsOnFailedDisk = (id: ProcessId | undefined): Effect.Effect<boolean> =>
+  inspect(id, (path) => refusesWrites(`${path}/cwd`))
 
 /** As after SIGSTOP. */
 export const isSuspended = (id: ProcessId | undefined): Effect.Effect<boolean> =>

@@ -15,6 +15,15 @@ interface Found {
   readonly inode: string | undefined
 }
 
+/** A dead disk still serves reads from the cache, so this writes the directory's times, which needs no free space. */
+export const refusesWrites = (directory: string): Promise<boolean> =>
+  stat(directory)
+    .then(({ atime, mtime }) => utimes(directory, atime, mtime))
+    .then(
+      () => false,
+      (cause: unknown) => ["EIO", "EROFS"].includes(codeOf(cause))
+    )
+
 export type DataDisk = Effect.Success<ReturnType<typeof dataDisk>>
 
 export const dataDisk = Effect.fnUntraced(function* (directory: string) {
@@ -41,13 +50,7 @@ export const dataDisk = Effect.fnUntraced(function* (directory: string) {
       requireOpen,
       attempt(`write to ${directory}`, async () => {
         await access(directory, constants.W_OK)
-        const file = join(directory, idFile)
-        // A dead disk still serves reads from the cache.
-        await stat(file)
-          .then(({ atime, mtime }) => utimes(file, atime, mtime))
-          .catch((cause: unknown) => {
-            if (["EIO", "EROFS"].includes(codeOf(cause))) throw cause
-          })
+        if (await refusesWrites(directory)) throw new Error("its disk has failed, or is read-only")
       })
     ).pipe(oneProbe.withPermits(1)),
     setOpen: (found: Found): void => void (opened = found),
