@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises"
 
 const help = `  add                 start another node
   kill n2, start n2   cut a node's power, and boot it again
-  replicas, status, group create stark, drain n3 --wait, or any other command (--help lists them)
+  replicas, status, group address acme, group create stark, drain n3 --wait, or any other command (--help lists them)
 Ctrl-C stops every node and deletes its data.`
 
 const prompt = "platform> "
@@ -20,6 +20,12 @@ const running = new Map<string, ChildProcess>()
 
 const ip = process.env["PLATFORM_IP"] ?? "127.0.0.1"
 const portOf = (node: string) => 20_000 + 1000 * Number(node.slice(1))
+
+/** A group has the same port on every node, so each node needs an address of its own. Only Linux has more than one on loopback. */
+const networkOf = (node: string) =>
+  process.platform === "linux"
+    ? { address: ip.replace(/\d+$/, node.slice(1)), ports: "30000-31999" }
+    : { ports: `${portOf(node) + 2}-${portOf(node) + 999}` }
 
 const configOf = (node: string) => ({
   cluster: "platform",
@@ -45,7 +51,7 @@ const configOf = (node: string) => ({
     backpressureCpu: "100%",
     host: {
       directory: `${directory}/${node}`,
-      ports: `${portOf(node) + 2}-${portOf(node) + 999}`,
+...networkOf(node),
       keepRemoved: "0s"
     }
   },
@@ -72,7 +78,7 @@ const start = async (node: string) => {
   process.exit(1)
 }
 
-/** Replicas outlive their agent, so a power cut must end them too. Their command lines name the node's directory. */
+/** Replicas outlive their agent, so a power cut must end them too. Their command lines name the node's directory. The forwarder then exits by itself. */
 const kill = (node: string) => {
   running.get(node)?.kill("SIGKILL")
   running.delete(node)
@@ -94,11 +100,17 @@ const coterie = async (node: string, words: ReadonlyArray<string>, output: "igno
   return command.exitCode
 }
 
+const addressOf = async (tenant: string) => {
+  const response = await fetch(`${urlOf("n1")}/v1/groups/${tenant}/address`)
+  const urls = (await response.text()).match(/http:[^"]+/g)
+  return response.ok && urls !== null ? ` at ${urls.join(",")}` : ""
+}
+
 /** Repeating the command is harmless, and it fails until the agents have elected their coordinator. */
 const createTenant = async (tenant: string) => {
   for (const output of ["ignore", "ignore", "ignore", "inherit"] as const) {
     if ((await coterie("n1", ["group", "create", tenant], output)) === 0)
-      return console.log(`${tenant} is ready`)
+      return console.log(`${tenant} is ready${await addressOf(tenant)}`)
     await sleep(2000)
   }
   process.exit(1)

@@ -98,16 +98,17 @@ const sqlEngine: Plugin = {
   }
 }
 
-/** Puts the watchdog of `coterie lead` beside the chunks, where `features/lead/spawnWatchdog.ts` looks for it. */
-const watchdog: Plugin = {
-  name: "add the watchdog",
+/** Puts the watchdog of `coterie lead` and the forwarder beside the chunks, where the modules that start them look for them. */
+const scripts: Plugin = {
+  name: "add the watchdog and the forwarder",
   async writeBundle({ dir = "dist" }) {
-    await build({
-      ...sources,
-      input: join(import.meta.dirname, "src/features/lead/watchdog.ts"),
-      plugins: [builtins, notices.plugin],
-      output: { file: join(dir, "program/watchdog.js"), format: "esm" }
-    })
+    for (const script of ["lead/watchdog", "processHost/forwarder/forwarderProcess"])
+      await build({
+        ...sources,
+        input: join(import.meta.dirname, `src/features/${script}.ts`),
+        plugins: [builtins, notices.plugin],
+        output: { file: join(dir, `program/${basename(script)}.js`), format: "esm" }
+      })
   }
 }
 
@@ -142,7 +143,7 @@ export default defineConfig({
     builtins,
     builtPages,
     sqlEngine,
-    watchdog,
+    scripts,
     configSchema,
     notices.plugin,
     licenses,

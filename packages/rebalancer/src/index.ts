@@ -69,6 +69,8 @@ export type { Replica } from "./replicas/core/GroupFacts.ts"
 export {
   type FoundingSource,
   type GroupFounder,
+  type GroupPort,
+  type PortForwarder,
   ReplicaHost,
   type ReplicaSpec
 } from "./replicas/ReplicaHost.ts"

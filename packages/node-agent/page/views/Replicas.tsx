@@ -78,9 +78,12 @@ export const Replicas = () => {
           rows={isNarrowed ? unsettled : rows}
           pageSize={pageSize}
           keyOf={({ group }) => group}
-          textOf={({ group, replicas, state }) => [group, state, ...replicas.map(placeOf)].join(" ")}
+          textOf={({ group, port, replicas, state }) =>
+            [group, port, state, ...replicas.map(placeOf)].join(" ")
+          }
           columns={[
             { title: "Group", cell: ({ group }) => <Name>{group}</Name> },
+            { title: "Port", when: rows.some(({ port }) => port !== undefined), cell: ({ port }) => port },
             ...placeColumns(nodes, rows),
             { title: "State", kind: "wide", cell: (row) => <Progress row={row} isAdvice={mode !== "act"} /> }
           ]}

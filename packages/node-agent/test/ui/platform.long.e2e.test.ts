@@ -46,6 +46,8 @@ it.skipIf(!hasBrowser || !requireEngine("etcd", "the example of a platform").ava
     const column = (node) => replicas.getByRole("columnheader").filter({ hasText: node })
     await sees(replicas, /^6 groups on 4 nodes$/)
 
+    await sees(replicas, /acme is ready at http:.*?:(\d+)/.exec(output)[1])
+
     child.stdin.write("kill n7\nadd\n")
     await prints("kill needs one of n1, n2, n3, n4")
     await sees(replicas, /n\d → n5/)

@@ -51,6 +51,31 @@ export interface GroupFounder {
   lastEntry(replica: Replica): Promise<{ readonly term: number; readonly index: number } | undefined>
 }
 
+/** Names the local replica that serves a group's port. */
+export interface GroupPort extends Pick<Replica, "group" | "name"> {
+  readonly port: number
+  /** `keep` leaves the port as it is; it is closed for each new process of the replica. `close` only stops accepting connections. */
+  readonly action: "open" | "keep" | "close"
+}
+
+/** Serves each group at one port, which is the same on every node. */
+export interface PortForwarder {
+  /** Sets all ports of this node, about twice a second. Any other port closes, together with its connections. */
+  forward(ports: ReadonlyArray<GroupPort>): Promise<void>
+  /** Where clients reach this node, the range for default ports, and the state of each port whose replica is running. */
+  status(): Promise<{
+    readonly address: string
+    readonly range: { readonly first: number; readonly last: number }
+    readonly ports: ReadonlyArray<
+      Pick<GroupPort, "group" | "port"> & { readonly isOpen: boolean; readonly problem?: string | undefined }
+    >
+  }>
+  /** Receives the ports of all groups, which `prepare` must not give to a replica. */
+  reserve(ports: ReadonlyArray<number>): Promise<void>
+  /** The ports that are no longer reserved, oldest first. */
+  freed(): Promise<ReadonlyArray<number>>
+}
+
 /**
  * Runs the replicas on this node. Any method may be called again after a crash or a timeout, so repeating it must do no harm. A method that
  * throws, hangs or returns nonsense causes a finding and a backoff.
@@ -107,6 +132,8 @@ export class ReplicaHost extends Context.Service<
     destroy(replica: Replica, how?: { readonly isReplaced: boolean }): Promise<void>
     /** With it, the agents keep a registry of groups themselves, beside those of `wanted`. */
     readonly founder?: GroupFounder | undefined
+    /** With it and a `founder`, each group of the agents' list gets a port that stays when its replicas move. */
+    readonly forwarder?: PortForwarder | undefined
     /** `start` adds the group's settings itself. Then `command` has no flag of the other members, and no difference blocks a vote. */
     readonly suppliesSettings?: boolean | undefined
     /** How busy this node is, from 0 to 1. Without it, balancing never waits. */

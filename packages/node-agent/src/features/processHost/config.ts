@@ -45,7 +45,11 @@ const Program = matching(/^(\/[^\0]+|[^\s/\0]+)$/, "an absolute path, or the nam
 
 const host = section({
   directory: required(FilePath, "Directory for the data and logs of this node's replicas."),
-  ports: withDefault(Ports, "20000-29999", "The ports for replicas, two for each. Default: `20000-29999`."),
+  ports: withDefault(
+    Ports,
+    "20000-29999",
+    "The ports for replicas, two for each, and for groups, one for each. Default: `20000-29999`."
+  ),
   address: optional(
     Address,
     "IP address or host name at which clients and other replicas reach this node's replicas. Default: the one at which other agents reach this agent."

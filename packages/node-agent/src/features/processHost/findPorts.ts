@@ -12,7 +12,8 @@ export const findPorts = Effect.fnUntraced(function* (
   ip: string,
   ports: Parameters<typeof candidatePairs>[1]
 ) {
-  for (const port of candidatePairs(range, ports, yield* Random.next))
+  // Groups take their ports from the top of the range.
+  for (const port of candidatePairs(range, ports, (yield* Random.next) / 2))
     if ((yield* isFree(ip, port)) && (yield* isFree(ip, port + 1))) return port
   return yield* Effect.fail(`the ports ${range} are all in use; widen replicas.host.ports`)
 })

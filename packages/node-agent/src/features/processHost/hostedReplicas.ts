@@ -42,7 +42,9 @@ export const hostedReplicas = Effect.fnUntraced(function* (
         : `${wanted.name} belongs to another group of the name ${wanted.group}`
     if (problem !== undefined) return yield* Effect.fail(problem)
     const held = [...all.values()].map(({ home }) => portOf(home.record()))
-    const record = yield* newRecord(parts, wanted, yield* address, { held, used: directory.usedPorts() })
+    const { current, freed } = parts.reserved
+    const used = [...freed().flatMap((port) => [port - 1, port]), ...directory.usedPorts()]
+    const record = yield* newRecord(parts, wanted, yield* address, { held, reserved: current(), used })
     yield* directory.noteUse(portOf(record))
     yield* replicaHome(parts, record).create
     yield* add(record)

@@ -20,6 +20,8 @@ import { type HostConfig, profilesOf } from "./config.ts"
 import { hostRules } from "./core/rules.ts"
 import { dataDisk } from "./directory/dataDisk.ts"
 import { followDirectory } from "./directory/followDirectory.ts"
+import { type GroupPorts, groupPorts } from "./forwarder/groupPorts.ts"
+import { reservedPorts } from "./forwarder/reservedPorts.ts"
 import { foundGroup } from "./foundGroup.ts"
 import { serveDisks } from "./handlers.ts"
 import { type Hosted, hostedReplicas, type HostedReplicas } from "./hostedReplicas.ts"
@@ -37,7 +39,9 @@ export const hostLayer = (config: HostConfig) =>
     Effect.gen(function* () {
       const { kind, ...parts } = yield* partsOf(config)
       const owner = { cluster: config.cluster, node: config.node.id, engine: kind }
-      const replicas = yield* hostedReplicas(parts, advertisedHost(config, yield* Membership))
+      const address = advertisedHost(config, yield* Membership)
+      const replicas = yield* hostedReplicas(parts, address)
+      const ports = yield* groupPorts(parts, replicas, address, yield* openStateFolder(config))
       const { acceptDisk } = yield* Effect.mapError(
         followDirectory(parts, replicas, owner, yield* openStateFolder(config)),
         (detail) => new AgentFailed({ key: "replicas.host.directory", detail })
@@ -50,7 +54,7 @@ export const hostLayer = (config: HostConfig) =>
         Effect.forkScoped
       )
       const runPromise = yield* FiberSet.makeRuntimePromise()
-      return replicaHost(parts, replicas, (call) =>
+      return replicaHost(parts, replicas, ports, (call) =>
         runPromise(Effect.mapError(call, (why) => new Cause.UnknownError(undefined, why)))
       )
     })
@@ -86,6 +90,7 @@ const partsOf = Effect.fnUntraced(function* (config: HostConfig) {
     keys: { ...host, directory: resolve(host.directory) },
     engine,
     profiles: yield* makeProfiles(() => profilesOf(current), engine),
+    reserved: yield* reservedPorts(yield* openStateFolder(config)),
     gate: yield* makeStartGate(config),
     disk: yield* dataDisk(resolve(host.directory))
   }
@@ -118,6 +123,7 @@ const only = ({ group, name, peerAddress, url }: Replica): Replica => ({ group, 
 const replicaHost = (
   parts: HostParts,
   replicas: HostedReplicas,
+  ports: GroupPorts,
   run: <A>(call: Effect.Effect<A, string>) => Promise<A>
 ): ReplicaHost["Service"] => {
   const { engine, keys, profiles } = parts
@@ -136,11 +142,18 @@ const replicaHost = (
     prepare: (group, name, spec) => run(Effect.map(replicas.prepare({ group, name, spec }), only)),
     start: (replica, { command, role }) =>
       run(Effect.flatMap(known(replica), (one) => one.start(role, command))),
-    stop: (replica) => run(replicas.find(replica)?.stop ?? Effect.void),
-    restart: (replica) => run(Effect.flatMap(known(replica), (one) => one.restart)),
+    stop: (replica) => run(ports.closedDuring(replica, replicas.find(replica)?.stop ?? Effect.void)),
+    restart: (replica) =>
+      run(Effect.flatMap(known(replica), (one) => ports.closedDuring(replica, one.restart))),
     destroy: (replica, how) => run(replicas.destroy(replica, how?.isReplaced === true)),
     cpu: async () => cpu(),
     disk: () => run(Effect.andThen(parts.disk.requireWritable, diskOf(keys.directory))),
+    forwarder: {
+      forward: (wanted) => run(ports.forward(wanted)),
+      status: () => run(ports.status),
+      reserve: (all) => run(parts.reserved.set(all)),
+      freed: async () => parts.reserved.freed()
+    },
     founder: {
       profiles: () => run(profiles.names),
       programs: () => run(profiles.programs),

@@ -11,6 +11,7 @@ import { attempt, ifMissing } from "../../runtime/engines/attempt.ts"
 import type { EngineProcesses, PlacedReplica, Start } from "../../runtime/engines/EngineHosting.ts"
 import type { HostKeys } from "./config.ts"
 import type { DataDisk } from "./directory/dataDisk.ts"
+import type { ReservedPorts } from "./forwarder/reservedPorts.ts"
 import { writeJson } from "./jsonFile.ts"
 import { spawnRecorded } from "./processes.ts"
 import type { Profiles, Runnable } from "./profiles.ts"
@@ -25,6 +26,7 @@ export interface HostParts {
   readonly profiles: Profiles
   readonly disk: DataDisk
   readonly gate: StartGate
+  readonly reserved: ReservedPorts
 }
 
 export type ReplicaHome = ReturnType<typeof replicaHome>

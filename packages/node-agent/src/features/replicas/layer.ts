@@ -22,6 +22,7 @@ import { Overrides } from "../drain/Overrides.ts"
 import { type RunningMove, Turns } from "../drain/Turns.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { Groups } from "../groups/Groups.ts"
+import { makeIsReplaced } from "./api/endpoints.ts"
 import { createRequest, serveGroupList, serveRoutes } from "./api/handlers.ts"
 import { makeLocateLeaders } from "./api/locateLeaders.ts"
 import { serveRestarts } from "./api/serveRestarts.ts"
@@ -41,6 +42,7 @@ import { openReplicaStore } from "./node/ReplicaStore.ts"
 import { serveNode } from "./node/serveNode.ts"
 import type { ActiveRound } from "./reconciler/GroupTools.ts"
 import { loopMetrics } from "./reconciler/recordStep.ts"
+import { servePorts } from "./reconciler/servePorts.ts"
 import { serveSteps } from "./reconciler/stepInGroup.ts"
 import { serveRegistryNotes } from "./registry/Registry.ts"
 import { Replicas } from "./Replicas.ts"
@@ -68,8 +70,10 @@ export const replicasLayer = (config: ReplicasConfig) =>
       const { locateLeaders, observer } = yield* Groups
       const measureAt = yield* serveRoundTrips
       const node = { host, store, ended, engine, observer, settings }
-      const nodes = { ...(yield* serveNode(node)), step: yield* serveSteps(node) }
-      const reports = makeLastReports(nodes)
+      const calls = yield* serveNode(node)
+      const reports = makeLastReports(calls)
+      const closePort = yield* servePorts(node, reports, yield* makeIsReplaced)
+      const nodes = { ...calls, step: yield* serveSteps(node, closePort) }
       yield* readPlatform(engine, reports)
       if (locateLeaders !== undefined)
         yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, reports, settings))

@@ -41,7 +41,7 @@ const files = Object.fromEntries(
 )
 
 it.skipIf(!canBoot)(
-  "replicas outlive their agents, and come back with them",
+  "replicas and their ports outlive their agents, and come back with them",
   { timeout: 300_000 },
   async () => {
     const executable = await builtExecutable()
@@ -56,7 +56,7 @@ it.skipIf(!canBoot)(
       return output
     }
     const soon = (line) => eventually(() => must(line), Boolean)
-    const replicaPids = () => must("grep -lx etcd /proc/[0-9]*/comm | cut -d/ -f3")
+    const replicaPids = () => must("grep -lxE 'etcd|coterie-forward' /proc/[0-9]*/comm | cut -d/ -f3")
 
     await must(
       "cd /etc/coterie && umask 077 && coterie keyring generate > swim.keys && chown coterie swim.keys"
@@ -64,13 +64,14 @@ it.skipIf(!canBoot)(
     await must("systemctl start n1 n2 n3")
     await soon("coterie group create acme --detach")
     await must("coterie group create acme")
-    const endpoints = await must("coterie group endpoints acme")
+    const endpoints = await must("coterie group address acme")
     assert.sameMembers(endpoints.match(/127[\d.]+/g), ["127.0.0.1", "127.0.0.2", "127.0.0.3"])
     const etcdctl = `etcdctl --endpoints ${endpoints}`
     const pids = await replicaPids()
+    assert.lengthOf(pids.split("\n"), 6)
 
     await must("systemctl stop n1 && systemctl restart n2 && systemctl kill --kill-who=main --signal KILL n3")
-    await must(`${etcdctl} put answer 42`)
+    await must(`${etcdctl} put answer 42 && ${etcdctl} endpoint health`)
     await must("systemctl start n1")
     await soon("coterie group show acme | grep '3 of 3'")
     assert.strictEqual(await replicaPids(), pids)

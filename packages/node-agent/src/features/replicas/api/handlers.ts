@@ -9,9 +9,10 @@ import { withUpload } from "../../../api/server/uploads.ts"
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
 import type { Coordinator } from "../coordinator/askCoordinator.ts"
 import { refuse } from "../model/errors.ts"
-import type { GroupChange } from "../model/responses.ts"
+import type { GroupChange, Overview } from "../model/responses.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { LastReports } from "../state/lastReports.ts"
+import { makeAddress, makeCheckPort } from "./address.ts"
 import { checkFields } from "./checkFields.ts"
 import { makeEndpoints } from "./endpoints.ts"
 import { GroupBackupApi, GroupListApi, ReplicasApi } from "./routes.ts"
@@ -43,7 +44,7 @@ const changing = Effect.fnUntraced(function* <E>(
   return { schema: "group-change/v1", group, id, replica, isDone, sentences } as const
 })
 
-const creationFields = ["replicas", "profile", "dryRun"]
+const creationFields = ["replicas", "profile", "port", "dryRun"]
 
 const strictly = (...fields: Array<string>) => ({ body: [...fields, "id", "dryRun"], isStrict: true })
 
@@ -89,18 +90,31 @@ export const serveGroupList = Effect.fnUntraced(function* (
   reports: LastReports
 ) {
   const endpoints = yield* makeEndpoints(nodes, reports)
+  const [address, checkPort] = [yield* makeAddress(nodes, reports), yield* makeCheckPort(reports)]
   const restore = yield* makeRestore(coordinator, nodes)
   yield* serve(GroupListApi, {
     create: ({ params, payload, request }) =>
       changing(request, { body: creationFields }, (by) =>
-        coordinator.create({ ...createRequest(params.group, payload, by), dryRun: payload.dryRun })
+        Effect.andThen(
+          checkPort(payload.port),
+          coordinator.create({ ...payload, ...createRequest(params.group, payload, by) })
+        )
       ),
     set: ({ params, payload, request }) =>
-      changing(request, { body: ["replicas"] }, (by) => coordinator.resize({ ...params, ...payload, by })),
+      changing(request, { body: ["replicas", "port"] }, (by) =>
+        Effect.andThen(checkPort(payload.port), coordinator.resize({ ...params, ...payload, by }))
+      ),
     delete: ({ params, payload, request }) =>
       changing(request, strictly(), (by) => coordinator.delete({ ...params, ...payload, by })),
     show: ({ params }) =>
       Effect.map(coordinator.show(params.group), (record) => ({ schema: "group/v1" as const, ...record })),
+    list: () =>
+      Effect.map(coordinator.overview(), ({ groups }) => ({
+        schema: "platform-groups/v1" as const,
+        groups: groups.map(listRow)
+      })),
+    address: ({ params }) =>
+      Effect.map(address(params.group), (found) => ({ schema: "group-address/v1" as const, ...found })),
     endpoints: ({ params }) =>
       Effect.map(endpoints(params.group), (found) => ({ schema: "group-endpoints/v1" as const, ...found }))
   })
@@ -108,11 +122,23 @@ export const serveGroupList = Effect.fnUntraced(function* (
     restore: ({ params, query, request }) =>
       changing(request, { query: creationFields }, (by) =>
         withUpload(request, (bytes) =>
-          restore({ ...createRequest(params.group, query, by), dryRun: query.dryRun === "true" }, bytes)
+          Effect.andThen(
+            checkPort(query.port),
+            restore(
+              { ...query, ...createRequest(params.group, query, by), dryRun: query.dryRun === "true" },
+              bytes
+            )
+          )
         )
       )
   })
   return { endpoints }
+})
+
+const listRow = ({ replicas, wanted, ...group }: Overview["groups"][number]) => ({
+  ...group,
+  replicas: wanted,
+  voters: replicas.filter(({ isUp, role }) => isUp && (role === "leader" || role === "voter")).length
 })
 
 /** The node that receives a backup takes the first replica, so that the file travels only once. */

@@ -7,9 +7,11 @@ import { describe } from "../../../api/parameters.ts"
 import { EngineUnavailable, LeaderUnavailable, MutationRefused, NotThere } from "../../../api/problems.ts"
 import { GroupChangeRefused, PlacementRefused } from "../model/errors.ts"
 import {
+  AddressReport,
   EndpointsReport,
   ExplainReplicasReport,
   GroupChangeReport,
+  GroupListReport,
   GroupRecordReport,
   PlacementReport,
   ReplicasReport
@@ -86,11 +88,20 @@ const profile = Schema.optional(Schema.String.check(Schema.isMaxLength(63))).ann
   description: "A key of `replicas.profiles`. Default: `default`"
 })
 
+const port = Schema.optional(Schema.Int).annotate({
+  description: "The group's port on every machine, from 1024 to 65535"
+})
+
 export const GroupListApi = HttpApiGroup.make("groupList")
   .add(
     HttpApiEndpoint.put("create", "/v1/groups/:group", {
       ...change,
-      payload: Schema.Struct({ replicas: Schema.optional(Schema.Int), profile, dryRun: changeFields.dryRun })
+      payload: Schema.Struct({
+        replicas: Schema.optional(Schema.Int),
+        profile,
+        port,
+        dryRun: changeFields.dryRun
+      })
     }).annotateMerge(
       describe("Create an empty group, by default with 3 replicas. A repeat changes nothing.")
     ),
@@ -101,17 +112,32 @@ export const GroupListApi = HttpApiGroup.make("groupList")
     }).annotateMerge(describe("A group's record, and whether it has all of its voters.")),
     HttpApiEndpoint.patch("set", "/v1/groups/:group", {
       ...change,
-      payload: Schema.Struct({ replicas: Schema.Int })
-    }).annotateMerge(describe("Change a group's number of replicas.")),
+      payload: Schema.Struct({ replicas: Schema.optional(Schema.Int), port }).check(
+        Schema.makeFilter((wanted) =>
+          (wanted.replicas ?? wanted.port) === undefined ? "expected replicas or port" : undefined
+        )
+      )
+    }).annotateMerge(describe("Change a group's number of replicas, or its port.")),
     HttpApiEndpoint.post("delete", "/v1/groups/:group/delete", {
       ...change,
       payload: Schema.Struct(changeFields)
     }).annotateMerge(describe("Delete a group with all of its data.")),
+    HttpApiEndpoint.get("list", "/v1/replicas/groups", {
+      success: GroupListReport,
+      error: LeaderUnavailable
+    }).annotateMerge(describe("The platform's groups, each with its port and its state.")),
+    HttpApiEndpoint.get("address", "/v1/groups/:group/address", {
+      params,
+      success: AddressReport,
+      error: [EngineUnavailable, NotThere]
+    }).annotateMerge(
+      describe("The URLs for a group's clients, which stay when its replicas move. It needs no coordinator.")
+    ),
     HttpApiEndpoint.get("endpoints", "/v1/groups/:group/endpoints", {
       params,
       success: EndpointsReport,
       error: [EngineUnavailable, NotThere]
-    }).annotateMerge(describe("Where a group's clients connect, the leader first. It needs no coordinator."))
+    }).annotateMerge(describe("Where a group's voters are now, the leader first. It needs no coordinator."))
   )
   .annotateMerge(OpenApi.annotations({ description: "The platform's groups." }))
 
@@ -122,6 +148,7 @@ export const GroupBackupApi = HttpApiGroup.make("groupBackups")
       query: {
         replicas: Schema.optional(Schema.NumberFromString.check(Schema.isInt())),
         profile,
+        port: Schema.optional(Schema.NumberFromString.check(Schema.isInt())),
         dryRun: Schema.optional(Schema.Literal("true"))
       }
     }).annotateMerge(

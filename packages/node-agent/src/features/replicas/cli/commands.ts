@@ -106,6 +106,14 @@ const discardCommand = Command.make(
 
 const replicas = Flag.Int("replicas").pipe(Flag.withMetavar("N"))
 
+const port = (description: string) =>
+  Flag.Int("port").pipe(
+    Flag.withMetavar("PORT"),
+    Flag.withDescription(description),
+    Flag.optional,
+    Flag.map(Option.getOrUndefined)
+  )
+
 const detach = onOff("detach", "Return as soon as the change is recorded")
 
 const createCommand = Command.make(
@@ -127,12 +135,13 @@ const createCommand = Command.make(
       Flag.optional,
       Flag.map(Option.getOrUndefined)
     ),
+    port: port("The group's port on every machine (default: a free one of replicas.host.ports)"),
     detach
   },
   (wanted) => asking(managing, ({ create }) => create(wanted))
 ).pipe(
   withHelp({
-    description: "Create a group, and wait until it has all of its voters",
+    description: "Create a group, wait until it has all of its voters, and print its address",
     uses: changeFlags,
     examples: {
       "coterie group create acme": "Create an empty group",
@@ -143,11 +152,20 @@ const createCommand = Command.make(
 
 const setCommand = Command.make(
   "set",
-  { group, replicas: replicas.pipe(Flag.withDescription("How many replicas, 3 to 15")), detach },
+  {
+    group,
+    replicas: replicas.pipe(
+      Flag.withDescription("How many replicas, 3 to 15"),
+      Flag.optional,
+      Flag.map(Option.getOrUndefined)
+    ),
+    port: port("The group's new port. The old one closes at once, with its connections"),
+    detach
+  },
   (wanted) => asking(managing, ({ set }) => set(wanted))
 ).pipe(
   withHelp({
-    description: "Change a group's number of replicas, and wait until it has them",
+    description: "Change a group's number of replicas or its port, and wait until that is done",
     uses: changeFlags,
     examples: { "coterie group set acme --replicas 5": "Let acme survive the loss of two nodes" }
   })
@@ -167,9 +185,27 @@ const endpointsCommand = Command.make("endpoints", { group }, ({ group }) =>
   asking(managing, ({ endpoints }) => endpoints(group))
 ).pipe(
   withHelp({
-    description: "Print the addresses for a group's clients, the leader first",
+    description: "Print where a group's voters are now, the leader first",
     uses: readFlags,
     examples: { "coterie group endpoints acme": "Print the value for etcdctl --endpoints" }
+  })
+)
+
+const addressCommand = Command.make("address", { group }, ({ group }) =>
+  asking(managing, ({ address }) => address(group))
+).pipe(
+  withHelp({
+    description: "Print the URLs for a group's clients, which stay when its replicas move",
+    uses: readFlags,
+    examples: { "coterie group address acme": "Print the value for kube-apiserver --etcd-servers" }
+  })
+)
+
+const listCommand = Command.make("list", {}, () => asking(managing, ({ list }) => list)).pipe(
+  withHelp({
+    description: "List the groups, each with its port and its state",
+    uses: readFlags,
+    examples: { "coterie group list": "List all groups" }
   })
 )
 
@@ -192,7 +228,9 @@ export const groupCommand = Command.make("group").pipe(
   }),
   Command.withSubcommands([
     createCommand,
+    listCommand,
     showCommand,
+    addressCommand,
     endpointsCommand,
     setCommand,
     deleteCommand,

@@ -1,4 +1,4 @@
-/** Runs `coterie group create`, `set`, `show`, and `endpoints`. */
+/** Runs `coterie group create`, `set`, `list`, `show`, `address` and `endpoints`. */
 import { open } from "node:fs/promises"
 
 import { Duration, Effect, Schedule, Stream } from "effect"
@@ -7,10 +7,13 @@ import { HttpClient, HttpClientRequest } from "effect/http"
 import { ask } from "../../../cli/client/askAgent.ts"
 import { type CliFailure, exitCode, refusedError, usageError } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
+import { tableLines } from "../../../cli/print/table.ts"
 import { GroupBackupApi, GroupListApi } from "../api/routes.ts"
 import {
+  AddressReport,
   EndpointsReport,
   GroupChangeReport,
+  GroupListReport,
   type GroupRecord,
   GroupRecordReport
 } from "../model/responses.ts"
@@ -19,6 +22,7 @@ interface GroupFlags {
   readonly group: string
   readonly replicas: number
   readonly profile: string
+  readonly port: number | undefined
   readonly from: string | undefined
   readonly detach: boolean
 }
@@ -36,7 +40,7 @@ export const create = Effect.fnUntraced(function* ({ detach, from, group, ...pay
 const upload = Effect.fnUntraced(function* (
   path: string,
   group: string,
-  wanted: Pick<GroupFlags, "profile" | "replicas">
+  wanted: Pick<GroupFlags, "port" | "profile" | "replicas">
 ) {
   const unreadable = (cause: unknown) =>
     usageError(`cannot read the backup ${path}: ${cause instanceof Error ? cause.message : String(cause)}`)
@@ -91,9 +95,33 @@ const untilWhole = Effect.fnUntraced(function* (group: string, id: string | unde
     }
   })
   const record = yield* Effect.onInterrupt(watch, () => note(goesOn))
-  yield* printReport(GroupRecordReport, record, () => [
-    `group ${group} is whole, with ${record.replicas} voters; coterie group endpoints ${group} prints its addresses`
-  ])
+  const whole = `group ${group} is whole, with ${record.replicas} voters`
+  const lines =
+    record.port === undefined
+      ? [`${whole}; coterie group endpoints ${group} prints its addresses`]
+      : [`${whole}; its address is`, yield* untilListening(record)]
+  yield* printReport(GroupRecordReport, record, () => lines)
+})
+
+const addressOf = (group: string) =>
+  ask(GroupListApi, ({ groupList }) => groupList.address({ params: { group } }))
+
+const urlsOf = ({ addresses }: typeof AddressReport.Type): string => addresses.map(({ url }) => url).join(",")
+
+/** Returns the group's address. Its voters' machines get about ten seconds to open the port. */
+const untilListening = Effect.fnUntraced(function* ({ group, port, voters }: GroupRecord) {
+  const listenersIn = (report: typeof AddressReport.Type) =>
+    report.port === port ? report.addresses.filter(({ isListening }) => isListening).length : 0
+  const polling = { schedule: Schedule.spaced(pollMillis), times: 30 }
+  const report = yield* Effect.repeat(Effect.retry(addressOf(group), polling), {
+    ...polling,
+    until: (one) => listenersIn(one) >= voters
+  })
+  const count = listenersIn(report)
+  if (count >= voters) return urlsOf(report)
+  const { problem = "coterie status says why" } = yield* pollRecord(group)
+  const sentence = `group ${group} is whole, but ${count} of its ${voters} voters can be reached at its port; ${problem}`
+  return yield* count === 0 ? refusedError(sentence) : Effect.as(note(sentence), urlsOf(report))
 })
 
 const describeProgress = ({ problem, replicas, step, voters }: GroupRecord): string =>
@@ -102,11 +130,12 @@ const describeProgress = ({ problem, replicas, step, voters }: GroupRecord): str
 export const set = Effect.fnUntraced(function* ({
   detach,
   group,
-  replicas
-}: Omit<GroupFlags, "from" | "profile">) {
+  ...payload
+}: Pick<GroupFlags, "detach" | "group" | "port"> & { readonly replicas: number | undefined }) {
+  if ((payload.replicas ?? payload.port) === undefined) return yield* usageError("give --replicas or --port")
   const report = yield* ask(
     GroupListApi,
-    ({ groupList }) => groupList.set({ params: { group }, payload: { replicas } }),
+    ({ groupList }) => groupList.set({ params: { group }, payload }),
     changePatience
   )
   yield* detach ? printChange(report, report.sentences) : untilWhole(group, report.id)
@@ -117,9 +146,31 @@ export const show = (group: string) =>
     printReport(GroupRecordReport, record, () => [
       `${group} is ${record.state}, with ${describeProgress(record)}`,
       ...(record.id === undefined ? [] : [`id: ${record.id}`]),
-      ...(record.profile === undefined ? [] : [`profile: ${record.profile}`])
+      ...(record.profile === undefined ? [] : [`profile: ${record.profile}`]),
+      ...(record.port === undefined ? [] : [`port: ${record.port}`])
     ])
   )
+
+export const address = (group: string) =>
+  Effect.flatMap(addressOf(group), (report) => printReport(AddressReport, report, () => [urlsOf(report)]))
+
+export const list = Effect.gen(function* () {
+  const report = yield* ask(GroupListApi, ({ groupList }) => groupList.list())
+  if (report.groups.length === 0) yield* note("there are no groups; coterie group create NAME creates one")
+  const rows = report.groups.map(({ group, port, problem = "", profile = "-", replicas, state, voters }) => [
+    group,
+    String(port ?? "-"),
+    `${voters}/${replicas ?? "-"}`,
+    profile,
+    state,
+    problem
+  ])
+  yield* printReport(GroupListReport, report, (paint) =>
+    rows.length === 0
+      ? []
+      : tableLines(["GROUP", "PORT", "VOTERS", "PROFILE", "STATE", ""].map(paint.strong), rows)
+  )
+})
 
 export const endpoints = Effect.fnUntraced(function* (group: string) {
   const report = yield* ask(GroupListApi, ({ groupList }) => groupList.endpoints({ params: { group } }))

@@ -16,6 +16,7 @@ import type { CheckedHost } from "../node/checkedHost.ts"
 import { endedIdsMax } from "../node/EndedGroups.ts"
 import type { MeasureAt } from "../node/measureRoundTrips.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
+import { makePortClaims } from "../operations/assignPorts.ts"
 import { makeRegistryKeeper } from "../operations/keepRegistry.ts"
 import type { ActiveRound, GroupTools } from "../reconciler/GroupTools.ts"
 import { makeRecordKeeper } from "../reconciler/keepRecords.ts"
@@ -105,7 +106,8 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   const token = lease?.token
   const stored = lease && (yield* Effect.provideService(registryOnceOpen(options, self), LeaderLease, lease))
   const deleted = stored && (() => deletedIn(stored))
-  const reports = yield* collectReports({ nodes, token, settings, deleted, onChange: wake })
+  const { claimPort, ports } = makePortClaims(stored?.entries ?? new Map(), host)
+  const reports = yield* collectReports({ nodes, token, settings, deleted, ports, onChange: wake })
   const roundTrips = yield* followRoundTrips(options, reports, wake)
   const wanted = yield* followWanted(host, settings, wake)
   yield* Effect.forkScoped(Stream.runForEach((yield* Overrides).changes, () => wake))
@@ -114,7 +116,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   const forget = (group: string) =>
     Effect.suspend(() => Effect.as(wake, memory.progressByGroup.delete(group)))
   const registry =
-    stored && (yield* makeRegistryKeeper({ stored, bootstraps: memory.bootstraps, forget, wake }))
+    stored && (yield* makeRegistryKeeper({ stored, bootstraps: memory.bootstraps, claimPort, forget, wake }))
   const placer = makePlacer()
   let hasHeardAll = false
   return Effect.gen(function* () {

@@ -8,6 +8,7 @@ import { type ActiveRound, snapshotOf } from "../reconciler/GroupTools.ts"
 import { groupPhase } from "../state/core/groupPhase.ts"
 import { groupState, type GroupStatus, workingVoters } from "../state/core/groupStatus.ts"
 import { noTarget, obstacleOf } from "./core/overview.ts"
+import { portProblem } from "./core/portRules.ts"
 import { foundingProblem } from "./core/registryRules.ts"
 
 /** Looks at the latest reports, because the last round may be older than the request that has created the group. */
@@ -26,11 +27,15 @@ export const showGroup = Effect.fnUntraced(function* (group: string, round: Acti
     state: registered?.founding === undefined ? "ready" : "founding",
     replicas: wanted,
     profile: registered?.profile,
+    port: registered?.port,
     voters: workingVoters(status),
     isWhole,
     isRecovering: phase === "Recovering" ? true : undefined,
     step: isWhole ? undefined : step,
-    problem: stalled ?? (round.plan.stranded.has(group) ? whyStranded(round) : obstacle),
+    problem:
+      stalled ??
+      (round.plan.stranded.has(group) ? whyStranded(round) : obstacle) ??
+      portProblem(status, round),
     hasStalled: stalled !== undefined
   } satisfies GroupRecord
 })

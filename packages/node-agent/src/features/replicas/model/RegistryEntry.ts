@@ -6,9 +6,11 @@ import { Names, Text } from "./records.ts"
 const GroupSpec = Schema.Struct({
   id: Schema.String,
   replicas: Schema.Natural,
-  /** Counts the resizes, so that the nodes can show one that the registry has lost. */
+  /** Counts the changes of `replicas` and `port`, so that the nodes can show one that the registry has lost. */
   revision: Schema.optional(Schema.Natural),
   profile: Schema.String,
+  /** A coordinator of an earlier release drops it, and the nodes then put it back. */
+  port: Schema.optional(Schema.Natural),
   /** Its source and first node, until a majority of the wanted voters is first confirmed. */
   founding: Schema.optional(
     Schema.Struct({ source: Schema.Literals(["empty", "backup"]), node: Schema.String })

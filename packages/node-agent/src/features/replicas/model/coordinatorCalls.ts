@@ -22,6 +22,7 @@ const CreateRequest = Schema.Struct({
   group,
   replicas: Schema.Finite,
   profile: Schema.String,
+  port: Schema.optional(Schema.Natural),
   /** The node that has a backup to begin with. It carries the order out itself. */
   backupAt: Text,
   dryRun: Flag,
@@ -43,9 +44,17 @@ export const restoredCall = PeerCall.make({
   ...limits
 })
 
+const SetRequest = Schema.Struct({
+  group,
+  replicas: Schema.optional(Schema.Finite),
+  port: Schema.optional(Schema.Natural),
+  by: Schema.String
+})
+export type SetRequest = typeof SetRequest.Type
+
 export const resizeCall = PeerCall.make({
   name: "replicas.resize",
-  request: Schema.Struct({ group, replicas: Schema.Finite, by: Schema.String }),
+  request: SetRequest,
   reply: GroupChange,
   ...limits
 })

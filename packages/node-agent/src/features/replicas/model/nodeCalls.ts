@@ -81,6 +81,8 @@ export type NodeReport = typeof NodeReport.Type
 const Version = Schema.Struct({ run: Schema.Finite, sequence: Schema.Finite })
 export type Version = typeof Version.Type
 
+export const PortRange = Schema.Struct({ first: Schema.Natural, last: Schema.Natural })
+
 const ReportReply = Schema.Struct({
   version: Version,
   cpu: Schema.optional(Schema.Finite),
@@ -89,6 +91,17 @@ const ReportReply = Schema.Struct({
   /** The profiles that its host can run, and the groups whose first replica it is building. */
   profiles: Schema.optional(Names),
   founding: Schema.optional(Names),
+  /** Absent unless its host serves the groups' ports. */
+  forwarder: Schema.optional(
+    Schema.Struct({
+      address: Schema.String,
+      range: PortRange,
+      open: Schema.Array(Schema.Natural),
+      problems: Schema.Array(
+        Schema.Struct({ group: Schema.String, port: Schema.Natural, problem: Schema.String })
+      )
+    })
+  ),
   /** Absent if the caller knows this version. */
   report: Schema.optional(NodeReport)
 })
@@ -103,6 +116,8 @@ const ReportRequest = Schema.Struct({
   refresh: Text,
   /** The node first stores these. */
   assign: Schema.optional(Schema.Array(Assignment)),
+  /** The ports of all groups. */
+  ports: Schema.optional(Schema.Array(Schema.Natural)),
   /** All deletions that some node has yet to obey, and the ids that recoveries have voided. */
   deleted: Schema.optional(EndedIds)
 })

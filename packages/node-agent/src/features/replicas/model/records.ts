@@ -52,6 +52,7 @@ const assignedFields = {
   isDoubtful: Flag,
   /** The number of replicas, once a group of the registry is ready. It lets clients in, and restores a lost registry. */
   wanted: Schema.optional(Schema.Natural),
+  port: Schema.optional(Schema.Natural),
   revision: Schema.optional(Schema.Natural)
 }
 

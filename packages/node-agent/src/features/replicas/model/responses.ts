@@ -3,6 +3,11 @@ import { Schema } from "effect"
 
 const Text = Schema.optional(Schema.String)
 
+/** The group's port, which is the same on every machine. */
+const port = Schema.optional(Schema.Natural)
+
+const GroupState = Schema.Literals(["ok", "moving", "degraded", "unavailable", "unmanaged"])
+
 export const MoveCause = Schema.Literals(["dead", "missing", "draining", "zone", "balance"])
 
 /** Between nodes. A move without `from` only adds a replica. */
@@ -44,7 +49,9 @@ export const Overview = Schema.Struct({
       /** Absent if the host's `wanted` omits the group. */
       wanted: Schema.optional(Schema.Natural),
       leader: Text,
-      state: Schema.Literals(["ok", "moving", "degraded", "unavailable", "unmanaged"]),
+      profile: Text,
+      port,
+      state: GroupState,
       problem: Text,
       replicas: Schema.Array(
         Schema.Struct({
@@ -126,6 +133,7 @@ export const GroupRecord = Schema.Struct({
   replicas: Schema.Natural,
   /** Absent for a group of the host's `wanted`. */
   profile: Text,
+  port,
   /** How many respond. */
   voters: Schema.Natural,
   isWhole: Schema.Boolean,
@@ -147,6 +155,35 @@ export const EndpointsReport = Schema.Struct({
   id: Text,
   endpoints: Schema.Array(
     Schema.Struct({ node: Schema.String, name: Schema.String, url: Schema.String, isLeader: Schema.Boolean })
+  )
+})
+
+/** A group's port on every machine. A machine listens only while it has a voter that may serve. */
+export const AddressReport = Schema.Struct({
+  schema: Schema.Literal("group-address/v1"),
+  group: Schema.String,
+  port: Schema.Natural,
+  addresses: Schema.Array(
+    Schema.Struct({ node: Schema.String, url: Schema.String, isListening: Schema.Boolean })
+  )
+})
+
+/** The platform's groups, in order of name. */
+export const GroupListReport = Schema.Struct({
+  schema: Schema.Literal("platform-groups/v1"),
+  groups: Schema.Array(
+    Schema.Struct({
+      group: Schema.String,
+      id: Text,
+      state: GroupState,
+      port,
+      profile: Text,
+      /** How many it should have. */
+      replicas: Schema.optional(Schema.Natural),
+      /** How many respond. */
+      voters: Schema.Natural,
+      problem: Text
+    })
   )
 })
 

@@ -1,10 +1,10 @@
 /** Wraps the user's host, so that each call has a timeout and each result is checked. A failure becomes a sentence that names the method. */
-import type { FoundingSource, Replica, ReplicaHost } from "@coterie/rebalancer"
+import type { FoundingSource, GroupPort, Replica, ReplicaHost } from "@coterie/rebalancer"
 import { Duration, Effect, Schema } from "effect"
 
 import { formatDuration, httpOrigin, matching, name } from "../../../config/configValues.ts"
 import type { Settings } from "../config.ts"
-import { Programs } from "../model/nodeCalls.ts"
+import { PortRange, Programs } from "../model/nodeCalls.ts"
 import { Names, ReplicaSpec } from "../model/records.ts"
 
 const replicaFields = {
@@ -64,6 +64,19 @@ const Cpu = Schema.UndefinedOr(Schema.Finite.check(Schema.isBetween({ minimum: 0
 
 const LastEntry = Schema.Struct({ term: Schema.Finite, index: Schema.Finite })
 
+const ForwarderStatus = Schema.Struct({
+  address: Schema.String,
+  range: PortRange,
+  ports: Schema.Array(
+    Schema.Struct({
+      group: Schema.String,
+      port: Schema.Natural,
+      isOpen: Schema.Boolean,
+      problem: Schema.optional(Schema.String)
+    })
+  )
+})
+
 const noFounder = { found: () => Promise.reject(new Error("its host cannot found a group")) }
 
 const repeated = (names: ReadonlyArray<string>): string | undefined => {
@@ -109,6 +122,7 @@ export type CheckedHost = ReturnType<typeof checkedHost>
 
 export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) => {
   const { ask, call } = boundedCalls(settings)
+  const { forwarder } = host
   return {
     wanted: ask("wanted", Wanted, () => host.wanted()),
     list: ask("list", Listed, () => host.list()),
@@ -128,6 +142,12 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
     allowStarts: (mayStart: (spec: typeof ReplicaSpec.Type | undefined) => boolean) =>
       host.founder?.allowStarts?.(mayStart),
     resume: (replica: Replica) => call("resume", async () => host.founder?.resume?.(only(replica))),
+    forwarder: forwarder && {
+      forward: (ports: ReadonlyArray<GroupPort>) => call("forward", () => forwarder.forward(ports)),
+      status: ask("status", ForwarderStatus, () => forwarder.status()),
+      reserve: (ports: ReadonlyArray<number>) => call("reserve", () => forwarder.reserve(ports)),
+      freed: ask("freed", Schema.Array(Schema.Natural), () => forwarder.freed())
+    },
     canFound: host.founder !== undefined,
     programs: ask("programs", Schema.UndefinedOr(Programs), async () => host.founder?.programs?.()),
     profiles: ask("profiles", Schema.UndefinedOr(Names), async () => host.founder?.profiles()),

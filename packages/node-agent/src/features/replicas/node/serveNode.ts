@@ -22,6 +22,7 @@ import { fenceEnded } from "./fenceEnded.ts"
 import { followOutages } from "./followOutages.ts"
 import { makeCommandHandler } from "./hostCommands.ts"
 import { type LocalNode, watchLocalReplicas } from "./localReplicas.ts"
+import { reportPorts } from "./reportPorts.ts"
 
 export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
 
@@ -44,7 +45,8 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     if (may && deleted !== undefined && !node.store.isDeposed(token))
       yield* Effect.andThen(node.ended.learn(deleted, "recent"), () => removeDeleted(deleted))
     const reply = yield* local.report(may ? request : { ...request, token: undefined, assign: undefined })
-    const own: ReportReply = { ...reply, mode: node.settings().mode, outages: outages() }
+    const ports = node.host.forwarder && (yield* reportPorts(node, may ? request : {}))
+    const own: ReportReply = { ...reply, ...ports, mode: node.settings().mode, outages: outages() }
     if (!node.host.canFound) return own
     const profiles = yield* Effect.orElseSucceed(
       Effect.timeout(node.host.profiles, "1 second"),

@@ -59,12 +59,16 @@ export const createGroup = Effect.fnUntraced(function* (
     if (stalled !== undefined && entry.group?.id !== stalled) return entry
     if (yield* isRepeated(request, entry, snapshot)) return entry
     const node = yield* firstNode(request, snapshot, round)
+    const port = yield* registry.claimPort(
+      { ...request, port: request.port ?? entry.group?.port },
+      snapshot.cluster
+    )
     if (dryRun === true) return entry
     const order = yield* bootstrapCommand({ node, profile, token }, snapshot, tools)
     founded = { node, order }
     const founding = { source: backupAt === undefined ? "empty" : "backup", node } as const
     const rest = entry.group === undefined ? entry : abandoning(entry, entry.group, snapshot)
-    return { ...rest, group: { id: order.spec.id, replicas, profile, founding } }
+    return { ...rest, group: { id: order.spec.id, replicas, profile, port, founding } }
   })
   yield* registry.change(group, begin)
   const id = registry.entries.get(group)?.group?.id
@@ -74,17 +78,20 @@ export const createGroup = Effect.fnUntraced(function* (
     return { group, id, isDone, sentences: [sentence] } satisfies GroupChange
   }
   const { node, order } = founded
-  const announceEnd =
-    registry.entries.get(group)?.deletions === undefined ? Effect.void : refreshNodes(group, tools)
+  const tellNodes = concernsAllNodes(registry.entries.get(group)) ? refreshNodes(group, tools) : Effect.void
   yield* backupAt === undefined
-    ? registry.track(order, Effect.andThen(announceEnd, bootstrapOn(node, order, tools)))
-    : announceEnd
+    ? registry.track(order, Effect.andThen(tellNodes, bootstrapOn(node, order, tools)))
+    : tellNodes
   yield* announce(
     `${group}: ${by} ${backupAt === undefined ? "created it" : "began to restore it from a backup"} on ${node}`
   )
   const sentences = [`group ${group} begins on ${node}, with the id ${order.spec.id}`]
   return { group, id, isDone: true, sentences, order: backupAt === undefined ? undefined : order }
 })
+
+/** They must end an earlier group of the name, and keep the port free. */
+const concernsAllNodes = ({ deletions, group }: RegistryEntry = {}): boolean =>
+  deletions !== undefined || group?.port !== undefined
 
 const checkFree = Effect.fnUntraced(function* (
   name: string,
@@ -124,6 +131,10 @@ const isRepeated = Effect.fnUntraced(function* (
   if (backupAt !== undefined)
     return yield* refuse(
       `group ${name} exists, so nothing was restored; choose another name, or run ${remove}`
+    )
+  if ((request.port ?? group.port) !== group.port)
+    return yield* refuse(
+      `group ${name} exists, but not at port ${request.port}; coterie group set changes the port`
     )
   if (group.replicas === replicas && group.profile === profile) return true
   return yield* refuse(

@@ -12,29 +12,28 @@ import type { Round } from "../scheduler/core/Round.ts"
 import { type Bootstrap, isBootstrapping } from "../state/core/ClusterState.ts"
 import { groupPhase, pendingCopies } from "../state/core/groupPhase.ts"
 import { type GroupStatus, groupStatusOf } from "../state/core/groupStatus.ts"
+import { assignMissingPort } from "./assignPorts.ts"
+import { groupsWithoutPort } from "./core/choosePort.ts"
 import { followEntry, stallMillis } from "./core/followEntry.ts"
 import { createGroup } from "./create.ts"
 import { settleCopy } from "./recover.ts"
 
-interface KeeperOptions extends Pick<RegistryKeeper, "forget"> {
+interface KeeperOptions extends Pick<RegistryKeeper, "claimPort" | "forget"> {
   readonly stored: Registry
   readonly bootstraps: Map<string, Bootstrap>
   readonly wake: Effect.Effect<unknown>
 }
 
 /** Work that is under way ends with the scope. */
-export const makeRegistryKeeper = Effect.fnUntraced(function* ({
-  bootstraps,
-  forget,
-  stored,
-  wake
-}: KeeperOptions) {
+export const makeRegistryKeeper = Effect.fnUntraced(function* (options: KeeperOptions) {
+const { bootstraps, claimPort, forget, stored, wake } = options
   const [scope, updates] = [yield* Effect.scope, yield* FiberMap.make<string>()]
   const inBackground = <A, E, R>(name: string, work: Effect.Effect<A, E, R>) =>
     FiberMap.run(updates, name, Effect.ignore(work), { onlyIfMissing: true })
   const keeper: RegistryKeeper = {
     entries: stored.entries,
     change: (name, next, recheck) => Effect.tap(stored.change(name, next, recheck), wake),
+    claimPort,
     forget,
     track: ({ group, spec: { id } }, work) =>
       Effect.suspend(() => {
@@ -61,6 +60,8 @@ export const makeRegistryKeeper = Effect.fnUntraced(function* ({
           ` ${copy.id}`,
           Effect.andThen(Effect.ignore(settleCopy(copy, keeper, tools)), Effect.sleep("2 seconds"))
         )
+    for (const name of groupsWithoutPort(cluster))
+      yield* inBackground(`port ${name}`, assignMissingPort(name, keeper, tools))
     for (const name of new Set([...stored.entries.keys(), ...cluster.groups.keys()])) {
       const [entry = {}, status = groupStatusOf(name, cluster)] = [
         stored.entries.get(name),

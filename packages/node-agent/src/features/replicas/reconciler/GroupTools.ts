@@ -2,6 +2,8 @@
 import type { Membership } from "@coterie/membership"
 import { Effect, type Fiber } from "effect"
 
+import type { CreateRequest } from "../model/coordinatorCalls.ts"
+import type { GroupChangeRefused } from "../model/errors.ts"
 import type { BootstrapCommand } from "../model/nodeCalls.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { Registry } from "../registry/Registry.ts"
@@ -36,6 +38,11 @@ export interface RegistryKeeper extends Registry {
     command: BootstrapCommand,
     work: Effect.Effect<A, E, R>
   ): Effect.Effect<Fiber.Fiber<A, E>, never, R>
+  /** Keeps the given port, or else a default one, for the group until its entry is written. Undefined if the nodes have none in common. */
+  readonly claimPort: (
+    request: Pick<CreateRequest, "dryRun" | "group" | "port">,
+    cluster: ClusterState
+  ) => Effect.Effect<number | undefined, GroupChangeRefused>
   /** Drops the last reading of a name whose group has been replaced, and starts a round. */
   readonly forget: (group: string) => Effect.Effect<unknown>
 }

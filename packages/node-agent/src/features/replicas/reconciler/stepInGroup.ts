@@ -19,11 +19,13 @@ import { withFlags } from "../node/core/settings.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import { guarded, trustsData } from "./core/guards.ts"
 import { findFaults } from "./findFaults.ts"
+import type { ClosePort } from "./servePorts.ts"
 
 /** Fails with a sentence if the group cannot be read, or the coordinator was deposed. */
 const stepInGroup = Effect.fnUntraced(function* (
   request: StepRequest,
-  node: LocalNode
+  node: LocalNode,
+  closePort: ClosePort | undefined
 ): Effect.fn.Return<StepReply, string> {
   const { facts, group, token } = request
   const { store, observer } = node
@@ -43,6 +45,11 @@ const stepInGroup = Effect.fnUntraced(function* (
     return { ...reply, host: { ...step, ...(yield* commandFor(step.order, facts, view)) } }
   if (step._tag !== "Change") return reply
   const { change } = step
+  if (closePort !== undefined && change._tag === "Remove") {
+    const leaving = members.find(({ answers, id }) => answers && id === change.member)
+    for (const { name, node: at } of facts.replicas)
+      if (name === leaving?.name) yield* closePort(at, { group, name, token })
+  }
   const fence = store.admit(token, ({ admitted }) => {
     if (change._tag !== "Admit") return {}
     const { name, peerAddress } = change.newcomer
@@ -81,10 +88,13 @@ const chooseStep = Effect.fnUntraced(function* (
 export type StepAt = Effect.Success<ReturnType<typeof serveSteps>>
 
 /** Serves until the scope closes. Returns the function that has any agent take a step. */
-export const serveSteps = Effect.fnUntraced(function* (node: LocalNode) {
+export const serveSteps = Effect.fnUntraced(function* (node: LocalNode, closePort?: ClosePort) {
   const mayAct = Effect.asVoid((yield* Overrides).required)
   return yield* delegate(stepCall, (request) =>
-    Effect.andThen(request.token === undefined ? Effect.void : mayAct, bounded(stepInGroup(request, node)))
+    Effect.andThen(
+      request.token === undefined ? Effect.void : mayAct,
+      bounded(stepInGroup(request, node, closePort))
+    )
   )
 })
 

@@ -9,7 +9,10 @@ import type { NodeCalls } from "../node/serveNode.ts"
 import { type GroupReport, groupReportsOf } from "./core/ClusterState.ts"
 
 /** What the coordinator has heard from one member. */
-export interface Contact extends Pick<ReportReply, "founding" | "mode" | "outages" | "profiles"> {
+export interface Contact extends Pick<
+  ReportReply,
+  "forwarder" | "founding" | "mode" | "outages" | "profiles"
+> {
   /** `lacksFeature`: it is an agent without `replicas`, another kind of process, or still starting. */
   readonly state: "responds" | "silent" | "lacksFeature"
   /** Undefined until it has reported. */
@@ -40,6 +43,7 @@ interface CollectOptions {
   readonly settings: Settings
   /** Undefined unless the agents keep a registry of groups. */
   readonly deleted?: (() => ReportRequest["deleted"]) | undefined
+  readonly ports?: (() => ReportRequest["ports"]) | undefined
   readonly onChange: Effect.Effect<unknown>
 }
 
@@ -53,9 +57,14 @@ export const collectReports = Effect.fnUntraced(function* (options: CollectOptio
   const polls = yield* FiberMap.make<string>()
   const ask = Effect.fnUntraced(function* (node: string, first?: Pick<ReportRequest, "assign" | "refresh">) {
     // Assignments may fill a request.
-    const deleted = first?.assign === undefined ? options.deleted?.() : undefined
+    const lists = first?.assign === undefined ? listsOf(options) : { deleted: undefined }
     const reply = yield* Effect.result(
-      nodes.report(node, { token, known: contacts.get(node)?.version, deleted, ...first })
+      nodes.report(node, {
+        token,
+        known: contacts.get(node)?.version,
+        ...lists,
+        ...first
+      })
     )
     const before = contacts.get(node)
     const after =
@@ -64,7 +73,8 @@ export const collectReports = Effect.fnUntraced(function* (options: CollectOptio
         : ({ ...before, state: reply.failure.reason === "no_answer" ? "lacksFeature" : "silent" } as const)
     contacts.set(node, after)
     const isNews = after.version !== before?.version || String(after.profiles) !== String(before?.profiles)
-    if (after.state !== before?.state || isNews) yield* onChange
+    if (after.state !== before?.state || isNews || portProblemsOf(after) !== portProblemsOf(before))
+      yield* onChange
     return after.state === "responds"
   })
   const poll = Effect.fnUntraced(function* (node: string) {
@@ -93,6 +103,13 @@ export const collectReports = Effect.fnUntraced(function* (options: CollectOptio
     assign: (node, assign) => Effect.asVoid(ask(node, { assign }))
   } satisfies Reports
 })
+
+const listsOf = (options: CollectOptions) => {
+  const [deleted, ports] = [options.deleted?.(), options.ports?.()]
+  return { deleted, ...(ports && { ports }) }
+}
+
+const portProblemsOf = (contact: Contact | undefined) => JSON.stringify(contact?.forwarder?.problems)
 
 /** Calls overlap, so a reply may be older than the report that is kept. */
 const heard = (

@@ -2,12 +2,12 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Semaphore } from "effect"
 
-import type { Version } from "../model/nodeCalls.ts"
+import type { ReportReply, Version } from "../model/nodeCalls.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import { type GroupReport, groupReportsOf } from "./core/ClusterState.ts"
 
 /** What a node has of each group. */
-export interface LastReport {
+export interface LastReport extends Pick<ReportReply, "forwarder"> {
   readonly groupReports: ReadonlyMap<string, GroupReport>
   /** Whether the node responded to the last request. */
   readonly responds: boolean
@@ -54,7 +54,12 @@ export const makeLastReports = (nodes: NodeCalls) => {
         reply?.report === undefined ? entry.last.isFailing : reply.report.problem !== undefined
       entry.atMillis = yield* monotonicMillis
       entry.version = reply?.version ?? entry.version
-      entry.last = { groupReports, responds: reply !== undefined, isFailing }
+      entry.last = {
+        groupReports,
+        responds: reply !== undefined,
+        isFailing,
+        forwarder: (reply ?? entry.last).forwarder
+      }
       return entry.last
     })
     return entry.lock.withPermit(get)
@@ -62,5 +67,5 @@ export const makeLastReports = (nodes: NodeCalls) => {
   /** The group's replicas in all reports that this agent has, however old they are. */
   const replicasOf = (group: string) =>
     [...entries.values()].flatMap(({ last }) => last.groupReports.get(group)?.replicas ?? [])
-  return { reportOf, replicasOf }
+  return { reportOf, replicasOf, lastOf: (node: string) => entries.get(node)?.last }
 }

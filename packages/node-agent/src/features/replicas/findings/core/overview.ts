@@ -5,6 +5,7 @@ import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
 import { isKept } from "../../state/core/classifyReplica.ts"
 import { type NodeStatus, responds } from "../../state/core/ClusterState.ts"
 import { groupState, type GroupStatus } from "../../state/core/groupStatus.ts"
+import { portProblem } from "./portRules.ts"
 import { keptReplicas } from "./remedies.ts"
 
 type GroupRow = Overview["groups"][number]
@@ -56,7 +57,8 @@ export const obstacleOf = ({ replicas, progress }: GroupStatus): string | undefi
   return progress?.kind === "Blocked" || progress?.kind === "Unreadable" ? progress.summary : undefined
 }
 
-const groupRow = (group: GroupStatus, { cluster, plan }: Round): GroupRow => {
+const groupRow = (group: GroupStatus, round: Round): GroupRow => {
+  const { cluster, plan } = round
   const { leader, members, replicas, strays, wanted } = group
   const urlOf = (name: string) => replicas.find((replica) => replica.name === name)?.url
   const others = replicas.filter(({ name }) => !members.some((member) => member.name === name))
@@ -66,8 +68,13 @@ const groupRow = (group: GroupStatus, { cluster, plan }: Round): GroupRow => {
     id: group.identity?.id,
     wanted,
     leader,
+    profile: group.registered?.profile,
+    port: group.registered?.port,
     state: groupState(group),
-    problem: group.outage ?? obstacleOf(group) ?? (plan.stranded.has(group.group) ? noTarget : undefined),
+    problem:
+      group.outage ??
+      obstacleOf(group) ??
+      (plan.stranded.has(group.group) ? noTarget : portProblem(group, round)),
     replicas: [
       ...members.map(({ isUp, isVoter, name, node }) => {
         const role = name === leader ? "leader" : isVoter ? "voter" : "learner"

@@ -8,6 +8,7 @@ import type { Round } from "../../scheduler/core/Round.ts"
 import { groupState, type GroupStatus, workingVoters } from "../../state/core/groupStatus.ts"
 import { groupsThat, hasLasted } from "./groupsThat.ts"
 import { obstacleOf } from "./overview.ts"
+import { portRules } from "./portRules.ts"
 import { registryRules } from "./registryRules.ts"
 import { rebuildAdvice } from "./remedies.ts"
 import { cannotRun, identityRules, outdated } from "./replicaRules.ts"
@@ -256,6 +257,7 @@ export const replicasRules: ReadonlyArray<Rule<Round>> = [
   stuck,
   ...settingsRules,
   ...registryRules,
+  ...portRules,
   outdated,
   deadAgentVoter,
   modesDiffer,

@@ -28,7 +28,7 @@ const expectedAtFirst = ({ identity, joined, name }: MembershipRecord, { leader,
 /** An assignment that arrives late changes nothing. */
 export const afterAssignment = (
   before: MembershipRecord,
-  { identity, isDoubtful, joined, revision, wanted }: Assignment
+  { identity, isDoubtful, joined, port, revision, wanted }: Assignment
 ) =>
   before.identity !== undefined && identity !== undefined && isLater(before.identity, identity)
     ? before
@@ -37,7 +37,8 @@ export const afterAssignment = (
         identity,
         isDoubtful,
         joined,
-        ...(wanted !== undefined && { wanted, revision })
+        ...(wanted !== undefined && { wanted, revision }),
+        ...(port !== undefined && { port })
       })
 
 /** The agent may only have missed some changes of its group. */

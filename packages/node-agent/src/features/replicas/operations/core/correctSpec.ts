@@ -2,7 +2,7 @@
  * The only two cases in which the nodes overrule the registry. They put back a missing group that a majority of its voters shows, and they prove a
  * committed change that the registry has lost. Neither revives an id that is known as deleted or voided.
  */
-import { endOf, isOutsider, withId } from "../../model/core/groupIds.ts"
+import { endOf, type Ends, isOutsider, withId } from "../../model/core/groupIds.ts"
 import { isLater, keepsMajority, latestOf } from "../../model/core/identity.ts"
 import { isQuarantined } from "../../model/core/membershipRecord.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
@@ -19,7 +19,7 @@ export const correctSpec = (spec: GroupSpec | undefined, snapshot: GroupSnapshot
   const isGone = end === "deleted" || (end === "abandoned" && spec.founding !== undefined)
   if (shown !== undefined && (isGone || end === "voided" || supersedes(shown, spec, status)))
     return { ...withId(spec, shown.spec.id, holdersOf(status, cluster)), ...shown.spec }
-  return isGone ? undefined : withLostResize(spec, status)
+  return isGone ? undefined : withLostPort(withLostChange(spec, status), snapshot)
 }
 
 type Shown = NonNullable<ReturnType<typeof latestCommitted>>
@@ -45,7 +45,13 @@ const latestCommitted = (registered: GroupSpec | undefined, { cluster, status }:
     identity?.voters ?? votersKnownTo(first) ?? [],
     same.map(({ name }) => name)
   )
-  const spec = { id, profile, replicas: committedSize(first) ?? 0, revision: first.record?.revision }
+  const spec = {
+    id,
+    profile,
+    replicas: committedSize(first) ?? 0,
+    revision: first.record?.revision,
+    port: recordedPort(same, cluster.ends)
+  }
   return { spec, identity, hasMajority }
 }
 
@@ -66,8 +72,24 @@ const supersedes = ({ hasMajority, identity }: Shown, spec: GroupSpec, status: G
   return identity?.isRecovered === true && status.identity !== undefined && isLater(identity, status.identity)
 }
 
-const withLostResize = (spec: GroupSpec, { replicas }: GroupStatus): GroupSpec => {
+const withLostChange = (spec: GroupSpec, { replicas }: GroupStatus): GroupSpec => {
   const { record } =
     replicas.find((one) => !isOutsider(one, spec) && (one.record?.revision ?? 0) > (spec.revision ?? 0)) ?? {}
-  return record?.wanted === undefined ? spec : { ...spec, replicas: record.wanted, revision: record.revision }
+  return record?.wanted === undefined
+    ? spec
+    : { ...spec, replicas: record.wanted, port: record.port ?? spec.port, revision: record.revision }
+}
+
+/** A coordinator of an earlier release drops the port whenever it writes the registry. */
+const withLostPort = (spec: GroupSpec, { cluster, status }: GroupSnapshot): GroupSpec => {
+  const port = spec.port ?? recordedPort(status.replicas, cluster.ends)
+  return port === spec.port ? spec : { ...spec, port }
+}
+
+/** The latest port that these replicas' nodes have stored. A recovery keeps the port, so the replicas that it has voided count last. */
+export const recordedPort = (replicas: ReadonlyArray<ReportedReplica>, ends: Ends | undefined) => {
+  const rankOf = (one: ReportedReplica) => (endOf(one, ends) === undefined ? (one.record?.revision ?? 0) : -1)
+  return replicas
+    .filter((one) => one.record?.port !== undefined && endOf(one, ends) !== "deleted")
+    .toSorted((one, other) => rankOf(other) - rankOf(one))[0]?.record?.port
 }

@@ -71,14 +71,16 @@ const assignmentOf = (
     identity !== undefined && joins(replica, identity, group) && isEstablished(identity, group, cluster)
       ? { id: identity.id, epoch: identity.epoch }
       : record.joined
-  const { revision, wanted } = sizeFor(replica, registered)
+  const { port = record.port, revision, wanted } = sizeFor(replica, registered)
   const isCurrent =
     (record.revision ?? revision) === revision &&
     isDoubtful === record.isDoubtful &&
-    wanted === record.wanted &&
+    [wanted, port].join() === [record.wanted, record.port].join() &&
     isSameJoin(identity, record.identity) &&
     isSameJoin(joined, record.joined)
-  return isCurrent ? undefined : { group: group.group, name, identity, joined, isDoubtful, wanted, revision }
+  return isCurrent
+    ? undefined
+    : { group: group.group, name, identity, joined, isDoubtful, wanted, port, revision }
 }
 
 /** A record with a later revision stays, because it corrects the registry. */
@@ -87,7 +89,7 @@ const sizeFor = (replica: ReportedReplica, spec: GroupSpec | undefined): Partial
   if (spec === undefined || spec.founding !== undefined || isOutsider(replica, spec)) return record
   return (record.revision ?? 0) > (spec.revision ?? 0)
     ? record
-    : { wanted: spec.replicas, revision: spec.revision }
+    : { wanted: spec.replicas, port: spec.port, revision: spec.revision }
 }
 
 const isSameJoin = (one: MembershipRecord["joined"], other: MembershipRecord["joined"]): boolean =>

@@ -1,0 +1,120 @@
+/** One group's port in the forwarder. It passes the bytes to one process of one replica. */
+import { connect, createServer, type Server, type Socket } from "node:net"
+
+import type { Route, RouteState } from "./protocol.ts"
+
+/** How many more connections the process can hold. All listeners share it. */
+export interface Budget {
+  free: number
+}
+
+/** A group leaves one connection free for every eight that it has, so it can never take the last ones. */
+const shareMax = 8
+
+/** A refused connection is reported for this long. */
+const refusalSeconds = 30
+
+/** Without a buffer of its own, a socket stops reading as soon as the other one cannot write. */
+const socketOptions = { allowHalfOpen: true, noDelay: true, highWaterMark: 0 }
+
+export class Listener {
+  readonly route: Route
+  readonly #budget: Budget
+  readonly #clients = new Set<Socket>()
+  readonly #server: Server
+  #isWanted = false
+  #opening: Promise<void> | undefined
+  #problem: string | undefined
+  #refusedAt = -Infinity
+
+  constructor(route: Route, budget: Budget) {
+    this.route = route
+    this.#budget = budget
+    // Keepalive finds the clients whose machine has died.
+    const options = { ...socketOptions, keepAlive: true, keepAliveInitialDelay: 30_000 }
+    this.#server = createServer(options, (client) => this.#accept(client))
+    this.#server.on("error", ({ code }: NodeJS.ErrnoException) => {
+      if (this.#server.listening) this.#refusedAt = process.uptime()
+      else if (code === "EADDRINUSE") this.#problem = "the port is in use"
+      else this.#problem = `the forwarder cannot listen on ${route.listen.host} (${code})`
+    })
+  }
+
+  get state(): RouteState {
+    const isFull = process.uptime() - this.#refusedAt < refusalSeconds
+    const full = "the group has too many connections for the forwarder's limit on open files"
+    return { isOpen: this.#server.listening, problem: this.#problem ?? (isFull ? full : undefined) }
+  }
+
+  /** `keep` also tries again to open a port that should be open. */
+  async apply(action: Route["action"]): Promise<void> {
+    if (action === "close") return this.#stopAccepting()
+    this.#isWanted ||= action === "open"
+    if (!this.#isWanted || this.#server.listening) return
+    await (this.#opening ??= this.#open().finally(() => (this.#opening = undefined)))
+  }
+
+  /** Closes the port and its connections. */
+  end(): void {
+    this.#stopAccepting()
+    for (const client of this.#clients) client.destroy()
+  }
+
+  #stopAccepting(): void {
+    this.#isWanted = false
+    this.#problem = undefined
+    this.#server.close()
+  }
+
+  async #open(): Promise<void> {
+    const isUp = await accepts(this.route.target)
+    if (!this.#isWanted) return
+    this.#problem = isUp ? undefined : "the replica accepts no connections"
+    if (isUp) this.#server.listen({ ...this.route.listen, backlog: 4096 })
+    // For an IP address, Node binds within this turn of the event loop.
+    await new Promise((resolve) => setImmediate(resolve))
+  }
+
+  #accept(client: Socket): void {
+    if (this.#clients.size >= shareMax * (this.#budget.free - 1)) {
+      this.#refusedAt = process.uptime()
+      return void client.destroy()
+    }
+    this.#budget.free -= 1
+    this.#clients.add(client)
+    const replica = connect({ ...this.route.target, ...socketOptions })
+    client.on("error", ignore).on("close", () => {
+      this.#budget.free += 1
+      this.#clients.delete(client)
+      replica.destroy()
+    })
+    replica.on("error", ({ code }: NodeJS.ErrnoException) => {
+      // Clients try their next address after a refusal, but not after a connection that breaks.
+      if (code === "ECONNREFUSED") this.#server.close()
+      client.destroy()
+    })
+    client.on("end", () => replica.end())
+    replica.on("end", () => client.destroySoon())
+    copy(client, replica)
+    copy(replica, client)
+  }
+}
+
+const ignore = (): void => {}
+
+const copy = (from: Socket, to: Socket): void => {
+  from.on("data", (bytes) => {
+    if (!to.write(bytes)) from.pause()
+  })
+  to.on("drain", () => from.resume())
+}
+
+const accepts = (target: Route["target"]): Promise<boolean> =>
+  new Promise((resolve) => {
+    const socket = connect({ ...target, timeout: 1000 })
+    for (const event of ["connect", "error", "timeout"])
+      socket.on(event, () => {
+        socket.destroy()
+        resolve(event === "connect")
+      })
+  })

@@ -1,0 +1,92 @@
+/** Turns the ports that the feature `replicas` wants into the forwarder's routes, each to the current process of its replica. */
+import { join } from "node:path"
+
+import { monotonicMillis } from "@coterie/membership"
+import type { GroupPort, Replica } from "@coterie/rebalancer"
+import { Effect, Fiber, Semaphore } from "effect"
+
+import { portRange } from "../core/ports.ts"
+import type { HostedReplicas } from "../hostedReplicas.ts"
+import { isAlive } from "../processes.ts"
+import { type HostParts, listenAddress } from "../replicaHome.ts"
+import { keyOf, type ReplicaRecord } from "../replicaRecord.ts"
+import { controlForwarder } from "./controlForwarder.ts"
+import type { Route, RouteState } from "./protocol.ts"
+
+/** While all ports are open and nothing changes, the forwarder is asked this often. */
+const heartbeatMillis = 3000
+
+export type GroupPorts = Effect.Success<ReturnType<typeof groupPorts>>
+
+export const groupPorts = Effect.fnUntraced(function* (
+  parts: HostParts,
+  replicas: HostedReplicas,
+  address: Effect.Effect<string, string>,
+  stateDirectory: string
+) {
+  const forwarder = yield* controlForwarder(join(stateDirectory, "forwarder"))
+  const [turn, scope] = [yield* Semaphore.make(1), yield* Effect.scope]
+  const stopping = new Set<Replica>()
+  /** Until it is known, a forwarder keeps the routes of the previous agent. */
+  let wanted: ReadonlyArray<GroupPort> | undefined
+  let states: ReadonlyArray<RouteState & Pick<GroupPort, "group" | "port">> = []
+  let last = { text: "", atMillis: -Infinity }
+  const targetOf = (port: GroupPort) => {
+    const record = replicas.find(port)?.home.record()
+    if (record?.process === undefined) return []
+    const isStopping = [...stopping].some((one) => keyOf(one) === keyOf(port))
+    const route = routeTo(record, isStopping ? { ...port, action: "close" } : port, parts)
+    return [{ group: port.group, process: record.process, route: { ...route, pid: record.process.pid } }]
+  }
+  const update = Effect.gen(function* () {
+    if (wanted === undefined) return
+    const targets = wanted.flatMap(targetOf)
+    const [text, now] = [JSON.stringify(targets), yield* monotonicMillis]
+    const isSettled = states.every(({ isOpen }) => isOpen && forwarder.isConnected())
+    if (isSettled && text === last.text && now - last.atMillis < heartbeatMillis) return
+    last = { text, atMillis: now }
+    const living = yield* Effect.filter(targets, ({ process }) => isAlive(process))
+    const replies = yield* forwarder.send(living.map(({ route }) => route)).pipe(Effect.catch((problem) =>
+      Effect.succeed(living.map(() => ({ isOpen: false, problem }))))
+    )
+    states = living.map(({ group, route }, index) =>
+      Object.assign({ group, port: route.listen.port, isOpen: false }, replies[index])
+    )
+  }).pipe(turn.withPermits(1))
+  return {
+    status: Effect.map(address, (host) => ({
+      address: host,
+      range: portRange(parts.keys.ports),
+      ports: states
+    })),
+    forward: (ports: ReadonlyArray<GroupPort>) =>
+      Effect.suspend(() => {
+        wanted = ports
+        return update
+      }),
+    /** Stops accepting before the work begins. A forwarder that hangs does not hold the work up. */
+    closedDuring: <A>(replica: Replica, work: Effect.Effect<A, string>) =>
+      Effect.sync(() => stopping.add(replica)).pipe(
+        Effect.andThen(Effect.forkIn(update, scope)),
+        Effect.flatMap((closing) => Effect.timeoutOption(Fiber.await(closing), "1 second")),
+        Effect.andThen(work),
+        Effect.ensuring(Effect.sync(() => stopping.delete(replica)))
+      )
+  }
+})
+
+const loopbacks: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" }
+
+const routeTo = (
+  { spec, url }: ReplicaRecord,
+  { action, port }: GroupPort,
+  { gate, keys }: HostParts
+): Omit<Route, "pid"> => {
+  const own = new URL(url)
+  const host = listenAddress(keys, own.hostname.replace(/^\[|]$/g, ""))
+  return {
+    listen: { host, port },
+    target: { host: loopbacks[host] ?? host, port: Number(own.port) },
+    action: action === "open" && !gate.allows(spec) ? "keep" : action
+  }
+}

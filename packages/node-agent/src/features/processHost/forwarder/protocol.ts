@@ -1,0 +1,21 @@
+/**
+ * The agent sends the forwarder all routes as one line of JSON, and gets their states back in the same order. A forwarder outlives an upgrade
+ * of its agent, so add only optional fields.
+ */
+
+/** The Unix socket, in the forwarder's working directory. */
+export const controlSocket = "control"
+
+export interface Route {
+  readonly listen: { readonly host: string; readonly port: number }
+  readonly target: { readonly host: string; readonly port: number }
+  /** The replica's process. The route ends with it. */
+  readonly pid: number
+  /** `keep` leaves the port as it is, and `close` leaves its connections open. */
+  readonly action: "open" | "keep" | "close"
+}
+
+export interface RouteState {
+  readonly isOpen: boolean
+  readonly problem?: string | undefined
+}

@@ -1,0 +1,101 @@
+/** Keeps a group's port open on this node while its local replica may serve. It needs only the node's own report. */
+import { Membership, monotonicMillis, PeerCall } from "@coterie/membership"
+import type { GroupPort } from "@coterie/rebalancer"
+import { Effect, Schema } from "effect"
+
+import { delegate } from "../../../runtime/peers/delegate.ts"
+import { Overrides } from "../../drain/Overrides.ts"
+import type { Ends } from "../model/core/groupIds.ts"
+import { keyOf } from "../model/core/membershipRecord.ts"
+import { named } from "../model/records.ts"
+import type { LocalNode } from "../node/localReplicas.ts"
+import type { GroupReport } from "../state/core/ClusterState.ts"
+import { knowledgeOf, mayServe } from "../state/core/mayServe.ts"
+import type { LastReports } from "../state/lastReports.ts"
+
+const CloseRequest = Schema.Struct({ ...named, token: Schema.Finite })
+
+const closeCall = PeerCall.make({ name: "replicas.close-port", request: CloseRequest, timeout: "500 millis" })
+
+/** If the removal does not happen, the port opens again after this time. */
+const closedMillis = 15_000
+
+/** A port opens when its replica has a leader, or after this time: the replica may refuse only the agent. */
+const startMillis = 15_000
+
+/** Has a node stop accepting a replica's clients, if that node responds. */
+export type ClosePort = (node: string, request: typeof CloseRequest.Type) => Effect.Effect<void>
+
+/** Runs until the scope closes. Returns undefined if the host has no forwarder. */
+export const servePorts = Effect.fnUntraced(function* (
+  node: LocalNode,
+  { reportOf }: LastReports,
+  isReplaced: () => boolean
+) {
+  const { forwarder } = node.host
+  if (forwarder === undefined) return undefined
+  const [{ self }, { required }] = [yield* Membership, yield* Overrides]
+  const closedUntil = new Map<string, number>()
+  const forward = Effect.fnUntraced(function* (ready: ReadonlyArray<string>) {
+    const { groupReports, isFailing, responds } = yield* reportOf(self, () => ({ maxAgeMillis: 0 }))
+    const reports = [...groupReports.values()]
+    // An agent that has not listed its replicas yet must not close the ports of its predecessor.
+    if ((!responds || isFailing === true) && reports.every(({ replicas }) => replicas.length === 0)) return
+    const now = yield* monotonicMillis
+    for (const [key, until] of closedUntil) if (now > until) closedUntil.delete(key)
+    const serving = isReplaced() ? [] : reports.flatMap((one) => servingIn(one, node.ended.ends))
+    yield* forwarder.forward(
+      serving.map(({ group, name, port }): GroupPort => {
+        if (closedUntil.has(keyOf({ group, name }))) return { group, name, port, action: "close" }
+        return { group, name, port, action: ready.includes(group) ? "open" : "keep" }
+      })
+    )
+  })
+  const readyAmong = makeReadiness(node)
+  yield* Effect.gen(function* () {
+    yield* forward([])
+    const { ports } = yield* forwarder.status
+    const ready = yield* readyAmong(ports.filter(({ isOpen }) => !isOpen).map(({ group }) => group))
+    if (ready.length > 0) yield* forward(ready)
+  }).pipe(Effect.ignore, Effect.andThen(Effect.sleep("500 millis")), Effect.forever, Effect.forkScoped)
+  const closeHere = Effect.fnUntraced(function* (request: typeof CloseRequest.Type) {
+    yield* required
+    if (node.store.isDeposed(request.token)) return
+    closedUntil.set(keyOf(request), (yield* monotonicMillis) + closedMillis)
+    yield* forward([])
+  })
+  const closeAt = yield* delegate(closeCall, (request) => Effect.ignore(closeHere(request)))
+  return ((id, request) => Effect.ignore(Effect.timeout(closeAt(id, request), "500 millis"))) satisfies ClosePort
+})
+
+/** The host knows sooner than the report whether a replica is running. While one is rebuilt on its own node, the other one serves. */
+const servingIn = ({ replicas }: GroupReport, ends: Ends) => {
+  const known = knowledgeOf(replicas, ends)
+  return replicas
+    .filter((replica) => mayServe({ ...replica, isRunning: true }, known))
+    .toSorted((one, other) => Number(other.isRunning) - Number(one.isRunning))
+    .flatMap(({ group, name, record }) =>
+      record?.port === undefined ? [] : { group, name, port: record.port }
+    )
+    .slice(0, 1)
+}
+
+/** An engine accepts connections while it is still opening its data, and fails their requests. */
+const makeReadiness = ({ engine }: LocalNode) => {
+  let closedSince = new Map<string, number>()
+  const hasLeader = (group: string) =>
+    (engine.session().groups?.status(group) ?? Effect.undefined).pipe(
+      Effect.timeout("1 second"),
+      Effect.match({ onSuccess: (status) => status?.leader !== undefined, onFailure: () => false })
+    )
+  return Effect.fnUntraced(function* (closed: ReadonlyArray<string>) {
+    const now = yield* monotonicMillis
+    closedSince = new Map(closed.map((group) => [group, closedSince.get(group) ?? now]))
+    return yield* Effect.filter(
+      closed,
+      (group) =>
+        now - (closedSince.get(group) ?? now) > startMillis ? Effect.succeed(true) : hasLeader(group),
+      { concurrency: "unbounded" }
+    )
+  })
+}

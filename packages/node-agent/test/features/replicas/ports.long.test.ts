@@ -1,0 +1,114 @@
+/** Which port a group gets, and which nodes listen there. */
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+
+import { makeFleet, quickly, three, until } from "./fleet.ts"
+
+const four = [...three, "n4"]
+
+const forwarderOf = (node, { replicas, state }) => {
+  const own = { ports: [], reserved: [], past: [], inUse: [], range: { first: 30_000, last: 30_003 } }
+  const stateOf = ({ action, group, name, port }) => {
+    const wasOpen = own.ports.some((one) => one.name === name && one.port === port && one.isOpen)
+    if (own.inUse.includes(port)) return { group, port, isOpen: false, problem: "the port is in use" }
+    if (wasOpen && action === "close") state.log.push(`close ${name}`)
+    return { group, name, port, isOpen: action === "keep" ? wasOpen : action === "open" }
+  }
+  const runs = ({ name }) => replicas.some((one) => one.name === name && one.isRunning)
+  return Object.assign(own, {
+    forward: async (wanted) => void (own.ports = wanted.filter(runs).map(stateOf)),
+    status: async () => ({ address: node, range: own.range, ports: own.ports }),
+    reserve: async (ports) => {
+      own.past = [...own.past, ...own.reserved].filter((port) => !ports.includes(port))
+      own.reserved = ports
+    },
+    freed: async () => own.past
+  })
+}
+
+const platform = Effect.fnUntraced(function* (nodes, upgraded = nodes) {
+  const fleet = yield* makeFleet("learner", {}, true)
+  const forwarders = Object.fromEntries(upgraded.map((node) => [node, forwarderOf(node, fleet)]))
+  Object.assign(fleet.state, { profiles: {}, forwarders })
+  yield* fleet.start(...nodes)
+  yield* fleet.says("status", new RegExp(`on ${nodes.length} nodes`))
+  const listening = (port) => four.filter((id) => forwarders[id]?.ports.some((one) => one.port === port && one.isOpen))
+  const listens = (port, expected) => until(Effect.sync(() => listening(port).join()), (now) => now === expected.join())
+  return { ...fleet, forwarders, listens }
+})
+
+it.effect("the port follows the voters, closes before a removal, and survives a recovery", () =>
+  Effect.gen(function* () {
+    const fleet = yield* platform(three, four)
+    const { listens, replicas, run, state } = fleet
+    assert.match(yield* run("group create acme"), /\nhttp:..n1:30003,http:..n2:30003,http:..n3:30003$/)
+    yield* fleet.start("n4")
+    yield* run("drain n3")
+    yield* listens(30_003, ["n1", "n2", "n4"])
+    yield* until(Effect.sync(() => state.log.join("\n")), (log) => /close n3[^]*remove.* n3/i.test(log))
+
+    for (const replica of replicas) replica.isRunning = replica.node === "n1"
+    yield* fleet.says("group recover acme --from n1 --yes", /^0/)
+    yield* fleet.says("group show acme", /3 of 3[^]*port: 30003/)
+    yield* listens(30_003, ["n1", "n2", "n4"])
+    yield* fleet.stop("n1")
+    yield* Effect.sleep("20 seconds")
+    yield* listens(30_003, ["n1", "n2", "n4"])
+    assert.strictEqual(yield* run("group address acme"), `0: ${four.map((id) => `http://${id}:30003`).join()}`)
+  }).pipe(quickly)
+)
+
+it.effect("no two groups get the same port, and a freed one is used last", () =>
+  Effect.gen(function* () {
+    const { forwarders, listens, run } = yield* platform(three)
+    yield* Effect.forEach(["a", "b", "c"], (name) => run(`group create ${name}`), { concurrency: 3 })
+    const ports = (yield* run("group list")).match(/3000\d/g)
+    assert.sameMembers(ports, ["30001", "30002", "30003"])
+    assert.deepStrictEqual(forwarders.n3.reserved, [30_001, 30_002, 30_003])
+    for (const [line, refusal] of Object.entries({
+      [`create d --port ${ports[0]}`]: "belongs to group a",
+      [`set a --port ${ports[1]}`]: "belongs to group b",
+      "create a --port 40000": "exists, but not at port 40000",
+      "create d --port 443": "from 1024 to 65535, not 443",
+      "set a --port 65536": "from 1024 to 65535",
+      "set a": "give --replicas or --port"
+    }))
+      assert.include(yield* run(`group ${line}`), refusal)
+    yield* run("group delete a --yes")
+    yield* listens(Number(ports[0]), [])
+    assert.include(yield* run("group create d"), ":30000")
+    assert.include(yield* run("group create e"), `:${ports[0]}`)
+    assert.match(yield* run("group create f"), /^0[^]*group endpoints f/)
+    assert.include(yield* run("group address f"), "has no port: coterie group set f --port")
+  }).pipe(quickly)
+)
+
+it.effect("a port that is in use is a problem, and its successor outlasts the registry", () =>
+  Effect.gen(function* () {
+    const { forwarders, listens, loseList, run, says, start, stop } = yield* platform(three)
+    forwarders.n3.inUse.push(40_000)
+    assert.include(yield* run("group create acme --port 40000"), "2 of its 3 voters can be reached")
+    yield* says("status", /! .*port 40000 on n3: the port is in use/)
+    assert.include(yield* run("group set acme --port 40001"), "n3:40001")
+    yield* listens(40_000, [])
+    yield* says("status", /^(?![^]*in use)/)
+    yield* stop("n1")
+    loseList("n1")
+    yield* start("n1")
+    yield* says("group list", /acme +40001 +3\/3/)
+  }).pipe(quickly)
+)
+
+it.effect("an existing group gets a port once the last agent is upgraded", () =>
+  Effect.gen(function* () {
+    const fleet = yield* platform(three, ["n1", "n2"])
+    assert.match(yield* fleet.run("group create acme --port 40000"), /needs an agent of this release .* n3/)
+    yield* fleet.run("group create acme")
+    yield* Effect.sleep("10 seconds")
+    assert.include(yield* fleet.run("group address acme"), "has no port")
+    yield* fleet.stop("n3")
+    fleet.forwarders.n3 = forwarderOf("n3", fleet)
+    yield* fleet.start("n3")
+    yield* fleet.listens(30_003, three)
+  }).pipe(quickly)
+)
