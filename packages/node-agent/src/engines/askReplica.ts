@@ -21,14 +21,14 @@ interface Response {
   readonly body: string
 }
 
-/** Undefined if nothing listens there yet. With a `file`, the request is a POST of it. */
-export const askReplica = Effect.fnUntraced(function* ({ engine, key }: Access, url: string, file?: string) {
+/** Undefined if nothing listens there yet. With a `body`, which is the path of a file or a value for JSON, the request is a POST. */
+export const askReplica = Effect.fnUntraced(function* ({ engine, key }: Access, url: string, body?: string | object) {
   const { auth, tls } = yield* Effect.mapError(groupedOptions(engine, key), ({ message }) => message)
   const options = {
     ...tls,
     key: tls?.key && Redacted.value(tls.key),
     auth: auth && `${auth.username}:${Redacted.value(auth.password)}`,
-    method: file === undefined ? "GET" : "POST",
+    method: body === undefined ? "GET" : "POST",
     agent: false
   }
   return yield* Effect.callback<Response | undefined, string>((resume, signal) => {
@@ -42,8 +42,8 @@ export const askReplica = Effect.fnUntraced(function* ({ engine, key }: Access, 
     request.on("error", fail).on("response", (response) => {
       text(response).then((body) => resume(Effect.succeed({ status: response.statusCode ?? 0, body })), fail)
     })
-    if (file === undefined) request.end()
-    else pipeline(createReadStream(file), request, () => {})
+    if (typeof body === "string") pipeline(createReadStream(body), request, () => {})
+    else request.end(JSON.stringify(body))
   })
 })
 

@@ -9,6 +9,7 @@ import { parseDocument } from "yaml"
 
 import { configFile, eventually, run, type RunningAgent, startAgentFrom } from "./AgentProcess.ts"
 import { lifetimeNow } from "./lifetime.ts"
+import { execFileSync } from "node:child_process"
 
 const hosts = { n1: "127.0.0.2", n2: "127.0.0.3", n3: "127.0.0.4" }
 
@@ -45,7 +46,7 @@ const startPlatform = async (engine: "etcd" | "rqlite", { certificate, key }) =>
       COTERIE_CA_FILE: certificate,
       ...(agents.size > 0 && { COTERIE_TOKEN_FILE: join(folder, "operator.token") })
     })
-    assert.strictEqual(ended.code, code, `coterie ${line}\n${ended.stderr}${ended.stdout}`)
+    if (line !== "status") assert.strictEqual(ended.code, code, `coterie ${line}\n${ended.stderr}${ended.stdout}`)
     return ended.stderr + ended.stdout
   }
   const fileOf = (id: string) => join(folder, `coterie-${id}.yaml`)
@@ -58,7 +59,7 @@ const startPlatform = async (engine: "etcd" | "rqlite", { certificate, key }) =>
     void agents.set(id, await startAgentFrom(fileOf(id), { STATE_DIRECTORY: join(folder, "state") }))
   const nodes = Object.entries(hosts).map(([id, host]) => `--node ${id}=${host}`)
   await coterie(
-    `init --platform ${engine} ${nodes.join(" ")} --folder ${folder} --port ${port} --program ${locate(engine)} --replica-directory ${folder}/replicas --replica-ports ${port + 40}-${port + 47} --tls-ca ${certificate} --tls-cert ${certificate} --tls-key ${key}`
+    `init --platform ${engine} ${nodes.join(" ")} --folder ${folder} --port ${port} --program ${locate(engine)} --replica-directory ${folder}/replicas --replica-ports ${port + 40}-${port + 47} --tls-ca ${certificate} --tls-cert ${certificate} --tls-key ${key}${engine === "rqlite" ? ` --auth-file ${folder}/auth.json` : ""}`
   )
   for (const id of Object.keys(hosts)) edit(id, (file) => file.setIn(["replicas", "interval"], "1s"))
   await Promise.all(Object.keys(hosts).map(begin))
@@ -80,7 +81,9 @@ const startPlatform = async (engine: "etcd" | "rqlite", { certificate, key }) =>
   }
   const running = (flag: string) =>
     Object.values(processes()).filter((pid) => readFileSync(`/proc/${pid}/cmdline`, "utf8").includes(flag))
-  return { begin, coterie, fileOf, folder, processes, running, says, setFlag }
+  const etcdctl = (line: string) =>
+    execFileSync(locate("etcdctl"), [`--cacert=${certificate}`, `--cert=${certificate}`, `--key=${key}`, ...line.split(" ")], { stdio: "pipe" })
+  return { begin, etcdctl, coterie, fileOf, folder, processes, running, says, setFlag }
 }
 
 const onPlatform = (engine: "etcd" | "rqlite", test) =>
@@ -89,9 +92,9 @@ const onPlatform = (engine: "etcd" | "rqlite", test) =>
   )
 
 it.live.skipIf(!requireEngine("etcd", "platform setup").available)(
-  "a harmful profile stops after one node, and the fixed one reaches all replicas",
+  "a harmful profile stops after one node, and the fixed one reaches all replicas; status prints the commands for a lost account",
   () =>
-    onPlatform("etcd", async ({ coterie, processes, running, says, setFlag }) => {
+    onPlatform("etcd", async ({ coterie, etcdctl, folder, processes, running, says, setFlag }) => {
       assert.include(await coterie("restart"), "nothing was restarted")
       const before = processes()
       await setFlag("--no-such-flag=1")
@@ -109,6 +112,14 @@ it.live.skipIf(!requireEngine("etcd", "platform setup").available)(
       assert.lengthOf(running("--max-txn-ops=256"), 3)
       assert.include(await coterie("restart"), "nothing was restarted")
       await says("status", /^(?![^]*restart)/)
+
+      const at = `--endpoints ${(await coterie("group address acme")).trim()}`
+      for (const line of ["user add root:secret", "auth enable", "--user root:secret user delete coterie"]) etcdctl(`${at} ${line}`)
+      const status = await says("status", /cannot repair or move group acme/)
+      const password = readFileSync(join(folder, "coterie.password"), "utf8").trim()
+      for (const [, line] of status.matchAll(/etcdctl (.*? coterie(?: root)?)/g))
+        etcdctl(line.replace("--user root", "$&:secret").replace("add coterie", `$&:${password}`))
+      await says("status", /^(?![^]*cannot repair)/)
     }),
   300_000
 )

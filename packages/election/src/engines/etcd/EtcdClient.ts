@@ -125,7 +125,8 @@ const makeSession = (
       const token = current ?? (yield* renew(undefined, timeout))
       return yield* call(token).pipe(
         Effect.catchTag("EtcdRefused", (error) =>
-          error.failure._tag === "TokenRefused"
+          // Once authentication is switched on, a call without a token counts as the user that its certificate names.
+          error.failure._tag === "TokenRefused" || (token === "" && error.failure._tag === "Unauthorized")
             ? Effect.flatMap(renew(token, timeout), call)
             : Effect.fail(error)
         )

@@ -38,6 +38,7 @@ export const etcd = defineEngine({
     explainSilence: (engine, timeout) =>
       Effect.flatMap(sessionLayer, ({ explainSilence }) => explainSilence(engine, timeout)),
     configFor: (url, access) => ({ url, ...access }),
+    account: "inGroup",
     profileFlags: (tls) => [
       // Without compaction, a group grows until it refuses writes.
       "--auto-compaction-retention=1h",
@@ -54,6 +55,13 @@ export const etcd = defineEngine({
   hosting: {
     ownFlags:
       /^(name|(data|wal)-dir|listen-.*|(initial-)?advertise-.*|initial-cluster.*|discovery.*|proxy|config-file|log-outputs?|(enable-)?log-rotation.*|force-.*|version|h|help)$/,
+    grantAdvice: ({ username }, url) => {
+      const [etcdctl, user] = [`etcdctl --endpoints ${url} --user root user`, username ?? "coterie"]
+      const commands = `run ${etcdctl} add ${user}, and ${etcdctl} grant-role ${user} root`
+      return username === undefined
+        ? `${commands}; then set backend.username and backend.password_file on every machine, and run coterie reload`
+        : `${commands}; the user's password must be that of the agents' backend`
+    },
     load: (login, key) => Effect.map(processes, ({ etcdProcesses }) => etcdProcesses(login, key))
   },
   members: (engine, key, options) =>

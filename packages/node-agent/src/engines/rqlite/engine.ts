@@ -27,6 +27,13 @@ export const rqlite = defineEngine({
           (flag) => prefix + flag
         )
       ),
+    account: {
+      flag: "-auth",
+      usersFile: (username, password) => {
+        const perms = ["status", "ready", "query", "leader-ops", "join", "join-read-only", "remove", "load"]
+        return `${JSON.stringify([{ username, password, perms }], undefined, 2)}\n`
+      }
+    },
     rights: "the permissions status and ready"
   },
   diagnosis: Effect.map(sessionLayer, ({ diagnosis }) => diagnosis),

@@ -5,6 +5,7 @@ import type { TlsFiles } from "../../runtime/engines/EngineAddress.ts"
 import { commonLines, membershipLines, quoted } from "./configText.ts"
 import type { AgentPlace } from "./core/agentPlaces.ts"
 import { bare, isLocal } from "./findMembers.ts"
+import { accountName, passwordFile, type PlatformAccount } from "./platformAccount.ts"
 
 /** What the files of all machines share. */
 export interface Platform {
@@ -15,6 +16,7 @@ export interface Platform {
   readonly ports: string
   readonly program: string | undefined
   readonly flags: ReadonlyArray<string>
+  readonly account: PlatformAccount | undefined
   readonly tls: TlsFiles | undefined
   /** The lines that end each file. */
   readonly settings: ReadonlyArray<string>
@@ -24,13 +26,14 @@ export interface Platform {
 export const tokensFile = "coterie.tokens"
 
 export const platformText = (platform: Platform, own: AgentPlace): string => {
-  const { cluster, kind, places, settings, tls } = platform
+  const { account, cluster, kind, places, settings, tls } = platform
   return [
     ...commonLines(cluster, own, apiLines(own, tls)),
     // Named voters let further machines join without a vote.
     ...membershipLines(places, places.length < 5 ? 3 : 5),
     "backend: # the engine of the replicas, and how the agents connect to them",
     `  kind: ${kind}`,
+    ...(account ? [`  username: ${accountName}`, `  password_file: ${passwordFile}`] : []),
     ...(tls ? [`  tls: { ca: ${quoted(tls.ca)}, cert: ${quoted(tls.cert)}, key: ${quoted(tls.key)} }`] : []),
     ...replicasLines(platform, own),
     ...settings,
@@ -51,13 +54,13 @@ const apiLines = ({ apiPort, host }: AgentPlace, tls: TlsFiles | undefined): Rea
 }
 
 const replicasLines = (
-  { directory, flags, ports, program }: Platform,
+  { account, directory, flags, ports, program }: Platform,
   { host, id }: AgentPlace
 ): ReadonlyArray<string> => [
   "replicas:",
   "  mode: act # the agents create, repair and move replicas",
   // Nodes on loopback addresses share one disk.
-  `  host: { directory: ${quoted(isLocal(host) ? `${directory}/${id}` : directory)}, ports: ${quoted(ports)} }`,
+  `  host: { directory: ${quoted(isLocal(host) ? `${directory}/${id}` : directory)}, ports: ${quoted(ports)}${account?.isInGroups === true ? ", createAccount: true" : ""} }`,
   "  profiles: # after a change, run `coterie reload` on each machine, and then `coterie restart` once",
   "    default:",
   ...(program === undefined ? [] : [`      program: ${quoted(program)}`]),

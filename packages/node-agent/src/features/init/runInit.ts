@@ -51,10 +51,10 @@ export const runInit = Effect.fnUntraced(
   function* (features: ReadonlyArray<Feature>, flags: InitFlags) {
     if (
       flags.nodes.length > 0 ||
-      [flags.program, flags.replicaDirectory, flags.replicaPorts].some(Option.isSome)
+      [flags.authFile, flags.program, flags.replicaDirectory, flags.replicaPorts].some(Option.isSome)
     )
       return yield* usageError(
-        "--node, --program, --replica-directory and --replica-ports need --platform ENGINE"
+        "--node, --auth-file, --program, --replica-directory and --replica-ports need --platform ENGINE"
       )
     const { endpoints } = yield* readEndpoints(features, flags)
     if (endpoints.targets.some(isSocket)) return yield* usageError(needsTcp)

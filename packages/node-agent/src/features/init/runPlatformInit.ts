@@ -22,6 +22,7 @@ import type { InitFlags } from "./flags.ts"
 import { type Platform, platformText, tokensFile } from "./platformText.ts"
 import { earlierStateNotes, leaderAdvice, replaceLines } from "./runInit.ts"
 import { writeAll } from "./writeAll.ts"
+import { platformAccount } from "./platformAccount.ts"
 
 const PlatformReport = Schema.Struct({
   schema: Schema.Literal("init-platform/v1"),
@@ -53,7 +54,8 @@ export const runPlatformInit = Effect.fnUntraced(function* (
   const [token, tokenFile] = [newToken(), inFolder("operator.token")]
   const shared = [
     { path: inFolder(keysFile), text: `${newSwimKey()}\n`, isSecret: true },
-    { path: inFolder(tokensFile), text: `${tokenLine(token, operator)}\n`, isSecret: true }
+    { path: inFolder(tokensFile), text: `${tokenLine(token, operator)}\n`, isSecret: true },
+...Object.entries(platform.account?.files ?? {}).map(([name, text]) => ({ path: inFolder(name), text, isSecret: true }))
   ]
   yield* writeAll([
     ...configs,
@@ -90,6 +92,7 @@ const readPlatform = Effect.fnUntraced(function* (features: ReadonlyArray<Featur
   if (engine === undefined)
     return yield* usage(`--platform must be ${listed([...fitting.keys()].toSorted(), "or")}`)
   const tls = yield* readTls(flags)
+  const account = yield* platformAccount(engine.address?.account, Option.getOrUndefined(flags.authFile))
   return {
     cluster: Option.getOrElse(flags.cluster, () => kind),
     kind,
@@ -97,7 +100,8 @@ const readPlatform = Effect.fnUntraced(function* (features: ReadonlyArray<Featur
     directory: Option.getOrElse(flags.replicaDirectory, () => "/var/lib/coterie/replicas"),
     ports: Option.getOrElse(flags.replicaPorts, () => "20000-29999"),
     program: Option.getOrUndefined(flags.program),
-    flags: engine.address?.profileFlags?.(tls) ?? [],
+    flags: [...(engine.address?.profileFlags?.(tls) ?? []), ...(account?.flags ?? [])],
+account,
     tls,
     settings: [...replaceLines(features, true), ...(leaderAdvice(features)?.settings ?? [])]
   } satisfies Platform
@@ -108,7 +112,7 @@ const readTls = Effect.fnUntraced(function* (flags: InitFlags) {
   const { addresses, config, endpoint, passwordFile, urls, username } = flags
   if ([...urls, ...addresses, ...endpoint].length > 0 || [config, username, passwordFile].some(Option.isSome))
     return yield* usage(
-      "--platform contacts no engine, so it takes no address, configuration or credentials; for an engine with accounts, add backend.username and backend.password_file to the files that it writes"
+      "--platform contacts no engine, so it takes no address, configuration or credentials; it sets the agents' account up itself, for rqlite with --auth-file"
     )
   const given = [flags.tlsCa, flags.tlsCert, flags.tlsKey].filter(Option.isSome).map(({ value }) => value)
   const [ca, cert, key] = given

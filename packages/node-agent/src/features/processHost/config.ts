@@ -58,6 +58,10 @@ const host = section({
     Listen,
     "IP address on which replicas listen. Default: `address`, or `0.0.0.0` if that is a host name."
   ),
+  createAccount: optional(
+    Switch,
+    "Adds `backend.username` with the role `root` to each new group of etcd. Default: `false`."
+  ),
   keepRemoved: withDefault(
     durationBetween("0s", "365d"),
     "24h",
@@ -110,6 +114,8 @@ export const hostProblems = (config: HostConfig, kinds: Engines["Service"]) => {
   const { hosting } = kind
   if (hosting === undefined)
     return [issueAt([...only.path, "kind"], `replicas.host cannot run ${only.engine.kind}`)]
+  if (config.replicas.host.createAccount === true && !("username" in only.engine))
+    return [issueAt(["replicas", "host", "createAccount"], "needs backend.username and backend.password_file")]
   return [...profilesOf(config)].flatMap(([name, { flags }]) => {
     const path = ["replicas", "profiles", name]
     if (!/^[A-Za-z\d][\w.-]{0,62}$/.test(name))

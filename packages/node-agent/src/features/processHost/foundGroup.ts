@@ -36,9 +36,11 @@ export const foundGroup = Effect.fnUntraced(function* (parts: HostParts, home: R
   )
   const founding = foundingOf(home, profile, yield* scratchIn(home.directory))
   const warnings = yield* engine.found(founding, yield* dataOf(source, founding.scratch, engine.restoreSpace))
+  const needsAccount = parts.keys.createAccount === true && source._tag !== "survivor"
+  const more = needsAccount && engine.addAccount ? yield* engine.addAccount(founding.replica) : []
   yield* home.enable
   yield* home.save({ isFounding: false, hasHeldData: true })
-  return warnings
+  return [...warnings, ...more]
 }, Effect.scoped)
 
 const scratchIn = (directory: string) => {

@@ -79,6 +79,8 @@ export interface EngineProcesses {
   readonly dataMarker: string
   /** Leaves the replica running as a cluster of one, and returns warnings. */
   found(founding: Founding, data: FoundingData): Effect.Effect<ReadonlyArray<string>, string>
+  /** Adds the agents' user to a new group, for an engine that keeps its users with its data. Returns warnings. */
+  addAccount?(replica: Replica): Effect.Effect<ReadonlyArray<string>>
   lastEntry(
     replica: Replica,
     dataDirectory: string
@@ -89,6 +91,8 @@ export interface EngineProcesses {
 export interface EngineHosting<Values = object> {
   /** Matches the names, without dashes, of the flags that a profile must not set. */
   readonly ownFlags: RegExp
+  /** Says how to let the agents change the members of the group at this URL, for an engine whose tenants can deny them that. */
+  grantAdvice?(login: Values, url: string): string
   /** `login` returns the engine's section as of the last reload, and `key` is its path. */
   load(login: () => Values, key: string): Effect.Effect<EngineProcesses>
 }

@@ -36,6 +36,18 @@ it.live("init --platform writes files that an agent accepts, and a token that th
   })
 )
 
+it.live.each(["etcd", "rqlite --auth-file /pki/users.json"])("init --platform %s sets the agents' account up", (engine) =>
+  inFolder(async ({ config, folder, run, text }) => {
+    assert.match((await run(`init --platform ${engine} ${three}`)).out, /together with .*coterie.password/)
+    const { backend, replicas } = await config("n1")
+    assert.strictEqual((await stat(join(folder, backend.password_file))).mode & 0o777, 0o600)
+    if (engine === "etcd") return assert.isTrue(replicas.host.createAccount)
+    const password = (await text(backend.password_file)).trim()
+    assert.include(JSON.parse(await text("users.json"))[0], { username: backend.username, password })
+    assert.deepStrictEqual(replicas.profiles.default.flags, ["-auth=/pki/users.json"])
+  })
+)
+
 it.live("join --like moves a file to a new machine, which votes only if asked to", () =>
   inFolder(async ({ config, folder, run }) => {
     await run(`init --platform rqlite ${three} ${tls}`)
@@ -71,6 +83,8 @@ it.live.each([
   [`init --platform etcd ${three} ${tls.replace("/pki/ca", "ca")}`, "absolute path"],
   [`init --platform etcd ${three} --replica-ports 80-81`, "replicas.host.ports"],
   [`init --platform etcd ${three} 127.0.0.1:1`, "contacts no engine"],
+  [`init --platform etcd ${three} --auth-file /users.json`, "has no file of users"],
+  [`init --platform rqlite ${three} --auth-file users.json`, "absolute path"],
   [`init ${three}`, "need --platform"],
   ["join n4 --host 10.0.0.4", "need --like"],
   ["join n4 --like missing.yaml", "needs --host"],

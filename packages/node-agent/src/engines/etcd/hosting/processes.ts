@@ -17,6 +17,7 @@ import type { EtcdConfig } from "../config.ts"
 import { checkSnapshot } from "./checkSnapshot.ts"
 import { commitLog, readLog, walPath } from "./logFiles.ts"
 import { etcdVersions } from "./versions.ts"
+import { addAccount } from "./addAccount.ts"
 
 export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProcesses => ({
   program: "etcd",
@@ -34,6 +35,7 @@ export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProce
   foundingPeers: (replica) => [`${replica.name}=${peerUrlOf(replica)}`],
   argumentsOf,
   found: (founding, data) => found(founding, data, { engine: login(), key }),
+  addAccount: ({ url }) => addAccount({ engine: login(), key }, url),
   lastEntry: (_, dataDirectory) => Effect.map(readLog(dataDirectory), ({ last }) => last)
 })
 

@@ -91,6 +91,8 @@ const ReportReply = Schema.Struct({
   /** The profiles that its host can run, and the groups whose first replica it is building. */
   profiles: Schema.optional(Names),
   founding: Schema.optional(Names),
+  /** The groups whose members its agent may not change. */
+  denied: Schema.optional(Schema.Array(Schema.Struct({ group: Schema.String, remedy: Schema.String }))),
   /** Absent unless its host serves the groups' ports. */
   forwarder: Schema.optional(
     Schema.Struct({

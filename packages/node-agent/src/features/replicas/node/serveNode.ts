@@ -23,6 +23,7 @@ import { followOutages } from "./followOutages.ts"
 import { makeCommandHandler } from "./hostCommands.ts"
 import { type LocalNode, watchLocalReplicas } from "./localReplicas.ts"
 import { reportPorts } from "./reportPorts.ts"
+import { followPermissions } from "./followPermissions.ts"
 
 export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
 
@@ -35,6 +36,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   if (!isTrusted) node.host.allowStarts(() => true)
   const askForEnds = isTrusted && node.host.canFound ? yield* fenceEnded(node, local) : Effect.void
   const outages = yield* followOutages(node.settings)
+  const denied = yield* followPermissions(node, local)
   const obey = yield* makeCommandHandler(node, local)
   const { endRecovery, found, founding } = yield* makeBootstrapper(node, local)
   const removeDeleted = yield* makeDeleter(node, local, (group) => founding().includes(group))
@@ -46,7 +48,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
       yield* Effect.andThen(node.ended.learn(deleted, "recent"), () => removeDeleted(deleted))
     const reply = yield* local.report(may ? request : { ...request, token: undefined, assign: undefined })
     const ports = node.host.forwarder && (yield* reportPorts(node, may ? request : {}))
-    const own: ReportReply = { ...reply, ...ports, mode: node.settings().mode, outages: outages() }
+    const own: ReportReply = { ...reply, ...ports, ...denied(), mode: node.settings().mode, outages: outages() }
     if (!node.host.canFound) return own
     const profiles = yield* Effect.orElseSucceed(
       Effect.timeout(node.host.profiles, "1 second"),

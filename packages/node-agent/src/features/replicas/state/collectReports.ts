@@ -11,7 +11,7 @@ import { type GroupReport, groupReportsOf } from "./core/ClusterState.ts"
 /** What the coordinator has heard from one member. */
 export interface Contact extends Pick<
   ReportReply,
-  "forwarder" | "founding" | "mode" | "outages" | "profiles"
+  "denied" | "forwarder" | "founding" | "mode" | "outages" | "profiles"
 > {
   /** `lacksFeature`: it is an agent without `replicas`, another kind of process, or still starting. */
   readonly state: "responds" | "silent" | "lacksFeature"
@@ -73,7 +73,7 @@ export const collectReports = Effect.fnUntraced(function* (options: CollectOptio
         : ({ ...before, state: reply.failure.reason === "no_answer" ? "lacksFeature" : "silent" } as const)
     contacts.set(node, after)
     const isNews = after.version !== before?.version || String(after.profiles) !== String(before?.profiles)
-    if (after.state !== before?.state || isNews || portProblemsOf(after) !== portProblemsOf(before))
+    if (after.state !== before?.state || isNews || problemsOf(after) !== problemsOf(before))
       yield* onChange
     return after.state === "responds"
   })
@@ -109,7 +109,7 @@ const listsOf = (options: CollectOptions) => {
   return { deleted, ...(ports && { ports }) }
 }
 
-const portProblemsOf = (contact: Contact | undefined) => JSON.stringify(contact?.forwarder?.problems)
+const problemsOf = (contact: Contact | undefined) => JSON.stringify([contact?.denied, contact?.forwarder?.problems])
 
 /** Calls overlap, so a reply may be older than the report that is kept. */
 const heard = (

@@ -1,0 +1,37 @@
+/** Finds the groups whose members the agents may not change, before a repair needs that. */
+import { Duration, Effect } from "effect"
+
+import { enginesOf } from "../../../config/sections/backendSchema.ts"
+import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
+import { Engines } from "../../../runtime/engines/Engines.ts"
+import type { ReportReply } from "../model/nodeCalls.ts"
+import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
+
+/** A reading takes several requests, so it comes only every so many polls. */
+const pollsPerCheck = 4
+
+/** Returns a function that gives the result of the last check. */
+export const followPermissions = Effect.fnUntraced(function* ({ engine, settings }: LocalNode, local: LocalReplicas) {
+  const [hosting, [only]] = [(yield* Engines)[engine.kind]?.hosting, enginesOf(yield* CurrentConfig)]
+  let denied: ReportReply["denied"]
+  const isDenied = Effect.fnUntraced(function* ({ group }: { readonly group: string }) {
+    const driver = yield* engine.members
+    if (driver === undefined) return false
+    return yield* Effect.match(driver.read(group), {
+      onSuccess: ({ reading }) => reading.missingPermission !== undefined,
+      onFailure: ({ reason }) => reason._tag === "Unauthorized"
+    })
+  })
+  const check = Effect.gen(function* () {
+    yield* Effect.sleep(Duration.times(settings().interval, pollsPerCheck))
+    const { replicas = [] } = (yield* local.report({})).report ?? {}
+    // The leader's node checks for the whole group. A replica without a view may refuse even to name its leader.
+    const own = replicas.filter(({ isRunning, name, spec, view }) => isRunning && spec !== undefined && (view === undefined || view.leader === name))
+    denied = (yield* Effect.filter(own, isDenied, { concurrency: 4 })).map(({ group, url }) => ({
+      group,
+      remedy: hosting?.grantAdvice?.(only?.engine ?? {}, url) ?? ""
+    }))
+  })
+  if (hosting?.grantAdvice !== undefined) yield* Effect.forkScoped(Effect.forever(Effect.ignore(check)))
+  return () => denied && { denied }
+})
