@@ -51,7 +51,7 @@ const configOf = (node: string) => ({
     backpressureCpu: "100%",
     host: {
       directory: `${directory}/${node}`,
-...networkOf(node),
+      ...networkOf(node),
       keepRemoved: "0s"
     }
   },

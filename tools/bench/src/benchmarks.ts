@@ -19,6 +19,7 @@ import { coreThroughput } from "./membership/coreThroughput.ts"
 import { membershipBenchmark } from "./membership/membershipBenchmark.ts"
 import { plannerBenchmark, plannerTables } from "./planner/plannerBenchmark.ts"
 import { platformBenchmark } from "./platform/platformBenchmark.ts"
+import { portBenchmark } from "./port/portBenchmark.ts"
 import { commandTable, slowCommands } from "./rest/commandTimes.ts"
 import { brokenAtRest, restBenchmark, restTable } from "./rest/restBenchmark.ts"
 import { scaleBenchmark } from "./scale/scaleBenchmark.ts"
@@ -105,6 +106,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
   },
   platform: ({ checkouts, groups, idle, seconds = 120, systems }) =>
     platformBenchmark({ checkouts, groups, joins: !idle, restSeconds: seconds, systems }, say),
+  port: ({ rounds = 7, seconds = 2 }) => portBenchmark(rounds, seconds),
   rest: async ({ nodes = 51, seconds = 180 }) => {
     const { commands, rows } = await restBenchmark({ peers: nodes - 1, seconds }, say)
     return {

@@ -16,6 +16,7 @@ export type EngineName =
   | "postgres"
   | "pgbouncer"
   | "haproxy"
+  | "patroni"
   | "kubernetes"
   | "kubectl"
   | "helm"
@@ -31,7 +32,7 @@ export interface EngineProgram {
   readonly variable: string
   /** Arguments, separated by spaces, that make the program print its version and end. */
   readonly versionArgument: string
-  /** Debian package that brings it, where there is one. */
+  /** The Debian packages that bring it, separated by spaces. */
   readonly debianPackage?: string
   /** Whether the Go tools module (`go/go.mod`) builds it; preferred over the Debian package. */
   readonly goTool: boolean
@@ -117,6 +118,14 @@ export const engines: Readonly<Record<EngineName, EngineProgram>> = {
     variable: "HAPROXY",
     versionArgument: "-v",
     debianPackage: "haproxy",
+    goTool: false
+  },
+  patroni: {
+    binary: "patroni",
+    variable: "PATRONI",
+    versionArgument: "--version",
+    // Without idna, it cannot read a certificate that has a DNS name.
+    debianPackage: "patroni python3-etcd python3-idna",
     goTool: false
   },
   kubernetes: {

@@ -9,7 +9,7 @@ export { type HttpAnswer, httpAnswer, type HttpQuestion, type TlsFiles } from ".
 export { type LaunchOptions } from "./launchCluster.ts"
 export { listens } from "./listens.ts"
 export { locate, locateCommand, locateCompanion, locateOther, type LocateWorld, version } from "./locate.ts"
-export { locatePython } from "./locatePython.ts"
+export { locatePython, pythonPath } from "./locatePython.ts"
 export { type NotYet, type PollOptions, PollTimeout, pollUntil } from "./pollUntil.ts"
 export {
   type Capability,

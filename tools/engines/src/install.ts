@@ -9,8 +9,9 @@ import { installCondaPackages } from "./install/condaPackages.ts"
 import { installDebianPackages } from "./install/debianPackages.ts"
 import { buildGoTools, goToolsAreCurrent } from "./install/goTools.ts"
 import { type Findings, type Found, planInstall, type Step } from "./install/planInstall.ts"
+import { runProgram } from "./install/runProgram.ts"
 import { cacheFolder, locate, locateCommand, locateOther, version } from "./locate.ts"
-import { locatePython } from "./locatePython.ts"
+import { locatePython, pythonPath } from "./locatePython.ts"
 
 const inspectEngine = (engine: EngineName, path: string | undefined): Found => {
   const stated = version(engine, path)
@@ -22,7 +23,12 @@ const inspectEngine = (engine: EngineName, path: string | undefined): Found => {
   }
 }
 
-const pythonModules: Readonly<Record<string, string>> = { psycopg: "psycopg", "redis-py": "redis" }
+const pythonModules: Readonly<Record<string, string>> = {
+  pip: "pip",
+  psycopg: "psycopg",
+  pyrqlite: "pyrqlite",
+  "redis-py": "redis"
+}
 
 const inspectProgram = (...names: ReadonlyArray<string>): Found => {
   const path = names
@@ -48,6 +54,8 @@ const inspect = (): Findings => ({
   ethtool: inspectProgram("ethtool"),
   psycopg: inspectProgram("psycopg"),
   redisPy: inspectProgram("redis-py"),
+  pyrqlite: inspectProgram("pyrqlite"),
+  pip: inspectProgram("pip"),
   cc: inspectProgram("cc", "gcc"),
   go: inspectProgram("go"),
   micromamba: inspectProgram("micromamba")
@@ -94,6 +102,7 @@ const report = (step: Step): boolean => {
     present: "present",
     debian: "installed (Debian package)",
     go: "built (Go module)",
+    pip: "installed (pip)",
     conda: "installed (conda-forge)"
   }[step.kind]
   say(
@@ -108,6 +117,7 @@ const steps = planInstall(inspect(), machine)
 const packages = steps.flatMap((step) => (step.kind === "debian" ? step.packages : []))
 const builds = steps.flatMap((step) => (step.kind === "go" ? [step.item] : []))
 const fetches = steps.flatMap((step) => (step.kind === "conda" ? [step.engine] : []))
+const modules = steps.flatMap((step) => (step.kind === "pip" ? [step.item] : []))
 const installing = perform(packages, "installing Debian packages", () => installDebianPackages(packages))
 const needsCompiler = steps.some(({ item, kind }) => item === "cc" && kind === "debian")
 const outcomes = await Promise.all([
@@ -115,6 +125,18 @@ const outcomes = await Promise.all([
   perform(builds, "building Go modules, which takes minutes the first time", async () => {
     if (needsCompiler) await installing
     await buildGoTools(locateCommand("go") ?? "go")
+  }),
+  perform(modules, "installing Python modules", async () => {
+    await installing
+    await runProgram([
+      locatePython("pip") ?? "python3",
+      "-m",
+      "pip",
+      "install",
+      "--target",
+      pythonPath,
+      "pyrqlite==2.2.3"
+    ])
   }),
   perform(fetches, "installing from conda-forge", () =>
     installCondaPackages(locateCommand("micromamba") ?? "micromamba", fetches)

@@ -1,7 +1,7 @@
 /**
  * `npm run trial:replicas -- --engine E --seed N`: `examples/platform.ts` moves the replicas of real groups while nodes come, go and fail, and
- * the engines show what it has done. With `--built-in`, the single executable runs the groups' whole life. Needs root. Ends with 1 if a
- * promise is broken.
+ * the engines show what it has done. With `--built-in`, the single executable runs the groups' whole life, and with `--applications`,
+ * real applications use a group. Needs root. Ends with 1 if a promise is broken.
  */
 import { parseArgs } from "node:util"
 
@@ -11,6 +11,8 @@ import { seedsOf } from "./harness/seedsOf.ts"
 import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
 import { machineAccidents, planSteps, type StepKind, stepKinds } from "./replicas/builtIn/core/planSteps.ts"
+import { applicationsOf, stepNames } from "./replicas/applications/core/judge.ts"
+import { describeApplications, runApplications } from "./replicas/applications/runApplications.ts"
 import { builtInTable, describeBuiltInSeed } from "./replicas/builtIn/report.ts"
 import { runBuiltInSeeds } from "./replicas/builtIn/runSeeds.ts"
 import { accidentKinds, type EngineName, engineNames, planSeed } from "./replicas/core/planSeed.ts"
@@ -19,7 +21,8 @@ import { runSeeds } from "./replicas/runSeeds.ts"
 
 const usage = `usage: npm run trial:replicas -- [--engine ${engineNames.join("|")}]... [--seed N | --seed FIRST-LAST] [--groups N] [--parallel N] [--keep]
   with the example's host: [--rounds N] [--accidents none | KIND,...]
-  with --built-in:         [--unattended] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]`
+  with --built-in:         [--unattended] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]
+  with --applications:     [--steps KIND,...] [--oldest] [--program FILE | --program sources]`
 
 const engineNamed = (given: string) => {
   const engine = engineNames.find((name) => name === given)
@@ -47,6 +50,7 @@ const readFlags = () =>
       accidents: { type: "string" },
       "built-in": { type: "boolean" },
       unattended: { type: "boolean" },
+      applications: { type: "boolean" },
       steps: { type: "string" },
       megabytes: { type: "string" },
       oldest: { type: "boolean" },
@@ -113,10 +117,28 @@ const withBuiltIn = (flags: Flags): Trial => {
   }
 }
 
+const withApplications = (flags: Flags): Trial => {
+  const wrong = ["rounds", "accidents", "groups", "megabytes", "unattended"].find((flag) => flag in flags)
+  if (wrong !== undefined) throw new Error(`--${wrong} excludes --applications`)
+  const steps = kindsOf("steps", stepNames, flags.steps) ?? stepNames
+  const options = optionsOf(flags, (engine, seed) => ({
+    engine,
+    seed,
+    steps,
+    applications: applicationsOf[engine]
+  }))
+  const programs = { program: flags.program, isOldest: flags.oldest }
+  return () =>
+    untilSignal(
+      runApplications({ ...options, ...programs, onResult: (one) => console.log(describeApplications(one)) })
+    )
+}
+
 const readCommand = (): Trial => {
   const flags = readFlags()
   const missing = missingFor("network-namespaces")
   if (missing !== undefined) throw new Error(`the trial needs network namespaces: ${missing}`)
+  if (flags.applications === true) return withApplications(flags)
   const isBuiltIn = flags["built-in"] === true
   const foreign = isBuiltIn
     ? ["rounds", "accidents"]

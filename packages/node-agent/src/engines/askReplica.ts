@@ -22,7 +22,11 @@ interface Response {
 }
 
 /** Undefined if nothing listens there yet. With a `body`, which is the path of a file or a value for JSON, the request is a POST. */
-export const askReplica = Effect.fnUntraced(function* ({ engine, key }: Access, url: string, body?: string | object) {
+export const askReplica = Effect.fnUntraced(function* (
+  { engine, key }: Access,
+  url: string,
+  body?: string | object
+) {
   const { auth, tls } = yield* Effect.mapError(groupedOptions(engine, key), ({ message }) => message)
   const options = {
     ...tls,

@@ -194,9 +194,30 @@ export const agentCases = [
     "machine b is down"
   ],
   ["replicas.deadAgentVoter", round({}, { agentVoters: ["b"] }), "agent b is down"],
-  ["replicas.portClosed", round({ registered: { port: 2379 } }), "port 2379 on a: the agent has no forwarder"],
-  ["replicas.portShared", round({}, {}, {}, { groups: new Map(["g", "h"].map((name) => [name, { ...group, group: name, registered: { port: 2379 } }])) }), "g and h have the same port"],
-  ["replicas.permissionMissing", round({}, {}, { denied: [{ group: "g", remedy: "grant it" }] }), "cannot repair or move group g"],
+  [
+    "replicas.portClosed",
+    round({ registered: { port: 2379 } }),
+    "port 2379 on a: the agent has no forwarder"
+  ],
+  [
+    "replicas.portShared",
+    round(
+      {},
+      {},
+      {},
+      {
+        groups: new Map(
+          ["g", "h"].map((name) => [name, { ...group, group: name, registered: { port: 2379 } }])
+        )
+      }
+    ),
+    "g and h have the same port"
+  ],
+  [
+    "replicas.permissionMissing",
+    round({}, {}, { denied: [{ group: "g", remedy: "grant it" }] }),
+    "cannot repair or move group g"
+  ],
   ["replicas.unmanaged", round({ wanted: undefined }), "omits group g"],
   ["replicas.foreignMember", round({ members: [{ name: "x" }] }), "(x)"],
   [

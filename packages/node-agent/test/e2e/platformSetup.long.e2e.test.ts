@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process"
 /** The files of `init --platform` run real replicas with TLS, and `restart` rolls a changed profile over them. */
 import { globSync, readFileSync, readlinkSync, writeFileSync } from "node:fs"
 import { dirname, join } from "node:path"
@@ -9,7 +10,6 @@ import { parseDocument } from "yaml"
 
 import { configFile, eventually, run, type RunningAgent, startAgentFrom } from "./AgentProcess.ts"
 import { lifetimeNow } from "./lifetime.ts"
-import { execFileSync } from "node:child_process"
 
 const hosts = { n1: "127.0.0.2", n2: "127.0.0.3", n3: "127.0.0.4" }
 
@@ -46,7 +46,8 @@ const startPlatform = async (engine: "etcd" | "rqlite", { certificate, key }) =>
       COTERIE_CA_FILE: certificate,
       ...(agents.size > 0 && { COTERIE_TOKEN_FILE: join(folder, "operator.token") })
     })
-    if (line !== "status") assert.strictEqual(ended.code, code, `coterie ${line}\n${ended.stderr}${ended.stdout}`)
+    if (line !== "status")
+      assert.strictEqual(ended.code, code, `coterie ${line}\n${ended.stderr}${ended.stdout}`)
     return ended.stderr + ended.stdout
   }
   const fileOf = (id: string) => join(folder, `coterie-${id}.yaml`)
@@ -82,7 +83,11 @@ const startPlatform = async (engine: "etcd" | "rqlite", { certificate, key }) =>
   const running = (flag: string) =>
     Object.values(processes()).filter((pid) => readFileSync(`/proc/${pid}/cmdline`, "utf8").includes(flag))
   const etcdctl = (line: string) =>
-    execFileSync(locate("etcdctl"), [`--cacert=${certificate}`, `--cert=${certificate}`, `--key=${key}`, ...line.split(" ")], { stdio: "pipe" })
+    execFileSync(
+      locate("etcdctl"),
+      [`--cacert=${certificate}`, `--cert=${certificate}`, `--key=${key}`, ...line.split(" ")],
+      { stdio: "pipe" }
+    )
   return { begin, etcdctl, coterie, fileOf, folder, processes, running, says, setFlag }
 }
 
@@ -114,7 +119,8 @@ it.live.skipIf(!requireEngine("etcd", "platform setup").available)(
       await says("status", /^(?![^]*restart)/)
 
       const at = `--endpoints ${(await coterie("group address acme")).trim()}`
-      for (const line of ["user add root:secret", "auth enable", "--user root:secret user delete coterie"]) etcdctl(`${at} ${line}`)
+      for (const line of ["user add root:secret", "auth enable", "--user root:secret user delete coterie"])
+        etcdctl(`${at} ${line}`)
       const status = await says("status", /cannot repair or move group acme/)
       const password = readFileSync(join(folder, "coterie.password"), "utf8").trim()
       for (const [, line] of status.matchAll(/etcdctl (.*? coterie(?: root)?)/g))

@@ -25,6 +25,9 @@ export interface Findings {
   readonly psycopg: Found
   /** Python with redis-py, a client in the trial of handovers under Sentinel. */
   readonly redisPy: Found
+  /** Python with pyrqlite, a client in the trial of applications, and with pip, which installs it. */
+  readonly pyrqlite: Found
+  readonly pip: Found
   /** A C compiler, which rqlite's SQLite needs. */
   readonly cc: Found
   readonly go: Found
@@ -44,7 +47,7 @@ export interface Machine {
 export type Step =
   | { readonly kind: "present"; readonly item: string; readonly found: Found }
   | { readonly kind: "debian"; readonly item: string; readonly packages: ReadonlyArray<string> }
-  | { readonly kind: "go"; readonly item: string }
+  | { readonly kind: "go" | "pip"; readonly item: string }
   | { readonly kind: "conda"; readonly item: string; readonly engine: EngineName }
   | { readonly kind: "unavailable"; readonly item: string; readonly advice: string }
 
@@ -63,10 +66,17 @@ export const planInstall = (findings: Findings, machine: Machine): ReadonlyArray
     planProgram({ item: "ethtool", found: findings.ethtool, packages: ["ethtool"] }, machine),
     planProgram({ item: "psycopg", found: findings.psycopg, packages: ["python3-psycopg"] }, machine),
     planProgram({ item: "redis-py", found: findings.redisPy, packages: ["python3-redis"] }, machine),
+    ...planPyrqlite(findings, machine),
     ...(builds
       ? [planProgram({ item: "cc", found: findings.cc, packages: ["gcc", "libc6-dev"] }, machine)]
       : [])
   ]
+}
+
+const planPyrqlite = ({ pip, pyrqlite }: Findings, machine: Machine): ReadonlyArray<Step> => {
+  if (pyrqlite.path !== undefined) return [{ kind: "present", item: "pyrqlite", found: pyrqlite }]
+  const first = planProgram({ item: "pip", found: pip, packages: ["python3-pip"] }, machine)
+  return first.kind === "unavailable" ? [first] : [first, { kind: "pip", item: "pyrqlite" }]
 }
 
 const planEngine = (engine: EngineName, findings: Findings, machine: Machine): Step => {
@@ -86,7 +96,7 @@ const planEngine = (engine: EngineName, findings: Findings, machine: Machine): S
   if (debianPackage === undefined) {
     return { kind: "unavailable", item: binary, advice: goAdvice }
   }
-  return planProgram({ item: binary, found: {}, packages: [debianPackage] }, machine)
+  return planProgram({ item: binary, found: {}, packages: debianPackage.split(" ") }, machine)
 }
 
 /** Only Go brings the second version of an engine. */

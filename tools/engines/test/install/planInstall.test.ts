@@ -15,6 +15,7 @@ const nothing: Findings = {
     postgres: {},
     pgbouncer: {},
     haproxy: {},
+    patroni: {},
     kubernetes: {},
     kubectl: {},
     helm: {},
@@ -27,6 +28,8 @@ const nothing: Findings = {
   ethtool: {},
   psycopg: {},
   redisPy: {},
+  pyrqlite: {},
+  pip: {},
   cc: {},
   go: {},
   micromamba: {}
@@ -44,6 +47,7 @@ const everything: Findings = {
     postgres: { path: "/x/postgres" },
     pgbouncer: { path: "/x/pgbouncer" },
     haproxy: { path: "/x/haproxy" },
+    patroni: { path: "/x/patroni" },
     kubernetes: { path: "/x/kube-apiserver" },
     kubectl: { path: "/x/kubectl" },
     helm: { path: "/x/helm" },
@@ -56,6 +60,8 @@ const everything: Findings = {
   ethtool: { path: "/x/ethtool" },
   psycopg: { path: "/x/python3" },
   redisPy: { path: "/x/python3" },
+  pyrqlite: { path: "/x/python3" },
+  pip: {},
   cc: { path: "/x/cc" },
   go: { path: "/x/go" },
   micromamba: { path: "/x/micromamba" }
@@ -87,6 +93,7 @@ describe("planInstall", () => {
       postgres: "debian",
       pgbouncer: "debian",
       haproxy: "debian",
+      patroni: "debian",
       "kube-apiserver": "conda",
       kubectl: "conda",
       helm: "conda",
@@ -97,6 +104,8 @@ describe("planInstall", () => {
       ethtool: "debian",
       psycopg: "debian",
       "redis-py": "debian",
+      pip: "debian",
+      pyrqlite: "pip",
       cc: "debian"
     })
   })

@@ -16,6 +16,8 @@ interface Founding {
   readonly group: string
   readonly flags: ReadonlyArray<string>
   readonly voters: ReadonlyArray<Replica>
+  /** The group's port on every machine. With it, the client writes only there. */
+  readonly address?: () => ReadonlyArray<string>
 }
 
 /** It writes and reads until `finish`. */
@@ -45,13 +47,13 @@ export class Tenant {
   #sent = 0
   #lost = 0
 
-  constructor({ flags, group, voters }: Founding, engine: Engine, timeline: Timeline) {
+  constructor({ address, flags, group, voters }: Founding, engine: Engine, timeline: Timeline) {
     this.group = group
     this.flags = flags
     this.#lineage = voters.map(({ name }) => name)
     this.#engine = engine
     this.#timeline = timeline
-    void this.#keepWriting()
+    void this.#keepWriting(address ?? (() => this.#usable(this.members?.voters)), address !== undefined)
     void this.#keepReading()
   }
 
@@ -194,16 +196,22 @@ export class Tenant {
   }
 
   /** The voters take turns. A write that hangs at one of them holds no other back, so a pause is the group's and not a client's timeout. */
-  async #keepWriting(): Promise<void> {
+  async #keepWriting(all: () => ReadonlyArray<string>, mayRefuse: boolean): Promise<void> {
     const busy = new Set<string>()
-    for (; !this.#stop.signal.aborted; await pause(writeEveryMs)) {
-      const urls = this.#usable(this.members?.voters).filter((url) => !busy.has(url))
-      const url = urls[this.#sent % urls.length]
-      if (url === undefined) continue
+    const writeAt = async ([url, ...others]: ReadonlyArray<string>): Promise<void> => {
+      if (url === undefined) return
       busy.add(url)
-      void this.#write(url)
-        .catch((error: unknown) => this.failures.push(String(error)))
-        .finally(() => busy.delete(url))
+      const failure = await this.#write(url).then(() => undefined, String)
+      busy.delete(url)
+      if (failure === undefined) return
+      // A machine without a voter refuses the connection.
+      if (mayRefuse && others.length > 0 && failure.includes("ECONNREFUSED")) return writeAt(others)
+      this.failures.push(failure)
+    }
+    for (; !this.#stop.signal.aborted; await pause(writeEveryMs)) {
+      const urls = all().filter((url) => !busy.has(url))
+      const first = this.#sent % urls.length
+      void writeAt([...urls.slice(first), ...urls.slice(0, first)])
     }
   }
 

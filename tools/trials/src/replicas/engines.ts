@@ -54,7 +54,8 @@ export const askThrough =
     })
     let text = ""
     for await (const chunk of response) text += String(chunk)
-    if (response.statusCode !== 200) throw new Error(`${url}: ${response.statusCode} ${text}`)
+    if (response.statusCode !== 200 && response.statusCode !== 201)
+      throw new Error(`${url}: ${response.statusCode} ${text}`)
     return JSON.parse(text || "{}") as Answer
   }
 

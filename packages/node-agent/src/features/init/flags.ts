@@ -59,7 +59,11 @@ export const initFlags = {
     "RANGE",
     "With --platform: the ports for replicas (default 20000-29999)"
   ),
-  authFile: textFlag("auth-file", "PATH", "With --platform rqlite: write a file of users with the agents' account; PATH is its place on the machines"),
+  authFile: textFlag(
+    "auth-file",
+    "PATH",
+    "With --platform rqlite: write a file of users with the agents' account; PATH is its place on the machines"
+  ),
   ...addressFlags
 }
 

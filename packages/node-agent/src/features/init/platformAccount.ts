@@ -18,11 +18,16 @@ export interface PlatformAccount {
 }
 
 /** A file of users shuts anonymous clients out, so it is written only on request. */
-export const platformAccount = Effect.fnUntraced(function* (account: EngineAddress["account"], authFile: string | undefined) {
+export const platformAccount = Effect.fnUntraced(function* (
+  account: EngineAddress["account"],
+  authFile: string | undefined
+) {
   const password = randomBytes(24).toString("hex")
   const files = { [passwordFile]: `${password}\n` }
-  if (authFile === undefined) return account === "inGroup" ? { isInGroups: true, flags: [], files } : undefined
-  if (typeof account !== "object") return yield* usage("this engine has no file of users; leave --auth-file out")
+  if (authFile === undefined)
+    return account === "inGroup" ? { isInGroups: true, flags: [], files } : undefined
+  if (typeof account !== "object")
+    return yield* usage("this engine has no file of users; leave --auth-file out")
   if (!isAbsolute(authFile))
     return yield* usage(`expected the absolute path that the file has on the machines, got ${authFile}`)
   return {

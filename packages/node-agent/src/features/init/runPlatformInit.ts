@@ -19,10 +19,10 @@ import { keysFile, schemaFile } from "./configText.ts"
 import { agentPlaces } from "./core/agentPlaces.ts"
 import { isLocal } from "./findMembers.ts"
 import type { InitFlags } from "./flags.ts"
+import { platformAccount } from "./platformAccount.ts"
 import { type Platform, platformText, tokensFile } from "./platformText.ts"
 import { earlierStateNotes, leaderAdvice, replaceLines } from "./runInit.ts"
 import { writeAll } from "./writeAll.ts"
-import { platformAccount } from "./platformAccount.ts"
 
 const PlatformReport = Schema.Struct({
   schema: Schema.Literal("init-platform/v1"),
@@ -55,7 +55,11 @@ export const runPlatformInit = Effect.fnUntraced(function* (
   const shared = [
     { path: inFolder(keysFile), text: `${newSwimKey()}\n`, isSecret: true },
     { path: inFolder(tokensFile), text: `${tokenLine(token, operator)}\n`, isSecret: true },
-...Object.entries(platform.account?.files ?? {}).map(([name, text]) => ({ path: inFolder(name), text, isSecret: true }))
+    ...Object.entries(platform.account?.files ?? {}).map(([name, text]) => ({
+      path: inFolder(name),
+      text,
+      isSecret: true
+    }))
   ]
   yield* writeAll([
     ...configs,
@@ -101,7 +105,7 @@ const readPlatform = Effect.fnUntraced(function* (features: ReadonlyArray<Featur
     ports: Option.getOrElse(flags.replicaPorts, () => "20000-29999"),
     program: Option.getOrUndefined(flags.program),
     flags: [...(engine.address?.profileFlags?.(tls) ?? []), ...(account?.flags ?? [])],
-account,
+    account,
     tls,
     settings: [...replaceLines(features, true), ...(leaderAdvice(features)?.settings ?? [])]
   } satisfies Platform

@@ -115,7 +115,9 @@ export const hostProblems = (config: HostConfig, kinds: Engines["Service"]) => {
   if (hosting === undefined)
     return [issueAt([...only.path, "kind"], `replicas.host cannot run ${only.engine.kind}`)]
   if (config.replicas.host.createAccount === true && !("username" in only.engine))
-    return [issueAt(["replicas", "host", "createAccount"], "needs backend.username and backend.password_file")]
+    return [
+      issueAt(["replicas", "host", "createAccount"], "needs backend.username and backend.password_file")
+    ]
   return [...profilesOf(config)].flatMap(([name, { flags }]) => {
     const path = ["replicas", "profiles", name]
     if (!/^[A-Za-z\d][\w.-]{0,62}$/.test(name))

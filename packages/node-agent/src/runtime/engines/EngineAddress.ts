@@ -95,5 +95,7 @@ export interface EngineAddress<Values = object> {
   /** The flags of the profile that `init --platform` writes. With `tls`, clients and peers need a certificate of its CA. */
   profileFlags?(tls: TlsFiles | undefined): ReadonlyArray<string>
   /** Where `init --platform` puts the agents' account: into the data of each group, or into a file of users that a flag names. */
-  readonly account?: "inGroup" | { readonly flag: string; usersFile(username: string, password: string): string }
+  readonly account?:
+    | "inGroup"
+    | { readonly flag: string; usersFile(username: string, password: string): string }
 }

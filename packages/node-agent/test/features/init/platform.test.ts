@@ -36,16 +36,18 @@ it.live("init --platform writes files that an agent accepts, and a token that th
   })
 )
 
-it.live.each(["etcd", "rqlite --auth-file /pki/users.json"])("init --platform %s sets the agents' account up", (engine) =>
-  inFolder(async ({ config, folder, run, text }) => {
-    assert.match((await run(`init --platform ${engine} ${three}`)).out, /together with .*coterie.password/)
-    const { backend, replicas } = await config("n1")
-    assert.strictEqual((await stat(join(folder, backend.password_file))).mode & 0o777, 0o600)
-    if (engine === "etcd") return assert.isTrue(replicas.host.createAccount)
-    const password = (await text(backend.password_file)).trim()
-    assert.include(JSON.parse(await text("users.json"))[0], { username: backend.username, password })
-    assert.deepStrictEqual(replicas.profiles.default.flags, ["-auth=/pki/users.json"])
-  })
+it.live.each(["etcd", "rqlite --auth-file /pki/users.json"])(
+  "init --platform %s sets the agents' account up",
+  (engine) =>
+    inFolder(async ({ config, folder, run, text }) => {
+      assert.match((await run(`init --platform ${engine} ${three}`)).out, /together with .*coterie.password/)
+      const { backend, replicas } = await config("n1")
+      assert.strictEqual((await stat(join(folder, backend.password_file))).mode & 0o777, 0o600)
+      if (engine === "etcd") return assert.isTrue(replicas.host.createAccount)
+      const password = (await text(backend.password_file)).trim()
+      assert.include(JSON.parse(await text("users.json"))[0], { username: backend.username, password })
+      assert.deepStrictEqual(replicas.profiles.default.flags, ["-auth=/pki/users.json"])
+    })
 )
 
 it.live("join --like moves a file to a new machine, which votes only if asked to", () =>

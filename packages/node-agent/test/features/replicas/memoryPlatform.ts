@@ -233,7 +233,12 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       profiles: async () => state.profiles[node] ?? ["default"],
       lastEntry: async () => ({ term: 1, index: state.lastIndex[node] ?? 0 })
     }
-    return { ...methods, founder, forwarder: state.forwarders?.[node], suppliesSettings: state.suppliesSettings }
+    return {
+      ...methods,
+      founder,
+      forwarder: state.forwarders?.[node],
+      suppliesSettings: state.suppliesSettings
+    }
   }
   const featureFor = (node: string) => {
     const list = Effect.sync(() => [

@@ -32,8 +32,13 @@ const platform = Effect.fnUntraced(function* (nodes, upgraded = nodes) {
   Object.assign(fleet.state, { profiles: {}, forwarders })
   yield* fleet.start(...nodes)
   yield* fleet.says("status", new RegExp(`on ${nodes.length} nodes`))
-  const listening = (port) => four.filter((id) => forwarders[id]?.ports.some((one) => one.port === port && one.isOpen))
-  const listens = (port, expected) => until(Effect.sync(() => listening(port).join()), (now) => now === expected.join())
+  const listening = (port) =>
+    four.filter((id) => forwarders[id]?.ports.some((one) => one.port === port && one.isOpen))
+  const listens = (port, expected) =>
+    until(
+      Effect.sync(() => listening(port).join()),
+      (now) => now === expected.join()
+    )
   return { ...fleet, forwarders, listens }
 })
 
@@ -45,7 +50,10 @@ it.effect("the port follows the voters, closes before a removal, and survives a 
     yield* fleet.start("n4")
     yield* run("drain n3")
     yield* listens(30_003, ["n1", "n2", "n4"])
-    yield* until(Effect.sync(() => state.log.join("\n")), (log) => /close n3[^]*remove.* n3/i.test(log))
+    yield* until(
+      Effect.sync(() => state.log.join("\n")),
+      (log) => /close n3[^]*remove.* n3/i.test(log)
+    )
 
     for (const replica of replicas) replica.isRunning = replica.node === "n1"
     yield* fleet.says("group recover acme --from n1 --yes", /^0/)
@@ -54,7 +62,10 @@ it.effect("the port follows the voters, closes before a removal, and survives a 
     yield* fleet.stop("n1")
     yield* Effect.sleep("20 seconds")
     yield* listens(30_003, ["n1", "n2", "n4"])
-    assert.strictEqual(yield* run("group address acme"), `0: ${four.map((id) => `http://${id}:30003`).join()}`)
+    assert.strictEqual(
+      yield* run("group address acme"),
+      `0: ${four.map((id) => `http://${id}:30003`).join()}`
+    )
   }).pipe(quickly)
 )
 

@@ -184,9 +184,14 @@ export class Fleet {
       await this.site.addUsers(replicas[0]?.url ?? "")
       return replicas
     })
+    const { port } = await this.eventually(`${name} has no address`, () =>
+      this.site.askAgent<{ port: number }>(`${at.url}/v1/groups/${name}/address`)
+    )
+    // The client never asks again. Its operator only adds new machines to its list.
+    const address = () => this.machines.map(({ url }) => url.replace(/\d+$/, String(port)))
     // A successor's writes differ from those of the deleted group.
     const lives = this.endings.filter(({ group }) => group === name).length
-    const founding = { group: name + "+".repeat(lives), flags: this.site.flags, voters }
+    const founding = { group: name + "+".repeat(lives), flags: this.site.flags, voters, address }
     this.groups.set(name, { name, tenant: new Tenant(founding, this.engine, this.timeline), wanted: 3 })
   }
 

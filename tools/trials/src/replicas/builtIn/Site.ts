@@ -19,6 +19,9 @@ export interface SeedJob {
   readonly folder: string
 }
 
+/** One name for all machines. */
+export const platformName = "platform.example"
+
 const password = randomBytes(12).toString("hex")
 const [ca, cert, key] = ["/etc/coterie/ca.pem", "/etc/coterie/node.pem", "/etc/coterie/node.key"]
 
@@ -161,7 +164,7 @@ export class Site {
   #issue(path: string, address: string): void {
     const signed = "-CA shared/ca.pem -CAkey ca.key -addext basicConstraints=CA:FALSE"
     this.#openssl(
-      `-subj /O=trial ${signed} -addext subjectAltName=IP:${address} -out ${path}.pem -keyout ${path}.key`
+      `-subj /O=trial ${signed} -addext subjectAltName=IP:${address},DNS:${platformName} -out ${path}.pem -keyout ${path}.key`
     )
   }
 

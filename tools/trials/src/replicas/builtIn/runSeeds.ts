@@ -14,7 +14,7 @@ import type { SeedJob } from "./Site.ts"
 
 /** Which programs run. */
 export interface Programs {
-  /** The path of an executable, or "sources". Default: an executable that is built for this run. */
+  /** The path of an executable or a bundle, or "sources". Default: an executable that is built for this run. */
   readonly program?: string | undefined
   /** The oldest supported etcd runs instead of the newest. */
   readonly isOldest?: boolean | undefined
@@ -22,11 +22,12 @@ export interface Programs {
 
 const nodeAgent = resolve(import.meta.dirname, "../../../../../packages/node-agent")
 
-const commandOf = Effect.fnUntraced(function* (
+export const commandOf = Effect.fnUntraced(function* (
   program: string | undefined
 ): Effect.fn.Return<SeedJob["coterie"], never, Scope.Scope> {
   if (program === "sources")
     return [process.execPath, "--conditions=@coterie/source", join(nodeAgent, "src/bin.ts")]
+  if (program?.endsWith(".js") === true) return [process.execPath, resolve(program)]
   if (program !== undefined) return [resolve(program)]
   const folder = yield* Effect.acquireRelease(
     Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-executable-"))),
@@ -36,26 +37,32 @@ const commandOf = Effect.fnUntraced(function* (
   return [join(folder, "coterie")]
 })
 
+/** Returns the environment in which the machines find the engine's programs. */
+export const installEngine = (
+  engine: Plan["engine"],
+  folder: string,
+  { isOldest }: Programs
+): ReadonlyArray<string> => {
+  const bin = join(folder, "bin")
+  mkdirSync(bin)
+  const server = (isOldest === true ? undefined : locateOther(engine)) ?? locate(engine)
+  symlinkSync(server ?? "missing", join(bin, engines[engine].binary))
+  // etcd 3.4 restores with etcdctl, and later versions with etcdutl.
+  for (const tool of ["etcdctl", "etcdutl"] as const) symlinkSync(locate(tool) ?? "missing", join(bin, tool))
+  // The machines have no file of CAs.
+  return ["NODE_EXTRA_CA_CERTS=", `PATH=${bin}:${process.env["PATH"]}`]
+}
+
 /** Gives the results in the order of the plans. */
 export const runBuiltInSeeds = Effect.fnUntraced(function* (options: TrialOptions<Plan, History> & Programs) {
   const coterie = yield* commandOf(options.program)
   return yield* runPlans(options, {
     seedProcess: new URL("seedProcess.ts", import.meta.url),
-    prepare: (plan, folder) => {
-      const bin = join(folder, "bin")
-      mkdirSync(bin)
-      const server = (options.isOldest === true ? undefined : locateOther(plan.engine)) ?? locate(plan.engine)
-      symlinkSync(server ?? "missing", join(bin, engines[plan.engine].binary))
-      // etcd 3.4 restores with etcdctl, and later versions with etcdutl.
-      for (const tool of ["etcdctl", "etcdutl"] as const)
-        symlinkSync(locate(tool) ?? "missing", join(bin, tool))
-      return {
-        job: { plan, coterie, folder } satisfies SeedJob,
-        // The machines have no file of CAs.
-        variables: ["NODE_EXTRA_CA_CERTS=", `PATH=${bin}:${process.env["PATH"]}`],
-        minutes: 15 + plan.megabytes / 50
-      }
-    },
+    prepare: (plan, folder) => ({
+      job: { plan, coterie, folder } satisfies SeedJob,
+      variables: installEngine(plan.engine, folder, options),
+      minutes: 15 + plan.megabytes / 50
+    }),
     judge
   })
 }, Effect.scoped)

@@ -14,10 +14,10 @@ import type {
 import { type Access, awaitResponse } from "../../askReplica.ts"
 import { entriesOf, isSet, listenerFor } from "../../replicaFlags.ts"
 import type { EtcdConfig } from "../config.ts"
+import { addAccount } from "./addAccount.ts"
 import { checkSnapshot } from "./checkSnapshot.ts"
 import { commitLog, readLog, walPath } from "./logFiles.ts"
 import { etcdVersions } from "./versions.ts"
-import { addAccount } from "./addAccount.ts"
 
 export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProcesses => ({
   program: "etcd",

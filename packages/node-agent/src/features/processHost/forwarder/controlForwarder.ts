@@ -38,8 +38,8 @@ export const controlForwarder = Effect.fnUntraced(function* (directory: string) 
   const send = Effect.fnUntraced(
     function* (routes: ReadonlyArray<Route>) {
       if (!isConnected())
-        channel = yield* openChannel(directory).pipe(Effect.catch(() =>
-          routes.length === 0 ? Effect.undefined : start)
+        channel = yield* openChannel(directory).pipe(
+          Effect.catch(() => (routes.length === 0 ? Effect.undefined : start))
         )
       if (channel === undefined) return []
       const { lines, socket } = channel

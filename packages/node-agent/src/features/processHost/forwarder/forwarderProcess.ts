@@ -68,7 +68,7 @@ const isRunning = (pid: number): boolean => {
   try {
     process.kill(pid, 0)
     // A zombie accepts signals. Looking for one costs more, and an agent does it anyway.
-    return (agents.size > 0 || !readProc(`${pid}/stat`).includes(") Z "))
+    return agents.size > 0 || !readProc(`${pid}/stat`).includes(") Z ")
   } catch {
     return false
   }

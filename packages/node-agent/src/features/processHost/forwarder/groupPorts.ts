@@ -46,9 +46,9 @@ export const groupPorts = Effect.fnUntraced(function* (
     if (isSettled && text === last.text && now - last.atMillis < heartbeatMillis) return
     last = { text, atMillis: now }
     const living = yield* Effect.filter(targets, ({ process }) => isAlive(process))
-    const replies = yield* forwarder.send(living.map(({ route }) => route)).pipe(Effect.catch((problem) =>
-      Effect.succeed(living.map(() => ({ isOpen: false, problem }))))
-    )
+    const replies = yield* forwarder
+      .send(living.map(({ route }) => route))
+      .pipe(Effect.catch((problem) => Effect.succeed(living.map(() => ({ isOpen: false, problem })))))
     states = living.map(({ group, route }, index) =>
       Object.assign({ group, port: route.listen.port, isOpen: false }, replies[index])
     )

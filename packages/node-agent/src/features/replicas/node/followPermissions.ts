@@ -11,7 +11,10 @@ import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 const pollsPerCheck = 4
 
 /** Returns a function that gives the result of the last check. */
-export const followPermissions = Effect.fnUntraced(function* ({ engine, settings }: LocalNode, local: LocalReplicas) {
+export const followPermissions = Effect.fnUntraced(function* (
+  { engine, settings }: LocalNode,
+  local: LocalReplicas
+) {
   const [hosting, [only]] = [(yield* Engines)[engine.kind]?.hosting, enginesOf(yield* CurrentConfig)]
   let denied: ReportReply["denied"]
   const isDenied = Effect.fnUntraced(function* ({ group }: { readonly group: string }) {
@@ -26,7 +29,10 @@ export const followPermissions = Effect.fnUntraced(function* ({ engine, settings
     yield* Effect.sleep(Duration.times(settings().interval, pollsPerCheck))
     const { replicas = [] } = (yield* local.report({})).report ?? {}
     // The leader's node checks for the whole group. A replica without a view may refuse even to name its leader.
-    const own = replicas.filter(({ isRunning, name, spec, view }) => isRunning && spec !== undefined && (view === undefined || view.leader === name))
+    const own = replicas.filter(
+      ({ isRunning, name, spec, view }) =>
+        isRunning && spec !== undefined && (view === undefined || view.leader === name)
+    )
     denied = (yield* Effect.filter(own, isDenied, { concurrency: 4 })).map(({ group, url }) => ({
       group,
       remedy: hosting?.grantAdvice?.(only?.engine ?? {}, url) ?? ""

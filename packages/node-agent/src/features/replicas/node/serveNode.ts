@@ -4,7 +4,7 @@ import { Duration, Effect } from "effect"
 import { delegate } from "../../../runtime/peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { endOf } from "../model/core/groupIds.ts"
-import { isSame } from "../model/core/membershipRecord.ts"
+import { isSame, type Named } from "../model/core/membershipRecord.ts"
 import {
   endRecoveryCall,
   foundCall,
@@ -20,10 +20,10 @@ import { makeBootstrapper } from "./bootstrap.ts"
 import { makeDeleter } from "./deletions.ts"
 import { fenceEnded } from "./fenceEnded.ts"
 import { followOutages } from "./followOutages.ts"
-import { makeCommandHandler } from "./hostCommands.ts"
-import { type LocalNode, watchLocalReplicas } from "./localReplicas.ts"
-import { reportPorts } from "./reportPorts.ts"
 import { followPermissions } from "./followPermissions.ts"
+import { makeCommandHandler } from "./hostCommands.ts"
+import { type LocalNode, type LocalReplicas, watchLocalReplicas } from "./localReplicas.ts"
+import { reportPorts } from "./reportPorts.ts"
 
 export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
 
@@ -48,7 +48,13 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
       yield* Effect.andThen(node.ended.learn(deleted, "recent"), () => removeDeleted(deleted))
     const reply = yield* local.report(may ? request : { ...request, token: undefined, assign: undefined })
     const ports = node.host.forwarder && (yield* reportPorts(node, may ? request : {}))
-    const own: ReportReply = { ...reply, ...ports, ...denied(), mode: node.settings().mode, outages: outages() }
+    const own: ReportReply = {
+      ...reply,
+      ...ports,
+      ...denied(),
+      mode: node.settings().mode,
+      outages: outages()
+    }
     if (!node.host.canFound) return own
     const profiles = yield* Effect.orElseSucceed(
       Effect.timeout(node.host.profiles, "1 second"),
@@ -71,15 +77,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
       (order) => Effect.andThen(mayAct, isTooLate(order) ? Effect.succeed([]) : found(order)),
       () => ({ timeout: node.settings().giveUpAfter })
     ),
-    lastEntry: yield* delegate(lastEntryCall, ({ group, name }) =>
-      local.list.pipe(
-        Effect.map((all) => all.find(isSame({ group, name }))),
-        Effect.flatMap((replica) =>
-          replica === undefined ? Effect.undefined : node.host.lastEntry(replica)
-        ),
-        Effect.match({ onSuccess: (last) => last ?? null, onFailure: () => null })
-      )
-    ),
+    lastEntry: yield* delegate(lastEntryCall, (named) => lastEntryOf(named, node, local)    ),
     host: yield* delegate(
       hostCall,
       // An order for a deleted group does nothing, but a deposed coordinator must not take that for a success.
@@ -91,3 +89,12 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     )
   }
 })
+
+const lastEntryOf = (named: Named, node: LocalNode, local: LocalReplicas) =>
+      local.list.pipe(
+        Effect.map((all) => all.find(isSame(named))),
+        Effect.flatMap((replica) =>
+          replica === undefined ? Effect.undefined : node.host.lastEntry(replica)
+        ),
+        Effect.match({ onSuccess: (last) => last ?? null, onFailure: () => null })
+      )

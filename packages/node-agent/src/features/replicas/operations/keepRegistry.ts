@@ -26,7 +26,7 @@ interface KeeperOptions extends Pick<RegistryKeeper, "claimPort" | "forget"> {
 
 /** Work that is under way ends with the scope. */
 export const makeRegistryKeeper = Effect.fnUntraced(function* (options: KeeperOptions) {
-const { bootstraps, claimPort, forget, stored, wake } = options
+  const { bootstraps, claimPort, forget, stored, wake } = options
   const [scope, updates] = [yield* Effect.scope, yield* FiberMap.make<string>()]
   const inBackground = <A, E, R>(name: string, work: Effect.Effect<A, E, R>) =>
     FiberMap.run(updates, name, Effect.ignore(work), { onlyIfMissing: true })

@@ -65,7 +65,8 @@ export const servePorts = Effect.fnUntraced(function* (
     yield* forward([])
   })
   const closeAt = yield* delegate(closeCall, (request) => Effect.ignore(closeHere(request)))
-  return ((id, request) => Effect.ignore(Effect.timeout(closeAt(id, request), "500 millis"))) satisfies ClosePort
+  return ((id, request) =>
+    Effect.ignore(Effect.timeout(closeAt(id, request), "500 millis"))) satisfies ClosePort
 })
 
 /** The host knows sooner than the report whether a replica is running. While one is rebuilt on its own node, the other one serves. */

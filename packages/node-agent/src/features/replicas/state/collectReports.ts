@@ -73,8 +73,7 @@ export const collectReports = Effect.fnUntraced(function* (options: CollectOptio
         : ({ ...before, state: reply.failure.reason === "no_answer" ? "lacksFeature" : "silent" } as const)
     contacts.set(node, after)
     const isNews = after.version !== before?.version || String(after.profiles) !== String(before?.profiles)
-    if (after.state !== before?.state || isNews || problemsOf(after) !== problemsOf(before))
-      yield* onChange
+    if (after.state !== before?.state || isNews || problemsOf(after) !== problemsOf(before)) yield* onChange
     return after.state === "responds"
   })
   const poll = Effect.fnUntraced(function* (node: string) {
@@ -109,7 +108,8 @@ const listsOf = (options: CollectOptions) => {
   return { deleted, ...(ports && { ports }) }
 }
 
-const problemsOf = (contact: Contact | undefined) => JSON.stringify([contact?.denied, contact?.forwarder?.problems])
+const problemsOf = (contact: Contact | undefined) =>
+  JSON.stringify([contact?.denied, contact?.forwarder?.problems])
 
 /** Calls overlap, so a reply may be older than the report that is kept. */
 const heard = (

@@ -72,7 +72,10 @@ it("keeps its connections without an agent, closes the port of a replica that is
   const bytes = randomBytes(20_000_000)
   assert.isTrue(bytes.equals(await buffer(one.open().end(bytes))))
   one.child.kill()
-  await eventually(() => run(isAlive(node.id())), (lives) => !lives)
+  await eventually(
+    () => run(isAlive(node.id())),
+    (lives) => !lives
+  )
 })
 
 it("opens a port only when told to, and ends its connections only with its route", async () => {
@@ -104,7 +107,10 @@ it("is replaced when it dies, hangs, or has lost its directory", { timeout: 90_0
   await agent.stop()
   rmSync(node.directory, { recursive: true })
   const { set } = await node.startAgent()
-  await eventually(() => set(route), ([{ isOpen }]) => isOpen)
+  await eventually(
+    () => set(route),
+    ([{ isOpen }]) => isOpen
+  )
 })
 
 it("reads no faster than the client does", async () => {
@@ -117,7 +123,10 @@ it("reads no faster than the client does", async () => {
   for (let turn = 0; turn < 1000; turn++) await once((client.write("?"), client), "data")
   assert.isBelow(sent, 50)
   stalled.resume()
-  await eventually(async () => sent, (megabytes) => megabytes > 100)
+  await eventually(
+    async () => sent,
+    (megabytes) => megabytes > 100
+  )
   stalled.destroy()
 })
 
@@ -130,5 +139,8 @@ it("leaves connections for the other groups", async () => {
   assert.include(listeners[0].state.problem, "too many connections")
   assert.isTrue(await echoes(modest.open()))
   for (const listener of listeners) listener.end()
-  await eventually(async () => budget.free, (free) => free === 20)
+  await eventually(
+    async () => budget.free,
+    (free) => free === 20
+  )
 })

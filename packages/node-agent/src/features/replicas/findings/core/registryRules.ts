@@ -84,13 +84,20 @@ const permissionMissing = rule({
   code: "replicas.permissionMissing",
   level: "problem",
   detect: groupsThat((group, round) => denialOf(group, round) !== undefined),
-  summary: ({ named }) => `the agents cannot repair or move ${named}, because they lack the permission to change members`,
+  summary: ({ named }) =>
+    `the agents cannot repair or move ${named}, because they lack the permission to change members`,
   remedy: ({ first }, round) => `for ${first.group}, ${denialOf(first, round)?.remedy}`,
   page: {
     meaning: "The group may work, but a lost replica would not be rebuilt.",
     seen: "etcd has authentication enabled, and the agents have no user there with the role `root`. They check this every fourth `replicas.interval`.",
-    remedy: "Add `backend.username` to the group with `etcdctl user add`, and grant it the role `root`. With `replicas.host.createAccount`, new groups get that user."
+    remedy:
+      "Add `backend.username` to the group with `etcdctl user add`, and grant it the role `root`. With `replicas.host.createAccount`, new groups get that user."
   }
 })
 
-export const registryRules: ReadonlyArray<Rule<Round>> = [foundingStalled, deleting, brokenAgain, permissionMissing]
+export const registryRules: ReadonlyArray<Rule<Round>> = [
+  foundingStalled,
+  deleting,
+  brokenAgain,
+  permissionMissing
+]

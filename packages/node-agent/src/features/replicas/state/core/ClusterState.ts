@@ -24,7 +24,9 @@ export interface GroupReport {
 }
 
 export interface NodeStatus
-  extends HostState, Pick<ReportReply, "denied" | "forwarder" | "founding" | "mode" | "outages" | "profiles"> {
+  extends
+    HostState,
+    Pick<ReportReply, "denied" | "forwarder" | "founding" | "mode" | "outages" | "profiles"> {
   readonly zone?: string | undefined
   readonly programs?: NodeReport["programs"]
   readonly disk?: NodeReport["disk"]

@@ -1,0 +1,154 @@
+/** A group's port beside a direct connection and HAProxy in TCP mode, in front of the same member of a real etcd. */
+import { once } from "node:events"
+import { readFileSync } from "node:fs"
+import { Agent } from "node:http"
+import { connect, type Socket } from "node:net"
+import { setTimeout as pause } from "node:timers/promises"
+
+import { startEtcdCluster, startHaproxy } from "@coterie/tools-engines"
+import { markdownTable } from "@coterie/tools-trials/harness/table"
+import { askThrough } from "@coterie/tools-trials/replicas/engines"
+import { Effect } from "effect"
+
+import { processCost } from "../failover/processCost.ts"
+import type { BenchmarkReport } from "../harness/BenchmarkReport.ts"
+import { median } from "../harness/median.ts"
+import { type Forwarder, groups, startForwarder } from "./startForwarder.ts"
+
+const [writers, connectionsWanted] = [32, 10_000]
+const pair = { key: btoa("key"), value: btoa("v".repeat(256)) }
+
+/** The duration of each request, in ms. */
+const load = async (url: string, body: object, clients: number, seconds: number) => {
+  const agent = new Agent({ keepAlive: true })
+  const [end, durations] = [performance.now() + 1000 * seconds, [] as Array<number>]
+  const client = async () => {
+    for (let start = performance.now(); start < end; start = performance.now()) {
+      await askThrough(agent)(url, body)
+      durations.push(performance.now() - start)
+    }
+  }
+  await Promise.all(Array.from({ length: clients }, client))
+  agent.destroy()
+  return durations
+}
+
+/** The paths take turns, and the first round only warms them up. */
+const compare = async (paths: Readonly<Record<string, string>>, rounds: number, seconds: number) => {
+  const samples = []
+  for (let round = 0; round <= rounds; round++)
+    for (const [path, url] of Object.entries(paths)) {
+      const writes = await load(`${url}/v3/kv/put`, pair, writers, seconds)
+      const reads = await load(`${url}/v3/kv/range`, { key: pair.key, serializable: true }, 1, seconds / 2)
+      if (round > 0)
+        samples.push({ path, readMillis: median(reads), writesPerSecond: writes.length / seconds })
+    }
+  return [...Map.groupBy(samples, ({ path }) => path)].map(([path, own]) => ({
+    path,
+    readMillis: median(own.map(({ readMillis }) => readMillis)),
+    writesPerSecond: median(own.map(({ writesPerSecond }) => writesPerSecond))
+  }))
+}
+
+const numberIn = (pid: number, file: string, pattern: RegExp) =>
+  Number(pattern.exec(readFileSync(`/proc/${pid}/${file}`, "utf8"))?.[1])
+
+const megabytesOf = ({ pid }: Forwarder) => numberIn(pid, "status", /VmRSS:\s+(\d+)/) / 1024
+
+const responds = (socket: Socket) => {
+  socket.write("GET /version HTTP/1.1\r\nHost: etcd\r\n\r\n")
+  return once(socket, "data", { signal: AbortSignal.timeout(5000) })
+}
+
+/** Each connection is used when it opens, and again when all are open. A low limit on open files allows fewer. */
+const holdConnections = async (forwarder: Forwarder) => {
+  const filesMax = numberIn(forwarder.pid, "limits", /open files\s+(\d+)/)
+  const sockets: Array<Socket> = []
+  while (sockets.length < Math.min(connectionsWanted, filesMax / 2 - 100)) {
+    const socket = connect(forwarder.ports[sockets.length % groups] ?? 0, "127.0.0.1")
+    sockets.push(socket)
+    await responds(socket)
+  }
+  for (const socket of sockets) await responds(socket)
+  const megabytes = megabytesOf(forwarder)
+  for (const socket of sockets) socket.resetAndDestroy()
+  return { count: sockets.length, filesMax, megabytes }
+}
+
+/** The client asks for over a gigabyte, and reads none of it. Gives the memory once the kernel's buffers are full, and later. */
+const stall = async (forwarder: Forwarder, seconds: number) => {
+  const socket = connect(forwarder.ports[0] ?? 0, "127.0.0.1")
+  socket.write("GET /metrics HTTP/1.1\r\nHost: etcd\r\n\r\n".repeat(20_000))
+  const first = await pause(2000).then(() => megabytesOf(forwarder))
+  const last = await pause(1000 * seconds).then(() => megabytesOf(forwarder))
+  socket.destroy()
+  return { first, last }
+}
+
+const measure = async (
+  forwarder: Forwarder,
+  paths: Record<string, string>,
+  rounds: number,
+  seconds: number
+) => {
+  await pause(5000 * seconds)
+  const { cpuMillis, seconds: rested } = await processCost([forwarder.pid], 10 * seconds)
+  const rest = { megabytes: megabytesOf(forwarder), cpuPercent: cpuMillis / rested / 10 }
+  const stalled = await stall(forwarder, 4 * seconds)
+  const rows = await compare(paths, rounds, seconds)
+  return {
+    rest,
+    stalled,
+    rows,
+    loadedMegabytes: megabytesOf(forwarder),
+    held: await holdConnections(forwarder)
+  }
+}
+
+const reportOf = (data: Awaited<ReturnType<typeof measure>>): BenchmarkReport => {
+  const { held, loadedMegabytes, rest, rows, stalled } = data
+  const [direct, port] = rows as [(typeof rows)[0], (typeof rows)[0]]
+  const shareOf = ({ writesPerSecond }: typeof port) => (100 * writesPerSecond) / direct.writesPerSecond
+  const speeds = rows.map((row) => [
+    row.path,
+    `${row.readMillis.toFixed(2)} ms`,
+    `${row.writesPerSecond.toFixed(0)} (${shareOf(row).toFixed(0)} %)`
+  ])
+  const sizes = Object.entries({
+    [`at rest with ${groups} groups, at ${rest.cpuPercent.toFixed(2)} % of a core`]: rest.megabytes,
+    "when a client has stopped reading": stalled.first,
+    "while it still does not read": stalled.last,
+    "after the writes": loadedMegabytes,
+    [`with ${held.count} connections, of ${held.filesMax} open files`]: held.megabytes
+  }).map(([when, megabytes]) => [when, `${megabytes.toFixed(0)} MB`])
+  const missed = {
+    "a median request takes over 0.3 ms more": port.readMillis - direct.readMillis > 0.3,
+    "the rate of writes is below 85 %": shareOf(port) < 85,
+    "it takes over 60 MB or 0.5 % of a core at rest": rest.megabytes > 60 || rest.cpuPercent > 0.5,
+    "it grows while a client does not read": stalled.last > stalled.first + 2
+  }
+  return {
+    tables: [
+      markdownTable(["path", "median read", `writes a second, ${writers} clients`], speeds),
+      markdownTable(["the forwarder", "memory"], sizes)
+    ],
+    data,
+    broken: Object.entries(missed).flatMap(([target, isMissed]) => (isMissed ? target : []))
+  }
+}
+
+/** `seconds` is the length of one round of writes. */
+export const portBenchmark = (rounds: number, seconds: number): Promise<BenchmarkReport> =>
+  Effect.gen(function* () {
+    const direct = new URL((yield* startEtcdCluster()).nodes[0]?.url ?? "")
+    const forwarder = yield* startForwarder(Number(direct.port))
+    const HAProxy = yield* startHaproxy(
+      (address) => `listen etcd\n mode tcp\n bind ${address}\n server etcd ${direct.host}\n`
+    )
+    const paths = {
+      direct: direct.origin,
+      "the group's port": `http://127.0.0.1:${forwarder.ports[0]}`,
+      HAProxy
+    }
+    return reportOf(yield* Effect.promise(() => measure(forwarder, paths, rounds, seconds)))
+  }).pipe(Effect.scoped, Effect.runPromise)
