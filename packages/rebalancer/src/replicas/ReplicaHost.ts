@@ -54,8 +54,8 @@ export interface GroupFounder {
 /** Names the local replica that serves a group's port. */
 export interface GroupPort extends Pick<Replica, "group" | "name"> {
   readonly port: number
-  /** `keep` leaves the port as it is; it is closed for each new process of the replica. `close` only stops accepting connections. */
-  readonly action: "open" | "keep" | "close"
+  /** `keep` leaves the port as it is; it is closed for each new process of the replica. `drain` closes it, and ends its connections between requests. */
+  readonly action: "open" | "keep" | "drain"
 }
 
 /** Serves each group at one port, which is the same on every node. */

@@ -11,7 +11,7 @@ const forwarderOf = (node, { replicas, state }) => {
   const stateOf = ({ action, group, name, port }) => {
     const wasOpen = own.ports.some((one) => one.name === name && one.port === port && one.isOpen)
     if (own.inUse.includes(port)) return { group, port, isOpen: false, problem: "the port is in use" }
-    if (wasOpen && action === "close") state.log.push(`close ${name}`)
+    if (wasOpen && action === "drain") state.log.push(`close ${name}`)
     return { group, name, port, isOpen: action === "keep" ? wasOpen : action === "open" }
   }
   const runs = ({ name }) => replicas.some((one) => one.name === name && one.isRunning)

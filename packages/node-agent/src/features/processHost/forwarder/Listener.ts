@@ -1,5 +1,6 @@
 /** One group's port in the forwarder. It passes the bytes to one process of one replica. */
 import { connect, createServer, type Server, type Socket } from "node:net"
+import { setTimeout as sleep } from "node:timers/promises"
 
 import type { Route, RouteState } from "./protocol.ts"
 
@@ -13,6 +14,9 @@ const shareMax = 8
 
 /** A refused connection is reported for this long. */
 const refusalSeconds = 30
+
+/** A connection that carries nothing for one step is probably between two requests. */
+const [drainSteps, drainStepMillis] = [8, 35]
 
 /** Without a buffer of its own, a socket stops reading as soon as the other one cannot write. */
 const socketOptions = { allowHalfOpen: true, noDelay: true, highWaterMark: 0 }
@@ -49,6 +53,7 @@ export class Listener {
   /** `keep` also tries again to open a port that should be open. */
   async apply(action: Route["action"]): Promise<void> {
     if (action === "close") return this.#stopAccepting()
+    if (action === "drain") return this.#drain()
     this.#isWanted ||= action === "open"
     if (!this.#isWanted || this.#server.listening) return
     await (this.#opening ??= this.#open().finally(() => (this.#opening = undefined)))
@@ -58,6 +63,15 @@ export class Listener {
   end(): void {
     this.#stopAccepting()
     for (const client of this.#clients) client.destroy()
+  }
+
+  async #drain(): Promise<void> {
+    this.#stopAccepting()
+    for (let step = 1; step <= drainSteps && this.#clients.size > 0; step++) {
+      const before = [...this.#clients].map((client) => [client, trafficOf(client)] as const)
+      await sleep(drainStepMillis)
+      for (const [client, bytes] of before) if (step === drainSteps || trafficOf(client) === bytes) client.destroy()
+    }
   }
 
   #stopAccepting(): void {
@@ -101,6 +115,8 @@ export class Listener {
 }
 
 const ignore = (): void => {}
+
+const trafficOf = ({ bytesRead, bytesWritten }: Socket): number => bytesRead + bytesWritten
 
 const copy = (from: Socket, to: Socket): void => {
   from.on("data", (bytes) => {

@@ -79,7 +79,7 @@ const loopbacks: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", ":
 
 const routeTo = (
   { spec, url }: ReplicaRecord,
-  { action, port }: GroupPort,
+  { action, port }: Pick<Route, "action"> & Pick<GroupPort, "port">,
   { gate, keys }: HostParts
 ): Omit<Route, "pid"> => {
   const own = new URL(url)

@@ -11,8 +11,8 @@ export interface Route {
   readonly target: { readonly host: string; readonly port: number }
   /** The replica's process. The route ends with it. */
   readonly pid: number
-  /** `keep` leaves the port as it is, and `close` leaves its connections open. */
-  readonly action: "open" | "keep" | "close"
+  /** `keep` leaves the port as it is. `close` leaves its connections to the replica, and `drain` ends them. */
+  readonly action: "open" | "keep" | "close" | "drain"
 }
 
 export interface RouteState {

@@ -15,7 +15,7 @@ import type { LastReports } from "../state/lastReports.ts"
 
 const CloseRequest = Schema.Struct({ ...named, token: Schema.Finite })
 
-const closeCall = PeerCall.make({ name: "replicas.close-port", request: CloseRequest, timeout: "500 millis" })
+const closeCall = PeerCall.make({ name: "replicas.close-port", request: CloseRequest, timeout: "1 second", isSlow: true })
 
 /** If the removal does not happen, the port opens again after this time. */
 const closedMillis = 15_000
@@ -23,7 +23,7 @@ const closedMillis = 15_000
 /** A port opens when its replica has a leader, or after this time: the replica may refuse only the agent. */
 const startMillis = 15_000
 
-/** Has a node stop accepting a replica's clients, if that node responds. */
+/** Has a node send a replica's clients away, if that node responds. A removed member would fail their requests until it stops. */
 export type ClosePort = (node: string, request: typeof CloseRequest.Type) => Effect.Effect<void>
 
 /** Runs until the scope closes. Returns undefined if the host has no forwarder. */
@@ -46,7 +46,7 @@ export const servePorts = Effect.fnUntraced(function* (
     const serving = isReplaced() ? [] : reports.flatMap((one) => servingIn(one, node.ended.ends))
     yield* forwarder.forward(
       serving.map(({ group, name, port }): GroupPort => {
-        if (closedUntil.has(keyOf({ group, name }))) return { group, name, port, action: "close" }
+        if (closedUntil.has(keyOf({ group, name }))) return { group, name, port, action: "drain" }
         return { group, name, port, action: ready.includes(group) ? "open" : "keep" }
       })
     )
@@ -66,7 +66,7 @@ export const servePorts = Effect.fnUntraced(function* (
   })
   const closeAt = yield* delegate(closeCall, (request) => Effect.ignore(closeHere(request)))
   return ((id, request) =>
-    Effect.ignore(Effect.timeout(closeAt(id, request), "500 millis"))) satisfies ClosePort
+    Effect.ignore(Effect.timeout(closeAt(id, request), "1 second"))) satisfies ClosePort
 })
 
 /** The host knows sooner than the report whether a replica is running. While one is rebuilt on its own node, the other one serves. */

@@ -78,7 +78,7 @@ it("keeps its connections without an agent, closes the port of a replica that is
   )
 })
 
-it("opens a port only when told to, and ends its connections only with its route", async () => {
+it("opens a port only when told to, and ends its connections only in a drain or with its route", async () => {
   const [{ set }, { isOpen, open, route }] = [await newNode().startAgent(), await startReplica()]
   await set({ ...route, action: "keep" })
   assert.isFalse(await isOpen())
@@ -91,8 +91,13 @@ it("opens a port only when told to, and ends its connections only with its route
   await set({ ...route, action: "close" })
   assert.deepStrictEqual([await isOpen(), await echoes(client)], [false, true])
   assert.deepStrictEqual(await set(route), [{ isOpen: true }])
-  await set()
-  assert.deepStrictEqual([await isOpen(), await echoes(client)], [false, false])
+  for (const routes of [[{ ...route, action: "drain" }], []]) {
+await set(route)
+const next = open()
+assert.isTrue(await echoes(next))
+await set(...routes)
+assert.deepStrictEqual([await isOpen(), await echoes(next)], [false, false])
+}
 })
 
 it("is replaced when it dies, hangs, or has lost its directory", { timeout: 90_000 }, async () => {
