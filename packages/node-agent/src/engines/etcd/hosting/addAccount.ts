@@ -4,19 +4,20 @@ import { Effect, Redacted } from "effect"
 import { type Access, askReplica } from "../../askReplica.ts"
 
 /** A backup that has this user, or has authentication enabled, keeps its own accounts. */
-const hasOwnAccounts = /already exists|user name|auth token|permission denied|CommonName/
+const hasOwnAccounts = /already exists|user name is empty|permission denied|CommonName/
 
 /** Returns warnings. etcd grants `root` even if no such role exists, so the tenant's own `role add root` still succeeds. */
 export const addAccount = Effect.fnUntraced(
   function* (access: Access, url: string) {
-    const { password, username } = access.engine
+    // etcd would take basic authentication for an invalid token.
+const { password, username, ...engine } = access.engine
     if (username === undefined || password === undefined) return []
     const requests = {
       add: { name: username, password: Redacted.value(password) },
       grant: { user: username, role: "root" }
     }
     for (const [verb, body] of Object.entries(requests)) {
-      const response = yield* askReplica(access, `${url}/v3/auth/user/${verb}`, body)
+      const response = yield* askReplica({ ...access, engine }, `${url}/v3/auth/user/${verb}`, body)
       if (response?.status === 200) continue
       if (hasOwnAccounts.test(response?.body ?? "")) break
       return yield* Effect.fail(`etcd's JSON gateway responded with ${response?.status ?? "a refusal"}`)
