@@ -61,7 +61,7 @@ export const whatIsGivenUp = Effect.fnUntraced(function* (
   const [best, own] = [logs[0], logs.find(({ name }) => name === survivor)]
   const isBehind = best && own && (best.term > own.term || best.index > own.index)
   return [
-    `group ${group} continues from a copy of ${survivor}, under a new id and at new addresses`,
+    `group ${group} continues from a copy of ${survivor}, under a new id`,
     ...writesGivenUp([survivor], snapshot.status),
     ...(isBehind === true ? [`${best.name} on ${best.node} has a more recent log than ${survivor}`] : []),
     "Coterie stops the old replicas, and keeps their data until you discard them",
