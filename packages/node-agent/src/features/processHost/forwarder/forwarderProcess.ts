@@ -12,6 +12,7 @@ import { setInterval } from "node:timers"
 import { keepDebuggerClosed } from "../../../cli/process/keepDebuggerClosed.ts"
 import { type Budget, Listener } from "./Listener.ts"
 import { controlSocket, type Route, type RouteState } from "./protocol.ts"
+import { keepMemorySmall } from "../../../cli/process/keepMemorySmall.ts"
 
 /** Empty on a system without /proc. */
 const readProc = (path: string): string => {
@@ -88,6 +89,7 @@ const poll = (): void => {
 }
 
 keepDebuggerClosed()
+keepMemorySmall()
 process.title = "coterie-forwarder"
 process.umask(0o077)
 // A relative path fits into a socket's address, however long the directory's path is.
