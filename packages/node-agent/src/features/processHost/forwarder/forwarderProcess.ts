@@ -10,9 +10,9 @@ import { createInterface } from "node:readline"
 import { setInterval } from "node:timers"
 
 import { keepDebuggerClosed } from "../../../cli/process/keepDebuggerClosed.ts"
+import { keepMemorySmall } from "../../../cli/process/keepMemorySmall.ts"
 import { type Budget, Listener } from "./Listener.ts"
 import { controlSocket, type Route, type RouteState } from "./protocol.ts"
-import { keepMemorySmall } from "../../../cli/process/keepMemorySmall.ts"
 
 /** Empty on a system without /proc. */
 const readProc = (path: string): string => {

@@ -77,7 +77,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
       (order) => Effect.andThen(mayAct, isTooLate(order) ? Effect.succeed([]) : found(order)),
       () => ({ timeout: node.settings().giveUpAfter })
     ),
-    lastEntry: yield* delegate(lastEntryCall, (named) => lastEntryOf(named, node, local)    ),
+    lastEntry: yield* delegate(lastEntryCall, (named) => lastEntryOf(named, node, local)),
     host: yield* delegate(
       hostCall,
       // An order for a deleted group does nothing, but a deposed coordinator must not take that for a success.
@@ -91,10 +91,8 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
 })
 
 const lastEntryOf = (named: Named, node: LocalNode, local: LocalReplicas) =>
-      local.list.pipe(
-        Effect.map((all) => all.find(isSame(named))),
-        Effect.flatMap((replica) =>
-          replica === undefined ? Effect.undefined : node.host.lastEntry(replica)
-        ),
-        Effect.match({ onSuccess: (last) => last ?? null, onFailure: () => null })
-      )
+  local.list.pipe(
+    Effect.map((all) => all.find(isSame(named))),
+    Effect.flatMap((replica) => (replica === undefined ? Effect.undefined : node.host.lastEntry(replica))),
+    Effect.match({ onSuccess: (last) => last ?? null, onFailure: () => null })
+  )

@@ -15,7 +15,12 @@ import type { LastReports } from "../state/lastReports.ts"
 
 const CloseRequest = Schema.Struct({ ...named, token: Schema.Finite })
 
-const closeCall = PeerCall.make({ name: "replicas.close-port", request: CloseRequest, timeout: "1 second", isSlow: true })
+const closeCall = PeerCall.make({
+  name: "replicas.close-port",
+  request: CloseRequest,
+  timeout: "1 second",
+  isSlow: true
+})
 
 /** If the removal does not happen, the port opens again after this time. */
 const closedMillis = 15_000

@@ -92,12 +92,12 @@ it("opens a port only when told to, and ends its connections only in a drain or 
   assert.deepStrictEqual([await isOpen(), await echoes(client)], [false, true])
   assert.deepStrictEqual(await set(route), [{ isOpen: true }])
   for (const routes of [[{ ...route, action: "drain" }], []]) {
-await set(route)
-const next = open()
-assert.isTrue(await echoes(next))
-await set(...routes)
-assert.deepStrictEqual([await isOpen(), await echoes(next)], [false, false])
-}
+    await set(route)
+    const next = open()
+    assert.isTrue(await echoes(next))
+    await set(...routes)
+    assert.deepStrictEqual([await isOpen(), await echoes(next)], [false, false])
+  }
 })
 
 it("is replaced when it dies, hangs, or has lost its directory", { timeout: 90_000 }, async () => {
