@@ -20,6 +20,18 @@ const listAt = (host: Host): List | undefined => {
   return list && { version: list.version, voters: list.voters.map(({ id }) => id) }
 }
 
+/** A voter that missed the first list, and never voted before it, is listed without a vote until it has been added again. */
+const hasVote = (host: Host): boolean => {
+  const { folder, list } = JSON.parse(read(host, "agents.json") ?? "{}") as {
+    readonly folder?: string
+    readonly list?: { readonly voters: ReadonlyArray<{ readonly folder?: string }> }
+  }
+  return read(host, "founder") !== undefined || list?.voters.some((voter) => voter.folder === folder) === true
+}
+
+const registryTermAt = (host: Host): number =>
+  (JSON.parse(read(host, files.registry) ?? "{}") as { readonly term?: number }).term ?? 0
+
 /** Follows the lists of voters and the confirmed entries of the notes. */
 export class VoteHistory {
   /** The newest list that any agent has stored. */
@@ -27,6 +39,8 @@ export class VoteHistory {
   readonly #world: World
   readonly #wanted: number
   readonly #confirmed = new Map<Note, string>()
+  /** The highest term in which the registry was written: by the last poll, and before the latest list appeared. */
+  readonly #registryTerm = { polled: 0, beforeList: 0 }
 
   constructor(world: World, voters: ReadonlyArray<string>) {
     this.#world = world
@@ -52,13 +66,18 @@ export class VoteHistory {
       else if (list.version === this.latest.version && list.voters.join() !== this.latest.voters.join())
         this.#world.violate("twoLists", `version ${list.version} names two lists of voters`)
     }
+    this.#registryTerm.polled = Math.max(...this.#world.hosts.map(registryTermAt))
   }
 
   /** Liveness: there are as many voters as at first, and each is running, can write, and has the latest list. */
   missing(): string | undefined {
     const { version, voters } = this.latest
     const working = this.#voters().filter(
-      (host) => host.isOn && !host.disk.isFull && (listAt(host)?.version ?? 0) === version
+      (host) =>
+        this.#world.alive.some((process) => process.host === host) &&
+        hasVote(host) &&
+        !host.disk.isFull &&
+        (listAt(host)?.version ?? 0) === version
     )
     return working.length === this.#wanted
       ? undefined
@@ -83,6 +102,11 @@ export class VoteHistory {
       if (2 * copies.length <= voters.length)
         world.violate("notCopied", `${change}, while only ${copies.length} of them had the ${note}`)
     }
+    // Unless the registry was written again under this list, the right copies are there only by luck.
+    const rewritten = this.#voters().filter((host) => registryTermAt(host) > this.#registryTerm.beforeList)
+    if (2 * rewritten.length <= voters.length)
+      world.violate("notCopied", `${change}, before the registry was written to a majority of them`)
+    this.#registryTerm.beforeList = this.#registryTerm.polled
     this.latest = next
   }
 }
