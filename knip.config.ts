@@ -30,7 +30,13 @@ export default {
       project: ["page/**/*.{ts,tsx}", "src/**/*.ts", "test/**/*.ts"]
     },
     "packages/node-agent": {
-      entry: ["page/main.tsx", "src/executable/start.ts", "test/*.example.ts", "test/support/*.program.ts"],
+      entry: [
+        "page/main.tsx",
+        "src/executable/start.ts",
+        "src/features/processHost/forwarder/forwarderProcess.ts",
+        "test/*.example.ts",
+        "test/support/*.program.ts"
+      ],
       project: ["page/**/*.{ts,tsx}", "src/**/*.ts", "test/**/*.ts"],
       ignoreDependencies: ["postject"],
       ignoreBinaries: ["script", "ip", "ldd", "mount", "nsenter", "prlimit", "umount"]
