@@ -69,7 +69,7 @@ export default {
         "src/valkey/agent.ts"
       ],
       ignoreDependencies: ["redlock"],
-      ignoreBinaries: ["fallocate", "ip", "mount"],
+      ignoreBinaries: ["fallocate", "ip", "mount", "ss"],
       project: ["**/*.ts"]
     }
   }

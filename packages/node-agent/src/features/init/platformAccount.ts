@@ -7,7 +7,8 @@ import { Effect } from "effect"
 import type { EngineAddress } from "../../runtime/engines/EngineAddress.ts"
 import { usage } from "./checkInput.ts"
 
-export const [accountName, passwordFile] = ["coterie", "coterie.password"]
+export const accountName = "coterie"
+export const passwordFile = "coterie.password"
 
 export interface PlatformAccount {
   /** The host adds it to each group. */

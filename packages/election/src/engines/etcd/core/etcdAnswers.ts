@@ -71,7 +71,7 @@ const messages: ReadonlyArray<readonly [RegExp, EtcdFailure["_tag"]]> = [
   [/authentication is not enabled/, "AuthDisabled"],
   [/not supported for learner/, "Unavailable"],
   [/invalid auth token|user name is empty|revision of auth store is old/, "TokenRefused"],
-  [/authentication failed|permission denied|user name not found/, "Unauthorized"]
+  [/authentication failed|permission denied|user (name )?not found/, "Unauthorized"]
 ]
 
 /** gRPC's codes, where one says more than that something is odd. */
