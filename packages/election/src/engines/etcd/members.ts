@@ -179,7 +179,8 @@ const lacksRoot = ({ client, options }: Cluster, origin: string): Effect.Effect<
     client.ask(origin, { path: "/v3/maintenance/hashkv", body, timeout: options.statusTimeout }),
     {
       onSuccess: () => false,
-      onFailure: (error) => error._tag === "EtcdRefused" && error.failure._tag === "Unauthorized"
+      onFailure: (error) =>
+        error._tag === "EtcdRefused" && ["TokenRefused", "Unauthorized"].includes(error.failure._tag)
     }
   )
 }
