@@ -18,7 +18,7 @@ const pass = (seconds) =>
   })
 
 /** Drains node a, which has 40 shards. `copy` runs before each move takes effect. */
-const drain = Effect.fnUntraced(function* (settings, copy = (_name) => Effect.void) {
+const drain = Effect.fnUntraced(function* (settings: object, copy = (_name) => Effect.void) {
   const owners = new Map(Array.from({ length: 40 }, (_, shard) => [`s${shard}`, "a"]))
   const read = Effect.sync(() =>
     makeSnapshot({

@@ -63,8 +63,8 @@ describe.concurrent.for(Object.entries(memberships))("under TestClock, with %s",
     it.effect(`the scope of ${name} closes`, () =>
       Effect.gen(function* () {
         const [membership, store] = [yield* makeMembership, yield* Layer.build(LeaseStore.layerMemory)]
-        for (const self of voters)
-          yield* Layer.build(Layer.fresh(Layer.provide(stack(self, store), membership(self))))
+        const layerOf = (self) => Layer.provide(stack(self, store), membership(self)) as Layer.Layer<never>
+        for (const self of voters) yield* Layer.build(Layer.fresh(layerOf(self)))
         yield* Effect.repeat(TestClock.adjust("500 millis"), { times: 50 })
       }).pipe(Effect.scoped, Effect.provide(Logger.layer([])))
     )

@@ -32,7 +32,7 @@ describe("the contract that reads the cluster", () => {
       Effect.map(read, ({ state }) => state.routing.groups.get(shard + 1).members)
     )
   )
-  const failures = (dispatcher) =>
+  const failures = (dispatcher: Layer.Layer<MigrationDispatcher, never, ControlStore>) =>
     Effect.filter(cases, ({ run }) =>
       Effect.isFailure(
         Effect.provide(run, Layer.provideMerge(dispatcher, ControlStore.layerMemory(dispatchState)))

@@ -20,7 +20,7 @@ it.effect("gives up the replicas of a missing directory, and of no other", () =>
   Effect.gen(function* () {
     const [network, folder, keys] = [yield* makeSwimMemoryNetwork, yield* temporaryFolder, [newSwimKey()]]
     const together = yield* stopTogether
-    const start = Effect.fnUntraced(function* (number) {
+    const start = Effect.fnUntraced(function* (number: number) {
       const config = yield* platform.configFrom({
         cluster: "test",
         node: { id: `n${number}`, stateFolder: folder },

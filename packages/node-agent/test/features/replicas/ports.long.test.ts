@@ -26,7 +26,7 @@ const forwarderOf = (node, { replicas, state }) => {
   })
 }
 
-const platform = Effect.fnUntraced(function* (nodes, upgraded = nodes) {
+const platform = Effect.fnUntraced(function* (nodes: string[], upgraded = nodes) {
   const fleet = yield* makeFleet("learner", {}, true)
   const forwarders = Object.fromEntries(upgraded.map((node) => [node, forwarderOf(node, fleet)]))
   Object.assign(fleet.state, { profiles: {}, forwarders })

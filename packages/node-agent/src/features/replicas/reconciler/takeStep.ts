@@ -27,7 +27,7 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
   yield* refreshNodes(group, tools, changingNodes(yield* snapshot))
   yield* tools.records.store(yield* snapshot)
   const { status, cluster } = yield* snapshot
-  if (mayAct && status.registered?.isRecovering !== true) yield* stopVoided(status, tools)
+  if (mayAct) yield* stopVoided(status, tools)
   const token = mayAct && status.identity !== undefined ? tools.token : undefined
   const facts = factsOf(task, status, cluster, yield* Random.nextIntBetween(0, 2 ** 32 - 1))
   const reply = yield* Effect.result(readGroup({ group, facts, token }, tools))
@@ -51,11 +51,13 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
 
 /** Needs no reading, because the group may be unreadable for as long as these replicas disturb it. */
 const stopVoided = (
-  { conflicts, group, identity, replicas }: GroupStatus,
+  { conflicts, group, identity, registered, replicas }: GroupStatus,
   { nodes, reports, token }: StepTools
 ) =>
   Effect.forEach(
-    replicas.filter((replica) => mustStop(replica, { conflicts, identity })),
+    replicas.filter(
+      (replica) => registered?.isRecovering !== true && mustStop(replica, { conflicts, identity })
+    ),
     Effect.fnUntraced(function* ({ name, node }) {
       if (token === undefined || reports.contacts.get(node)?.state !== "responds") return
       const step = `stop ${name}, which the recovery has left behind`

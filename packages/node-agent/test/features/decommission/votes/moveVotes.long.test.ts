@@ -11,7 +11,7 @@ import { makeFleet, quickly, three, until } from "../../replicas/fleet.ts"
 /** Votes move only where this key is set. */
 const hostKey = defineFeature({ name: "hostKey", config: { replicas: { host: Schema.String } } })
 
-const platformOf = Effect.fnUntraced(function* (ids, sections = {}, replaceAfter = "5s") {
+const platformOf = Effect.fnUntraced(function* (ids: string[], sections = {}, replaceAfter = "5s") {
   const fleet = yield* makeFleet("learner", { host: "memory", replaceAfter }, true, three)
   fleet.state.profiles = {}
   const start = (id, own = sections) => fleet.startAs(id, {}, [hostKey], own)
