@@ -42,6 +42,7 @@ const memberships = {
 }
 const withShards = (election) =>
   Layer.provide(Shards.layer({ name: "rooms", shards: 6, run: () => Effect.never }), election)
+const buildFresh = (layer) => Layer.build(Layer.fresh<never, never, never>(layer))
 const stacks = {
   "shards over voters": () =>
     withShards(
@@ -63,8 +64,7 @@ describe.concurrent.for(Object.entries(memberships))("under TestClock, with %s",
     it.effect(`the scope of ${name} closes`, () =>
       Effect.gen(function* () {
         const [membership, store] = [yield* makeMembership, yield* Layer.build(LeaseStore.layerMemory)]
-        const layerOf = (self) => Layer.provide(stack(self, store), membership(self)) as Layer.Layer<never>
-        for (const self of voters) yield* Layer.build(Layer.fresh(layerOf(self)))
+        for (const self of voters) yield* buildFresh(Layer.provide(stack(self, store), membership(self)))
         yield* Effect.repeat(TestClock.adjust("500 millis"), { times: 50 })
       }).pipe(Effect.scoped, Effect.provide(Logger.layer([])))
     )
