@@ -150,12 +150,14 @@ describe("an agent that stops without a drain", () => {
       const ids = ["n1", "n2", "n3"]
       const ports = yield* Effect.promise(() => freePorts(ids.length))
       const peers = ids.map((id, index) => ({ id, address: `http://127.0.0.1:${ports[index]}` }))
+      // The agents write there until they have stopped, so it must outlast them.
+      const stateFolder = yield* temporaryFolder
       const start = (index: number) =>
         Effect.gen(function* () {
           const scope = yield* Effect.acquireRelease(Scope.make(), (made) => Scope.close(made, Exit.void))
           const blocks = yield* Effect.provideService(
             blocksOf({
-              node: { id: ids[index], stateFolder: yield* temporaryFolder },
+              node: { id: ids[index], stateFolder },
               peer: { listen: `127.0.0.1:${ports[index]}` },
               membership: { interval: "100ms", deadAfter: "20s", peers },
               // Without a handover, nobody would lead before the test's timeout.
