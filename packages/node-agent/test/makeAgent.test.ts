@@ -91,7 +91,10 @@ describe("a feature", () => {
       assert.strictEqual(config.mail.password && Redacted.value(config.mail.password), "hunter2")
       const environment = { COTERIE_MAIL__PASWORD: "x", COTERIE_LOCALITY__MODE: "act" }
       const { problems } = yield* Effect.flip(custom.loadConfig({ file, environment }))
-      assert.match(problems.join("\n"), /LOCALITY__MODE +.*needs the feature locality[^]*did you mean mail.password\?/)
+      assert.match(
+        problems.join("\n"),
+        /LOCALITY__MODE +.*needs the feature locality[^]*did you mean mail.password\?/
+      )
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )
 
