@@ -1,5 +1,5 @@
 /** Starts the feature `processHost`. */
-import { resolve } from "node:path"
+import { join, resolve } from "node:path"
 
 import { applyRules } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
@@ -26,10 +26,11 @@ import { foundGroup } from "./foundGroup.ts"
 import { serveDisks } from "./handlers.ts"
 import { type Hosted, hostedReplicas, type HostedReplicas } from "./hostedReplicas.ts"
 import { diskOf, makeCpuMeter } from "./measure.ts"
-import { isSuspended, killProcess, runsOnFailedDisk } from "./processes.ts"
+import { isSuspended, killProcess, runsOnFailedDisk, runsWithout } from "./processes.ts"
 import { makeProfiles } from "./profiles.ts"
 import { deleteExpired } from "./removedReplicas.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
+import { replicaFiles } from "./replicaRecord.ts"
 import { checkVersion } from "./replicaVersion.ts"
 import { makeStartGate } from "./startGate.ts"
 
@@ -61,17 +62,20 @@ export const hostLayer = (config: HostConfig) =>
   )
 
 /** A follower that can store nothing may keep responding, and would then never be rebuilt. */
-const tendDisk = Effect.fnUntraced(function* ({ disk, keys }: HostParts, replicas: HostedReplicas) {
-  if (yield* Effect.isSuccess(disk.requireWritable))
-    return yield* deleteExpired(keys).pipe(
-      Effect.catch((detail) => Effect.logWarning("the data of a removed replica is still there", { detail }))
-    )
+const tendDisk = Effect.fnUntraced(function* ({ disk, engine, keys }: HostParts, replicas: HostedReplicas) {
+  const isWritable = yield* Effect.isSuccess(disk.requireWritable)
   for (const { home } of replicas.all()) {
-    const { group, name, process } = home.record()
-    if (!(yield* runsOnFailedDisk(process))) continue
-    yield* Effect.logWarning("ending a replica whose disk has failed", { group, replica: name })
+    const { group, name, hasHeldData, isFounding, process } = home.record()
+    if (isWritable && (isFounding || !hasHeldData)) continue
+    const hasLostData = runsWithout(process, home.directory, join(replicaFiles.data, engine.dataMarker))
+    if (!(yield* isWritable ? hasLostData : runsOnFailedDisk(process))) continue
+    yield* Effect.logWarning("ending a replica that can no longer store its data", { group, replica: name })
     yield* Effect.ignore(Effect.timeout(killProcess(process), "1 second"))
   }
+  if (isWritable)
+    yield* deleteExpired(keys).pipe(
+      Effect.catch((detail) => Effect.logWarning("the data of a removed replica is still there", { detail }))
+    )
 })
 
 const partsOf = Effect.fnUntraced(function* (config: HostConfig) {

@@ -7,7 +7,7 @@ import { promisify } from "node:util"
 
 import { Effect, Schema } from "effect"
 
-import { attempt, codeOf } from "../../runtime/engines/attempt.ts"
+import { attempt, codeOf, ifMissing } from "../../runtime/engines/attempt.ts"
 import { refusesWrites } from "./directory/dataDisk.ts"
 
 /** `birth` says when the process began, and in which boot of the machine. */
@@ -87,6 +87,17 @@ export const runsElsewhere = (id: ProcessId | undefined, directory: string): Eff
 
 export const runsInDeletedDirectory = (id: ProcessId | undefined): Effect.Effect<boolean> =>
   inspect(id, async (path) => (await readlink(`${path}/cwd`)).endsWith(" (deleted)"))
+
+/** Whether it runs in that directory, and `file` is gone from there. What is mounted at the directory's path does not matter. */
+export const runsWithout = (
+  id: ProcessId | undefined,
+  directory: string,
+  file: string
+): Effect.Effect<boolean> =>
+  inspect(id, async (path) => {
+    const isGone = await stat(`${path}/cwd/${file}`).then(() => false, ifMissing(true))
+    return isGone && basename(await readlink(`${path}/cwd`)) === basename(directory)
+  })
 
 /** Whether the file system in which it runs is dead or read-only, whatever is mounted at that path now. */
 export const runsOnFailedDisk = (id: ProcessId | undefined): Effect.Effect<boolean> =>

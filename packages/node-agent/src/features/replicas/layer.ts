@@ -73,7 +73,7 @@ export const replicasLayer = (config: ReplicasConfig) =>
       const calls = yield* serveNode(node)
       const reports = makeLastReports(calls)
       const closePort = yield* servePorts(node, reports, yield* makeIsReplaced)
-      const nodes = { ...calls, step: yield* serveSteps(node, closePort) }
+      const nodes = { ...calls, closePort, step: yield* serveSteps(node, closePort) }
       yield* readPlatform(engine, reports)
       if (locateLeaders !== undefined)
         yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, reports, settings))

@@ -88,6 +88,15 @@ describe.skipIf(!etcd.available)("the data directory", () => {
     await holds(etcd, replica, ["a", "b"])
   })
 
+  it("is refused as a copy that takes its place while the agent is running", async () => {
+    const { copy, node, other, replica } = await withReplica()
+    copy()
+    renameSync(node.directory, `${node.folder}/original`)
+    renameSync(other, node.directory)
+    await until("it is refused", async () => /is a stale copy/.test(await failureOf(node.host.disk())))
+    assert.isTrue((await node.stateOf(replica)).isRunning)
+  })
+
   it("is refused as a copy whose original was written later", async () => {
     const { refusal, bootOnCopy, copy, node, replica } = await withReplica()
     await powerCut(node, replica)

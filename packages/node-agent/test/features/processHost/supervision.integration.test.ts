@@ -131,12 +131,12 @@ describe.skipIf(!rqlite.available)("with rqlite", () => {
     assert.deepStrictEqual(await rqlite.members(first), ["a"])
   })
 
-  it("never starts a member whose data is gone", async () => {
+  it("ends a member whose data is gone, and never starts it", async () => {
     const node = await machine(rqlite)
     const replica = await node.found("a")
-    await powerCut(node, replica)
     rmSync(node.pathOf(replica, "data"), { recursive: true })
     await node.boot()
+    await until("its process is ended", async () => !(await node.stateOf(replica)).isRunning)
     assert.match(await failureOf(node.host.start(replica, asBefore)), /its data in .* is gone/)
     assert.deepInclude(await node.stateOf(replica), { isRunning: false, isBroken: true })
     assert.isFalse(existsSync(node.pathOf(replica, "data")))

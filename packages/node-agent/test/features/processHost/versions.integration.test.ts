@@ -76,6 +76,18 @@ describe.skipIf(!rqlite.available)("with a program that says that it is rqlite 1
     await node.host.restart(replica)
   })
 
+  it("recovers without the survivor's clean_snapshot, with which it would skip writes", async () => {
+    const node = await machine(rqlite)
+    const replica = await node.found("a")
+    await node.host.stop(replica)
+    writeFileSync(node.pathOf(replica, "data/clean_snapshot"), "")
+    await node.boot(claiming(node, "rqlited v10.2.7 linux", "echo $(ls data); exit 1"))
+    const files = await failureOf(node.found("b", { _tag: "survivor", replica }))
+    assert.include(files, "raft.db")
+    assert.notInclude(files, "clean_snapshot")
+    assert.isTrue(existsSync(node.pathOf(replica, "data/clean_snapshot")))
+  })
+
   it("goes back if the new program has never started", async () => {
     const node = await machine(rqlite)
     const replica = await node.found("a")

@@ -1,4 +1,5 @@
 /** Which port a group gets, and which nodes listen there. */
+import { freePorts } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
@@ -121,5 +122,62 @@ it.effect("an existing group gets a port once the last agent is upgraded", () =>
     fleet.forwarders.n3 = forwarderOf("n3", fleet)
     yield* fleet.start("n3")
     yield* fleet.listens(30_003, three)
+  }).pipe(quickly)
+)
+
+it.effect("the port of a hung voter is closed until it responds, but only while a majority serves", () =>
+  Effect.gen(function* () {
+    const { listens, replicas, run, state } = yield* platform(three)
+    yield* run("group create acme")
+    const [second, third] = ["n2", "n3"].map((id) => replicas.find(({ node }) => node === id))
+    second.hangs = third.hangs = true
+    yield* Effect.sleep("15 seconds")
+    assert.notMatch(state.log.join(), /close/)
+    second.hangs = false
+    yield* listens(30_003, ["n1", "n2"])
+    third.hangs = false
+    yield* Effect.timeout(listens(30_003, three), "5 seconds")
+  }).pipe(quickly)
+)
+
+it.effect(
+  "a group gets neither an agent's port, nor one at which a silent node may serve another group",
+  () =>
+    Effect.gen(function* () {
+      const { run, says, startAs, stop } = yield* platform(three)
+      for (const name of ["a", "b"]) yield* run(`group create ${name}`)
+      yield* run("pause")
+      yield* stop("n3")
+      yield* run("group set a --port 40000 --detach")
+      assert.include(
+        yield* run("group set b --port 30003 --detach"),
+        "n3 does not respond, and may still serve group a"
+      )
+      const [port] = yield* Effect.promise(() => freePorts(1))
+      yield* startAs("n3", {}, [], { api: { ops: `127.0.0.1:${port}` } })
+      yield* says("group set b --port 30003", /^0/)
+      assert.include(yield* run(`group set b --port ${port}`), "belongs to the agent on n3")
+    }).pipe(quickly)
+)
+
+it.effect("an agent says which machine its list lacks", () =>
+  Effect.gen(function* () {
+    const { run, says, stop } = yield* platform(three)
+    yield* run("group create acme --detach", "n1")
+    yield* says("group address acme", /n3:30003/, "n1")
+    yield* stop("n3")
+    yield* says("group address acme", /the list lacks n3, which is down/)
+  }).pipe(quickly)
+)
+
+it.effect("at rest, the ports cost a node one report for each poll", () =>
+  Effect.gen(function* () {
+    const { run, state } = yield* platform(three)
+    yield* run("group create acme")
+    let reports = 0
+    Object.defineProperty(state.profiles, "n3", { get: () => void reports++ })
+    yield* Effect.sleep("20 seconds")
+    // Ten more are for the coordinator.
+    assert.closeTo(reports, 20, 10)
   }).pipe(quickly)
 )

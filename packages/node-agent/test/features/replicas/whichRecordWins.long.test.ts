@@ -82,8 +82,12 @@ it.effect("old images of most voters don't revive a deleted group, until an oper
     assert.isEmpty(state.mayStart)
     yield* waitFor(() => state.mayStart.n3?.(old[0].spec))
 
+    state.faults.n3 = { stop: () => Promise.reject(new Error("not permitted")) }
     yield* powerOn("n1")
+    yield* says("status", /may still serve the old data[^]*not\s+permitted/)
+    state.faults.n3 = {}
     yield* waitFor(() => old.every(({ isRunning }) => !isRunning))
+    yield* says("status", /^(?![^]*may still serve)/)
     assert.isFalse(state.mayStart.n3(old[0].spec))
     yield* says("status", /omits group acme/)
     for (const at of three) assert.match(yield* run("group endpoints acme", at), /no group acme/)

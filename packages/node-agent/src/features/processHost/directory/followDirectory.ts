@@ -32,24 +32,27 @@ export const followDirectory = Effect.fnUntraced(function* (
     ...place,
     replicas: replicas.all().map(({ home }) => home.record())
   })
+  /** The processes that still run on the original of this directory. */
+  let originals: ReadonlyArray<number> = []
   const open = Effect.fnUntraced(
     function* (last: LastDirectory) {
       const { directory, found, pids } = yield* openOwn(parts, owner, last)
+      originals = pids
+      if (pids.length > 0) return yield* Effect.fail(copiedWhileRunning(keys.directory, pids))
       yield* replicas.load(directory.records, directory)
       disk.setOpen(found)
       place = { id: found.id, path: keys.directory }
-      return pids
     },
     Effect.tapError((why) => Effect.sync(() => disk.setClosed(why)))
   )
   const reopen = disk.requireOpen.pipe(Effect.catch(() => open(current())))
 
   const first = yield* Effect.result(open(atStart ?? current()))
+  // With a copy of running replicas the group still looks whole, and the operator might do the same on the next node.
   if (Result.isFailure(first))
-    yield* atStart === undefined ? Effect.fail(first.failure) : replicas.load(atStart.replicas)
-  // The group still looks whole, so nothing else would keep the operator from doing the same on the next node.
-  else if (first.success.length > 0)
-    return yield* Effect.fail(copiedWhileRunning(keys.directory, first.success))
+    yield* atStart === undefined || originals.length > 0
+      ? Effect.fail(first.failure)
+      : replicas.load(atStart.replicas)
 
   // The state directory may be full. The next poll tries again.
   const remember = Effect.ignore(Effect.suspend(() => store(current())))

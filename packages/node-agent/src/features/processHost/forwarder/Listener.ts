@@ -15,6 +15,12 @@ const shareMax = 8
 /** A refused connection is reported for this long. */
 const refusalSeconds = 30
 
+const noFiles = "the group has too many connections for the forwarder's limit on open files"
+
+/** All clients share the forwarder's local ports, and a closed connection keeps its port for a minute. */
+const noPorts =
+  "the forwarder has run out of local ports; have clients reuse their connections, or set net.ipv4.tcp_tw_reuse=1"
+
 /** A connection that carries nothing for one step is probably between two requests. */
 const [drainSteps, drainStepMillis] = [8, 35]
 
@@ -29,7 +35,7 @@ export class Listener {
   #isWanted = false
   #opening: Promise<void> | undefined
   #problem: string | undefined
-  #refusedAt = -Infinity
+  #refusal = { why: "", atSeconds: -Infinity }
 
   constructor(route: Route, budget: Budget) {
     this.route = route
@@ -38,16 +44,16 @@ export class Listener {
     const options = { ...socketOptions, keepAlive: true, keepAliveInitialDelay: 30_000 }
     this.#server = createServer(options, (client) => this.#accept(client))
     this.#server.on("error", ({ code }: NodeJS.ErrnoException) => {
-      if (this.#server.listening) this.#refusedAt = process.uptime()
+      if (this.#server.listening) this.#noteRefusal(noFiles)
       else if (code === "EADDRINUSE") this.#problem = "the port is in use"
       else this.#problem = `the forwarder cannot listen on ${route.listen.host} (${code})`
     })
   }
 
   get state(): RouteState {
-    const isFull = process.uptime() - this.#refusedAt < refusalSeconds
-    const full = "the group has too many connections for the forwarder's limit on open files"
-    return { isOpen: this.#server.listening, problem: this.#problem ?? (isFull ? full : undefined) }
+    const { atSeconds, why } = this.#refusal
+    const isRecent = process.uptime() - atSeconds < refusalSeconds
+    return { isOpen: this.#server.listening, problem: this.#problem ?? (isRecent ? why : undefined) }
   }
 
   /** `keep` also tries again to open a port that should be open. */
@@ -75,6 +81,10 @@ export class Listener {
     }
   }
 
+  #noteRefusal(why: string): void {
+    this.#refusal = { why, atSeconds: process.uptime() }
+  }
+
   #stopAccepting(): void {
     this.#isWanted = false
     this.#problem = undefined
@@ -92,7 +102,7 @@ export class Listener {
 
   #accept(client: Socket): void {
     if (this.#clients.size >= shareMax * (this.#budget.free - 1)) {
-      this.#refusedAt = process.uptime()
+      this.#noteRefusal(noFiles)
       return void client.destroy()
     }
     this.#budget.free -= 1
@@ -106,6 +116,7 @@ export class Listener {
     replica.on("error", ({ code }: NodeJS.ErrnoException) => {
       // Clients try their next address after a refusal, but not after a connection that breaks.
       if (code === "ECONNREFUSED") this.#server.close()
+      if (code === "EADDRNOTAVAIL") this.#noteRefusal(noPorts)
       client.destroy()
     })
     client.on("end", () => replica.end())

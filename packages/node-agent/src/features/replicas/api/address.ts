@@ -67,19 +67,26 @@ export const makeAddress = Effect.fnUntraced(function* ({ ends }: NodeCalls, rep
       })
     }
     const scheme = replicas.some(({ url }) => url.startsWith("https:")) ? "https" : "http"
-    // A machine that is down belongs in the list too. If it has never reported here, the others show whether its agent's address will do.
-    const usesAgentHosts = all.every(
-      ({ agentHost, forwarder }) => (forwarder?.address ?? agentHost) === agentHost
-    )
-    const addresses = all.flatMap(({ agentHost, forwarder, id, isDown, responds }) => {
-      const host = forwarder?.address ?? (isDown && usesAgentHosts ? agentHost : undefined)
-      if (host === undefined) return []
-      const isListening = responds && forwarder?.open.includes(port) === true
-      return { node: id, url: `${scheme}://${formatHostPort({ host, port })}`, isListening }
-    })
-    return { group, port, addresses }
+    return { group, port, ...addressesOf(all, scheme, port) }
   })
 })
+
+type Machines = Effect.Success<Effect.Success<ReturnType<typeof makeMachines>>>
+
+const addressesOf = (all: Machines, scheme: string, port: number) => {
+  // A machine that is down belongs in the list too. If it has never reported here, the others show whether its agent's address will do.
+  const usesAgentHosts = all.every(
+    ({ agentHost, forwarder }) => (forwarder?.address ?? agentHost) === agentHost
+  )
+  const addresses = all.flatMap(({ agentHost, forwarder, id, isDown, responds }) => {
+    const host = forwarder?.address ?? (isDown && usesAgentHosts ? agentHost : undefined)
+    if (host === undefined) return []
+    const isListening = responds && forwarder?.open.includes(port) === true
+    return { node: id, url: `${scheme}://${formatHostPort({ host, port })}`, isListening }
+  })
+  const omitted = all.filter(({ id, isDown }) => isDown && addresses.every(({ node }) => node !== id))
+  return { addresses, ...(omitted.length > 0 && { omitted: omitted.map(({ id }) => id) }) }
+}
 
 /** The agent that gets a request checks its port, because a coordinator of an earlier release would ignore it. */
 export const makeCheckPort = (reports: LastReports) =>

@@ -108,6 +108,11 @@ const addressOf = (group: string) =>
 
 const urlsOf = ({ addresses }: typeof AddressReport.Type): string => addresses.map(({ url }) => url).join(",")
 
+const noteOmitted = ({ omitted = [] }: typeof AddressReport.Type) =>
+  Effect.forEach(omitted, (node) =>
+    note(`the list lacks ${node}, which is down; add its replicas.host.address yourself`)
+  )
+
 /** Returns the group's address. Its voters' machines get about ten seconds to open the port. */
 const untilListening = Effect.fnUntraced(function* ({ group, port, voters }: GroupRecord) {
   const listenersIn = (report: typeof AddressReport.Type) =>
@@ -117,6 +122,7 @@ const untilListening = Effect.fnUntraced(function* ({ group, port, voters }: Gro
     ...polling,
     until: (one) => listenersIn(one) >= voters
   })
+  yield* noteOmitted(report)
   const count = listenersIn(report)
   if (count >= voters) return urlsOf(report)
   const { problem = "coterie status says why" } = yield* pollRecord(group)
@@ -152,7 +158,10 @@ export const show = (group: string) =>
   )
 
 export const address = (group: string) =>
-  Effect.flatMap(addressOf(group), (report) => printReport(AddressReport, report, () => [urlsOf(report)]))
+  addressOf(group).pipe(
+    Effect.tap(noteOmitted),
+    Effect.flatMap((report) => printReport(AddressReport, report, () => [urlsOf(report)]))
+  )
 
 export const list = Effect.gen(function* () {
   const report = yield* ask(GroupListApi, ({ groupList }) => groupList.list())

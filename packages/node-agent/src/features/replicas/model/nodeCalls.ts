@@ -99,6 +99,8 @@ const ReportReply = Schema.Struct({
       address: Schema.String,
       range: PortRange,
       open: Schema.Array(Schema.Natural),
+      /** The agent's own ports. The forwarder would take one of them while the agent restarts. */
+      agentPorts: Schema.optional(Schema.Array(Schema.Natural)),
       problems: Schema.Array(
         Schema.Struct({ group: Schema.String, port: Schema.Natural, problem: Schema.String })
       )

@@ -165,7 +165,9 @@ export const AddressReport = Schema.Struct({
   port: Schema.Natural,
   addresses: Schema.Array(
     Schema.Struct({ node: Schema.String, url: Schema.String, isListening: Schema.Boolean })
-  )
+  ),
+  /** The machines that are down, and whose addresses this agent does not know. */
+  omitted: Schema.optional(Schema.Array(Schema.String))
 })
 
 /** The platform's groups, in order of name. */

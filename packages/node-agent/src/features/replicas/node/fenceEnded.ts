@@ -85,11 +85,26 @@ const keepStopped = Effect.fnUntraced(function* (node: LocalNode, local: LocalRe
       : host.stop(replica)
     stopped.add(keyOf(replica))
   })
+  const failureOfStop = (replica: Listed[number]) =>
+    Effect.match(stop(replica), {
+      onSuccess: () => undefined,
+      onFailure: (why) =>
+        replica.isRunning
+          ? `${replica.name} may still serve the old data of group ${replica.group}, because ${why}`
+          : undefined
+    })
+  let lastFailure: string | undefined
   for (;;) {
     const isNews = Option.isSome(yield* Effect.timeoutOption(ended.nextChange, settings().interval))
     if (isNews) yield* Effect.ignore(local.list)
-    yield* Effect.forEach(local.last().filter(isDue), (one) => Effect.ignore(stop(one)), {
+    const failures = yield* Effect.forEach(local.last().filter(isDue), failureOfStop, {
       concurrency: "unbounded"
     })
+    const failure = failures.find((one) => one !== undefined)
+    if (failure !== undefined && failure !== lastFailure)
+      yield* Effect.logWarning("a replica of a deleted or recovered group is still running", {
+        detail: failure
+      })
+    local.noteStopFailure((lastFailure = failure))
   }
 })

@@ -35,6 +35,8 @@ export interface LocalReplicas {
   readonly planStart: KeptSettings["planStart"]
   restartHung(replica: Named): Effect.Effect<void, string>
   noteStart(replica: Named): Effect.Effect<void>
+  /** The node reports it as a problem of its host, until a call with undefined. */
+  readonly noteStopFailure: (problem: string | undefined) => void
   /** Reads the replica now, and says whether clients must stay away from it. */
   isQuarantinedNow(replica: Named): Effect.Effect<boolean>
   report(request: ReportRequest): Effect.Effect<ReportReply>
@@ -49,8 +51,7 @@ const refreshTimeout = "3 seconds"
 /** Polls until the scope closes. An agent that accepts no orders keeps no records, because no coordinator could correct them. */
 export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, keepsRecords: boolean) {
   const { host, store, settings } = node
-  const listing = makeListing(node)
-  const views = makeViews(node)
+  const [listing, views] = [makeListing(node), makeViews(node)]
   const records = yield* makeOwnRecords({ store, listing, views, keepsRecords })
   const kept = keepSettings(node)
   const hangs = watchHangs(node, listing.last, (replica) => views.of(replica) !== undefined)
@@ -102,6 +103,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     list: listing.list,
     last: listing.last,
     restartHung: hangs.restart,
+    noteStopFailure: listing.noteStopFailure,
     planStart: kept.planStart,
     noteStart: (replica) => Effect.map(monotonicMillis, (now) => void startedAt.set(keyOf(replica), now)),
     isQuarantinedNow: records.isQuarantinedNow,
@@ -145,6 +147,7 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
   let [last, problem]: [Listed, string | undefined] = [[], "list() has not returned yet"]
   let [asked, answered] = [0, 0]
   let disk: NodeReport["disk"]
+  let stopFailure: string | undefined
   let programs: NodeReport["programs"]
   const visible = () => {
     const { copies = [] } = store.records()
@@ -170,8 +173,8 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
     tellDrivers,
     last: visible,
     capacity: () => ({ disk, programs }),
-
-    problem: () => problem
+    noteStopFailure: (why: string | undefined) => void (stopFailure = why),
+    problem: () => stopFailure ?? problem
   }
 }
 

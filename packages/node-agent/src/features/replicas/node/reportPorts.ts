@@ -1,11 +1,16 @@
 /** Tells the host which ports the groups have, and reports the ports that it serves. */
 import { Effect } from "effect"
 
+import type { RuntimeConfig } from "../../../config/runtimeConfig.ts"
 import type { ReportReply, ReportRequest } from "../model/nodeCalls.ts"
 import type { LocalNode } from "./localReplicas.ts"
 
 export const reportPorts = Effect.fnUntraced(
-  function* ({ host: { forwarder }, store }: LocalNode, { ports: reserved, token = 0 }: ReportRequest) {
+  function* (
+    { host: { forwarder }, store }: LocalNode,
+    { ports: reserved, token = 0 }: ReportRequest,
+    { api, peer }: RuntimeConfig
+  ) {
     if (forwarder === undefined) return {}
     if (reserved !== undefined && !store.isDeposed(token))
       yield* Effect.ignore(Effect.timeout(forwarder.reserve(reserved), "1 second"))
@@ -14,7 +19,8 @@ export const reportPorts = Effect.fnUntraced(
     const problems = ports.flatMap(({ group, port, problem }) =>
       problem === undefined ? [] : { group, port, problem }
     )
-    return { forwarder: { ...place, open, problems } }
+    const agentPorts = [api.ops, api.probes, peer.listen].flatMap((one) => one?.port ?? [])
+    return { forwarder: { ...place, agentPorts, open, problems } }
   },
   Effect.orElseSucceed((): Pick<ReportReply, "forwarder"> => ({}))
 )

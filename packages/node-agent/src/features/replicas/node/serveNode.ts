@@ -1,6 +1,7 @@
 /** Serves the coordinator's calls on this node, and lets the coordinator call any node. */
 import { Duration, Effect } from "effect"
 
+import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
 import { delegate } from "../../../runtime/peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { endOf } from "../model/core/groupIds.ts"
@@ -31,7 +32,7 @@ export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
 export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   // Without keys anyone could send these calls, so no change is accepted where `mode: act` is refused.
   const mayAct = Effect.asVoid((yield* Overrides).required)
-  const isTrusted = yield* Effect.isSuccess(mayAct)
+  const [isTrusted, config] = [yield* Effect.isSuccess(mayAct), yield* CurrentConfig]
   const local = yield* watchLocalReplicas(node, isTrusted)
   if (!isTrusted) node.host.allowStarts(() => true)
   const askForEnds = isTrusted && node.host.canFound ? yield* fenceEnded(node, local) : Effect.void
@@ -47,7 +48,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     if (may && deleted !== undefined && !node.store.isDeposed(token))
       yield* Effect.andThen(node.ended.learn(deleted, "recent"), () => removeDeleted(deleted))
     const reply = yield* local.report(may ? request : { ...request, token: undefined, assign: undefined })
-    const ports = node.host.forwarder && (yield* reportPorts(node, may ? request : {}))
+    const ports = node.host.forwarder && (yield* reportPorts(node, may ? request : {}, config))
     const own: ReportReply = {
       ...reply,
       ...ports,

@@ -7,7 +7,7 @@ import type { CheckedHost } from "../node/checkedHost.ts"
 import { type GroupTools, type RegistryKeeper, snapshotOf } from "../reconciler/GroupTools.ts"
 import { announce } from "../reconciler/recordStep.ts"
 import type { Registry } from "../registry/Registry.ts"
-import { commonRange, defaultPort, needsPort, portHolders } from "./core/choosePort.ts"
+import { commonRange, defaultPort, needsPort, portHolders, whyNotFreedYet } from "./core/choosePort.ts"
 
 /** A write that has failed may still take effect for a while. */
 const claimMillis = 60_000
@@ -28,12 +28,20 @@ export const makePortClaims = (entries: Registry["entries"], { forwarder }: Chec
     cluster
   ) {
     if (forwarder === undefined) return undefined
-    const [freed, now] = [yield* Effect.orElseSucceed(forwarder.freed, () => []), yield* monotonicMillis]
+    const [freed, now] = [
+      yield* Effect.orElseSucceed(forwarder.freed, (): ReadonlyArray<number> => []),
+      yield* monotonicMillis
+    ]
     for (const [one, { atMillis }] of claims) if (now - atMillis > claimMillis) claims.delete(one)
     const [holders, range] = [portHolders(group, claimed(), cluster), commonRange(cluster)]
     if (port !== undefined && holders.has(port))
       return yield* refuse(`port ${port} belongs to ${holders.get(port)}; choose another port`)
     const chosen = port ?? (range && defaultPort(range, holders, freed))
+    const doubt = chosen !== undefined && freed.includes(chosen) ? whyNotFreedYet(group, cluster) : undefined
+    if (doubt !== undefined)
+      return port === undefined
+        ? undefined
+        : yield* refuse(`port ${port} is not free yet: ${doubt}; start that agent, or choose another port`)
     if (chosen !== undefined && dryRun !== true) claims.set(chosen, { group, atMillis: now })
     return chosen
   })

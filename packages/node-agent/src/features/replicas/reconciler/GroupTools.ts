@@ -13,6 +13,7 @@ import type { Reports } from "../state/collectReports.ts"
 import { type ClusterState, responds } from "../state/core/ClusterState.ts"
 import { type GroupSnapshot, groupStatusOf } from "../state/core/groupStatus.ts"
 import type { RecordKeeper } from "./keepRecords.ts"
+import type { ClosePort } from "./servePorts.ts"
 import type { StepAt } from "./stepInGroup.ts"
 
 /** The last round, and the means to act on a group between rounds. */
@@ -21,7 +22,7 @@ export interface ActiveRound extends Round {
 }
 
 export interface GroupTools {
-  readonly nodes: NodeCalls & { readonly step: StepAt }
+  readonly nodes: NodeCalls & { readonly step: StepAt; readonly closePort?: ClosePort | undefined }
   readonly reports: Reports
   readonly records: RecordKeeper
   readonly placer: Placer

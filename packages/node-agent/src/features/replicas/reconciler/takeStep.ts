@@ -11,6 +11,7 @@ import type { StepResult } from "../state/core/GroupProgress.ts"
 import type { GroupSnapshot, GroupStatus } from "../state/core/groupStatus.ts"
 import { hasHostFault } from "../state/core/hostFaults.ts"
 import { describeReason } from "../state/core/Reason.ts"
+import { closeHungPorts } from "./closeHungPorts.ts"
 import { delegatesOf, distrustedIn, factsOf } from "./core/facts.ts"
 import { guarded } from "./core/guards.ts"
 import { type GroupTools, refreshNodes, snapshotOf } from "./GroupTools.ts"
@@ -35,6 +36,7 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
     ? ({ reading: undefined, kind: "Unreadable", summary: reply.failure, ...notDone } as const)
     : { ...reply.success, ...(yield* carryOut(reply.success, task, { status, cluster }, tools)) }
   if (Result.isSuccess(reply) && outcome.isDone) yield* recordStep(reply.success, task, status, cluster)
+  if (Result.isSuccess(reply)) yield* closeHungPorts(reply.success.reading, status, tools)
   if (Result.isSuccess(reply) && mayAct && !outcome.isDone)
     yield* restartHung(reply.success.reading, { status, cluster }, tools)
   const after = (yield* snapshot).status

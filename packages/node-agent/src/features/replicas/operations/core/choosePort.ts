@@ -4,7 +4,7 @@ import { listed } from "@coterie/election/rules"
 import { keepsMajority } from "../../model/core/identity.ts"
 import type { ClusterStatus } from "../../scheduler/core/Round.ts"
 import { type ClusterState, responds } from "../../state/core/ClusterState.ts"
-import type { GroupStatus } from "../../state/core/groupStatus.ts"
+import { type GroupStatus, groupStatusOf } from "../../state/core/groupStatus.ts"
 
 const livingNodes = ({ nodes }: ClusterState) =>
   [...nodes.values()].filter(({ isListed, state }) => isListed && state !== "dead")
@@ -31,6 +31,8 @@ export const portHolders = (
   { nodes }: ClusterState
 ): ReadonlyMap<number, string> => {
   const holders = new Map<number, string>()
+  for (const { forwarder, id } of nodes.values())
+    for (const port of forwarder?.agentPorts ?? []) holders.set(port, `the agent on ${id}`)
   const reports = [...nodes.values()].flatMap(({ groupReports }) => Array.from(groupReports.values()))
   const registered = new Set([group, ...claimed.map(([name]) => name)])
   for (const replica of reports.flatMap(({ replicas }) => replicas)) {
@@ -41,6 +43,18 @@ export const portHolders = (
   }
   for (const [name, port] of claimed) if (name !== group) holders.set(port, `group ${name}`)
   return holders
+}
+
+/** A node that has missed a change of another group's port still serves that group at the old port, and clients would write to the wrong one. */
+export const whyNotFreedYet = (group: string, cluster: ClusterState): string | undefined => {
+  for (const [other, entry] of cluster.entries ?? []) {
+    if (other === group || (entry.group?.revision ?? 0) === 0) continue
+    const node = groupStatusOf(other, cluster).voters.find(
+      (one) => one.node !== undefined && !responds(cluster.nodes.get(one.node))
+    )?.node
+    if (node !== undefined) return `${node} does not respond, and may still serve group ${other} there`
+  }
+  return undefined
 }
 
 /** The ports that all nodes allow. Undefined if there are none. */
