@@ -199,6 +199,22 @@ groups:
           summary: "A replica of group {{ $labels.group }} of {{ $labels.job }} has been moving for {{ $value | humanizeDuration }}."
           command: "coterie why replicas {{ $labels.group }}"
 
+      - alert: CoterieBackupOverdue
+        expr: max by (job, group) (coterie_replicas_backup_overdue) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The backup of group {{ $labels.group }} of {{ $labels.job }} is overdue."
+          command: "coterie group backups {{ $labels.group }}"
+
+      - alert: CoterieBackupFailing
+        expr: max by (job, member, step) (coterie_replicas_backup_failing) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.member }} of {{ $labels.job }} cannot {{ $labels.step }} its backups."
+          command: coterie status
+
   - name: coterie-slots
     rules:
       - alert: CoterieSlotsUnserved

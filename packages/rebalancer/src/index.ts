@@ -67,6 +67,7 @@ export {
 } from "./sweep/MigrationDispatcher.ts"
 export type { Replica } from "./replicas/core/GroupFacts.ts"
 export {
+  type BackupStore,
   type FoundingSource,
   type GroupFounder,
   type GroupPort,

@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- NAME [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N] [--groups N] [--checkout DIRECTORY]...`: runs one benchmark and prints its
+ * `npm run bench -- NAME [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N] [--groups N] [--megabytes N] [--checkout DIRECTORY]...`: runs one benchmark and prints its
  * tables; fails when a promise was not kept. `BenchmarkOptions` says what the flags mean.
  */
 import { parseArgs } from "node:util"
@@ -9,7 +9,7 @@ import { wholeNumber } from "@coterie/tools-trials/harness/wholeNumber"
 
 import { benchmarks } from "./benchmarks.ts"
 
-const usage = `usage: npm run bench -- <${Object.keys(benchmarks).join(" | ")}> [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N] [--groups N] [--checkout DIRECTORY]...`
+const usage = `usage: npm run bench -- <${Object.keys(benchmarks).join(" | ")}> [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--scenario NAME]... [--system NAME]... [--nodes N] [--groups N] [--megabytes N] [--checkout DIRECTORY]...`
 
 /** What to run; a sentence on what is wrong with the command; undefined when only help is wanted. */
 const readCommand = () => {
@@ -27,6 +27,7 @@ const readCommand = () => {
         system: { type: "string", multiple: true, default: [] },
         nodes: { type: "string" },
         groups: { type: "string" },
+        megabytes: { type: "string", default: "1000" },
         checkout: { type: "string", multiple: true, default: [] }
       }
     })
@@ -43,6 +44,7 @@ const readCommand = () => {
       scenarios: scenario,
       systems: system,
       checkouts: checkout,
+      megabytes: wholeNumber("megabytes", values.megabytes),
       groups: groups === undefined ? undefined : wholeNumber("groups", groups),
       nodes: nodes === undefined ? undefined : wholeNumber("nodes", nodes)
     }

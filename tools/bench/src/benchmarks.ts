@@ -1,4 +1,5 @@
 /** The benchmarks by name. */
+import { backupBenchmark } from "./backup/backupBenchmark.ts"
 import { callsBenchmark, callsTables } from "./calls/callsBenchmark.ts"
 import { checkBenchmark } from "./check/checkBenchmark.ts"
 import { cronTrial } from "./cron/cronTrial.ts"
@@ -46,6 +47,8 @@ export interface BenchmarkOptions {
   readonly nodes: number | undefined
   /** Groups of a platform; undefined for each of its usual sizes. */
   readonly groups: number | undefined
+  /** Size of the group that is backed up. */
+  readonly megabytes: number
   /** Folders of other built checkouts, where they can be measured beside this one. */
   readonly checkouts: ReadonlyArray<string>
 }
@@ -58,6 +61,7 @@ const say = (line: string): void => console.error(line)
 
 /** Every benchmark by its name on the command line. */
 export const benchmarks: Readonly<Record<string, Benchmark>> = {
+  backup: ({ megabytes, systems }) => backupBenchmark(systems, megabytes),
   calls: async ({ full, rounds = full ? 7 : 3, scenarios, seconds = 2 }) => {
     const { broken, ...data } = await callsBenchmark({ rounds, scenarios, seconds })
     return { tables: callsTables({ ...data, broken }), data, broken }

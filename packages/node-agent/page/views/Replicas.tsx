@@ -85,12 +85,19 @@ export const Replicas = () => {
             { title: "Group", cell: ({ group }) => <Name>{group}</Name> },
             { title: "Port", when: rows.some(({ port }) => port !== undefined), cell: ({ port }) => port },
             ...placeColumns(nodes, rows),
+            { title: "Backup", when: rows.some(({ backup }) => backup !== undefined), cell: backupOf },
             { title: "State", kind: "wide", cell: (row) => <Progress row={row} isAdvice={mode !== "act"} /> }
           ]}
         />
       </div>
     </Card>
   )
+}
+
+const backupOf = ({ backup }: Row) => {
+  if (backup === undefined) return undefined
+  const age = backup.ageMs === undefined ? "none" : `${duration(backup.ageMs)} ago`
+  return backup.isOverdue ? <Badge tone="warn">{age}, overdue</Badge> : age
 }
 
 const rowsOf = ({ drops, groups, moves, planned }: ReplicasReport): ReadonlyArray<Row> => {

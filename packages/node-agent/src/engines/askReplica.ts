@@ -16,13 +16,21 @@ export interface Access {
   readonly key: string
 }
 
-interface Response {
-  readonly status: number
-  readonly body: string
-}
+const describeFailure = ({ key }: Access, url: string, cause: unknown): string =>
+  `the request to ${url} failed: ${cause instanceof Error ? cause.message : String(cause)}; check ${key}.tls and the profile`
 
 /** Undefined if nothing listens there yet. With a `body`, which is the path of a file or a value for JSON, the request is a POST. */
-export const askReplica = Effect.fnUntraced(function* (
+export const askReplica = Effect.fnUntraced(function* (access: Access, url: string, body?: string | object) {
+  const response = yield* openResponse(access, url, body)
+  if (response === undefined) return undefined
+  return yield* Effect.tryPromise({
+    try: async () => ({ status: response.statusCode ?? 0, body: await text(response) }),
+    catch: (cause) => describeFailure(access, url, cause)
+  })
+}, Effect.scoped)
+
+/** As `askReplica`, for a response that may be large. The connection closes with the scope. */
+export const openResponse = Effect.fnUntraced(function* (
   { engine, key }: Access,
   url: string,
   body?: string | object
@@ -35,17 +43,16 @@ export const askReplica = Effect.fnUntraced(function* (
     method: body === undefined ? "GET" : "POST",
     agent: false
   }
-  return yield* Effect.callback<Response | undefined, string>((resume, signal) => {
+  const signal = yield* Effect.abortSignal
+  return yield* Effect.callback<http.IncomingMessage | undefined, string>((resume) => {
     const fail = (cause: Error) =>
       resume(
         codeOf(cause) === "ECONNREFUSED"
           ? Effect.undefined
-          : Effect.fail(`the request to ${url} failed: ${cause.message}; check ${key}.tls and the profile`)
+          : Effect.fail(describeFailure({ engine, key }, url, cause))
       )
     const request = (url.startsWith("https:") ? https : http).request(url, { ...options, signal })
-    request.on("error", fail).on("response", (response) => {
-      text(response).then((body) => resume(Effect.succeed({ status: response.statusCode ?? 0, body })), fail)
-    })
+    request.on("error", fail).on("response", (response) => resume(Effect.succeed(response)))
     if (typeof body === "string") pipeline(createReadStream(body), request, () => {})
     else request.end(JSON.stringify(body))
   })

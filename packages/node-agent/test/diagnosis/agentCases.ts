@@ -46,6 +46,12 @@ const down = (listed = {}) =>
   })
 const lacking = (settings) =>
   round({ replicas: [{ ...voter, settings: { refused: [], listeners: [], ...settings } }] })
+const scheduled = { x: { group: "g", everyMs: 1000, since: 0, problem: "no room" } }
+const withoutBackups = round(
+  { registered: { id: "x" } },
+  {},
+  { clock: 60_000, backups: { latest: {}, scheduled, copyProblem: "it timed out" } }
+)
 const failover = { wanted: [{ group: { name: "g" }, to: "b", reason: "it is nearer", command: "promote b" }] }
 const ring = (node, keyId) => ({ node, keys: [{ keyId, primary: true }] })
 
@@ -193,6 +199,9 @@ export const agentCases = [
     [{ subject: "b", members: [], affected: "group g", remedy: "start b" }],
     "machine b is down"
   ],
+  ["replicas.backupOverdue", withoutBackups, "the backup of group g is overdue"],
+  ["replicas.backupFailing", withoutBackups, "a takes no backups of g: no room"],
+  ["replicas.backupNotCopied", withoutBackups, "failing on a: it timed out"],
   ["replicas.deadAgentVoter", round({}, { agentVoters: ["b"] }), "agent b is down"],
   [
     "replicas.portClosed",

@@ -76,6 +76,41 @@ export interface PortForwarder {
   freed(): Promise<ReadonlyArray<number>>
 }
 
+/** Describes a backup on this node. Times are in ms since the epoch, by this node's clock. */
+interface StoredBackup {
+  readonly name: string
+  readonly group: string
+  readonly id: string
+  readonly takenAt: number
+  /** `Infinity` if it never expires. */
+  readonly expiresAt: number
+  readonly sizeBytes: number
+  /** This node has taken it. Other files can be restored, but don't count for the schedule. */
+  readonly isOwn: boolean
+  /** Undefined if nothing copies it off the machine. */
+  readonly isCopied?: boolean | undefined
+}
+
+/** Keeps backups of this node's replicas. */
+export interface BackupStore {
+  /** The profiles whose groups are backed up, and why copies off the machine keep failing. */
+  status(): Promise<{
+    readonly schedules: ReadonlyArray<{ readonly profile: string; readonly everyMs: number }>
+    readonly copyProblem?: string | undefined
+  }>
+  /** The complete backups of all groups. */
+  list(): Promise<ReadonlyArray<StoredBackup>>
+  /** Backs up a voter that has caught up. It has no timeout. */
+  take(replica: Replica): Promise<StoredBackup>
+  /** The stream fails if `list` has no such name. */
+  read(name: string): AsyncIterable<Uint8Array>
+  /** Deletes expired backups. An id's latest one must stay, unless the id has ended, or its name is `superseded` by a backup on another node. */
+  prune(known: {
+    readonly endedIds: ReadonlyArray<string>
+    readonly superseded: ReadonlyArray<string>
+  }): Promise<void>
+}
+
 /**
  * Runs the replicas on this node. Any method may be called again after a crash or a timeout, so repeating it must do no harm. A method that
  * throws, hangs or returns nonsense causes a finding and a backoff.
@@ -134,6 +169,8 @@ export class ReplicaHost extends Context.Service<
     readonly founder?: GroupFounder | undefined
     /** With it and a `founder`, each group of the agents' list gets a port that stays when its replicas move. */
     readonly forwarder?: PortForwarder | undefined
+    /** With it and a `founder`, each node backs up its voters on a schedule. */
+    readonly backups?: BackupStore | undefined
     /** `start` adds the group's settings itself. Then `command` has no flag of the other members, and no difference blocks a vote. */
     readonly suppliesSettings?: boolean | undefined
     /** How busy this node is, from 0 to 1. Without it, balancing never waits. */

@@ -39,6 +39,7 @@ export const etcd = defineEngine({
       Effect.flatMap(sessionLayer, ({ explainSilence }) => explainSilence(engine, timeout)),
     configFor: (url, access) => ({ url, ...access }),
     account: "inGroup",
+    needsDefragmentation: true,
     profileFlags: (tls) => [
       // Without compaction, a group grows until it refuses writes.
       "--auto-compaction-retention=1h",

@@ -1,5 +1,6 @@
 /** The text of the configuration of one machine of a new platform. */
 import { isIPv6 } from "node:net"
+import { join } from "node:path"
 
 import type { TlsFiles } from "../../runtime/engines/EngineAddress.ts"
 import { commonLines, membershipLines, quoted } from "./configText.ts"
@@ -13,9 +14,11 @@ export interface Platform {
   readonly kind: string
   readonly places: ReadonlyArray<AgentPlace>
   readonly directory: string
+  readonly backupDirectory: string
   readonly ports: string
   readonly program: string | undefined
   readonly flags: ReadonlyArray<string>
+  readonly defragments: boolean
   readonly account: PlatformAccount | undefined
   readonly tls: TlsFiles | undefined
   /** The lines that end each file. */
@@ -54,7 +57,7 @@ const apiLines = ({ apiPort, host }: AgentPlace, tls: TlsFiles | undefined): Rea
 }
 
 const replicasLines = (
-  { account, directory, flags, ports, program }: Platform,
+  { account, backupDirectory, defragments, directory, flags, ports, program }: Platform,
   { host, id }: AgentPlace
 ): ReadonlyArray<string> => [
   "replicas:",
@@ -64,6 +67,12 @@ const replicasLines = (
   "  profiles: # after a change, run `coterie reload` on each machine, and then `coterie restart` once",
   "    default:",
   ...(program === undefined ? [] : [`      program: ${quoted(program)}`]),
+  "      backup:",
+  "        every: 12h",
+  "        keep: 3d",
+  `        directory: ${quoted(join(backupDirectory, isLocal(host) ? id : ""))}`,
+  '        # command: [rclone, copy, "{file}", "remote:backups"] # copies each backup off the machine',
+  ...(defragments ? ["      defragment: true"] : []),
   flags.length === 0 ? "      flags: []" : "      flags:",
   ...flags.map((flag) => `        - ${quoted(flag)}`)
 ]

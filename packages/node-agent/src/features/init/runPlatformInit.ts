@@ -102,9 +102,15 @@ const readPlatform = Effect.fnUntraced(function* (features: ReadonlyArray<Featur
     kind,
     places: yield* readPlaces(flags),
     directory: Option.getOrElse(flags.replicaDirectory, () => "/var/lib/coterie/replicas"),
+    // The agent may be unable to write beside a directory that the operator has chosen.
+    backupDirectory: join(
+      Option.getOrElse(flags.replicaDirectory, () => "/var/lib/coterie"),
+      "backups"
+    ),
     ports: Option.getOrElse(flags.replicaPorts, () => "20000-29999"),
     program: Option.getOrUndefined(flags.program),
     flags: [...(engine.address?.profileFlags?.(tls) ?? []), ...(account?.flags ?? [])],
+    defragments: engine.address?.needsDefragmentation === true,
     account,
     tls,
     settings: [...replaceLines(features, true), ...(leaderAdvice(features)?.settings ?? [])]

@@ -69,6 +69,33 @@ const host = section({
   )
 })
 
+const commandText = 'a program and its arguments, such as [rclone, copy, "{file}", "remote:backups"]'
+
+const Backup = section({
+  every: withDefault(
+    durationBetween("1s", "365d"),
+    "12h",
+    "How often each voter is backed up. Default: `12h`."
+  ),
+  keep: withDefault(
+    durationBetween("1s", "3650d"),
+    "3d",
+    "How long a backup stays on its node. Default: `3d`."
+  ),
+  directory: required(FilePath, "Directory for this node's backups."),
+  command: optional(
+    listOf(matching(/^[^\0]*$/, 'text; put "{file}" and numbers in quotes'), 200)
+      .check(
+        Schema.makeFilter(([program]) =>
+          Schema.is(Program)(program) ? undefined : `expected ${commandText}`
+        )
+      )
+      .annotate({ mayHoldSecrets: true }),
+    "Copies a backup off the machine, without a shell. `{file}` stands for its path; `{name}`, `{group}` and `{id}` work too."
+  )
+})
+export type BackupKeys = typeof Backup.Type
+
 const Profile = section({
   program: optional(Program, "The engine's server program. Default: its usual name, on PATH."),
   flags: withDefault(
@@ -83,6 +110,11 @@ const Profile = section({
   skipVersionCheck: optional(
     Switch,
     "Starts `program` even if its version does not fit a replica or its group. Default: `false`."
+  ),
+  backup: optional(Backup, "Backs up the profile's groups. Default: no backups."),
+  defragment: optional(
+    Switch,
+    "Defragments the profile's replicas of etcd when that frees enough space. Default: `false`."
   )
 })
 export type Profile = typeof Profile.Type
@@ -92,7 +124,7 @@ export const hostSections = {
     host: optional(host, "Runs replicas as processes on this node."),
     profiles: optional(
       Schema.Record(Schema.String, Profile),
-      "How replicas are run, by the name of the profile: `program`, `flags`, `restoreProgram` and `skipVersionCheck`. Default: one profile, `default`, without flags."
+      "How replicas are run, by the name of the profile: `program`, `flags`, `restoreProgram`, `skipVersionCheck`, `backup` and `defragment`. Default: one profile, `default`, without flags."
     )
   }
 }

@@ -16,6 +16,7 @@ import { engineAt } from "../../runtime/engines/followLogin.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
 import { openStateFolder } from "../../runtime/stateFolder.ts"
 import { Status } from "../../runtime/status/Status.ts"
+import { localBackups } from "./backups/localBackups.ts"
 import { type HostConfig, profilesOf } from "./config.ts"
 import { hostRules } from "./core/rules.ts"
 import { dataDisk } from "./directory/dataDisk.ts"
@@ -55,9 +56,10 @@ export const hostLayer = (config: HostConfig) =>
         Effect.forkScoped
       )
       const runPromise = yield* FiberSet.makeRuntimePromise()
-      return replicaHost(parts, replicas, ports, (call) =>
+      const run = <A>(call: Effect.Effect<A, string>) =>
         runPromise(Effect.mapError(call, (why) => new Cause.UnknownError(undefined, why)))
-      )
+      const backups = yield* localBackups({ ...parts, owner, replicas }, yield* openStateFolder(config), run)
+      return { ...replicaHost(parts, replicas, ports, run), backups }
     })
   )
 

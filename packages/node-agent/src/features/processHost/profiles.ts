@@ -51,6 +51,7 @@ export const makeProfiles = Effect.fnUntraced(function* (
     return { ...profile, program: found.path, version, engineVersion: yield* versionOf(found) }
   })
   return {
+    current,
     names: Effect.suspend(() => Effect.filter(current().keys(), (name) => Effect.isSuccess(locate(name)))),
     /** The profiles whose programs have a known version. */
     programs: Effect.gen(function* () {

@@ -125,12 +125,14 @@ const bracketed = (ip: string): string => (ip.includes(":") ? `[${ip}]` : ip)
 /** The agent's own variables may hold its secrets, and those of systemd speak for the agent alone. */
 const agentVariables = /^(COTERIE_|NOTIFY_SOCKET$|JOURNAL_STREAM$|WATCHDOG_|LISTEN_(PID|FD))/
 
+/** The variables that the host passes on to a program. */
+export const inheritedEnvironment = (except?: RegExp) =>
+  Object.fromEntries(
+    Object.entries(environment).filter(([name]) => !agentVariables.test(name) && except?.test(name) !== true)
+  )
+
 const environmentOf = ({ group, spec }: ReplicaRecord, { ownVariables }: EngineProcesses) => ({
-  ...Object.fromEntries(
-    Object.entries(environment).filter(
-      ([name]) => !agentVariables.test(name) && ownVariables?.test(name) !== true
-    )
-  ),
+  ...inheritedEnvironment(ownVariables),
   COTERIE_GROUP: group,
   COTERIE_GROUP_ID: spec?.id
 })

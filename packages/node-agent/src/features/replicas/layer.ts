@@ -26,6 +26,7 @@ import { makeIsReplaced } from "./api/endpoints.ts"
 import { createRequest, serveGroupList, serveRoutes } from "./api/handlers.ts"
 import { makeLocateLeaders } from "./api/locateLeaders.ts"
 import { serveRestarts } from "./api/serveRestarts.ts"
+import { serveBackups } from "./backups/serveBackups.ts"
 import type { ReplicasConfig } from "./config.ts"
 import { askCoordinator, type Coordinator } from "./coordinator/askCoordinator.ts"
 import { coordinate } from "./coordinator/coordinate.ts"
@@ -84,7 +85,8 @@ export const replicasLayer = (config: ReplicasConfig) =>
         yield* followConsent(config)
       )
       yield* serveRoutes(coordinator)
-      const { endpoints } = yield* serveGroupList(coordinator, nodes, reports)
+      const taker = yield* serveBackups(node, calls, reports)
+      const { endpoints } = yield* serveGroupList(coordinator, nodes, reports, taker)
       yield* serveRestarts(host)
       yield* showStatus(coordinator, () => state, host.canFound)
       yield* holdDrains(coordinator)

@@ -94,6 +94,8 @@ export interface EngineAddress<Values = object> {
   readonly advice?: InitAdvice
   /** The flags of the profile that `init --platform` writes. With `tls`, clients and peers need a certificate of its CA. */
   profileFlags?(tls: TlsFiles | undefined): ReadonlyArray<string>
+  /** Its files don't shrink by themselves, so `init --platform` sets `defragment`. */
+  readonly needsDefragmentation?: boolean
   /** Where `init --platform` puts the agents' account: into the data of each group, or into a file of users that a flag names. */
   readonly account?:
     | "inGroup"

@@ -1,6 +1,6 @@
 /** What the built-in host needs to know to run an engine's replicas as processes. Each failure is a sentence for the operator. */
 import type { Replica } from "@coterie/rebalancer"
-import type { Effect } from "effect"
+import type { Effect, Scope } from "effect"
 
 import type { VersionRange } from "../../core/releases.ts"
 
@@ -65,6 +65,13 @@ export interface EngineProcesses {
   readonly versions?: EngineVersions
   /** Whether the replica is rewriting its data, and may not respond until it is done. */
   isDefragmenting?(dataDirectory: string): Effect.Effect<boolean>
+  /** Without it, its groups have no backups. */
+  readonly backup?: {
+    /** Paths below the data directory, which together are about as large as a backup. */
+    readonly files: ReadonlyArray<string>
+    /** The replica's own data, in the engine's format. The stream fails unless it is whole. */
+    stream(replica: Replica): Effect.Effect<AsyncIterable<Uint8Array>, string, Scope.Scope>
+  }
   /** Environment variables that would configure its programs. The host does not pass them on. */
   readonly ownVariables?: RegExp
   /** The disk space that a restore needs at its peak, as a multiple of the backup's size. */

@@ -30,6 +30,8 @@ it.live("init --platform writes files that an agent accepts, and a token that th
     const { api, decommission, replicas } = await config("n2")
     assert.deepStrictEqual([api.ops, decommission.enabled, replicas.mode], ["127.0.0.1:7480", true, "act"])
     assert.deepStrictEqual(replicas.profiles.default.flags, ["--auto-compaction-retention=1h"])
+    assert.isTrue(replicas.profiles.default.defragment)
+    assert.include(replicas.profiles.default.backup.directory, "/var/lib/coterie/backups")
     assert.include(await text("coterie.tokens"), hashToken((await text("operator.token")).trim()))
     assert.strictEqual((await stat(join(folder, "operator.token"))).mode & 0o777, 0o600)
     assert.match((await run(`init --platform etcd ${three}`)).err, /already exist/)

@@ -76,3 +76,13 @@ it("without replicas.host, the routes for replicas and groups name that key", as
     assert.include(await text(path), "set replicas.host")
   assert.notInclude(await text("/v1/status"), "replicas")
 })
+
+it.each([
+  [{ command: [] }, /backup.command: expected a program and its arguments/],
+  [{ command: ["cp {file} /mnt"] }, /backup.command: expected a program and its arguments/],
+  [{ command: ["cp", { file: null }] }, /put "{file}" and numbers in quotes/],
+  [{ every: "0s" }, /backup.every: expected a duration from 1s/]
+])("refuses backups with %j", async (keys, expected) => {
+  const profiles = { default: { backup: { directory: "backups", ...keys } } }
+  assert.match(await problemsOf({ backend: { kind: "etcd" }, replicas: { host, profiles } }), expected)
+})

@@ -236,6 +236,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     return {
       ...methods,
       founder,
+      backups: state.backups?.[node],
       forwarder: state.forwarders?.[node],
       suppliesSettings: state.suppliesSettings
     }
@@ -248,6 +249,8 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       keys: {},
       groups: () =>
         Layer.succeed(ConsensusGroups, {
+          confirmed: () => Effect.succeed(1),
+          readable: () => Effect.sync(() => ({ position: state.unapplied === node ? 0 : 1 })),
           engine: "memory",
           capabilities: { targeted: true, waits: true, ownRtt: "none", term: true },
           list,

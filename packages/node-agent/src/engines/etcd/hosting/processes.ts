@@ -17,6 +17,7 @@ import type { EtcdConfig } from "../config.ts"
 import { addAccount } from "./addAccount.ts"
 import { checkSnapshot } from "./checkSnapshot.ts"
 import { commitLog, readLog, walPath } from "./logFiles.ts"
+import { streamSnapshot } from "./streamSnapshot.ts"
 import { etcdVersions } from "./versions.ts"
 
 export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProcesses => ({
@@ -27,6 +28,7 @@ export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProce
       const names = await readdir(join(dataDirectory, "member/snap")).catch(() => [])
       return names.some((name) => name.startsWith("db.tmp"))
     }),
+  backup: { files: ["member/snap/db"], stream: ({ url }) => streamSnapshot({ engine: login(), key }, url) },
   ownVariables: /^ETCD(CTL|UTL)?_(?!UNSUPPORTED_ARCH$)/,
   restoreSpace: 2,
   dataMarker: walPath,

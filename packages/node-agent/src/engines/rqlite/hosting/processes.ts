@@ -19,12 +19,17 @@ import { type Access, askReplica, awaitResponse } from "../../askReplica.ts"
 import { entriesOf, isSet, listenerFor, valueOf, without } from "../../replicaFlags.ts"
 import type { RqliteConfig } from "../config.ts"
 import { backupProblem, damageProblem, headerBytes } from "./core/backupProblem.ts"
+import { streamBackup } from "./streamBackup.ts"
 import { usersProblem } from "./usersProblem.ts"
 import { rqliteVersions } from "./versions.ts"
 
 export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineProcesses => ({
   program: "rqlited",
   versions: rqliteVersions,
+  backup: {
+    files: ["db.sqlite", "db.sqlite-wal"],
+    stream: ({ url }) => streamBackup({ engine: login(), key }, url)
+  },
   // The file, the database, and its snapshot.
   restoreSpace: 3,
   dataMarker: "raft.db",

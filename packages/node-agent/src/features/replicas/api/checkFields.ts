@@ -31,7 +31,10 @@ export const checkFields = Effect.fnUntraced(function* (
     header: Object.entries(request.headers).filter(asksForDryRun)
   }).flatMap(([place, all]) => all.map(([name]) => `${place} ${JSON.stringify(name.slice(0, 64))}`))
   if (unknown === undefined) return
-  const known = body === undefined ? `${listed(query)} in the query` : `${listed(body)} in the body`
+  const known =
+    body === undefined
+      ? `${listed(query)} in the query`
+      : `${body.length === 0 ? "no fields" : listed(body)} in the body`
   return yield* new UnknownField({
     detail: `nothing was changed, because the ${unknown} is unknown; this route takes ${known}`
   })

@@ -7,12 +7,14 @@ import { asOf } from "../../../api/responses.ts"
 import { serve } from "../../../api/Routes.ts"
 import { withUpload } from "../../../api/server/uploads.ts"
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
+import type { BackupTaker } from "../backups/takeBackup.ts"
 import type { Coordinator } from "../coordinator/askCoordinator.ts"
 import { refuse } from "../model/errors.ts"
 import type { GroupChange, Overview } from "../model/responses.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { LastReports } from "../state/lastReports.ts"
 import { makeAddress, makeCheckPort } from "./address.ts"
+import { backUpNow } from "./backups.ts"
 import { checkFields } from "./checkFields.ts"
 import { makeEndpoints } from "./endpoints.ts"
 import { GroupBackupApi, GroupListApi, ReplicasApi } from "./routes.ts"
@@ -87,7 +89,8 @@ export const serveRoutes = Effect.fnUntraced(function* (coordinator: Coordinator
 export const serveGroupList = Effect.fnUntraced(function* (
   coordinator: Coordinator,
   nodes: NodeCalls,
-  reports: LastReports
+  reports: LastReports,
+  taker: BackupTaker
 ) {
   const endpoints = yield* makeEndpoints(nodes, reports)
   const [address, checkPort] = [yield* makeAddress(nodes, reports), yield* makeCheckPort(reports)]
@@ -113,6 +116,13 @@ export const serveGroupList = Effect.fnUntraced(function* (
         schema: "platform-groups/v1" as const,
         groups: groups.map(listRow)
       })),
+    backUp: ({ params, request }) =>
+      checkFields(request, { body: [] }).pipe(
+        Effect.andThen(endpoints(params.group)),
+        Effect.flatMap((voters) => backUpNow(taker, voters))
+      ),
+    backups: ({ params: { group } }) =>
+      Effect.map(nodes.backupsOf(group), (all) => ({ schema: "group-backups/v1" as const, group, ...all })),
     address: ({ params }) =>
       Effect.map(address(params.group), (found) => ({ schema: "group-address/v1" as const, ...found })),
     endpoints: ({ params }) =>

@@ -8,6 +8,8 @@ import { EngineUnavailable, LeaderUnavailable, MutationRefused, NotThere } from 
 import { GroupChangeRefused, PlacementRefused } from "../model/errors.ts"
 import {
   AddressReport,
+  BackupListReport,
+  BackupReport,
   EndpointsReport,
   ExplainReplicasReport,
   GroupChangeReport,
@@ -22,6 +24,13 @@ export class UnknownField extends HttpApiError.Problem<UnknownField>()("UnknownF
   type: "urn:coterie:unknown-field",
   status: 400,
   title: "Unknown field"
+}) {}
+
+/** No voter of the group could be backed up. */
+export class BackupFailed extends HttpApiError.Problem<BackupFailed>()("BackupFailed", {
+  type: "urn:coterie:backup-failed",
+  status: 409,
+  title: "The group was not backed up"
 }) {}
 
 const group = Schema.NonEmptyString.check(Schema.isMaxLength(128))
@@ -126,6 +135,18 @@ export const GroupListApi = HttpApiGroup.make("groupList")
       success: GroupListReport,
       error: LeaderUnavailable
     }).annotateMerge(describe("The platform's groups, each with its port and its state.")),
+    HttpApiEndpoint.post("backUp", "/v1/groups/:group/backups", {
+      params,
+      success: BackupReport,
+      error: [BackupFailed, EngineUnavailable, MutationRefused, NotThere, UnknownField]
+    }).annotateMerge(describe("Back up one of a group's voters now. The file stays on that voter's node.")),
+    HttpApiEndpoint.get("backups", "/v1/groups/:group/backups", {
+      params,
+      success: BackupListReport,
+      error: NotThere
+    }).annotateMerge(
+      describe("A group's backups with their nodes, also after its deletion. It needs no coordinator.")
+    ),
     HttpApiEndpoint.get("address", "/v1/groups/:group/address", {
       params,
       success: AddressReport,

@@ -14,6 +14,8 @@ const givingUp = () => import("./giveUp.ts")
 
 const managing = () => import("./groups.ts")
 
+const backingUp = () => import("./backups.ts")
+
 const group = Argument.String("group").pipe(Argument.withDescription("The name of a group"))
 
 /** `coterie replicas` */
@@ -209,6 +211,26 @@ const listCommand = Command.make("list", {}, () => asking(managing, ({ list }) =
   })
 )
 
+const backupCommand = Command.make("backup", { group }, ({ group }) =>
+  asking(backingUp, ({ backUp }) => backUp(group))
+).pipe(
+  withHelp({
+    description: "Back up a group now, on the node of one of its voters",
+    uses: changeFlags,
+    examples: { "coterie group backup acme": "Take a backup before a migration" }
+  })
+)
+
+const backupsCommand = Command.make("backups", { group }, ({ group }) =>
+  asking(backingUp, ({ listBackups }) => listBackups(group))
+).pipe(
+  withHelp({
+    description: "List a group's backups with their nodes, newest first",
+    uses: readFlags,
+    examples: { "coterie group backups acme": "List the backups of acme" }
+  })
+)
+
 const deleteCommand = Command.make("delete", { group, ...consent }, (wanted) =>
   asking(givingUp, ({ remove }) => remove(wanted))
 ).pipe(
@@ -222,7 +244,7 @@ const deleteCommand = Command.make("delete", { group, ...consent }, (wanted) =>
 /** `coterie group` */
 export const groupCommand = Command.make("group").pipe(
   withHelp({
-    description: "Create, find, resize, recover and delete replicated groups",
+    description: "Create, find, resize, back up, recover and delete replicated groups",
     uses: [],
     examples: {}
   }),
@@ -233,6 +255,8 @@ export const groupCommand = Command.make("group").pipe(
     addressCommand,
     endpointsCommand,
     setCommand,
+    backupCommand,
+    backupsCommand,
     deleteCommand,
     recoverCommand,
     discardCommand

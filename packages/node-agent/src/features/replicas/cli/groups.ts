@@ -8,6 +8,7 @@ import { ask } from "../../../cli/client/askAgent.ts"
 import { type CliFailure, exitCode, refusedError, usageError } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"
+import { shortDuration } from "../../../core/shortDuration.ts"
 import { GroupBackupApi, GroupListApi } from "../api/routes.ts"
 import {
   AddressReport,
@@ -163,21 +164,30 @@ export const address = (group: string) =>
     Effect.flatMap((report) => printReport(AddressReport, report, () => [urlsOf(report)]))
   )
 
+const describeBackup = (backup: (typeof GroupListReport.Type)["groups"][number]["backup"]): string => {
+  if (backup === undefined) return "-"
+  const age = backup.ageMs === undefined ? "none" : `${shortDuration(backup.ageMs)} ago`
+  return backup.isOverdue ? `${age}, overdue` : age
+}
+
 export const list = Effect.gen(function* () {
   const report = yield* ask(GroupListApi, ({ groupList }) => groupList.list())
   if (report.groups.length === 0) yield* note("there are no groups; coterie group create NAME creates one")
-  const rows = report.groups.map(({ group, port, problem = "", profile = "-", replicas, state, voters }) => [
-    group,
-    String(port ?? "-"),
-    `${voters}/${replicas ?? "-"}`,
-    profile,
-    state,
-    problem
-  ])
+  const rows = report.groups.map(
+    ({ backup, group, port, problem = "", profile = "-", replicas, state, voters }) => [
+      group,
+      String(port ?? "-"),
+      `${voters}/${replicas ?? "-"}`,
+      profile,
+      state,
+      describeBackup(backup),
+      problem
+    ]
+  )
   yield* printReport(GroupListReport, report, (paint) =>
     rows.length === 0
       ? []
-      : tableLines(["GROUP", "PORT", "VOTERS", "PROFILE", "STATE", ""].map(paint.strong), rows)
+      : tableLines(["GROUP", "PORT", "VOTERS", "PROFILE", "STATE", "BACKUP", ""].map(paint.strong), rows)
   )
 })
 

@@ -2,6 +2,7 @@
 import { PeerCall } from "@coterie/membership"
 import { Schema } from "effect"
 
+import { BackupSummary } from "./backupCalls.ts"
 import {
   Assignment,
   CopiedFlags,
@@ -71,6 +72,7 @@ const NodeReport = Schema.Struct({
   ),
   disk: Schema.optional(Schema.Struct({ totalBytes: Schema.Finite, freeBytes: Schema.Finite })),
   programs: Schema.optional(Programs),
+  backups: Schema.optional(BackupSummary),
   /** Why the host or the disk fails. `replicas` is then the last list that the host gave. */
   problem: Text
 })
@@ -86,6 +88,8 @@ export const PortRange = Schema.Struct({ first: Schema.Natural, last: Schema.Nat
 const ReportReply = Schema.Struct({
   version: Version,
   cpu: Schema.optional(Schema.Finite),
+  /** The node's time, which turns the times in `backups` into ages. */
+  clock: Schema.optional(Schema.Finite),
   mode: Text,
   outages: Schema.optional(Schema.Array(Schema.Struct({ group: Schema.String, summary: Schema.String }))),
   /** The profiles that its host can run, and the groups whose first replica it is building. */

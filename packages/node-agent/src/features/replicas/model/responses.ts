@@ -8,6 +8,11 @@ const port = Schema.optional(Schema.Natural)
 
 const GroupState = Schema.Literals(["ok", "moving", "degraded", "unavailable", "unmanaged"])
 
+/** Absent if the group has neither a backup nor a schedule. `ageMs` is that of the latest backup of its current id. */
+const backup = Schema.optional(
+  Schema.Struct({ ageMs: Schema.optional(Schema.Finite), isOverdue: Schema.Boolean })
+)
+
 export const MoveCause = Schema.Literals(["dead", "missing", "draining", "zone", "balance"])
 
 /** Between nodes. A move without `from` only adds a replica. */
@@ -52,6 +57,7 @@ export const Overview = Schema.Struct({
       profile: Text,
       port,
       state: GroupState,
+      backup,
       problem: Text,
       replicas: Schema.Array(
         Schema.Struct({
@@ -179,6 +185,7 @@ export const GroupListReport = Schema.Struct({
       id: Text,
       state: GroupState,
       port,
+      backup,
       profile: Text,
       /** How many it should have. */
       replicas: Schema.optional(Schema.Natural),
@@ -187,6 +194,35 @@ export const GroupListReport = Schema.Struct({
       problem: Text
     })
   )
+})
+
+export const ListedBackup = Schema.Struct({
+  name: Schema.String,
+  /** The id that the group had. */
+  id: Schema.String,
+  /** The node that holds the file. */
+  node: Schema.String,
+  ageMs: Schema.Finite,
+  sizeBytes: Schema.Finite,
+  /** Whether `backup.command` has succeeded. Absent without a command. */
+  isCopied: Schema.optional(Schema.Boolean)
+})
+export type ListedBackup = typeof ListedBackup.Type
+
+/** A backup that has just been taken. */
+export const BackupReport = Schema.Struct({
+  schema: Schema.Literal("group-backup/v1"),
+  group: Schema.String,
+  ...ListedBackup.fields
+})
+
+/** The backups of all groups that have had this name, newest first. */
+export const BackupListReport = Schema.Struct({
+  schema: Schema.Literal("group-backups/v1"),
+  group: Schema.String,
+  backups: Schema.Array(ListedBackup),
+  /** These nodes may have others. */
+  unreachable: Schema.Array(Schema.String)
 })
 
 export const ReplicasSummary = Schema.Struct({

@@ -1,5 +1,5 @@
 /** Wraps the user's host, so that each call has a timeout and each result is checked. A failure becomes a sentence that names the method. */
-import type { FoundingSource, GroupPort, Replica, ReplicaHost } from "@coterie/rebalancer"
+import type { BackupStore, FoundingSource, GroupPort, Replica, ReplicaHost } from "@coterie/rebalancer"
 import { Duration, Effect, Schema } from "effect"
 
 import { formatDuration, httpOrigin, matching, name } from "../../../config/configValues.ts"
@@ -77,6 +77,23 @@ const ForwarderStatus = Schema.Struct({
   )
 })
 
+const HostedBackup = Schema.Struct({
+  name: Schema.String,
+  group: Schema.String,
+  id: Schema.String,
+  takenAt: Schema.Finite,
+  expiresAt: Schema.Number,
+  sizeBytes: Bytes,
+  isOwn: Schema.Boolean,
+  isCopied: Schema.optional(Schema.Boolean)
+})
+export type HostedBackup = typeof HostedBackup.Type
+
+const BackupStatus = Schema.Struct({
+  schedules: Schema.Array(Schema.Struct({ profile: Schema.String, everyMs: Schema.Finite })),
+  copyProblem: Schema.optional(Schema.String)
+})
+
 const noFounder = { found: () => Promise.reject(new Error("its host cannot found a group")) }
 
 const repeated = (names: ReadonlyArray<string>): string | undefined => {
@@ -118,6 +135,21 @@ const boundedCalls = (settings: Settings) => {
   return { call, ask }
 }
 
+const checkedBackups = (backups: BackupStore, settings: Settings) => {
+  const { ask, call } = boundedCalls(settings)
+  return {
+    status: ask("backups.status", BackupStatus, () => backups.status()),
+    list: ask("backups.list", Schema.Array(HostedBackup), () => backups.list()),
+    take: (replica: Replica) =>
+      Effect.tryPromise({
+        try: () => backups.take(only(replica)).then(Schema.decodeUnknownSync(HostedBackup)),
+        catch: (cause) => shortened(cause instanceof Error ? cause.message : cause)
+      }),
+    read: (file: string) => backups.read(file),
+    prune: (known: Parameters<BackupStore["prune"]>[0]) => call("backups.prune", () => backups.prune(known))
+  }
+}
+
 export type CheckedHost = ReturnType<typeof checkedHost>
 
 export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) => {
@@ -148,6 +180,7 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
       reserve: (ports: ReadonlyArray<number>) => call("reserve", () => forwarder.reserve(ports)),
       freed: ask("freed", Schema.Array(Schema.Natural), () => forwarder.freed())
     },
+    backups: host.founder && host.backups && checkedBackups(host.backups, settings),
     canFound: host.founder !== undefined,
     programs: ask("programs", Schema.UndefinedOr(Programs), async () => host.founder?.programs?.()),
     profiles: ask("profiles", Schema.UndefinedOr(Names), async () => host.founder?.profiles()),

@@ -1,6 +1,6 @@
 /** Watches the replicas on this node, and reports them. It also tells the engine's drivers which groups they have. */
 import { monotonicMillis } from "@coterie/membership"
-import { Deferred, Effect, Random, Result } from "effect"
+import { Deferred, Effect, Random, Result, Struct } from "effect"
 
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import type { GroupObserver, ObserverUpdates } from "../../groups/observe/GroupObserver.ts"
@@ -39,6 +39,7 @@ export interface LocalReplicas {
   readonly noteStopFailure: (problem: string | undefined) => void
   /** Reads the replica now, and says whether clients must stay away from it. */
   isQuarantinedNow(replica: Named): Effect.Effect<boolean>
+  readonly reportBackups: (summary: NodeReport["backups"]) => void
   report(request: ReportRequest): Effect.Effect<ReportReply>
 }
 
@@ -92,7 +93,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
       ...store.records(),
       records: records.reported(),
       replicas: listing.last().map(reported),
-      ...listing.capacity(),
+      ...listing.aboutHost(),
       problem: failureOf(fenced) ?? listing.problem() ?? failureOf(cpu)
     }
     const version = versionOf(current)
@@ -100,10 +101,8 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     return { version, cpu: Result.getOrUndefined(cpu), report: isKnown ? undefined : current }
   })
   return {
-    list: listing.list,
-    last: listing.last,
+    ...Struct.pick(listing, ["last", "list", "noteStopFailure", "reportBackups"]),
     restartHung: hangs.restart,
-    noteStopFailure: listing.noteStopFailure,
     planStart: kept.planStart,
     noteStart: (replica) => Effect.map(monotonicMillis, (now) => void startedAt.set(keyOf(replica), now)),
     isQuarantinedNow: records.isQuarantinedNow,
@@ -149,6 +148,7 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
   let disk: NodeReport["disk"]
   let stopFailure: string | undefined
   let programs: NodeReport["programs"]
+  let backups: NodeReport["backups"]
   const visible = () => {
     const { copies = [] } = store.records()
     return last.filter((one) => !copies.some(isSame(one)))
@@ -172,9 +172,10 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
     list,
     tellDrivers,
     last: visible,
-    capacity: () => ({ disk, programs }),
     noteStopFailure: (why: string | undefined) => void (stopFailure = why),
-    problem: () => stopFailure ?? problem
+    problem: () => stopFailure ?? problem,
+    aboutHost: () => ({ disk, programs, backups }),
+    reportBackups: (summary: NodeReport["backups"]) => void (backups = summary)
   }
 }
 

@@ -1,5 +1,5 @@
 /** Serves the coordinator's calls on this node, and lets the coordinator call any node. */
-import { Duration, Effect } from "effect"
+import { Clock, Duration, Effect } from "effect"
 
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
 import { delegate } from "../../../runtime/peers/delegate.ts"
@@ -23,6 +23,7 @@ import { fenceEnded } from "./fenceEnded.ts"
 import { followOutages } from "./followOutages.ts"
 import { followPermissions } from "./followPermissions.ts"
 import { makeCommandHandler } from "./hostCommands.ts"
+import { serveBackupList } from "./listBackups.ts"
 import { type LocalNode, type LocalReplicas, watchLocalReplicas } from "./localReplicas.ts"
 import { reportPorts } from "./reportPorts.ts"
 
@@ -53,19 +54,19 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
       ...reply,
       ...ports,
       ...denied(),
+      ...(node.host.backups && { clock: yield* Clock.currentTimeMillis }),
       mode: node.settings().mode,
       outages: outages()
     }
     if (!node.host.canFound) return own
-    const profiles = yield* Effect.orElseSucceed(
-      Effect.timeout(node.host.profiles, "1 second"),
-      () => undefined
-    )
+    const profiles = yield* profilesOf(node)
     return { ...own, founding: founding(), ...(profiles && { profiles }) }
   })
   return {
     isQuarantinedNow: local.isQuarantinedNow,
     ends: node.ended.ends,
+    reportBackups: local.reportBackups,
+    backupsOf: yield* serveBackupList(node.host),
     askForEnds: Effect.asVoid(askForEnds),
     endRecovery: yield* delegate(endRecoveryCall, (outcome) => Effect.andThen(mayAct, endRecovery(outcome))),
     report: yield* delegate(reportCall, report),
@@ -90,6 +91,9 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     )
   }
 })
+
+const profilesOf = ({ host }: LocalNode) =>
+  Effect.orElseSucceed(Effect.timeout(host.profiles, "1 second"), () => undefined)
 
 const lastEntryOf = (named: Named, node: LocalNode, local: LocalReplicas) =>
   local.list.pipe(

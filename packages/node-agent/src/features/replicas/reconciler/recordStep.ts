@@ -3,6 +3,7 @@ import { makeLoopMetrics } from "@coterie/membership"
 import { Effect, Metric } from "effect"
 
 import { EventLog } from "../../../runtime/events/EventLog.ts"
+import { backupGauges } from "../backups/backupGauges.ts"
 import { describeMove, moveReasons } from "../model/core/describeMove.ts"
 import type { StepReply } from "../model/nodeCalls.ts"
 import { type Round, runningMoves } from "../scheduler/core/Round.ts"
@@ -74,6 +75,7 @@ export const makeGauges = Effect.gen(function* () {
           ({ group }) => [Metric.withAttributes(unhealthy, { group, state }), 1] as const
         )
       ),
+      ...backupGauges(all.values(), round.cluster),
       ...runningMoves(round).map(({ ageMs, group }) => {
         const stage = all.get(group)?.moves[0]?.stage ?? "prepared"
         return [Metric.withAttributes(moveAge, { group, stage }), ageMs / 1000] as const

@@ -11,7 +11,7 @@ import { type GroupReport, groupReportsOf } from "./core/ClusterState.ts"
 /** What the coordinator has heard from one member. */
 export interface Contact extends Pick<
   ReportReply,
-  "denied" | "forwarder" | "founding" | "mode" | "outages" | "profiles"
+  "clock" | "denied" | "forwarder" | "founding" | "mode" | "outages" | "profiles"
 > {
   /** `lacksFeature`: it is an agent without `replicas`, another kind of process, or still starting. */
   readonly state: "responds" | "silent" | "lacksFeature"
@@ -21,6 +21,7 @@ export interface Contact extends Pick<
   readonly knownNodes?: ReadonlyArray<string> | undefined
   readonly keepsRecords?: boolean | undefined
   readonly programs?: NodeReport["programs"]
+  readonly backups?: NodeReport["backups"]
   readonly disk?: NodeReport["disk"]
   readonly copies?: NodeReport["copies"]
   readonly cpu?: number | undefined
@@ -119,7 +120,7 @@ const heard = (
 ): Contact => {
   const isOlder = before?.version?.run === version.run && before.version.sequence >= version.sequence
   if (report === undefined || isOlder) return { ...before, state: "responds", cpu: undefined, ...now }
-  const { copies, disk, knownNodes, problem, programs, records } = report
+  const { backups, copies, disk, knownNodes, problem, programs, records } = report
   const [groupReports, keepsRecords] = [groupReportsOf(node, report), records !== undefined]
   return {
     state: "responds",
@@ -130,6 +131,7 @@ const heard = (
     knownNodes,
     problem,
     programs,
+    backups,
     disk,
     copies
   }

@@ -1,4 +1,5 @@
 /** Turns the coordinator's last round into the overview that `coterie replicas` shows. */
+import { backupStateOf } from "../../backups/core/backupState.ts"
 import type { Overview } from "../../model/responses.ts"
 import { plannedMoves, type Round, runningMoves } from "../../scheduler/core/Round.ts"
 import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
@@ -71,6 +72,7 @@ const groupRow = (group: GroupStatus, round: Round): GroupRow => {
     profile: group.registered?.profile,
     port: group.registered?.port,
     state: groupState(group),
+    backup: backupStateOf(group, cluster),
     problem:
       group.outage ??
       obstacleOf(group) ??

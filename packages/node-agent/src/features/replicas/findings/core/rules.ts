@@ -6,6 +6,7 @@ import { endOf } from "../../model/core/groupIds.ts"
 import { deleteLine, recoverFrom } from "../../operations/core/commandLines.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import { groupState, type GroupStatus, workingVoters } from "../../state/core/groupStatus.ts"
+import { backupRules } from "./backupRules.ts"
 import { groupsThat, hasLasted } from "./groupsThat.ts"
 import { obstacleOf } from "./overview.ts"
 import { portRules } from "./portRules.ts"
@@ -258,6 +259,7 @@ export const replicasRules: ReadonlyArray<Rule<Round>> = [
   ...settingsRules,
   ...registryRules,
   ...portRules,
+  ...backupRules,
   outdated,
   deadAgentVoter,
   modesDiffer,

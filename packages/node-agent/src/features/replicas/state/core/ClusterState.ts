@@ -26,9 +26,10 @@ export interface GroupReport {
 export interface NodeStatus
   extends
     HostState,
-    Pick<ReportReply, "denied" | "forwarder" | "founding" | "mode" | "outages" | "profiles"> {
+    Pick<ReportReply, "clock" | "denied" | "forwarder" | "founding" | "mode" | "outages" | "profiles"> {
   readonly zone?: string | undefined
   readonly programs?: NodeReport["programs"]
+  readonly backups?: NodeReport["backups"]
   readonly disk?: NodeReport["disk"]
   readonly copies?: NodeReport["copies"]
   /** Its latest failure as a target, for an hour. */

@@ -1,0 +1,96 @@
+/** Reads a member's snapshot over gRPC. The JSON gateway would encode it as base64, and refuses some client certificates. */
+import { createHash } from "node:crypto"
+import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2"
+import { buffer } from "node:stream/consumers"
+
+import { Effect, Redacted } from "effect"
+
+import { attempt } from "../../../runtime/engines/attempt.ts"
+import type { Access } from "../../askReplica.ts"
+import { groupedOptions } from "../../groupedOptions.ts"
+import { fieldOf, messageOf } from "./core/protobuf.ts"
+
+/** The default of 64 KiB would make etcd wait after every second message. */
+const windowBytes = 2 * 1024 * 1024
+
+/** A flag and a length precede each message. */
+const prefixBytes = 5
+
+const hashBytes = 32
+
+export const streamSnapshot = Effect.fnUntraced(function* ({ engine, key }: Access, url: string) {
+  const { auth, tls } = yield* Effect.mapError(groupedOptions(engine, key), ({ message }) => message)
+  const options = {
+    ...tls,
+    key: tls?.key && Redacted.value(tls.key),
+    settings: { initialWindowSize: windowBytes },
+    signal: yield* Effect.abortSignal
+  }
+  const session = yield* attempt(`connect to ${url}`, async () =>
+    connect(url, options)
+      // Each call gets the session's error on its own stream.
+      .on("error", () => {})
+      .once(
+        "connect",
+        (opened: ClientHttp2Session) => opened.destroyed || opened.setLocalWindowSize(windowBytes)
+      )
+  )
+  yield* Effect.addFinalizer(() => Effect.sync(() => session.destroy()))
+  const token =
+    auth &&
+    (yield* attempt(`log in as ${key}.username`, async () => {
+      const request = messageOf([auth.username, Redacted.value(auth.password)])
+      const response = await buffer(call(session, "Auth/Authenticate", request))
+      return new TextDecoder().decode(fieldOf(response, 2))
+    }).pipe(
+      Effect.catchIf(
+        (why) => why.includes("authentication is not enabled"),
+        () => Effect.undefined
+      )
+    ))
+  return verified(call(session, "Maintenance/Snapshot", messageOf([]), token))
+})
+
+/** The last message holds the SHA-256 of the others, which hold whole pages. */
+async function* verified(messages: AsyncIterable<Uint8Array>) {
+  const hash = createHash("sha256")
+  let isWhole = false
+  for await (const message of messages) {
+    const blob = fieldOf(message, 3)
+    isWhole = blob.length === hashBytes && hash.copy().digest().equals(blob)
+    hash.update(blob)
+    yield blob
+  }
+  if (!isWhole) throw new Error("the snapshot does not match its checksum")
+}
+
+/** Yields the messages of the response. */
+async function* call(session: ClientHttp2Session, method: string, request: Uint8Array, token?: string) {
+  const stream = session.request({
+    ":method": "POST",
+    ":path": `/etcdserverpb.${method}`,
+    "content-type": "application/grpc",
+    te: "trailers",
+    token
+  })
+  const fields: IncomingHttpHeaders = {}
+  const note = (more: IncomingHttpHeaders) => Object.assign(fields, more)
+  const frame = Buffer.concat([Buffer.alloc(prefixBytes), request])
+  frame.writeUInt32BE(request.length, 1)
+  stream.on("response", note).on("trailers", note).end(frame)
+  let rest: Buffer = Buffer.of()
+  for await (const chunk of stream as AsyncIterable<Buffer>) {
+    rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk])
+    while (rest.length >= prefixBytes) {
+      const end = prefixBytes + rest.readUInt32BE(1)
+      if (end > rest.length) break
+      yield rest.subarray(prefixBytes, end)
+      rest = rest.subarray(end)
+    }
+  }
+  if (fields["grpc-status"] === "0") return
+  const why = String(fields["grpc-message"] ?? "etcd closed the connection")
+  throw new Error(
+    /permission denied|name is empty/.test(why) ? `${why}; the agents' user needs the role root` : why
+  )
+}

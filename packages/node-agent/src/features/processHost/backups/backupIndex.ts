@@ -1,0 +1,75 @@
+/** Records which backups this node has written. A name proves nothing: an operator may have copied the file back for a restore. */
+import { readdir, stat } from "node:fs/promises"
+import { dirname, join } from "node:path"
+
+import { Effect, Schema, Semaphore } from "effect"
+
+import { readJson, writeJson } from "../jsonFile.ts"
+import { parseName } from "./backupName.ts"
+
+/** A later version may only add fields, and they must be optional. */
+const Entry = Schema.Struct({
+  profile: Schema.String,
+  sizeBytes: Schema.Finite,
+  isCopied: Schema.optional(Schema.Boolean),
+  /** When this node learned that the id was deleted or voided, in ms since the epoch. */
+  endedAt: Schema.optional(Schema.Finite)
+})
+
+const Content = Schema.Struct({
+  schema: Schema.Literal("backup-index/v1"),
+  files: Schema.Record(Schema.String, Entry)
+})
+
+export type BackupIndex = Effect.Success<ReturnType<typeof openBackupIndex>>
+
+export type BackupFile = Effect.Success<BackupIndex["files"]>[number]
+
+/** `directories` returns those of the profiles as of the last reload. */
+export const openBackupIndex = Effect.fnUntraced(function* (
+  file: string,
+  directories: () => ReadonlyArray<string>
+) {
+  const stored = yield* readJson(file, Content).pipe(
+    Effect.tapError((detail) =>
+      Effect.logWarning("earlier backups will be neither copied nor deleted", { detail })
+    ),
+    Effect.orElseSucceed(() => undefined)
+  )
+  const entries = new Map(Object.entries(stored?.files ?? {}))
+  const lock = yield* Semaphore.make(1)
+  const allDirectories = () =>
+    new Set([...directories(), ...[...entries.keys()].map((path) => dirname(path))])
+  return {
+    /** By absolute path. */
+    entries,
+    directories: allDirectories,
+    update: (path: string, change: Partial<typeof Entry.Type>): void => {
+      const entry = entries.get(path)
+      if (entry !== undefined) entries.set(path, { ...entry, ...change })
+    },
+    save: lock.withPermit(
+      Effect.suspend(() => writeJson(file, { schema: "backup-index/v1", files: Object.fromEntries(entries) }))
+    ),
+    /** The backups that can be read now. Those without a `profile` were written by others. */
+    files: Effect.promise(async () => {
+      const files = []
+      for (const directory of allDirectories())
+        for (const name of await readdir(directory).catch(() => [])) {
+          const [path, parsed] = [join(directory, name), parseName(name)]
+          if (parsed === undefined) continue
+          const entry = entries.get(path)
+          const sizeBytes = entry?.sizeBytes ?? (await sizeOfFile(path))
+          if (sizeBytes > 0) files.push({ ...parsed, ...entry, name, path, sizeBytes })
+        }
+      return files
+    })
+  }
+})
+
+/** 0 if there is no such file. */
+export const sizeOfFile = (path: string): Promise<number> =>
+  stat(path).then(
+    (found) => (found.isFile() ? found.size : 0),
+    () => 0
+  )

@@ -1,0 +1,136 @@
+/** The backups on this node. The feature `replicas` says when to take one, because it knows which replicas may serve. */
+import { createReadStream } from "node:fs"
+import { rename, rm } from "node:fs/promises"
+import { basename, join, resolve } from "node:path"
+
+import { syncFolder } from "@coterie/membership/replaceFile"
+import type { BackupStore, Replica } from "@coterie/rebalancer"
+import { Clock, Duration, Effect, Semaphore } from "effect"
+
+import { attempt } from "../../../runtime/engines/attempt.ts"
+import type { BackupKeys } from "../config.ts"
+import type { Owner } from "../directory/hostDirectory.ts"
+import type { HostedReplicas } from "../hostedReplicas.ts"
+import type { HostParts } from "../replicaHome.ts"
+import { type BackupFile, type BackupIndex, openBackupIndex, sizeOfFile } from "./backupIndex.ts"
+import { formatName, parseName } from "./backupName.ts"
+import { copyBackups } from "./copyBackups.ts"
+import { expiredAmong } from "./core/retention.ts"
+import { removeDraft, writeDraft } from "./writeDraft.ts"
+
+interface BackupParts extends HostParts {
+  readonly owner: Owner
+  readonly replicas: HostedReplicas
+}
+
+const keysOf = ({ profiles }: HostParts, profile = ""): BackupKeys | undefined =>
+  profiles.current().get(profile)?.backup
+
+/** Files stay while their profile has no `backup`. */
+const keepMillisOf = (parts: HostParts, profile: string | undefined): number =>
+  Duration.toMillis(keysOf(parts, profile)?.keep ?? Duration.infinity)
+
+/** Several agents may share a directory. */
+const draftIn = (directory: string, { cluster, node }: Owner): string =>
+  resolve(directory, `.${encodeURIComponent(cluster)}@${encodeURIComponent(node)}.partial`)
+
+export const localBackups = Effect.fnUntraced(function* (
+  parts: BackupParts,
+  stateDirectory: string,
+  run: <A>(call: Effect.Effect<A, string>) => Promise<A>
+) {
+  const configured = () =>
+    [...parts.profiles.current()].flatMap(([profile, { backup }]) => (backup ? { profile, backup } : []))
+  const index = yield* openBackupIndex(join(stateDirectory, "backups.json"), () =>
+    configured().map(({ backup }) => resolve(backup.directory))
+  )
+  const copier = yield* copyBackups(index, (profile) => keysOf(parts, profile))
+  const turn = yield* Semaphore.make(1)
+  yield* Effect.forEach(index.directories(), (directory) =>
+    removeDraft(draftIn(directory, parts.owner))
+  ).pipe(turn.withPermits(1), Effect.forkScoped)
+  const listed = ({ group, id, isCopied, name, profile, sizeBytes, takenAt }: BackupFile) => ({
+    name,
+    group,
+    id,
+    takenAt,
+    sizeBytes,
+    isOwn: profile !== undefined,
+    expiresAt: takenAt + keepMillisOf(parts, profile),
+    isCopied: keysOf(parts, profile)?.command === undefined ? isCopied : isCopied === true
+  })
+  return {
+    status: async () => ({
+      schedules: configured().map(({ backup, profile }) => ({
+        profile,
+        everyMs: Duration.toMillis(backup.every)
+      })),
+      copyProblem: copier.problem()
+    }),
+    list: async () => (await run(index.files)).map(listed),
+    take: async (replica) =>
+      listed(await run(Effect.tap(turn.withPermit(take(parts, index, replica)), copier.wake))),
+    prune: (known) => run(prune(parts, index, known)),
+    async *read(name) {
+      const file = (await run(index.files)).find((one) => one.name === name)
+      if (file === undefined) throw new Error(`${parts.owner.node} has no backup ${name}`)
+      yield* createReadStream(file.path)
+    }
+  } satisfies BackupStore
+})
+
+const take = Effect.fnUntraced(function* (parts: BackupParts, index: BackupIndex, replica: Replica) {
+  const { engine, owner, replicas } = parts
+  const home = replicas.find(replica)?.home
+  const spec = home?.record().spec
+  if (home === undefined || spec === undefined || engine.backup === undefined)
+    return yield* Effect.fail(`this node cannot back up ${replica.name} of ${replica.group}`)
+  const keys = keysOf(parts, spec.profile)
+  if (keys === undefined)
+    return yield* Effect.fail(`backups are off; set replicas.profiles.${spec.profile}.backup`)
+  // The directory may be on the replicas' disk, and nothing must be created in its place.
+  yield* parts.disk.requireOpen
+  let expectedBytes = 0
+  for (const file of engine.backup.files)
+    expectedBytes += yield* Effect.promise(() => sizeOfFile(join(home.pathOf("data"), file)))
+  const about = { group: replica.group, id: spec.id, takenAt: yield* Clock.currentTimeMillis }
+  const name = formatName(about, owner.node)
+  const [draft, path] = [draftIn(keys.directory, owner), resolve(keys.directory, name)]
+  const sizeBytes = yield* writeDraft(draft, expectedBytes, engine.backup.stream(home.record()))
+  // The entry comes first, because a file without one would never be copied or deleted.
+  const entry = { profile: spec.profile, sizeBytes }
+  index.entries.set(path, entry)
+  yield* Effect.onError(index.save, () => Effect.sync(() => index.entries.delete(path)))
+  yield* attempt(`write a backup to ${keys.directory}`, () =>
+    rename(draft, path).then(() => syncFolder(keys.directory))
+  )
+  return { ...about, ...entry, name, path }
+}, Effect.scoped)
+
+/** The entry of a missing file outlasts `keep` by this long, because its disk may come back. */
+const missingMillisMax = Duration.toMillis("7 days")
+
+const prune = Effect.fnUntraced(function* (
+  parts: HostParts,
+  index: BackupIndex,
+  { endedIds, superseded }: Parameters<BackupStore["prune"]>[0]
+) {
+  const own = (yield* index.files)
+    .filter(({ profile }) => profile !== undefined)
+    .map((file) => Object.assign(file, { keepMillis: keepMillisOf(parts, file.profile) }))
+  const [now, ended] = [yield* Clock.currentTimeMillis, new Set(endedIds)]
+  const justEnded = own.filter(({ endedAt, id }) => endedAt === undefined && ended.has(id))
+  for (const { path } of justEnded) index.update(path, { endedAt: now })
+  const present = new Set(own.map(({ path }) => path))
+  const gone = [...index.entries].flatMap(([path, { profile }]) => {
+    const age = now - (parseName(basename(path))?.takenAt ?? 0)
+    return present.has(path) || age < keepMillisOf(parts, profile) + missingMillisMax ? [] : path
+  })
+  for (const { path } of expiredAmong(own, new Set(superseded), now))
+    yield* attempt(`delete ${path}`, () => rm(path, { force: true })).pipe(
+      Effect.map(() => gone.push(path)),
+      Effect.catch((detail) => Effect.logWarning("an expired backup is still there", { detail }))
+    )
+  for (const path of gone) index.entries.delete(path)
+  if (justEnded.length + gone.length > 0) yield* index.save
+})

@@ -1,0 +1,27 @@
+/** Takes a backup on request. It asks the nodes, so it works without a coordinator. */
+import { listed } from "@coterie/election/rules"
+import { Effect } from "effect"
+
+import { EngineUnavailable } from "../../../api/problems.ts"
+import type { BackupTaker } from "../backups/takeBackup.ts"
+import { messageOf } from "../model/errors.ts"
+import type { EndpointsReport } from "../model/responses.ts"
+import { BackupFailed } from "./routes.ts"
+
+/** Tries one voter after the other. The leader comes last, because every write waits for it. */
+export const backUpNow = Effect.fnUntraced(function* (
+  { takeAt }: BackupTaker,
+  { endpoints, group }: Omit<typeof EndpointsReport.Type, "schema">
+) {
+  const failures = new Map<string, ReadonlyArray<string>>()
+  for (const { name, node } of endpoints.toReversed()) {
+    const result = yield* Effect.result(takeAt(node, { group, name }))
+    if (result._tag === "Success") return { schema: "group-backup/v1" as const, group, ...result.success }
+    const why = messageOf(result.failure)
+    failures.set(why, [...(failures.get(why) ?? []), node])
+  }
+  if (failures.size === 0)
+    return yield* new EngineUnavailable({ detail: `no voter of group ${group} is running` })
+  const reasons = [...failures].map(([why, nodes]) => `on ${listed(nodes.toSorted())}, ${why}`)
+  return yield* new BackupFailed({ detail: `group ${group} was not backed up: ${reasons.join("; ")}` })
+})

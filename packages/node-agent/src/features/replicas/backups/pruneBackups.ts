@@ -1,0 +1,49 @@
+/** Tells the host what it must know before it deletes its last backup of an id. */
+import { Clock, Effect } from "effect"
+
+import type { CheckedHost } from "../node/checkedHost.ts"
+import { latestById } from "../node/listBackups.ts"
+import type { LocalNode } from "../node/localReplicas.ts"
+import type { NodeCalls } from "../node/serveNode.ts"
+
+/** An id's very last backup may stay for good, so the other nodes are asked only every so many polls. */
+const pollsPerRequest = 6
+
+/** Clocks are rounded and adjusted, so files that are closer than this count as equally old. */
+const marginMillis = 1000
+
+/** Runs until the scope closes. */
+export const pruneBackups = Effect.fnUntraced(function* (
+  { settings }: LocalNode,
+  backups: NonNullable<CheckedHost["backups"]>,
+  { askForEnds, backupsOf, ends }: NodeCalls
+) {
+  const prune = Effect.fnUntraced(function* (mayAsk: boolean) {
+    const files = yield* backups.list
+    // The others measure their ages later, so no two nodes can each take the other's file for the newer one.
+    const now = yield* Clock.currentTimeMillis
+    const latest = [...latestById(files, now).values()]
+    const expired = latest.filter(({ expiresAt }) => mayAsk && expiresAt < now)
+    const all = expired.length === 0 ? [] : (yield* Effect.andThen(askForEnds, backupsOf(undefined))).backups
+    const byId = Map.groupBy(all, ({ id }) => id)
+    yield* backups.prune({
+      endedIds: latest.map(({ id }) => id).filter((id) => (ends.get(id) ?? "abandoned") !== "abandoned"),
+      superseded: expired.flatMap(({ id, name, takenAt }) =>
+        byId.get(id)?.some((other) => other.name !== name && other.ageMs < now - takenAt - marginMillis) ===
+        true
+          ? name
+          : []
+      )
+    })
+  })
+  yield* Effect.forkScoped(
+    Effect.gen(function* () {
+      for (let polls = 0; ; polls += 1) {
+        yield* Effect.sleep(settings().interval)
+        yield* prune(polls % pollsPerRequest === 0).pipe(
+          Effect.catch((detail) => Effect.logWarning("cannot delete expired backups", { detail }))
+        )
+      }
+    })
+  )
+})

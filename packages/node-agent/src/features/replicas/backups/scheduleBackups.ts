@@ -1,0 +1,96 @@
+/** Each node backs up its own voters, so the schedule needs no coordinator. The files say when a backup is due, also after a restart. */
+import { monotonicMillis } from "@coterie/membership"
+import { Clock, Effect } from "effect"
+
+import type { BackupSummary } from "../model/backupCalls.ts"
+import type { CheckedHost } from "../node/checkedHost.ts"
+import { latestById } from "../node/listBackups.ts"
+import type { LocalNode } from "../node/localReplicas.ts"
+import type { ReportedReplica } from "../state/core/ClusterState.ts"
+import type { BackupTaker } from "./takeBackup.ts"
+
+interface Scheduled {
+  readonly replica: ReportedReplica
+  readonly everyMs: number
+  readonly since: number
+  readonly takenAt: number | undefined
+}
+
+interface Failures {
+  readonly count: number
+  readonly problem: string
+  /** On the monotonic clock. */
+  readonly retryAt: number
+}
+
+/** An election or a restart causes fewer failures in a row. */
+const failuresReported = 3
+
+/** Runs until the scope closes. It keeps reporting while a backup takes long. */
+export const scheduleBackups = Effect.fnUntraced(function* (
+  { settings }: LocalNode,
+  backups: NonNullable<CheckedHost["backups"]>,
+  { takeHere, voters }: BackupTaker,
+  publish: (summary: BackupSummary | undefined) => void
+) {
+  const [scheduled, failures] = [new Map<string, Scheduled>(), new Map<string, Failures>()]
+  const poll = Effect.gen(function* () {
+    const { copyProblem, schedules } = yield* backups.status
+    const [files, replicas] = [yield* backups.list, yield* voters]
+    const now = yield* Clock.currentTimeMillis
+    const [latest, before] = [latestById(files, now), new Map(scheduled)]
+    scheduled.clear()
+    for (const replica of replicas) {
+      const { id = "", profile } = replica.spec ?? {}
+      const everyMs = schedules.find((one) => one.profile === profile)?.everyMs
+      if (everyMs !== undefined)
+        scheduled.set(id, {
+          replica,
+          everyMs,
+          since: before.get(id)?.since ?? now,
+          takenAt: latest.get(id)?.takenAt
+        })
+    }
+    for (const id of failures.keys()) if (!isDue(scheduled.get(id), now)) failures.delete(id)
+    const summary = {
+      latest: Object.fromEntries([...latest.values()].map(({ id, takenAt }) => [id, takenAt])),
+      scheduled: Object.fromEntries([...scheduled].map(([id, one]) => [id, reported(one, failures.get(id))])),
+      copyProblem
+    }
+    publish(latest.size + scheduled.size === 0 ? undefined : summary)
+  })
+  const takeIfDue = Effect.fnUntraced(function* ([id, { replica }]: readonly [string, Scheduled]) {
+    const { count = 0, retryAt = -Infinity } = failures.get(id) ?? {}
+    if (!isDue(scheduled.get(id), yield* Clock.currentTimeMillis) || (yield* monotonicMillis) < retryAt)
+      return false
+    const result = yield* Effect.result(takeHere(replica))
+    if (result._tag === "Success") failures.delete(id)
+    else {
+      const [problem, pause] = [result.failure, Math.min(2000 * 2 ** count, 60_000)]
+      failures.set(id, { count: count + 1, problem, retryAt: (yield* monotonicMillis) + pause })
+      yield* Effect.logWarning("a backup failed", { group: replica.group, detail: problem })
+    }
+    return true
+  })
+  const pause = Effect.suspend(() => Effect.sleep(settings().interval))
+  const takeDue = Effect.suspend(() => Effect.forEach([...scheduled], takeIfDue))
+  const keepPolling = Effect.forever(Effect.andThen(pause, Effect.ignore(poll)))
+  yield* poll.pipe(
+    Effect.andThen(Effect.raceFirst(takeDue, keepPolling)),
+    Effect.flatMap((tried) => (tried.includes(true) ? Effect.void : pause)),
+    Effect.catch((detail) => Effect.andThen(Effect.logWarning("cannot list the backups", { detail }), pause)),
+    Effect.forever,
+    Effect.forkScoped
+  )
+})
+
+/** A replica that is down or has no leader has a finding already. */
+const isDue = (one: Scheduled | undefined, now: number): boolean =>
+  one?.replica.follows !== undefined && now - (one.takenAt ?? -Infinity) >= one.everyMs
+
+const reported = ({ everyMs, replica: { group }, since }: Scheduled, failures: Failures | undefined) => ({
+  group,
+  everyMs,
+  since,
+  problem: (failures?.count ?? 0) < failuresReported ? undefined : failures?.problem
+})

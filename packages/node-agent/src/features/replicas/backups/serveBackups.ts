@@ -1,0 +1,24 @@
+/** Starts a node's part in backups. */
+import { Effect } from "effect"
+
+import type { LocalNode } from "../node/localReplicas.ts"
+import type { NodeCalls } from "../node/serveNode.ts"
+import type { LastReports } from "../state/lastReports.ts"
+import { pruneBackups } from "./pruneBackups.ts"
+import { scheduleBackups } from "./scheduleBackups.ts"
+import { serveBackupTaker } from "./takeBackup.ts"
+
+/** Runs until the scope closes. An agent whose host takes no backups still passes requests on. */
+export const serveBackups = Effect.fnUntraced(function* (
+  node: LocalNode,
+  calls: NodeCalls,
+  reports: LastReports
+) {
+  const taker = yield* serveBackupTaker(node, reports)
+  const { backups } = node.host
+  if (backups !== undefined) {
+    yield* scheduleBackups(node, backups, taker, calls.reportBackups)
+    yield* pruneBackups(node, backups, calls)
+  }
+  return taker
+})

@@ -1,0 +1,65 @@
+/** Backs up a voter that may serve, once it has caught up. */
+import { Membership } from "@coterie/membership"
+import { Clock, Effect, Schedule, Semaphore } from "effect"
+
+import { delegate } from "../../../runtime/peers/delegate.ts"
+import { Overrides } from "../../drain/Overrides.ts"
+import { takeBackupCall } from "../model/backupCalls.ts"
+import { isSame, type Named } from "../model/core/membershipRecord.ts"
+import { messageOf } from "../model/errors.ts"
+import { asListed } from "../node/listBackups.ts"
+import type { LocalNode } from "../node/localReplicas.ts"
+import { knowledgeOf, mayServe } from "../state/core/mayServe.ts"
+import type { LastReports } from "../state/lastReports.ts"
+
+export type BackupTaker = Effect.Success<ReturnType<typeof serveBackupTaker>>
+
+/** Serves until the scope closes. */
+export const serveBackupTaker = Effect.fnUntraced(function* (node: LocalNode, { reportOf }: LastReports) {
+  const [{ self }, { required }] = [yield* Membership, yield* Overrides]
+  const turn = yield* Semaphore.make(1)
+  const voters = Effect.map(
+    reportOf(self, () => ({ maxAgeMillis: 500 })),
+    ({ groupReports }) =>
+      [...groupReports.values()].flatMap(({ replicas }) =>
+        replicas.filter((one) =>
+          mayServe({ ...one, isRunning: true }, knowledgeOf(replicas, node.ended.ends))
+        )
+      )
+  )
+  const takeHere = Effect.fnUntraced(function* (named: Named) {
+    const { backups } = node.host
+    if (backups === undefined) return yield* Effect.fail("the host takes no backups")
+    // The driver reads only the replica that has a view.
+    const replica = (yield* voters).find(isSame(named))
+    if (replica?.view === undefined)
+      return yield* Effect.fail("the replica does not respond, or may not serve")
+    yield* catchUp(node, replica.group)
+    const file = yield* backups.take(replica)
+    yield* Effect.logInfo("took a backup", { event: "replicas.backup", group: file.group, backup: file.name })
+    return asListed(file, self, yield* Clock.currentTimeMillis)
+  }, turn.withPermits(1))
+  return {
+    /** This node's voters, running or not. */
+    voters,
+    takeHere,
+    // Without keys anyone could send the call, so it is refused wherever a drain is.
+    takeAt: yield* delegate(takeBackupCall, (named) => Effect.andThen(required, takeHere(named)))
+  }
+})
+
+/** Waits until the local replica has every write that was acknowledged before. */
+const catchUp = Effect.fnUntraced(
+  function* ({ engine }: LocalNode, group: string) {
+    const { confirmed, readable } = engine.session().groups ?? {}
+    if (confirmed === undefined || readable === undefined)
+      return yield* Effect.fail("the engine does not say")
+    const wanted = yield* confirmed(group)
+    yield* Effect.repeat(readable(group), {
+      until: ({ position = -1 }) => position >= wanted,
+      schedule: Schedule.spaced("20 millis")
+    })
+  },
+  Effect.mapError((why) => `cannot confirm that the replica has caught up: ${messageOf(why)}`),
+  Effect.timeoutOrElse({ duration: "15 seconds", orElse: () => Effect.fail("the replica has not caught up") })
+)

@@ -1,0 +1,42 @@
+/** Runs `coterie group backup` and `backups`. */
+import { formatBytes, listed } from "@coterie/election/rules"
+import { Duration, Effect } from "effect"
+
+import { ask } from "../../../cli/client/askAgent.ts"
+import { note, printReport } from "../../../cli/print/output.ts"
+import { tableLines } from "../../../cli/print/table.ts"
+import { shortBytes } from "../../../core/shortBytes.ts"
+import { shortDuration } from "../../../core/shortDuration.ts"
+import { GroupListApi } from "../api/routes.ts"
+import { BackupListReport, BackupReport } from "../model/responses.ts"
+
+export const backUp = Effect.fnUntraced(function* (group: string) {
+  const report = yield* ask(
+    GroupListApi,
+    ({ groupList }) => groupList.backUp({ params: { group } }),
+    Duration.infinity
+  )
+  const { isCopied, name, node, sizeBytes } = report
+  yield* printReport(BackupReport, report, () => [
+    `${node} wrote ${name} (${formatBytes(sizeBytes)})`,
+    ...(isCopied === false ? [`coterie group backups ${group} shows when it has been copied`] : [])
+  ])
+})
+
+export const listBackups = Effect.fnUntraced(function* (group: string) {
+  const report = yield* ask(GroupListApi, ({ groupList }) => groupList.backups({ params: { group } }))
+  const { backups, unreachable } = report
+  if (backups.length === 0) yield* note(`found no backup of group ${group}`)
+  if (unreachable.length > 0)
+    yield* note(`${listed(unreachable)} did not respond, and may have other backups`)
+  const rows = backups.map(({ ageMs, isCopied, name, node, sizeBytes }) => [
+    name,
+    node,
+    shortDuration(ageMs),
+    shortBytes(sizeBytes),
+    isCopied === undefined ? "-" : isCopied ? "yes" : "not yet"
+  ])
+  yield* printReport(BackupListReport, report, (paint) =>
+    rows.length === 0 ? [] : tableLines(["NAME", "NODE", "AGE", "SIZE", "COPIED"].map(paint.strong), rows)
+  )
+})

@@ -1,0 +1,58 @@
+/** These rules report missing backups. None of them holds up a restart or a repair. */
+import { fewOf, rule, type Rule } from "@coterie/election/rules"
+
+import { backupStateOf, failingBackups } from "../../backups/core/backupState.ts"
+import type { Round } from "../../scheduler/core/Round.ts"
+import { groupsThat } from "./groupsThat.ts"
+
+const backupOverdue = rule({
+  code: "replicas.backupOverdue",
+  level: "problem",
+  atStop: "tolerated",
+  detect: groupsThat((group, { cluster }) => backupStateOf(group, cluster)?.isOverdue === true),
+  summary: ({ named }) => `the backup of ${named} is overdue`,
+  remedy: ({ first }) => `run coterie group backup ${first.group}, which takes one or says why it cannot`,
+  page: {
+    meaning: "A restore would lose more writes than the schedule allows for.",
+    seen: "No live node has taken a backup of the group for one and a half times `backup.every`, plus 30 s.",
+    remedy: "Run `coterie group backup`, which takes a backup or says why it cannot."
+  }
+})
+
+const backupFailing = rule({
+  code: "replicas.backupFailing",
+  level: "problem",
+  atStop: "tolerated",
+  detect: ({ cluster }: Round) =>
+    [...cluster.nodes.values()]
+      .map((node) => ({ members: [node.id], failing: failingBackups(node) }))
+      .filter(({ failing }) => failing.length > 0),
+  summary: ({ failing, members }) =>
+    `${members[0]} takes no backups of ${fewOf(failing.map(({ group }) => group))}: ${failing[0]?.problem}`,
+  page: {
+    meaning:
+      "A node cannot back up its voter. It keeps its latest backup, and other nodes may still take theirs.",
+    seen: "Three attempts in a row have failed, or were skipped because the disk would be more than 85 % full.",
+    remedy:
+      "Free some space, shorten `backup.keep`, or grant the permission that the finding names. The node tries again within a minute."
+  }
+})
+
+const backupNotCopied = rule({
+  code: "replicas.backupNotCopied",
+  level: "problem",
+  atStop: "tolerated",
+  detect: ({ cluster }: Round) =>
+    [...cluster.nodes.values()].flatMap(({ backups, id }) =>
+      backups?.copyProblem === undefined ? [] : { members: [id], problem: backups.copyProblem }
+    ),
+  summary: ({ members, problem }) => `backup.command is failing on ${members[0]}: ${problem}`,
+  page: {
+    meaning: "Some backups exist only on the node that took them.",
+    seen: "`backup.command` has failed three times, or one run has taken longer than `backup.every` or an hour.",
+    remedy:
+      "Read the command's error output in the log of that node's agent, and fix the cause. The node tries again within a minute."
+  }
+})
+
+export const backupRules: ReadonlyArray<Rule<Round>> = [backupOverdue, backupFailing, backupNotCopied]

@@ -1,0 +1,115 @@
+/** The host's backups of real replicas. */
+import { execFileSync } from "node:child_process"
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs"
+
+import { requireCapability } from "@coterie/tools-engines"
+import { assert, it, onTestFinished } from "@effect/vitest"
+
+import { temporaryFolder } from "../../temporaryFolder.ts"
+import { etcd, etcdVersions, failureOf, forTest, machine, rqlite, until } from "./machine.ts"
+
+const quickElections = {
+  etcd: ["--heartbeat-interval=20", "--election-timeout=100"],
+  rqlite: ["-raft-timeout=100ms", "-raft-election-timeout=100ms", "-raft-leader-lease-timeout=100ms"]
+}
+
+const withBackups = async (engine, keys = {}) => {
+  const directory: string = await forTest(temporaryFolder)
+  const profile = {
+    program: engine.program,
+    flags: quickElections[engine.kind],
+    backup: { directory, ...keys }
+  }
+  const node = await machine(engine, { profiles: { default: profile } })
+  const replica = await node.found("a")
+  await engine.write(replica, "a")
+  return { directory, node, replica, take: () => node.host.backups.take(replica) }
+}
+
+for (const engine of [...etcdVersions, rqlite])
+  it.skipIf(!engine.available)(
+    `a backup of ${engine.name} is private, and restores by its name`,
+    async () => {
+      const { directory, node, replica, take } = await withBackups(engine)
+      const { name, sizeBytes } = await take()
+      assert.match(name, /^acme_id-a_n1_\d{8}T\d{6}\.\d{3}Z\.db$/)
+      assert.include(statSync(`${directory}/${name}`), { mode: 0o100600, size: sizeBytes })
+      const restored = await node.found("b", { _tag: "backup", bytes: node.host.backups.read(name) })
+      assert.deepStrictEqual(await engine.keys(restored), ["a"])
+      assert.match(await failureOf(Array.fromAsync(node.host.backups.read(`./${name}`))), /n1 has no backup/)
+      await node.host.stop(replica)
+      await failureOf(take())
+      assert.deepStrictEqual(readdirSync(directory), [name])
+    }
+  )
+
+it.skipIf(!etcd.available)(
+  "retries the command across restarts, and deletes only its own expired files",
+  async () => {
+    const remote = `${String(await forTest(temporaryFolder))}/with space`
+    const command = ["cp", "{file}", `${remote}/{group} {name}`]
+    const { directory, node, take } = await withBackups(etcd, { keep: "1s", command })
+    const [first, last] = [await take(), await take()]
+    await until(
+      "a problem",
+      async () => (await node.host.backups.status()).copyProblem === "cp exited with 1"
+    )
+    await node.halt()
+    const foreign = "acme_id-a_n1_20200101T000000.000Z.db"
+    for (const name of [foreign, ".test@n1.partial"]) writeFileSync(`${directory}/${name}`, "x")
+    mkdirSync(remote)
+    await node.boot()
+    const { list, prune } = node.host.backups
+    await until("the copies", async () => (await list()).filter(({ isCopied }) => isCopied).length === 2)
+    assert.sameMembers(readdirSync(remote), [`acme ${first.name}`, `acme ${last.name}`])
+
+    const left = (known) =>
+      prune({ endedIds: [], superseded: [], ...known }).then(() => readdirSync(directory))
+    await until("the expiry", () => Date.now() > last.expiresAt)
+    assert.sameMembers(await left({ superseded: [foreign] }), [foreign, last.name])
+    assert.sameMembers(await left({ endedIds: ["id-a"] }), [foreign, last.name])
+    await until("the deletion", async () => (await left()).join() === foreign)
+  }
+)
+
+const isRoot = requireCapability("root", "backups on a small disk").available
+
+for (const engine of [etcd, rqlite])
+  it.skipIf(!engine.available || !isRoot)(
+    `a backup of ${engine.kind} that meets a full disk leaves only the earlier one`,
+    async () => {
+      const { directory, node, replica, take } = await withBackups(engine)
+      execFileSync("mount", ["-t", "tmpfs", "-o", "size=40m", "tmpfs", directory])
+      onTestFinished(() => void execFileSync("umount", ["--lazy", directory]))
+      const { name } = await take()
+      const [earlier, filler] = [readFileSync(`${directory}/${name}`), `${directory}/filler`]
+      writeFileSync(filler, Buffer.alloc(34 * 2 ** 20))
+      assert.match(await failureOf(take()), /more than 85 % full/)
+      rmSync(filler)
+
+      // The disk fills after the backup has begun.
+      process.kill(node.pidOf(replica), "SIGSTOP")
+      const failure = failureOf(take())
+      await until("the draft", () => existsSync(`${directory}/.test@n1.partial`))
+      writeFileSync(filler, Buffer.alloc(40 * 2 ** 20 - earlier.length - 8000))
+      process.kill(node.pidOf(replica), "SIGCONT")
+      assert.match(await failure, /no space left/)
+      assert.sameMembers(readdirSync(directory), [name, "filler"])
+      assert.isTrue(earlier.equals(readFileSync(`${directory}/${name}`)))
+      rmSync(filler)
+      await take()
+    }
+  )
+
+it.skipIf(!rqlite.available)(
+  "refuses the stale file that rqlite sends just after a change of members",
+  async () => {
+    const { node, replica, take } = await withBackups(rqlite)
+    const learner = await node.host.prepare("acme", "b")
+    await node.host.start(learner, { role: "learner", command: ["rqlited", `-join=${replica.peerAddress}`] })
+    await until("the join", async () => (await rqlite.members(replica)).length === 2)
+    assert.match(await failureOf(take()), /left out the latest writes/)
+    await fetch(`${replica.url}/db/query?level=strong&q=SELECT+1`)
+    await take()
+  }
+)

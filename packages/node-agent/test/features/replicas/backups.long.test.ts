@@ -1,0 +1,96 @@
+/** When the nodes take and delete backups, and what operators see of them. */
+import { assert, it } from "@effect/vitest"
+import { Clock, Effect } from "effect"
+
+import { makeFleet, quickly, three, until } from "./fleet.ts"
+
+const storeOf = (node, { replicas }, clock) => {
+  const own = {
+    files: [],
+    pruned: { endedIds: [], superseded: [] },
+    problem: "",
+    copyProblem: undefined
+  }
+  return Object.assign(own, {
+    status: async () => ({
+      schedules: [{ profile: "default", everyMs: 10_000 }],
+      copyProblem: own.copyProblem
+    }),
+    list: async () => own.files,
+    prune: async (known) => void (own.pruned = known),
+    take: async ({ group, name }) => {
+      if (own.problem !== "") throw new Error(own.problem)
+      const [{ id }, takenAt] = [
+        replicas.find((one) => one.name === name).spec,
+        clock.currentTimeMillisUnsafe()
+      ]
+      own.files.push({
+        name: `${node}-${takenAt}`,
+        group,
+        id,
+        takenAt,
+        expiresAt: takenAt + 5000,
+        sizeBytes: 1,
+        isOwn: true
+      })
+      return own.files.at(-1)
+    }
+  })
+}
+
+const soon = (holds) => until(Effect.sync(holds), Boolean)
+
+const platform = Effect.gen(function* () {
+  const [fleet, clock] = [yield* makeFleet("learner"), yield* Clock.Clock]
+  const backups = Object.fromEntries(three.map((node) => [node, storeOf(node, fleet, clock)]))
+  Object.assign(fleet.state, { profiles: {}, backups })
+  yield* fleet.start(...three)
+  yield* fleet.says("status", /on 3 nodes/)
+  yield* fleet.run("group create acme")
+  yield* soon(() => three.every((node) => backups[node].files.length > 0))
+  return { ...fleet, ...backups }
+})
+
+it.effect("backups need no coordinator, skip a replica that lags, and are listed after a deletion", () =>
+  Effect.gen(function* () {
+    const { n2, n3, request, run, says, start, state, stop } = yield* platform
+    yield* says("group list", /BACKUP[^]*acme .*s ago/)
+    assert.match(yield* run("group backup other"), /there is no group other/)
+    assert.include(yield* request("/v1/groups/acme/backups", { body: { dryRun: true } }), { status: 400 })
+    yield* stop("n1")
+    state.unapplied = "n3"
+    const count = n3.files.length
+    yield* soon(() => n2.files.length >= 4)
+    assert.closeTo(n2.files[3].takenAt - n2.files[2].takenAt, 11_000, 1500)
+    assert.lengthOf(n3.files, count)
+    yield* soon(() => n3.pruned.superseded.includes(n3.files.at(-1).name))
+    state.unapplied = undefined
+    assert.match(yield* run("group backup acme"), /^0: n[23] wrote n/)
+    assert.match(yield* run("group backups acme"), /n1 did not respond[^]*\nn2-\d+ +n2/)
+
+    yield* start("n1")
+    yield* says("group delete acme --yes", /^0/)
+    yield* soon(() => n2.pruned.endedIds.includes(n2.files[0].id))
+    yield* says("group backups acme", /\nn1-\d+ +n1/)
+  }).pipe(quickly)
+)
+
+it.effect("failing and overdue backups are findings that block neither a stop nor a repair", () =>
+  Effect.gen(function* () {
+    const { n1, n2, n3, replicas, request, run, says, start } = yield* platform
+    for (const store of [n1, n2, n3]) store.problem = "the disk is full"
+    n2.copyProblem = "cp exited with 1"
+    const status = yield* says("status", /the backup of group acme is overdue/, "n3")
+    assert.match(status, /n1 takes no backups of acme: the disk is full/)
+    assert.match(status, /backup.command is failing on n2: cp exited with 1/)
+    assert.match(yield* run("group list"), /ok +\w+ ago, overdue/)
+    assert.match(yield* run("group backup acme"), /^[1-9].*on n1, n2 and n3, the disk is full/)
+    assert.include(yield* request("/v1/ok-to-stop?node=n2"), { status: 200, isOk: true })
+    yield* start("n4")
+    yield* says("group discard acme n3 --yes", /^0/)
+    const { name } = replicas.find(({ node }) => node === "n3")
+    yield* soon(() => replicas.length === 3 && replicas.every((one) => one.name !== name))
+    for (const store of [n1, n2, n3]) Object.assign(store, { problem: "", copyProblem: undefined })
+    yield* says("status", /^(?![^]*backup)/)
+  }).pipe(quickly)
+)
