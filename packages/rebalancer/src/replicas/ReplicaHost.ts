@@ -19,7 +19,12 @@ export interface ReplicaSpec {
 export type FoundingSource =
   | { readonly _tag: "empty" }
   /** The stream fails if the upload is cut off. */
-  | { readonly _tag: "backup"; readonly bytes: AsyncIterable<Uint8Array> }
+  | {
+      readonly _tag: "backup"
+      readonly bytes: AsyncIterable<Uint8Array>
+      /** An administrator's account in the backup, if the operator has given one. Don't store or log it. */
+      readonly login?: { readonly username: string; readonly password: string } | undefined
+    }
   /** Another replica on this node, running or not. The host stops it until `resume`, and keeps its directory. */
   | { readonly _tag: "survivor"; readonly replica: Replica }
 

@@ -15,7 +15,7 @@ export const decodeText = (bytes: Uint8Array): Result.Result<string, string> => 
     : Result.fail(`is not ${wide ?? "UTF-8"} text at ${placeOf(text)}; save it as UTF-8`)
 }
 
-const wideEncoding = ([first, second]: Uint8Array): "UTF-16LE" | "UTF-16BE" | undefined => {
+export const wideEncoding = ([first, second]: Uint8Array): "UTF-16LE" | "UTF-16BE" | undefined => {
   if (first === 0xff && second === 0xfe) return "UTF-16LE"
   return first === 0xfe && second === 0xff ? "UTF-16BE" : undefined
 }

@@ -1,13 +1,14 @@
 /** Starts a prepared replica as the first of a group. The engine knows the steps; this gives it the data and runs its programs. */
 import { constants, createWriteStream } from "node:fs"
-import { cp, mkdir, rm } from "node:fs/promises"
+import { cp, mkdir, rename, rm } from "node:fs/promises"
 import { basename, dirname, join } from "node:path"
 import { pipeline } from "node:stream/promises"
 
 import { formatBytes } from "@coterie/election/rules"
 import type { FoundingSource } from "@coterie/rebalancer"
-import { Effect } from "effect"
+import { Effect, Redacted } from "effect"
 
+import { unpack } from "../../runtime/archives/unpack.ts"
 import { attempt } from "../../runtime/engines/attempt.ts"
 import type { Founding, FoundingData } from "../../runtime/engines/EngineHosting.ts"
 import { errorIn } from "./core/errorIn.ts"
@@ -95,16 +96,31 @@ const dataOf = Effect.fnUntraced(function* (source: Source, scratch: string, res
   if (source._tag === "empty") return source satisfies FoundingData
   if (source._tag === "survivor") return yield* survivorData(source.survivor)
   const file = join(scratch, "backup")
-  yield* receive(source.bytes, file, restoreSpace)
-  return { _tag: "backup", file } satisfies FoundingData
+  yield* store("receive", source.bytes, file, restoreSpace)
+  for (let depth = 0; depth < archivesMax; depth++) {
+    const content = yield* attempt("read the backup", () => unpack(file))
+    if (content === undefined) break
+    yield* store("unpack", content, `${file}.partial`, restoreSpace)
+    yield* attempt("unpack the backup", () => rename(`${file}.partial`, file))
+  }
+  const login = source.login && { ...source.login, password: Redacted.make(source.login.password) }
+  return { _tag: "backup", file, login } satisfies FoundingData
 })
+
+/** An archive may hold another one, as a tar.gz does. */
+const archivesMax = 2
 
 /** The other replicas on the disk keep a twentieth of it. */
 const roomOf = ({ freeBytes, totalBytes }: Disk): number => Math.max(0, freeBytes - totalBytes / 20)
 
 const bytesBetweenChecks = 2 ** 20
 
-const receive = Effect.fnUntraced(function* (bytes: AsyncIterable<Uint8Array>, file: string, space: number) {
+const store = Effect.fnUntraced(function* (
+  verb: "receive" | "unpack",
+  bytes: AsyncIterable<Uint8Array>,
+  file: string,
+  space: number
+) {
   let [size, checkAt] = [0, 0]
   async function* withinRoom() {
     for await (const chunk of bytes) {
@@ -120,7 +136,7 @@ const receive = Effect.fnUntraced(function* (bytes: AsyncIterable<Uint8Array>, f
       yield chunk
     }
   }
-  yield* attempt("receive the backup", (signal) =>
+  yield* attempt(`${verb} the backup`, (signal) =>
     pipeline(withinRoom(), createWriteStream(file, { mode: 0o600 }), { signal })
   )
   if (size === 0) return yield* Effect.fail("the file is empty; give a whole backup of the engine")

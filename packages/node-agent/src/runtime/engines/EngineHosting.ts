@@ -1,6 +1,6 @@
 /** What the built-in host needs to know to run an engine's replicas as processes. Each failure is a sentence for the operator. */
 import type { Replica } from "@coterie/rebalancer"
-import type { Effect, Scope } from "effect"
+import type { Effect, Redacted, Scope } from "effect"
 
 import type { VersionRange } from "../../core/releases.ts"
 
@@ -39,10 +39,16 @@ export interface Founding {
   launch(until: Effect.Effect<void, string>, args?: ReadonlyArray<string>): Effect.Effect<void, string>
 }
 
+/** An administrator's account in a backup. */
+export interface BackupLogin {
+  readonly username: string
+  readonly password: Redacted.Redacted
+}
+
 /** The data with which a group begins. The engine may change or move it. */
 export type FoundingData =
   | { readonly _tag: "empty" }
-  | { readonly _tag: "backup"; readonly file: string }
+  | { readonly _tag: "backup"; readonly file: string; readonly login?: BackupLogin | undefined }
   /** `copy` stops the survivor, and copies its data to that directory. */
   | { readonly _tag: "survivor"; copy(directory: string): Effect.Effect<void, string> }
 

@@ -136,9 +136,10 @@ export const gatewayAnswer = (
 
 const bigEndian = (length: number) => [24, 16, 8, 0].map((shift) => (length >>> shift) & 0xff)
 
-/** A flag, an id as decimal text, other text, bytes in base64, or a list of them; what is missing, false or empty is left out. */
+/** A flag, a number, an id as decimal text, other text, bytes in base64, or a list of them; what is missing, false or empty is left out. */
 const encode = (number: number, holds: Field["holds"], value: unknown): ReadonlyArray<number> => {
   if (Array.isArray(value)) return value.flatMap((item) => encode(number, holds, item))
+  if (typeof value === "number") return encode(number, holds, String(value))
   if (value === true) return [...varint(BigInt(number << 3)), 1]
   if (typeof value !== "string" || value === "") return []
   if (holds === "uint64") return [...varint(BigInt(number << 3)), ...varint(BigInt(value))]

@@ -13,7 +13,7 @@ const boltMagic = Buffer.from("edda0ced", "hex")
 
 const hashBytes = 32
 
-const remedy = "give the whole, uncompressed file that etcdctl snapshot save has written"
+const remedy = "give the whole file that etcdctl snapshot save has written"
 
 const read = <A>(run: (signal: AbortSignal) => Promise<A>) => attempt("read the backup", run)
 

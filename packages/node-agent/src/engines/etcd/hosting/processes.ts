@@ -1,9 +1,10 @@
 /** How the built-in host runs etcd. */
-import { readdir } from "node:fs/promises"
+import { readdir, rm } from "node:fs/promises"
 import { join } from "node:path"
 
 import { Effect } from "effect"
 
+import { attempt } from "../../../runtime/engines/attempt.ts"
 import type {
   EngineProcesses,
   Founding,
@@ -14,8 +15,10 @@ import type {
 import { type Access, awaitResponse } from "../../askReplica.ts"
 import { entriesOf, isSet, listenerFor } from "../../replicaFlags.ts"
 import type { EtcdConfig } from "../config.ts"
-import { addAccount } from "./addAccount.ts"
+import { addAccount, gainAccess } from "./addAccount.ts"
 import { checkSnapshot } from "./checkSnapshot.ts"
+import { clearAlarms } from "./clearAlarms.ts"
+import { checkCopiedDatabase, isCopiedDatabase } from "./copiedDatabase.ts"
 import { commitLog, readLog, walPath } from "./logFiles.ts"
 import { streamSnapshot } from "./streamSnapshot.ts"
 import { etcdVersions } from "./versions.ts"
@@ -70,7 +73,11 @@ const hasLeader = (metrics: string) => gaugeOf(metrics, "etcd_server_has_leader"
 const found = Effect.fnUntraced(function* (founding: Founding, data: FoundingData, access: Access) {
   const warnings = data._tag === "empty" ? [] : yield* restore(founding, data, access)
   yield* founding.launch(awaitResponse(access, `${founding.replica.url}/metrics`, hasLeader))
-  return warnings
+  if (data._tag !== "backup") return warnings
+  // A defragmentation needs its room.
+  yield* attempt("delete the backup", () => rm(data.file))
+  const { url } = founding.replica
+  return [...warnings, ...(yield* gainAccess(access, url, data.login)), ...(yield* clearAlarms(access, url))]
 })
 
 const gaugeOf = (metrics: string, name: string): number =>
@@ -86,10 +93,14 @@ const restore = Effect.fnUntraced(function* (
   access: Access
 ) {
   const { program, replica, scratch } = founding
-  if (data._tag === "backup") yield* checkSnapshot(data.file)
+  const file = data._tag === "backup" ? data.file : join(scratch, "survivor/member/snap/db")
+  const isCopied = data._tag === "backup" && (yield* isCopiedDatabase(file))
+  const hasChecksum = data._tag === "backup" && !isCopied
+  if (hasChecksum) yield* checkSnapshot(file)
   const isOld = /Version: 3\.4\./.test(yield* founding.run(program, ["--version"]))
   const tool = yield* founding.restoreProgram(isOld ? "etcdctl" : "etcdutl")
   const canBump = (yield* founding.run(tool, ["snapshot", "restore", "--help"])).includes("--bump-revision")
+  const warnings = isCopied ? yield* checkCopiedDatabase(founding, tool, file) : []
   if (data._tag === "survivor") {
     yield* data.copy(join(scratch, "survivor"))
     yield* replay(founding, join(scratch, "survivor"), access)
@@ -97,9 +108,8 @@ const restore = Effect.fnUntraced(function* (
   yield* founding.run(tool, [
     "snapshot",
     "restore",
-    ...(data._tag === "backup"
-      ? [data.file]
-      : [join(scratch, "survivor/member/snap/db"), "--skip-hash-check"]),
+    file,
+    ...(hasChecksum ? [] : ["--skip-hash-check"]),
     `--name=${replica.name}`,
     `--data-dir=${replica.dataDirectory}`,
     `--initial-cluster=${replica.name}=${peerUrlOf(replica)}`,
@@ -108,8 +118,9 @@ const restore = Effect.fnUntraced(function* (
     ...(canBump ? [`--bump-revision=${revisionBump}`, "--mark-compacted"] : [])
   ])
   return canBump
-    ? []
+    ? warnings
     : [
+        ...warnings,
         `${tool} cannot raise the revision before 3.4.27 and 3.5.10, so restart the clients that watch or cache keys`
       ]
 })

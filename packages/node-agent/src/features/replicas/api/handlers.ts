@@ -11,9 +11,11 @@ import type { BackupTaker } from "../backups/takeBackup.ts"
 import type { Coordinator } from "../coordinator/askCoordinator.ts"
 import { refuse } from "../model/errors.ts"
 import type { GroupChange, Overview } from "../model/responses.ts"
+import type { Backup } from "../node/bootstrap.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { LastReports } from "../state/lastReports.ts"
 import { makeAddress, makeCheckPort } from "./address.ts"
+import { backupLogin } from "./backupLogin.ts"
 import { backUpNow } from "./backups.ts"
 import { checkFields } from "./checkFields.ts"
 import { makeEndpoints } from "./endpoints.ts"
@@ -132,11 +134,10 @@ export const serveGroupList = Effect.fnUntraced(function* (
     restore: ({ params, query, request }) =>
       changing(request, { query: creationFields }, (by) =>
         withUpload(request, (bytes) =>
-          Effect.andThen(
-            checkPort(query.port),
+          Effect.flatMap(Effect.andThen(checkPort(query.port), backupLogin(request)), (login) =>
             restore(
               { ...query, ...createRequest(params.group, query, by), dryRun: query.dryRun === "true" },
-              bytes
+              { _tag: "backup", bytes, login }
             )
           )
         )
@@ -154,15 +155,12 @@ const listRow = ({ replicas, wanted, ...group }: Overview["groups"][number]) => 
 /** The node that receives a backup takes the first replica, so that the file travels only once. */
 const makeRestore = Effect.fnUntraced(function* (coordinator: Coordinator, nodes: NodeCalls) {
   const [{ self }, scope] = [yield* Membership, yield* Effect.scope]
-  return Effect.fnUntraced(function* (
-    request: Parameters<Coordinator["create"]>[0],
-    bytes: AsyncIterable<Uint8Array>
-  ) {
+  return Effect.fnUntraced(function* (request: Parameters<Coordinator["create"]>[0], backup: Backup) {
     const { order, ...change } = yield* coordinator.create({ ...request, backupAt: self })
     if (order === undefined) return change
     const tell = (hasFailed: boolean) =>
       coordinator.restored({ group: order.group, id: order.spec.id, hasFailed })
-    const restoring = nodes.restore(order, bytes).pipe(
+    const restoring = nodes.restore(order, backup).pipe(
       Effect.mapError((why) => refuse(`nothing was restored: ${why}`)),
       Effect.onError(() => Effect.ignore(tell(true))),
       // The next coordinator finds the replica by itself.

@@ -162,6 +162,9 @@ export const GroupListApi = HttpApiGroup.make("groupList")
   )
   .annotateMerge(OpenApi.annotations({ description: "The platform's groups." }))
 
+/** Its value is `USER:PASSWORD` in base64. */
+export const loginHeader = "coterie-backup-login"
+
 export const GroupBackupApi = HttpApiGroup.make("groupBackups")
   .add(
     HttpApiEndpoint.put("restore", "/v1/groups/:group/backup", {

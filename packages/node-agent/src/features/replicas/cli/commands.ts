@@ -118,6 +118,23 @@ const port = (description: string) =>
 
 const detach = onOff("detach", "Return as soon as the change is recorded")
 
+const text = (name: string, metavar: string, description: string) =>
+  Flag.String(name).pipe(
+    Flag.withMetavar(metavar),
+    Flag.withDescription(description),
+    Flag.optional,
+    Flag.map(Option.getOrUndefined)
+  )
+
+const backupLogin = {
+  username: text("username", "NAME", "A user with the role root in the backup (default: root)"),
+  passwordFile: text(
+    "password-file",
+    "FILE",
+    "File with that user's password, if the backup does not let the agents in"
+  )
+}
+
 const createCommand = Command.make(
   "create",
   {
@@ -131,12 +148,8 @@ const createCommand = Command.make(
       Flag.withDescription("The key of replicas.profiles with its program and flags (default: default)"),
       Flag.withDefault("default")
     ),
-    from: Flag.String("from").pipe(
-      Flag.withMetavar("BACKUP"),
-      Flag.withDescription("Begin with the data of this backup, which the engine's own tool has written"),
-      Flag.optional,
-      Flag.map(Option.getOrUndefined)
-    ),
+    from: text("from", "BACKUP", "Begin with the data of this file: a snapshot, a database or an SQL dump"),
+    ...backupLogin,
     port: port("The group's port on every machine (default: a free one of replicas.host.ports)"),
     detach
   },

@@ -1,11 +1,8 @@
 /** Runs `coterie group create`, `set`, `list`, `show`, `address` and `endpoints`. */
-import { open } from "node:fs/promises"
-
-import { Duration, Effect, Schedule, Stream } from "effect"
-import { HttpClient, HttpClientRequest } from "effect/http"
+import { Duration, Effect, Schedule } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
-import { type CliFailure, exitCode, refusedError, usageError } from "../../../cli/exit.ts"
+import { exitCode, refusedError, usageError } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { tableLines } from "../../../cli/print/table.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
@@ -18,8 +15,9 @@ import {
   type GroupRecord,
   GroupRecordReport
 } from "../model/responses.ts"
+import { type LoginFlags, prepareUpload } from "./backupFile/upload.ts"
 
-interface GroupFlags {
+interface GroupFlags extends LoginFlags {
   readonly group: string
   readonly replicas: number
   readonly profile: string
@@ -28,11 +26,22 @@ interface GroupFlags {
   readonly detach: boolean
 }
 
-export const create = Effect.fnUntraced(function* ({ detach, from, group, ...payload }: GroupFlags) {
+export const create = Effect.fnUntraced(function* ({
+  detach,
+  from,
+  group,
+  passwordFile,
+  username,
+  ...payload
+}: GroupFlags) {
+  if (from === undefined && (username ?? passwordFile) !== undefined)
+    return yield* usageError(
+      "--username and --password-file name an account in a backup, so they need --from"
+    )
   const params = { group }
   const report = yield* from === undefined
     ? ask(GroupListApi, ({ groupList }) => groupList.create({ params, payload }), changePatience)
-    : upload(from, group, payload)
+    : upload(from, group, payload, { passwordFile, username })
   if (detach) return yield* printChange(report, report.sentences)
   yield* note(report.sentences.join("\n"))
   yield* untilWhole(group, report.id)
@@ -41,16 +50,10 @@ export const create = Effect.fnUntraced(function* ({ detach, from, group, ...pay
 const upload = Effect.fnUntraced(function* (
   path: string,
   group: string,
-  wanted: Pick<GroupFlags, "port" | "profile" | "replicas">
+  wanted: Pick<GroupFlags, "port" | "profile" | "replicas">,
+  login: LoginFlags
 ) {
-  const unreadable = (cause: unknown) =>
-    usageError(`cannot read the backup ${path}: ${cause instanceof Error ? cause.message : String(cause)}`)
-  const file = yield* Effect.acquireRelease(
-    Effect.tryPromise({ try: () => open(path), catch: unreadable }),
-    (opened) => Effect.promise(() => opened.close())
-  )
-  if ((yield* Effect.tryPromise({ try: () => file.stat(), catch: unreadable })).isDirectory())
-    return yield* usageError(`${path} is a directory; give the file that the engine's backup has written`)
+  const withBackup = yield* prepareUpload(path, login)
   const send = (query: { readonly dryRun?: "true" }, patience: Duration.Duration) =>
     ask(
       GroupBackupApi,
@@ -59,10 +62,7 @@ const upload = Effect.fnUntraced(function* (
     )
   // A refusal should not have to wait for the whole file.
   yield* send({ dryRun: "true" }, changePatience)
-  yield* note(`sending ${path}`)
-  const bytes = Stream.fromAsyncIterable<Uint8Array, CliFailure>(file.createReadStream(), unreadable)
-  const withFile = HttpClient.mapRequest(yield* HttpClient.HttpClient, HttpClientRequest.bodyStream(bytes))
-  return yield* Effect.provideService(send({}, Duration.infinity), HttpClient.HttpClient, withFile)
+  return yield* withBackup(send({}, Duration.infinity))
 }, Effect.scoped)
 
 const recordOf = (group: string) =>

@@ -2,7 +2,7 @@
  * A node starts a group's first replica: empty, from a backup, or as a copy of a survivor. A copy appears in no report and voids nothing until the
  * node has stored that the registry has committed it.
  */
-import type { Replica } from "@coterie/rebalancer"
+import type { FoundingSource, Replica } from "@coterie/rebalancer"
 import { Effect, Fiber, Semaphore } from "effect"
 
 import { endOf, union } from "../model/core/groupIds.ts"
@@ -11,6 +11,8 @@ import type { BootstrapCommand, RecoveryOutcome } from "../model/nodeCalls.ts"
 import type { PendingCopy } from "../model/records.ts"
 import { removeReplica } from "./deletions.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
+
+export type Backup = Extract<FoundingSource, { readonly _tag: "backup" }>
 
 type Building = Fiber.Fiber<ReadonlyArray<string>, string>
 
@@ -39,10 +41,10 @@ export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, lo
     )
   return {
     /** Returns the host's warnings, and goes on when its caller gives up. A failure leaves no replica behind. */
-    found: Effect.fnUntraced(function* (command: BootstrapCommand, bytes?: AsyncIterable<Uint8Array>) {
+    found: Effect.fnUntraced(function* (command: BootstrapCommand, backup?: Backup) {
       const { group, name, survivor } = command
       const work =
-        survivor === undefined ? createFirst(command, bytes, node, local) : recover(command, survivor)
+        survivor === undefined ? createFirst(command, backup, node, local) : recover(command, survivor)
       const fiber = commands.get(name)?.fiber ?? (yield* Effect.forkIn(work, scope))
       commands.set(name, { group, fiber })
       return yield* Fiber.join(fiber)
@@ -67,7 +69,7 @@ const firstRecord = ({ group, identity, name, wanted }: BootstrapCommand, { peer
 
 const createFirst = Effect.fnUntraced(function* (
   command: BootstrapCommand,
-  bytes: AsyncIterable<Uint8Array> | undefined,
+  backup: Backup | undefined,
   node: LocalNode,
   local: LocalReplicas
 ) {
@@ -79,7 +81,7 @@ const createFirst = Effect.fnUntraced(function* (
     records: [...without(records, replica), firstRecord(command, replica)]
   }))
   return yield* Effect.andThen(local.list, record).pipe(
-    Effect.andThen(host.found(replica, bytes === undefined ? { _tag: "empty" } : { _tag: "backup", bytes })),
+    Effect.andThen(host.found(replica, backup ?? { _tag: "empty" })),
     Effect.tapError(() => Effect.ignore(removeReplica(replica, node, local))),
     Effect.tap(local.report({ refresh: group }))
   )

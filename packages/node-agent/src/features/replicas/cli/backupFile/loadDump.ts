@@ -1,0 +1,81 @@
+/** Builds a SQLite database from an SQL dump. rqlite would take the whole dump as one entry of its log, and would not notice that it is cut off. */
+import type { DatabaseSync } from "node:sqlite"
+
+import { wideEncoding } from "../../../../config/files/decodeText.ts"
+import { codeOf } from "../../../../runtime/engines/attempt.ts"
+import { splitStatements, type Statement } from "./core/statements.ts"
+
+/** Judges a file by its first bytes. */
+export const isDump = (head: Uint8Array): boolean =>
+  /^\s*(--|\/\*|(PRAGMA|BEGIN|CREATE|DROP|INSERT)\b)/i.test(new TextDecoder(wideEncoding(head)).decode(head))
+
+const byHand = "or load it with sqlite3, and give the database"
+
+const cutOff = "the dump is cut off, as it ends within a statement or before its COMMIT; give the whole file"
+
+async function* statementsIn(bytes: AsyncIterable<Uint8Array>): AsyncIterable<ReadonlyArray<Statement>> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined
+  let [text, splitAt] = ["", 0]
+  for await (const chunk of bytes) {
+    decoder ??= new TextDecoder(wideEncoding(chunk), { fatal: true })
+    text += decoder.decode(chunk, { stream: true })
+    if (text.length < splitAt) continue
+    const { rest, statements } = splitStatements(text)
+    // A long statement would otherwise be scanned once for each chunk.
+    ;[text, splitAt] = [rest, 2 * rest.length]
+    yield statements
+  }
+  const { rest, statements } = splitStatements(`${text}${decoder?.decode() ?? ""}\n;`)
+  if (rest !== "" || !/^(COMMIT\s*)?;$/i.test(statements.at(-1)?.outline ?? "")) throw new Error(cutOff)
+  yield statements
+}
+
+const run = (database: DatabaseSync, { outline, sql }: Statement): void => {
+  if (/^(ATTACH|VACUUM\b[^]*\bINTO)\b/i.test(outline)) throw new Error("a dump may not open other files")
+  if (/^ROLLBACK\b/i.test(outline)) throw new Error("ROLLBACK marks the dump of a damaged database")
+  if (sql.includes("\0")) throw new Error("the statement has a NUL character")
+  database.exec(sql)
+}
+
+const breaksIn = (text: string): number => text.split("\n").length - 1
+
+export const loadDump = async (
+  bytes: AsyncIterable<Uint8Array>,
+  target: string,
+  signal: AbortSignal
+): Promise<void> => {
+  const sqlite = await import("node:sqlite")
+  // These are the defaults of SQLite itself. A dump with a virtual table writes to the schema.
+  const options = {
+    enableForeignKeyConstraints: false,
+    enableDoubleQuotedStringLiterals: true,
+    defensive: false
+  }
+  const database = new sqlite.DatabaseSync(target, options)
+  let line = 1
+  const runNext = (statement: Statement) => {
+    try {
+      run(database, statement)
+      line += breaksIn(statement.sql)
+    } catch (cause) {
+      const at = line + breaksIn(statement.sql) - breaksIn(statement.sql.trimStart())
+      const why = cause instanceof Error ? cause.message : String(cause)
+      throw new Error(`line ${at} of the dump fails: ${why}; correct that, ${byHand}`, { cause })
+    }
+  }
+  try {
+    database.exec("PRAGMA journal_mode = MEMORY; PRAGMA synchronous = OFF")
+    for await (const statements of statementsIn(bytes)) {
+      signal.throwIfAborted()
+      statements.forEach(runNext)
+    }
+    if (database.isTransaction) throw new Error(cutOff)
+    if (database.prepare("SELECT 1 FROM sqlite_schema").get() === undefined)
+      throw new Error("the dump creates no table; check the database from which it was taken")
+  } catch (cause) {
+    if (codeOf(cause) !== "ERR_ENCODING_INVALID_ENCODED_DATA") throw cause
+    throw new Error(`the dump is not UTF-8 text; convert it with iconv, ${byHand}`, { cause })
+  } finally {
+    database.close()
+  }
+}

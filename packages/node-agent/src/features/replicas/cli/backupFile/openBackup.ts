@@ -1,0 +1,87 @@
+/** Opens the file of `--from`. Only this machine sees the files beside a SQLite database, so the command makes one whole database of them. */
+import { createReadStream } from "node:fs"
+import { type FileHandle, mkdtemp, open, realpath, rm, stat } from "node:fs/promises"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+
+import { Effect } from "effect"
+
+import { note } from "../../../../cli/print/output.ts"
+import { unpack } from "../../../../runtime/archives/unpack.ts"
+import { attempt, ifMissing } from "../../../../runtime/engines/attempt.ts"
+import { isDump, loadDump } from "./loadDump.ts"
+
+const opened = (path: string) =>
+  Effect.acquireRelease(
+    attempt(`read the backup ${path}`, () => open(path)),
+    (file: FileHandle) => Effect.promise(() => file.close())
+  )
+
+const contentOf = async (path: string): Promise<AsyncIterable<Uint8Array>> =>
+  (await unpack(path)) ?? createReadStream(path)
+
+const headOf = async (path: string): Promise<Uint8Array> => {
+  for await (const chunk of await contentOf(path)) return chunk
+  return new Uint8Array()
+}
+
+/** The file is open until the scope closes. Each failure is a sentence. */
+export const openBackup = Effect.fnUntraced(function* (path: string) {
+  const file = yield* opened(path)
+  const kind = yield* attempt(`read the backup ${path}`, () => file.stat())
+  if (kind.isDirectory())
+    return yield* Effect.fail(
+      `${path} is a directory; give a backup, or the database in a data directory, such as member/snap/db or db.sqlite`
+    )
+  // A pipe can be read only once.
+  if (!kind.isFile()) return file
+  // A custom host may read an archive that we cannot, so the agent judges those.
+  const head = yield* Effect.promise(() => headOf(path).catch(() => new Uint8Array()))
+  if (isDump(head))
+    return yield* built(`load ${path}`, async (target, signal) =>
+      loadDump(await contentOf(path), target, signal)
+    )
+  if (Buffer.from(head).toString("latin1", 0, 16) !== "SQLite format 3\0") return file
+  const journal = yield* attempt(`look beside ${path}`, () => journalOf(path))
+  if (journal === undefined) return file
+  yield* note(`reading ${path} together with ${journal}`)
+  return yield* Effect.mapError(
+    built(`read ${path} with ${journal}`, (target) => copyDatabase(path, target)),
+    (why) =>
+      `${why}; put both, unpacked, into a writable directory, run sqlite3 DATABASE ".backup whole.db", and give whole.db`
+  )
+})
+
+/** A file with writes that the database lacks, or must take back. */
+const journalOf = async (path: string): Promise<string | undefined> => {
+  const real = await realpath(path)
+  const candidates = [`${real}-wal`, `${real}-journal`, real.replace(/(\.gz|\.zip)?$/, "-wal$1")]
+  const files = await Promise.all(candidates.map((one) => stat(one).catch(ifMissing(undefined))))
+  return candidates.find((_, index) => (files[index]?.size ?? 0) > 0)
+}
+
+/** It copies all pages in one step, so that a program that is still writing cannot make it begin again. */
+const copyDatabase = async (path: string, target: string): Promise<void> => {
+  const sqlite = await import("node:sqlite")
+  const database = new sqlite.DatabaseSync(path, { readOnly: true, timeout: 10_000 })
+  try {
+    database.exec("BEGIN; SELECT 1 FROM sqlite_schema")
+    await sqlite.backup(database, target, { rate: 2 ** 31 - 1 })
+  } finally {
+    database.close()
+  }
+}
+
+/** The file loses its name once it is open, so that a command that is killed later leaves no copy of the data. */
+const built = (what: string, write: (target: string, signal: AbortSignal) => Promise<void>) =>
+  Effect.acquireUseRelease(
+    attempt(`write to ${tmpdir()}`, () => mkdtemp(join(tmpdir(), "coterie-"))),
+    (directory) => {
+      const target = join(directory, "partial")
+      return attempt(what, (signal) => write(target, signal)).pipe(
+        Effect.mapError((why) => why.replace("database or disk is full", `${tmpdir()} (TMPDIR) is full`)),
+        Effect.andThen(opened(target))
+      )
+    },
+    (directory) => Effect.promise(() => rm(directory, { recursive: true, force: true }))
+  )

@@ -1,0 +1,42 @@
+/** Sends a backup, and the credentials of an account in it, to the agent. */
+import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
+import { Effect, Stream } from "effect"
+import { HttpClient, HttpClientRequest } from "effect/http"
+
+import { type CliFailure, usageError } from "../../../../cli/exit.ts"
+import { note } from "../../../../cli/print/output.ts"
+import { readSecret } from "../../../../config/files/readSecret.ts"
+import { loginHeader } from "../../api/routes.ts"
+import { openBackup } from "./openBackup.ts"
+
+export interface LoginFlags {
+  readonly username: string | undefined
+  readonly passwordFile: string | undefined
+}
+
+const headersFor = Effect.fnUntraced(function* ({ passwordFile, username }: LoginFlags) {
+  if (passwordFile === undefined)
+    return username === undefined ? {} : yield* usageError("--username needs --password-file")
+  const password = yield* readSecret(passwordFile).pipe(
+    Effect.mapError((why) => usageError(`${passwordFile} ${why}`)),
+    Effect.provide(NodeFileSystem.layer)
+  )
+  return { [loginHeader]: Buffer.from(`${username ?? "root"}:${password}`).toString("base64") }
+})
+
+/** Reads the files now, and returns a function that adds them to one request. */
+export const prepareUpload = Effect.fnUntraced(function* (path: string | undefined, login: LoginFlags) {
+  const client = HttpClient.mapRequest(
+    yield* HttpClient.HttpClient,
+    HttpClientRequest.setHeaders(yield* headersFor(login))
+  )
+  const file = path === undefined ? undefined : yield* Effect.mapError(openBackup(path), usageError)
+  const unreadable = (cause: unknown) => usageError(`cannot read the backup ${path}: ${String(cause)}`)
+  const withFile = Effect.gen(function* () {
+    if (file === undefined) return client
+    yield* note(`sending ${path}`)
+    const bytes = Stream.fromAsyncIterable<Uint8Array, CliFailure>(file.createReadStream(), unreadable)
+    return HttpClient.mapRequest(client, HttpClientRequest.bodyStream(bytes))
+  })
+  return Effect.provideServiceEffect(HttpClient.HttpClient, withFile)
+})

@@ -1,0 +1,73 @@
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs"
+import { DatabaseSync } from "node:sqlite"
+import { gzipSync } from "node:zlib"
+
+import { assert, it } from "@effect/vitest"
+import { Effect } from "effect"
+
+import { openBackup } from "../../../../src/features/replicas/cli/backupFile/openBackup.ts"
+import { temporaryFolder } from "../../../temporaryFolder.ts"
+
+/** The rows of the database that the command would send. */
+const rowsOf = Effect.fnUntraced(function* (path) {
+  writeFileSync(`${path}.sent`, readFileSync((yield* openBackup(path)).fd))
+  const database = new DatabaseSync(`${path}.sent`)
+  const rows = database.prepare("SELECT k FROM t").all()
+  database.close()
+  return rows.map(({ k }) => k)
+})
+
+const rowsIn = Effect.fnUntraced(function* (content) {
+  const path = `${yield* temporaryFolder}/dump`
+  writeFileSync(path, content)
+  return yield* rowsOf(path)
+})
+
+const long = "é;".repeat(100_000)
+
+const dump = `BEGIN TRANSACTION;
+CREATE TABLE t (k REFERENCES [no;such]); -- it's a comment;
+CREATE TRIGGER "a;" AFTER DELETE ON t BEGIN SELECT CASE 1 WHEN 1 THEN 2 END; /* ; */ END;
+INSERT INTO t VALUES ('it''s; --');
+INSERT INTO t VALUES ('${long}');
+PRAGMA writable_schema=ON;
+INSERT INTO sqlite_schema VALUES ('view', 'v', 'v', 0, 'CREATE VIEW v AS SELECT 1');
+COMMIT;
+`
+
+it.effect.each([
+  ["as written", dump],
+  ["compressed", gzipSync(dump)],
+  ["from Notepad", `\ufeff-- saved\r\n${dump.replaceAll("\n", "\r\n")}-- end`],
+  ["from PowerShell", Buffer.from(`\ufeff${dump}`, "utf16le")],
+  ["without a transaction", dump.replaceAll(/BEGIN TRANSACTION;|COMMIT;/g, "")]
+])("loads a dump %s", ([, content]) =>
+  Effect.map(rowsIn(content), (rows) => assert.deepStrictEqual(rows, ["it's; --", long]))
+)
+
+it.effect.each([
+  [/cut off/, dump.replace("COMMIT;", "")],
+  [/cut off/, dump.slice(19, 1000)],
+  [/line 8 .*damaged database/, dump.replace("COMMIT;", "ROLLBACK; -- due to errors")],
+  [/line 4 .*no such table: u/, dump.replace("INTO t", "INTO u")],
+  [/not UTF-8/, Buffer.from(dump, "latin1")],
+  [/other files/, `/**/ attach ':memory:' AS other; ${dump}`],
+  [/no table/, "BEGIN; COMMIT;"]
+])("refuses a dump: %s", ([cause, content]) =>
+  Effect.map(Effect.flip(rowsIn(content)), (why) => assert.match(why, cause))
+)
+
+it.effect("takes the committed rows of a -wal file, and refuses one that is compressed", () =>
+  Effect.gen(function* () {
+    const path = `${yield* temporaryFolder}/app.db`
+    const database = new DatabaseSync(path)
+    database.exec(
+      "CREATE TABLE t (k); PRAGMA journal_mode = WAL; INSERT INTO t VALUES (1); BEGIN; INSERT INTO t VALUES (2)"
+    )
+    symlinkSync(path, `${path}.link`)
+    assert.deepStrictEqual(yield* rowsOf(`${path}.link`), [1])
+    for (const file of [path, `${path}-wal`]) writeFileSync(`${file}.gz`, gzipSync(readFileSync(file)))
+    assert.match(yield* Effect.flip(rowsOf(`${path}.gz`)), /app.db-wal.gz.*unpacked/)
+    database.close()
+  })
+)
