@@ -25,3 +25,7 @@ it("keeps its promises with a learner that misses its group's growth", async () 
 it.for([594_938_444, 594_938_453, 1028])("keeps its promises with the seed %i of tenants", async (seed) => {
   assert.deepStrictEqual((await runSystem({ workload: "tenants", seed })).violations, [])
 })
+
+it("keeps five voters when a vote moves while another voter is being added again", async () => {
+  assert.deepStrictEqual((await runSystem({ workload: "votes", seed: 149_004_851 })).violations, [])
+})

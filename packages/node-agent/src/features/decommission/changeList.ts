@@ -65,8 +65,12 @@ const areNotesWritten = Effect.gen(function* () {
 export const stepInList = (
   store: OperationStore,
   all: ReadonlyArray<Operation>,
-  ended: ReadonlyArray<Operation> = all.filter(hasLeft)
-) => changeList(store, wantedChanges(all, ended))
+  { ended = all.filter(hasLeft), movesVotes = false }
+) =>
+  changeList(
+    store,
+    Effect.map(wantedChanges(all, ended), (changes) => changes && { ...changes, movesVotes })
+  )
 
 /** Stores the next list once that is safe. Returns whether a change is in progress. */
 export const changeList = Effect.fnUntraced(function* <R>(
@@ -173,7 +177,7 @@ export const leaveList = Effect.fnUntraced(function* (
   if (steps.length === 0) return { ...pending, isDone: true } satisfies PartReport
   const refusal = yield* appoint(operation)
   if (refusal !== undefined) return { ...pending, steps, blockers: [refusal] } satisfies PartReport
-  const isMoving = yield* stepInList(store, all, [...all.filter(hasLeft), operation])
+  const isMoving = yield* stepInList(store, all, { ended: [...all.filter(hasLeft), operation] })
   const blocker = {
     problem: `${operation.node} cannot be taken out of the agents' voters`,
     remedy: "start the other voters, and upgrade every agent of an earlier release"

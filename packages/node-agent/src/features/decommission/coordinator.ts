@@ -60,7 +60,8 @@ export const makeCoordinator = Effect.fnUntraced(function* (
     yield* ordered.close
     if (!isEnabled()) return Infinity
     const all = (stored = yield* store.read)
-    if ((yield* votes.step) || (yield* stepInList(store, all))) return relistMillis
+    if ((yield* votes.step) || (yield* stepInList(store, all, { movesVotes: votes.isOn() })))
+      return relistMillis
     const operation = all.find(isUnderWay)
     returned = operation === undefined ? yield* watchDecommissioned(all) : []
     if (operation !== undefined) {

@@ -14,6 +14,8 @@ export interface ListChanges extends VoterChanges {
   readonly living: ReadonlyArray<string>
   /** A voter that loses its vote to a spare, and stays a peer. */
   readonly failed?: string | undefined
+  /** The agents fill vacancies by themselves. */
+  readonly movesVotes?: boolean | undefined
 }
 
 /** Undefined if nothing can change now. A configured list is first stored as it is. */
@@ -73,10 +75,13 @@ const movedAfter = (
   voters: AgentList["voters"],
   changes: ListChanges
 ): AgentList["moved"] => {
-  if (list.moved === undefined && changes.failed === undefined) return undefined
   const isOut = (id: string) => !voters.some((voter) => voter.id === id)
   const removed = voterIds(list).filter(isOut)
   const ordered = removed.filter((id) => changes.leaving.some((one) => one.id === id))
+  // A voter with a new state directory goes in order to be added again. It may die before that, or another vote may move.
+  const returns = removed.some((id) => !ordered.includes(id) && changes.reports.get(id)?.folder !== undefined)
+  const leavesVacancy = changes.failed !== undefined || (returns && changes.movesVotes === true)
+  if (list.moved === undefined && !leavesVacancy) return undefined
   return {
     wanted: Math.max(voters.length, (list.moved?.wanted ?? list.voters.length) - ordered.length),
     former: [

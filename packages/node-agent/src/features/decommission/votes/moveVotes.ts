@@ -64,6 +64,7 @@ export const makeVoteMover = (store: OperationStore, election: Election["Service
       if (!isMoving) nextPollMillis = now + pollMillis() / 2
       return isMoving
     }),
+    isOn: () => candidacy.replaceAfterMillis() !== undefined,
     /** How soon `step` should run again. */
     pollMillis,
     obstacle: () => obstacle,
