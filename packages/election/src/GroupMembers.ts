@@ -4,7 +4,7 @@
  * A driver sends whatever it is given, safe or not, so let `nextRemovalStep` choose the change. No engine can make a change conditional on
  * its current members, so a change can only be sent through the reading that it was chosen from.
  */
-import { Context, type Effect, Schema } from "effect"
+import { Context, type Duration, type Effect, Schema } from "effect"
 
 import {
   ProtocolViolation,
@@ -77,6 +77,19 @@ export interface MembersView {
   isOpen?(newcomer: Newcomer): Effect.Effect<boolean>
 }
 
+/** The database of a group's local member. */
+export interface StorageReading {
+  readonly sizeBytes: number
+  /** What a defragmentation would leave, at most. */
+  readonly usedBytes: number
+  /** It may be absent while the file has almost no free space and no alarm is on. */
+  readonly quotaBytes?: number | undefined
+  /** The group refuses writes, because some member has reached its quota. */
+  readonly hasAlarm: boolean
+  /** Counts the old versions of keys that the member has dropped. It may be absent without an alarm. */
+  readonly compactedKeys?: number | undefined
+}
+
 /** Reads and changes the members of the groups that one engine runs. */
 export class GroupMembers extends Context.Service<
   GroupMembers,
@@ -89,5 +102,13 @@ export class GroupMembers extends Context.Service<
     read(group: string): Effect.Effect<MembersView, MembersUnreadable>
     /** The names of the flags and further listeners that the group's local node runs with, as in `ReplicaCommand`. Empty if it shows none. */
     localFlags?(group: string): Effect.Effect<ReadonlyArray<string>>
+    /** For an engine whose database does not shrink by itself. Each method concerns the group's local member. */
+    readonly storage?: {
+      read(group: string): Effect.Effect<StorageReading, MembersUnreadable>
+      /** The member serves no client until it is done. */
+      defragment(group: string, timeout: Duration.Duration): Effect.Effect<ChangeOutcome>
+      /** Lets the whole group accept writes again. */
+      clearAlarm(group: string): Effect.Effect<ChangeOutcome>
+    }
   }
 >()("@coterie/election/GroupMembers") {}

@@ -122,7 +122,8 @@ export {
   MembersUnreadable,
   type MembersView,
   type ReplicaCommand,
-  type StartCommand
+  type StartCommand,
+  type StorageReading
 } from "./GroupMembers.ts"
 export { checkRemoval, type RemovalCheck } from "./engines/members/core/checkRemoval.ts"
 export { findNewcomer, type MemberRemoval } from "./engines/members/core/MemberRemoval.ts"

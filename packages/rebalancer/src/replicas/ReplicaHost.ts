@@ -147,6 +147,8 @@ export class ReplicaHost extends Context.Service<
           readonly process?:
             | { readonly id: string; readonly isBusy: boolean; readonly isSuspended: boolean }
             | undefined
+          /** With a `founder`, Coterie defragments its database when that is worth it, if the engine needs that. */
+          readonly defragment?: boolean | undefined
           readonly spec?: ReplicaSpec | undefined
           readonly load?: Readonly<Record<string, number>> | undefined
           /** The bytes that it takes on the disk. Without it, Coterie checks only how full a target's disk is now. */

@@ -2,33 +2,9 @@
 import { Duration, Effect, Schema } from "effect"
 
 import { makeEngineHttp } from "../EngineHttp.ts"
-import type { GrpcCalls } from "./core/etcdGrpc.ts"
+import { adminCalls } from "./core/adminCalls.ts"
 import { type EtcdEndpoint, makeEtcdClient } from "./EtcdClient.ts"
 import { withGrpc } from "./withGrpc.ts"
-
-const fields = (holds: "text" | "uint64", ...names: Array<string>) =>
-  new Map(names.map((name, index) => [index + 1, { name, holds }]))
-
-const call = (method: string, request = fields("text")) => ({
-  method: `/etcdserverpb.${method}`,
-  request,
-  answer: new Map()
-})
-
-const calls: GrpcCalls = new Map([
-  ["/v3/auth/user/list", call("Auth/UserList")],
-  ["/v3/auth/user/add", call("Auth/UserAdd", fields("text", "name", "password"))],
-  ["/v3/auth/user/changepw", call("Auth/UserChangePassword", fields("text", "name", "password"))],
-  ["/v3/auth/user/grant", call("Auth/UserGrantRole", fields("text", "user", "role"))],
-  ["/v3/maintenance/defragment", call("Maintenance/Defragment")],
-  [
-    "/v3/maintenance/alarm",
-    {
-      ...call("Maintenance/Alarm", fields("uint64", "action", "memberID", "alarm")),
-      answer: new Map([[2, { name: "alarms", holds: fields("uint64", "memberID", "alarm"), many: true }]])
-    }
-  ]
-])
 
 /** The gateway gives an alarm's name, and gRPC its number. */
 const alarmNames = ["NONE", "NOSPACE", "CORRUPT"]
@@ -42,7 +18,7 @@ const deactivate = 2
 /** Connects to one member until the scope closes. Each failure is a sentence. */
 export const openEtcdAdmin = Effect.fnUntraced(function* (endpoint: EtcdEndpoint) {
   const http = yield* makeEngineHttp({ engine: "etcd", responseBytesMax: 2 ** 24, isDirect: true })
-  const client = makeEtcdClient<string>(withGrpc(http, calls), endpoint)
+  const client = makeEtcdClient<string>(withGrpc(http, adminCalls), endpoint)
   const ask = (path: string, body = {}, timeout = Duration.seconds(30)) =>
     Effect.mapError(client.ask(endpoint.origin, { path: `/v3/${path}`, body, timeout }), (error) =>
       error._tag === "EtcdRefused" ? error.failure.detail : error.message

@@ -1,13 +1,13 @@
 /**
  * `GroupMembers` over etcd, through the JSON gateway or gRPC. A member's id is hexadecimal, as `etcdctl member list` prints it.
  *
- * Asks for status, the list of members, a member's command line, a hash and a transfer, and adds, promotes and removes members. With authentication on, the user needs the role `root`.
+ * Asks for status, the list of members, a member's command line, a hash and a transfer, and adds, promotes, removes and defragments members. With authentication on, the user needs the role `root`.
  */
 import { checkLayerOptions } from "@coterie/membership/options"
 import { type Duration, Effect, Layer } from "effect"
 
 import { type ProtocolViolation, Unauthorized, Unavailable, Unsupported } from "../../ConsensusGroups.ts"
-import { type ChangeOutcome, GroupMembers } from "../../GroupMembers.ts"
+import { type ChangeOutcome, GroupMembers, MembersUnreadable } from "../../GroupMembers.ts"
 import { isDowngrade } from "../core/isDowngrade.ts"
 import { type EngineHooks, makeEngineHttp, type Silence } from "../EngineHttp.ts"
 import { followGroups } from "../followGroups.ts"
@@ -25,6 +25,7 @@ import {
 } from "../members/MembersDriver.ts"
 import { withCommandLines } from "../raft/commandLine.ts"
 import { hashCall } from "./askData.ts"
+import { adminCalls } from "./core/adminCalls.ts"
 import type { EtcdMember } from "./core/EtcdState.ts"
 import { etcdMemberCalls } from "./core/memberCalls.ts"
 import { flagNamesOf, replicaCommand } from "./core/replicaCommand.ts"
@@ -33,8 +34,9 @@ import { find } from "./driver.ts"
 import { type EtcdClient, type EtcdRefused, makeEtcdClient } from "./EtcdClient.ts"
 import { EtcdOptions } from "./EtcdOptions.ts"
 import type { EtcdStatus } from "./EtcdSurvey.ts"
-import { type Caller, readCommandLine } from "./peerPort.ts"
+import { readCommandLine } from "./peerPort.ts"
 import { decimalOf, decodeMembers, decodeStatus } from "./replies.ts"
+import { clearAlarm, type Cluster, defragment, readStorage } from "./storage.ts"
 import { withGrpc } from "./withGrpc.ts"
 
 /** The members of etcd clusters, with the options of `layerEtcd`; an invalid option is a defect (`OptionInvalid`). */
@@ -49,7 +51,7 @@ export const layerEtcdMembers = (
       const { responseBytesMax } = options
       const http = withGrpc(
         yield* makeEngineHttp({ ...hooks, engine: "etcd", responseBytesMax }),
-        new Map([...etcdMemberCalls, ...hashCall])
+        new Map([...etcdMemberCalls, ...adminCalls, ...hashCall])
       )
       const clusters = followGroups(
         options.groups,
@@ -60,7 +62,7 @@ export const layerEtcdMembers = (
           return { options, local: origin, client, caller: { http, tls } }
         }
       )
-      return membersOver({
+      const members = membersOver({
         engine: "etcd",
         list: Effect.sync(() => [...clusters().keys()]),
         localFlags: (group) =>
@@ -70,15 +72,31 @@ export const layerEtcdMembers = (
           ),
         observe: (group) => Effect.flatMap(find(clusters, group), observe)
       })
+      return { ...members, storage: storageOf(clusters) }
     })
   )
 
-interface Cluster {
-  readonly options: EtcdOptions
-  readonly client: EtcdClient<string>
-  readonly caller: Caller
-  /** Origin of the local member. */
-  readonly local: string
+const storageOf = (
+  clusters: () => ReadonlyMap<string, Cluster>
+): NonNullable<GroupMembers["Service"]["storage"]> => {
+  const change = (
+    group: string,
+    request: (cluster: Cluster) => Effect.Effect<unknown, EtcdRefused | Silence>
+  ) =>
+    Effect.matchEffect(find(clusters, group), {
+      onSuccess: (cluster) =>
+        Effect.match(request(cluster), { onSuccess: () => accepted, onFailure: outcomeOf }),
+      onFailure: ({ message }) => Effect.succeed<ChangeOutcome>({ _tag: "Refused", detail: message })
+    })
+  return {
+    read: (group) =>
+      find(clusters, group).pipe(
+        Effect.flatMap((cluster) => Effect.mapError(readStorage(cluster), unreadable)),
+        Effect.mapError((reason) => new MembersUnreadable({ group, reason }))
+      ),
+    defragment: (group, timeout) => change(group, (cluster) => defragment(cluster, timeout)),
+    clearAlarm: (group) => change(group, clearAlarm)
+  }
 }
 
 const observe = Effect.fnUntraced(function* (cluster: Cluster) {

@@ -203,6 +203,7 @@ const listed = Effect.fnUntraced(function* (
     isBroken: whyBroken !== undefined,
     problem: isRunning ? undefined : (whyBroken ?? (yield* lastFailure)),
     isOutdated,
+    defragment: profile?.defragment,
     version: record.engineVersion,
     versionProblem: isOutdated
       ? yield* Effect.match(checkVersion(parts, home, profile), {

@@ -44,6 +44,7 @@ import { serveNode } from "./node/serveNode.ts"
 import type { ActiveRound } from "./reconciler/GroupTools.ts"
 import { loopMetrics } from "./reconciler/recordStep.ts"
 import { servePorts } from "./reconciler/servePorts.ts"
+import { serveReclaims } from "./reconciler/serveReclaims.ts"
 import { serveSteps } from "./reconciler/stepInGroup.ts"
 import { serveRegistryNotes } from "./registry/Registry.ts"
 import { Replicas } from "./Replicas.ts"
@@ -98,6 +99,7 @@ export const replicasLayer = (config: ReplicasConfig) =>
       const task = coordinate({
         nodes,
         measureAt,
+        reclaimAt: yield* serveReclaims(node, calls.storage, closePort),
         host,
         settings,
         notes,

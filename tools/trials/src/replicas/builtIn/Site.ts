@@ -117,7 +117,13 @@ export class Site {
         replaceAfter: `${replaceAfterMs}ms`,
         // The judge must see at once what the host deletes.
         host: { directory: "/var/lib/coterie/replicas", ports: "20000-29999", keepRemoved: "1s" },
-        profiles: { default: { program: this.#engine === "etcd" ? "etcd" : "rqlited", flags: this.flags } }
+        profiles: {
+          default: {
+            program: this.#engine === "etcd" ? "etcd" : "rqlited",
+            flags: this.flags,
+            ...(this.#engine === "etcd" && { defragment: true })
+          }
+        }
       }
     }
     fs.writeFileSync(join(etc, "coterie.yaml"), JSON.stringify(config, undefined, 2))

@@ -20,8 +20,8 @@ const measurements = ({ healings, largeMoves, restarts }: History): ReadonlyArra
       `all agents restarted: ${before.filter((one) => after.includes(one)).length} of ${before.length} replicas ran on, and ${failures.length} of ${writes + failures.length} writes failed`
   ),
   ...largeMoves.map(
-    ({ longestPauseMs, megabytes, ms }) =>
-      `${megabytes} MB moved in ${seconds(ms)}; the longest pause of writes was ${seconds(longestPauseMs)}`
+    ({ longestPauseMs, megabytes, ms, verb }) =>
+      `${megabytes} MB ${verb} in ${seconds(ms)}; the longest pause of writes was ${seconds(longestPauseMs)}`
   )
 ]
 

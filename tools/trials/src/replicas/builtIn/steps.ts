@@ -141,14 +141,52 @@ const restartAgents: Run = async (fleet) => {
   fleet.restarts.push({ before, after: processes(), writes: writes() - writesBefore, failures })
 }
 
-/** Fills a group, and drains the machine of its leader. */
-const move: Run = async (fleet, { choice }, { megabytes }) => {
-  const { name, tenant } = groupOf(fleet, choice)
+const fill = async (fleet: Fleet, { name, tenant }: Group, megabytes: number): Promise<void> => {
   for (let serial = 0; serial < megabytes; serial++)
     await fleet.eventually(`${name} took no large write`, () =>
       fleet.site.writeMegabyte(itemOf(tenant.voters, 0).url, serial)
     )
   await fleet.settle()
+}
+
+const timesSince = (startMs: number, { timeline }: Fleet, { tenant }: Group) => {
+  const endMs = timeline.now()
+  const acknowledgedMs = [startMs, ...tenant.acknowledgedMs.filter((atMs) => atMs > startMs), endMs]
+  const longestPauseMs = Math.max(...pausesOf({ acknowledgedMs }, []).map(({ ms }) => ms))
+  return { ms: endMs - startMs, longestPauseMs }
+}
+
+/** More than the gain at which a defragmentation begins. */
+const wastedMegabytes = 220
+
+/** For etcd. A tenant overwrites one key many times, and compacts its history. Every voter's database must then shrink by itself. */
+const defragment: Run = async (fleet, { choice }, { megabytes }) => {
+  const [group, { site }] = [groupOf(fleet, choice), fleet]
+  const { voters } = group.tenant
+  const { url } = itemOf(voters, 0)
+  const statusOf = (at: string) =>
+    site.askEngine<{ dbSize: string; header: { revision: string } }>(`${at}/v3/maintenance/status`, {})
+  for (let count = 0; count < wastedMegabytes; count++)
+    await fleet.eventually(`${group.name} took no large write`, () => site.writeMegabyte(url, -1))
+  await fill(fleet, group, megabytes)
+  await site.askEngine(`${url}/v3/kv/compaction`, {
+    revision: (await statusOf(url)).header.revision,
+    physical: true
+  })
+  const startMs = fleet.timeline.now()
+  for (const voter of voters)
+    await fleet.until(`${voter.name} was not defragmented`, async () => {
+      const size = Number((await statusOf(voter.url)).dbSize) / 1e6
+      return size < megabytes + wastedMegabytes / 2 ? undefined : `it has ${size} MB`
+    })
+  fleet.largeMoves.push({ megabytes, verb: "defragmented", ...timesSince(startMs, fleet, group) })
+}
+
+/** Fills a group, and drains the machine of its leader. */
+const move: Run = async (fleet, { choice }, { megabytes }) => {
+  const group = groupOf(fleet, choice)
+  const { name } = group
+  await fill(fleet, group, megabytes)
   const { node: leaderNode } = await fleet.eventually(`${name} has no leader`, async () => {
     type Answer = { endpoints: Array<{ node: string; isLeader: boolean }> }
     const { url } = itemOf(fleet.machines, choice)
@@ -162,10 +200,7 @@ const move: Run = async (fleet, { choice }, { megabytes }) => {
     async () => fleet.machineOf(leaderNode).replicas[0]?.name
   )
   await fleet.settle()
-  const endMs = fleet.timeline.now()
-  const acknowledgedMs = [startMs, ...tenant.acknowledgedMs.filter((atMs) => atMs > startMs), endMs]
-  const longestPauseMs = Math.max(...pausesOf({ acknowledgedMs }, []).map(({ ms }) => ms))
-  fleet.largeMoves.push({ megabytes, ms: endMs - startMs, longestPauseMs })
+  fleet.largeMoves.push({ megabytes, verb: "moved", ...timesSince(startMs, fleet, group) })
   await fleet.command(`undrain ${leaderNode}`, choice)
 }
 
@@ -177,5 +212,6 @@ export const steps: Record<Exclude<StepKind, AccidentKind>, Run> = {
   delete: deleteGroup,
   recover,
   restartAgents,
-  move
+  move,
+  defragment
 }

@@ -1,15 +1,17 @@
 /** The facts in a member's `GET /metrics` that its status lacks. */
 import type { EtcdMetrics, Syncs } from "../EtcdSurvey.ts"
 
+export const gaugeIn = (text: string, series: string): number | undefined => {
+  const start = text.indexOf(`\n${series} `)
+  const from = start + series.length + 2
+  return start < 0 ? undefined : Number.parseFloat(text.slice(from, from + 32))
+}
+
 /** Undefined if the text is not etcd's. `date` is the header of the response. */
 export const readEtcdMetrics = (text: string, date = ""): EtcdMetrics | undefined => {
   const id = /^etcd_server_id\{server_id="([\da-f]{1,16})"\}/m.exec(text)?.[1]
   if (id === undefined) return undefined
-  const value = (series: string) => {
-    const start = text.indexOf(`\n${series} `)
-    const from = start + series.length + 2
-    return start < 0 ? undefined : Number.parseFloat(text.slice(from, from + 32))
-  }
+  const value = (series: string) => gaugeIn(text, series)
   const [open, limit] = [value("process_open_fds"), value("process_max_fds")]
   const count = value("etcd_disk_wal_fsync_duration_seconds_count") ?? 0
   const syncsOver = (seconds: string) =>

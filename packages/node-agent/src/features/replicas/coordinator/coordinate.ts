@@ -21,10 +21,12 @@ import { makeRegistryKeeper } from "../operations/keepRegistry.ts"
 import type { ActiveRound, GroupTools } from "../reconciler/GroupTools.ts"
 import { makeRecordKeeper } from "../reconciler/keepRecords.ts"
 import { loopMetrics, makeGauges } from "../reconciler/recordStep.ts"
+import type { ReclaimAt } from "../reconciler/serveReclaims.ts"
 import type { StepAt } from "../reconciler/stepInGroup.ts"
 import { takeStep } from "../reconciler/takeStep.ts"
 import { openRegistry, type Registry, type RegistryNotes } from "../registry/Registry.ts"
 import type { PlannedMove, Round } from "../scheduler/core/Round.ts"
+import { isDefragmenting } from "../scheduler/core/selectReclaims.ts"
 import { selectTasks, type Task } from "../scheduler/core/selectTasks.ts"
 import { followRoundTrips } from "../scheduler/followRoundTrips.ts"
 import { makePlacer, makePlanner } from "../scheduler/makePlanner.ts"
@@ -44,9 +46,11 @@ import { withoutDeleted } from "../state/core/tombstones.ts"
 import { nodeStatuses } from "../state/nodeStatuses.ts"
 import { type Decisions, readDecisions } from "../state/readDecisions.ts"
 import { followWanted } from "./followWanted.ts"
+import { makeReclaimer } from "./startReclaims.ts"
 
 export interface CoordinatorOptions {
   readonly nodes: NodeCalls & { readonly step: StepAt }
+  readonly reclaimAt: ReclaimAt
   readonly measureAt: MeasureAt
   readonly host: CheckedHost
   readonly settings: Settings
@@ -117,7 +121,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
     Effect.suspend(() => Effect.as(wake, memory.progressByGroup.delete(group)))
   const registry =
     stored && (yield* makeRegistryKeeper({ stored, bootstraps: memory.bootstraps, claimPort, forget, wake }))
-  const placer = makePlacer()
+  const [placer, reclaim] = [makePlacer(), makeReclaimer(options.reclaimAt, memory.busy, wake)]
   let hasHeardAll = false
   return Effect.gen(function* () {
     hasHeardAll ||= (yield* members).every((member) => isGone(member) || reports.contacts.has(member.id))
@@ -156,7 +160,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
     if (registry !== undefined) yield* registry.afterRound(term, memory.busy)
     for (const task of tasks)
       yield* Effect.forkScoped(Effect.andThen(runTask(task, tools, memory, options), wake))
-    yield* setGauges(round)
+    yield* Effect.andThen(reclaim(term), setGauges(round))
     return forgotten.size > 0 ? 0 : untilDue(memory, now)
   })
 })
@@ -234,7 +238,7 @@ const claimTasks = (
   skipped: ReadonlySet<string>
 ) => {
   const tasks = selectTasks(cluster, plan, policy, { busy, now }).filter(
-    ({ group }) => !skipped.has(group) && !isBootstrapping(group, cluster)
+    ({ group }) => !skipped.has(group) && !isBootstrapping(group, cluster) && !isDefragmenting(group, cluster)
   )
   for (const { group, planned } of tasks) {
     busy.add(group)

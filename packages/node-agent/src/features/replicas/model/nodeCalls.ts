@@ -18,6 +18,7 @@ import {
 } from "./records.ts"
 import { EndedIds } from "./RegistryEntry.ts"
 import { MoveCause } from "./responses.ts"
+import { StorageReport } from "./storageCalls.ts"
 
 const addresses = { url: Schema.String, peerAddress: Schema.String }
 
@@ -91,6 +92,7 @@ const ReportReply = Schema.Struct({
   /** The node's time, which turns the times in `backups` into ages. */
   clock: Schema.optional(Schema.Finite),
   mode: Text,
+  storage: Schema.optional(Schema.Array(StorageReport)),
   outages: Schema.optional(Schema.Array(Schema.Struct({ group: Schema.String, summary: Schema.String }))),
   /** The profiles that its host can run, and the groups whose first replica it is building. */
   profiles: Schema.optional(Names),

@@ -39,6 +39,7 @@ const Listed = Schema.Array(
     process: lenient(
       Schema.Struct({ id: Schema.String, isBusy: Schema.Boolean, isSuspended: Schema.Boolean })
     ),
+    defragment: lenient(Schema.Boolean),
     isOutdated: Schema.optional(Schema.Boolean),
     spec: Schema.optional(ReplicaSpec),
     load: Schema.optional(Load),

@@ -26,6 +26,7 @@ import { makeCommandHandler } from "./hostCommands.ts"
 import { serveBackupList } from "./listBackups.ts"
 import { type LocalNode, type LocalReplicas, watchLocalReplicas } from "./localReplicas.ts"
 import { reportPorts } from "./reportPorts.ts"
+import { watchStorage } from "./watchStorage.ts"
 
 export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
 
@@ -39,6 +40,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   const askForEnds = isTrusted && node.host.canFound ? yield* fenceEnded(node, local) : Effect.void
   const outages = yield* followOutages(node.settings)
   const denied = yield* followPermissions(node, local)
+  const storage = yield* watchStorage(node, local)
   const obey = yield* makeCommandHandler(node, local)
   const { endRecovery, found, founding } = yield* makeBootstrapper(node, local)
   const removeDeleted = yield* makeDeleter(node, local, (group) => founding().includes(group))
@@ -55,6 +57,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
       ...ports,
       ...denied(),
       ...(node.host.backups && { clock: yield* Clock.currentTimeMillis }),
+      ...storage.reported(),
       mode: node.settings().mode,
       outages: outages()
     }
@@ -64,6 +67,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   })
   return {
     isQuarantinedNow: local.isQuarantinedNow,
+    storage,
     ends: node.ended.ends,
     reportBackups: local.reportBackups,
     backupsOf: yield* serveBackupList(node.host),
@@ -85,9 +89,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
       // An order for a deleted group does nothing, but a deposed coordinator must not take that for a success.
       (request) =>
         Effect.andThen(mayAct, isTooLate(request) ? node.store.admit(request.token) : obey(request)),
-      () => ({
-        timeout: Duration.sum(node.settings().hostTimeout, Duration.seconds(3))
-      })
+      () => ({ timeout: Duration.sum(node.settings().hostTimeout, Duration.seconds(3)) })
     )
   }
 })

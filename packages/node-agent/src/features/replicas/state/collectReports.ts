@@ -11,7 +11,7 @@ import { type GroupReport, groupReportsOf } from "./core/ClusterState.ts"
 /** What the coordinator has heard from one member. */
 export interface Contact extends Pick<
   ReportReply,
-  "clock" | "denied" | "forwarder" | "founding" | "mode" | "outages" | "profiles"
+  "clock" | "denied" | "forwarder" | "founding" | "mode" | "outages" | "profiles" | "storage"
 > {
   /** `lacksFeature`: it is an agent without `replicas`, another kind of process, or still starting. */
   readonly state: "responds" | "silent" | "lacksFeature"
@@ -110,7 +110,7 @@ const listsOf = (options: CollectOptions) => {
 }
 
 const problemsOf = (contact: Contact | undefined) =>
-  JSON.stringify([contact?.denied, contact?.forwarder?.problems])
+  JSON.stringify([contact?.denied, contact?.forwarder?.problems, contact?.storage])
 
 /** Calls overlap, so a reply may be older than the report that is kept. */
 const heard = (
@@ -119,7 +119,8 @@ const heard = (
   { report, version, ...now }: ReportReply
 ): Contact => {
   const isOlder = before?.version?.run === version.run && before.version.sequence >= version.sequence
-  if (report === undefined || isOlder) return { ...before, state: "responds", cpu: undefined, ...now }
+  if (report === undefined || isOlder)
+    return { ...before, state: "responds", cpu: undefined, storage: undefined, ...now }
   const { backups, copies, disk, knownNodes, problem, programs, records } = report
   const [groupReports, keepsRecords] = [groupReportsOf(node, report), records !== undefined]
   return {

@@ -32,8 +32,9 @@ export interface AgentRestart {
   readonly after: ReadonlyArray<string>
 }
 
-/** The move of a large group's leading replica, from the drain until the cluster was at rest. */
+/** The move of a large group's leading replica, from the drain until the cluster was at rest, or the defragmentation of all its voters. */
 export interface LargeMove {
+  readonly verb: "moved" | "defragmented"
   readonly megabytes: number
   readonly ms: number
   readonly longestPauseMs: number

@@ -3,7 +3,16 @@ import { drawFrom } from "../../../harness/randomNumbers.ts"
 import type { EngineName } from "../../core/planSeed.ts"
 
 /** What the operator does. `steps.ts` describes each. */
-export const stepKinds = ["create", "grow", "shrink", "delete", "recover", "restartAgents", "move"] as const
+export const stepKinds = [
+  "create",
+  "grow",
+  "shrink",
+  "delete",
+  "recover",
+  "restartAgents",
+  "move",
+  "defragment"
+] as const
 
 /** Any three seeds in a row have every accident, and one of them loses all three first machines. */
 const accidentSeries = [
@@ -49,12 +58,12 @@ export interface Plan {
   readonly seed: number
   /** They are created before the first step. */
   readonly groups: number
-  /** What the step `move` first writes into its group. */
+  /** What the steps `move` and `defragment` first write into their group. */
   readonly megabytes: number
   readonly steps: ReadonlyArray<Step>
 }
 
-/** Without `steps`, the seed has every kind but `move`, in an order of its own. */
+/** Without `steps`, the seed has every kind but `move` and `defragment`, in an order of its own. */
 export interface Size extends Pick<Plan, "groups" | "megabytes"> {
   readonly steps?: ReadonlyArray<StepKind> | undefined
   /** The seed has accidents instead. */
@@ -62,7 +71,12 @@ export interface Size extends Pick<Plan, "groups" | "megabytes"> {
 }
 
 /** These steps measure, so nothing else may disturb the writes. */
-const undisturbed: ReadonlySet<StepKind> = new Set(["restartAgents", "move", ...machineAccidents])
+const undisturbed: ReadonlySet<StepKind> = new Set([
+  "restartAgents",
+  "move",
+  "defragment",
+  ...machineAccidents
+])
 
 /** The kinds of fault take turns. */
 export const planSteps = (

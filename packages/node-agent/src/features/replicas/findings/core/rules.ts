@@ -14,6 +14,7 @@ import { registryRules } from "./registryRules.ts"
 import { rebuildAdvice } from "./remedies.ts"
 import { cannotRun, identityRules, outdated } from "./replicaRules.ts"
 import { settingsRules } from "./settingsRules.ts"
+import { cannotDefragment } from "./storageRule.ts"
 import { wrongVersion } from "./versionRule.ts"
 
 /** A move without progress for this long is reported, long before it is given up. */
@@ -260,6 +261,7 @@ export const replicasRules: ReadonlyArray<Rule<Round>> = [
   ...registryRules,
   ...portRules,
   ...backupRules,
+  cannotDefragment,
   outdated,
   deadAgentVoter,
   modesDiffer,

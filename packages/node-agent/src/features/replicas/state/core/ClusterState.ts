@@ -26,7 +26,10 @@ export interface GroupReport {
 export interface NodeStatus
   extends
     HostState,
-    Pick<ReportReply, "clock" | "denied" | "forwarder" | "founding" | "mode" | "outages" | "profiles"> {
+    Pick<
+      ReportReply,
+      "clock" | "denied" | "forwarder" | "founding" | "mode" | "outages" | "profiles" | "storage"
+    > {
   readonly zone?: string | undefined
   readonly programs?: NodeReport["programs"]
   readonly backups?: NodeReport["backups"]

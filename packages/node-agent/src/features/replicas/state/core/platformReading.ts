@@ -1,5 +1,5 @@
 /** Makes one reading of a platform out of several agents' readings. Every agent chooses the same readers, and so gives the same answer. */
-import type { EngineMember, EngineReading, Unchecked } from "@coterie/election"
+import type { EngineMember, EngineReading, Finding, Unchecked } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 
@@ -118,10 +118,16 @@ export const joinReadings = (
   return {
     members: [...members, ...idle].toSorted((one, other) => (one.name < other.name ? -1 : 1)),
     groups: parts.flatMap(({ groups }) => groups).toSorted((one, other) => (one.name < other.name ? -1 : 1)),
-    findings: parts.flatMap(({ findings }) => findings),
+    findings: parts.flatMap(({ findings }) => findings.map(asTenantFault)),
     unchecked: [...new Map(unchecked.map((fact) => [JSON.stringify(fact), fact])).values()]
   }
 }
+
+const quotaCodes = new Set(["etcd.noSpace", "etcd.nearQuota"])
+
+/** A stop does not worsen a full quota, and one tenant must not hold up the machines of all. */
+const asTenantFault = (finding: Finding): Finding =>
+  quotaCodes.has(finding.code) ? { ...finding, atStop: "tolerated" } : finding
 
 /** Replicas of several groups may have their node's name. They are one member, which does not respond if any of them does not. */
 const worstOf = (same: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember> =>

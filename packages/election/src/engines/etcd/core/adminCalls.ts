@@ -1,0 +1,26 @@
+/** The gRPC calls for etcd's users, alarms and defragmentation. Field numbers are those of `rpc.proto`. */
+import type { GrpcCalls } from "./etcdGrpc.ts"
+
+const fields = (holds: "text" | "uint64", ...names: Array<string>) =>
+  new Map(names.map((name, index) => [index + 1, { name, holds }]))
+
+const call = (method: string, request = fields("text")) => ({
+  method: `/etcdserverpb.${method}`,
+  request,
+  answer: new Map()
+})
+
+export const adminCalls: GrpcCalls = new Map([
+  ["/v3/auth/user/list", call("Auth/UserList")],
+  ["/v3/auth/user/add", call("Auth/UserAdd", fields("text", "name", "password"))],
+  ["/v3/auth/user/changepw", call("Auth/UserChangePassword", fields("text", "name", "password"))],
+  ["/v3/auth/user/grant", call("Auth/UserGrantRole", fields("text", "user", "role"))],
+  ["/v3/maintenance/defragment", call("Maintenance/Defragment")],
+  [
+    "/v3/maintenance/alarm",
+    {
+      ...call("Maintenance/Alarm", fields("uint64", "action", "memberID", "alarm")),
+      answer: new Map([[2, { name: "alarms", holds: fields("uint64", "memberID", "alarm"), many: true }]])
+    }
+  ]
+])

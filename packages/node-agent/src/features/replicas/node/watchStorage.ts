@@ -1,0 +1,92 @@
+/** Measures the databases of the local replicas that may be defragmented, and remembers how each attempt has ended. */
+import type { StorageReading } from "@coterie/election"
+import { monotonicMillis } from "@coterie/membership"
+import { Duration, Effect, Result } from "effect"
+
+import { keyOf, type Named } from "../model/core/membershipRecord.ts"
+import type { StorageReport } from "../model/storageCalls.ts"
+import { storageState } from "./core/fragmentation.ts"
+import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
+
+/** A database changes slowly, unless its group is out of space. */
+const pollsPerReading = 6
+
+/** Each attempt sends the replica's clients away. */
+const retryMillis = 300_000
+
+interface Known {
+  now?: StorageReading | undefined
+  /** The reading after its last defragmentation. */
+  last?: StorageReading | undefined
+  failure?: { readonly problem: string; readonly atMillis: number } | undefined
+  lacksDisk?: boolean
+}
+
+export type WatchedStorage = Effect.Success<ReturnType<typeof watchStorage>>
+
+/** Polls until the scope closes. */
+export const watchStorage = Effect.fnUntraced(function* (node: LocalNode, local: LocalReplicas) {
+  const known = new Map<string, Known>()
+  let running: Named | undefined
+  const watched = () => local.last().filter(({ defragment, isRunning }) => defragment === true && isRunning)
+  const read = Effect.fnUntraced(function* (replica: Named) {
+    const own = known.get(keyOf(replica)) ?? {}
+    known.set(keyOf(replica), Object.assign(own, yield* measure(node, replica, own)))
+    if ((yield* monotonicMillis) > (own.failure?.atMillis ?? 0) + retryMillis) own.failure = undefined
+    return own
+  })
+  const poll = Effect.gen(function* () {
+    const hasAlarm = [...known.values()].some(({ now }) => now?.hasAlarm === true)
+    yield* Effect.sleep(Duration.times(node.settings().interval, hasAlarm ? 2 : pollsPerReading))
+    const keys = new Set(local.last().map(keyOf))
+    for (const key of known.keys()) if (!keys.has(key)) known.delete(key)
+    yield* Effect.forEach(watched(), read, { concurrency: 4, discard: true })
+  })
+  if (node.host.canFound) yield* Effect.forkScoped(Effect.forever(poll))
+  return {
+    reported: () => {
+      const storage = watched().flatMap(({ group, name }): ReadonlyArray<StorageReport> => {
+        const isRunning = running?.group === group && running.name === name
+        const found = isRunning ? ({ state: "running" } as const) : stateOf(known.get(keyOf({ group, name })))
+        return found === undefined ? [] : [{ group, name, ...found }]
+      })
+      return storage.length === 0 ? undefined : { storage }
+    },
+    /** Reads the replica now. */
+    stateOf: (replica: Named) => Effect.map(read(replica), (own) => stateOf(own)?.state),
+    /** Runs the work, unless another replica's is running. The work returns false if it had to wait. */
+    attempt: Effect.fnUntraced(function* (replica: Named, work: Effect.Effect<boolean, string>) {
+      if (running !== undefined) return false
+      running = replica
+      const result = yield* Effect.ensuring(
+        Effect.result(work),
+        Effect.sync(() => (running = undefined))
+      )
+      const own = yield* read(replica)
+      if (Result.isFailure(result))
+        own.failure = { problem: result.failure, atMillis: yield* monotonicMillis }
+      else if (result.success) own.last = own.now
+      return yield* Effect.fromResult(result)
+    })
+  }
+})
+
+/** The copy must not take the disk to the point at which the node sheds replicas. */
+const measure = Effect.fnUntraced(
+  function* ({ engine, host }: LocalNode, { group }: Named, { last }: Known) {
+    const now = yield* (yield* engine.members)?.storage?.read(group) ?? Effect.undefined
+    if (now === undefined || storageState(now, last) !== "fragmented") return { now, lacksDisk: false }
+    const disk = yield* host.disk
+    return { now, lacksDisk: disk !== undefined && disk.freeBytes - now.usedBytes < 0.05 * disk.totalBytes }
+  },
+  Effect.orElseSucceed(() => ({ now: undefined }))
+)
+
+const stateOf = ({ failure, lacksDisk, last, now }: Known = {}):
+  | Omit<StorageReport, keyof Named>
+  | undefined => {
+  const state = now && storageState(now, last)
+  if (state === undefined) return undefined
+  const problem = lacksDisk === true ? "its disk has no room for a second copy" : failure?.problem
+  return problem === undefined ? { state } : { state: "failing", problem }
+}

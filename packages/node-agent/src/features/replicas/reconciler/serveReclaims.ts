@@ -1,0 +1,91 @@
+/** Defragments a local replica for the coordinator, or clears its group's alarm. A fresh reading decides whether that is still safe. */
+import type { ChangeOutcome, GroupMembers, MembersView } from "@coterie/election"
+import { Membership } from "@coterie/membership"
+import { Duration, Effect, Fiber } from "effect"
+
+import { delegate } from "../../../runtime/peers/delegate.ts"
+import { Overrides } from "../../drain/Overrides.ts"
+import { sendChange } from "../../groups/sendChange.ts"
+import { storageCall, type StorageOrder } from "../model/storageCalls.ts"
+import type { LocalNode } from "../node/localReplicas.ts"
+import type { WatchedStorage } from "../node/watchStorage.ts"
+import { findFaults } from "./findFaults.ts"
+import type { ClosePort } from "./servePorts.ts"
+
+export type ReclaimAt = Effect.Success<ReturnType<typeof serveReclaims>>
+
+/** Serves until the scope closes. Returns the function that gives an order to any node. */
+export const serveReclaims = Effect.fnUntraced(function* (
+  node: LocalNode,
+  watched: WatchedStorage,
+  closePort: ClosePort | undefined
+) {
+  const [{ self }, { required }, scope] = [yield* Membership, yield* Overrides, yield* Effect.scope]
+  const reclaim = Effect.fnUntraced(function* (order: StorageOrder) {
+    const { action, group, name } = order
+    const driver = yield* Effect.mapError(node.engine.members, ({ message }) => message)
+    if (driver?.storage === undefined) return false
+    const [storage, deadline] = [driver.storage, node.settings().giveUpAfter]
+    if (action === "clearAlarm") return yield* accepted(storage.clearAlarm(group))
+    if (!(yield* stepAside(order, driver, node))) return false
+    // The port must open again even if this coordinator is deposed meanwhile.
+    const closeFor = (forMillis: number) =>
+      closePort?.(self, { group, name, token: Number.MAX_SAFE_INTEGER, forMillis }) ?? Effect.void
+    return yield* closeFor(Duration.toMillis(deadline)).pipe(
+      Effect.andThen(accepted(storage.defragment(group, deadline))),
+      Effect.ensuring(closeFor(0))
+    )
+  })
+  const obey = Effect.fnUntraced(function* (order: StorageOrder) {
+    yield* Effect.andThen(required, node.store.admit(order.token))
+    if ((yield* watched.stateOf(order)) !== (order.action === "defragment" ? "fragmented" : "roomy"))
+      return false
+    // The engine goes on if the coordinator goes away, so the port must stay closed too.
+    return yield* Fiber.join(yield* Effect.forkIn(watched.attempt(order, reclaim(order)), scope))
+  })
+  return yield* delegate(storageCall, obey, () => ({
+    timeout: Duration.sum(node.settings().giveUpAfter, Duration.seconds(30))
+  }))
+})
+
+const accepted = (request: Effect.Effect<ChangeOutcome>) =>
+  Effect.flatMap(request, (outcome) =>
+    outcome._tag === "Accepted" ? Effect.succeed(true) : Effect.fail(outcome.detail)
+  )
+
+const cause = { kind: "replicas", reason: "the old leader's database is being defragmented" }
+
+/** Returns whether the group can now do without the replica: it follows, and all voters have caught up. */
+const stepAside = Effect.fnUntraced(function* (
+  order: StorageOrder,
+  driver: GroupMembers["Service"],
+  node: LocalNode
+) {
+  const read = Effect.match(driver.read(order.group), {
+    onSuccess: (view) => (isWhole(view, order) ? view : undefined),
+    onFailure: () => undefined
+  })
+  const first = yield* read
+  if (first === undefined) return false
+  if (first.reading.leader === first.reading.self) yield* handOver(first, order, node)
+  const view = yield* read
+  return view !== undefined && view.reading.leader !== view.reading.self && !node.store.isDeposed(order.token)
+})
+
+const isWhole = ({ reading: { members, self } }: MembersView, { name }: StorageOrder): boolean =>
+  members.some((one) => one.id === self && one.name === name) &&
+  members.every(({ answers, isCaughtUp, isVoter }) => !isVoter || (answers && isCaughtUp))
+
+const handOver = Effect.fnUntraced(function* (
+  view: MembersView,
+  { group, successors, token }: StorageOrder,
+  { engine, observer, store }: LocalNode
+) {
+  const faults = yield* findFaults(engine, view.reading)
+  if (typeof faults === "string") return
+  const successor = successors.find((name) => faults?.mayNotLead.some((one) => one.name === name) !== true)
+  const member = view.reading.members.find(({ name }) => name === successor)?.id
+  if (member === undefined) return yield* Effect.fail("it leads, and no other voter is fit to lead")
+  const change = { _tag: "TransferLeadership", member } as const
+  yield* sendChange(view, { group, change, fence: store.admit(token), cause }, observer)
+})
