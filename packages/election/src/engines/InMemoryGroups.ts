@@ -1,10 +1,11 @@
+import { checkLayerOptions } from "@coterie/membership/options"
 /**
  * A simulated engine in memory: several nodes and their groups behind `ConsensusGroups`, with faults on demand.
  *
  * Nothing takes time, except for `transferDuration`. A probe immediately returns the link's configured round trip, and a call to a hung
  * replica immediately fails with `TimedOut`. No replica campaigns by itself: `elect` sets the next leader.
  */
-import { Context, Duration, Effect, Layer } from "effect"
+import { Context, Duration, Effect, Layer, Schema } from "effect"
 
 import {
   ConsensusError,
@@ -94,7 +95,12 @@ export class InMemoryGroups extends Context.Service<
 >()("@coterie/election/InMemoryGroups") {
   /** A new simulated engine. */
   static readonly layer = (options: InMemoryGroupsOptions): Layer.Layer<InMemoryGroups> =>
-    Layer.sync(InMemoryGroups, () => makeWorld(options))
+    Layer.effect(
+      InMemoryGroups,
+      Effect.map(checkLayerOptions("InMemoryGroups", Options, options, otherOptions), () =>
+        makeWorld(options)
+      )
+    )
 
   /** The `ConsensusGroups` of one simulated node. */
   static readonly layerNode = (replica: string): Layer.Layer<ConsensusGroups, never, InMemoryGroups> =>
@@ -103,6 +109,11 @@ export class InMemoryGroups extends Context.Service<
       Effect.map(InMemoryGroups, (world) => world.at(replica))
     )
 }
+
+const Options = Schema.Struct({
+  groups: Schema.Record(Schema.String, Schema.Struct({ voters: Schema.Array(Schema.String) }))
+})
+const otherOptions = ["rtt", "transferDuration", "untargeted", "ownRtt"]
 
 interface Group {
   readonly name: string

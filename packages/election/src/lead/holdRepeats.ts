@@ -6,15 +6,25 @@ import { clearTimeout, setTimeout } from "node:timers"
 /** For this long, a second signal counts as the same stop. */
 const repeatMillis = 500
 
-/**
- * Keeps these signals from ending the process for a moment, or until the result is called. Call it while they still have a listener.
- * `onOwn` is told when the program sends one to itself, which is a common way to exit after a cleanup.
- */
+interface Hold {
+  /** Whether the program listens too, and so may look for other listeners. */
+  readonly isHidden: boolean
+  /** Whether a hidden hold must show a listener for this signal at the moment. */
+  readonly needsListener: (signal: NodeJS.Signals) => boolean
+  /** Called when the program sends a signal to itself, which is a common way to exit after a cleanup. */
+  readonly onOwn: (signal: NodeJS.Signals) => void
+}
+
+/** Keeps these signals from ending the process for a moment, or until the result is called. Call it while they still have a listener. */
 export const holdRepeats = (
   signals: ReadonlyArray<NodeJS.Signals>,
-  { isHidden, onOwn }: { readonly isHidden: boolean; readonly onOwn: (signal: NodeJS.Signals) => void }
+  { isHidden, needsListener, onOwn }: Hold
 ): (() => void) => {
-  const undo = [isHidden ? catchUnseen(signals) : catchByListener(signals), watchOwn(signals, onOwn)]
+  const undo = [
+    ...(isHidden ? [catchUnseen(signals)] : []),
+    listenWhile(signals, (signal) => !isHidden || needsListener(signal)),
+    watchOwn(signals, onOwn)
+  ].toReversed()
   const release = (): void => {
     clearTimeout(timer)
     for (const step of undo.splice(0)) step()
@@ -23,13 +33,28 @@ export const holdRepeats = (
   return release
 }
 
-/** The listener that catches a repeat, unless the hold is hidden. */
+/** The listener that catches a repeat. */
 export const ignoreRepeat = (): void => {}
 
-const catchByListener = (signals: ReadonlyArray<NodeJS.Signals>) => {
-  for (const signal of signals) process.prependListener(signal, ignoreRepeat)
+const listenWhile = (signals: ReadonlyArray<NodeJS.Signals>, isNeeded: Hold["needsListener"]) => {
+  let isOver = false
+  const update = (): void => {
+    for (const signal of signals)
+      if (isOver || !isNeeded(signal)) process.off(signal, ignoreRepeat)
+      else if (process.listenerCount(signal, ignoreRepeat) === 0)
+        process.prependListener(signal, ignoreRepeat)
+  }
+  const onRemoved = (): void => {
+    update()
+    // `signal-exit` corrects its count only after it has removed its listeners.
+    queueMicrotask(update)
+  }
+  update()
+  process.on("removeListener", onRemoved)
   return (): void => {
-    for (const signal of signals) process.off(signal, ignoreRepeat)
+    isOver = true
+    process.off("removeListener", onRemoved)
+    update()
   }
 }
 

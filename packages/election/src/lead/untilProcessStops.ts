@@ -23,6 +23,8 @@ interface Stopping {
   readonly deadline: NodeJS.Timeout
   /** Set if the program has tried to end the process by a signal, which we held back. */
   isExitWanted?: boolean
+  /** Set if `signal-exit` would have ended the process at once, had we not listened. */
+  isExitSkipped?: boolean
 }
 
 /** The registered hooks, each with its grace period in ms. */
@@ -45,8 +47,9 @@ const stop = (signal: NodeJS.Signals): void => {
   const graceMillis = Math.min(delayMillisMax, Math.max(...hooks.values()))
   stopping = { signal, isHandled: programListeners(signal) > 1, deadline: setTimeout(end, graceMillis) }
   releaseRepeats = holdRepeats(signals, {
-    // `signal-exit` must see a listener, or it would end the process before the hooks have run.
-    isHidden: stopping.isHandled && signalExitListeners() === 0,
+    isHidden: stopping.isHandled,
+    // `signal-exit` must not find itself alone, or it would end the process before the hooks have run.
+    needsListener: isLeftToSignalExit,
     // A program may end by removing its listener and sending itself the signal, as NestJS does.
     onOwn: (repeat) => {
       if (programListeners(repeat) > 0) return
@@ -55,8 +58,21 @@ const stop = (signal: NodeJS.Signals): void => {
     }
   })
   unlisten()
+  noteSkippedExit(stopping)
   for (const hook of hooks.keys()) abort(hook, signal)
 }
+
+/** `signal-exit` would have found itself alone if it listens last, and the listeners before it have removed themselves. */
+const noteSkippedExit = (current: Stopping): void => {
+  const { signal } = current
+  const last = process.listeners(signal).at(-1)
+  process.nextTick(() => {
+    current.isExitSkipped = isLeftToSignalExit(signal) && process.listeners(signal).at(-1) === last
+  })
+}
+
+const isLeftToSignalExit = (signal: NodeJS.Signals): boolean =>
+  signalExitListeners() > 0 && programListeners(signal) === 0
 
 /**
  * The listeners of the package `signal-exit` are not the program's: they end the process only when they are alone, so each of us would wait
@@ -79,10 +95,13 @@ const abort = (hook: AbortController, signal: NodeJS.Signals): void =>
 const end = (): void => {
   unlisten()
   if (stopping === undefined) return
-  const { deadline, isExitWanted, isHandled, signal } = stopping
+  const ended = stopping
+  const { deadline, isExitWanted, isHandled, signal } = ended
   stopping = undefined
   clearTimeout(deadline)
   if (!isHandled || isExitWanted === true) raise(signal)
+  // The program may be cleaning up, or it may rely on `signal-exit` and never exit by itself.
+  else setTimeout(() => ended.isExitSkipped === true && raise(signal), defaultGraceMillis).unref()
 }
 
 /** Sends the signal again, now that nobody here listens, unless the program has listeners of its own. */

@@ -2,9 +2,12 @@
 import { execFileSync } from "node:child_process"
 import process, { argv, kill, stdout } from "node:process"
 
+import onExit from "signal-exit"
+
 import { untilProcessStops } from "../../src/lead/untilProcessStops.ts"
 
-const [, , exit, stop] = argv
+const [, , exit, stop, signalExit] = argv
+const unload = ["first", "unloads"].includes(signalExit) ? onExit(() => {}) : undefined
 const hook = untilProcessStops()
 setTimeout(() => {}, 60_000)
 
@@ -18,6 +21,7 @@ process.once("SIGTERM", () => {
   process.kill(process.pid, "SIGCONT")
   // This blocks for longer than a second signal is held back.
   if (stop === "blocking") execFileSync("sleep", ["0.6"])
+  if (signalExit === "unloads") unload()
   if (exit === "resend") process.kill(process.pid, "SIGTERM")
   else if (exit === "resend by name") kill(process.pid, "SIGTERM")
   else if (exit === "if alone") exitIfAlone()
@@ -26,4 +30,5 @@ process.once("SIGTERM", () => {
   // Another process repeats the signal, as npm does.
   else execFileSync("sh", ["-c", `kill ${process.pid}`])
 })
+if (signalExit === "last") onExit(() => {})
 stdout.write("ready")

@@ -1,8 +1,9 @@
 /** One node of a lease election: drives the core, and makes the calls to the store that the core requests. */
 import { monotonicMillis, type NodeId } from "@coterie/membership"
+import { reportDefect } from "@coterie/membership/keepRunning"
 import { logSeldom } from "@coterie/membership/logSeldom"
 import type { Undated } from "@coterie/membership/Undated"
-import { Duration, Effect, Random, type Scope } from "effect"
+import { Cause, Duration, Effect, Random, type Scope } from "effect"
 
 import { ProtocolViolation, TimedOut } from "../../ConsensusGroups.ts"
 import type { Leadership } from "../../Election.ts"
@@ -69,7 +70,7 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
   const leadership = Effect.map(nowMillis, (millis) => leadershipOf(knownLeader(state, millis)))
   const wait = Effect.gen(function* () {
     const terms = yield* claimTerms(timing, coverOf(state).cover, nowMillis)
-    const storeMillis = yield* store.waitMillis?.(name, terms) ?? Effect.succeed(0)
+    const storeMillis = yield* storeWait(store, name, terms)
     return leaseWait(state, yield* nowMillis, storeMillis)
   })
   const logWait = makeWaitLog(name, timing)
@@ -164,6 +165,16 @@ const claimTerms = Effect.fnUntraced(function* (
   return { ttlMillis, cover: { ...cover, untilMillis } }
 })
 
+/** The result only explains a wait, so a defect here must not stop the election. */
+const storeWait = (
+  store: LeaseStore["Service"],
+  name: string,
+  terms: Pick<TakeOver, "cover" | "ttlMillis">
+) =>
+  Effect.suspend(() => store.waitMillis?.(name, terms) ?? Effect.succeed(0)).pipe(
+    Effect.catchCause((cause) => Effect.as(reportDefect("election", cause), 0))
+  )
+
 /** Calls the store for the core. A call times out after a third of the time to live, so that a failed renewal can be retried. */
 const makeCaller = Effect.fnUntraced(function* ({ holder, name, timing }: Omit<LeaseContender, "self">) {
   const store = yield* LeaseStore
@@ -194,6 +205,8 @@ const makeCaller = Effect.fnUntraced(function* ({ holder, name, timing }: Omit<L
 
   return (call: LeaseCall): Effect.Effect<LeaseAnswer> =>
     Effect.suspend(() => request(call)).pipe(
+      // A store interrupts its own call when, for instance, it waits for a fiber of a pool that has closed.
+      Effect.catchCauseIf(Cause.hasInterruptsOnly, () => Effect.die("the store interrupted the call")),
       Effect.timeoutOrElse({
         duration: Duration.millis(timeoutMillis),
         orElse: () => failed(call, new TimedOut({ afterMillis: timeoutMillis }))

@@ -2,6 +2,7 @@
 import { readFile } from "node:fs/promises"
 import { dirname, resolve } from "node:path"
 
+import { checkOptions } from "@coterie/membership/options"
 import { replaceFile, syncFolder } from "@coterie/membership/replaceFile"
 import { Effect, Layer, Schema, Semaphore } from "effect"
 
@@ -16,8 +17,14 @@ const fileMode = 0o666
 /** Keeps the epoch that this node has promised in a file of its own. */
 export const FilePromiseStore = {
   /** Stores the promise in the file at `path`, and creates its directory if necessary. Only one process may use the file. */
-  layer: (path: string): Layer.Layer<PromiseStore> => Layer.effect(PromiseStore, make(resolve(path)))
+  layer: (path: string): Layer.Layer<PromiseStore> =>
+    Layer.effect(
+      PromiseStore,
+      Effect.flatMap(checkOptions("FilePromiseStore", Options, { path }), () => make(resolve(path)))
+    )
 }
+
+const Options = Schema.Struct({ path: Schema.NonEmptyString })
 
 const make = Effect.fnUntraced(function* (path: string) {
   const turn = yield* Semaphore.make(1)

@@ -30,6 +30,10 @@ export const SqlitePromiseStore = {
 const Options = Schema.Struct({ path: Schema.String, node: Schema.String })
 
 const make = Effect.fnUntraced(function* ({ node, path }: typeof Options.Type) {
+  if (path === "")
+    yield* Effect.logWarning(
+      "SqlitePromiseStore: path is empty, so a restart loses this node's promises; name a file"
+    )
   const attempt = <A>(operation: "load" | "save", run: () => A) =>
     Effect.try({ try: run, catch: (cause) => new PromiseStoreFailed({ operation, location: path, cause }) })
   // Node 22 warns when SQLite is loaded: only those who use it should read that.
