@@ -1,6 +1,6 @@
 /** The planner takes the owners and loads of the shards, and finds the moves that are worth making. */
 import { logSeldom } from "@coterie/membership/logSeldom"
-import { checkLayerOptions } from "@coterie/membership/options"
+import { checkLayerOptions, withDefault } from "@coterie/membership/options"
 import { Context, Effect, Layer, Schema, Semaphore } from "effect"
 
 import type { LoadPlanOptions } from "./compat/nodedb/core/loadPlan.ts"
@@ -46,11 +46,25 @@ export class Planner extends Context.Service<
 
   /** The rule of the `nodedbCompat` policy. It compares one score per node, and does not check whether a move is an improvement. */
   static readonly layerNodedbCompat = (options: Omit<LoadPlanOptions, "weights">): Layer.Layer<Planner> =>
-    Layer.succeed(Planner, {
-      plan: (snapshot) =>
-        Effect.map(checked(snapshot), () => emptyFirst(snapshot, planSnapshot(snapshot, options)))
-    })
+    Layer.effect(
+      Planner,
+      Effect.map(checkLayerOptions("Planner.layerNodedbCompat", CompatOptions, options), (decoded) => ({
+        plan: (snapshot) =>
+          Effect.map(checked(snapshot), () => emptyFirst(snapshot, planSnapshot(snapshot, decoded)))
+      }))
+    )
 }
+
+const notNegative = Schema.Number.check(
+  Schema.makeFilter((value) => (value >= 0 ? undefined : "expected a number of at least 0"))
+)
+
+/** Looser than `RebalancerOptions`, since this planner also works with `Infinity`. */
+const CompatOptions = Schema.Struct({
+  imbalanceThresholdPercent: withDefault(notNegative, 20),
+  maxMovesPerGroup: withDefault(notNegative, 1),
+  maxMovesTotal: withDefault(notNegative, 10)
+})
 
 /** A search of some tens of milliseconds. Most small clusters need far less, and so never start a thread. */
 const effortHere = 1e6

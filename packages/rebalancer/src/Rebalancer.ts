@@ -6,12 +6,25 @@
  */
 import { reportDefect } from "@coterie/membership/keepRunning"
 import { checkLayerOptions } from "@coterie/membership/options"
-import { Cause, Context, DateTime, Duration, Effect, Latch, Layer, PubSub, Semaphore, Stream } from "effect"
+import {
+  Cause,
+  Context,
+  DateTime,
+  Duration,
+  Effect,
+  Latch,
+  Layer,
+  PubSub,
+  Semaphore,
+  Stream,
+  Struct
+} from "effect"
 
 import type { LoadPlan } from "./compat/nodedb/core/loadPlan.ts"
 import { decideSweep, type SweepInputs } from "./compat/nodedb/decideSweep.ts"
 import { Planner } from "./Planner.ts"
 import type { DecidedPlan } from "./planner/core/explain.ts"
+import { PlannerOptions } from "./planner/PlannerOptions.ts"
 import { decidePlacement, type PlacementInputs } from "./sweep/decidePlacement.ts"
 import { type DispatchState, makeDispatches } from "./sweep/dispatchMoves.ts"
 import type { MigrationDispatcher } from "./sweep/MigrationDispatcher.ts"
@@ -65,7 +78,7 @@ export class Rebalancer extends Context.Service<
         Layer.effect(
           Rebalancer,
           makeRebalancer(decoded, () => decideSweep(decoded))
-        ).pipe(Layer.provide(Planner.layerNodedbCompat(decoded)))
+        ).pipe(Layer.provide(Planner.layerNodedbCompat(Struct.pick(decoded, compatOptions))))
       )
     )
 
@@ -90,6 +103,8 @@ export class Rebalancer extends Context.Service<
   )
 }
 
+const compatOptions = ["imbalanceThresholdPercent", "maxMovesPerGroup", "maxMovesTotal"] as const
+
 const checked = (options: RebalancerOptionsInput) =>
   checkLayerOptions("Rebalancer", RebalancerOptions, options)
 
@@ -102,6 +117,9 @@ const placementOptions = Effect.fnUntraced(function* (given: RebalancerOptionsIn
     yield* Effect.logWarning(
       `Rebalancer.layerPlacement ignores ${ignored.join(" and ")}; set start and settle of Planner.layer instead`
     )
+  const misplaced = Object.keys(PlannerOptions.fields).filter((name) => name in given)
+  if (misplaced.length > 0)
+    yield* Effect.logWarning(`Rebalancer: pass ${misplaced.join(" and ")} to Planner.layer instead`)
   // The schema's defaults are those of `nodedbCompat`, and would slow a planner that has limits of its own.
   const { backpressureCpu = Infinity, maxMovesPerGroup = Infinity, maxMovesTotal = Infinity } = given
   return { ...decoded, backpressureCpu, maxMovesPerGroup, maxMovesTotal }
@@ -179,7 +197,10 @@ const skipAfterDefect = (cause: Cause.Cause<never>): Effect.Effect<SweepOutcome>
 const report = (action: SweepAction) =>
   action._tag === "Dispatched"
     ? Effect.logInfo("The sweep dispatched moves").pipe(
-        Effect.annotateLogs({ moves: action.moves.length + (action.changes?.length ?? 0) })
+        Effect.annotateLogs({
+          first: action.changes?.[0] ?? action.moves[0],
+          moves: action.moves.length + (action.changes?.length ?? 0)
+        })
       )
     : Effect.andThen(
         countNoMove(action.reason._tag),

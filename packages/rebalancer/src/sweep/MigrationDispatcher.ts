@@ -40,8 +40,9 @@ export class DispatchFailed extends Schema.TaggedError<DispatchFailed>()("Dispat
   isWithdrawn: Schema.optionalKey(Schema.Boolean)
 }) {
   override get message(): string {
-    const { group, source, target } = this.move
-    return `group ${group} was not moved from ${source} to ${target}: ${this.detail}`
+    const { group, name, source, target } = this.move
+    const moved = name === undefined ? `group ${group}` : `shard ${name}`
+    return `${moved} was not moved from ${source} to ${target}: ${this.detail}`
   }
 }
 

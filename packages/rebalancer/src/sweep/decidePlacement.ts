@@ -50,21 +50,32 @@ export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
   const overrides = yield* readOverrides(options)
   if (overrides === undefined) return overridesUnreadable
   const running = renumber(earlier.running, read.success)
+  const pending = pendingWith(read.success, running)
+  // Such as the moves that a former leader has started.
+  const foreign = pending.length - running.filter(({ kind }) => kind !== "drop").length
+  const roomUnder = (most: number): number => Math.max(0, most - earlier.running.length - foreign)
+  const movesAtOnce = roomUnder(Math.min(options.maxMovesTotal, options.maxMovesPending))
+  // `Dispatches` refuses and counts the steps beyond `maxMovesPending`, but it knows only its own.
+  const room = foreign > 0 ? movesAtOnce : roomUnder(options.maxMovesTotal)
   const snapshot: ClusterSnapshot = {
     ...withDrains(read.success, overrides.drained),
-    pending: pendingWith(read.success, running),
+    pending,
     failed: renumber(earlier.failed, read.success).map(({ shard }) => shard),
-    movesAtOnce: Math.max(0, Math.min(options.maxMovesTotal, options.maxMovesPending) - running.length),
+    movesAtOnce,
     without: [...(read.success.without ?? []), ...earlier.unsupported]
   }
   // Each step reads all shards. Timers run between the steps, so that a large cluster does not cost the lease.
   yield* Effect.yieldNow
-  return yield* planSteps(snapshot, { running, isPaused: overrides.paused !== null }, options)
+  return yield* planSteps(snapshot, { running, room, isPaused: overrides.paused !== null }, options)
 })
 
 const planSteps = Effect.fnUntraced(function* (
   snapshot: ClusterSnapshot,
-  { isPaused, running }: { readonly isPaused: boolean; readonly running: ReadonlyArray<Step> },
+  {
+    isPaused,
+    room,
+    running
+  }: { readonly isPaused: boolean; readonly room: number; readonly running: ReadonlyArray<Step> },
   options: RebalancerOptions
 ): Effect.fn.Return<SweepOutcome, never, Placement | Planner> {
   const undone = yield* warnOfUndone(snapshot)
@@ -82,7 +93,7 @@ const planSteps = Effect.fnUntraced(function* (
   if (ready.length === 0) return { ...skip(reasonToWait(decided, running, undone)), decided }
   yield* Effect.yieldNow
   const allowed = isHeld ? onlyEmptying(ready, snapshot) : ready
-  if (allowed.length > 0) return { ...limit(allowed, decided, running, options), decided }
+  if (allowed.length > 0) return { ...limit(allowed, decided, room, options), decided }
   if (busy === undefined) return { ...skip(nothingToMove("operators paused the moves")), decided }
   yield* loopMetrics.failed("backpressure")
   return { ...skip({ _tag: "backpressure", ...busy }), decided }
@@ -111,15 +122,16 @@ const reasonToWait = (
 const limit = (
   allowed: ReadonlyArray<Step>,
   { plan }: DecidedPlan,
-  running: ReadonlyArray<Step>,
+  room: number,
   { maxMovesPerGroup, maxMovesTotal }: RebalancerOptions
 ): SweepOutcome => {
-  const steps = withinLimits(allowed, {
-    maxMovesPerGroup,
-    maxMovesTotal: Math.max(0, maxMovesTotal - running.length)
-  })
+  const steps = withinLimits(allowed, { maxMovesPerGroup, maxMovesTotal: room })
   if (steps.length === 0)
-    return skip(running.length > 0 ? waiting : nothingToMove("maxMovesTotal or maxMovesPerGroup is 0"))
+    return skip(
+      maxMovesTotal > 0 && maxMovesPerGroup > 0
+        ? waiting
+        : nothingToMove("maxMovesTotal or maxMovesPerGroup is 0")
+    )
   const repairs = (plan.drops?.length ?? 0) + plan.moves.filter(({ cause }) => cause !== "balance").length
   const isCut = "remaining" in plan && plan.remaining !== 0
   // With `maxMovesTotal`, the user has chosen a pace.

@@ -49,6 +49,12 @@ export const migrationDispatcherContract: ReadonlyArray<ContractCase<MigrationDi
   }
 ]
 
+/** A dispatcher may refuse an outdated move, or ignore it. */
+const attempt = (planned: PlannedMove) =>
+  Effect.flatMap(MigrationDispatcher, (dispatcher) =>
+    Effect.ignore(dispatcher.dispatch({ ...planned, kind: "replica" }))
+  )
+
 /** The whole contract of `MigrationDispatcher`. `replicasOf` reads which nodes have a shard; at the start, shard 0 is on node 1 and shard 1 on node 2. */
 export const makeDispatcherContract = <E, R>(
   replicasOf: (shard: number) => Effect.Effect<ReadonlyArray<string>, E, R>
@@ -70,6 +76,14 @@ export const makeDispatcherContract = <E, R>(
         yield* expectOn(0, "2")
         yield* expectOn(1, "2")
       })
+    },
+    {
+      name: "leaves a shard alone that is not on the move's source",
+      run: Effect.andThen(attempt(impossibleMove), expectOn(0, "1"))
+    },
+    {
+      name: "keeps the shard on its target when the next leader repeats the move",
+      run: Effect.andThen(Effect.repeat(attempt(move), { times: 1 }), expectOn(0, "2"))
     },
     {
       name: "has moved all shards of a batch, if it takes batches",

@@ -83,7 +83,7 @@ const makeWorld = (input, settings, { fates, methods, options, readMillis }) => 
       () => "a step starts in a pause"
     )
     for (const limit of ["maxMovesTotal", "maxMovesPending"])
-      demand(running.size < (options[limit] ?? Infinity), () => `${limit} is exceeded`)
+      demand(others.length < (options[limit] ?? Infinity), () => `${limit} is exceeded`)
     if (step.kind === "drop") return carryOutDrop(copyOf(cluster), step, 0)
     const moves = others.filter(({ kind }) => kind !== "drop")
     demand(moves.length < (settings.maxMoves ?? Infinity), () => "maxMoves is exceeded")
@@ -134,15 +134,18 @@ const makeWorld = (input, settings, { fates, methods, options, readMillis }) => 
     demand(!world.isReadBad, () => "a metric is missing")
     return makeSnapshot({ ...cluster, nodes: input.nodes })
   }).pipe(Effect.tap(Effect.sleep(readMillis)))
-  const layer = Layer.provide(Rebalancer.layerPlacement({ ...options, interval: intervalMillis }), [
-    Layer.succeed(Placement, { read }),
-    Layer.succeed(MigrationDispatcher, {
-      dispatch,
-      ...Object.fromEntries(methods.map((name) => [name, optional[name]]))
-    }),
-    Planner.layer(settings),
-    ElectionGate.layerAlwaysReady
-  ])
+  const layer = Layer.provide(
+    Rebalancer.layerPlacement({ ...options, interval: intervalMillis, history: 1 }),
+    [
+      Layer.succeed(Placement, { read }),
+      Layer.succeed(MigrationDispatcher, {
+        dispatch,
+        ...Object.fromEntries(methods.map((name) => [name, optional[name]]))
+      }),
+      Planner.layer(settings),
+      ElectionGate.layerAlwaysReady
+    ]
+  )
   return Object.assign(world, { finish, layer })
 }
 
@@ -214,6 +217,7 @@ export const followLoop = (input, settings, scenario) =>
     return action
   }).pipe(
     Effect.scoped,
+    Effect.withTracerEnabled(false),
     Effect.provide([Overrides.layerMemory, TestClock.layer(), Logger.layer([])]),
     Effect.runPromise
   )

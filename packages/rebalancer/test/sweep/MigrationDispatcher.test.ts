@@ -43,6 +43,18 @@ describe("the contract that reads the cluster", () => {
     Effect.map(failures(MigrationDispatcher.layerControlStore), (failed) => assert.isEmpty(failed))
   )
 
+  it.effect("catches a dispatcher that ignores the source", () => {
+    const careless = Effect.map(MigrationDispatcher, (inner) => ({
+      dispatch: (planned) => inner.dispatch({ ...planned, source: String(planned.group) })
+    }))
+    return Effect.map(
+      failures(
+        Layer.provide(Layer.effect(MigrationDispatcher, careless), MigrationDispatcher.layerControlStore)
+      ),
+      (failed) => assert.lengthOf(failed, 1)
+    )
+  })
+
   it.effect("catches each method that does nothing", () => {
     const idle = {
       dispatch: () => Effect.void,
@@ -50,7 +62,7 @@ describe("the contract that reads the cluster", () => {
       addReplica: () => Effect.void
     }
     return Effect.map(failures(Layer.succeed(MigrationDispatcher, idle)), (failed) =>
-      assert.lengthOf(failed, 3)
+      assert.lengthOf(failed, 4)
     )
   })
 })

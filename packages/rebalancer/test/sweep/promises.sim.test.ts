@@ -4,9 +4,8 @@ import * as fc from "fast-check"
 import { anyCluster, anySettings } from "../support/anyCluster.ts"
 import { anyScenario, followLoop } from "../support/followLoop.ts"
 
-/** `COTERIE_SNAPSHOTS=10000` searches longer, and with a fresh seed. */
+/** `COTERIE_SNAPSHOTS=10000` searches longer. */
 const numRuns = Number(process.env["COTERIE_SNAPSHOTS"] ?? 100)
-const seeded = "COTERIE_SNAPSHOTS" in process.env ? {} : { seed: 1 }
 
 it(
   "the loop keeps every limit under faults, and ends where the planner would",
@@ -16,6 +15,6 @@ it(
       fc.asyncProperty(anyCluster, anySettings, anyScenario, async (...input) =>
         assert.strictEqual((await followLoop(...input))._tag, "Skipped")
       ),
-      { numRuns, ...seeded }
+      { numRuns }
     )
 )

@@ -1,6 +1,6 @@
 /** Turns the result of a search into the moves that one plan can make. If those achieve nothing, it looks for smaller steps that do. */
 import type { Decided } from "./describePlan.ts"
-import { type Layout, restore } from "./layout.ts"
+import { type Layout, restore, standingOf } from "./layout.ts"
 import { netMoves } from "./netMoves.ts"
 import type { MoveCause } from "./plan.ts"
 import { type Imbalance, isProgress, rounding } from "./progress.ts"
@@ -34,6 +34,17 @@ type Draft = Pick<Decided, "causeOf" | "scheduled">
 
 /** The moves towards `layout`, as the search has left it. It may change `layout` again. */
 export const draftPlan = (task: Task, searched: SearchOutcome): Omit<Decided, "drops"> => {
+  const { layout, snapshot } = task
+  if ((snapshot.failed?.length ?? 0) === 0) return draftInOrder(task, searched)
+  const found = standingOf(layout)
+  const draft = draftInOrder(task, searched)
+  if (draft.scheduled.order.length > 0) return draft
+  // The other moves are of no use unless one that has failed goes first.
+  restore(layout, found)
+  return draftInOrder({ ...task, snapshot: { ...snapshot, failed: [] } }, searched)
+}
+
+const draftInOrder = (task: Task, searched: SearchOutcome): Omit<Decided, "drops"> => {
   const { before, layout, snapshot, unsettled } = task
   const stranded = findStranded(layout, snapshot)
   const whole = draftOf(task, searched)

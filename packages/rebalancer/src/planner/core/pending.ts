@@ -44,6 +44,8 @@ const finishMove = (
   const taker = copies.indexOf(target)
   // A handover between copies exchanges them. A move replaces one, and for a while the shard has both.
   const hasBoth = wanted > 0 && copies.filter((node) => node >= 0).length > wanted
+  // The reading shows the handover as done already.
+  if (taker === 0 && !hasBoth) return
   if (taker >= 0) copies[taker] = hasBoth ? -1 : copies[giver]!
   copies[giver] = target
 }

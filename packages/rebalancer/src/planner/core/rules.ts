@@ -33,9 +33,10 @@ const reachableCounts = (snapshot: ClusterSnapshot): Int32Array | undefined => {
   const { shards, without = [] } = snapshot
   if (shards.wanted === undefined || without.length === 0) return shards.wanted
   const replicas = afterPending(snapshot)
-  return shards.wanted.map((wanted, shard) =>
-    without.includes(countCopies(replicas, shards.copies, shard) < wanted ? "adds" : "drops") ? 0 : wanted
-  )
+  return shards.wanted.map((wanted, shard) => {
+    const missing = wanted - countCopies(replicas, shards.copies, shard)
+    return missing !== 0 && without.includes(missing > 0 ? "adds" : "drops") ? 0 : wanted
+  })
 }
 
 const restingShards = (count: number, resting: ReadonlyArray<number>): Uint8Array => {

@@ -48,6 +48,16 @@ export const makeSteadiness = (shards: number, dimensions: number): Steadiness =
   suspects: new Map()
 })
 
+/** The same readings under new shard ids. `oldIds` has each shard's former id, or -1 for a new shard. */
+export const renumberReadings = (memory: Steadiness, oldIds: ReadonlyArray<number>): Steadiness => {
+  const dimensions = memory.observed.length
+  const average = new Float64Array(oldIds.length * dimensions)
+  for (const [shard, old] of oldIds.entries())
+    if (old >= 0)
+      average.set(memory.average.subarray(old * dimensions, (old + 1) * dimensions), shard * dimensions)
+  return { ...memory, average, readings: Uint8Array.from(oldIds, (old) => memory.readings[old] ?? 0) }
+}
+
 /** What the readings so far say. */
 export interface SteadyLoads {
   /** S x D: the loads to plan with. */
@@ -185,6 +195,8 @@ const findJumps = (memory: Steadiness, sums: NodeSums, ids: ReadonlyArray<string
 const noiseIn = ({ deviation, observed }: Steadiness, d: number): number =>
   Math.sqrt(deviation[d]! / observed[d]!)
 
+const sumOf = (values: Float64Array): number => values.reduce((sum, value) => sum + value, 0)
+
 /** `scatter` is N x D: the squared deviations of each node's shards from their averages, in this reading. */
 const doubtOf = (
   memory: Steadiness,
@@ -193,14 +205,19 @@ const doubtOf = (
   scatter: Float64Array
 ): Float64Array => {
   const doubt = new Float64Array(scatter.length)
+  const meanReadings = sumOf(readings) / Math.max(1, sumOf(shards))
   for (let node = 0; node < jumped.length; node++) {
+    // A node that only follows has no readings of its own, but the shards that it follows do.
+    const earlier = shards[node] === 0 ? meanReadings : readings[node]! / shards[node]!
     // After a jump the averages are this one reading.
-    const behind = jumped[node] === 1 ? 1 : Math.min(window, 1 + readings[node]! / Math.max(1, shards[node]!))
+    const behind = jumped[node] === 1 ? 1 : Math.min(window, 1 + earlier)
     for (let d = 0; d < dimensions; d++) {
       const index = node * dimensions + d
       // A few readings of a few nodes can agree by chance. So the first guess stands as far as the node's many shards confirm it.
       const ofShards = expected[index]! > 0 ? Math.sqrt(scatter[index]!) / expected[index]! : 0
-      const noise = Math.max(noiseIn(memory, d), Math.min(noiseAtFirst, ofShards))
+      // Readings without any load agree too. Otherwise an unused dimension would keep the first guess forever.
+      const ofNodes = Math.sqrt(memory.deviation[d]! / (memory.observed[d]! + memory.idle[d]!))
+      const noise = Math.max(ofNodes, Math.min(noiseAtFirst, ofShards))
       doubt[index] = (certainty * noise) / Math.sqrt(behind)
     }
   }

@@ -7,7 +7,8 @@ import type { ExplainedPlan, HotNode } from "./plan.ts"
 import { planLayout } from "./planShards.ts"
 import { type PlannerSettings, withDefaults } from "./settings.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
-import { makeSteadiness, type Steadiness, takeReading } from "./steadiness.ts"
+import { makeSteadiness, renumberReadings, type Steadiness, takeReading } from "./steadiness.ts"
+import { hasSameObstacles, isMuchWorse, type Stuck, stuckIn } from "./stuck.ts"
 import { unease } from "./trigger.ts"
 
 /**
@@ -38,16 +39,7 @@ export interface Memory {
   stuck: Stuck | undefined
 }
 
-interface Stuck {
-  readonly nodes: string
-  /** What all nodes together carried beyond their goal, in fair shares. */
-  readonly unease: number
-}
-
-/** A search that was in vain is repeated once nodes carry this part of a fair share more beyond their goal. */
-const worseBy = 0.03
-
-/** Plans from each snapshot in turn and from what it remembers of the ones before; other shards or dimensions start again. */
+/** Plans from each snapshot in turn and from what it remembers of the ones before; it starts again if the number of dimensions or of unnamed shards changes. */
 export const makeSteadyPlanner = (
   changes: Partial<PlannerSettings> = {}
 ): ((snapshot: ClusterSnapshot) => ExplainedPlan) => {
@@ -76,8 +68,7 @@ export const planRound = (
 ): Round => {
   const ids = snapshot.nodes.map(({ id }) => id)
   const reading = makeLayout(snapshot)
-  const memory =
-    before !== undefined && fits(before, snapshot) ? before : beginMemory(reading, ids, snapshot.shards.names)
+  const memory = (before && carryOver(before, snapshot)) ?? beginMemory(reading, ids, snapshot.shards.names)
   const { steadiness } = memory
   memory.round += 1
   noteArrivals(memory, reading, { ids, rest: settings.rest })
@@ -92,7 +83,8 @@ export const planRound = (
   // Runs for a new node rest on no reading of a rate. So they leave nothing to finish, and any other move needs the full evidence.
   const takers = snapshot.prefersRuns === true ? newNodes(layout, settings).map((node) => ids[node]) : []
   const caution = takers.length > 0 ? 1 : cautionOf(memory)
-  const standing: Stuck = { nodes: standingOfNodes(snapshot), unease: unease(layout, settings) }
+  const standing = stuckIn(snapshot, unease(layout, settings))
+  if (memory.stuck && !hasSameObstacles(memory.stuck, standing)) memory.stuck = undefined
   let isExhausted = false
   const plan = planLayout(
     {
@@ -187,17 +179,36 @@ const loadsToPlanWith = (
 const cautionOf = ({ isUnfinished, lastBalance, round }: Memory): number =>
   isUnfinished ? 0 : round - lastBalance < roundsToFinish ? cautionToFinish : 1
 
-/** Whether neither nodes nor owners changed since a search was in vain, and the cluster is not much worse. */
-const isStillStuck = ({ lastArrival, round, stuck }: Memory, { nodes, unease }: Stuck): boolean =>
-  stuck !== undefined && stuck.nodes === nodes && unease < stuck.unease + worseBy && lastArrival !== round
+/** Whether no owner has changed since a search was in vain, and the cluster is not much worse. */
+const isStillStuck = ({ lastArrival, round, stuck }: Memory, now: Stuck): boolean =>
+  stuck !== undefined && !isMuchWorse(stuck, now) && lastArrival !== round
 
-const standingOfNodes = ({ nodes }: ClusterSnapshot): string =>
-  nodes.map(({ attributes = [], condition, id }) => [id, condition, ...attributes].join(" ")).join("\n")
+/** Stands in `leaders` for a shard that did not exist in the last round. */
+const newShard = -2
 
-const fits = ({ names, steadiness }: Memory, { dimensions, shards }: ClusterSnapshot): boolean =>
-  steadiness.readings.length === shards.count &&
-  steadiness.observed.length === dimensions.length &&
-  (shards.names?.every((name, shard) => name === names?.[shard]) ?? true)
+/** The memory by this snapshot's shard ids. Undefined if the shards cannot be recognized. */
+const carryOver = (
+  memory: Memory,
+  { dimensions, shards: { count, names } }: ClusterSnapshot
+): Memory | undefined => {
+  const { arrivals, leaders, steadiness } = memory
+  if (steadiness.observed.length !== dimensions.length) return undefined
+  if (leaders.length === count && (names?.every((name, shard) => name === memory.names?.[shard]) ?? true))
+    return memory
+  if (names === undefined || memory.names === undefined) return undefined
+  const ids = new Map(memory.names.map((name, shard) => [name, shard]))
+  const oldIds = names.map((name) => ids.get(name) ?? -1)
+  return {
+    ...memory,
+    names,
+    steadiness: renumberReadings(steadiness, oldIds),
+    leaders: Int32Array.from(oldIds, (old) => leaders[old] ?? newShard),
+    arrivals: new Map(
+      oldIds.flatMap((old, shard) => (arrivals.has(old) ? [[shard, arrivals.get(old)!]] : []))
+    ),
+    stuck: undefined
+  }
+}
 
 const beginMemory = (layout: Layout, ids: ReadonlyArray<string>, names: Memory["names"]): Memory => ({
   steadiness: makeSteadiness(layout.shards, layout.dimensions),
@@ -230,7 +241,7 @@ const noteArrivals = (
   for (let shard = 0; shard < leaders.length; shard++) {
     const [before, now] = [memory.leaders[shard]!, leaders[shard]!]
     const stayed = isSameList ? before === now : isSameNode(memory.ids[before], ids[now])
-    if (stayed) continue
+    if (stayed || before === newShard) continue
     memory.arrivals.set(shard, memory.round)
     memory.lastArrival = memory.round
   }

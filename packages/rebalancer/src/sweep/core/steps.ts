@@ -1,8 +1,8 @@
 /** Turns a plan into the steps that may start now, and tells the next plan about the steps in progress. */
-import { copiesOf } from "../../planner/core/pending.ts"
 import type { Plan } from "../../planner/core/plan.ts"
 import { type ClusterSnapshot, mustBeEmptied, nameOf, type PendingMove } from "../../planner/core/snapshot.ts"
 import type { PlannedMove } from "./plannedMove.ts"
+import { waitsForDrops } from "./waitsForDrops.ts"
 
 interface ReplicaChange extends Pick<PlannedMove, "name" | "shard"> {
   readonly kind: "add" | "drop"
@@ -68,11 +68,11 @@ export const readySteps = (
     Object.assign({ kind: "drop" as const, shard, node }, nameOf(snapshot, shard))
   )
   const dropping = [...drops, ...running.filter(({ kind }) => kind === "drop")]
-  const isWaiting = waitsForDrops(snapshot, dropping)
-  const moves = firstWave(snapshot, plan).filter((step) => !isWaiting(step))
+  const isWaiting = waitsForDrops(snapshot, new Set(dropping.map(({ shard }) => shard)))
+  const moves = firstWave(snapshot, plan, isWaiting)
   const busy = new Set([...pending, ...running].map(({ shard }) => shard))
   const firstKinds = new Map<number, Step["kind"]>()
-  return [...drops, ...moves].filter((step) => {
+  return inTurn(drops, moves, snapshot).filter((step) => {
     const { kind, shard } = step
     if (busy.has(shard) || (isChange(step) && without.includes(`${step.kind}s`))) return false
     // Only moves of different replicas are independent of each other.
@@ -82,27 +82,28 @@ export const readySteps = (
   })
 }
 
-const firstWave = (snapshot: ClusterSnapshot, { moves }: Plan): ReadonlyArray<Step> =>
+const firstWave = (
+  snapshot: ClusterSnapshot,
+  { moves }: Plan,
+  isWaiting: (move: PendingMove) => boolean
+): ReadonlyArray<Step> =>
   moves.flatMap((move): ReadonlyArray<Step> => {
-    if ("wave" in move && move.wave !== 0) return []
+    if (("wave" in move && move.wave !== 0) || isWaiting(move)) return []
     const { from, kind, shard, to } = move
     const named = { shard, ...nameOf(snapshot, shard) }
     if (from !== undefined) return [{ ...named, source: from, target: to, group: shard, kind }]
     return kind === "replica" ? [{ ...named, kind: "add", node: to }] : []
   })
 
-/** A plan counts its drops as done. Until they are, it does not know how much room the nodes of those shards have. */
-const waitsForDrops = ({ nodes, shards, tenants = [] }: ClusterSnapshot, drops: ReadonlyArray<Step>) => {
-  const dropping = new Set(drops.map(({ shard }) => shard))
-  const uncertain = new Set<string | undefined>()
-  for (const shard of dropping)
-    for (const index of copiesOf(shards, shards.replicas, shard)) {
-      const node = nodes[index]
-      if (node !== undefined && (node.limit !== undefined || tenants.length > 0)) uncertain.add(node.id)
-    }
-  return (step: Step): boolean =>
-    dropping.has(step.shard) ||
-    uncertain.has(targetOf(step)) ||
-    // Following may cost more than leading.
-    (step.kind === "leader" && uncertain.has(step.source))
+/** Drops go first, unless one has failed. Then the steps take turns, or that drop would use up a small limit in every sweep. */
+const inTurn = (
+  drops: ReadonlyArray<Step>,
+  moves: ReadonlyArray<Step>,
+  { failed = [] }: ClusterSnapshot
+): ReadonlyArray<Step> => {
+  const turns = new Map(failed.map((shard, index) => [shard, index + 1]))
+  const steps = [...drops, ...moves]
+  return drops.some(({ shard }) => turns.has(shard))
+    ? steps.toSorted((a, b) => (turns.get(a.shard) ?? 0) - (turns.get(b.shard) ?? 0))
+    : steps
 }

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
 
+import { makeSnapshot, planShards } from "../../../src/index.ts"
 import { anyCluster, anySettings } from "../../support/anyCluster.ts"
 import { followPlans } from "../../support/followPlans.ts"
 
@@ -42,6 +43,20 @@ describe("plans that are carried out until one is empty", () => {
       const shards = start.map((on) => ({ replicas: on.split(""), wanted: 2, load: [1] }))
       assert.isEmpty(followPlans({ dimensions: ["replicas"], nodes, shards }, { maxMoves }).plan.stranded)
     }
+  })
+
+  it("retry a failed move if the other moves are of no use without it", () => {
+    const loads = [1, 8, 8, 57, 16, 16, 0, 6, 19, 19, 3, 31, 47, 46]
+    const sizes = [2, 0, 4, 6, 1, 5, 8, 0, 1, 6, 3, 6, 3, 5]
+    const snapshot = makeSnapshot({
+      dimensions: ["bytes"],
+      nodes: "01234567".split("").map((id) => ({ id })),
+      shards: "3024 601 16 6 573 7 1 0517 342 0 0 703 154 2"
+        .split(" ")
+        .map((on, shard) => ({ replicas: on.split(""), load: [loads[shard]], size: sizes[shard] }))
+    })
+    const settings = { maxMoves: 2, movesPerNode: 1, start: 0.02, settle: 0.01 }
+    assert.isNotEmpty(planShards({ ...snapshot, movesAtOnce: 2, failed: [2] }, settings).moves)
   })
 
   it("balance one move at a time", () => {

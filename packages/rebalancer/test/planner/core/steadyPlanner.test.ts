@@ -1,5 +1,6 @@
 import { assert, it } from "@effect/vitest"
 
+import { makeSnapshot } from "../../../src/planner/core/snapshot.ts"
 import { makeSteadyPlanner } from "../../../src/planner/core/steadyPlanner.ts"
 
 /** Two nodes with equally many keys; the only shard of `a` takes this much processor time. */
@@ -58,4 +59,22 @@ it("a first reading fills a node without load, but not one that reads half of th
   const plans = [0, 0.45].map((load) => makeSteadyPlanner()(tenNodes((node) => (node === 0 ? load : 1))))
   assert.isNotEmpty(plans[0]?.moves)
   assert.isEmpty(plans[1]?.moves)
+})
+
+it.each([
+  ["only follows", ["cpu"], { ab: 24, ac: 16 }, "suspect"],
+  ["is too empty beside an unused dimension", ["cpu", "bytes"], { a: 27, b: 27, c: 27, d: 19 }, "active"]
+])("steady readings remove the doubt about a node that %s", (_, dimensions, counts, conditionOfA) => {
+  const snapshot = makeSnapshot({
+    dimensions,
+    nodes: [...new Set(Object.keys(counts).join(""))].map((id) => ({
+      id,
+      condition: id === "a" ? conditionOfA : "active"
+    })),
+    shards: Object.entries(counts).flatMap(([on, length]) =>
+      Array.from({ length }, () => ({ replicas: on.split(""), load: [1, 0].slice(0, dimensions.length) }))
+    )
+  })
+  const plan = makeSteadyPlanner()
+  assert.isNotEmpty(Array.from({ length: 14 }, () => plan(snapshot).moves).flat())
 })
