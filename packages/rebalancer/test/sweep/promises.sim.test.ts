@@ -3,6 +3,7 @@ import * as fc from "fast-check"
 
 import { anyCluster, anySettings } from "../support/anyCluster.ts"
 import { anyScenario, followLoop } from "../support/followLoop.ts"
+import examples from "./testdata/counterexamples.json" with { type: "json" }
 
 /** `COTERIE_SNAPSHOTS=10000` searches longer. */
 const numRuns = Number(process.env["COTERIE_SNAPSHOTS"] ?? 100)
@@ -15,6 +16,6 @@ it(
       fc.asyncProperty(anyCluster, anySettings, anyScenario, async (...input) =>
         assert.strictEqual((await followLoop(...input))._tag, "Skipped")
       ),
-      { numRuns }
+      { numRuns, examples }
     )
 )

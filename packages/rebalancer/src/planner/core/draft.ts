@@ -110,7 +110,11 @@ const startsWell = (
 ): boolean => {
   if (movesAtOnce === undefined) return true
   const order = scheduled.order.subarray(0, movesAtOnce).filter((index) => scheduled.wave[index] === 0)
-  if (order.length < Math.max(1, movesAtOnce) || order.length === scheduled.order.length) return true
+  if (order.length === scheduled.order.length) return true
+  // A shard rests after a handover, so the move that the handover prepares may never follow.
+  const { isHandOver, shard } = scheduled.moves
+  const prepares = order.some((index) => isHandOver[index] === 1 && shard[index + 1] === shard[index])
+  if (order.length < Math.max(1, movesAtOnce) && !prepares) return true
   return isProgress(
     before,
     { ...scheduled, order, load: loadAfter(before, scheduled.moves, order) },
