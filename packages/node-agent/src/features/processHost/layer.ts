@@ -1,5 +1,5 @@
 /** Starts the feature `processHost`. */
-import { join, resolve } from "node:path"
+import { resolve } from "node:path"
 
 import { applyRules } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
@@ -21,17 +21,16 @@ import { type HostConfig, profilesOf } from "./config.ts"
 import { hostRules } from "./core/rules.ts"
 import { dataDisk } from "./directory/dataDisk.ts"
 import { followDirectory } from "./directory/followDirectory.ts"
+import { tendDisk } from "./directory/tendDisk.ts"
 import { type GroupPorts, groupPorts } from "./forwarder/groupPorts.ts"
 import { reservedPorts } from "./forwarder/reservedPorts.ts"
 import { foundGroup } from "./foundGroup.ts"
 import { serveDisks } from "./handlers.ts"
 import { type Hosted, hostedReplicas, type HostedReplicas } from "./hostedReplicas.ts"
 import { diskOf, makeCpuMeter } from "./measure.ts"
-import { isSuspended, killProcess, runsOnFailedDisk, runsWithout } from "./processes.ts"
+import { isSuspended } from "./processes.ts"
 import { makeProfiles } from "./profiles.ts"
-import { deleteExpired } from "./removedReplicas.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
-import { replicaFiles } from "./replicaRecord.ts"
 import { checkVersion } from "./replicaVersion.ts"
 import { makeStartGate } from "./startGate.ts"
 
@@ -50,11 +49,7 @@ export const hostLayer = (config: HostConfig) =>
       )
       yield* serveDisks(acceptDisk)
       yield* reportFindings(owner.node, replicas)
-      yield* tendDisk(parts, replicas).pipe(
-        Effect.andThen(Effect.sleep("5 seconds")),
-        Effect.forever,
-        Effect.forkScoped
-      )
+      yield* tendDisk(parts, replicas)
       const runPromise = yield* FiberSet.makeRuntimePromise()
       const run = <A>(call: Effect.Effect<A, string>) =>
         runPromise(Effect.mapError(call, (why) => new Cause.UnknownError(undefined, why)))
@@ -62,23 +57,6 @@ export const hostLayer = (config: HostConfig) =>
       return { ...replicaHost(parts, replicas, ports, run), backups }
     })
   )
-
-/** A follower that can store nothing may keep responding, and would then never be rebuilt. */
-const tendDisk = Effect.fnUntraced(function* ({ disk, engine, keys }: HostParts, replicas: HostedReplicas) {
-  const isWritable = yield* Effect.isSuccess(disk.requireWritable)
-  for (const { home } of replicas.all()) {
-    const { group, name, hasHeldData, isFounding, process } = home.record()
-    if (isWritable && (isFounding || !hasHeldData)) continue
-    const hasLostData = runsWithout(process, home.directory, join(replicaFiles.data, engine.dataMarker))
-    if (!(yield* isWritable ? hasLostData : runsOnFailedDisk(process))) continue
-    yield* Effect.logWarning("ending a replica that can no longer store its data", { group, replica: name })
-    yield* Effect.ignore(Effect.timeout(killProcess(process), "1 second"))
-  }
-  if (isWritable)
-    yield* deleteExpired(keys).pipe(
-      Effect.catch((detail) => Effect.logWarning("the data of a removed replica is still there", { detail }))
-    )
-})
 
 const partsOf = Effect.fnUntraced(function* (config: HostConfig) {
   const [{ host }, [only]] = [config.replicas, enginesOf(config)]

@@ -8,7 +8,7 @@ import { promisify } from "node:util"
 import { Effect, Schema } from "effect"
 
 import { attempt, codeOf, ifMissing } from "../../runtime/engines/attempt.ts"
-import { refusesWrites } from "./directory/dataDisk.ts"
+import { refusesWrites } from "./directory/writeProbe.ts"
 
 /** `birth` says when the process began, and in which boot of the machine. */
 export const ProcessId = Schema.Struct({

@@ -1,10 +1,11 @@
 /** Says whether `replicas.host.directory` is still the directory that the host has opened. A disk can come and go under that path at any time. */
-import { access, constants, readFile, stat, utimes } from "node:fs/promises"
+import { readFile, stat } from "node:fs/promises"
 import { join } from "node:path"
 
-import { Effect, Semaphore } from "effect"
+import { Effect } from "effect"
 
-import { attempt, codeOf, ifMissing } from "../../../runtime/engines/attempt.ts"
+import { attempt, ifMissing } from "../../../runtime/engines/attempt.ts"
+import { writeProbe } from "./writeProbe.ts"
 
 /** It holds a random id, which a copy keeps. Earlier releases would drop a new field of `host.json`. */
 export const idFile = "directory-id"
@@ -15,25 +16,15 @@ interface Found {
   readonly inode: string | undefined
 }
 
-/** A dead disk still serves reads from the cache, so this writes the directory's times, which needs no free space. */
-export const refusesWrites = (directory: string): Promise<boolean> =>
-  stat(directory)
-    .then(({ atime, mtime }) => utimes(directory, atime, mtime))
-    .then(
-      () => false,
-      (cause: unknown) => ["EIO", "EROFS"].includes(codeOf(cause))
-    )
-
 export type DataDisk = Effect.Success<ReturnType<typeof dataDisk>>
 
 export const dataDisk = Effect.fnUntraced(function* (directory: string) {
-  // A write to a disk that hangs blocks one of Node's few threads for files.
-  const oneProbe = yield* Semaphore.make(1)
+  const { hangs, probe, requireResponsive } = yield* writeProbe(directory)
   let opened: Found | string = `${directory} has not been opened yet`
-  const read = attempt(`read ${directory}`, async (): Promise<Found> => ({
+  const read = Effect.andThen(requireResponsive, attempt(`read ${directory}`, async (): Promise<Found> => ({
     id: (await readFile(join(directory, idFile), "utf8").catch(ifMissing(undefined)))?.trim(),
     inode: await stat(directory).then(({ dev, ino }) => `${dev}/${ino}`, ifMissing(undefined))
-  }))
+  })))
   const requireOpen = Effect.gen(function* () {
     const expected = opened
     if (typeof expected === "string") return yield* Effect.fail(expected)
@@ -43,16 +34,11 @@ export const dataDisk = Effect.fnUntraced(function* (directory: string) {
   })
   return {
     read,
+    hangs,
     /** Comes before each write, so that nothing is created in the place of a missing disk. */
     requireOpen,
     /** A full disk passes, because the host must still be asked to delete replicas there. */
-    requireWritable: Effect.andThen(
-      requireOpen,
-      attempt(`write to ${directory}`, async () => {
-        await access(directory, constants.W_OK)
-        if (await refusesWrites(directory)) throw new Error("its disk has failed, or is read-only")
-      })
-    ).pipe(oneProbe.withPermits(1)),
+    requireWritable: Effect.andThen(requireOpen, probe),
     setOpen: (found: Found): void => void (opened = found),
     setClosed: (why: string): void => void (opened = why)
   }

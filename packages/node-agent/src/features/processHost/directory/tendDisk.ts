@@ -1,0 +1,43 @@
+/** Ends the replicas that can store nothing, and deletes expired data. */
+import { join } from "node:path"
+
+import { Effect, Schedule } from "effect"
+
+import type { HostedReplicas } from "../hostedReplicas.ts"
+import { isAlive, killProcess, runsOnFailedDisk, runsWithout } from "../processes.ts"
+import { deleteExpired } from "../removedReplicas.ts"
+import type { HostParts, ReplicaHome } from "../replicaHome.ts"
+import { replicaFiles } from "../replicaRecord.ts"
+
+/** Runs until the scope closes. A deletion can hang with its disk, so it has its own loop. */
+export const tendDisk = (parts: HostParts, replicas: HostedReplicas) =>
+  Effect.forEach([endFailed(parts, replicas), cleanUp(parts)], (work) =>
+    Effect.forkScoped(Effect.repeat(work, Schedule.spaced("5 seconds"))), { discard: true }
+  )
+
+const cleanUp = Effect.fnUntraced(function* ({ disk, keys }: HostParts) {
+  if (yield* Effect.isSuccess(disk.requireWritable))
+    yield* deleteExpired(keys).pipe(
+      Effect.catch((detail) => Effect.logWarning("the data of a removed replica is still there", { detail }))
+    )
+})
+
+/** A follower that can store nothing may keep responding, and would then never be rebuilt. */
+const endFailed = Effect.fnUntraced(function* (parts: HostParts, replicas: HostedReplicas) {
+  const isWritable = yield* Effect.isSuccess(parts.disk.requireWritable)
+  for (const { home } of replicas.all()) {
+    const { group, name, process } = home.record()
+    if (!(yield* cannotStore(parts, home, isWritable))) continue
+    yield* Effect.logWarning("ending a replica that can no longer store its data", { group, replica: name })
+    yield* Effect.ignore(Effect.timeout(killProcess(process), "1 second"))
+  }
+})
+
+const cannotStore = ({ disk, engine }: HostParts, home: ReplicaHome, isWritable: boolean): Effect.Effect<boolean> => {
+  const { hasHeldData, isFounding, process } = home.record()
+  if (disk.hangs()) return Effect.orElseSucceed(isAlive(process), () => false)
+  if (!isWritable) return runsOnFailedDisk(process)
+  return hasHeldData && !isFounding
+    ? runsWithout(process, home.directory, join(replicaFiles.data, engine.dataMarker))
+    : Effect.succeed(false)
+}
