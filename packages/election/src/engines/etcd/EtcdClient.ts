@@ -1,4 +1,5 @@
 /** The JSON gateway of etcd members, able to ask for the routes of its type only, with a token where there is a user. */
+import { monotonicMillis } from "@coterie/membership"
 import { Data, type Duration, Effect, Redacted, Semaphore } from "effect"
 
 import { type EngineHttp, type HttpAnswer, type HttpQuestion, type Silence, within } from "../EngineHttp.ts"
@@ -69,7 +70,10 @@ export const makeEtcdClient = <Route extends string = EtcdRoute>(
       ...standIns.map((origin) => Effect.delay(answered(origin), localHeadStart))
     ])
   }
-  const withToken = auth === undefined ? withoutToken : makeSession((timeout) => authenticate(auth, timeout))
+  const withToken =
+    auth === undefined
+      ? withoutToken
+      : makeSession(rememberingRefusal((timeout) => authenticate(auth, timeout)))
   return {
     ask: (origin, request) =>
       withToken(request.timeout, (token) =>
@@ -99,13 +103,30 @@ type WithToken = <A>(
 
 const withoutToken: WithToken = (_, call) => call("")
 
+type Authenticate = (timeout: Duration.Duration) => Effect.Effect<string, EtcdRefused | Silence>
+
+const refusalMillis = 5000
+
+/** Each attempt costs etcd a bcrypt hash, so a wrong password that is sent with every call would starve its other clients. */
+const rememberingRefusal = (authenticate: Authenticate): Authenticate => {
+  let last: { readonly error: EtcdRefused; readonly atMillis: number } | undefined
+  const remember = (error: EtcdRefused | Silence) =>
+    Effect.map(monotonicMillis, (atMillis) => {
+      if (error._tag === "EtcdRefused" && error.failure._tag === "Unauthorized") last = { error, atMillis }
+    })
+  return (timeout) =>
+    Effect.flatMap(monotonicMillis, (now) =>
+      last !== undefined && now - last.atMillis < refusalMillis
+        ? Effect.fail(last.error)
+        : Effect.tapError(authenticate(timeout), remember)
+    )
+}
+
 /**
  * Keeps the token of one user. etcd forgets tokens that nobody used for five minutes and all of them when users change, so a refused one is
  * renewed once and the call, which then did nothing, is made again.
  */
-const makeSession = (
-  authenticate: (timeout: Duration.Duration) => Effect.Effect<string, EtcdRefused | Silence>
-): WithToken => {
+const makeSession = (authenticate: Authenticate): WithToken => {
   const turn = Semaphore.makeUnsafe(1)
   let current: string | undefined
   const renew = (refused: string | undefined, timeout: Duration.Duration) =>

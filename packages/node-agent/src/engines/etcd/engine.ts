@@ -61,7 +61,7 @@ export const etcd = defineEngine({
       const commands = `run ${etcdctl} add ${user}, and ${etcdctl} grant-role ${user} root`
       return username === undefined
         ? `${commands}; then set backend.username and backend.password_file on every machine, and run coterie reload`
-        : `${commands}; the user's password must be that of the agents' backend`
+        : `${commands}; the user's password must be that of backend.password_file; if the user exists, run passwd instead of add`
     },
     load: (login, key) => Effect.map(processes, ({ etcdProcesses }) => etcdProcesses(login, key))
   },

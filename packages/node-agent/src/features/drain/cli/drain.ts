@@ -99,7 +99,9 @@ export const pauseMoves = Effect.fnUntraced(function* (duration: Duration.Durati
 
 export const resumeMoves = Effect.gen(function* () {
   const report = yield* askOverrides(OverridesApi, (agent) => agent.steering.resume())
-  yield* printReport(OverridesReport, report, () => ["resumed automatic moves of leaders, slots and shards"])
+  yield* printReport(OverridesReport, report, () => [
+    "resumed automatic moves of leaders, replicas, slots and shards"
+  ])
 })
 
 /** Says what operators have pinned, and where. */

@@ -12,6 +12,6 @@ export const acceptDisk = Effect.fnUntraced(function* (id: string) {
   yield* printReport(AcceptedDisk, report, () => [
     lost.length === 0
       ? `the data directory of ${node} is in place, so nothing was changed`
-      : `${node} uses its new disk, and has given up its replicas of ${fewOf(lost.map(({ group }) => group))}`
+      : `${node} uses its new disk, and has given up its replicas of ${fewOf(lost.map(({ group }) => group))}; the agents rebuild them once they have been down for replicas.replaceAfter`
   ])
 })

@@ -21,10 +21,13 @@ export type DataDisk = Effect.Success<ReturnType<typeof dataDisk>>
 export const dataDisk = Effect.fnUntraced(function* (directory: string) {
   const { hangs, probe, requireResponsive } = yield* writeProbe(directory)
   let opened: Found | string = `${directory} has not been opened yet`
-  const read = Effect.andThen(requireResponsive, attempt(`read ${directory}`, async (): Promise<Found> => ({
-    id: (await readFile(join(directory, idFile), "utf8").catch(ifMissing(undefined)))?.trim(),
-    inode: await stat(directory).then(({ dev, ino }) => `${dev}/${ino}`, ifMissing(undefined))
-  })))
+  const read = Effect.andThen(
+    requireResponsive,
+    attempt(`read ${directory}`, async (): Promise<Found> => ({
+      id: (await readFile(join(directory, idFile), "utf8").catch(ifMissing(undefined)))?.trim(),
+      inode: await stat(directory).then(({ dev, ino }) => `${dev}/${ino}`, ifMissing(undefined))
+    }))
+  )
   const requireOpen = Effect.gen(function* () {
     const expected = opened
     if (typeof expected === "string") return yield* Effect.fail(expected)

@@ -11,8 +11,10 @@ import { replicaFiles } from "../replicaRecord.ts"
 
 /** Runs until the scope closes. A deletion can hang with its disk, so it has its own loop. */
 export const tendDisk = (parts: HostParts, replicas: HostedReplicas) =>
-  Effect.forEach([endFailed(parts, replicas), cleanUp(parts)], (work) =>
-    Effect.forkScoped(Effect.repeat(work, Schedule.spaced("5 seconds"))), { discard: true }
+  Effect.forEach(
+    [endFailed(parts, replicas), cleanUp(parts)],
+    (work) => Effect.forkScoped(Effect.repeat(work, Schedule.spaced("5 seconds"))),
+    { discard: true }
   )
 
 const cleanUp = Effect.fnUntraced(function* ({ disk, keys }: HostParts) {
@@ -33,7 +35,11 @@ const endFailed = Effect.fnUntraced(function* (parts: HostParts, replicas: Hoste
   }
 })
 
-const cannotStore = ({ disk, engine }: HostParts, home: ReplicaHome, isWritable: boolean): Effect.Effect<boolean> => {
+const cannotStore = (
+  { disk, engine }: HostParts,
+  home: ReplicaHome,
+  isWritable: boolean
+): Effect.Effect<boolean> => {
   const { hasHeldData, isFounding, process } = home.record()
   if (disk.hangs()) return Effect.orElseSucceed(isAlive(process), () => false)
   if (!isWritable) return runsOnFailedDisk(process)

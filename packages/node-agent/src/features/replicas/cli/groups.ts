@@ -145,6 +145,8 @@ export const set = Effect.fnUntraced(function* ({
     ({ groupList }) => groupList.set({ params: { group }, payload }),
     changePatience
   )
+  if (payload.port !== undefined)
+    yield* note("clients of an earlier port are cut off until you give them the new address")
   yield* detach ? printChange(report, report.sentences) : untilWhole(group, report.id)
 })
 

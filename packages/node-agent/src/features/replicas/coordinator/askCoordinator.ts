@@ -7,8 +7,8 @@ import { Effect, Schedule, Schema } from "effect"
 import { LeaderUnavailable, type MutationRefused } from "../../../api/problems.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import type { EventLog } from "../../../runtime/events/EventLog.ts"
+import { causesIn } from "../findings/core/causes.ts"
 import { explainGroup } from "../findings/core/explainGroup.ts"
-import { deadMachines } from "../findings/core/machineDown.ts"
 import { overviewOf } from "../findings/core/overview.ts"
 import { replicasOn } from "../findings/core/replicasOn.ts"
 import { replicasRules } from "../findings/core/rules.ts"
@@ -147,7 +147,7 @@ const askAcrossFailover: typeof askBriefly = (peerCall, options) => {
 const statusOf = (round: Round) => ({
   summary: summaryOf(round),
   findings: applyRules(replicasRules, round),
-  causes: deadMachines(round)
+  causes: causesIn(round)
 })
 
 const summaryOf = (round: Round): typeof ReplicasSummary.Type => {

@@ -169,7 +169,7 @@ const makeRound = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
 const registryOnceOpen = Effect.fnUntraced(function* ({ notes, publish }: CoordinatorOptions, self: string) {
   if (notes === undefined) return undefined
   const waiting = `the coordinator ${self} is waiting for the registry of groups`
-  publish(`${waiting}, which a majority of the agents' voters must keep`)
+  publish(`${waiting}, which each new coordinator first reads from a majority of the agents' voters`)
   const opened = yield* Effect.result(openRegistry(notes))
   if (Result.isSuccess(opened)) return opened.success
   publish(`${waiting}: ${opened.failure}`)

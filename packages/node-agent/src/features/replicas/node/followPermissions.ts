@@ -1,5 +1,5 @@
 /** Finds the groups whose members the agents may not change, before a repair needs that. */
-import { Duration, Effect } from "effect"
+import { Effect } from "effect"
 
 import { enginesOf } from "../../../config/sections/backendSchema.ts"
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
@@ -7,7 +7,7 @@ import { Engines } from "../../../runtime/engines/Engines.ts"
 import type { ReportReply } from "../model/nodeCalls.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 
-/** A reading takes several requests, so it comes only every so many polls. */
+/** A reading takes several requests, so a group that looks well gets one only every so many polls. */
 const pollsPerCheck = 4
 
 /** Returns a function that gives the result of the last check. */
@@ -17,6 +17,7 @@ export const followPermissions = Effect.fnUntraced(function* (
 ) {
   const [hosting, [only]] = [(yield* Engines)[engine.kind]?.hosting, enginesOf(yield* CurrentConfig)]
   let denied: ReportReply["denied"]
+  let polls = 0
   const isDenied = Effect.fnUntraced(function* ({ group }: { readonly group: string }) {
     const driver = yield* engine.members
     if (driver === undefined) return false
@@ -26,12 +27,15 @@ export const followPermissions = Effect.fnUntraced(function* (
     })
   })
   const check = Effect.gen(function* () {
-    yield* Effect.sleep(Duration.times(settings().interval, pollsPerCheck))
+    yield* Effect.sleep(settings().interval)
+    polls += 1
+    const isDue = (group: string) =>
+      polls % pollsPerCheck === 0 || denied?.some((one) => one.group === group) === true
     const { replicas = [] } = (yield* local.report({})).report ?? {}
     // The leader's node checks for the whole group. A replica without a view may refuse even to name its leader.
     const own = replicas.filter(
-      ({ isRunning, name, spec, view }) =>
-        isRunning && spec !== undefined && (view === undefined || view.leader === name)
+      ({ group, isRunning, name, spec, view }) =>
+        isRunning && spec !== undefined && (view === undefined || (view.leader === name && isDue(group)))
     )
     denied = (yield* Effect.filter(own, isDenied, { concurrency: 4 })).map(({ group, url }) => ({
       group,

@@ -6,12 +6,15 @@ import { sentenceOf } from "./sentencesOf.ts"
 
 type Related = Finding & { readonly role?: string | undefined }
 
-/** As `resolve`, but a finding that one of the `causes` explains is marked instead of dropped. */
+/** As `resolve`, but a finding that one of the `causes` explains is marked instead of dropped. A cause replaces a finding with its code and subject. */
 export const resolveWithCauses = (
   causes: ReadonlyArray<Finding>,
-  others: ReadonlyArray<Finding>,
+  found: ReadonlyArray<Finding>,
   muted: ReadonlyArray<string>
 ): { readonly findings: ReadonlyArray<Related>; readonly muted: ReadonlyArray<Finding> } => {
+  const others = found.filter(
+    (one) => !causes.some(({ code, subject }) => code === one.code && subject === one.subject)
+  )
   const folded = resolve([...causes, ...others], { muted })
   if (causes.length === 0) return folded
   const shown = new Set(folded.findings.map(findingKey))

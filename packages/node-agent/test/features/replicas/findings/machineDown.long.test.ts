@@ -2,7 +2,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { quickly, three } from "../fleet.ts"
-import { emptyPlatform } from "../listedFleet.ts"
+import { emptyPlatform, withAcme } from "../listedFleet.ts"
 
 it.effect("the status names a dead machine once, with what its repair is waiting for", () =>
   Effect.gen(function* () {
@@ -30,5 +30,19 @@ it.effect("a machine whose replicas respond is not called down", () =>
     yield* run("group create acme")
     yield* stop("n3")
     assert.notInclude(yield* says("status", /deadAgentVoter/), "machineDown")
+  }).pipe(quickly)
+)
+
+it.effect("the status begins with a failed disk, and names it once", () =>
+  Effect.gen(function* () {
+    const { replicas, says, state } = yield* withAcme("learner")
+    const problem = "the data is missing"
+    Object.assign(
+      replicas.find(({ node }) => node === "n3"),
+      { isRunning: false, isBroken: true, problem }
+    )
+    state.faults.n3 = { disk: () => Promise.reject(new Error(problem)) }
+    const said = yield* says("status", /^[^!]*! n3 gets no replicas for now: the data is missing/)
+    assert.lengthOf(said.split(problem), 2)
   }).pipe(quickly)
 )

@@ -9,7 +9,7 @@ import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
 import { nodeOfMember, responds } from "../../state/core/ClusterState.ts"
 import { groupState, type GroupStatus, workingVoters } from "../../state/core/groupStatus.ts"
 import { noTarget, obstacleOf } from "./overview.ts"
-import { foundingProblem } from "./registryRules.ts"
+import { denialOf, foundingProblem } from "./registryRules.ts"
 import {
   discardLine,
   keptReplicas,
@@ -25,7 +25,7 @@ export const explainGroup = (group: GroupStatus, round: Round): ReadonlyArray<st
   const { group: name, members, outage, strays, voters, wanted } = group
   if (groupState(group) === "unavailable")
     return group.registered?.founding === undefined
-      ? explainOutage(group, round)
+      ? (explainRefusal(group, round) ?? explainOutage(group, round))
       : [`${name} is being created`, foundingProblem(group, round) ?? "its first replica is starting"]
   const alone = keptReplicas(group)
   const where = listed(voters.map(({ name, node }) => node ?? name))
@@ -50,6 +50,16 @@ export const explainGroup = (group: GroupStatus, round: Round): ReadonlyArray<st
       .map((stray) => `${stray.name} is no member; it is deleted once the group is whole`),
     ...(wanted === undefined ? [] : explainMoves(group, round)),
     ...(wanted === undefined ? [] : explainTargets(group, round.cluster, round.plan))
+  ]
+}
+
+/** Such a group probably serves its clients, so a recovery would only lose writes. */
+const explainRefusal = (group: GroupStatus, round: Round): ReadonlyArray<string> | undefined => {
+  const [denial, summary = ""] = [denialOf(group, round), group.progress?.summary]
+  if (denial === undefined && !summary.includes("refused the credentials")) return undefined
+  return [
+    `${group.group} refuses the agents' credentials, so nothing is repaired; it may still serve its clients`,
+    denial?.remedy ?? summary
   ]
 }
 

@@ -77,10 +77,10 @@ const brokenAgain = rule({
   }
 })
 
-const denialOf = ({ group }: GroupStatus, { cluster }: Round) =>
+export const denialOf = ({ group }: GroupStatus, { cluster }: Round) =>
   [...cluster.nodes.values()].flatMap(({ denied }) => denied?.find((one) => one.group === group) ?? [])[0]
 
-const permissionMissing = rule({
+export const permissionMissing = rule({
   code: "replicas.permissionMissing",
   level: "problem",
   detect: groupsThat((group, round) => denialOf(group, round) !== undefined),
@@ -89,7 +89,7 @@ const permissionMissing = rule({
   remedy: ({ first }, round) => `for ${first.group}, ${denialOf(first, round)?.remedy}`,
   page: {
     meaning: "The group may work, but a lost replica would not be rebuilt.",
-    seen: "etcd has authentication enabled, and the agents have no user there with the role `root`. They check this every fourth `replicas.interval`.",
+    seen: "etcd has authentication enabled, and the agents have no user there with the role `root`. They check this at least every fourth `replicas.interval`.",
     remedy:
       "Add `backend.username` to the group with `etcdctl user add`, and grant it the role `root`. With `replicas.host.createAccount`, new groups get that user."
   }

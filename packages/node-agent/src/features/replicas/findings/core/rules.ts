@@ -34,7 +34,7 @@ export const noCoordinator = rule({
   }
 })
 
-const hostFailing = rule({
+export const hostFailing = rule({
   code: "replicas.hostFailing",
   level: "problem",
   detect: ({ cluster }: Round) =>

@@ -2,15 +2,18 @@
 import { applyRules } from "@coterie/election/rules"
 import { assert, it } from "vitest"
 
+import { causesIn } from "../../../../../src/features/replicas/findings/core/causes.ts"
+import { explainGroup } from "../../../../../src/features/replicas/findings/core/explainGroup.ts"
 import { replicasRules } from "../../../../../src/features/replicas/findings/core/rules.ts"
 import { makePlanner } from "../../../../../src/features/replicas/scheduler/makePlanner.ts"
 import { groupReportsOf } from "../../../../../src/features/replicas/state/core/ClusterState.ts"
 import { groupStatuses } from "../../../../../src/features/replicas/state/core/groupStatus.ts"
+import { resolveWithCauses } from "../../../../../src/runtime/status/core/causes.ts"
 
 const three = ["n1", "n2", "n3"]
 
-/** The findings about the group t1, whose voters are named as their nodes. Its track, if any, has lasted for a minute. */
-const findings = ({
+/** A round with the group t1, whose voters are named as their nodes. Its track, if any, has lasted for a minute. */
+const roundOf = ({
   voters = three,
   learners = [],
   wanted = { t1: 3 },
@@ -37,7 +40,7 @@ const findings = ({
     replaceMillis: 300_000
   }
   const cluster = { ...state, groups: groupStatuses(state), beginning: new Map() }
-  const round = {
+  return {
     cluster,
     plan: makePlanner()(cluster),
     policy: { mode: "act" },
@@ -45,10 +48,12 @@ const findings = ({
     now: 60_000,
     ...more
   }
-  return applyRules(replicasRules, round).map(
+}
+
+const findings = (given) =>
+  applyRules(replicasRules, roundOf(given)).map(
     ({ code, summary }) => `${code.replace("replicas.", "")}: ${summary}`
   )
-}
 
 const cases = {
   "agents in different modes": [
@@ -96,3 +101,23 @@ const cases = {
 
 for (const [name, [facts, expected]] of Object.entries(cases))
   it(`reports what is wrong with ${name}`, () => assert.deepStrictEqual(findings(facts), expected))
+
+const refused = (id) => {
+  const report = {
+    replicas: [{ group: "t1", name: id, isRunning: true }],
+    intents: [],
+    retired: [],
+    admitted: []
+  }
+  return [id, { groupReports: groupReportsOf(id, report), denied: [{ group: "t1", remedy: "add the user" }] }]
+}
+
+it("a group that refuses the agents shows that as the cause, and gets no advice to recover", () => {
+  const round = roundOf({ nodes: Object.fromEntries(three.map(refused)) })
+  const resolved = resolveWithCauses(causesIn(round), applyRules(replicasRules, round), [])
+  assert.deepStrictEqual(
+    resolved.findings.map(({ code, role }) => `${role} ${code}`),
+    ["cause replicas.permissionMissing", "consequence replicas.unavailable"]
+  )
+  assert.strictEqual(explainGroup(round.cluster.groups.get("t1"), round).at(-1), "add the user")
+})

@@ -1,0 +1,43 @@
+/** The findings that people see first, in place of their consequences. */
+import type { Finding } from "@coterie/election"
+
+import type { Round } from "../../scheduler/core/Round.ts"
+import { groupState } from "../../state/core/groupStatus.ts"
+import { deadMachines } from "./machineDown.ts"
+import { denialOf, permissionMissing } from "./registryRules.ts"
+import { hostFailing } from "./rules.ts"
+
+export const causesIn = (round: Round): ReadonlyArray<Finding> => [
+  ...deadMachines(round),
+  ...failedDisks(round),
+  ...lockedOut(round)
+]
+
+const diskFailure = "disk() failed: "
+
+const failedDisks = (round: Round): ReadonlyArray<Finding> =>
+  hostFailing.find(round).flatMap((finding) => {
+    const reports = round.cluster.nodes.get(finding.subject ?? "")?.groupReports.values() ?? []
+    const down = [...reports].flatMap(({ replicas }) => replicas.filter(({ isRunning }) => !isRunning))
+    if (down.length === 0 || !finding.summary.includes(diskFailure)) return []
+    return Object.assign(finding, {
+      summary: finding.summary.replace(diskFailure, ""),
+      members: down.map(({ name }) => name),
+      explains: ["member.silent", "replicas.cannotRun"]
+    })
+  })
+
+/** A group that refuses the agents looks as if all of its members were down. */
+const lockedOut = (round: Round): ReadonlyArray<Finding> => {
+  const unread = [...round.cluster.groups.values()].filter((one) => groupState(one) === "unavailable")
+  const refusing = unread.filter((one) => denialOf(one, round) !== undefined)
+  const [finding] = permissionMissing.find(round)
+  if (finding === undefined || refusing.length === 0) return []
+  const members = refusing.flatMap(({ replicas }) =>
+    replicas.flatMap(({ isRunning, name }) => (isRunning ? name : []))
+  )
+  // Each of these findings covers all groups, so it stays if one of them has another cause.
+  const explainsAll =
+    refusing.length === unread.length ? ["agent.cannotRead", "group.unknown", "replicas.unavailable"] : []
+  return [{ ...finding, members, explains: ["member.silent"], explainsAll }]
+}
