@@ -102,7 +102,10 @@ const withBuiltIn = (flags: Flags): Trial => {
   )
   const size = {
     groups: wholeNumber("groups", flags.groups ?? "2"),
-    megabytes: steps?.includes("move") === true ? wholeNumber("megabytes", flags.megabytes ?? "1000") : 0,
+    megabytes:
+      steps?.some((kind) => kind === "move" || kind === "defragment") === true
+        ? wholeNumber("megabytes", flags.megabytes ?? "1000")
+        : 0,
     steps,
     isUnattended: flags.unattended
   }

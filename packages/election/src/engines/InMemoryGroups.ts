@@ -1,10 +1,10 @@
-import { checkLayerOptions } from "@coterie/membership/options"
 /**
  * A simulated engine in memory: several nodes and their groups behind `ConsensusGroups`, with faults on demand.
  *
  * Nothing takes time, except for `transferDuration`. A probe immediately returns the link's configured round trip, and a call to a hung
  * replica immediately fails with `TimedOut`. No replica campaigns by itself: `elect` sets the next leader.
  */
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Context, Duration, Effect, Layer, Schema } from "effect"
 
 import {

@@ -202,6 +202,11 @@ export const agentCases = [
   ["replicas.backupOverdue", withoutBackups, "the backup of group g is overdue"],
   ["replicas.backupFailing", withoutBackups, "a takes no backups of g: no room"],
   ["replicas.backupNotCopied", withoutBackups, "failing on a: it timed out"],
+  [
+    "replicas.cannotDefragment",
+    round({}, {}, { storage: [{ group: "g", problem: "no room" }] }),
+    "a cannot reclaim the free space of group g: no room"
+  ],
   ["replicas.deadAgentVoter", round({}, { agentVoters: ["b"] }), "agent b is down"],
   [
     "replicas.portClosed",
