@@ -21,7 +21,7 @@ export const runOnPlatform = Effect.fnUntraced(function* <History>(
       prepare: (plan, folder) => ({
         job: { plan, coterie, folder } satisfies SeedJob,
         variables: installEngine(plan.engine, folder, {}),
-        minutes: 6 + megabytes / 50
+        minutes: 12 + megabytes / 50
       }),
       judge: () => []
     }

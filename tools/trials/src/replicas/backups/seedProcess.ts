@@ -65,7 +65,8 @@ const killAt = async (step: string, isReached: (path: string) => boolean): Promi
       })
   }
   await fleet.until(`no backup reached ${step}`, async () => {
-    const { output } = await itemOf(machines, 0).coterie("group backup t1")
+    const url = `${itemOf(machines, 0).url}/v1/groups/t1/backups`
+    const output = victim ? "" : await fleet.site.askAgent<object>(url, {}).then(JSON.stringify, String)
     return victim === undefined ? output : undefined
   })
   watching.abort()

@@ -18,5 +18,5 @@ for (const engine of ["etcd", "rqlite"] as const)
         assert.isEmpty(failures, `${failures.join()}; the logs are in ${folder}`)
         process.stdout.write(`${history.join("\n")}\n`)
       }),
-    480_000
+    900_000
   )

@@ -36,7 +36,7 @@ export const scheduleBackups = Effect.fnUntraced(function* (
   const [scheduled, failures] = [new Map<string, Scheduled>(), new Map<string, Failures>()]
   const poll = Effect.gen(function* () {
     const { copyProblem, schedules } = yield* backups.status
-    const [files, replicas] = [yield* backups.list, yield* voters]
+    const [files, replicas] = [yield* backups.list, schedules.length === 0 ? [] : yield* voters]
     const now = yield* Clock.currentTimeMillis
     const [latest, before] = [latestById(files, now), new Map(scheduled)]
     scheduled.clear()
