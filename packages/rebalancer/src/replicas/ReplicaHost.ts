@@ -45,7 +45,7 @@ export interface GroupFounder {
    * operator. Until then `list` shows it as not running, also after a crash. It is called once for a replica, and may take minutes.
    */
   found(replica: Replica, source: FoundingSource): Promise<ReadonlyArray<string> | void>
-  /** Lets a survivor run again, because its recovery was not committed. Without it, the survivor stays stopped. */
+  /** Lets a stopped replica run again, because a recovery or restore was not committed. Without it, a survivor stays stopped, and `group restore` refuses. */
   resume?(survivor: Replica): Promise<void>
   /**
    * Called once, when the agent has asked the others which groups were deleted or recovered. Until then the host should start no replica by

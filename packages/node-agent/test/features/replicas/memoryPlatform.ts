@@ -54,6 +54,8 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     suppliesSettings: false,
     /** If set before the agents start, the hosts can found groups. By node, their profiles; any other node has `default`. */
     profiles: undefined as Record<string, string[]> | undefined,
+    /** Whether the hosts of agents that start from now on have `founder.resume`. */
+    canResume: true,
     /** By node, the index of the last entry in its replicas' logs. */
     lastIndex: {} as Record<string, number>,
     /** By node, what its agent has given to `allowStarts`. */
@@ -228,7 +230,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     const founder = state.profiles && {
       found: methods.found,
       programs: methods.programs,
-      resume: async (replica) => void (act("resume", replica).isRunning = true),
+      resume: state.canResume ? async (replica) => void (act("resume", replica).isRunning = true) : undefined,
       allowStarts: (mayStart) => void (state.mayStart[node] = mayStart),
       profiles: async () => state.profiles[node] ?? ["default"],
       lastEntry: async () => ({ term: 1, index: state.lastIndex[node] ?? 0 })

@@ -1,24 +1,20 @@
 /** Serves the routes of the groups' life cycle. */
-import { Membership } from "@coterie/membership"
-import { Effect, Fiber } from "effect"
+import { Effect } from "effect"
 
 import { Caller } from "../../../api/Caller.ts"
 import { asOf } from "../../../api/responses.ts"
 import { serve } from "../../../api/Routes.ts"
-import { withUpload } from "../../../api/server/uploads.ts"
 import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
 import type { BackupTaker } from "../backups/takeBackup.ts"
 import type { Coordinator } from "../coordinator/askCoordinator.ts"
-import { refuse } from "../model/errors.ts"
 import type { GroupChange, Overview } from "../model/responses.ts"
-import type { Backup } from "../node/bootstrap.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { LastReports } from "../state/lastReports.ts"
 import { makeAddress, makeCheckPort } from "./address.ts"
-import { backupLogin } from "./backupLogin.ts"
 import { backUpNow } from "./backups.ts"
 import { checkFields } from "./checkFields.ts"
 import { makeEndpoints } from "./endpoints.ts"
+import { makeRestores, withBackup } from "./restores.ts"
 import { GroupBackupApi, GroupListApi, ReplicasApi } from "./routes.ts"
 
 interface RequestedGroup {
@@ -96,7 +92,7 @@ export const serveGroupList = Effect.fnUntraced(function* (
 ) {
   const endpoints = yield* makeEndpoints(nodes, reports)
   const [address, checkPort] = [yield* makeAddress(nodes, reports), yield* makeCheckPort(reports)]
-  const restore = yield* makeRestore(coordinator, nodes)
+  const restores = yield* makeRestores(coordinator, nodes)
   yield* serve(GroupListApi, {
     create: ({ params, payload, request }) =>
       changing(request, { body: creationFields }, (by) =>
@@ -108,6 +104,10 @@ export const serveGroupList = Effect.fnUntraced(function* (
     set: ({ params, payload, request }) =>
       changing(request, { body: ["replicas", "port"] }, (by) =>
         Effect.andThen(checkPort(payload.port), coordinator.resize({ ...params, ...payload, by }))
+      ),
+    restore: ({ params, payload: { backup, ...payload }, request }) =>
+      changing(request, strictly("backup", "again", "votersGone"), (by) =>
+        restores.fromListed({ ...params, ...payload, by }, backup, request)
       ),
     delete: ({ params, payload, request }) =>
       changing(request, strictly(), (by) => coordinator.delete({ ...params, ...payload, by })),
@@ -130,44 +130,35 @@ export const serveGroupList = Effect.fnUntraced(function* (
     endpoints: ({ params }) =>
       Effect.map(endpoints(params.group), (found) => ({ schema: "group-endpoints/v1" as const, ...found }))
   })
-  yield* serve(GroupBackupApi, {
+  yield* serveUploads(restores, checkPort)
+  return { endpoints }
+})
+
+const serveUploads = (
+  restores: Effect.Success<ReturnType<typeof makeRestores>>,
+  checkPort: Effect.Success<ReturnType<typeof makeCheckPort>>
+) =>
+  serve(GroupBackupApi, {
     restore: ({ params, query, request }) =>
       changing(request, { query: creationFields }, (by) =>
-        withUpload(request, (bytes) =>
-          Effect.flatMap(Effect.andThen(checkPort(query.port), backupLogin(request)), (login) =>
-            restore(
+        withBackup(request, (backup) =>
+          Effect.andThen(
+            checkPort(query.port),
+            restores.create(
               { ...query, ...createRequest(params.group, query, by), dryRun: query.dryRun === "true" },
-              { _tag: "backup", bytes, login }
+              backup
             )
           )
         )
+      ),
+    replace: ({ params, query, request }) =>
+      changing(request, { query: ["id", "again", "votersGone", "dryRun"], isStrict: true }, (by) =>
+        withBackup(request, (backup) => restores.fromFile({ ...params, ...query, by }, backup))
       )
   })
-  return { endpoints }
-})
 
 const listRow = ({ replicas, wanted, ...group }: Overview["groups"][number]) => ({
   ...group,
   replicas: wanted,
   voters: replicas.filter(({ isUp, role }) => isUp && (role === "leader" || role === "voter")).length
-})
-
-/** The node that receives a backup takes the first replica, so that the file travels only once. */
-const makeRestore = Effect.fnUntraced(function* (coordinator: Coordinator, nodes: NodeCalls) {
-  const [{ self }, scope] = [yield* Membership, yield* Effect.scope]
-  return Effect.fnUntraced(function* (request: Parameters<Coordinator["create"]>[0], backup: Backup) {
-    const { order, ...change } = yield* coordinator.create({ ...request, backupAt: self })
-    if (order === undefined) return change
-    const tell = (hasFailed: boolean) =>
-      coordinator.restored({ group: order.group, id: order.spec.id, hasFailed })
-    const restoring = nodes.restore(order, backup).pipe(
-      Effect.mapError((why) => refuse(`nothing was restored: ${why}`)),
-      Effect.onError(() => Effect.ignore(tell(true))),
-      // The next coordinator finds the replica by itself.
-      Effect.tap(() => Effect.catchTag(tell(false), "LeaderUnavailable", () => Effect.void))
-    )
-    // A caller that leaves ends the upload, and the coordinator must still learn of that.
-    const warnings = yield* Fiber.join(yield* Effect.forkIn(restoring, scope))
-    return { ...change, sentences: [...change.sentences, ...warnings] }
-  })
 })

@@ -101,6 +101,16 @@ const port = Schema.optional(Schema.Int).annotate({
   description: "The group's port on every machine, from 1024 to 65535"
 })
 
+const restoreFields = {
+  ...changeFields,
+  again: Schema.optional(Schema.Boolean).annotate({
+    description: "Use the backup of the latest restore again, and give up all writes since then."
+  }),
+  votersGone: Schema.optional(Schema.Boolean).annotate({
+    description: "The old voters that the agents cannot stop are switched off."
+  })
+}
+
 export const GroupListApi = HttpApiGroup.make("groupList")
   .add(
     HttpApiEndpoint.put("create", "/v1/groups/:group", {
@@ -127,6 +137,13 @@ export const GroupListApi = HttpApiGroup.make("groupList")
         )
       )
     }).annotateMerge(describe("Change a group's number of replicas, or its port.")),
+    HttpApiEndpoint.post("restore", "/v1/groups/:group/restore", {
+      ...change,
+      payload: Schema.Struct({
+        backup: Schema.NonEmptyString.check(Schema.isMaxLength(255)),
+        ...restoreFields
+      })
+    }).annotateMerge(describe("Replace a group's data with one of its listed backups.")),
     HttpApiEndpoint.post("delete", "/v1/groups/:group/delete", {
       ...change,
       payload: Schema.Struct(changeFields)
@@ -179,7 +196,11 @@ export const GroupBackupApi = HttpApiGroup.make("groupBackups")
       describe(
         "Create a group from the engine's backup, which is the body. This node takes the first replica."
       )
-    )
+    ),
+    HttpApiEndpoint.put("replace", "/v1/groups/:group/data", {
+      ...change,
+      query: restoreFields
+    }).annotateMerge(describe("Replace a group's data with the engine's backup, which is the body."))
   )
   .annotate(CarriesFiles, true)
-  .annotateMerge(OpenApi.annotations({ description: "New groups from backups." }))
+  .annotateMerge(OpenApi.annotations({ description: "Uploads of backups." }))

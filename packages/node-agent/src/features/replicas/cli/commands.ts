@@ -165,6 +165,33 @@ const createCommand = Command.make(
   })
 )
 
+const restoreCommand = Command.make(
+  "restore",
+  {
+    group,
+    backup: Argument.String("backup").pipe(
+      Argument.withDescription("A name that coterie group backups lists"),
+      Argument.optional,
+      Argument.map(Option.getOrUndefined)
+    ),
+    from: text("from", "FILE", "Take this file instead: a snapshot, a database or an SQL dump"),
+    ...backupLogin,
+    again: onOff("again", "Use the backup of the latest restore again, and give up all writes since then"),
+    votersGone: onOff(
+      "voters-gone",
+      "Declare that the old voters that the agents cannot stop are switched off"
+    ),
+    ...consent
+  },
+  (wanted) => asking(givingUp, ({ restore }) => restore(wanted))
+).pipe(
+  withHelp({
+    description: "Replace a group's data with a backup, and keep its address",
+    uses: changeFlags,
+    examples: { "coterie group restore acme --from acme.db": "Say what is given up, and ask" }
+  })
+)
+
 const setCommand = Command.make(
   "set",
   {
@@ -272,6 +299,7 @@ export const groupCommand = Command.make("group").pipe(
     backupsCommand,
     deleteCommand,
     recoverCommand,
+    restoreCommand,
     discardCommand
   ])
 )

@@ -1,13 +1,14 @@
-/** Runs `coterie group delete`, `recover` and `discard`. Each prints the result of a dry run first, and then asks for confirmation. */
-import { Effect, Schedule } from "effect"
+/** Runs `coterie group delete`, `recover`, `restore` and `discard`. Each prints the result of a dry run first, and then asks for confirmation. */
+import { Duration, Effect, Schedule } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
 import { confirm } from "../../../cli/confirm.ts"
-import { type CliFailure, refusedError } from "../../../cli/exit.ts"
+import { type CliFailure, refusedError, usageError } from "../../../cli/exit.ts"
 import { note } from "../../../cli/print/output.ts"
-import { GroupListApi, ReplicasApi } from "../api/routes.ts"
+import { GroupBackupApi, GroupListApi, ReplicasApi } from "../api/routes.ts"
 import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
 import type { GroupChange, GroupChangeReport } from "../model/responses.ts"
+import { type LoginFlags, prepareUpload } from "./backupFile/upload.ts"
 import { changePatience, pollRecord, printChange } from "./groups.ts"
 
 interface Consent {
@@ -37,7 +38,7 @@ const confirmChange = Effect.fnUntraced(function* <R>(
   yield* printChange({ ...report, isDone: true, sentences: preview.sentences }, closing)
 })
 
-const untilRecovered = Effect.fnUntraced(function* ({ group, id }: GroupChange) {
+const untilRecovered = Effect.fnUntraced(function* ({ group, id, replica }: GroupChange) {
   const schedule = Schedule.spaced("500 millis")
   const record = yield* Effect.repeat(pollRecord(group), {
     until: (one) => one.isRecovering !== true,
@@ -45,7 +46,7 @@ const untilRecovered = Effect.fnUntraced(function* ({ group, id }: GroupChange) 
   })
   if (record.id !== id)
     return yield* refusedError(
-      `the recovery has failed, and group ${group} is as it was; coterie events at the coordinator says why`
+      `the ${replica === undefined ? "restore" : "recovery"} has failed, and group ${group} is as it was; coterie events at the coordinator says why`
     )
 })
 
@@ -68,6 +69,37 @@ export const recover = ({ again, node: from, ...params }: Consent & Pick<Replica
       ),
     recorded(params)
   )
+
+interface RestoreFlags extends Consent, LoginFlags {
+  readonly backup: string | undefined
+  readonly from: string | undefined
+  readonly again: boolean
+  readonly votersGone: boolean
+}
+
+export const restore = Effect.fnUntraced(function* (flags: RestoreFlags) {
+  const { again, backup, from, group, votersGone } = flags
+  if ((backup === undefined) === (from === undefined))
+    return yield* usageError(
+      `give either a file with --from, or a name that coterie group backups ${group} lists`
+    )
+  const [params, withBackup] = [{ group }, yield* prepareUpload(from, flags)]
+  const send = ({ dryRun, id }: Pick<ReplicaRequest, "dryRun" | "id">, patience: Duration.Duration) => {
+    const query = { again, votersGone, ...(dryRun === true ? { dryRun } : { id }) }
+    return backup === undefined
+      ? ask(GroupBackupApi, ({ groupBackups }) => groupBackups.replace({ params, query }), patience)
+      : ask(
+          GroupListApi,
+          ({ groupList }) => groupList.restore({ params, payload: { ...query, backup } }),
+          patience
+        )
+  }
+  yield* confirmChange(
+    flags,
+    (how) => (how.dryRun === true ? send(how, changePatience) : withBackup(send(how, Duration.infinity))),
+    `restored; coterie group show ${group} shows how the group regains its replicas`
+  )
+}, Effect.scoped)
 
 export const discard = ({ node, ...params }: Consent & { readonly node: string }) =>
   confirmChange(

@@ -20,6 +20,7 @@ import {
   overviewCall,
   placeCall,
   resizeCall,
+  restoreCall,
   restoredCall,
   settleCall,
   showCall,
@@ -33,6 +34,7 @@ import { deleteGroup } from "../operations/delete.ts"
 import { discardReplica } from "../operations/discard.ts"
 import { recoverGroup } from "../operations/recover.ts"
 import { resizeGroup } from "../operations/resize.ts"
+import { restoreGroup } from "../operations/restore.ts"
 import type { ActiveRound } from "../reconciler/GroupTools.ts"
 import { plannedMoves, type Round, runningMoves } from "../scheduler/core/Round.ts"
 import { balancingHolds } from "../scheduler/core/selectTasks.ts"
@@ -90,6 +92,9 @@ export const askCoordinator = Effect.fnUntraced(function* (
     ),
     create: yield* serve(createCall, (last, request) => changing(createGroup(request, last))),
     restored: yield* serve(restoredCall, (last, request) => changing(endRestore(request, last))),
+    restore: yield* serve(restoreCall, (last, request) =>
+      Effect.andThen(maySettle, changing(restoreGroup(request, last)))
+    ),
     resize: yield* serve(resizeCall, (last, request) => changing(resizeGroup(request, last))),
     delete: yield* serve(deleteCall, (last, request) =>
       Effect.andThen(maySettle, changing(deleteGroup(request, last)))
@@ -103,7 +108,7 @@ const operations: Record<"discard" | "recover", typeof recoverGroup> = {
   recover: recoverGroup
 }
 
-const changes = new Set<object>([settleCall, createCall, resizeCall, deleteCall])
+const changes = new Set<object>([settleCall, createCall, resizeCall, deleteCall, restoreCall])
 
 /** A disaster that takes a group's quorum often takes that of the agents too, and the agents must recover first. */
 const advice = "coterie status says what to start, or whether to run coterie recover-quorum first"

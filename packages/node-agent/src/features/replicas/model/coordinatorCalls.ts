@@ -6,7 +6,7 @@ import { Schema } from "effect"
 import { LeaderUnavailable, MutationRefused, NotThere } from "../../../api/problems.ts"
 import { NodeDrainReport } from "../../drain/responses.ts"
 import { GroupChangeRefused, PlacementRefused } from "./errors.ts"
-import { BootstrapCommand } from "./nodeCalls.ts"
+import { BootstrapCommand, RestoreSource } from "./nodeCalls.ts"
 import { Flag, Names, Text } from "./records.ts"
 import { GroupChange, GroupRecord, Overview, Places, ReplicasSummary } from "./responses.ts"
 
@@ -70,6 +70,23 @@ export type DeleteRequest = typeof DeleteRequest.Type
 export const deleteCall = PeerCall.make({
   name: "replicas.delete",
   request: DeleteRequest,
+  reply: GroupChange,
+  ...limits
+})
+
+const RestoreRequest = Schema.Struct({
+  ...DeleteRequest.fields,
+  /** The node that has the source. */
+  node: Schema.String,
+  from: RestoreSource,
+  again: Flag,
+  votersGone: Flag
+})
+export type RestoreRequest = typeof RestoreRequest.Type
+
+export const restoreCall = PeerCall.make({
+  name: "replicas.restore",
+  request: RestoreRequest,
   reply: GroupChange,
   ...limits
 })

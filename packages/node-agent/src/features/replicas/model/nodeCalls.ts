@@ -295,6 +295,39 @@ export const foundCall = PeerCall.make({
   isSlow: true
 })
 
+/** A file that the node's agent is receiving, or one of the node's own backups. */
+export const RestoreSource = Schema.TaggedUnion({
+  Upload: { key: Schema.String },
+  Listed: {
+    name: Schema.String,
+    login: Schema.optional(Schema.Struct({ username: Schema.String, password: Schema.String }))
+  }
+})
+
+const RestoreCommand = Schema.Struct({ command: BootstrapCommand, from: RestoreSource })
+export type RestoreCommand = typeof RestoreCommand.Type
+
+/** It is apart from `foundCall`, because an earlier release would ignore the source and start an empty replica. */
+export const restoreCopyCall = PeerCall.make({
+  name: "replicas.restore-copy",
+  request: RestoreCommand,
+  reply: Schema.Struct({ warnings: Names, source: Schema.String }),
+  error: Schema.String,
+  isSlow: true
+})
+
+const HoldRequest = Schema.Struct({ token: Schema.Finite, ...named, id: Schema.String })
+export type HoldRequest = typeof HoldRequest.Type
+
+/** Stops a replica until `endRecoveryCall` gives the outcome for the id. */
+export const holdCall = PeerCall.make({
+  name: "replicas.hold",
+  request: HoldRequest,
+  error: Schema.String,
+  timeout: "30 seconds",
+  isSlow: true
+})
+
 export const lastEntryCall = PeerCall.make({
   name: "replicas.last-entry",
   request: Schema.Struct(named),

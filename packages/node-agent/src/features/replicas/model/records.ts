@@ -72,11 +72,11 @@ const MembershipRecord = Schema.Struct({
 })
 export type MembershipRecord = typeof MembershipRecord.Type
 
-/** The first replica of a recovery, until its node learns whether the registry has committed its id. It is then stored as a record, or removed. */
+/** The first replica of a recovery or restore, until its node learns whether the registry has committed its id. It is then stored as a record, or removed. */
 const PendingCopy = Schema.Struct({
   ...assignedFields,
   id: Schema.String,
-  survivor: Schema.String,
+  survivor: Text,
   voids: Names,
   isBuilt: Flag
 })
@@ -94,7 +94,9 @@ export const Records = Schema.Struct({
   /** One for each replica. Absent in the report of an agent that keeps none: one of an earlier release, or without keys. */
   records: Schema.optional(Schema.Array(MembershipRecord)),
   /** Absent in the report of an earlier release, whose copies wait for no commit. */
-  copies: Schema.optional(Schema.Array(PendingCopy))
+  copies: Schema.optional(Schema.Array(PendingCopy)),
+  /** The replicas that are stopped until the restore with this id has ended. Absent in the report of a node that cannot do that. */
+  held: Schema.optional(Schema.Array(Schema.Struct({ ...named, id: Schema.String })))
 })
 export type Records = typeof Records.Type
 

@@ -5,11 +5,12 @@
 import type { FoundingSource, Replica } from "@coterie/rebalancer"
 import { Effect, Fiber, Semaphore } from "effect"
 
-import { endOf, union } from "../model/core/groupIds.ts"
+import { union } from "../model/core/groupIds.ts"
 import { isSame, without } from "../model/core/membershipRecord.ts"
-import type { BootstrapCommand, RecoveryOutcome } from "../model/nodeCalls.ts"
+import type { BootstrapCommand, HoldRequest, RecoveryOutcome } from "../model/nodeCalls.ts"
 import type { PendingCopy } from "../model/records.ts"
 import { removeReplica } from "./deletions.ts"
+import { holdReplica, releaseReplicas, resumeReplica } from "./heldReplicas.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 
 export type Backup = Extract<FoundingSource, { readonly _tag: "backup" }>
@@ -34,27 +35,35 @@ export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, lo
   // No coordinator commits a copy that was never finished, so the survivor need not wait for one.
   for (const { id, isBuilt } of copies())
     if (isBuilt !== true) yield* Effect.forkScoped(Effect.ignore(end(id, abort)))
-  const recover = (command: BootstrapCommand, survivor: string) =>
-    buildCopy(command, survivor, node, local).pipe(
+  const recover = (command: BootstrapCommand, backup: Backup | undefined) =>
+    buildCopy(command, backup, node, local).pipe(
       Effect.tap(() => (command.voids === undefined ? end(command.spec.id, commit) : Effect.void)),
       Effect.tapError(() => Effect.ignore(end(command.spec.id, abort)))
     )
   return {
     /** Returns the host's warnings, and goes on when its caller gives up. A failure leaves no replica behind. */
     found: Effect.fnUntraced(function* (command: BootstrapCommand, backup?: Backup) {
-      const { group, name, survivor } = command
+      const { group, name, survivor, voids } = command
       const work =
-        survivor === undefined ? createFirst(command, backup, node, local) : recover(command, survivor)
+        (survivor ?? voids) === undefined
+          ? createFirst(command, backup, node, local)
+          : recover(command, backup)
       const fiber = commands.get(name)?.fiber ?? (yield* Effect.forkIn(work, scope))
       commands.set(name, { group, fiber })
       return yield* Fiber.join(fiber)
     }),
-    endRecovery: Effect.fnUntraced(function* ({ id, isCommitted, token }: RecoveryOutcome) {
+    hold: (request: HoldRequest) =>
+      Effect.flatMap(Effect.forkIn(lock.withPermit(holdReplica(request, node, local)), scope), Fiber.join),
+    endRecovery: Effect.fnUntraced(function* (outcome: RecoveryOutcome) {
+      const { id, isCommitted, token } = outcome
       const building = commands.get(copies().find((one) => one.id === id)?.name ?? "")
       if (building !== undefined) yield* Fiber.await(building.fiber)
       // This check needs no write, so the survivor also runs again if the copy has filled the disk.
       if (node.store.isDeposed(token)) return yield* Effect.fail("a later coordinator has been here")
-      yield* Fiber.join(yield* Effect.forkIn(end(id, isCommitted ? commit : abort), scope))
+      const release = lock.withPermit(releaseReplicas(outcome, node, local))
+      yield* Fiber.join(
+        yield* Effect.forkIn(Effect.andThen(end(id, isCommitted ? commit : abort), release), scope)
+      )
     }),
     /** The groups whose first replica this node is building. */
     founding: (): ReadonlyArray<string> =>
@@ -89,33 +98,35 @@ const createFirst = Effect.fnUntraced(function* (
 
 const buildCopy = Effect.fnUntraced(function* (
   command: BootstrapCommand,
-  survivor: string,
+  backup: Backup | undefined,
   { host, store }: LocalNode,
   local: LocalReplicas
 ) {
-  const { group, name, spec, token } = command
-  const source = (yield* local.list).find(isSame({ group, name: survivor }))
-  if (source?.spec === undefined) return yield* Effect.fail(`list() omits ${survivor} of group ${group}`)
-  const copy = { group, name, id: spec.id, survivor, voids: union(command.voids ?? [], [source.spec.id]) }
+  const { group, name, spec, survivor, token, voids = [] } = command
+  const own = (yield* local.list).find((one) => one.group === group && one.name === survivor)
+  const source = backup ?? (own?.spec && ({ _tag: "survivor", replica: own } as const))
+  if (source === undefined) return yield* Effect.fail(`list() omits ${survivor} of group ${group}`)
+  const copy = { group, name, id: spec.id, survivor, voids: union(voids, own?.spec ? [own.spec.id] : []) }
   const save = (next: PendingCopy) =>
     store.admit(token, ({ copies = [] }) => ({ copies: [...without(copies, copy), next] }))
   yield* save(copy)
   const replica = yield* host.prepare(group, name, spec)
-  const warnings = yield* host.found(replica, { _tag: "survivor", replica: source })
+  const warnings = yield* host.found(replica, source)
   yield* save({ ...copy, ...firstRecord(command, replica), isBuilt: true })
   return warnings
 })
 
 const commit = Effect.fnUntraced(function* (copy: PendingCopy, node: LocalNode, local: LocalReplicas) {
   const { group, identity, joined, name, voids, wanted } = copy
-  const source = { group, name: copy.survivor }
+  const source = copy.survivor === undefined ? undefined : { group, name: copy.survivor }
   yield* node.ended.learn({ deleted: [], abandoned: [], voided: voids }, "recent")
   yield* local.list
   yield* node.store.update(({ copies = [], records = [] }) => ({
     copies: without(copies, copy),
     records: [
-      ...without(records, source),
-      { ...source, ...records.find(isSame(source)), wasSource: true },
+      ...(source
+        ? [...without(records, source), { ...source, ...records.find(isSame(source)), wasSource: true }]
+        : records),
       { group, name, identity, joined, wanted, voters: [name] }
     ]
   }))
@@ -124,16 +135,8 @@ const commit = Effect.fnUntraced(function* (copy: PendingCopy, node: LocalNode, 
 
 /** The survivor may need the room that the copy takes. A copy that cannot be removed stays as a quarantined replica. */
 const abort: typeof commit = Effect.fnUntraced(function* (copy, node, local) {
-  const { ended, host, store } = node
-  const all = yield* local.list
-  const [replica, survivor] = [all.find(isSame(copy)), all.find(isSame({ ...copy, name: copy.survivor }))]
+  const [{ group, id, survivor }, replica] = [copy, (yield* local.list).find(isSame(copy))]
   if (replica !== undefined) yield* Effect.ignore(removeReplica(replica, node, local))
-  if (
-    survivor &&
-    endOf(survivor, ended.ends) === undefined &&
-    !store.records().retired.some(isSame(survivor))
-  )
-    yield* host.resume(survivor)
-
-  yield* store.update(({ copies = [] }) => ({ copies: without(copies, copy) }))
+  if (survivor !== undefined) yield* resumeReplica({ group, name: survivor }, id, node, local)
+  yield* node.store.update(({ copies = [] }) => ({ copies: without(copies, copy) }))
 })

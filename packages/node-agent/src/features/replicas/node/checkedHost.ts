@@ -182,6 +182,7 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
       freed: ask("freed", Schema.Array(Schema.Natural), () => forwarder.freed())
     },
     backups: host.founder && host.backups && checkedBackups(host.backups, settings),
+    canResume: host.founder?.resume !== undefined,
     canFound: host.founder !== undefined,
     programs: ask("programs", Schema.UndefinedOr(Programs), async () => host.founder?.programs?.()),
     profiles: ask("profiles", Schema.UndefinedOr(Names), async () => host.founder?.profiles()),

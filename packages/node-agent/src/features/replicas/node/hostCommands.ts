@@ -78,7 +78,7 @@ const obey = Effect.fnUntraced(function* (
     case "Prepare":
       return yield* prepare(job, order)
     case "Start":
-      return yield* start(job, order.role)
+      return isHeld(own, store.records()) ? undefined : yield* start(job, order.role)
     case "StopLearner":
       return yield* stop(job, atStage(own, "caughtUp"))
     case "NoteVote":
@@ -96,6 +96,9 @@ const obey = Effect.fnUntraced(function* (
       return yield* stopIfDoubtful(job, store.records())
   }
 })
+
+/** A restore has stopped it, and counts on that. */
+const isHeld = (own: Named, { held = [] }: Records): boolean => held.some(isSame(own))
 
 const atStage =
   (own: Named, stage: ReplicaIntent["stage"]) =>

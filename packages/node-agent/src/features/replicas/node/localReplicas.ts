@@ -90,6 +90,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     expireStarts(startedAt, openingVoters(store.records(), views), yield* monotonicMillis)
     const current: NodeReport = {
       copies: [],
+      ...(host.canResume && { held: [] }),
       ...store.records(),
       records: records.reported(),
       replicas: listing.last().map(reported),

@@ -9,13 +9,15 @@ import { isSame, type Named } from "../model/core/membershipRecord.ts"
 import {
   endRecoveryCall,
   foundCall,
+  holdCall,
   hostCall,
   type HostCommand,
   lastEntryCall,
   reportCall,
   type ReportReply,
   type ReportRequest,
-  restartHungCall
+  restartHungCall,
+  restoreCopyCall
 } from "../model/nodeCalls.ts"
 import { makeBootstrapper } from "./bootstrap.ts"
 import { makeDeleter } from "./deletions.ts"
@@ -26,6 +28,7 @@ import { makeCommandHandler } from "./hostCommands.ts"
 import { serveBackupList } from "./listBackups.ts"
 import { type LocalNode, type LocalReplicas, watchLocalReplicas } from "./localReplicas.ts"
 import { reportPorts } from "./reportPorts.ts"
+import { makeRestoreSources } from "./restoreSources.ts"
 import { watchStorage } from "./watchStorage.ts"
 
 export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
@@ -42,9 +45,9 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   const denied = yield* followPermissions(node, local)
   const storage = yield* watchStorage(node, local)
   const obey = yield* makeCommandHandler(node, local)
-  const { endRecovery, found, founding } = yield* makeBootstrapper(node, local)
+  const bootstrapper = yield* makeBootstrapper(node, local)
+  const { founding } = bootstrapper
   const removeDeleted = yield* makeDeleter(node, local, (group) => founding().includes(group))
-  const isTooLate = (command: Pick<HostCommand, "spec">) => endOf(command, node.ended.ends) !== undefined
   const report = Effect.fnUntraced(function* (request: ReportRequest) {
     const may = yield* Effect.isSuccess(mayAct)
     const { deleted, token = 0 } = request
@@ -72,23 +75,17 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     reportBackups: local.reportBackups,
     backupsOf: yield* serveBackupList(node.host),
     askForEnds: Effect.asVoid(askForEnds),
-    endRecovery: yield* delegate(endRecoveryCall, (outcome) => Effect.andThen(mayAct, endRecovery(outcome))),
+    ...(yield* serveBootstraps(node, bootstrapper, mayAct)),
     report: yield* delegate(reportCall, report),
     restartHung: yield* delegate(restartHungCall, (request) =>
       mayAct.pipe(Effect.andThen(node.store.admit(request.token)), Effect.andThen(local.restartHung(request)))
-    ),
-    restore: found,
-    found: yield* delegate(
-      foundCall,
-      (order) => Effect.andThen(mayAct, isTooLate(order) ? Effect.succeed([]) : found(order)),
-      () => ({ timeout: node.settings().giveUpAfter })
     ),
     lastEntry: yield* delegate(lastEntryCall, (named) => lastEntryOf(named, node, local)),
     host: yield* delegate(
       hostCall,
       // An order for a deleted group does nothing, but a deposed coordinator must not take that for a success.
       (request) =>
-        Effect.andThen(mayAct, isTooLate(request) ? node.store.admit(request.token) : obey(request)),
+        Effect.andThen(mayAct, isTooLate(request, node) ? node.store.admit(request.token) : obey(request)),
       () => ({ timeout: Duration.sum(node.settings().hostTimeout, Duration.seconds(3)) })
     )
   }
@@ -96,6 +93,34 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
 
 const profilesOf = ({ host }: LocalNode) =>
   Effect.orElseSucceed(Effect.timeout(host.profiles, "1 second"), () => undefined)
+
+const isTooLate = (command: Pick<HostCommand, "spec">, { ended }: LocalNode) =>
+  endOf(command, ended.ends) !== undefined
+
+const serveBootstraps = Effect.fnUntraced(function* (
+  node: LocalNode,
+  { endRecovery, found, hold }: Effect.Success<ReturnType<typeof makeBootstrapper>>,
+  mayAct: Effect.Effect<void, string>
+) {
+  const sources = yield* makeRestoreSources(node, found)
+  const limits = () => ({ timeout: node.settings().giveUpAfter })
+  return {
+    restore: found,
+    offerUpload: sources.offer,
+    found: yield* delegate(
+      foundCall,
+      (order) => Effect.andThen(mayAct, isTooLate(order, node) ? Effect.succeed([]) : found(order)),
+      limits
+    ),
+    restoreCopy: yield* delegate(
+      restoreCopyCall,
+      (order) => Effect.andThen(mayAct, sources.build(order)),
+      limits
+    ),
+    hold: yield* delegate(holdCall, (request) => Effect.andThen(mayAct, hold(request))),
+    endRecovery: yield* delegate(endRecoveryCall, (outcome) => Effect.andThen(mayAct, endRecovery(outcome)))
+  }
+})
 
 const lastEntryOf = (named: Named, node: LocalNode, local: LocalReplicas) =>
   local.list.pipe(

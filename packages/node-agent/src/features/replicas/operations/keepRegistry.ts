@@ -13,10 +13,10 @@ import { type Bootstrap, isBootstrapping } from "../state/core/ClusterState.ts"
 import { groupPhase, pendingCopies } from "../state/core/groupPhase.ts"
 import { type GroupStatus, groupStatusOf } from "../state/core/groupStatus.ts"
 import { assignMissingPort } from "./assignPorts.ts"
+import { settleCopy } from "./copies.ts"
 import { groupsWithoutPort } from "./core/choosePort.ts"
 import { followEntry, stallMillis } from "./core/followEntry.ts"
 import { createGroup } from "./create.ts"
-import { settleCopy } from "./recover.ts"
 
 interface KeeperOptions extends Pick<RegistryKeeper, "claimPort" | "forget"> {
   readonly stored: Registry
@@ -57,7 +57,7 @@ export const makeRegistryKeeper = Effect.fnUntraced(function* (options: KeeperOp
     for (const copy of pendingCopies(cluster))
       if (!isBootstrapping(copy.group, cluster))
         yield* inBackground(
-          ` ${copy.id}`,
+          `${copy.node} ${copy.id}`,
           Effect.andThen(Effect.ignore(settleCopy(copy, keeper, tools)), Effect.sleep("2 seconds"))
         )
     for (const name of groupsWithoutPort(cluster))

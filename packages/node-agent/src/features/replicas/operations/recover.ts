@@ -2,12 +2,11 @@
 import type { Membership } from "@coterie/membership"
 import { Effect, Fiber, Option } from "effect"
 
-import { LeaderUnavailable, type NotThere } from "../../../api/problems.ts"
+import type { LeaderUnavailable, NotThere } from "../../../api/problems.ts"
 import type { EventLog } from "../../../runtime/events/EventLog.ts"
 import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
-import { isOutsider, withId } from "../model/core/groupIds.ts"
+import { isOutsider } from "../model/core/groupIds.ts"
 import { type GroupChangeRefused, refuse } from "../model/errors.ts"
-import type { BootstrapCommand } from "../model/nodeCalls.ts"
 import type { GroupSpec } from "../model/RegistryEntry.ts"
 import type { GroupChange } from "../model/responses.ts"
 import { readingRequest } from "../reconciler/core/facts.ts"
@@ -22,18 +21,14 @@ import { announce } from "../reconciler/recordStep.ts"
 import { readGroup } from "../reconciler/takeStep.ts"
 import type { Registry } from "../registry/Registry.ts"
 import { runsProfile } from "../scheduler/core/filters.ts"
-import { isBootstrapping, type ReportedReplica } from "../state/core/ClusterState.ts"
-import { groupPhase, type pendingCopies } from "../state/core/groupPhase.ts"
+import type { ReportedReplica } from "../state/core/ClusterState.ts"
 import type { GroupSnapshot, GroupStatus } from "../state/core/groupStatus.ts"
-import { holdersOf } from "../state/core/tombstones.ts"
 import { acceptRecovery } from "./acceptRecovery.ts"
+import { checkPhase, committing, type Copy, patience, planCopy, settleCopy, unsettled } from "./copies.ts"
 import { recoverFrom } from "./core/commandLines.ts"
-import { bootstrapCommand, bootstrapOn } from "./create.ts"
+import { bootstrapOn } from "./create.ts"
 import { checkedSnapshot, idOf, tokenToAct } from "./preconditions.ts"
 import { nameSurvivor, survivorOn, whatIsGivenUp } from "./survivors.ts"
-
-/** Less than the timeout of the call. A longer recovery goes on without its caller. */
-const patience = "25 seconds"
 
 export const recoverGroup = Effect.fnUntraced(function* (
   request: ReplicaRequest,
@@ -82,21 +77,9 @@ const recoverFromCopy = Effect.fnUntraced(function* (
   const sentences = yield* whatIsGivenUp(name, snapshot, tools)
   if (request.dryRun === true) return { ...change, isDone: false, sentences }
 
-  const first = yield* bootstrapCommand({ node, profile: spec.profile, token }, snapshot, tools)
-  const { id } = first.spec
-  const identity = { ...first.identity, isRecovered: true }
-  const command = {
-    ...first,
-    identity,
-    survivor: name,
-    wanted: spec.replicas,
-    voids: withId(spec, id, []).voided
-  }
-  // The readings above took time, in which the same command may have begun or ended a recovery.
-  const latest = yield* snapshotOf(group, tools)
-  yield* checkPhase(latest)
-  if (latest.status.registered?.id !== status.registered?.id) return yield* changedMeanwhile(group)
-  const recovery = buildAndCommit({ command, hadQuorum, node, snapshot, spec }, registry, tools).pipe(
+  const copy = yield* planCopy({ node, snapshot, spec }, token, tools)
+  const [command, { id }] = [{ ...copy.command, survivor: name }, copy.command.spec]
+  const recovery = buildAndCommit({ ...copy, command }, hadQuorum, registry, tools).pipe(
     Effect.tap(announce(`${group}: ${by} recovered it from ${node}`)),
     Effect.tapError(({ message }) => announce(`${group}: ${message}`))
   )
@@ -112,19 +95,6 @@ const hasLedTo = ({ id, replica }: ReplicaRequest, { earlier, source }: GroupSpe
 /** A replica that the registry omits brings its own spec. */
 const specOf = ({ record, spec }: ReportedReplica, { registered }: GroupStatus): GroupSpec =>
   registered ?? { id: spec?.id ?? "", profile: spec?.profile ?? "default", replicas: record?.wanted ?? 3 }
-
-const changedMeanwhile = (group: string) => refuse(`group ${group} has been deleted or recovered meanwhile`)
-
-const checkPhase = Effect.fnUntraced(function* ({ cluster, status }: GroupSnapshot) {
-  const [{ group }, phase] = [status, groupPhase(status, cluster)]
-  // A copy that its node cannot remove must not block the next attempt.
-  if (phase === "Recovering" && isBootstrapping(group, cluster))
-    return yield* refuse(
-      `a recovery of ${group} is under way; coterie group show ${group} shows the progress`
-    )
-  if (status.registered?.founding !== undefined && phase !== "Ready")
-    return yield* refuse(`group ${group} has never been ready; repeat coterie group create, or delete it`)
-})
 
 /** A repeated command must not go back to the data from before its first run. */
 const checkSource = (
@@ -156,31 +126,17 @@ const hasQuorum = Effect.fnUntraced(function* (group: string, tools: GroupTools)
   )
 })
 
-interface Recovery {
-  readonly command: BootstrapCommand
-  readonly node: string
-  /** These three are from before the copy. */
-  readonly spec: GroupSpec
-  readonly snapshot: GroupSnapshot
-  readonly hadQuorum: boolean
-}
-
 const buildAndCommit = Effect.fnUntraced(function* (
-  recovery: Recovery,
+  copy: Copy,
+  hadQuorum: boolean,
   registry: Registry,
   tools: GroupTools
 ) {
-  const {
-    command,
-    hadQuorum,
-    node,
-    snapshot: { cluster, status },
-    spec
-  } = recovery
+  const { command, node, snapshot } = copy
   const [{ group, survivor: source }, { id }] = [command, command.spec]
   const settle = Effect.isSuccess(settleCopy({ group, id, node }, registry, tools))
   // An agent of an earlier release waits for no commit, and cannot take its copy back.
-  const awaitsCommit = cluster.nodes.get(node)?.copies !== undefined
+  const awaitsCommit = snapshot.cluster.nodes.get(node)?.copies !== undefined
   const checkStillLost = Effect.gen(function* () {
     yield* refreshNodes(group, tools)
     if (!hadQuorum && awaitsCommit && (yield* hasQuorum(group, tools)))
@@ -188,18 +144,7 @@ const buildAndCommit = Effect.fnUntraced(function* (
   })
   const attempt = Effect.gen(function* () {
     const warnings = yield* Effect.tap(bootstrapOn(node, command, tools), checkStillLost)
-    yield* registry.change(
-      group,
-      (entry) =>
-        entry.group?.id === status.registered?.id &&
-        entry.deletions?.some(({ ids }) => ids.includes(spec.id)) !== true
-          ? Effect.succeed({
-              ...entry,
-              group: { ...withId(entry.group ?? spec, id, holdersOf(status, cluster)), source }
-            })
-          : Effect.fail(changedMeanwhile(group)),
-      checkStillLost
-    )
+    yield* registry.change(group, committing(copy, source), checkStillLost)
     return warnings
   })
   const warnings = yield* Effect.catchTag(attempt, "GroupChangeRefused", ({ message }) =>
@@ -207,21 +152,7 @@ const buildAndCommit = Effect.fnUntraced(function* (
   )
   // The old replicas stop before the copy serves.
   yield* refreshNodes(group, tools)
-  if (!(yield* settle) && awaitsCommit) {
-    const detail = `the recovery is committed, but ${group} serves only once ${node} has stored that; check its agent and its disk`
-    return yield* new LeaderUnavailable({ detail, mayTakeEffect: true })
-  }
+  if (!(yield* settle) && awaitsCommit) return yield* unsettled("recovery", copy)
   yield* tools.records.store(yield* snapshotOf(group, tools))
   return warnings
-})
-
-/** Tells a node whether the registry has its copy's id. A refusal is written first, so that no uncertain commit can take effect afterwards. */
-export const settleCopy = Effect.fnUntraced(function* (
-  { group, id, node }: ReturnType<typeof pendingCopies>[number],
-  registry: Registry,
-  { nodes, reports, token = 0 }: GroupTools
-) {
-  yield* registry.change(group, (entry) => Effect.succeed(entry.group?.id === id ? entry : { ...entry }))
-  yield* nodes.endRecovery(node, { token, id, isCommitted: registry.entries.get(group)?.group?.id === id })
-  yield* reports.refresh(node, group)
 })

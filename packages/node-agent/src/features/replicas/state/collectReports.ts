@@ -24,6 +24,7 @@ export interface Contact extends Pick<
   readonly backups?: NodeReport["backups"]
   readonly disk?: NodeReport["disk"]
   readonly copies?: NodeReport["copies"]
+  readonly held?: NodeReport["held"]
   readonly cpu?: number | undefined
   readonly problem?: string | undefined
 }
@@ -121,7 +122,7 @@ const heard = (
   const isOlder = before?.version?.run === version.run && before.version.sequence >= version.sequence
   if (report === undefined || isOlder)
     return { ...before, state: "responds", cpu: undefined, storage: undefined, ...now }
-  const { backups, copies, disk, knownNodes, problem, programs, records } = report
+  const { backups, copies, disk, held, knownNodes, problem, programs, records } = report
   const [groupReports, keepsRecords] = [groupReportsOf(node, report), records !== undefined]
   return {
     state: "responds",
@@ -134,6 +135,7 @@ const heard = (
     programs,
     backups,
     disk,
-    copies
+    copies,
+    held
   }
 }

@@ -35,6 +35,7 @@ export interface NodeStatus
   readonly backups?: NodeReport["backups"]
   readonly disk?: NodeReport["disk"]
   readonly copies?: NodeReport["copies"]
+  readonly held?: NodeReport["held"]
   /** Its latest failure as a target, for an hour. */
   readonly failure?: { readonly problem: string; readonly atMillis: number } | undefined
   readonly cpu?: number | undefined

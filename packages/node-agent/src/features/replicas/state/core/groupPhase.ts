@@ -13,7 +13,7 @@ export type GroupPhase =
   /** It is waiting for a majority of its wanted voters. */
   | "Growing"
   | "Ready"
-  /** A node is building a copy of a survivor, or waiting to hear of the commit. */
+  /** A node is building a copy of a survivor or a backup, or waiting to hear of the commit. */
   | "Recovering"
 
 export const groupPhase = (status: GroupStatus, cluster: ClusterState): GroupPhase => {
@@ -30,10 +30,10 @@ export const groupPhase = (status: GroupStatus, cluster: ClusterState): GroupPha
   return groupState(status) === "unavailable" ? "Stalled" : "Growing"
 }
 
-/** The copies on nodes that respond. */
+/** The responding nodes that wait to hear whether a copy is committed: they have it, or have stopped a replica for it. */
 export const pendingCopies = ({ nodes }: ClusterState) =>
-  [...nodes.values()].flatMap(({ copies = [], id: node }) =>
-    copies.map(({ group, id }) => ({ group, id, node }))
+  [...nodes.values()].flatMap(({ copies = [], held = [], id: node }) =>
+    [...copies, ...held].map(({ group, id }) => ({ group, id, node }))
   )
 
 const confirmedVoters = ({ conflicts, identity, replicas }: GroupStatus) =>

@@ -1,0 +1,57 @@
+/** Creates or restores a group from a backup. The node that has the file takes the first replica, so that the file travels at most once. */
+import { Membership } from "@coterie/membership"
+import { Effect, Fiber } from "effect"
+import type { HttpServerRequest } from "effect/http/HttpServerRequest"
+
+import { withUpload } from "../../../api/server/uploads.ts"
+import type { Coordinator } from "../coordinator/askCoordinator.ts"
+import type { RestoreRequest } from "../model/coordinatorCalls.ts"
+import { refuse } from "../model/errors.ts"
+import type { Backup } from "../node/bootstrap.ts"
+import type { NodeCalls } from "../node/serveNode.ts"
+import { backupLogin } from "./backupLogin.ts"
+
+type Wanted = Omit<RestoreRequest, "from" | "node">
+
+/** Runs `use` on the backup that is the request's body. */
+export const withBackup = <A, E>(http: HttpServerRequest, use: (backup: Backup) => Effect.Effect<A, E>) =>
+  withUpload(http, (bytes) =>
+    Effect.flatMap(backupLogin(http), (login) => use({ _tag: "backup", bytes, login }))
+  )
+
+export const makeRestores = Effect.fnUntraced(function* (coordinator: Coordinator, nodes: NodeCalls) {
+  const [{ self }, scope] = [yield* Membership, yield* Effect.scope]
+  const create = Effect.fnUntraced(function* (request: Parameters<Coordinator["create"]>[0], backup: Backup) {
+    const { order, ...change } = yield* coordinator.create({ ...request, backupAt: self })
+    if (order === undefined) return change
+    const tell = (hasFailed: boolean) =>
+      coordinator.restored({ group: order.group, id: order.spec.id, hasFailed })
+    const restoring = nodes.restore(order, backup).pipe(
+      Effect.mapError((why) => refuse(`nothing was restored: ${why}`)),
+      Effect.onError(() => Effect.ignore(tell(true))),
+      // The next coordinator finds the replica by itself.
+      Effect.tap(() => Effect.catchTag(tell(false), "LeaderUnavailable", () => Effect.void))
+    )
+    // A caller that leaves ends the upload, and the coordinator must still learn of that.
+    const warnings = yield* Fiber.join(yield* Effect.forkIn(restoring, scope))
+    return { ...change, sentences: [...change.sentences, ...warnings] }
+  })
+  const fromFile = Effect.fnUntraced(function* (request: Wanted, backup: Backup) {
+    const { built, key } = yield* nodes.offerUpload(backup)
+    const change = yield* coordinator.restore({ ...request, node: self, from: { _tag: "Upload", key } })
+    if (change.isDone) return change
+    // The upload may outlast the coordinator's response.
+    const warnings = yield* Effect.mapError(built, (why) => refuse(`nothing was restored: ${why}`))
+    return { ...change, sentences: [...change.sentences, ...warnings] }
+  }, Effect.scoped)
+  const fromListed = Effect.fnUntraced(function* (request: Wanted, name: string, http: HttpServerRequest) {
+    const [{ group }, login] = [request, yield* backupLogin(http)]
+    const node = (yield* nodes.backupsOf(group)).backups.find((one) => one.name === name)?.node
+    if (node === undefined)
+      return yield* refuse(
+        `no responding node has the backup ${name} of group ${group}; coterie group backups ${group} lists them, and --from takes a file`
+      )
+    return yield* coordinator.restore({ ...request, node, from: { _tag: "Listed", name, login } })
+  })
+  return { create, fromFile, fromListed }
+})
