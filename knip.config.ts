@@ -39,7 +39,17 @@ export default {
       ],
       project: ["page/**/*.{ts,tsx}", "src/**/*.ts", "test/**/*.ts"],
       ignoreDependencies: ["postject"],
-      ignoreBinaries: ["script", "ip", "ldd", "mount", "nsenter", "prlimit", "umount"]
+      ignoreBinaries: [
+        "script",
+        "fsfreeze",
+        "mkfs.ext4",
+        "ip",
+        "ldd",
+        "mount",
+        "nsenter",
+        "prlimit",
+        "umount"
+      ]
     },
     "packages/locality": { entry: [...oldSources("locality")], project: ["src/**/*.ts", "test/**/*.ts"] },
     "tools/*": { entry: ["src/*.ts"], project: ["**/*.ts"] },
