@@ -1,4 +1,4 @@
-/** "Unknown means no" has exactly the exceptions that docs/guarantees.md lists. */
+/** "Unknown means no" has exactly the exceptions that docs/reference/safety-checks.md lists. */
 import { globSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 
@@ -8,8 +8,8 @@ import { casesOf, edited, judge } from "./Suite.ts"
 import { suites } from "./suites.ts"
 
 const root = join(import.meta.dirname, "../../../..")
-const [, section] = /^### What may stay unchecked$(.*?)^## /ms.exec(
-  readFileSync(join(root, "docs/guarantees.md"), "utf8")
+const [, section] = /^## What may stay unchecked$(.*?)^## /ms.exec(
+  readFileSync(join(root, "docs/reference/safety-checks.md"), "utf8")
 )
 
 /** Each quoted fact, as the pieces around its "…". */

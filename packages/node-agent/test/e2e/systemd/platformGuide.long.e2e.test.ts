@@ -15,7 +15,10 @@ import { connectMachines } from "../Machines.ts"
 import { bootSystemd } from "./Systemd.ts"
 
 const repository = join(import.meta.dirname, "../../../../..")
-const page = readFileSync(join(repository, "docs/operators/platform.md"), "utf8")
+const sections = ["platform", "machines", "recover"]
+  .flatMap((page) => readFileSync(join(repository, `docs/operators/${page}.md`), "utf8").split(/^## /m))
+  .filter((text) => /^```sh$/m.test(text))
+  .map((text) => ({ title: text.split("\n")[0], text }))
 
 const suite = "the guide to a platform"
 const gates = [
@@ -28,6 +31,17 @@ const losses = { "Replace a dead machine": [2], "Recover from a lost quorum": [3
 
 /** After this section, the group has none of its former addresses. */
 const moves = "Move replicas while a client writes"
+
+/** Every section that has commands, in the order in which they run. */
+const order = [
+  "Start the agents",
+  "Create a tenant",
+  "Switch authentication on",
+  "Add a machine",
+  moves,
+  "Back up and restore",
+  ...Object.keys(losses)
+]
 
 /** The page tells its reader to repeat these, or to wait first. */
 const mayRepeat = /^coterie (replicas|replace|group show|recover-quorum)\b/
@@ -98,14 +112,14 @@ it.skipIf(gates.some(({ available }) => !available))(
       places.slice(0, 4).map(async (place) => Object.assign({}, place, await bootMachine(place, executable)))
     )
     const type = openWorkstation(places[4], executable, machines)
-    const sections = page.split(/^## /m).map((text) => ({ title: text.split("\n")[0], text }))
-    assert.includeMembers(
+    assert.sameMembers(
       sections.map(({ title }) => title),
-      [...Object.keys(losses), moves]
+      order
     )
     const endpoints = async () => (await type("coterie group endpoints acme\n")).trim().split(",")
 
-    for (const { text, title } of sections) {
+    for (const title of order) {
+      const { text } = sections.find((section) => section.title === title)
       for (const number of losses[title] ?? []) await machines[number - 1].powerOff()
       const before = title === moves ? await endpoints() : undefined
       for (const [, commands, shown = ""] of text.matchAll(
