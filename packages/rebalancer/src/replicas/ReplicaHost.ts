@@ -170,7 +170,7 @@ export class ReplicaHost extends Context.Service<
      * back. It rejects before it stops anything if the profile cannot be run.
      */
     restart?(replica: Replica): Promise<void>
-    /** Deletes the data of a stopped replica. `isReplaced` is true if its group has all of that data, and false after a `delete` or a `discard`. */
+    /** Deletes the data of a stopped replica. `isReplaced` is true if its group or a backup has all of that data, and false after a `delete` or a `discard`. */
     destroy(replica: Replica, how?: { readonly isReplaced: boolean }): Promise<void>
     /** With it, the agents keep a registry of groups themselves, beside those of `wanted`. */
     readonly founder?: GroupFounder | undefined

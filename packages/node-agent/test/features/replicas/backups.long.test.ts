@@ -92,5 +92,7 @@ it.effect("failing and overdue backups are findings that block neither a stop no
     yield* soon(() => replicas.length === 3 && replicas.every((one) => one.name !== name))
     for (const store of [n1, n2, n3]) Object.assign(store, { problem: "", copyProblem: undefined })
     yield* says("status", /^(?![^]*backup)/)
+    n1.list = () => Promise.reject(new Error("the mount hangs"))
+    yield* says("status", /n1 takes no backups of acme: .*the mount hangs/)
   }).pipe(quickly)
 )

@@ -1,6 +1,9 @@
-import { assert, describe, it } from "vitest"
+import { assert, describe, it } from "@effect/vitest"
+import { Duration, Effect } from "effect"
+import { TestClock } from "effect/testing"
 
 import { storageState } from "../../../src/features/replicas/node/core/fragmentation.ts"
+import { watchStorage } from "../../../src/features/replicas/node/watchStorage.ts"
 import { selectReclaims } from "../../../src/features/replicas/scheduler/core/selectReclaims.ts"
 
 const database = (size: number, used: number, more = {}) => ({
@@ -31,6 +34,39 @@ it.each([
 ])("judges a database that %s", (_, now, last, state) => {
   assert.strictEqual(storageState(now, last), state)
 })
+
+const replica = { group: "t1", name: "a" }
+
+/** The readings follow one another, and the last one stays. */
+const watching = (...readings) => {
+  const read = () => Effect.sync(() => (readings.length > 1 ? readings.shift() : readings[0]))
+  const [engine, host] = [{ members: Effect.succeed({ storage: { read } }) }, { disk: Effect.undefined }]
+  return watchStorage({ engine, host }, {})
+}
+
+it.effect.each([
+  ["defragment", "gained nothing", full(5), full(5), undefined],
+  ["defragment", "held up a compaction during the alarm", full(5), full(9), "fragmented"],
+  ["defragment", "held up a compaction", database(900, 600), database(600, 100), "fragmented"],
+  ["clearAlarm", "left free space", database(700, 100, { hasAlarm: true }), database(700, 100), "fragmented"]
+])("still sees the gain that an order has left (%#)", ([action, , before, after, state]) =>
+  Effect.gen(function* () {
+    const { attempt, stateOf } = yield* watching(before, after)
+    yield* stateOf(replica)
+    yield* attempt({ ...replica, action }, Effect.succeed(true))
+    assert.strictEqual(yield* stateOf(replica), state)
+  })
+)
+
+it.effect("soon repeats a failed attempt while the group refuses writes", () =>
+  Effect.gen(function* () {
+    const { attempt, stateOf } = yield* watching(full(5))
+    yield* Effect.ignore(attempt({ ...replica, action: "defragment" }, Effect.fail("no leader")))
+    assert.strictEqual(yield* stateOf(replica), "failing")
+    yield* TestClock.adjust(Duration.seconds(31))
+    assert.strictEqual(yield* stateOf(replica), "fragmented")
+  })
+)
 
 const ids = ["a", "b", "c"]
 
@@ -82,6 +118,8 @@ describe("the coordinator", () => {
     { policy: { isPaused: true } },
     { policy: { mode: "advise" } },
     { node: { hasTurn: true } },
+    { node: { founding: ["t1"] } },
+    { node: { founding: ["t2"] } },
     { group: { isSettled: false } },
     { busy: ["t1"] }
   ])("does nothing with %j", (obstacle) => assert.isEmpty(selected({ t1: all }, obstacle)))

@@ -66,6 +66,46 @@ it.effect("lets the group serve during a slow copy, and refuses if too few voter
   }).pipe(quickly)
 )
 
+it.effect("names the cause of a late failure, and lets the host drop the copy", () =>
+  Effect.gen(function* () {
+    const { holdFounding, hostOf, isAsBefore, restore, state } = yield* restoring
+    for (const node of ["n1", "n3"]) state.faults[node] = { stop: () => Promise.reject(new Error("EROFS")) }
+    const [copy, destroyed] = [holdFounding("n2"), []]
+    const command = yield* Effect.forkChild(restore())
+    yield* Effect.andThen(
+      waitFor(() => copy.hasBegun),
+      Effect.sleep("30 seconds")
+    )
+    state.faults.n2.destroy = (replica, options) => {
+      destroyed.push(options)
+      return hostOf("n1").destroy(replica)
+    }
+    copy.resolve()
+    assert.match(yield* Fiber.join(command), /^5: .*could still serve on n1 and n3/)
+    yield* isAsBefore
+    assert.deepStrictEqual(destroyed, [{ isReplaced: true }])
+  }).pipe(quickly)
+)
+
+it.effect("says that a restore which has lost its coordinator will not take effect", () =>
+  Effect.gen(function* () {
+    const { holdFounding, isAsBefore, restore, start, stop } = yield* restoring
+    const copy = holdFounding("n2")
+    yield* Effect.forkChild(restore())
+    yield* Effect.andThen(
+      waitFor(() => copy.hasBegun),
+      stop("n1")
+    )
+    yield* start("n1")
+    assert.match(
+      yield* until(restore("--dry-run"), (said) => said.includes("under way")),
+      /will not take effect/
+    )
+    copy.resolve()
+    yield* isAsBefore
+  }).pipe(quickly)
+)
+
 it.effect.each(["n1", "n2"])(
   "goes on as it was if %s dies during the copy, or once voters have stopped",
   (node) =>

@@ -52,7 +52,7 @@ export const openBackupIndex = Effect.fnUntraced(function* (
       Effect.suspend(() => writeJson(file, { schema: "backup-index/v1", files: Object.fromEntries(entries) }))
     ),
     /** The backups that can be read now. Those without a `profile` were written by others. */
-    files: Effect.promise(async () => {
+    files: oneAtATime(async () => {
       const files = []
       for (const directory of allDirectories())
         for (const name of await readdir(directory).catch(() => [])) {
@@ -66,6 +66,26 @@ export const openBackupIndex = Effect.fnUntraced(function* (
     })
   }
 })
+
+/** Less than the default of `replicas.hostTimeout`, so that the finding names the cause. */
+const hangSeconds = 20
+
+/** A mount that hangs blocks a thread with each call. Node has only four for files, and the election needs them too. */
+const oneAtATime = <A>(read: () => Promise<A>): Effect.Effect<A, string> => {
+  let running: Promise<A> | undefined
+  const next: Effect.Effect<A> = Effect.suspend(() =>
+    running === undefined
+      ? Effect.promise(() => (running ??= read().finally(() => (running = undefined))))
+      : Effect.andThen(
+          Effect.promise(async () => running),
+          next
+        )
+  )
+  return Effect.timeoutOrElse(next, {
+    duration: `${hangSeconds} seconds`,
+    orElse: () => Effect.fail(`backup.directory has not responded for ${hangSeconds} s`)
+  })
+}
 
 /** 0 if there is no such file. */
 export const sizeOfFile = (path: string): Promise<number> =>

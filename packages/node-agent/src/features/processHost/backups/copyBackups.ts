@@ -56,6 +56,8 @@ export const copyBackups = Effect.fnUntraced(function* (
   })
   yield* copyNext.pipe(
     Effect.flatMap((pause) => Effect.timeoutOption(Queue.take(news), pause)),
+    // The schedule reports a directory that hangs.
+    Effect.ignore,
     Effect.forever,
     Effect.forkScoped
   )

@@ -70,7 +70,8 @@ export const localBackups = Effect.fnUntraced(function* (
     list: async () => (await run(index.files)).map(listed),
     take: async (replica) =>
       listed(await run(Effect.tap(turn.withPermit(take(parts, index, replica)), copier.wake))),
-    prune: (known) => run(prune(parts, index, known)),
+    // Writes to a disk that hangs must not pile up, and the next poll calls this again.
+    prune: (known) => run(Effect.asVoid(turn.withPermitsIfAvailable(1)(prune(parts, index, known)))),
     async *read(name) {
       const file = (await run(index.files)).find((one) => one.name === name)
       if (file === undefined) throw new Error(`${parts.owner.node} has no backup ${name}`)

@@ -1,9 +1,9 @@
 /** Each node backs up its own voters, so the schedule needs no coordinator. The files say when a backup is due, also after a restart. */
 import { monotonicMillis } from "@coterie/membership"
-import { Clock, Effect } from "effect"
+import { Clock, Effect, Result } from "effect"
 
 import type { BackupSummary } from "../model/backupCalls.ts"
-import type { CheckedHost } from "../node/checkedHost.ts"
+import type { CheckedHost, HostedBackup } from "../node/checkedHost.ts"
 import { latestById } from "../node/listBackups.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import type { ReportedReplica } from "../state/core/ClusterState.ts"
@@ -34,30 +34,32 @@ export const scheduleBackups = Effect.fnUntraced(function* (
   publish: (summary: BackupSummary | undefined) => void
 ) {
   const [scheduled, failures] = [new Map<string, Scheduled>(), new Map<string, Failures>()]
+  let files: ReadonlyArray<HostedBackup> = []
   const poll = Effect.gen(function* () {
     const { copyProblem, schedules } = yield* backups.status
-    const [files, replicas] = [yield* backups.list, schedules.length === 0 ? [] : yield* voters]
+    const listing = yield* Effect.result(backups.list)
+    if (Result.isSuccess(listing)) files = listing.success
+    const problem = Result.isFailure(listing) ? listing.failure : undefined
+    const replicas = schedules.length === 0 ? [] : yield* voters
     const now = yield* Clock.currentTimeMillis
     const [latest, before] = [latestById(files, now), new Map(scheduled)]
     scheduled.clear()
     for (const replica of replicas) {
       const { id = "", profile } = replica.spec ?? {}
       const everyMs = schedules.find((one) => one.profile === profile)?.everyMs
-      if (everyMs !== undefined)
-        scheduled.set(id, {
-          replica,
-          everyMs,
-          since: before.get(id)?.since ?? now,
-          takenAt: latest.get(id)?.takenAt
-        })
+      const [since, takenAt] = [before.get(id)?.since ?? now, latest.get(id)?.takenAt]
+      if (everyMs !== undefined) scheduled.set(id, { replica, everyMs, since, takenAt })
     }
     for (const id of failures.keys()) if (!isDue(scheduled.get(id), now)) failures.delete(id)
     const summary = {
       latest: Object.fromEntries([...latest.values()].map(({ id, takenAt }) => [id, takenAt])),
-      scheduled: Object.fromEntries([...scheduled].map(([id, one]) => [id, reported(one, failures.get(id))])),
+      scheduled: Object.fromEntries(
+        [...scheduled].map(([id, one]) => [id, reported(one, problem ?? lastingProblem(failures.get(id)))])
+      ),
       copyProblem
     }
     publish(latest.size + scheduled.size === 0 ? undefined : summary)
+    yield* Effect.fromResult(listing)
   })
   const takeIfDue = Effect.fnUntraced(function* ([id, { replica }]: readonly [string, Scheduled]) {
     const { count = 0, retryAt = -Infinity } = failures.get(id) ?? {}
@@ -88,9 +90,12 @@ export const scheduleBackups = Effect.fnUntraced(function* (
 const isDue = (one: Scheduled | undefined, now: number): boolean =>
   one?.replica.follows !== undefined && now - (one.takenAt ?? -Infinity) >= one.everyMs
 
-const reported = ({ everyMs, replica: { group }, since }: Scheduled, failures: Failures | undefined) => ({
+const lastingProblem = (failures: Failures | undefined) =>
+  (failures?.count ?? 0) < failuresReported ? undefined : failures?.problem
+
+const reported = ({ everyMs, replica: { group }, since }: Scheduled, problem: string | undefined) => ({
   group,
   everyMs,
   since,
-  problem: (failures?.count ?? 0) < failuresReported ? undefined : failures?.problem
+  problem
 })

@@ -46,7 +46,8 @@ const untilRecovered = Effect.fnUntraced(function* ({ group, id, replica }: Grou
   })
   if (record.id !== id)
     return yield* refusedError(
-      `the ${replica === undefined ? "restore" : "recovery"} has failed, and group ${group} is as it was; coterie events at the coordinator says why`
+      record.recoveryFailure ??
+        `the ${replica === undefined ? "restore" : "recovery"} has failed, and group ${group} is as it was; the coordinator may have changed, so repeat the command`
     )
 })
 

@@ -6,7 +6,7 @@ import type { GroupRecord } from "../model/responses.ts"
 import { idOf } from "../operations/preconditions.ts"
 import { type ActiveRound, snapshotOf } from "../reconciler/GroupTools.ts"
 import { groupPhase } from "../state/core/groupPhase.ts"
-import { groupState, type GroupStatus, workingVoters } from "../state/core/groupStatus.ts"
+import { type GroupSnapshot, groupState, type GroupStatus, workingVoters } from "../state/core/groupStatus.ts"
 import { noTarget, obstacleOf } from "./core/overview.ts"
 import { portProblem } from "./core/portRules.ts"
 import { foundingProblem } from "./core/registryRules.ts"
@@ -31,6 +31,7 @@ export const showGroup = Effect.fnUntraced(function* (group: string, round: Acti
     voters: workingVoters(status),
     isWhole,
     isRecovering: phase === "Recovering" ? true : undefined,
+    recoveryFailure: recoveryFailureOf({ cluster, status }),
     step: isWhole ? undefined : step,
     problem:
       stalled ??
@@ -39,6 +40,12 @@ export const showGroup = Effect.fnUntraced(function* (group: string, round: Acti
     hasStalled: stalled !== undefined
   } satisfies GroupRecord
 })
+
+/** An attempt whose id the registry has was a creation, or has taken effect after all. */
+const recoveryFailureOf = ({ cluster, status }: GroupSnapshot): string | undefined => {
+  const attempt = cluster.bootstraps?.get(status.group)
+  return attempt?.id === status.registered?.id ? undefined : attempt?.failure
+}
 
 /** Quotes one failing node as a hint: a wrong profile or certificate fails in the same way on all of them. */
 const whyStranded = ({ cluster }: ActiveRound): string => {

@@ -144,6 +144,8 @@ export const GroupRecord = Schema.Struct({
   voters: Schema.Natural,
   isWhole: Schema.Boolean,
   isRecovering: Schema.optional(Schema.Boolean),
+  /** Why the latest recovery or restore has failed, if this coordinator ran it. */
+  recoveryFailure: Text,
   step: Text,
   problem: Text,
   /** Its founding has stopped, for the reason in `problem`. */

@@ -61,9 +61,9 @@ export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, lo
       // This check needs no write, so the survivor also runs again if the copy has filled the disk.
       if (node.store.isDeposed(token)) return yield* Effect.fail("a later coordinator has been here")
       const release = lock.withPermit(releaseReplicas(outcome, node, local))
-      yield* Fiber.join(
-        yield* Effect.forkIn(Effect.andThen(end(id, isCommitted ? commit : abort), release), scope)
-      )
+      // The old voter also runs again if the copy's end cannot be stored.
+      const ending = Effect.tapError(end(id, isCommitted ? commit : abort), () => Effect.ignore(release))
+      yield* Fiber.join(yield* Effect.forkIn(Effect.andThen(ending, release), scope))
     }),
     /** The groups whose first replica this node is building. */
     founding: (): ReadonlyArray<string> =>
@@ -136,7 +136,8 @@ const commit = Effect.fnUntraced(function* (copy: PendingCopy, node: LocalNode, 
 /** The survivor may need the room that the copy takes. A copy that cannot be removed stays as a quarantined replica. */
 const abort: typeof commit = Effect.fnUntraced(function* (copy, node, local) {
   const [{ group, id, survivor }, replica] = [copy, (yield* local.list).find(isSame(copy))]
-  if (replica !== undefined) yield* Effect.ignore(removeReplica(replica, node, local))
+  // Its source has all of its data, so the host need not keep that on a disk that is short.
+  if (replica !== undefined) yield* Effect.ignore(removeReplica(replica, node, local, true))
   if (survivor !== undefined) yield* resumeReplica({ group, name: survivor }, id, node, local)
   yield* node.store.update(({ copies = [] }) => ({ copies: without(copies, copy) }))
 })

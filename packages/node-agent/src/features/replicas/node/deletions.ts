@@ -39,10 +39,11 @@ export const makeDeleter = Effect.fnUntraced(function* (
 export const removeReplica = Effect.fnUntraced(function* (
   replica: Replica,
   { host, store }: LocalNode,
-  local: LocalReplicas
+  local: LocalReplicas,
+  isReplaced: boolean = false
 ) {
   yield* host.stop(replica)
-  yield* host.destroy(replica, { isReplaced: false })
+  yield* host.destroy(replica, { isReplaced })
   const left = yield* local.list
 
   yield* store.update(({ admitted, intents, records = [], retired }) => ({

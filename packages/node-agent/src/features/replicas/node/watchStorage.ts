@@ -4,15 +4,15 @@ import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Result } from "effect"
 
 import { keyOf, type Named } from "../model/core/membershipRecord.ts"
-import type { StorageReport } from "../model/storageCalls.ts"
-import { storageState } from "./core/fragmentation.ts"
+import type { StorageOrder, StorageReport } from "../model/storageCalls.ts"
+import { baselineOf, storageState } from "./core/fragmentation.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 
 /** A database changes slowly, unless its group is out of space. */
 const pollsPerReading = 6
 
-/** Each attempt sends the replica's clients away. */
-const retryMillis = 300_000
+/** Each attempt sends the replica's clients away, which matters less while the group refuses their writes. */
+const retryMillisOf = ({ now }: Known): number => (now?.hasAlarm === true ? 30_000 : 300_000)
 
 interface Known {
   now?: StorageReading | undefined
@@ -32,7 +32,7 @@ export const watchStorage = Effect.fnUntraced(function* (node: LocalNode, local:
   const read = Effect.fnUntraced(function* (replica: Named) {
     const own = known.get(keyOf(replica)) ?? {}
     known.set(keyOf(replica), Object.assign(own, yield* measure(node, replica, own)))
-    if ((yield* monotonicMillis) > (own.failure?.atMillis ?? 0) + retryMillis) own.failure = undefined
+    if ((yield* monotonicMillis) > (own.failure?.atMillis ?? 0) + retryMillisOf(own)) own.failure = undefined
     return own
   })
   const poll = Effect.gen(function* () {
@@ -55,17 +55,19 @@ export const watchStorage = Effect.fnUntraced(function* (node: LocalNode, local:
     /** Reads the replica now. */
     stateOf: (replica: Named) => Effect.map(read(replica), (own) => stateOf(own)?.state),
     /** Runs the work, unless another replica's is running. The work returns false if it had to wait. */
-    attempt: Effect.fnUntraced(function* (replica: Named, work: Effect.Effect<boolean, string>) {
+    attempt: Effect.fnUntraced(function* (order: StorageOrder, work: Effect.Effect<boolean, string>) {
       if (running !== undefined) return false
-      running = replica
+      running = order
+      const before = known.get(keyOf(order))?.now
       const result = yield* Effect.ensuring(
         Effect.result(work),
         Effect.sync(() => (running = undefined))
       )
-      const own = yield* read(replica)
+      const own = yield* read(order)
       if (Result.isFailure(result))
         own.failure = { problem: result.failure, atMillis: yield* monotonicMillis }
-      else if (result.success) own.last = own.now
+      else if (result.success && order.action === "defragment")
+        own.last = before && own.now && baselineOf(before, own.now)
       return yield* Effect.fromResult(result)
     })
   }

@@ -9,7 +9,7 @@ import type { GroupSpec, RegistryEntry } from "../model/RegistryEntry.ts"
 import { type GroupTools, snapshotOf } from "../reconciler/GroupTools.ts"
 import type { Registry } from "../registry/Registry.ts"
 import { isBootstrapping } from "../state/core/ClusterState.ts"
-import { groupPhase, type pendingCopies } from "../state/core/groupPhase.ts"
+import { groupPhase, pendingCopies } from "../state/core/groupPhase.ts"
 import type { GroupSnapshot } from "../state/core/groupStatus.ts"
 import { holdersOf } from "../state/core/tombstones.ts"
 import { bootstrapCommand } from "./create.ts"
@@ -29,10 +29,15 @@ const changedMeanwhile = (group: string) => refuse(`group ${group} has been dele
 
 export const checkPhase = Effect.fnUntraced(function* ({ cluster, status }: GroupSnapshot) {
   const [{ group }, phase] = [status, groupPhase(status, cluster)]
+  const isAbandoned =
+    cluster.bootstraps?.get(group)?.isRunning !== true &&
+    pendingCopies(cluster).some((one) => one.group === group)
   // A copy that its node cannot remove must not block the next attempt.
   if (phase === "Recovering" && isBootstrapping(group, cluster))
     return yield* refuse(
-      `a recovery or restore of ${group} is under way; coterie group show ${group} shows the progress`
+      isAbandoned
+        ? `a recovery or restore of ${group} was interrupted, and will not take effect; repeat the command later, because the work on its copy is under way`
+        : `a recovery or restore of ${group} is under way; coterie group show ${group} shows the progress`
     )
   if (status.registered?.founding !== undefined && phase !== "Ready")
     return yield* refuse(`group ${group} has never been ready; repeat coterie group create, or delete it`)

@@ -1,4 +1,4 @@
-import { readFileSync, symlinkSync, writeFileSync } from "node:fs"
+import { readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { DatabaseSync } from "node:sqlite"
 import { gzipSync } from "node:zlib"
 
@@ -68,6 +68,8 @@ it.effect("takes the committed rows of a -wal file, and refuses one that is comp
     assert.deepStrictEqual(yield* rowsOf(`${path}.link`), [1])
     for (const file of [path, `${path}-wal`]) writeFileSync(`${file}.gz`, gzipSync(readFileSync(file)))
     assert.match(yield* Effect.flip(rowsOf(`${path}.gz`)), /app.db-wal.gz.*unpacked/)
+    for (const file of [path, `${path}-wal.gz`]) rmSync(file)
+    assert.match(yield* Effect.flip(openBackup(`${path}.gz`)), /app.db-wal: .*unpacked/)
     database.close()
   })
 )

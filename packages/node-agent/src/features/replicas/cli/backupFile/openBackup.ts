@@ -55,7 +55,10 @@ export const openBackup = Effect.fnUntraced(function* (path: string) {
 /** A file with writes that the database lacks, or must take back. */
 const journalOf = async (path: string): Promise<string | undefined> => {
   const real = await realpath(path)
-  const candidates = [`${real}-wal`, `${real}-journal`, real.replace(/(\.gz|\.zip)?$/, "-wal$1")]
+  const plain = real.replace(/\.(gz|zip)$/, "")
+  // gzip replaces a database, and leaves its journal. One beside a database that is still there belongs to that.
+  const base = (await stat(plain).catch(ifMissing(undefined))) === undefined ? plain : real
+  const candidates = [`${base}-wal`, `${base}-journal`, `${plain}-wal${real.slice(plain.length)}`]
   const files = await Promise.all(candidates.map((one) => stat(one).catch(ifMissing(undefined))))
   return candidates.find((_, index) => (files[index]?.size ?? 0) > 0)
 }

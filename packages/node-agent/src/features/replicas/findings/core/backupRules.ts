@@ -32,7 +32,7 @@ const backupFailing = rule({
   page: {
     meaning:
       "A node cannot back up its voter. It keeps its latest backup, and other nodes may still take theirs.",
-    seen: "Three attempts in a row have failed, or were skipped because the disk would be more than 85 % full.",
+    seen: "Three attempts in a row have failed, or were skipped because the disk would be more than 85 % full. Or `backup.directory` does not respond.",
     remedy:
       "Free some space, shorten `backup.keep`, or grant the permission that the finding names. The node tries again within a minute."
   }

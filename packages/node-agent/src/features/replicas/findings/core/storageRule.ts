@@ -6,6 +6,7 @@ import type { Round } from "../../scheduler/core/Round.ts"
 export const cannotDefragment = rule({
   code: "replicas.cannotDefragment",
   level: "problem",
+  atStop: "tolerated",
   detect: ({ cluster }: Round) =>
     [...cluster.nodes.values()].flatMap(({ id, storage = [] }) =>
       storage.flatMap(({ group, problem }) =>
@@ -18,6 +19,7 @@ export const cannotDefragment = rule({
     meaning:
       "A replica's database stays larger than its data, so the group may reach its quota, or go on refusing writes.",
     seen: "The profile has `defragment: true`, but the disk lacks room for a copy of the data, or etcd has refused the request.",
-    remedy: "Free disk space, or fix the quoted error. A failed attempt is repeated after five minutes."
+    remedy:
+      "Free disk space, or fix the quoted error. A failed attempt is repeated after five minutes, or after 30 s during the alarm NOSPACE."
   }
 })

@@ -25,4 +25,11 @@ export const storageState = (
   return mayHideGain || gain >= Math.min(32 * mebibyte, quotaBytes / 10) ? "fragmented" : undefined
 }
 
+/** What to remember as `last`. A compaction may have waited for the defragmentation, so what it has freed since is still to be gained. */
+export const baselineOf = (before: StorageReading, after: StorageReading): StorageReading => ({
+  ...after,
+  usedBytes: Math.min(after.sizeBytes, Math.max(before.usedBytes, after.usedBytes)),
+  compactedKeys: before.compactedKeys
+})
+
 const freeIn = ({ sizeBytes, usedBytes }: StorageReading): number => sizeBytes - usedBytes

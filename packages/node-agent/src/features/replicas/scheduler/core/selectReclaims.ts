@@ -1,5 +1,6 @@
 /** Decides which replicas are defragmented now, and which groups' alarms are cleared: one at a time in a group and on a node. */
 import type { StorageOrder } from "../../model/storageCalls.ts"
+import { isBootstrapping } from "../../state/core/ClusterState.ts"
 import type { GroupStatus } from "../../state/core/groupStatus.ts"
 import type { ClusterStatus, Round } from "./Round.ts"
 
@@ -19,11 +20,17 @@ export const selectReclaims = (
   const nodes = [...cluster.nodes.values()]
   const isHeld = policy.mode !== "act" || policy.isPaused || policy.unreadable !== undefined
   if (isHeld || nodes.some(({ hasTurn }) => hasTurn)) return []
-  const running = nodes.filter(({ storage = [] }) => storage.some(({ state }) => state === "running"))
+  // A node that builds a first replica counts on its free disk space.
+  const running = nodes.filter(
+    ({ founding = [], storage = [] }) =>
+      founding.length > 0 || storage.some(({ state }) => state === "running")
+  )
   const taken = new Set([...busy.nodes, ...running.map(({ id }) => id)])
   return [...new Set(nodes.flatMap(({ storage = [] }) => storage.map(({ group }) => group)))]
     .flatMap((name) => cluster.groups.get(name) ?? [])
-    .filter(({ group, isSettled }) => isSettled && !busy.groups.has(group))
+    .filter(
+      ({ group, isSettled }) => isSettled && !busy.groups.has(group) && !isBootstrapping(group, cluster)
+    )
     .toSorted((one, other) => Number(other.outage !== undefined) - Number(one.outage !== undefined))
     .flatMap((group) => {
       const next = candidatesIn(group, cluster).find(({ node }) => !taken.has(node))
