@@ -108,7 +108,7 @@ it.skipIf(!rqlite.available)(
     const learner = await node.host.prepare("acme", "b")
     await node.host.start(learner, { role: "learner", command: ["rqlited", `-join=${replica.peerAddress}`] })
     await until("the join", async () => (await rqlite.members(replica)).length === 2)
-    assert.match(await failureOf(take()), /left out the latest writes/)
+    assert.match(await failureOf(take()), /no current backup/)
     await fetch(`${replica.url}/db/query?level=strong&q=SELECT+1`)
     await take()
   }

@@ -82,7 +82,7 @@ it.effect("failing and overdue backups are findings that block neither a stop no
     n2.copyProblem = "cp exited with 1"
     const status = yield* says("status", /the backup of group acme is overdue/, "n3")
     assert.match(status, /n1 takes no backups of acme: the disk is full/)
-    assert.match(status, /backup.command is failing on n2: cp exited with 1/)
+    assert.match(status, /backup.command is failing on n2: cp exited with 1[^]*log of the agent on n2/)
     assert.match(yield* run("group list"), /ok +\w+ ago, overdue/)
     assert.match(yield* run("group backup acme"), /^[1-9].*on n1, n2 and n3, the disk is full/)
     assert.include(yield* request("/v1/ok-to-stop?node=n2"), { status: 200, isOk: true })

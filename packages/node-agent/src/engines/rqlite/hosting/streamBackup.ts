@@ -35,7 +35,7 @@ export const streamBackup = Effect.fnUntraced(function* (access: Access, url: st
   }
   // A snapshot moves the WAL into the file that rqlite sends. Just after a change of members, it skips that without an error.
   if (before.sqlite3.wal_size > 0 && (yield* status).store.raft.last_snapshot_index < before.fsm_index)
-    return yield* Effect.fail("rqlite left out the latest writes, because the group's members are changing")
+    return yield* Effect.fail("rqlite gives no current backup while the group's members are changing")
   return verified(response)
 })
 

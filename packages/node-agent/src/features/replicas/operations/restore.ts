@@ -24,7 +24,7 @@ export const restoreGroup = Effect.fnUntraced(function* (request: RestoreRequest
   const spec = yield* checkRequest(request, snapshot)
   const source = from._tag === "Listed" ? from.name : "the given file"
   const sentences = [
-    `group ${group} continues from ${source}, under a new id and at the same address`,
+    `a restore replaces the data of group ${group} with ${source}, under a new id and at the same address`,
     "this gives up every write since that backup",
     "Coterie stops the old replicas, and keeps their data until you discard them",
     "afterwards, restart the clients that watch or cache the group's data"

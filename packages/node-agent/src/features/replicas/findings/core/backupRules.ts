@@ -47,6 +47,7 @@ const backupNotCopied = rule({
       backups?.copyProblem === undefined ? [] : { members: [id], problem: backups.copyProblem }
     ),
   summary: ({ members, problem }) => `backup.command is failing on ${members[0]}: ${problem}`,
+  remedy: ({ members }) => `read its error output in the log of the agent on ${members[0]}`,
   page: {
     meaning: "Some backups exist only on the node that took them.",
     seen: "`backup.command` has failed three times, or one run has taken longer than `backup.every` or an hour.",
