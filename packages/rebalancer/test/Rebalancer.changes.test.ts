@@ -1,6 +1,6 @@
 /** The loop over clusters that change under it, and with steps that never succeed. */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Layer, Logger } from "effect"
+import { Cause, Effect, Layer, Logger } from "effect"
 
 import {
   ElectionGate,
@@ -18,7 +18,7 @@ const countOn = ({ shards }, node) => shards.filter(({ replicas }) => replicas.i
 
 /** Returns a function that sweeps so many times. */
 const loopOver = Effect.fnUntraced(function* (
-  cluster,
+  cluster: Partial<Parameters<typeof makeSnapshot>[0]>,
   { methods = {}, onRead = () => {}, options = {} } = {}
 ) {
   const read = Effect.sync(() => (onRead(), makeSnapshot({ dimensions: ["bytes"], ...cluster })))
@@ -47,7 +47,7 @@ const loopOver = Effect.fnUntraced(function* (
 })
 
 describe("a dead node is emptied although a drop", () => {
-  const fails = Effect.fail(new Error("unreachable"))
+  const fails = Effect.fail(new Cause.UnknownError(undefined, "unreachable"))
   for (const [name, drop, { limit, options, tenants }] of [
     ["always fails, with maxMovesTotal", fails, { options: { maxMovesTotal: 1 } }],
     ["always fails, on nodes with room", fails, { limit: [100] }],

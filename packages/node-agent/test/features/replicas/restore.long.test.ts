@@ -111,7 +111,7 @@ it.effect.each(["n1", "n2"])(
   (node) =>
     Effect.gen(function* () {
       const { holdFounding, isAsBefore, old, restore, start, state, stop } = yield* restoring
-      const dieAt = Effect.fnUntraced(function* (hasReached, goOn) {
+      const dieAt = Effect.fnUntraced(function* (hasReached: () => boolean, goOn: () => void) {
         const command = yield* Effect.forkChild(restore())
         yield* Effect.andThen(waitFor(hasReached), stop(node))
         goOn()

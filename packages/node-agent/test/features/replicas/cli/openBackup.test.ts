@@ -9,7 +9,7 @@ import { openBackup } from "../../../../src/features/replicas/cli/backupFile/ope
 import { temporaryFolder } from "../../../temporaryFolder.ts"
 
 /** The rows of the database that the command would send. */
-const rowsOf = Effect.fnUntraced(function* (path) {
+const rowsOf = Effect.fnUntraced(function* (path: string) {
   writeFileSync(`${path}.sent`, readFileSync((yield* openBackup(path)).fd))
   const database = new DatabaseSync(`${path}.sent`)
   const rows = database.prepare("SELECT k FROM t").all()
@@ -17,7 +17,7 @@ const rowsOf = Effect.fnUntraced(function* (path) {
   return rows.map(({ k }) => k)
 })
 
-const rowsIn = Effect.fnUntraced(function* (content) {
+const rowsIn = Effect.fnUntraced(function* (content: string | Buffer) {
   const path = `${yield* temporaryFolder}/dump`
   writeFileSync(path, content)
   return yield* rowsOf(path)
