@@ -72,12 +72,13 @@ export const schedule = (
   const tryMove = makeMover(before, made, allowance)
   const firsts = firstOfEachShard(moves)
   const most = Math.min(moves.count, Math.floor(allowance.maxMoves))
+  const sequence = new Uint32Array(moves.count)
   let count = 0
   /** Makes the moves of one shard, as far as they are possible. They stay in one plan, unless no plan can hold them all. */
   const tryShard = (first: number, end: number, firstWave: number): void => {
     if (made.wave[first]! < 0 && count > 0 && count + end - first > most) return
     for (let index = first, earliest = firstWave; index < end && count < most; index++) {
-      if (made.wave[index]! < 0 && tryMove(index, earliest)) count++
+      if (made.wave[index]! < 0 && tryMove(index, earliest)) sequence[count++] = index
       if (made.wave[index]! < 0) return
       earliest = made.wave[index]! + 1
     }
@@ -95,7 +96,11 @@ export const schedule = (
       if (allowance.hasRuns === true && earliest >= 0) runs.set(run, made.wave[first]!)
     }
   }
-  return { moves, order: sortByWave(made.wave), wave: made.wave, fullness: made.fullness, load: made.load }
+  // A move may be worth making only after a less urgent one. A caller that made it first would undo it with its next plan.
+  const order = allowance.isWorthIt
+    ? sequence.subarray(0, count).toSorted((one, other) => made.wave[one]! - made.wave[other]!)
+    : sortByWave(made.wave)
+  return { moves, order, wave: made.wave, fullness: made.fullness, load: made.load }
 }
 
 /** Returns a function that adds a move to the plan, if it is possible after the moves so far. */
