@@ -16,6 +16,7 @@ it(
       fc.asyncProperty(anyCluster, anySettings, anyScenario, async (...input) =>
         assert.strictEqual((await followLoop(...input))._tag, "Skipped")
       ),
-      { numRuns, examples }
+      // A case that never rests takes seconds, so shrinking it would take hours.
+      { numRuns, examples, endOnFailure: true }
     )
 )
