@@ -3,12 +3,14 @@ import { fileURLToPath } from "node:url"
 
 import { assert, it } from "@effect/vitest"
 
-/** The driver's sources: the folder and the file beside it, without the driver that changes members. */
+/** The driver's sources: the folder and the file beside it, without the code that changes or administers members. */
 const sources = () => {
   const folder = fileURLToPath(new URL("../../../src/engines/etcd/", import.meta.url))
   return readdirSync(folder, { recursive: true, encoding: "utf8" })
     .filter(
-      (name) => name.endsWith(".ts") && !/(members|memberCalls|startCommand|replicaCommand)\.ts$/.test(name)
+      (name) =>
+        name.endsWith(".ts") &&
+        !/(admin|adminCalls|storage|members|memberCalls|startCommand|replicaCommand)\.ts$/.test(name)
     )
     .map((name) => readFileSync(`${folder}${name}`, "utf8"))
 }
@@ -48,6 +50,10 @@ it("the driver does not import the one that changes members", () => {
   assert.isFalse(
     sources()
       .flatMap(literals)
-      .some((text) => /(members|memberCalls|startCommand|replicaCommand)\.ts$|\/members\//.test(text))
+      .some((text) =>
+        /(admin|adminCalls|storage|members|memberCalls|startCommand|replicaCommand)\.ts$|\/members\//.test(
+          text
+        )
+      )
   )
 })

@@ -3,6 +3,7 @@ import type { Finding } from "@coterie/election"
 
 import type { Round } from "../../scheduler/core/Round.ts"
 import { groupState } from "../../state/core/groupStatus.ts"
+import { diskFailureOf } from "../../state/core/hostFaults.ts"
 import { deadMachines } from "./machineDown.ts"
 import { denialOf, permissionMissing } from "./registryRules.ts"
 import { hostFailing } from "./rules.ts"
@@ -13,18 +14,17 @@ export const causesIn = (round: Round): ReadonlyArray<Finding> => [
   ...lockedOut(round)
 ]
 
-const diskFailure = "disk() failed: "
-
 const failedDisks = (round: Round): ReadonlyArray<Finding> =>
-  hostFailing.find(round).flatMap((finding) => {
-    const reports = round.cluster.nodes.get(finding.subject ?? "")?.groupReports.values() ?? []
-    const down = [...reports].flatMap(({ replicas }) => replicas.filter(({ isRunning }) => !isRunning))
-    if (down.length === 0 || !finding.summary.includes(diskFailure)) return []
-    return Object.assign(finding, {
-      summary: finding.summary.replace(diskFailure, ""),
-      members: down.map(({ name }) => name),
-      explains: ["member.silent", "replicas.cannotRun"]
-    })
+  [...round.cluster.nodes.values()].flatMap((node) => {
+    const problem = diskFailureOf(node)
+    if (problem === undefined) return []
+    const members = [...node.groupReports.values()].flatMap(({ replicas }) =>
+      replicas.flatMap(({ isRunning, name }) => (isRunning ? [] : name))
+    )
+    const nodes = new Map([[node.id, { ...node, problem }]])
+    const [finding] = hostFailing.find({ ...round, cluster: { ...round.cluster, nodes } })
+    if (finding === undefined || members.length === 0) return []
+    return Object.assign(finding, { members, explains: ["member.silent", "replicas.cannotRun"] })
   })
 
 /** A group that refuses the agents looks as if all of its members were down. */

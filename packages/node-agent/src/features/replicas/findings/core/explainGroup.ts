@@ -7,6 +7,7 @@ import { explainTargets } from "../../scheduler/core/explainTargets.ts"
 import { type Round, runningMoves } from "../../scheduler/core/Round.ts"
 import { balancingHolds } from "../../scheduler/core/selectTasks.ts"
 import { nodeOfMember, responds } from "../../state/core/ClusterState.ts"
+import { refusalIn } from "../../state/core/GroupProgress.ts"
 import { groupState, type GroupStatus, workingVoters } from "../../state/core/groupStatus.ts"
 import { noTarget, obstacleOf } from "./overview.ts"
 import { denialOf, foundingProblem } from "./registryRules.ts"
@@ -55,11 +56,11 @@ export const explainGroup = (group: GroupStatus, round: Round): ReadonlyArray<st
 
 /** Such a group probably serves its clients, so a recovery would only lose writes. */
 const explainRefusal = (group: GroupStatus, round: Round): ReadonlyArray<string> | undefined => {
-  const [denial, summary = ""] = [denialOf(group, round), group.progress?.summary]
-  if (denial === undefined && !summary.includes("refused the credentials")) return undefined
+  const advice = denialOf(group, round)?.remedy ?? refusalIn(group.progress)
+  if (advice === undefined) return undefined
   return [
     `${group.group} refuses the agents' credentials, so nothing is repaired; it may still serve its clients`,
-    denial?.remedy ?? summary
+    advice
   ]
 }
 

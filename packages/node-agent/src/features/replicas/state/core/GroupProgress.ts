@@ -193,3 +193,7 @@ export const backOff = (
   const forMillis = Math.min(giveUpMillis, isRepeat ? 2 * before.forMillis : firstBackoffMillis)
   return { problem, forMillis, untilMillis: now + forMillis }
 }
+
+/** The last step's failure, if the engine refused the agents. Agents pass such failures to each other only as sentences. */
+export const refusalIn = (progress: GroupProgress | undefined): string | undefined =>
+  progress?.summary.includes("refused the credentials") === true ? progress.summary : undefined
