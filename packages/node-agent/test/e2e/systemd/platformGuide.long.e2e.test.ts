@@ -116,7 +116,12 @@ it.skipIf(gates.some(({ available }) => !available))(
       sections.map(({ title }) => title),
       order
     )
-    const endpoints = async () => (await type("coterie group endpoints acme\n")).trim().split(",")
+    // A node that is slow to report is left out.
+    const endpoints = () =>
+      eventually(
+        async () => (await type("coterie group endpoints acme\n")).trim().split(","),
+        (urls) => urls.length === 3
+      )
 
     for (const title of order) {
       const { text } = sections.find((section) => section.title === title)
