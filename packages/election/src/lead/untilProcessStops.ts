@@ -101,7 +101,8 @@ const end = (): void => {
   clearTimeout(deadline)
   if (!isHandled || isExitWanted === true) raise(signal)
   // The program may be cleaning up, or it may rely on `signal-exit` and never exit by itself.
-  else setTimeout(() => ended.isExitSkipped === true && raise(signal), defaultGraceMillis).unref()
+  else if (signalExitListeners() > 0)
+    setTimeout(() => ended.isExitSkipped === true && raise(signal), defaultGraceMillis).unref()
 }
 
 /** Sends the signal again, now that nobody here listens, unless the program has listeners of its own. */
