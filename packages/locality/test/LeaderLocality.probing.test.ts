@@ -44,6 +44,27 @@ describe("LeaderLocality: how often it probes", () => {
     }
   )
 
+  it.effect("noisy links of many groups in turn after the start, eight every five seconds", () => {
+    const probed: Array<string> = []
+    const groups = Array.from({ length: 20 }, (_, n) => [
+      `g${n}`,
+      { leader: `a${n}`, voters: ["n1", `a${n}`] }
+    ])
+    const layer = agent({
+      node: "n1",
+      world: { groups: Object.fromEntries(groups) },
+      options: { policy: "quorumLatency", mode: "advise" },
+      probe: { measure: ({ id }) => Effect.sync(() => Duration.millis(probed.push(id))) }
+    })
+    return Effect.gen(function* () {
+      yield* TestClock.adjust("60 seconds")
+      const before = probed.length
+      yield* TestClock.adjust("15 seconds")
+      assert.lengthOf(probed.slice(before), 24)
+      assert.strictEqual(new Set(probed.slice(before)).size, 20)
+    }).pipe(Effect.provide(layer))
+  })
+
   it.effect("a link that was steady for an hour every second pass, and its row still says what it is", () => {
     const { atSeconds, layer } = watched()
     return Effect.gen(function* () {

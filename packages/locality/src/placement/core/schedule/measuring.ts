@@ -57,6 +57,9 @@ export const linkQuestions = (
     )
     .map((effect) => ({ key: linkKey(effect.link), effect }))
 
+/** Enough for one group of nine. An agent with dozens of groups would otherwise cause the noise that keeps its links restless. */
+const restlessLinksMax = 8
+
 /** Between passes: more rounds on links that have few, and on those that this agent or another lacks to decide. */
 export const probeUrgentLinks = (
   state: PlacementState,
@@ -69,16 +72,18 @@ export const probeUrgentLinks = (
   const links = new Map(
     readings.flatMap((reading) => linksFromHere(state, reading)).map((probe) => [linkKey(probe.link), probe])
   )
-  const probes = [...links].filter(
-    ([key, { link }]) =>
-      !state.open.has(key) &&
-      isUrgent(roundsOf(state, link), {
-        nowMillis,
-        minRounds: state.limits.minRounds,
-        isStarting: isStarting(state, nowMillis),
-        isWanted: wanted.has(link)
-      })
+  const { minRounds } = state.limits
+  const isUrgentLink = (link: Link, starts: boolean) =>
+    isUrgent(roundsOf(state, link), { nowMillis, minRounds, isStarting: starts, isWanted: wanted.has(link) })
+  const { needed = [], restless = [] } = Object.groupBy(
+    [...links].filter(
+      ([key, { link }]) => !state.open.has(key) && isUrgentLink(link, isStarting(state, nowMillis))
+    ),
+    ([, { link }]) => (isUrgentLink(link, false) ? "needed" : "restless")
   )
+  const probedAt = ({ link }: { readonly link: Link }) => roundsOf(state, link).all.at(-1)?.atMillis ?? 0
+  const oldestFirst = restless.toSorted(([, one], [, other]) => probedAt(one) - probedAt(other))
+  const probes = [...needed, ...oldestFirst.slice(0, restlessLinksMax)]
   const probed = { ...state, open: new Set([...state.open, ...probes.map(([key]) => key)]) }
   return [considerProbes(probed, nowMillis, random), probes.map(([, probe]) => probe)]
 }
