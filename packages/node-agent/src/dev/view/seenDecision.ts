@@ -4,6 +4,9 @@ import type { Decision } from "@coterie/locality"
 import { describeAction } from "../../features/groups/cli/describeAction.ts"
 import type { SeenDecision } from "../core/demoState.ts"
 
+/** On a busy machine, an equally placed voter can seem better by this much. */
+const noiseMillis = 5
+
 /** The decision of this node's agent. */
 export const seenDecision = (node: string, { action, at, leader, row, term }: Decision): SeenDecision => {
   const seen = { node, row, term, leads: leader === node, sentence: describeAction(action) }
@@ -13,7 +16,8 @@ export const seenDecision = (node: string, { action, at, leader, row, term }: De
       ...seen,
       gist: `${reason._tag} in term ${term}`,
       transfer: undefined,
-      wellPlaced: reason._tag === "gainTooSmall" && reason.best === leader
+      wellPlaced:
+        reason._tag === "gainTooSmall" && (reason.best === leader || reason.gainMillis < noiseMillis)
     }
   }
   const { outcome, target, tookMillis } = action
