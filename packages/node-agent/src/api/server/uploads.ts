@@ -13,6 +13,11 @@ export const limitBodies = <S extends Server>(server: S): S => {
   const millis = server.requestTimeout
   server.requestTimeout = 0
   return server.on("request", (request, response) => {
+    // While no routes are served, Effect's own listener responds with 503, but only if it is the only one.
+    if (server.listenerCount("request") <= 2)
+      return void response
+        .writeHead(503, { connection: "close", "retry-after": "1" })
+        .end("service unavailable")
     const { headers, socket } = request
     if (headers["transfer-encoding"] === undefined && Number(headers["content-length"] ?? 0) === 0) return
     const cut = () => {
