@@ -11,6 +11,9 @@ const platformOf = (groupCount, nodeCount) => {
   const groups = times(groupCount, (index) => ({
     group: `t${index}`,
     wanted: 3,
+    // A real coordinator sends these for a group without a port or backups.
+    port: null,
+    backup: null,
     state: "ok",
     replicas: times(3, (place) => {
       const node = `n${(index + place) % (nodeCount - 1)}`

@@ -66,10 +66,15 @@ export const ask = async <Answer>(path: string, question?: Question): Promise<An
 export const parse = <Answer>(text: string): Answer => {
   try {
     // oxlint-disable-next-line typescript/no-unsafe-return -- see above
-    return JSON.parse(text)
+    return JSON.parse(text, text.includes(":null") ? withoutNullFields : undefined)
   } catch {
     throw new Failure(0, "the response was not valid JSON")
   }
+}
+
+/** The server writes a field whose value is `undefined` as `null`. */
+function withoutNullFields(this: unknown, _key: string, value: unknown): unknown {
+  return value === null && !Array.isArray(this) ? undefined : value
 }
 
 const describeStranger = ({ status }: Response): string =>
