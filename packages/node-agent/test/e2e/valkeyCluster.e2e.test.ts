@@ -226,6 +226,8 @@ for (const make of makes)
           yield* until(drain, ({ holds }) => holds.length === 0)
           const shardOfHeir = (all: ReadonlyArray<ValkeyShardReport>) =>
             all.find((shard) => shard.servers.some(({ address }) => address === addressOf(heir)))
+          // The failover, the election and the move of the slots would not fit into one wait on a busy machine.
+          yield* until(shards, (all) => shardOfHeir(all)?.slots !== 5461)
           const merged = yield* until(
             shards,
             (all) =>
