@@ -14,6 +14,8 @@ import { secondRun } from "./tools/repository/src/TestReport.ts"
 const conditions = ["@coterie/source", ...defaultServerConditions]
 
 const files = (kind: string) => `{packages,tools}/*/test/**/*${kind}.test.ts`
+/** Simulations only compute. */
+const simulations = files(".sim")
 /** Suites that start real engines. */
 const integration = files(".integration")
 /** Suites that start processes of our own. */
@@ -25,16 +27,27 @@ const nightly = ["**/*.nightly.*"]
 const report = process.env["COTERIE_REPORT"]
 
 /** Slow files of any kind run only with COTERIE_LONG=1, which also gives simulations all their seeds. */
+const isLong = process.env["COTERIE_LONG"] === "1"
+
+/** `npm test` runs the unit tests and these files. None needs an engine, so it takes equally long whatever is installed. */
+const mainJobs = {
+  endToEnd: [
+    "packages/election/test/jobs.e2e.test.ts",
+    "packages/node-agent/test/e2e/cluster.e2e.test.ts",
+    "packages/rebalancer/test/runShards.e2e.test.ts"
+  ],
+  integration: ["packages/membership/test/SwimMembership.integration.test.ts"]
+}
+const isQuick = process.env["COTERIE_QUICK"] === "1" && !isLong
+
 const leftOut = [
-  ...(process.env["COTERIE_LONG"] === "1" ? [] : [files(".long*")]),
+  ...(isLong ? [] : [files(".long*")]),
+  ...(isQuick ? [simulations] : []),
   ...(report === undefined || report.startsWith("nightly") || report === secondRun ? [] : nightly)
 ]
 
 /** In CI, `packages:try` runs the same programs as this file. */
 const doubles = report === undefined ? [] : ["**/pagePrograms.*"]
-
-/** Simulations only compute. */
-const simulations = files(".sim")
 
 /** Without engines, their suites only say so, and are soon done. */
 const hasEngines = existsSync(new URL("tools/engines/.cache/bin", import.meta.url))
@@ -43,15 +56,16 @@ const hasEngines = existsSync(new URL("tools/engines/.cache/bin", import.meta.ur
  * Suites with real processes that keep about one core busy; the others mostly wait for elections and timeouts. When more of these run at once than
  * there are cores, leases expire and tests fail. CI's list of the slowest files shows each file's processor time.
  */
-const busy = hasEngines
-  ? [
-      "packages/membership/test/SwimMembership*.e2e.test.ts",
-      "packages/node-agent/test/{dev,ui}/**/*.e2e.test.ts",
-      "packages/node-agent/test/e2e/{balance,commands,firstContact,killedCommits,kubernetes,sql,valkeyCluster}*.e2e.test.ts",
-      "packages/rebalancer/test/{examples,shards/calls,shards/standbys}/*.e2e.test.ts",
-      "tools/{bench,repository,trials,wan}/test/**/*.{e2e,integration}.test.ts"
-    ]
-  : []
+const busy =
+  hasEngines && !isQuick
+    ? [
+        "packages/membership/test/SwimMembership*.e2e.test.ts",
+        "packages/node-agent/test/{dev,ui}/**/*.e2e.test.ts",
+        "packages/node-agent/test/e2e/{balance,commands,firstContact,killedCommits,kubernetes,sql,valkeyCluster}*.e2e.test.ts",
+        "packages/rebalancer/test/{examples,shards/calls,shards/standbys}/*.e2e.test.ts",
+        "tools/{bench,repository,trials,wan}/test/**/*.{e2e,integration}.test.ts"
+      ]
+    : []
 
 /** Small files that run for minutes. Without durations from an earlier run, Vitest goes by size, and they would end long after the others. */
 const isSlow = ({ moduleId }: TestSpecification) => /\/(chaosTrial|storeFaults)\./.test(moduleId)
@@ -90,13 +104,18 @@ export default defineConfig({
     projects: [
       {
         extends: true,
-        test: { name: "e2e", include: [endToEnd], exclude: [...busy, ...leftOut], globalSetup }
+        test: {
+          name: "e2e",
+          include: isQuick ? mainJobs.endToEnd : [endToEnd],
+          exclude: [...busy, ...leftOut],
+          globalSetup
+        }
       },
       {
         extends: true,
         test: {
           name: "integration",
-          include: [integration],
+          include: isQuick ? mainJobs.integration : [integration],
           exclude: [...busy, ...leftOut],
           isolate: hasEngines
         }
