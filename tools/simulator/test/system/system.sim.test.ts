@@ -3,12 +3,13 @@ import { assert, describe, it } from "vitest"
 import { runSystem, type SystemRun } from "../../src/system/run.ts"
 import { replay, type Search, searchSystem } from "../../src/system/search.ts"
 import { workloadNames } from "../../src/system/workloads/workloads.ts"
+import { hasAllSeeds } from "../seedCount.ts"
 
 const isLong = process.env["COTERIE_LONG"] === "1"
 
 /** One run of each takes seconds. */
 const slow = new Set(["replicas", "tenants", "votes"])
-const names = workloadNames.filter((name) => isLong || !slow.has(name))
+const names = workloadNames.filter((name) => hasAllSeeds || !slow.has(name))
 
 /** Runs that once broke a promise. A change to a workload gives its seeds other meanings: find them anew by undoing each fix. */
 const onceFailed: Readonly<Record<string, SystemRun>> = {
@@ -37,8 +38,9 @@ const failuresOf = async (search: Search) => {
 
 describe("the real code in the simulator", () => {
   it.each(names)("gives the same trace for a seed of %s, whatever ran before", async (workload) => {
-    const run = { workload, seed: freshSeed(), stopAt: isLong ? undefined : 50 }
-    const { traceHash } = await runSystem(run)
+    const run = { workload, seed: freshSeed(), stopAt: hasAllSeeds ? undefined : 50 }
+    const { traceHash, violations } = await runSystem(run)
+    assert.deepStrictEqual(violations, [], `seed ${run.seed}`)
     const other = await runSystem({ ...run, seed: run.seed + 1, stopAt: 1 })
     assert.notStrictEqual(other.traceHash, traceHash)
     assert.strictEqual((await runSystem(run)).traceHash, traceHash, `seed ${run.seed}`)
